@@ -139,7 +139,8 @@ const loop = Effect.gen(function* () {
         now: Math.max(now, before.time, least),
         wall,
         random,
-        latestReply: Duration.toMillis(latestReply)
+        latestReply: Duration.toMillis(latestReply),
+        batches: transport.batches === true
       })
       // Here, and not in a step of its own, because whoever sees the new state must wait for its records.
       if (hasJournal) journal.note(Keeping.added(before, after, parts))

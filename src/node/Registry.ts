@@ -49,7 +49,7 @@ export interface Env {
   readonly random: Random.Random
   /**
    * Whether more messages have arrived together with this one, which the node handles next. So what is to be sent may wait for them,
-   * until a tick at the latest. Left out: there are none.
+   * until a tick at the latest. Left out: there are none, or the transport has not asked for `batches`.
    */
   readonly more?: boolean
 }

@@ -77,6 +77,8 @@ export interface StepEnv extends Omit<Env, "self" | "nodes"> {
   readonly parts: Resolved
   /** For how many ms a message may be answered after it was read; left out: for ever. */
   readonly latestReply?: number
+  /** Whether parts are told that more lines follow. */
+  readonly batches?: boolean
 }
 
 /** Since when a node has been awake; undefined if it is not, or does not know yet who it is. */
@@ -287,7 +289,7 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
   switch (input._tag) {
     case "Lines": {
       let left = input.lines.length
-      const early = left > 1 ? { ...env, more: true } : env
+      const early = env.batches === true ? { ...env, more: true } : env
       for (const line of input.lines) takeLine(next, line, ++state.lines, --left > 0 ? early : env)
       return
     }

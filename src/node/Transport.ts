@@ -80,6 +80,11 @@ export class Transport extends Context.Service<
     /** How many bytes the printed body of a message may have. Left out: any number. */
     readonly maxBytes?: number
     /**
+     * Whether parts may batch what they send for lines that arrive together (`env.more`). A busy node then sends fewer messages. Left
+     * out: they may not, so what a node sends does not depend on how its input is cut into chunks.
+     */
+    readonly batches?: boolean
+    /**
      * How long a node that is interrupted may take for what it still has to do and to say. Left out: it says nothing more, as if it
      * had been killed.
      */

@@ -117,6 +117,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
       }),
     closed: Effect.mapError(Effect.raceFirst(replaced, connection.refused), (cause) => new OutputClosed({ cause })),
     maxBytes,
+    batches: true,
     farewell
   })
 })

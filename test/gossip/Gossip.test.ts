@@ -107,40 +107,9 @@ describe("Gossip", () => {
   it.effect("a node sends to all its peers before it sends to any of them again", () =>
     Effect.gen(function* () {
       const test = yield* started(7)
-      const sent = yield* Effect.forEach([1, 2, 3], (value) => test.send(broadcast(value, value)))
-      assert.deepStrictEqual(receivers(sent.flat()).toSorted(), names(7).slice(1))
+      const sent = yield* test.send(broadcast(1, 1), broadcast(2, 2), broadcast(3, 3))
+      assert.deepStrictEqual(receivers(sent).toSorted(), names(7).slice(1))
     }).pipe(Effect.provide(layerGossip()))
-  )
-
-  it.effect("broadcasts that come together are forwarded together, and those of a peer not to that peer", () =>
-    Effect.gen(function* () {
-      const test = yield* started(3)
-      const sent = yield* test.send(broadcast(1, 1), broadcast(2, 2), gossip("n2", 3), broadcast(4, 4))
-      const values = (peer: string) => forwarded(sent).flatMap(([dest, list]) => (dest === peer ? [list] : []))
-      assert.deepStrictEqual(
-        [values("n2"), values("n3")],
-        [
-          [[1, 2], [4]],
-          [[1, 2], [3], [4]]
-        ]
-      )
-      assert.lengthOf(sent, 5 + 3)
-    }).pipe(Effect.provide(layerGossip()))
-  )
-
-  it.effect("broadcasts are forwarded at once even if what came after them was for nobody", () =>
-    Effect.gen(function* () {
-      const test = yield* started(3)
-      const sent = yield* test.send(broadcast(1, 1), broadcast(2, 2), message({ type: "unknown", msg_id: 3 }))
-      assert.deepStrictEqual(typesOf(sent), ["broadcast_ok", "broadcast_ok", "error", "gossip", "gossip"])
-      assert.deepStrictEqual(
-        forwarded(sent).map(([, values]) => values),
-        [
-          [1, 2],
-          [1, 2]
-        ]
-      )
-    }).pipe(Effect.provide(layerGossip({ settings: { meeting_ms: 0 } })))
   )
 
   it.effect("values from a peer are stored and only the new ones forwarded, together, never back to the sender", () =>
@@ -266,8 +235,7 @@ describe("Gossip", () => {
         `{"src": "n1", "dest": "c1", "body": {"type": "gossip_stats_ok", "broadcasts_received": 0, ` +
           `"gossip_messages_sent": 0, "messages_per_op": 0, "unique_messages": 0, "in_reply_to": 2, "msg_id": 1}}`
       ])
-      const received = [broadcast(1, 3), broadcast(1, 4), broadcast(2, 5), broadcast(3, 6), gossip("n2", 4, 5)]
-      for (const one of received) yield* test.lines(one)
+      yield* test.lines(broadcast(1, 3), broadcast(1, 4), broadcast(2, 5), broadcast(3, 6), gossip("n2", 4, 5))
       assert.deepStrictEqual(yield* stats, {
         broadcasts_received: 4,
         gossip_messages_sent: 8,
@@ -488,8 +456,10 @@ describe("Gossip", () => {
           assert.deepStrictEqual(others, [])
           assert.isTrue(log.some((line) => line.includes("gossip, broadcast")))
           assert.deepStrictEqual(yield* readValues, [])
-          assert.deepStrictEqual(typesOf(yield* node.send(broadcast("w", 8))), ["error"])
-          assert.deepStrictEqual(typesOf(yield* node.send(broadcast("v", 9))), ["error"])
+          assert.deepStrictEqual(yield* node.send(broadcast("w", 8), broadcast("v", 9)).pipe(Effect.map(typesOf)), [
+            "error",
+            "error"
+          ])
           yield* mend
           const retried = yield* node.send(broadcast("v", 10))
           assert.deepStrictEqual(typesOf(retried), ["gossip", "gossip", "broadcast_ok"])

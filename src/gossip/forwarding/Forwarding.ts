@@ -60,7 +60,7 @@ export const forward = (before: State, env: Env): Step => {
     const bodies = lists.map((values): Gossip => ({ type: "gossip", kind: "forward", values }))
     const [next, sent] = sendTo(update(state, { selection }), peers, bodies)
     state = next
-    outputs.push(...sent)
+    for (const output of sent) outputs.push(output)
   }
   return [state, outputs]
 }

@@ -270,9 +270,9 @@ export const repair =
     const { messages, want } = message
     const before = heard(received)
     if (!Learning.meets(before, env)) {
-      const [relayed, forwards] = Forwarding.relay(before, messages, peer, env)
+      const [relayed, counts] = Forwarding.relay(before, messages, peer, env)
       const [granted, grants] = grant(relayed, want, peer)
-      return [granted, [...forwards, ...grants]]
+      return [granted, [...counts, ...grants]]
     }
     const group = groupOf(before, peer)
     const isTold = group !== undefined || peer === before.repair.host

@@ -1,0 +1,74 @@
+/**
+ * How values are forwarded that arrive together.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Queue from "effect/Queue"
+import * as Stream from "effect/Stream"
+import { Gossip } from "../../../src/gossip/Gossip.ts"
+import * as Node from "../../../src/node/Node.ts"
+import { Transport } from "../../../src/node/Transport.ts"
+import type { Envelope, Outgoing } from "../../../src/protocol/Wire.ts"
+import { layerRandom } from "../../../src/testing/TestNode.ts"
+import { assemble, init, lines, message } from "../../node/Cluster.ts"
+
+const broadcast = (value: number) => message({ type: "broadcast", message: value })
+
+/** The values in the first messages that a node sends to its two peers for one chunk of lines. No time passes. */
+const forwarded = Effect.fnUntraced(function* (
+  options: { readonly batches?: boolean },
+  count: number,
+  chunk: ReadonlyArray<Envelope>
+) {
+  const sent = yield* Queue.unbounded<Outgoing>()
+  const transport = Transport.of({
+    ...options,
+    incoming: Stream.concat(Stream.fromArray(lines(init(3), ...chunk).lines), Stream.never),
+    send: (messages) =>
+      Queue.offerAll(
+        sent,
+        messages.filter(({ body }) => body.type === "gossip")
+      )
+  })
+  yield* Node.run(Gossip.layer).pipe(
+    Effect.provideService(Transport, transport),
+    Effect.provide(layerRandom(1)),
+    Effect.forkScoped
+  )
+  const messages = yield* Queue.takeN(sent, count)
+  const to = (peer: string) => messages.filter(({ dest }) => dest === peer).map(({ body }) => body["messages"])
+  return { n2: to("n2"), n3: to("n3") }
+})
+
+it.effect("broadcasts that come together are forwarded one by one, unless the transport asks for batches", () =>
+  Effect.gen(function* () {
+    assert.deepStrictEqual(yield* forwarded({}, 2, [broadcast(1), broadcast(2)]), { n2: [[1]], n3: [[1]] })
+  })
+)
+
+it.effect("a batch has the broadcasts that come in a row, and a peer's values do not go back to that peer", () =>
+  Effect.gen(function* () {
+    const chunk = [broadcast(1), broadcast(2), message({ type: "gossip", messages: [3] }, "n2"), broadcast(4)]
+    assert.deepStrictEqual(yield* forwarded({ batches: true }, 5, chunk), { n2: [[1, 2], [4]], n3: [[1, 2], [3], [4]] })
+  })
+)
+
+it.effect("a batch is forwarded at once even if the line after it is not for gossip", () =>
+  Effect.gen(function* () {
+    const chunk = [broadcast(1), broadcast(2), message({ type: "unknown", msg_id: 3 })]
+    assert.deepStrictEqual(yield* forwarded({ batches: true }, 2, chunk), { n2: [[1, 2]], n3: [[1, 2]] })
+  })
+)
+
+it.effect("a forward may take more messages than a function takes arguments", () =>
+  Effect.gen(function* () {
+    const { after, initial, step } = yield* assemble(Gossip.layer)
+    const state = yield* after(
+      initial,
+      lines(init(102), message({ type: "configure", fanout: 100, message_values: 1 }))
+    )
+    const values = Array.from({ length: 6000 }, (_, value) => value)
+    const [, { messages }] = yield* step(state, lines(message({ type: "gossip", messages: values }, "n2")))
+    assert.strictEqual(messages.length, 100 * values.length)
+  })
+)
