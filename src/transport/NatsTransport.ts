@@ -79,17 +79,16 @@ const make = Effect.fnUntraced(function* (options: Options) {
     inbox.offer(line)
   }
 
-  const print = Letters.printer()
   /** How many bytes were sent since the node last waited for the server. */
   let sent = 0
-  const post = (message: Outgoing): void => {
+  const post = (message: Outgoing, print: (message: Outgoing) => string): void => {
     const { body, dest, in_reply_to } = message
     const text = print(message)
     const bytes = byteLength(text)
     if (bytes > maxBytes) {
       if (in_reply_to === undefined) return drop()
       const reason = `${body.type} has ${bytes} bytes, and no message here has more than ${maxBytes}; a read may ask for a part`
-      return post({ ...message, body: ErrorReply.make({ code: ErrorCode.crash, text: reason }) })
+      return post({ ...message, body: ErrorReply.make({ code: ErrorCode.crash, text: reason }) }, print)
     }
     sent += bytes
     count("out", body.type, bytes)
@@ -110,7 +109,8 @@ const make = Effect.fnUntraced(function* (options: Options) {
     ),
     send: (messages) =>
       Effect.suspend(() => {
-        messages.forEach(post)
+        const print = Letters.printer()
+        for (const message of messages) post(message, print)
         if (sent < window) return Effect.void
         sent = 0
         return connection.flush

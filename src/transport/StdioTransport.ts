@@ -100,7 +100,6 @@ export const layer = Layer.effect(
         Exit.isSuccess(exit) ? Effect.interruptible(Fiber.await(writer)).pipe(Effect.onInterrupt(() => hurry)) : hurry
       )
     )
-    const printLine = printer()
     return Transport.of({
       incoming: stdio.stdin.pipe(
         Stream.mapError((cause) => new InputFailed({ cause })),
@@ -122,7 +121,7 @@ export const layer = Layer.effect(
       ),
       send: (messages) =>
         Effect.forEach(
-          print(messages, printLine),
+          print(messages, printer()),
           (bytes) => Effect.andThen(Metric.update(Metrics.bytesOut, bytes.length), Queue.offer(batches, bytes)),
           { discard: true }
         ),

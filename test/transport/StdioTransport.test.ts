@@ -10,6 +10,7 @@ import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import { Gossip } from "../../src/gossip/Gossip.ts"
 import * as Node from "../../src/node/Node.ts"
+import { Transport } from "../../src/node/Transport.ts"
 import * as StdioTransport from "../../src/transport/StdioTransport.ts"
 import { print } from "../../src/protocol/JsonText.ts"
 import { init, message } from "../node/Cluster.ts"
@@ -51,5 +52,25 @@ it.effect("a node whose output or input fails ends with an error that says which
       "what others send to this node cannot be read any more",
       cause
     ])
+  })
+)
+
+it.effect("a body that has changed since it was last sent is printed as it is now", () =>
+  Effect.gen(function* () {
+    const counts: Array<unknown> = []
+    const stdio = Stdio.layerTest({
+      stdout: () =>
+        Sink.forEach((line: string | Uint8Array) =>
+          Effect.sync(() => counts.push(JSON.parse(Buffer.from(line).toString()).body.count))
+        )
+    })
+    const body = { type: "count", count: 0 }
+    yield* Transport.use(({ send }) =>
+      Effect.forEach([1, 2, 3], (count) => {
+        body.count = count
+        return send([{ src: "n1", dest: "c1", body, in_reply_to: undefined, msg_id: count }])
+      })
+    ).pipe(Effect.provide(Layer.provide(StdioTransport.layer, stdio)))
+    assert.deepStrictEqual(counts, [1, 2, 3])
   })
 )
