@@ -21,7 +21,7 @@ import type { NodeState } from "../node/State.ts"
 import { Transport } from "../node/Transport.ts"
 import { print, Printed } from "../protocol/JsonText.ts"
 import { ErrorCode } from "../protocol/Message.ts"
-import { areValues, maxDepth, type Value } from "../protocol/Value.ts"
+import { areValues, isComposite, maxDepth, type Value } from "../protocol/Value.ts"
 import * as AntiEntropy from "./repair/AntiEntropy.ts"
 import * as Batches from "./forwarding/Batches.ts"
 import * as Bounded from "./Bounded.ts"
@@ -286,8 +286,8 @@ export class Gossip extends Context.Service<
             if (!Bounded.fits(value, maxBytes)) {
               return yield* new InvalidValue({ value, reason: Bounded.tooLarge(maxBytes) })
             }
-            // The caller may change what it has handed over.
-            yield* tell({ type: "broadcast", message: structuredClone(value) })
+            // The caller may change what it has handed over. `structuredClone` would refuse a proxy.
+            yield* tell({ type: "broadcast", message: isComposite(value) ? JSON.parse(print(value)) : value })
           }),
           known: Effect.map(state, ({ store }) => Store.slice(store)),
           learned: Stream.mapAccum(

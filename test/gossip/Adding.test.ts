@@ -141,6 +141,15 @@ describe("Gossip.add", () => {
     })
   )
 
+  it.effect("a value may be a proxy, as reactive objects are", () =>
+    Effect.gen(function* () {
+      const { value } = yield* inside(
+        Gossip.use(({ add, known }) => Effect.andThen(add(new Proxy({ a: 1 }, {})), known))
+      )
+      assert.deepStrictEqual(value, [{ a: 1 }])
+    })
+  )
+
   it.effect("a value is sent to the peers that a client's broadcast would go to", () =>
     Effect.gen(function* () {
       const { sent } = yield* inside(
