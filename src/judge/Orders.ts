@@ -86,7 +86,8 @@ const changing = (open: Iterable<Open>): ((state: State) => ReadonlyArray<State>
     if (isWrite(step)) writes |= owed
     if (isIdle(step, to)) idle.set(to, (idle.get(to) ?? 0n) | owed)
     if (isRead(step)) continue
-    const kind = `${from} ${to}`
+    // A step that may be left out must not stand in for one that ends later and may not.
+    const kind = `${from} ${to} ${!step.isSure && step.end < Infinity}`
     const same = kinds.get(kind)
     if (same === undefined) kinds.set(kind, [one])
     else same.push(one)

@@ -87,6 +87,20 @@ describe("the judge of registers", () => {
     })
   )
 
+  it("the proof against a register has both of two equal cas requests if one alone has an order", () => {
+    const write = (value: number) => answered({ type: "write", key: 0, value }, { type: "write_ok" })
+    const cas = answered({ type: "cas", key: 0, from: 0, to: 1 }, { type: "cas_ok" })
+    const operations: ReadonlyArray<LinKvOperation> = [
+      { ...write(0), invoked: 0, completed: 1 },
+      { ...cas, invoked: 2, completed: 8 },
+      { ...write(1), invoked: 2, completed: 6 },
+      { ...cas, invoked: 3, completed: 8 },
+      { ...answered({ type: "read", key: 0 }, { type: "read_ok", value: 1 }), invoked: 8, completed: 15 }
+    ]
+    const { anomalies: [anomaly] = [] } = linKv.check(happened(operations))
+    assert.strictEqual(anomaly?.requests.filter(({ f }) => f === "cas").length, 2)
+  })
+
   it("a key is unknown, and the verdict says why, where too many requests in doubt can have happened in too many orders", () => {
     const places = Array.from({ length: 10 }, (_, place) => place)
     const change = (from: number, to: number) => unanswered({ type: "cas", key: 0, from, to } as const, "info")
