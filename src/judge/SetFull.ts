@@ -162,12 +162,17 @@ const gather = <Op extends Operation>(
     element.acknowledged = true
     element.known = Math.min(element.known, operation.completed)
   }
+  // A plain list may have been made for this call alone. To keep all of them would take the square of a run's memory.
+  const again = (operation: Op) => (): ReadonlyArray<Value> => {
+    const values = shownBy(operation) ?? []
+    return "source" in values ? values.get() : values
+  }
   const lists = new Map<object, Array<Read>>()
   const finals = new Map<NodeId, Read>()
   for (const operation of operations.toSorted((a, b) => a.invoked - b.invoked)) {
     const values = shownBy(operation)
     if (values === undefined) continue
-    const shown = "source" in values ? values : { source: values, length: values.length, get: () => values }
+    const shown = "source" in values ? values : { source: operation, length: values.length, get: again(operation) }
     const { completed, final, invoked, node } = operation
     const read = { node, invoked, completed, shown }
     const same = lists.get(shown.source)
