@@ -1,8 +1,8 @@
 /**
  * The running node as its own parts reach it, other than by messages from outside.
  *
- * A node is awake once it has handled its first message other than `init`, and for good: one that starts again wakes with its `init`.
- * Before that it must send nothing. `awake` is a
+ * A node is awake once it has handled its first message other than `init`. One that starts again from what it has kept wakes with its
+ * `init`. Before that it must send nothing. `awake` is a
  * `Deferred` that the node's loop completes then. A layer that awaits it while it is built waits for ever, because the node
  * starts only when its layers are built. Such work belongs in a fiber of its own (`Effect.forkScoped`).
  *

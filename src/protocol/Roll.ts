@@ -27,11 +27,15 @@ export const share = (names: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => {
 /** What an `init` has before the list, as the simulator prints it. */
 const opening = /^\{"src": "[^"\\]*", "dest": "[^"\\]*", "body": \{"type": "init", "node_id": "[^"\\]*", "node_ids": $/
 
+/** What it has behind the list. */
+const closing = /^, "msg_id": \d+\}\}$/
+
 /** The text of an `init` with an empty list in the place of the latest one, and the names in that; undefined for any other text. */
 export const split = (text: string): readonly [rest: string, names: ReadonlyArray<NodeId>] | undefined => {
   if (latest === undefined || text.length < latest.text.length) return undefined
   const from = text.indexOf("[")
   const to = from + latest.text.length
-  if (text.slice(from, to) !== latest.text || !opening.test(text.slice(0, from))) return undefined
-  return [`${text.slice(0, from)}[]${text.slice(to)}`, latest.names]
+  const [head, tail] = [text.slice(0, from), text.slice(to)]
+  if (text.slice(from, to) !== latest.text || !opening.test(head) || !closing.test(tail)) return undefined
+  return [`${head}[]${tail}`, latest.names]
 }

@@ -33,6 +33,7 @@ describe("Roll", () => {
   it.each([
     ["is longer", `${list.slice(0, -1)}, "x"]`, [...names, "x"]],
     ["has another last name", `${list.slice(0, -3)}x"]`, [...names.slice(0, -1), "n199x"]],
+    ["comes behind the latest one", `${list}, "node_ids": ["n1"]`, ["n1"]],
     ["has other white space", `${list.slice(0, -1)} ]`, names]
   ])("a list of nodes that %s is read as it is", (_, other, expected) => {
     const init = message(`{"type": "init", "node_id": "n1", "node_ids": ${other}, "msg_id": 1}`)
