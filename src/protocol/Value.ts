@@ -79,17 +79,15 @@ export const areValues = (list: ReadonlyArray<unknown>): list is ReadonlyArray<V
   return true
 }
 
-const isListOfValues = (u: unknown): u is ReadonlyArray<Value> => Array.isArray(u) && areValues(u)
-
 /**
- * A list of {@link Value}s. It is checked as a whole and not copied, because a schema for each element would cost as much as
+ * A list of {@link Value}s. It is checked as a whole, because a schema for each element would cost as much as
  * everything else about a message.
  *
  * @category schemas
  * @since 0.1.0
  */
-export const Values = Schema.Unknown.pipe(
-  Schema.refine(isListOfValues, { expected: `a list of JSON, each value nested at most ${maxDepth} levels deep` })
+export const Values = Schema.Array(Schema.Unknown).pipe(
+  Schema.refine(areValues, { expected: `a list of JSON, each value nested at most ${maxDepth} levels deep` })
 )
 
 /**

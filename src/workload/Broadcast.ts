@@ -6,8 +6,10 @@
  * @since 0.1.0
  */
 import * as SetFull from "../judge/SetFull.ts"
-import { Broadcast, BroadcastOk, Read, ReadOk } from "../protocol/Broadcast.ts"
+import { Broadcast, BroadcastOk, Read } from "../protocol/Broadcast.ts"
+import * as Message from "../protocol/Message.ts"
 import { listIn } from "../world/Replies.ts"
+import { WholeSet } from "./WholeSet.ts"
 import * as Workload from "./Workload.ts"
 
 /**
@@ -18,7 +20,10 @@ import * as Workload from "./Workload.ts"
  */
 export const broadcast = Workload.make({
   name: "broadcast",
-  calls: [Workload.update(Broadcast, BroadcastOk), Workload.query(Read, ReadOk)],
+  calls: [
+    Workload.update(Broadcast, BroadcastOk),
+    Workload.query(Read, Message.body("read_ok", { messages: WholeSet }))
+  ],
   requests: function* (random) {
     for (let value = 0; ;) {
       yield random.nextDoubleUnsafe() >= 0.5 ? { type: "read" } : { type: "broadcast", message: value++ }

@@ -9,6 +9,7 @@ import * as SetFull from "../judge/SetFull.ts"
 import * as Message from "../protocol/Message.ts"
 import { Value, Values } from "../protocol/Value.ts"
 import { listIn } from "../world/Replies.ts"
+import { WholeSet } from "./WholeSet.ts"
 import * as Workload from "./Workload.ts"
 
 /**
@@ -49,7 +50,7 @@ export const ReadOk = Message.body("read_ok", { value: Values })
  */
 export const gSet = Workload.make({
   name: "g-set",
-  calls: [Workload.attempt(Add, AddOk), Workload.query(Read, ReadOk)],
+  calls: [Workload.attempt(Add, AddOk), Workload.query(Read, Message.body("read_ok", { value: WholeSet }))],
   requests: function* (random) {
     for (let element = 0; ;) {
       yield random.nextDoubleUnsafe() >= 0.5 ? { type: "read" } : { type: "add", element: element++ }

@@ -187,7 +187,7 @@ describe("messages of gossip", () => {
 
   it.each([
     [{ type: "gossip" }, /^gossip: messages: neither messages nor message is there$/],
-    [{ type: "gossip", messages: 1 }, /^gossip: messages: Expected a list of JSON/],
+    [{ type: "gossip", messages: 1 }, /^gossip: messages: Expected array$/],
     [{ type: "gossip", messages: null }, /^gossip: messages: /],
     [{ type: "gossip", messages: { 0: 1 } }, /^gossip: messages: /],
     [{ type: "gossip", messages: [1], meeting: "noon" }, /^gossip: meeting: /],

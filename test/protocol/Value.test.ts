@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
-import { isComposite, key, maxDepth, Value } from "../../src/protocol/Value.ts"
+import { isComposite, key, maxDepth, Value, Values } from "../../src/protocol/Value.ts"
 import { nested, withoutNegativeZero } from "./Json.ts"
 
 const property = { arbitrary: { runs: 300, seed: 1 } }
@@ -105,4 +105,8 @@ describe("Value", () => {
   it("the error for a refused value says what is expected", () => {
     assert.throws(() => Schema.decodeSync(Value)(nested(1001)), "JSON nested at most 1000 levels deep")
   })
+})
+
+it("a list of values is an array to tools that read schemas", () => {
+  assert.include(Schema.toJsonSchemaDocument(Values).schema, { type: "array" })
 })
