@@ -235,14 +235,20 @@ export const test = Command.make(
         onNone: () => ({ nodes: given.nodes }),
         onSome: (node_count) => ({ node_count })
       })
-      const command = (seed: number) => {
+      const command = (seed: number, more: ScenarioFlags.Words = []) => {
         const { node_count: _count, nodes: _nodes, seed: _seed, ...rest } = given
         const words = ScenarioFlags.unusual(
           { ...rest, nemesis: nemesis.join(), consistency_models: consistency_models.join() },
           usual
         )
         const named = ScenarioFlags.unusual(cluster, { nodes: usualNodes })
-        const line = ScenarioFlags.line(`${Process.called()} test`, [["bin", bin], ...words, ...named, ["seed", seed]])
+        const line = ScenarioFlags.line(`${Process.called()} test`, [
+          ["bin", bin],
+          ...words,
+          ...named,
+          ["seed", seed],
+          ...more
+        ])
         return args.length === 0 ? line : `${line} -- ${args.map(quoted).join(" ")}`
       }
       const trial = (place: number): Trial => {
@@ -282,7 +288,7 @@ export const test = Command.make(
       }
       if (folder !== undefined) yield* Folder.prepare(folder, force)
       return yield* Runs.execute(trial, {
-        command: `${trial(0).command} --runs ${runs}`,
+        command: command(given.seed, [["runs", runs]]),
         folder,
         isJson: json,
         note: [],

@@ -172,6 +172,16 @@ describe("test", () => {
     )
   )
 
+  it.live("the command on the page of several runs has --runs before the arguments of the nodes", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = `${yield* emptyFolder}/runs`
+        yield* test("fails.sh", `-w echo --nodes a --runs 2 --out ${folder} -- --loud`)
+        assert.include(yield* file(folder, "index.html"), "--seed 1 --runs 2 -- --loud</pre>")
+      })
+    )
+  )
+
   it.live("--test-count says how many runs there are, as with Maelstrom", () =>
     live(
       Effect.gen(function* () {
