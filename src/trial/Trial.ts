@@ -160,7 +160,9 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
       time.at(until + scenario.quiet, () => world.finish(done))
     })
   })
-  const report = Effect.suspend(() => progress({ at: time.now - (begun ?? time.now), messages: world.delivered() }))
+  const report = Effect.suspend(() =>
+    progress({ at: begun === undefined ? 0 : time.now - begun, messages: world.delivered() })
+  )
   yield* Effect.forkScoped(Effect.repeat(report, Schedule.spaced(betweenReports)))
   yield* Effect.raceAllFirst([work, Deferred.await(stopped), failure])
   return history()

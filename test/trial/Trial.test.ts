@@ -21,7 +21,7 @@ const nodes = ["n0", "n1", "n2"]
 /** Clients work for a second, and they wait for answers as long as it takes. */
 const short = { ...Scenario.defaults, node_count: 3, rate: 40, time_limit: 1000, quiet: 0, request_timeout: 60_000 }
 
-interface Options extends Partial<Trial.Scenario> {
+interface Options extends Partial<Trial.Scenario>, Pick<Trial.Options<never>, "progress"> {
   readonly args?: ReadonlyArray<string>
   readonly memory?: number
 }
@@ -30,7 +30,7 @@ interface Options extends Partial<Trial.Scenario> {
 const attempt = <Op extends Operation, Judged extends Judgement>(
   workload: Workload<Op, Judged>,
   file: string,
-  { args = [], memory, ...changes }: Options = {}
+  { args = [], memory, progress = () => Effect.void, ...changes }: Options = {}
 ) =>
   live(
     Effect.gen(function* () {
@@ -43,6 +43,7 @@ const attempt = <Op extends Operation, Judged extends Judgement>(
         log: constVoid,
         memory,
         nodes,
+        progress,
         scenario,
         workload
       })
@@ -61,6 +62,14 @@ describe("a trial", () => {
         assert.strictEqual(verdict.availability, 1)
         assert.isAbove(history.operations.length, 3)
       })
+  )
+
+  it.live("the progress of a trial is 0 until clients begin", () =>
+    Effect.gen(function* () {
+      const times = new Set<number>()
+      yield* attempt(echo, "fails.sh", { progress: ({ at }) => Effect.sync(() => void times.add(at)) })
+      assert.deepStrictEqual([...times], [0])
+    })
   )
 
   it.live("ids with more digits than JavaScript's numbers have are told apart", () =>
