@@ -11,6 +11,7 @@ import type { Tagged } from "../protocol/Message.ts"
 import { areValues, key, type Value } from "../protocol/Value.ts"
 import * as Words from "../text/Words.ts"
 import { betweenServers, type History, left, type Operation, type Transmission } from "../world/History.ts"
+import { timedOut } from "../world/Unanswered.ts"
 import { explain } from "./Explain.ts"
 
 /** Something that went wrong, and what shows how. */
@@ -51,6 +52,36 @@ const lastWords = ({ failures = [], transmissions }: History): ReadonlyArray<Evi
     return lines.length === 0 ? [] : [{ title: `the last messages to and from ${node}:`, lines: lines.map(tell) }]
   })
 
+/** The first line that went to a name that nobody has. */
+const astray = ({ transmissions }: History): ReadonlyArray<Evidence> => {
+  const line = transmissions.find(({ fate }) => fate._tag === "Dropped" && fate.why === "nobody")
+  return line === undefined
+    ? []
+    : [{ title: `the line after which ${line.by ?? line.src} was read no more:`, lines: [tell(line)] }]
+}
+
+/** A request, and what its client was told while it waited. */
+const exchange = (
+  transmissions: History["transmissions"],
+  { client, completed, invoked }: Operation
+): ReadonlyArray<string> =>
+  first(
+    transmissions
+      .filter(({ dest, sent, src }) => (src === client || dest === client) && sent >= invoked && sent <= completed)
+      .map(tell)
+  )
+
+/** The nodes that answered nothing while others did. That breaks no rule of Maelstrom's, so no problem names them. */
+const mute = ({ operations, transmissions }: History): ReadonlyArray<Evidence> => {
+  const requests = operations.filter(({ reason }) => reason !== left)
+  const answering = new Set(requests.flatMap(({ node, reason }) => (reason === timedOut ? [] : [node])))
+  const unanswered = requests.filter(({ node }) => !answering.has(node))
+  const [earliest] = unanswered
+  if (earliest === undefined || answering.size === 0) return []
+  const names = Words.some([...new Set(unanswered.map(({ node }) => node))])
+  return [{ title: `${names} answered no request in time; the first:`, lines: exchange(transmissions, earliest) }]
+}
+
 /** Whether a node has answered a request by what is no answer to it. That is never the fault of the network. */
 const isMisunderstood = ({ reason = "" }: Operation): boolean => /^(answered with |\w+_ok: )/.test(reason)
 
@@ -63,13 +94,9 @@ const unsuccessful = ({ operations, transmissions }: History): ReadonlyArray<Evi
       .filter(({ reason }) => reason !== undefined && reason !== left)
       .flatMap((one) => (succeeded.has(one.f) && !isMisunderstood(one) ? [] : [[one.f, one]]))
   )
-  return [...failed.values()].map(({ client, completed, f, invoked, reason }) => ({
-    title: succeeded.has(f) ? `the first ${f} with a wrong answer, ${reason}:` : `the first ${f}:`,
-    lines: first(
-      transmissions
-        .filter(({ dest, sent, src }) => (src === client || dest === client) && sent >= invoked && sent <= completed)
-        .map(tell)
-    )
+  return [...failed.values()].map((one) => ({
+    title: succeeded.has(one.f) ? `the first ${one.f} with a wrong answer, ${one.reason}:` : `the first ${one.f}:`,
+    lines: exchange(transmissions, one)
   }))
 }
 
@@ -159,5 +186,8 @@ const values = (report: Report.Report): ReadonlyArray<Evidence> => {
 export const evidence = (report: Report.Report): ReadonlyArray<Evidence> => {
   const { history, verdict } = report
   const isBegun = verdict.ops > 0
-  return [...lastWords(history), ...(isBegun ? [...unsuccessful(history), ...values(report)] : [])]
+  return [
+    ...lastWords(history),
+    ...(isBegun ? [...unsuccessful(history), ...mute(history), ...astray(history), ...values(report)] : [])
+  ]
 }

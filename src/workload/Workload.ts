@@ -19,6 +19,7 @@ import * as Compiled from "../protocol/Compiled.ts"
 import * as Issue from "../protocol/Issue.ts"
 import * as Message from "../protocol/Message.ts"
 import type { RawBody } from "../protocol/Wire.ts"
+import { timedOut } from "../world/Unanswered.ts"
 
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/Session.ts"
 
@@ -168,7 +169,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
     reason
   })
   const outcome = (raw: RawBody | undefined): Outcome<Reply> => {
-    if (raw === undefined) return failed("no answer in time")
+    if (raw === undefined) return failed(timedOut)
     if (raw["type"] === "error") {
       return failed(Predicate.isString(raw["text"]) ? raw["text"] : "error", raw["code"])
     }

@@ -6,6 +6,9 @@ import { print } from "../protocol/JsonText.ts"
 import * as Wire from "../protocol/Wire.ts"
 import type { History, Operation, Transmission } from "./History.ts"
 
+/** The reason of an operation whose client has waited in vain. */
+export const timedOut = "no answer in time"
+
 const bodyOf = ({ text }: Transmission): Wire.RawBody =>
   Result.match(Wire.envelope(text), { onFailure: () => ({}), onSuccess: ({ body }) => body })
 

@@ -92,6 +92,30 @@ describe("evidence", () => {
     })
   })
 
+  it("a node that answers no request is shown with its first one, though other nodes answer", () => {
+    const unanswered = (at: number, node: string) => read([], at, { completed: at + 5, ending: "fail", node })
+    const run = history([read([], 1), unanswered(10, "n0"), unanswered(20, "n1"), unanswered(30, "n1")], {
+      nodes,
+      transmissions: [message("c0", "n1", { type: "read" }, 20), message("c0", "n1", { type: "read" }, 30)]
+    })
+    assert.deepStrictEqual(evidence(assess(run)), [
+      {
+        title: "n1 answered no request in time; the first:",
+        lines: ['c0 → n1 at 20 ms: {"src":"c0","dest":"n1","body":{"type":"read"}}']
+      }
+    ])
+  })
+
+  it("the line after which a node was read no more is shown", () => {
+    const astray = message("n0", "n7", { type: "tell" }, 20, { _tag: "Dropped", at: 20, why: "nobody" })
+    assert.deepStrictEqual(evidence(assess(history([read([], 10)], { transmissions: [astray] }))), [
+      {
+        title: "the line after which n0 was read no more:",
+        lines: ['n0 → n7 at 20 ms, dropped (nobody): {"src":"n0","dest":"n7","body":{"type":"tell"}}']
+      }
+    ])
+  })
+
   it("a value is not missing at a node whose last read did not succeed", () => {
     const run = history([broadcast(1, [5, 9]), read([1], 20), read([], 30, { ending: "fail", final: true })])
     assert.deepStrictEqual(
