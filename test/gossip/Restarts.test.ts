@@ -67,7 +67,7 @@ const restarted = Effect.fnUntraced(function* (by: "init" | "members") {
 
 describe("a cluster whose nodes have all been restarted, and that nobody asks anything", () => {
   it.effect.each(["init", "members"] as const)(
-    "brings everybody what only one node has on disk, if nodes hear who they are by %s",
+    "a restarted cluster brings everybody what only one node has on disk, if nodes hear who they are by %s",
     (by) =>
       Effect.gen(function* () {
         const nodes = yield* restarted(by)
@@ -76,7 +76,7 @@ describe("a cluster whose nodes have all been restarted, and that nobody asks an
       })
   )
 
-  it.effect("brings everybody what only one node has kept, in a test cluster", () =>
+  it.effect("a restarted cluster brings everybody what only one node has kept, in a test cluster", () =>
     Effect.gen(function* () {
       const { ask, crash, heal, partition, restart } = yield* TestCluster
       yield* partition([["n1"], ["n2", "n3"]])
