@@ -232,8 +232,8 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   const availability = succeeded(operations)
   const unsuccessful = [...neverSucceeded(history), ...unavailability({ ops, availability }, demanded)]
   const lastChange = operations.reduce((last, { invoked, isQuery }) => (isQuery ? last : Math.max(last, invoked)), 0)
-  const byType: Record<string, number> = {}
-  for (const { type } of transmissions) byType[type] = (byType[type] ?? 0) + 1
+  const byType = new Map<string, number>()
+  for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
   return {
     ...judgement,
     valid: defects.length + failures.length + unsuccessful.length > 0 ? false : judgement.valid,
@@ -254,6 +254,6 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
     quiet: {
       server_messages: servers.filter(({ sent }) => sent >= lastChange + silenceAfter && sent < lastRequestsAt).length
     },
-    by_type: byType
+    by_type: Object.fromEntries(byType)
   }
 }

@@ -288,6 +288,11 @@ describe("counting", () => {
     assert.strictEqual(verdict.net.servers.bytes, bytes)
   })
 
+  it.each(["constructor", "__proto__"])("a message of the type %s is counted like any other", (type) => {
+    const { by_type } = judge(history(operations, { nodes, transmissions: [message("n0", "n1", { type }, 0)] }))
+    assert.deepStrictEqual(Object.entries(by_type), [[type, 1]])
+  })
+
   it("messages are counted by type", () => {
     assert.deepStrictEqual(verdict.by_type, {
       broadcast: 1,
