@@ -93,7 +93,9 @@ const readFrom = Effect.fnUntraced(function* <E, R>(
   take: (values: ReadonlyArray<Value>) => Effect.Effect<void, E, R>
 ) {
   for (let after = from; ;) {
-    const { messages, next } = yield* ask(node, { request: { type: "read", after }, reply: ReadOk })
+    // A place means nothing to the next process of this node, which may have learned the values in another order.
+    const question = { request: { type: "read", after }, reply: ReadOk, isFollowUp: after > 0 }
+    const { messages, next } = yield* ask(node, question)
     if (messages.length === 0) return next
     yield* take(messages)
     after = next

@@ -40,6 +40,30 @@ describe.concurrent("the commands for a cluster on NATS", () => {
     )
   )
 
+  it.live("watch misses no value of a node that starts again with other values in the first places", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        const asking = yield* client(url)
+        const data = yield* emptyFolder
+        const first = yield* node(url, "a", "--data", data)
+        yield* Effect.forEach([2, 3], (value) => asking.add(value, "a"))
+        yield* first.kill
+        const second = yield* node(url, "a")
+        yield* asking.add(1, "a")
+        const watching = yield* start({ args: ["watch", "--nats", url, "--cluster", cluster] })
+        assert.strictEqual(yield* watching.next, "1")
+        // Between two questions, so that none is lost with the node.
+        yield* Effect.sleep("100 millis")
+        yield* second.kill
+        yield* Effect.sleep("1 second")
+        yield* node(url, "a", "--data", data)
+        assert.strictEqual(yield* watching.next, "2")
+        assert.strictEqual(yield* watching.next, "3")
+      })
+    )
+  )
+
   it.live("a value that is no JSON is refused, with the text that the shell needs", () =>
     live(
       Effect.gen(function* () {

@@ -17,6 +17,8 @@ import * as Subjects from "./Subjects.ts"
 export interface Question<Reply extends Tagged> {
   readonly request: WireBody
   readonly reply: BodySchema<Reply>
+  /** Whether it is for the process that has answered before. If that is gone, nobody waits for another one of its name. */
+  readonly isFollowUp?: boolean
 }
 
 /** How long a client waits for an answer. */
@@ -43,10 +45,10 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
   }
   /** Asks until somebody is there, and says who has not answered. */
   const patiently =
-    (who: string) =>
+    (who: string, isFollowUp = false) =>
     <A>(question: Effect.Effect<A, NatsError>) =>
       question.pipe(
-        Effect.retry(looking),
+        Effect.retry(isFollowUp ? { times: 0 } : looking),
         Effect.mapError(({ message }) => new NatsError({ message: `${who}: ${message}` }))
       )
   return {
@@ -59,7 +61,8 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
           ? `no node of the cluster ${cluster} answers`
           : `the node ${node} of the cluster ${cluster} does not answer`
       const asking = connection.request(subject, print(question.request), patience)
-      const payload = yield* patiently(who)(node === undefined ? Effect.retry(asking, others) : asking)
+      const answer = node === undefined ? Effect.retry(asking, others) : asking
+      const payload = yield* patiently(who, question.isFollowUp)(answer)
       return yield* Effect.fromResult(decode(node ?? cluster, question, payload))
     }),
     /** Asks all nodes, and waits until their answers are enough, or for a few seconds. */
