@@ -12,7 +12,9 @@ import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as Logger from "effect/Logger"
+import * as Record from "effect/Record"
 import * as References from "effect/References"
+import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as GossipNode from "./gossip/Gossip.ts"
@@ -21,6 +23,7 @@ import * as Settings from "./gossip/Settings.ts"
 import * as FileJournal from "./journal/FileJournal.ts"
 import * as Node from "./node/Node.ts"
 import { Self } from "./node/Self.ts"
+import * as Issue from "./protocol/Issue.ts"
 import { Value } from "./protocol/Value.ts"
 import * as NatsTransport from "./transport/NatsTransport.ts"
 
@@ -67,6 +70,19 @@ class HasLeft extends Data.TaggedError("HasLeft") {
   override readonly message = "this node has left its cluster"
 }
 
+/** Plain JavaScript has no compiler that looks at options, and they often come from variables or files. */
+const checkOptions = Schema.decodeUnknownResult(
+  Schema.Struct({
+    servers: Schema.Union([Schema.String, Schema.Array(Schema.String)]),
+    cluster: Schema.String,
+    node: Schema.optional(Schema.String),
+    data: Schema.optional(Schema.String),
+    durability: Schema.optional(Schema.Literals(FileJournal.durabilities)),
+    profile: Schema.optional(Schema.Literals(Settings.profileNames)),
+    settings: Schema.optional(Schema.Struct(Record.map(Settings.fields, (field) => Schema.optional(field))))
+  })
+)
+
 const isValue = Schema.is(Value)
 
 /** Standard output belongs to the application. */
@@ -98,6 +114,8 @@ const keeping =
  * @since 0.2.0
  */
 export const join = async (options: Options): Promise<Gossip> => {
+  const checked = checkOptions(options)
+  if (Result.isFailure(checked)) throw new TypeError(Issue.format(checked.failure.issue, ["options"]))
   const joined = Deferred.makeUnsafe<GossipNode.Gossip["Service"]>()
   const handOver = Effect.gen(function* () {
     const { awake } = yield* Self

@@ -1,6 +1,7 @@
 /**
  * A node inside an application that knows nothing of Effect.
  */
+import { rejects } from "node:assert/strict"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -58,6 +59,16 @@ describe.concurrent("an application that joins a cluster", () => {
       assert.deepStrictEqual(await after.known(), ["kept"])
       await after.close()
     })
+  )
+
+  it.live.each<readonly [string, object]>([
+    ["durability", { durability: "Disk" }],
+    ["cluster", { cluster: undefined }],
+    ["servers", { servers: undefined }],
+    ["profile", { profile: "quick" }],
+    ["settings.fanout", { settings: { fanout: -1 } }]
+  ])("a wrong option is refused by name, where no compiler has looked: %j", ([name, wrong]) =>
+    withServer((options, data) => rejects(join({ ...options("a"), data, ...wrong }), new RegExp(`${name}: `)))
   )
 
   it.live("an application is told by an Error why it cannot join, or has left", () =>
