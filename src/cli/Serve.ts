@@ -56,6 +56,10 @@ export const serve = Command.make(
   "serve",
   { ...Flags.parsers(described), options: Flags.node },
   Effect.fnUntraced(function* ({ data, durability, metricsHost, metricsPort, node = hostname(), options, ...nats }) {
+    // As from a variable that is not set. Node would listen on all addresses.
+    if (metricsHost === "") {
+      return yield* new Process.UsageError({ message: "--metrics-host: is empty; name an address, or leave it out" })
+    }
     yield* withoutDebugger
     const transport = NatsTransport.layer({ ...Nats.connection(nats), cluster: nats.cluster, node })
     yield* Monitor.monitored({ host: metricsHost, port: metricsPort }, node, (beside) =>

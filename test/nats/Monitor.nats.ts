@@ -132,6 +132,19 @@ describe.concurrent("the metrics of a node", () => {
     )
   )
 
+  it.live("an empty address for the port is refused, and not taken for all addresses", () =>
+    live(
+      Effect.gen(function* () {
+        const { kill, url } = yield* server()
+        yield* kill
+        const port = yield* freePort
+        const { exitCode, stderr } = yield* run(url, "serve", "--metrics-port", `${port}`, "--metrics-host", "")
+        assert.strictEqual(exitCode, 2)
+        assert.include(stderr, "--metrics-host")
+      })
+    )
+  )
+
   it.live("the collector that OpenTelemetry's variables name gets the same metrics", () =>
     live(
       Effect.gen(function* () {
