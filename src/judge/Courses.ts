@@ -126,7 +126,7 @@ export const carriages = ({ nodes, transmissions }: History): ReadonlyArray<Carr
     if (!isNode.has(transmission.dest) || (fromClient && transmission.type !== "broadcast")) return []
     const values = valuesOf(transmission).map((value) => ({ id: key(value), value }))
     const { fate } = transmission
-    const arrived = fate._tag === "Delivered" && !isRefused.has(transmission) ? fate.at : Infinity
+    const arrived = fate._tag === "Delivered" && !isRefused.has(transmission) ? (fate.read ?? fate.at) : Infinity
     return values.length === 0 ? [] : [{ transmission, arrived, fromClient, values }]
   })
 }

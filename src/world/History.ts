@@ -68,13 +68,13 @@ export type Operation<Request extends Tagged = Tagged, Reply extends Tagged = Ta
 
 /**
  * What became of a message. It is dropped because of a partition or a loss, because its receiver has crashed, or because nobody
- * has the name that it was sent to.
+ * has the name that it was sent to. If it was delivered to a paused node, `read` says when that node resumed.
  *
  * @category models
  * @since 0.1.0
  */
 export type Fate =
-  | { readonly _tag: "Delivered"; readonly at: number }
+  | { readonly _tag: "Delivered"; readonly at: number; readonly read?: number }
   | { readonly _tag: "Dropped"; readonly at: number; readonly why: "partition" | "loss" | "crash" | "nobody" }
   | { readonly _tag: "InFlight" }
 

@@ -68,10 +68,13 @@ export class Nodes implements Omit<Victims, "setClock" | "restart"> {
     if (process === undefined) return false
     if (held === undefined) process.write(transmission)
     else {
+      const at = this.#time.now
       held.push(() => {
-        if (place.process === process) process.write(transmission)
-        // The process for which the message waited has ended.
-        else transmission.fate = { _tag: "Dropped", at: this.#time.now, why: "crash" }
+        const { now } = this.#time
+        // The process for which the message waited may have ended.
+        const isRead = place.process === process
+        transmission.fate = isRead ? { _tag: "Delivered", at, read: now } : { _tag: "Dropped", at: now, why: "crash" }
+        if (isRead) process.write(transmission)
       })
     }
     return true

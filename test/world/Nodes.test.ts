@@ -265,7 +265,7 @@ describe("pauses", () => {
       time.at(500, () => cluster.resume("n0"))
       while (!time.isIdle) time.step()
       assert.deepStrictEqual(unread.fate, { _tag: "Dropped", at: 500, why: "crash" })
-      assert.deepStrictEqual(read.fate, { _tag: "Delivered", at: 0 })
+      assert.deepStrictEqual(read.fate, { _tag: "Delivered", at: 0, read: 500 })
     })
   )
 })

@@ -41,6 +41,12 @@ const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
   }
 }
 
+/** When a message was read or dropped; undefined if it is still under way. */
+const endOf = ({ fate }: Transmission): number | undefined => {
+  if (fate._tag === "InFlight") return undefined
+  return fate._tag === "Delivered" ? (fate.read ?? fate.at) : fate.at
+}
+
 /** What the last read of every node shows: its node, and the keys of the values. */
 const lastReads = ({ history: { nodes, operations } }: Report.BroadcastReport) =>
   operations.flatMap((one) =>
@@ -86,7 +92,7 @@ export const record = (report: Report.Report): Recording => {
         to: names.place(one.dest),
         type: types.place(one.type),
         sent: micros(one.sent),
-        ended: micros(one.fate._tag === "InFlight" ? Math.max(one.sent, lastRequestsAt) : one.fate.at),
+        ended: micros(endOf(one) ?? Math.max(one.sent, lastRequestsAt)),
         fate: fateOf(one, arrived === Infinity),
         carried: values.map(({ id }) => keys.place(id))
       }

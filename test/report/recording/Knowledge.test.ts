@@ -30,6 +30,17 @@ describe("what nodes know", () => {
     ])
   })
 
+  it("a paused node knows a value from when it resumes, in pictures and in figures", () => {
+    const run = happened({
+      transmissions: [
+        message(0, ["c0", "n0"], "broadcast", 1),
+        message(20, ["n0", "n1"], "gossip", 1, { _tag: "Delivered", at: 30, read: 5000 })
+      ]
+    })
+    assert.deepStrictEqual(spread(record(run), 0), { start: 10_000, everywhere: 5_000_000 })
+    assert.strictEqual(run.courses.byKey.get("1")?.lessons.get("n1")?.at, 5000)
+  })
+
   it("a node lacks a value once another node has known it for over a second", () => {
     assert.deepStrictEqual(lacks(forgetful), [
       [],
