@@ -30,8 +30,6 @@ const betweenPlaces = 0.001
 /** How long after the beginning of a last request the next one begins at the earliest, in ms. */
 const betweenLast = 200
 
-const print = Wire.printer()
-
 /** All clients of a run. */
 export class Clients<Op extends Operation> {
   /** What they asked and how it ended, in the order in which it ended. */
@@ -270,7 +268,7 @@ export class Clients<Op extends Operation> {
 
   #post(client: Client, body: Message.WireBody): void {
     const { name: src, node: dest } = client
-    const text = print({ src, dest, body, in_reply_to: undefined, msg_id: ++client.lastId })
+    const text = Wire.printer()({ src, dest, body, in_reply_to: undefined, msg_id: ++client.lastId })
     this.#send({ src, dest, type: body.type, text })
   }
 }

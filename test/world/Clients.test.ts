@@ -162,6 +162,19 @@ describe("Clients", () => {
     assert.notStrictEqual(requests[0]?.body["msg_id"], requests[1]?.body["msg_id"])
   })
 
+  it("a body that has changed since a client last sent it is printed as it is now", () => {
+    const { clients, requests, run } = make(() => undefined)
+    const body = { type: "count", count: 1 }
+    clients.tell("n0", body)
+    body.count = 2
+    clients.tell("n0", body)
+    run()
+    assert.deepStrictEqual(
+      requests.map((request) => request.body["count"]),
+      [1, 2]
+    )
+  })
+
   it("a second reply to one request is not taken for a reply to the next", () => {
     const { clients, run } = make(({ body: { msg_id, type } }, send) => {
       const body = { type: `${String(type)}_ok`, in_reply_to: msg_id, messages: [type] }
