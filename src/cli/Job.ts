@@ -18,7 +18,7 @@ import type * as Scenario from "../simulation/Scenario.ts"
 import type * as Simulation from "../simulation/Simulation.ts"
 import * as Folder from "./Folder.ts"
 import type * as Node from "./Node.ts"
-import * as Programs from "./Programs.ts"
+import * as Programs from "../programs/Programs.ts"
 import * as RunFiles from "./RunFiles.ts"
 
 /** A run to be made. */

@@ -4,7 +4,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Programs from "../../src/cli/Programs.ts"
+import * as Programs from "../../src/programs/Programs.ts"
 import * as Component from "../../src/node/Component.ts"
 import * as Output from "../../src/node/Output.ts"
 import * as Message from "../../src/protocol/Message.ts"

@@ -2,19 +2,17 @@
  * The nodes that `simulate` runs, one program for each workload.
  *
  * The executable's own node answers the broadcast workload. Examples of the documentation answer echo, unique-ids, lin-kv, kafka and
- * transactions. The other programs build on the node's gossip: a set is gossip under other names, and a counter is a set of
- * additions. Each addition has a random number, so that no two are the same value.
+ * transactions. Sets and counters build on the node's gossip.
  */
-import * as Effect from "effect/Effect"
+import type * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Record from "effect/Record"
 import type { Operation } from "../world/History.ts"
 import type * as Report from "../judge/Report.ts"
 import type { Judgement } from "../judge/Verdict.ts"
-import { Gossip } from "../gossip/Gossip.ts"
-import * as Handler from "../node/Handler.ts"
+import type { Gossip } from "../gossip/Gossip.ts"
+import * as Parts from "../gossip/Parts.ts"
 import type { Provided } from "../node/Node.ts"
-import type { Value } from "../protocol/Value.ts"
 import * as Counter from "../workload/Counter.ts"
 import * as EchoWorkload from "../workload/Echo.ts"
 import * as GSet from "../workload/GSet.ts"
@@ -26,55 +24,8 @@ import * as UniqueIds from "../workload/UniqueIds.ts"
 import type { Workload } from "../workload/Workload.ts"
 import type * as Scenario from "../simulation/Scenario.ts"
 import * as Simulation from "../simulation/Simulation.ts"
-import { parts as echo } from "../../docs/examples/echo.ts"
-import { parts as kafka } from "../../docs/examples/kafka.ts"
-import { parts as linKv } from "../../docs/examples/lin-kv.ts"
-import { parts as lists } from "../../docs/examples/txn-list-append.ts"
-import { parts as registers } from "../../docs/examples/txn-rw-register.ts"
-import { parts as uniqueIds } from "../../docs/examples/unique-ids.ts"
-import * as Node from "./Node.ts"
-
-/** Adds a value to gossip. This cannot fail, because the schema of the request takes only values that gossip can carry. */
-const spread = (value: Value) => Gossip.use(({ add }) => Effect.orDie(add(value)))
-
-const known = Gossip.use((gossip) => gossip.known)
-
-/** A set that only grows, beside gossip, whose `read` it replaces. */
-export const gSet = Layer.merge(
-  Handler.layer({
-    request: GSet.Add,
-    sends: [GSet.AddOk],
-    handle: ({ element }, { reply }) => Effect.as(spread(element), [reply({ type: "add_ok" })])
-  }),
-  Handler.layer({
-    request: GSet.Read,
-    sends: [GSet.ReadOk],
-    override: true,
-    handle: (_, { reply }) => Effect.map(known, (value) => [reply({ type: "read_ok", value })])
-  })
-)
-
-/** What an addition adds: `[node, a number drawn for it, delta]`. */
-const deltaOf = (addition: Value): number => (Array.isArray(addition) ? Number(addition[2]) : 0)
-
-/** A counter for numbers of either sign, beside gossip, whose `read` it replaces. */
-export const counter = Layer.merge(
-  Handler.layer({
-    request: Counter.Add,
-    sends: [Counter.AddOk],
-    handle: ({ delta }, { random, reply, self }) =>
-      Effect.as(spread([self, random.nextIntUnsafe(), delta]), [reply({ type: "add_ok" })])
-  }),
-  Handler.layer({
-    request: Counter.Read,
-    sends: [Counter.ReadOk],
-    override: true,
-    handle: (_, { reply }) =>
-      Effect.map(known, (additions) => [
-        reply({ type: "read_ok", value: additions.reduce<number>((sum, addition) => sum + deltaOf(addition), 0) })
-      ])
-  })
-)
+import { echo, kafka, linKv, lists, registers, uniqueIds } from "./Examples.ts"
+import { counter, gSet } from "./OnGossip.ts"
 
 /** What is told how far a simulation is. */
 type Watcher = Pick<Simulation.Options<never, never, never>, "progress">
@@ -85,7 +36,7 @@ const alone =
     parts: Layer.Layer<never, never, Provided>,
     workload: Workload<Op, Judged>
   ) =>
-  (scenario: Scenario.Scenario, _: Node.Options, watcher: Watcher) =>
+  (scenario: Scenario.Scenario, _: Parts.Options, watcher: Watcher) =>
     Simulation.simulate({ ...watcher, scenario, parts, workload })
 
 /** Runs a workload on nodes that also gossip. */
@@ -94,8 +45,8 @@ const onGossip =
     parts: Layer.Layer<never, never, Provided | Gossip>,
     workload: Workload<Op, Judged>
   ) =>
-  (scenario: Scenario.Scenario, node: Node.Options, watcher: Watcher) =>
-    Simulation.simulate({ ...watcher, scenario, parts: Layer.provideMerge(parts, Node.parts(node)), workload })
+  (scenario: Scenario.Scenario, node: Parts.Options, watcher: Watcher) =>
+    Simulation.simulate({ ...watcher, scenario, parts: Layer.provideMerge(parts, Parts.parts(node)), workload })
 
 /** What registers keep to that are there for everybody, also when nodes do not reach each other. */
 const model = "read-committed"
@@ -105,9 +56,9 @@ const mostWhole = 1000
 
 /** Each workload on the nodes that answer it, by its name. */
 const simulations = {
-  broadcast: (scenario: Scenario.Scenario, node: Node.Options, watcher: Watcher) => {
+  broadcast: (scenario: Scenario.Scenario, node: Parts.Options, watcher: Watcher) => {
     const topology = scenario.node_count > mostWhole ? "own" : "whole"
-    return Simulation.simulate({ ...watcher, scenario, parts: Node.parts(node), topology })
+    return Simulation.simulate({ ...watcher, scenario, parts: Parts.parts(node), topology })
   },
   echo: alone(echo, EchoWorkload.echo),
   "unique-ids": alone(uniqueIds, UniqueIds.uniqueIds),
@@ -140,7 +91,7 @@ export const note = (workload: WorkloadName): ReadonlyArray<string> =>
 export const simulate = (
   workload: WorkloadName,
   scenario: Scenario.Scenario,
-  node: Node.Options,
+  node: Parts.Options,
   watcher: Watcher = {}
 ): Effect.Effect<Report.Report<Scenario.Scenario>, Effect.Error<ReturnType<(typeof simulations)[WorkloadName]>>> =>
   simulations[workload](scenario, node, watcher)
