@@ -2,12 +2,14 @@
  * Builds the executable in `dist/`. First it builds the programs and the style of the pages that the executable writes. Each
  * comes with the licence texts of what it contains.
  */
+import { setFlagsFromString } from "node:v8"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import * as esbuild from "esbuild"
+import * as Bytecode from "../cli/Bytecode.ts"
 import * as Licences from "./Licences.ts"
 
 const bundle = (options: esbuild.BuildOptions) =>
@@ -79,11 +81,10 @@ const lazy: Readonly<Record<string, string>> = {
   "./Exporters.ts": "./Exporters.cjs"
 }
 
-/** Leaves what `src/bin.ts` requires, and what is loaded later, to bundles of their own. */
+/** Leaves what is loaded later to bundles of their own. */
 const apart: esbuild.Plugin = {
   name: "apart",
   setup: ({ onResolve }) => {
-    onResolve({ filter: /^\.\/cli\// }, ({ path }) => ({ path: path.replace(".ts", ".cjs"), external: true }))
     onResolve({ filter: /^\.\// }, ({ kind, path }) => {
       const bundled = kind === "dynamic-import" ? lazy[path] : undefined
       return bundled === undefined ? undefined : { path: bundled, external: true }
@@ -102,11 +103,23 @@ const executable = bundle({
     "cli/Exporters": "src/cli/Exporters.ts"
   },
   plugins: [apart],
+  // What runs from bytecode has `require`, but no `import`.
+  supported: { "dynamic-import": false },
   format: "cjs",
   platform: "node",
   target: "node20",
   outdir: "dist",
   outExtension: { ".js": ".cjs" }
+})
+
+/** Compiles all functions of a bundle. V8 takes bytecode only if the flags were the same as its own when that was saved. */
+const compile = Effect.fnUntraced(function* (file: string) {
+  const fs = yield* FileSystem.FileSystem
+  const source = Buffer.from(yield* fs.readFile(file))
+  setFlagsFromString("--no-lazy")
+  const compiled = Bytecode.script(file, source)
+  setFlagsFromString("--lazy")
+  yield* fs.writeFile(Bytecode.fileOf(file), Bytecode.pack(source, compiled))
 })
 
 const main = Effect.gen(function* () {
@@ -120,6 +133,7 @@ const main = Effect.gen(function* () {
   const { metafile: inExecutable } = yield* executable
   yield* fs.writeFileString("dist/LICENSES.txt", yield* Licences.collect(inPage, inExecutable))
   yield* fs.chmod("dist/maelstrom-gossip.cjs", 0o755)
+  yield* Effect.forEach(["dist/cli/Node.cjs", "dist/cli/Main.cjs"], compile)
   yield* writePlayground
 })
 
