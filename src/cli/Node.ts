@@ -5,7 +5,7 @@
 import * as Config from "effect/Config"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import type * as Layer from "effect/Layer"
+import * as Layer from "effect/Layer"
 import type * as LogLevel from "effect/LogLevel"
 import * as Queue from "effect/Queue"
 import type * as Scope from "effect/Scope"
@@ -19,6 +19,7 @@ import { NodeState } from "../node/State.ts"
 import type { Transport } from "../node/Transport.ts"
 import * as StdioTransport from "../transport/StdioTransport.ts"
 import * as Process from "./Process.ts"
+import * as Rehearsal from "./Rehearsal.ts"
 
 export { type Options, parts, peerChoices }
 
@@ -73,13 +74,14 @@ const greet = Effect.gen(function* () {
 })
 
 /**
- * Runs a node over this transport, with something beside it. Its log begins with the settings, and ends with the counters.
+ * Runs a node over this transport, with something beside it and further parts. Its log begins with the settings, and ends with the counters.
  */
 export const operate = Effect.fnUntraced(
   function* <E, R, E2 = never>(
     options: Options,
     transport: Layer.Layer<Transport, E, R>,
-    beside: Effect.Effect<void, E2, NodeState | Scope.Scope> = Effect.void
+    beside: Effect.Effect<void, E2, NodeState | Scope.Scope> = Effect.void,
+    further: Layer.Layer<never, never, Node.Provided> = Layer.empty
   ) {
     yield* reportSettings(options)
     yield* beside
@@ -90,7 +92,7 @@ export const operate = Effect.fnUntraced(
     )
     yield* Effect.forkScoped(Effect.forever(Effect.delay(reportCounters("Debug"), betweenReports)))
     yield* Effect.addFinalizer(() => reportCounters("Info"))
-    yield* Effect.provide(Node.runIn(yield* NodeState, parts(options)), transport)
+    yield* Effect.provide(Node.runIn(yield* NodeState, Layer.merge(parts(options), further)), transport)
   },
   Effect.provide(NodeState.layer()),
   Effect.scoped
@@ -100,7 +102,8 @@ export const operate = Effect.fnUntraced(
 export const serve = Effect.fnUntraced(
   function* (options: Options) {
     yield* greet
-    yield* Effect.provideService(operate(options, StdioTransport.layer), Node.LatestReply, latestReply)
+    const node = operate(options, StdioTransport.layer, Effect.void, Rehearsal.layer)
+    yield* Effect.provideService(node, Node.LatestReply, latestReply)
   },
   Effect.catchTag("OutputClosed", (error) =>
     // Any other reason is reported when the process ends.

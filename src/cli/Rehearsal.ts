@@ -1,0 +1,72 @@
+/**
+ * A node that wakes among peers first plays a meeting through, with a stand-in that nobody hears.
+ *
+ * The first message of each kind takes several times as long as later ones, because its schemas are compiled then. All nodes go to
+ * their first meeting at the same moment. Where they share a machine, that meeting would be late, and hosts would wait too long in
+ * many that follow. Under Maelstrom a node wakes with `topology`, before clients begin.
+ */
+import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Metric from "effect/Metric"
+import * as References from "effect/References"
+import * as Stream from "effect/Stream"
+import { parts } from "../gossip/Parts.ts"
+import * as Journal from "../node/Journal.ts"
+import * as Node from "../node/Node.ts"
+import * as Self from "../node/Self.ts"
+import { Transport } from "../node/Transport.ts"
+import { printer } from "../protocol/Wire.ts"
+import * as Optimiser from "./Optimiser.ts"
+
+const names = Array.from({ length: 25 }, (_, place) => `n${place}`)
+
+/** What the stand-in is told: in one scene as a guest, in the other as a host. At the end of its input it sends what is due. */
+const scenes = (meeting: number) =>
+  [
+    [
+      { type: "gossip", messages: [1], meeting, wait: 0, needed: 1, ago: 1, count: 0, sum: 0 },
+      { type: "broadcast", message: 2 },
+      { type: "read" }
+    ],
+    [
+      { type: "configure", fanout: 2 },
+      { type: "gossip", messages: [1] },
+      { type: "gossip", messages: [1, 2], meeting }
+    ]
+  ].map((bodies) =>
+    [{ type: "init", node_id: "n0", node_ids: names }, ...bodies].map((body, msg_id) =>
+      JSON.stringify({ src: "n1", dest: "n0", body: { ...body, msg_id } })
+    )
+  )
+
+/** Plays the scenes, and returns what the stand-in has printed. It keeps nothing, counts nothing, and logs only what is wrong. */
+export const play = Effect.gen(function* () {
+  const printed: Array<string> = []
+  for (const lines of scenes(yield* Clock.currentTimeMillis)) {
+    yield* Node.run(parts({ profile: "fast", settings: {}, peers: "all" })).pipe(
+      Effect.provideService(Transport, {
+        incoming: Stream.fromArray(lines),
+        send: (messages) => Effect.sync(() => void printed.push(...messages.map(printer())))
+      }),
+      Effect.provideService(Journal.Journal, Journal.none),
+      Effect.provideService(Metric.MetricRegistry, new Map()),
+      Effect.provideService(References.MinimumLogLevel, "Warn")
+    )
+  }
+  return printed
+})
+
+/** The part of a node that gets it ready for its peers. */
+export const layer = Effect.gen(function* () {
+  // `Self.identity` would warn of a node that sleeps for long.
+  yield* Deferred.await((yield* Self.Self).awake)
+  const { nodes } = yield* Self.identity
+  if (nodes.length > 1) yield* Effect.andThen(Optimiser.putOff, play)
+}).pipe(
+  Effect.orDie,
+  Effect.catchDefect((thrown) => Effect.logError("a defect in the rehearsal", thrown)),
+  Effect.forkScoped,
+  Layer.effectDiscard
+)
