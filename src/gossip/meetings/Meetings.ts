@@ -276,7 +276,7 @@ const tell = (before: State, hosting: Hosting, env: Env): Step => {
   )
   // At the end of input a host tells everybody before its wait is over.
   const waited = Math.min(wait, now - begin)
-  const confirmed = AntiEntropy.digest(state, begin + waited)
+  const confirmed = AntiEntropy.digest(state, begin + waited, waited)
   const lists = Batches.deal([...news, ...repeats], settings)
   const bodies = lists.map((values, index): Gossip => ({
     type: "gossip",

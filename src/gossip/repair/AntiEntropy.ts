@@ -52,11 +52,14 @@ const asOf = (state: State, up_to: number): Digest.AsOf | undefined => {
   return confirmed === undefined ? undefined : { up_to, count: confirmed.count, sum: confirmed.sum }
 }
 
-/** What was confirmed up to the last time whose lists have arrived; undefined if this node never compares. */
-export const digest = (state: State, now: number): Digest.AsOf | undefined => {
+/**
+ * What was confirmed up to the last time whose lists have arrived; undefined if this node never compares. A host says how long it has
+ * `waited`: if that was longer than needed, as in the first meetings, the hosts before it have waited as long.
+ */
+export const digest = (state: State, now: number, waited = 0): Digest.AsOf | undefined => {
   const { meetings, settings } = state
   // With Q < 1 hosts wait for a shorter time, but their lists take as long as ever.
-  const lag = (settled * (meetings.wait ?? Wait.guess)) / settings.attendance ** 2
+  const lag = (settled * Math.max(waited, meetings.wait ?? Wait.guess)) / settings.attendance ** 2
   return isOff(state) ? undefined : asOf(state, Math.floor(now - lag))
 }
 

@@ -382,6 +382,20 @@ describe("late arrivals", () => {
     })
   )
 
+  it.effect("a second host that has not got the first list yet makes nobody look for a loss", () =>
+    Effect.gen(function* () {
+      const cluster = yield* gather({
+        carry: ({ kind }) => [kind === "list" ? 170 : 140],
+        settings: { meeting_ms: 150 }
+      })
+      for (let turn = 0; turn < 6; turn++) {
+        for (const name of five) cluster.tell(name, `${name} ${turn}`)
+        cluster.pass(150)
+      }
+      assert.deepStrictEqual(new Set(cluster.sent.map(({ kind }) => kind)), new Set(["arrival", "list"]))
+    })
+  )
+
   it.effect("a host that waits for a share of the guests tells the others' values later, and loses none", () =>
     Effect.gen(function* () {
       const cluster = yield* gather({
