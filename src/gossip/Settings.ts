@@ -65,7 +65,7 @@ export const descriptions = describe({
     meaning: "T: the time between two meetings, in ms; with 0 there are none",
     range: Range.integer(0, 3_600_000),
     variable: "MAELSTROM_GOSSIP_MEETING_MS",
-    values: { default: 150, fast: 440, frugal: 1750 }
+    values: { default: 150, fast: 460, frugal: 1750 }
   },
   hosts: {
     meaning: "H: how many hosts a meeting has",
