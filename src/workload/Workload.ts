@@ -132,6 +132,7 @@ const updating: Kind = { isQuery: false, isUndone: (code) => definite.has(code) 
 const attempting: Kind = { isQuery: false, isUndone: constFalse }
 const querying: Kind = { isQuery: true, isUndone: constTrue }
 
+/** The ending is assigned to this. A spread would give every operation a hidden class of its own, and make every look at one slow. */
 const invocation = <Request extends Message.Tagged>(
   request: Request,
   isQuery: boolean,
@@ -150,7 +151,7 @@ const restoring = <Request extends Message.Tagged, Reply extends Message.Tagged>
     if (saved.request["type"] !== type) return undefined
     const request = decode(saved.request)
     if (request instanceof Compiled.Misfit) return Result.fail(Issue.format(request.issue, ["request"]))
-    return Result.map(end(saved), (ended) => ({ ...invocation(request, isQuery, saved), ...ended }))
+    return Result.map(end(saved), (ended) => Object.assign(invocation(request, isQuery, saved), ended))
   }
 }
 
@@ -188,10 +189,8 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
       end: (reply: RawBody | undefined, circumstances: Circumstances) => Outcome<Reply>
     ): Asked<Operation<Request, Reply>> => ({
       body,
-      conclude: (circumstances, reply) => ({
-        ...invocation(request, isQuery, circumstances),
-        ...end(reply, circumstances)
-      })
+      conclude: (circumstances, reply) =>
+        Object.assign(invocation(request, isQuery, circumstances), end(reply, circumstances))
     })
     const first = asked(Compiled.encode(requestSchema)(request), outcome)
     if (follow === undefined) return first
