@@ -91,11 +91,13 @@ export class Output {
   #take(lines: ReadonlyArray<Lines.Line>): void {
     for (const line of lines) {
       if (!this.#isOpen) return
-      const place = Words.number(++this.#count)
+      const place = ++this.#count
       const frame = read(line)
-      if (Result.isFailure(frame)) return this.#stop(`printed what is no message, line ${place}: ${frame.failure}`)
+      if (Result.isFailure(frame))
+        return this.#stop(`printed what is no message, line ${Words.number(place)}: ${frame.failure}`)
       this.#allowance.left -= frame.success.text.length + perMessage
-      if (this.#allowance.left < 0) return this.#stop(`printed message ${place}, and a run cannot keep so many`)
+      if (this.#allowance.left < 0)
+        return this.#stop(`printed message ${Words.number(place)}, and a run cannot keep so many`)
       this.#send(frame.success)
     }
   }

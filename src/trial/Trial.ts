@@ -4,11 +4,9 @@
  * The network, the clients, the faults and the rules are those of a simulation. Chance is seeded as there. But processes take
  * their own time, so two trials with one seed are alike, not the same.
  */
-import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
-import * as FiberSet from "effect/FiberSet"
 import * as Schedule from "effect/Schedule"
 import type { NodeId } from "../protocol/Message.ts"
 import { print } from "../protocol/JsonText.ts"
@@ -16,13 +14,13 @@ import type { Progress } from "../simulation/Run.ts"
 import * as Patience from "../simulation/Patience.ts"
 import * as Scenarios from "../simulation/Scenario.ts"
 import * as Workload from "../workload/Workload.ts"
-import { ClockTime } from "../world/ClockTime.ts"
 import type * as Fault from "../world/faults/Fault.ts"
 import type { Failure, History, Operation } from "../world/History.ts"
 import * as Nemesis from "../world/Nemesis.ts"
 import * as Unanswered from "../world/Unanswered.ts"
 import * as World from "../world/World.ts"
 import * as Executables from "./Executables.ts"
+import { RealTime, type Timers } from "./RealTime.ts"
 import * as Tail from "./Tail.ts"
 
 /** What determines a trial, apart from the processes. */
@@ -68,24 +66,23 @@ const whyUnready = (
   return `did not answer ${request}; ${instead === undefined ? remedy : `it ${instead}`}`
 }
 
-/** Time that passes by itself: whatever is due happens at once, one thing after the other. */
+/** Node's own timers. With a fiber for each, as `Clock` has it, answers wait longer until they are read. */
+const timers: Timers = {
+  // oxlint-disable-next-line no-restricted-globals -- see above
+  now: () => performance.now(),
+  set: (ms, wake) => {
+    // They count whole ms, in 31 bits.
+    // oxlint-disable-next-line no-restricted-globals -- see above
+    const timer = setTimeout(wake, Math.min(Math.max(1, Math.round(ms)), 2 ** 31 - 1))
+    return () => clearTimeout(timer)
+  }
+}
+
+/** Real time for as long as the scope lasts, and the defect of an event. */
 const realTime = Effect.gen(function* () {
   const broken = yield* Deferred.make<never>()
-  const fibers = yield* FiberSet.make<void, never>()
-  const fork = yield* FiberSet.runtime(fibers)()
-  let isBusy = false
-  const catchUp = () => {
-    if (isBusy) return
-    isBusy = true
-    try {
-      for (let event = time.take(); event !== undefined; event = time.take()) event.run()
-    } catch (thrown) {
-      Deferred.doneUnsafe(broken, Effect.die(thrown))
-    } finally {
-      isBusy = false
-    }
-  }
-  const time: ClockTime = new ClockTime({ clock: yield* Clock.Clock, fork, isDue: catchUp, early: 0.5 })
+  const time = new RealTime(timers, (thrown) => Deferred.doneUnsafe(broken, Effect.die(thrown)))
+  yield* Effect.addFinalizer(() => Effect.sync(() => time.stop()))
   return { time, failure: Deferred.await(broken) }
 })
 

@@ -30,6 +30,9 @@ const betweenPlaces = 0.001
 /** How long after the beginning of a last request the next one begins at the earliest, in ms. */
 const betweenLast = 200
 
+/** A real timer may be so many ms late without putting the next request off. Otherwise a high rate would never be reached. */
+const timerSlack = 2
+
 /** All clients of a run. */
 export class Clients<Op extends Operation> {
   /** What they asked and how it ended, in the order in which it ended. */
@@ -122,24 +125,24 @@ export class Clients<Op extends Operation> {
    */
   work({ arrive }: Pick<Session<Op>, "arrive">, until: number): void {
     let turn = 0
-    const next = () => {
+    const next = (last: number) => {
       const { after, ask } = arrive()
-      const make = () => {
+      const make = (due: number) => {
         if (this.#time.now >= until) return
         const place = this.#freeFrom(turn)
         if (place === undefined) {
-          this.#whenFree = make
+          this.#whenFree = () => make(this.#time.now)
           return
         }
         this.#whenFree = constVoid
         turn = place + 1
         this.#performAt(place, ask, false, constVoid)
-        next()
+        next(Math.max(due, this.#time.now - timerSlack))
       }
-      const at = this.#time.now + after
-      if (at < until) this.#time.at(at, make)
+      const at = last + after
+      if (at < until) this.#time.at(at, () => make(at))
     }
-    next()
+    next(this.#time.now)
   }
 
   /**

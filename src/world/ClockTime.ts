@@ -14,27 +14,21 @@ export class ClockTime extends Time {
   readonly #start: bigint
   readonly #fork: (effect: Effect.Effect<void>) => void
   readonly #isDue: () => void
-  readonly #early: number
   readonly #due: Array<Event> = []
   /** The time of the latest event that was due. Timers may wake a little early, but no event sees a time before its own. */
   #least = 0
 
-  /**
-   * `fork` runs the effects that wait for time. `isDue` is called when there is an event to take. Events may happen `early` ms before
-   * their time: real timers count whole ms, and would always be late by half of one otherwise.
-   */
+  /** `fork` runs the effects that wait for time. `isDue` is called when there is an event to take. */
   constructor(options: {
     readonly clock: Clock.Clock
     readonly fork: (effect: Effect.Effect<void>) => void
     readonly isDue: () => void
-    readonly early?: number
   }) {
     super()
     this.#clock = options.clock
     this.#start = options.clock.monotonicTimeNanosUnsafe()
     this.#fork = options.fork
     this.#isDue = options.isDue
-    this.#early = options.early ?? 0
   }
 
   get now(): number {
@@ -53,7 +47,7 @@ export class ClockTime extends Time {
       this.#isDue()
     }
     // What woke early has not made time pass. Otherwise each event of a long chain would add to how far this is ahead of the clock.
-    const wait = time <= this.now ? 0 : time - this.#passed - this.#early
+    const wait = time <= this.now ? 0 : time - this.#passed
     if (wait > 0) this.#fork(Effect.map(this.#clock.sleep(Duration.millis(wait)), happen))
     else happen()
   }

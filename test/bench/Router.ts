@@ -33,25 +33,24 @@ const ask = (node: (typeof nodes)[number], body: object) => {
   node.child.stdin.write(`${JSON.stringify({ src: "c1", dest: node.name, body: { ...body, msg_id: id++ } })}\n`)
 }
 
-const work = (until: number) => {
+const work = (due: number, until: number): void => {
+  if (performance.now() < due) return void setTimeout(work, Math.round(due - performance.now()), due, until)
   const free = nodes.find(({ asked }) => asked === 0)
   if (free !== undefined) {
     nodes.push(...nodes.splice(nodes.indexOf(free), 1))
     ask(free, { type: "echo", echo: `Please echo ${id}` })
   }
   const wait = (Math.random() * 2000) / Number(rate)
-  if (performance.now() < until) {
-    // Timers count whole ms.
-    if (wait < 0.5) work(until)
-    else setTimeout(work, Math.round(wait), until)
-  } else {
+  // As in `test`, a timer that is late by 2 ms at most does not put the next request off.
+  if (performance.now() < until) work(Math.max(due, performance.now() - 2) + wait, until)
+  else {
     for (const { child } of nodes) child.kill("SIGKILL")
     console.log(JSON.stringify(taken))
   }
 }
 
 const begin = () => {
-  if (nodes.every(({ asked }) => asked === 0)) work(performance.now() + Number(duration))
+  if (nodes.every(({ asked }) => asked === 0)) work(performance.now(), performance.now() + Number(duration))
   else setTimeout(begin, 10)
 }
 

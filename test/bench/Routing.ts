@@ -1,6 +1,6 @@
 /**
  * What the network of `test` adds to the answers of nodes that answer at once, beside a bare router. Both ask the same nodes for an
- * echo, 25 of them, a thousand times a second.
+ * echo, 25 of them, a thousand times a second, for as long as an exercise takes.
  */
 import { execFileSync } from "node:child_process"
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
@@ -11,7 +11,7 @@ import * as Schema from "effect/Schema"
 import { quantiles } from "../../src/judge/Quantiles.ts"
 import type { Figure } from "./Figure.ts"
 
-const [nodes, rate, seconds] = [25, 1000, 5]
+const [nodes, rate, seconds] = [25, 1000, 20]
 
 const decodeTimes = Schema.decodeSync(Schema.fromJsonString(Schema.Array(Schema.Finite)))
 

@@ -19,27 +19,6 @@ it.effect("an event whose timer wakes too early sees its own time, and so does w
   })
 )
 
-it.effect("an event that is due in less than half a ms of a real timer happens now, and others are rounded", () =>
-  Effect.gen(function* () {
-    const slept: Array<number> = []
-    const clock = {
-      ...(yield* Clock.Clock),
-      monotonicTimeNanosUnsafe: () => 0n,
-      sleep: (duration: Duration.Duration) => Effect.sync(() => void slept.push(Duration.toMillis(duration)))
-    }
-    const time: ClockTime = new ClockTime({
-      clock,
-      fork: Effect.runSync,
-      isDue: () => time.take()?.run(),
-      early: 0.5
-    })
-    time.at(0.4, constVoid)
-    assert.deepStrictEqual([slept, time.now], [[], 0.4])
-    time.at(12.5, constVoid)
-    assert.strictEqual(Math.ceil(slept[0] ?? 0), 12)
-  })
-)
-
 it.effect("timers that wake a little early do not let a long chain of events run ahead of the clock", () =>
   Effect.gen(function* () {
     let passed = 0
@@ -50,7 +29,7 @@ it.effect("timers that wake a little early do not let a long chain of events run
       sleep: (duration: Duration.Duration) =>
         Effect.sync(() => void (passed += Math.trunc(Duration.toMillis(duration))))
     }
-    const time: ClockTime = new ClockTime({ clock, fork: Effect.runSync, isDue: constVoid, early: 0.5 })
+    const time: ClockTime = new ClockTime({ clock, fork: Effect.runSync, isDue: constVoid })
     for (let count = 0; count < 1000; count++) {
       time.after(2.4, constVoid)
       time.take()?.run()
