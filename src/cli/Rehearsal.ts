@@ -5,6 +5,7 @@
  * their first meeting at the same moment. Where they share a machine, that meeting would be late, and hosts would wait too long in
  * many that follow. Under Maelstrom a node wakes with `topology`, before clients begin.
  */
+import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -26,6 +27,8 @@ const names = Array.from({ length: 25 }, (_, place) => `n${place}`)
 const scenes = (meeting: number) =>
   [
     [
+      // With a single host, the stand-in might be that one.
+      { type: "configure", hosts: 2 },
       { type: "gossip", messages: [1], meeting, wait: 0, needed: 1, ago: 1, count: 0, sum: 0 },
       { type: "broadcast", message: 2 },
       { type: "read" }
@@ -58,7 +61,7 @@ export const play = Effect.gen(function* () {
   return printed
 })
 
-/** The part of a node that gets it ready for its peers. */
+/** The part of a node that gets it ready for its peers. It also puts off optimisation, for the whole process. */
 export const layer = Effect.gen(function* () {
   // `Self.identity` would warn of a node that sleeps for long.
   yield* Deferred.await((yield* Self.Self).awake)
@@ -66,7 +69,7 @@ export const layer = Effect.gen(function* () {
   if (nodes.length > 1) yield* Effect.andThen(Optimiser.putOff, play)
 }).pipe(
   Effect.orDie,
-  Effect.catchDefect((thrown) => Effect.logError("a defect in the rehearsal", thrown)),
+  Effect.catchDefect((thrown) => Effect.logError("a defect in the rehearsal", Cause.die(thrown))),
   Effect.forkScoped,
   Layer.effectDiscard
 )

@@ -132,7 +132,10 @@ const updating: Kind = { isQuery: false, isUndone: (code) => definite.has(code) 
 const attempting: Kind = { isQuery: false, isUndone: constFalse }
 const querying: Kind = { isQuery: true, isUndone: constTrue }
 
-/** The ending is assigned to this. A spread would give every operation a hidden class of its own, and make every look at one slow. */
+/**
+ * An operation without its ending. Add that by `Object.assign`: a spread would give every operation a hidden class of its own, and
+ * make every look at one slow.
+ */
 const invocation = <Request extends Message.Tagged>(
   request: Request,
   isQuery: boolean,

@@ -3,19 +3,25 @@ import * as Effect from "effect/Effect"
 import * as Logger from "effect/Logger"
 import * as Metric from "effect/Metric"
 import * as References from "effect/References"
+import * as TestClock from "effect/testing/TestClock"
 import * as Rehearsal from "../../src/cli/Rehearsal.ts"
 import * as Journal from "../../src/node/Journal.ts"
 import * as Metrics from "../../src/node/Metrics.ts"
 
-it.effect("a rehearsal prints a forward, an arrival, a list and the answers to clients, and no error", () =>
-  Effect.gen(function* () {
-    const printed = (yield* Rehearsal.play).join("\n")
-    assert.match(printed, /"gossip", "messages": \[1\], "msg_id"/)
-    assert.match(printed, /"meeting": \d+, "msg_id"/)
-    assert.match(printed, /"meeting": \d+, "wait"/)
-    assert.match(printed, /broadcast_ok.*read_ok/s)
-    assert.notInclude(printed, "error")
-  })
+it.effect(
+  "a rehearsal prints a forward, an arrival, a list and the answers to clients, and no error, whoever hosts at the time",
+  () =>
+    Effect.gen(function* () {
+      for (let turn = 0; turn < 60; turn++) {
+        yield* TestClock.adjust(470)
+        const printed = (yield* Rehearsal.play).join("\n")
+        assert.match(printed, /"gossip", "messages": \[1\], "msg_id"/)
+        assert.match(printed, /"meeting": \d+, "msg_id"/)
+        assert.match(printed, /"meeting": \d+, "wait"/)
+        assert.match(printed, /broadcast_ok.*read_ok/s)
+        assert.notInclude(printed, "error")
+      }
+    })
 )
 
 it.effect("a rehearsal leaves nothing in the journal, the counters or the log of its node", () =>

@@ -8,16 +8,16 @@ import { Clients } from "../../src/world/Clients.ts"
 /** Real time on a clock that the test moves. `wake` lets the timers go off at a time, whatever they were set for. */
 const make = () => {
   let now = 0
-  const timers = new Set<() => void>()
+  const timers = new Map<() => void, number>()
   const thrown: Array<unknown> = []
-  const set = (_: number, wake: () => void) => {
+  const set = (ms: number, wake: () => void) => {
     const timer = () => timers.delete(timer) && wake()
-    timers.add(timer)
+    timers.set(timer, ms)
     return () => timers.delete(timer)
   }
   const wake = (at: number) => {
     now = at
-    for (const timer of Array.from(timers)) timer()
+    for (const timer of Array.from(timers.keys())) timer()
   }
   return { time: new RealTime({ now: () => now, set }, (one) => thrown.push(one)), timers, thrown, wake }
 }
@@ -32,7 +32,7 @@ it("a real timer that wakes early neither runs its event nor moves the time ahea
   assert.deepStrictEqual(seen, [2.5])
 })
 
-it("events in real time share one timer, and happen in their order, one after the other", () => {
+it("events that wait in real time share the timer of the earliest, and happen in their order, one after the other", () => {
   const { time, timers, wake } = make()
   const seen: Array<string> = []
   time.at(30, () => seen.push("second"))
@@ -40,7 +40,7 @@ it("events in real time share one timer, and happen in their order, one after th
     time.after(0, () => seen.push("third"))
     seen.push("first")
   })
-  assert.strictEqual(timers.size, 1)
+  assert.deepStrictEqual([...timers.values()], [20])
   wake(30)
   assert.deepStrictEqual([seen, timers.size], [["first", "second", "third"], 0])
 })
