@@ -1,8 +1,8 @@
 /**
  * Time that passes by itself: whatever is due happens at once, one thing after the other.
  *
- * Nothing happens before its time, and the time is always the clock's, because latencies are read off it. All events share one timer:
- * every request leaves one behind for the seconds that its client would wait.
+ * Nothing happens before its time, and the time is always the clock's, because latencies are read off it. All events share one timer,
+ * because thousands of them wait at once: the timeout of each request stays until its time, even if the answer has come.
  */
 import { EventQueue } from "../world/EventQueue.ts"
 import { type Event, Time } from "../world/Time.ts"

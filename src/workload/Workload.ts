@@ -278,12 +278,12 @@ export const leave = <Request extends Message.Tagged>(
       isRequest(request)
         ? {
             body: Compiled.encode(schema)(request),
-            conclude: (circumstances) => ({
-              ...invocation(request, true, circumstances),
-              ending: "info",
-              reply: undefined,
-              reason: left
-            }),
+            conclude: (circumstances) =>
+              Object.assign(invocation(request, true, circumstances), {
+                ending: "info",
+                reply: undefined,
+                reason: left
+              } as const),
             leaves: true
           }
         : undefined,
