@@ -23,7 +23,7 @@ export const slowest = 32
  * After how many of the shortest intervals without a word from any peer a node may be cut off. At the slowest pace chance alone
  * lets a node hear nothing for four of its intervals one time in 55, and for eight one time in 3,000.
  */
-const silence = 8 * slowest
+export const silence = 8 * slowest
 
 /** The quickest pace, from `now` on; `base` is its interval. */
 export const quick = (now: number, base: number): Pace => ({ factor: 1, due: now + base, heard: now })

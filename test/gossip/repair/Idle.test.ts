@@ -17,28 +17,34 @@ describe("an idle cluster", () => {
   it.live.each([
     { how: "meetings", settings: Settings.defaults },
     { how: "no meetings", settings: { ...Settings.defaults, meeting_ms: 0 } }
-  ])("with $how, each of 25 idle nodes compares itself only at the slowest pace after a few minutes", ({ settings }) =>
-    Effect.gen(function* () {
-      const parts = Gossip.Gossip.layerNoDeps.pipe(Layer.provide([Peers.layer, Settings.Settings.layer(settings)]))
-      for (const seed of [1, 2, 3]) {
-        const scenario = {
-          ...Scenario.defaults,
-          node_count: 25,
-          latency: 50,
-          time_limit: 1000,
-          quiet: 30 * minute,
-          seed
+  ])(
+    "with $how, each of 25 idle nodes compares itself only at the slowest pace after a few minutes, unless it seems cut off",
+    ({ settings }) =>
+      Effect.gen(function* () {
+        const parts = Gossip.Gossip.layerNoDeps.pipe(Layer.provide([Peers.layer, Settings.Settings.layer(settings)]))
+        for (const seed of [1, 2, 3]) {
+          const scenario = {
+            ...Scenario.defaults,
+            node_count: 25,
+            latency: 50,
+            time_limit: 1000,
+            quiet: 30 * minute,
+            seed
+          }
+          const { nodes, transmissions } = yield* Simulation.run({ scenario, parts })
+          const slowest = Pace.slowest * settings.repair_interval_ms
+          const most = Math.ceil((25 * minute) / slowest)
+          const late = transmissions.filter(({ sent, type }) => type === "gossip" && sent > 6 * minute)
+          assert.isAtMost(late.length, 1.1 * most * nodes.length, `seed ${seed}`)
+          // In so long a time chance leaves a node without a word now and then.
+          const silence = Pace.silence * settings.repair_interval_ms
+          for (const node of nodes) {
+            const heard = transmissions.filter(({ dest }) => dest === node).map(({ sent }) => sent + scenario.latency)
+            const hasHeard = (at: number) => heard.some((time) => time < at && at - time < silence)
+            const sent = late.filter(({ sent: at, src }) => src === node && hasHeard(at))
+            assert.isAtMost(sent.length, most, `${node}, seed ${seed}`)
+          }
         }
-        const { nodes, transmissions } = yield* Simulation.run({ scenario, parts })
-        const slowest = Pace.slowest * settings.repair_interval_ms
-        const most = Math.ceil((25 * minute) / slowest)
-        for (const node of nodes) {
-          const sent = transmissions.filter(
-            ({ sent: at, src, type }) => type === "gossip" && src === node && at > 6 * minute
-          )
-          assert.isAtMost(sent.length, most, `${node}, seed ${seed}`)
-        }
-      }
-    })
+      })
   )
 })
