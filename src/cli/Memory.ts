@@ -14,16 +14,23 @@ import { UsageError } from "./Process.ts"
 /** What each takes, in bytes, measured in runs of the workload broadcast with 5 to 2,000 nodes. */
 const bytes = { node: 60_000, request: 1000, message: 350, valueAtNode: 15 }
 
+type Forwarding = Pick<Settings.SettingsShape, "fanout" | "meeting_ms">
+
+/** How many messages forward a value: one for half of the nodes, unless its meeting begins first. Meetings tell many values at once. */
+const forwards = ({ fanout, meeting_ms }: Forwarding, nodes: number, latency: number): number => {
+  const hops = meeting_ms === 0 || latency === 0 ? nodes : 1 + meeting_ms / 2 / latency
+  return Math.min(nodes / 2, fanout ** hops)
+}
+
 /** How many bytes a run takes at least, on nodes with these settings of gossip; undefined if they do not gossip. */
 export const needed = (
-  { node_count, rate, time_limit }: Pick<Scenario.Scenario, "node_count" | "rate" | "time_limit">,
-  settings: Pick<Settings.SettingsShape, "fanout"> | undefined
+  { latency, node_count, rate, time_limit }: Pick<Scenario.Scenario, "latency" | "node_count" | "rate" | "time_limit">,
+  settings: Forwarding | undefined
 ): number => {
   const made = (rate * time_limit) / 1000
   const requests = made + node_count
   const values = settings === undefined ? 0 : made / 2
-  // Of the nodes that learn a value, at least half are told by a message for it alone. Meetings tell many values at once.
-  const forwarded = settings?.fanout === 0 ? 0 : (values * node_count) / 2
+  const forwarded = settings === undefined ? 0 : values * forwards(settings, node_count, latency)
   return (
     bytes.node * node_count +
     bytes.request * requests +

@@ -35,7 +35,7 @@ const scenes = (meeting: number) =>
     ],
     [
       { type: "configure", fanout: 2 },
-      { type: "gossip", messages: [1] },
+      { type: "gossip", messages: [1], until: meeting + 60_000 },
       { type: "gossip", messages: [1, 2], meeting }
     ]
   ].map((bodies) =>

@@ -107,9 +107,9 @@ const transition = Request.match({
     ],
   gossip: matchGossip({
     forward:
-      ({ values }): Transition =>
+      (message): Transition =>
       (state, { from }, env) =>
-        Forwarding.relay(AntiEntropy.heard(state), values, from, env),
+        Forwarding.relay(AntiEntropy.heard(state), message, from, env),
     arrival: Meetings.arrival,
     list: Meetings.list,
     compare:

@@ -33,8 +33,14 @@ const Millis = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 * M
 /** What was confirmed at the sender up to a time. */
 const Confirmed = Schema.Struct({ up_to: Time, ...Digest.fields })
 
-/** New values, to be stored and forwarded. A peer written by others says no more than this. */
-const Forward = Schema.Struct({ type: Schema.tag("gossip"), kind: Schema.tag("forward"), values: Values })
+/** New values, to be stored and forwarded. A peer written by others says no more than the values. */
+const Forward = Schema.Struct({
+  type: Schema.tag("gossip"),
+  kind: Schema.tag("forward"),
+  values: Values,
+  /** When their meeting begins, from which on they are only stored; undefined if forwarding does not end. */
+  until: Schema.optional(Time)
+})
 
 /** Values that the sender brings to a meeting. The receiver is its host. */
 const Arrival = Schema.Struct({
@@ -74,6 +80,7 @@ const GossipBody = Message.body("gossip", {
   messages: Schema.optionalKey(Values),
   /** A single value, from peers written by others. */
   message: Schema.optionalKey(Value),
+  until: Schema.optionalKey(Time),
   meeting: Schema.optionalKey(Time),
   wait: Schema.optionalKey(Millis),
   needed: Schema.optionalKey(Millis),
@@ -90,7 +97,7 @@ const GossipBody = Message.body("gossip", {
 )
 
 const decodeGossip = (body: typeof GossipBody.Type): typeof GossipVariant.Type => {
-  const { ago, confirmed, count, meeting, message, messages = [], needed, sum, wait } = body
+  const { ago, confirmed, count, meeting, message, messages = [], needed, sum, until, wait } = body
   const values = message === undefined ? messages : [...messages, message]
   if (meeting !== undefined) {
     if (wait === undefined) return { type: "gossip", kind: "arrival", values, meeting, needed }
@@ -99,13 +106,17 @@ const decodeGossip = (body: typeof GossipBody.Type): typeof GossipVariant.Type =
   }
   return confirmed !== undefined && values.length === 0
     ? { type: "gossip", kind: "compare", confirmed }
-    : { type: "gossip", kind: "forward", values }
+    : { type: "gossip", kind: "forward", values, ...(until === undefined ? {} : { until }) }
 }
 
 type GossipOnWire = typeof GossipBody.Type
 
 const encodeGossip = GossipVariant.match({
-  forward: ({ type, values }): GossipOnWire => ({ type, messages: values }),
+  forward: ({ type, until, values }): GossipOnWire => ({
+    type,
+    messages: values,
+    ...(until === undefined ? {} : { until })
+  }),
   arrival: ({ meeting, needed, type, values }): GossipOnWire => ({
     type,
     messages: values,
@@ -135,6 +146,8 @@ export const Gossip = GossipBody.pipe(
 )
 /** Values from a peer. */
 export type Gossip = typeof Gossip.Type
+/** A `gossip` of kind `forward`. */
+export type Forward = typeof Forward.Type
 /** A `gossip` of kind `arrival`. */
 export type Arrival = typeof Arrival.Type
 /** A `gossip` of kind `list`. */

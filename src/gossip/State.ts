@@ -112,6 +112,8 @@ export interface Unforwarded {
   readonly to: number
   /** The peer that has brought them; undefined if it was a client. */
   readonly sender: NodeId | undefined
+  /** When forwarding ends, in ms of the meeting clock; infinite if it does not. */
+  readonly until: number
 }
 
 /** What a node knows and how it spreads it. */

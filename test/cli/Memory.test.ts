@@ -9,14 +9,14 @@ import { live } from "../process/Executable.ts"
 import { run } from "./CommandLine.ts"
 
 const GB = 1e9
-const scenario = { node_count: 5, rate: 1000, time_limit: 50_000 }
+const scenario = { latency: 10, node_count: 5, rate: 1000, time_limit: 50_000 }
 const { default: forwarding, fast } = Settings.profiles
 
 describe("memory", () => {
   it("no run is said to need more memory than it took when it was measured", () => {
     assert.isBelow(Memory.needed(scenario, fast), 0.41 * GB)
     assert.isBelow(Memory.needed({ ...scenario, time_limit: 200_000 }, fast), 0.81 * GB)
-    assert.isBelow(Memory.needed({ node_count: 10_000, rate: 5, time_limit: 2000 }, fast), 0.98 * GB)
+    assert.isBelow(Memory.needed({ latency: 100, node_count: 10_000, rate: 5, time_limit: 2000 }, fast), 0.98 * GB)
   })
 
   it("a run takes more memory with more nodes, more requests, and forwarding", () => {
@@ -25,6 +25,13 @@ describe("memory", () => {
     assert.isAbove(Memory.needed({ ...scenario, rate: 1001 }, fast), least)
     assert.isAbove(Memory.needed(scenario, forwarding), least)
     assert.isBelow(Memory.needed(scenario, undefined), least)
+  })
+
+  it("a large run takes less memory where meetings end forwarding after few hops", () => {
+    const large = { ...scenario, node_count: 1000, latency: 100 }
+    const endless = Memory.needed(large, { ...forwarding, meeting_ms: 0 })
+    assert.isBelow(Memory.needed(large, forwarding), endless / 5)
+    assert.strictEqual(Memory.needed({ ...large, latency: 0 }, forwarding), endless)
   })
 
   it.live.each([

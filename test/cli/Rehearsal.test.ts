@@ -15,7 +15,7 @@ it.effect(
       for (let turn = 0; turn < 60; turn++) {
         yield* TestClock.adjust(470)
         const printed = (yield* Rehearsal.play).join("\n")
-        assert.match(printed, /"gossip", "messages": \[1\], "msg_id"/)
+        assert.match(printed, /"gossip", "messages": \[1\], "until": \d+, "msg_id"/)
         assert.match(printed, /"meeting": \d+, "msg_id"/)
         assert.match(printed, /"meeting": \d+, "wait"/)
         assert.match(printed, /broadcast_ok.*read_ok/s)

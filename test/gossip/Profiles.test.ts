@@ -16,7 +16,7 @@ const runsOfDefault = Effect.runSync(Effect.cached(runsOf("default", 1)))
 
 describe("in the standard run nothing is lost, everybody is silent soon, and the profile", () => {
   it.live.each([
-    { profile: "default", messages: 11, median: 300, slowest: 450, runs: runsOfDefault },
+    { profile: "default", messages: 4, median: 300, slowest: 450, runs: runsOfDefault },
     { profile: "fast", messages: 1, median: 400, slowest: 600, runs: runsOf("fast", 7) },
     { profile: "frugal", messages: 0.33, median: 1000, slowest: 2000, runs: runsOf("frugal", 3) }
   ] as const)(
@@ -34,13 +34,13 @@ describe("in the standard run nothing is lost, everybody is silent soon, and the
 })
 
 it.live(
-  "in the standard run the meetings of default alone are sooner than with forwarding, for a quarter of the messages",
+  "in the standard run the meetings of default alone are sooner than with forwarding, for two thirds of the messages at most",
   () =>
     Effect.gen(function* () {
       const forwarding = Sample.of(yield* runsOfDefault)
       const meetings = yield* Sample.take({ settings: { fanout: 0 }, seeds: 5 })
       assert.isBelow(meetings.median.worst, forwarding.median.mean)
       assert.isBelow(meetings.slowest.mean, forwarding.slowest.mean)
-      assert.isBelow(meetings.messages.worst, forwarding.messages.mean / 4)
+      assert.isBelow(meetings.messages.worst, (2 / 3) * forwarding.messages.mean)
     })
 )

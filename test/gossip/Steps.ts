@@ -136,7 +136,7 @@ const draw = (kind: (typeof inputs)[number], state: State, now: number, random: 
     case "broadcast":
       return { type: kind, message: value() }
     case "forward":
-      return { type: "gossip", kind, values: values() }
+      return { type: "gossip", kind, values: values(), ...pick([{}, { until: meeting() }]) }
     case "arrival":
       return { type: "gossip", kind, values: values(), meeting: meeting(), needed: needed() }
     case "list": {

@@ -1,8 +1,9 @@
 /**
  * Forwarding at once: a value that is new to a node goes to a few random peers, who do the same.
  *
- * This is the gossip of the exercise. It reaches most nodes within a few latencies, and never all of them for sure: what it
- * misses is up to meetings and comparisons. A value already known is not forwarded again.
+ * This is the gossip of the exercise. It never reaches all nodes for sure: what it misses is up to meetings and comparisons.
+ * A value already known is not forwarded again. Nor is one whose meeting has begun: that tells everybody within two latencies, and
+ * the last hops are the ones that take most messages.
  *
  * Every exported function is a transition: (state, message, env) → (next state, outputs).
  */
@@ -10,10 +11,10 @@ import type { Env } from "../../node/Component.ts"
 import type { Output } from "../../node/Output.ts"
 import type { Broadcast } from "../../protocol/Broadcast.ts"
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Value } from "../../protocol/Value.ts"
 import * as Batches from "./Batches.ts"
 import * as Learning from "../known/Learning.ts"
-import { type Gossip, reply, send, type Sent } from "../Messages.ts"
+import * as MeetingClock from "../meetings/MeetingClock.ts"
+import { type Forward, type Gossip, reply, send, type Sent } from "../Messages.ts"
 import { counted, type State, type Step, type Transition, update } from "../State.ts"
 import * as Store from "../known/Store.ts"
 
@@ -37,16 +38,31 @@ export const sendTo = (state: State, nodes: ReadonlyArray<NodeId>, bodies: Reado
   return [counted(state, outputs.length), outputs]
 }
 
+/**
+ * Until when peers forward what this node is given now, in ms of the meeting clock: until it brings that to a meeting. Infinite if
+ * it cannot count on that meeting: it has not seen one work yet, or hosts do not wait for everybody.
+ */
+const endOfForwarding = (state: State, env: Env): number => {
+  const { clock, meetings, settings } = state
+  if (!Learning.meets(state, env) || meetings.wait === undefined || settings.attendance < 1) return Infinity
+  return Learning.meetingAfter(clock.time, -Infinity, settings.meeting_ms)
+}
+
 /** Notes that the latest values, from this place of the store on, are to be forwarded. */
-const note = (state: State, from: number, sender: NodeId | undefined, env: Env): State => {
+const note = (state: State, from: number, sender: NodeId | undefined, until: number, env: Env): State => {
   const { store, unforwarded } = state
-  if (from === store.size || fanoutOf(state, env) === 0) return state
+  if (from === store.size || until <= state.clock.time || fanoutOf(state, env) === 0) return state
   const last = unforwarded.at(-1)
   const isMore = last !== undefined && last.to === from && last.sender === sender
   return update(state, {
     unforwarded: isMore
-      ? unforwarded.with(unforwarded.length - 1, { from: last.from, to: store.size, sender })
-      : [...unforwarded, { from, to: store.size, sender }]
+      ? unforwarded.with(unforwarded.length - 1, {
+          from: last.from,
+          to: store.size,
+          sender,
+          until: Math.max(last.until, until)
+        })
+      : [...unforwarded, { from, to: store.size, sender, until }]
   })
 }
 
@@ -54,10 +70,11 @@ const note = (state: State, from: number, sender: NodeId | undefined, env: Env):
 export const forward = (before: State, env: Env): Step => {
   let state = update(before, { unforwarded: [] })
   const outputs: Array<Output<Sent>> = []
-  for (const { from, sender, to } of before.unforwarded) {
+  for (const { from, sender, to, until } of before.unforwarded) {
     const [peers, selection] = state.selection.take(fanoutOf(state, env), sender, env)
     const lists = Batches.deal(Store.slice(state.store, from, to), state.settings)
-    const bodies = lists.map((values): Gossip => ({ type: "gossip", kind: "forward", values }))
+    const end = until <= MeetingClock.horizon ? { until } : {}
+    const bodies = lists.map((values): Gossip => ({ type: "gossip", kind: "forward", values, ...end }))
     const [next, sent] = sendTo(update(state, { selection }), peers, bodies)
     state = next
     for (const output of sent) outputs.push(output)
@@ -78,19 +95,27 @@ export const broadcast =
     const learned = Learning.learn(before, [message], -Infinity, env)
     const { broadcasts, gossipSent } = learned.statistics
     const state = isPeer ? learned : update(learned, { statistics: { broadcasts: broadcasts + 1, gossipSent } })
-    return [note(state, before.store.size, isPeer ? from : undefined, env), acknowledged]
+    return [note(state, before.store.size, isPeer ? from : undefined, endOfForwarding(state, env), env), acknowledged]
   }
 
 /**
  * Stores and forwards values from peers. If peers forward at once, whoever was first will bring them to the next meeting, so
  * this node does so only if no host lists them in time.
  */
-export const relay = (before: State, values: ReadonlyArray<Value>, from: NodeId, env: Env): Step => {
+export const relay = (
+  before: State,
+  { until = Infinity, values }: Pick<Forward, "until" | "values">,
+  from: NodeId,
+  env: Env
+): Step => {
   const { fanout, meeting_ms } = before.settings
+  const meets = Learning.meets(before, env)
   const next =
-    fanout > 0 && Learning.meets(before, env)
+    fanout > 0 && meets
       ? Learning.answerBy(before, Learning.meetingAfter(before.clock.time, -Infinity, meeting_ms))
       : -Infinity
   const state = Learning.learn(before, values, next, env)
-  return [note(state, before.store.size, from, env), Learning.duplicates(values, before, state)]
+  // A node that does not meet may be the only way to nodes that no list reaches.
+  const noted = note(state, before.store.size, from, meets ? until : Infinity, env)
+  return [noted, Learning.duplicates(values, before, state)]
 }

@@ -184,7 +184,7 @@ export const arrival =
   (message: Arrival): Transition =>
   (received, { from }, env) => {
     const { meeting: begin, values } = message
-    if (!Learning.meets(received, env)) return Forwarding.relay(received, values, from, env)
+    if (!Learning.meets(received, env)) return Forwarding.relay(received, { values }, from, env)
     const before = sentAt(AntiEntropy.heard(received), begin)
     const lateness = before.clock.time - begin
     const meeting = meetingOf(before, begin, lateness)

@@ -273,7 +273,7 @@ export const repair =
     const { messages, want } = message
     const before = heard(received)
     if (!Learning.meets(before, env)) {
-      const [relayed, counts] = Forwarding.relay(before, messages, peer, env)
+      const [relayed, counts] = Forwarding.relay(before, { values: messages }, peer, env)
       const [granted, grants] = grant(relayed, want, peer)
       return [granted, [...counts, ...grants]]
     }
