@@ -1,5 +1,5 @@
 /**
- * When V8 optimises the code of a node.
+ * When V8 optimises the code of a node, or of `test` once that is warm.
  *
  * Node 20 does so early. At the load of an exercise that takes a tenth of a node's processor time, which it never wins back, and all
  * nodes of a machine do it in the same second. Code that is really hot is still optimised if it has to run sixteen times as long first.

@@ -33,6 +33,7 @@ import * as NodeLogs from "./NodeLogs.ts"
 import * as Process from "./Process.ts"
 import * as Runs from "./Runs.ts"
 import * as ScenarioFlags from "./ScenarioFlags.ts"
+import * as WarmUp from "./WarmUp.ts"
 
 const { defaults } = Scenario
 const { shared } = ScenarioFlags
@@ -287,6 +288,7 @@ export const test = Command.make(
         }
       }
       if (folder !== undefined) yield* Folder.prepare(folder, force)
+      yield* WarmUp.before(rate)
       return yield* Runs.execute(trial, {
         command: command(given.seed, [["runs", runs]]),
         folder,

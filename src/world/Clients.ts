@@ -24,6 +24,11 @@ interface Client {
   lastId: number
 }
 
+/** Ends a request unless it has ended. This waits long after most answers, so it must not keep the request in memory. */
+const giveUp = (client: Client, id: Message.MessageId) => (): void => {
+  if (client.pending?.id === id) client.pending.settle(undefined)
+}
+
 // The last requests start a little apart, in ms, because the verdict may depend on which of two was later.
 const betweenPlaces = 0.001
 
@@ -259,13 +264,12 @@ export class Clients<Op extends Operation> {
     timeout = this.#timeout
   ): void {
     const settle = (reply: Wire.RawBody | undefined) => {
-      if (client.pending !== pending) return
       client.pending = undefined
       done(reply)
     }
-    const pending = { id: client.lastId + 1, settle }
-    client.pending = pending
-    this.#time.after(timeout, () => settle(undefined))
+    const id = client.lastId + 1
+    client.pending = { id, settle }
+    this.#time.after(timeout, giveUp(client, id))
     this.#post(client, body)
   }
 
