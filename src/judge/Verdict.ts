@@ -169,7 +169,7 @@ const defectiveness = ([first, ...others]: ReadonlyArray<Defect>): ReadonlyArray
 
 /** Says which nodes are read no more, because they wrote to somebody who was not there, or as somebody else. */
 const silenced = ({ operations, silences = [] }: Pick<History, "operations" | "silences">): ReadonlyArray<string> =>
-  silences.map(({ at, dest, node, src, type }) => {
+  silences.map(({ at, dest, line, node, src, type }) => {
     const unanswered = operations.find(({ client, ending }) => client === dest && ending !== "ok")
     const whom =
       src !== undefined
@@ -177,7 +177,8 @@ const silenced = ({ operations, silences = [] }: Pick<History, "operations" | "s
         : unanswered === undefined
           ? `to ${dest}, whom nobody has`
           : `to ${dest}, who had left after ${number(unanswered.completed)} ms without an answer`
-    return `${node} wrote ${type} ${whom}, after ${number(at)} ms; nothing that it wrote later was read`
+    const where = line === undefined ? "" : `, in line ${number(line)} of its output`
+    return `${node} wrote ${type} ${whom}, after ${number(at)} ms${where}; nothing that it wrote later was read`
   })
 
 /** Says which nodes could not go on. */

@@ -22,7 +22,7 @@ const reasonOf = ({ reason }: Lines.Unreadable): string => reason.replace(/, ("|
 const members = new Set(["src", "dest", "body", "id"])
 
 /** Reads a line; says why it is no message, if it is none. */
-const read = (line: Lines.Line): Result.Result<Frame, string> => {
+const read = (line: Lines.Line, place: number): Result.Result<Frame, string> => {
   if (!Predicate.isString(line)) return Result.fail(`it is ${line.reason}`)
   if (line.trim() === "") return Result.fail("it is empty")
   const envelope = Wire.envelope(line)
@@ -32,7 +32,13 @@ const read = (line: Lines.Line): Result.Result<Frame, string> => {
   if (stranger !== undefined) {
     return Result.fail(`${quote(line)} has ${stranger} beside src, dest and body, but only the body may have more`)
   }
-  return Result.succeed({ src, dest, type: Predicate.isString(body["type"]) ? body["type"] : "", text: line })
+  return Result.succeed({
+    src,
+    dest,
+    type: Predicate.isString(body["type"]) ? body["type"] : "",
+    text: line,
+    line: place
+  })
 }
 
 /** What a message takes besides its text, in bytes. */
@@ -92,7 +98,7 @@ export class Output {
     for (const line of lines) {
       if (!this.#isOpen) return
       const place = ++this.#count
-      const frame = read(line)
+      const frame = read(line, place)
       if (Result.isFailure(frame))
         return this.#stop(`printed what is no message, line ${Words.number(place)}: ${frame.failure}`)
       this.#allowance.left -= frame.success.text.length + perMessage

@@ -191,6 +191,8 @@ export interface Silence {
   readonly type: string
   /** The name that the node gave itself, if it is that one which nobody has. */
   readonly src?: NodeId
+  /** Which line of its output the message is, from 1 on, if the node is an executable. */
+  readonly line?: number
 }
 
 /**

@@ -22,6 +22,8 @@ export interface Frame {
   readonly type: string
   /** The line, without its line feed. */
   readonly text: string
+  /** Which line of its output that is, from 1 on, if an executable has printed it. */
+  readonly line?: number
 }
 
 /** Where messages wait until they are due. */
@@ -125,10 +127,17 @@ export class Network<P extends Post = Post> implements Carrier {
   }
 
   #silence(frame: Frame, node: NodeId, isSenderKnown: boolean): void {
-    const { dest, src, type } = frame
+    const { dest, line, src, type } = frame
     const at = this.time.now
     this.#silent.add(node)
-    this.silences.push({ node, at, dest, type, ...(isSenderKnown ? {} : { src }) })
+    this.silences.push({
+      node,
+      at,
+      dest,
+      type,
+      ...(isSenderKnown ? {} : { src }),
+      ...(line === undefined ? {} : { line })
+    })
     this.#record(frame, node, { _tag: "Dropped", at, why: "nobody" })
   }
 

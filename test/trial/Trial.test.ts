@@ -101,8 +101,11 @@ describe("a trial", () => {
   )
 
   it.live.each([
-    { file: "late.cjs", says: /^n\d wrote echo_ok to c\d+, who had left after [\d,]+ ms without an answer/ },
-    { file: "astray.cjs", says: /^n\d wrote echo_ok to nobody, whom nobody has/ }
+    {
+      file: "late.cjs",
+      says: /^n\d wrote echo_ok to c\d+, who had left after [\d,]+ ms without an answer, .* in line 2 of/
+    },
+    { file: "astray.cjs", says: /^n\d wrote echo_ok to nobody, whom nobody has, .* in line 2 of/ }
   ])(
     "the node $file, which writes to a name that nobody has, is read no more, and no request succeeds",
     ({ file, says }) =>
