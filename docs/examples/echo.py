@@ -21,15 +21,10 @@ def echo(body):
     return {"type": "echo_ok", "echo": body["echo"]}
 
 
-def unknown(body):
-    return {"type": "error", "code": 10, "text": f"unknown type {body['type']}"}
-
-
 handlers = {"init": init, "echo": echo}
-
 for line in sys.stdin:
     message = json.loads(line)
-    request = message["body"]
-    reply = handlers.get(request["type"], unknown)(request)
+    request, kind = message["body"], message["body"]["type"]
+    reply = handlers[kind](request) if kind in handlers else {"type": "error", "code": 10, "text": f"unknown type {kind}"}
     if "msg_id" in request:  # Who sends none wants no answer.
         send(message["src"], {**reply, "in_reply_to": request["msg_id"]})
