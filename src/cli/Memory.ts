@@ -16,9 +16,11 @@ const bytes = { node: 60_000, request: 1000, message: 350, valueAtNode: 15 }
 
 type Forwarding = Pick<Settings.SettingsShape, "fanout" | "meeting_ms">
 
-/** How many messages forward a value: one for half of the nodes, unless its meeting begins first. Meetings tell many values at once. */
+/** How many messages forward a value: half as many as there are nodes, unless its meeting begins first. Meetings tell many values at once. */
 const forwards = ({ fanout, meeting_ms }: Forwarding, nodes: number, latency: number): number => {
-  const hops = meeting_ms === 0 || latency === 0 ? nodes : 1 + meeting_ms / 2 / latency
+  if (fanout === 0) return 0
+  if (meeting_ms === 0 || latency === 0) return nodes / 2
+  const hops = 1 + meeting_ms / 2 / latency
   return Math.min(nodes / 2, fanout ** hops)
 }
 

@@ -38,13 +38,16 @@ export const sendTo = (state: State, nodes: ReadonlyArray<NodeId>, bodies: Reado
   return [counted(state, outputs.length), outputs]
 }
 
+/** Without meetings, or without repair of the lists that are lost, forwarding may be a value's only way to a node. */
+const mayEnd = (state: State, env: Env): boolean => Learning.meets(state, env) && state.settings.repair_interval_ms > 0
+
 /**
  * Until when peers forward what this node is given now, in ms of the meeting clock: until it brings that to a meeting. Infinite if
  * it cannot count on that meeting: it has not seen one work yet, or hosts do not wait for everybody.
  */
 const endOfForwarding = (state: State, env: Env): number => {
   const { clock, meetings, settings } = state
-  if (!Learning.meets(state, env) || meetings.wait === undefined || settings.attendance < 1) return Infinity
+  if (!mayEnd(state, env) || meetings.wait === undefined || settings.attendance < 1) return Infinity
   return Learning.meetingAfter(clock.time, -Infinity, settings.meeting_ms)
 }
 
@@ -115,7 +118,6 @@ export const relay = (
       ? Learning.answerBy(before, Learning.meetingAfter(before.clock.time, -Infinity, meeting_ms))
       : -Infinity
   const state = Learning.learn(before, values, next, env)
-  // A node that does not meet may be the only way to nodes that no list reaches.
-  const noted = note(state, before.store.size, from, meets ? until : Infinity, env)
+  const noted = note(state, before.store.size, from, mayEnd(state, env) ? until : Infinity, env)
   return [noted, Learning.duplicates(values, before, state)]
 }

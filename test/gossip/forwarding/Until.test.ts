@@ -36,6 +36,7 @@ it.effect.each([
   { node: "has seen a meeting work", settings: {}, hasMet: true, until: 300 },
   { node: "has seen no meeting yet", settings: {}, hasMet: false, until: undefined },
   { node: "may come too late to hosts", settings: { attendance: 0.5 }, hasMet: true, until: undefined },
+  { node: "does not repair", settings: { repair_interval_ms: 0 }, hasMet: true, until: undefined },
   { node: "does not meet", settings: { meeting_ms: 0 }, hasMet: true, until: undefined }
 ])("a node that $node forwards a broadcast to two peers, with until $until", ({ hasMet, settings, until }) =>
   Effect.gen(function* () {
