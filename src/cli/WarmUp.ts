@@ -39,7 +39,7 @@ export const before = Effect.fnUntraced(function* (rate: number) {
       scenario: { ...defaults, node_count: 1, latency: 0, nemesis: [], rate: 20_000, time_limit, quiet: 0 }
     })
   )
-  // What is not compiled by now would be in the first seconds of the trial.
+  // V8 would otherwise optimise the rest in the first seconds of the trial.
   yield* Optimiser.putOff
   return histories.flatMap(({ operations }) => operations)
 })

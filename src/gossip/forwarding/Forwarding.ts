@@ -112,9 +112,8 @@ export const relay = (
   env: Env
 ): Step => {
   const { fanout, meeting_ms } = before.settings
-  const meets = Learning.meets(before, env)
   const next =
-    fanout > 0 && meets
+    fanout > 0 && Learning.meets(before, env)
       ? Learning.answerBy(before, Learning.meetingAfter(before.clock.time, -Infinity, meeting_ms))
       : -Infinity
   const state = Learning.learn(before, values, next, env)
