@@ -106,7 +106,8 @@ export const described = {
   node_count: nodeCount(),
   nodes: nodeNames(),
   time_limit: ScenarioFlags.numeric("time_limit", "For how many seconds clients work", usualTime),
-  rate: shared.rate,
+  // Maelstrom's chapter on Raft watches elections at rate 0.
+  rate: Flags.counted("rate", shared.rate.meaning, { ...Scenario.ranges.rate, minimum: 0 }, defaults.rate),
   concurrency: concurrency(),
   latency: shared.latency,
   latency_dist: shared.latency_dist,

@@ -297,7 +297,7 @@ export const verdictOf = (valid: boolean | "unknown", complete: boolean): string
 
 /** Why nobody can tell whether a run was valid. */
 const whyUnknown = ({ scenario }: Report.Report): string =>
-  scenario.time_limit === 0 ? "clients had no time" : "no answer shows it"
+  scenario.time_limit === 0 ? "clients had no time" : scenario.rate === 0 ? "the rate was 0" : "no answer shows it"
 
 /**
  * The lines that the command `simulate` prints of a run. They tell any other run as well: of nodes of your own, with a workload

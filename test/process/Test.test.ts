@@ -194,6 +194,16 @@ describe("test", () => {
     )
   )
 
+  it.live("--rate 0 runs the nodes without requests, as with Maelstrom", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, stdout } = yield* test("echo.cjs", "-w lin-kv --nodes a --time-limit 1 --rate 0")
+        assert.match(stdout, /^requests +none$/m)
+        assert.strictEqual(exitCode, 0)
+      })
+    )
+  )
+
   it.live("a command that says nothing of the program is refused, and so are impossible nodes", () =>
     live(
       Effect.gen(function* () {
