@@ -95,7 +95,7 @@ export interface General {
   readonly defect_count: number
   /** Each defect once, as it was noticed first. */
   readonly defects: ReadonlyArray<DistinctDefect>
-  /** What ended the run before its time. Left out: nothing did. */
+  /** What ended the run before its time, which is then neither valid nor complete. Left out: nothing did. */
   readonly failures?: ReadonlyArray<Failure>
   /** The last lines in the logs of nodes that could not go on, were not read any more, or answered nothing. */
   readonly logs?: Readonly<Record<NodeId, ReadonlyArray<string>>>
@@ -176,9 +176,9 @@ const silenced = ({ operations, silences = [] }: Pick<History, "operations" | "s
         ? `as ${src}, whom nobody has`
         : unanswered === undefined
           ? `to ${dest}, whom nobody has`
-          : `to ${dest}, who had left after ${number(unanswered.completed)} ms without an answer`
+          : `to ${dest}, who had left at ${number(unanswered.completed)} ms without an answer`
     const where = line === undefined ? "" : `, in line ${number(line)} of its output`
-    return `${node} wrote ${type} ${whom}, after ${number(at)} ms${where}; nothing that it wrote later was read`
+    return `${node} wrote ${type} ${whom}, at ${number(at)} ms${where}; nothing that it wrote later was read`
   })
 
 /** Says which nodes could not go on. */
@@ -238,6 +238,7 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   return {
     ...judgement,
     valid: defects.length + failures.length + unsuccessful.length > 0 ? false : judgement.valid,
+    complete: judgement.complete && failures.length === 0,
     problems: [
       ...failed(failures),
       ...unsuccessful,

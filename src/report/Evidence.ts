@@ -11,7 +11,7 @@ import type { Tagged } from "../protocol/Message.ts"
 import { areValues, key, type Value } from "../protocol/Value.ts"
 import * as Words from "../text/Words.ts"
 import { betweenServers, type History, left, type Operation, type Transmission } from "../world/History.ts"
-import { timedOut } from "../world/Unanswered.ts"
+import { firstLate, timedOut } from "../world/Unanswered.ts"
 import { explain } from "./Explain.ts"
 
 /** Something that went wrong, and what shows how. */
@@ -58,6 +58,16 @@ const astray = ({ transmissions }: History): ReadonlyArray<Evidence> => {
   return line === undefined
     ? []
     : [{ title: `the line after which ${line.by ?? line.src} was read no more:`, lines: [tell(line)] }]
+}
+
+/** The first answer that came too late, where that breaks no rule. Where it does, it has gone astray. */
+const late = (history: History): ReadonlyArray<Evidence> => {
+  const found = firstLate(history)
+  if (found === undefined || found.answer.fate._tag === "Dropped") return []
+  const { answer, request } = found
+  const where = answer.line === undefined ? "" : `, in line ${Words.number(answer.line)} of its output`
+  const title = `${answer.by ?? answer.src} answered too late, after ${ms(answer.sent - request.sent)}${where}:`
+  return [{ title, lines: [tell(request), tell(answer)] }]
 }
 
 /** A request, and what its client was told while it waited. */
@@ -188,6 +198,8 @@ export const evidence = (report: Report.Report): ReadonlyArray<Evidence> => {
   const isBegun = verdict.ops > 0
   return [
     ...lastWords(history),
-    ...(isBegun ? [...unsuccessful(history), ...mute(history), ...astray(history), ...values(report)] : [])
+    ...(isBegun
+      ? [...unsuccessful(history), ...mute(history), ...late(history), ...astray(history), ...values(report)]
+      : [])
   ]
 }

@@ -150,7 +150,7 @@ export class Network<P extends Post = Post> implements Carrier {
     if (!isLost) this.post.put(transmission, now + delay)
   }
 
-  #record({ dest, src, text, type }: Frame, by: NodeId, fate: Fate): Transmission {
+  #record({ dest, line, src, text, type }: Frame, by: NodeId, fate: Fate): Transmission {
     // V8 keeps a joined text as its parts until the text is read. Counting the bytes reads it, which frees the parts now
     // instead of when the message is delivered.
     const bytes = byteLength(text) + 1
@@ -163,7 +163,8 @@ export class Network<P extends Post = Post> implements Carrier {
       bytes,
       sent: this.time.now,
       fate,
-      ...(by === src ? {} : { by })
+      ...(by === src ? {} : { by }),
+      ...(line === undefined ? {} : { line })
     }
     this.transmissions.push(transmission)
     return transmission

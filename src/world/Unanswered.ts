@@ -45,3 +45,21 @@ export const insteadOf = (
   )
   return request === undefined ? undefined : instead(history, request)
 }
+
+/** The first answer that was written after its client had given up, and the request that it answers. */
+export const firstLate = ({
+  operations,
+  transmissions
+}: Pick<History, "operations" | "transmissions">): { request: Transmission; answer: Transmission } | undefined => {
+  const gaveUp = new Map(
+    operations.flatMap(({ client, completed, reason }) => (reason === timedOut ? [[client, completed]] : []))
+  )
+  // A client that gives up asks nothing more, so it has waited in vain for its last request.
+  const requests = new Map(transmissions.filter(({ src }) => gaveUp.has(src)).map((one) => [one.src, one]))
+  for (const answer of transmissions) {
+    const request = requests.get(answer.dest)
+    if (request === undefined || answer.sent < (gaveUp.get(answer.dest) ?? 0)) continue
+    if (bodyOf(answer)["in_reply_to"] === bodyOf(request)["msg_id"]) return { request, answer }
+  }
+  return undefined
+}

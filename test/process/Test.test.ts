@@ -93,9 +93,18 @@ describe("test", () => {
       Effect.gen(function* () {
         const { exitCode, stdout } = yield* test("late.cjs", "-w echo --node-count 1 --rate 20 --time-limit 7 -- 6000")
         assert.include(stdout, "no request echo succeeded")
-        assert.match(stdout, /^n0 wrote echo_ok to c\d+, who had left after [\d,]+ ms without an answer/m)
+        assert.match(stdout, /^n0 wrote echo_ok to c\d+, who had left at [\d,]+ ms without an answer/m)
         assert.match(stdout, /^verdict +NOT VALID/m)
         assert.strictEqual(exitCode, 1)
+      })
+    )
+  )
+
+  it.live("an answer after six seconds is named with its line also where clients stay for it", () =>
+    live(
+      Effect.gen(function* () {
+        const { stdout } = yield* test("late.cjs", "-w unique-ids --node-count 1 --rate 20 --time-limit 7 -- 6000")
+        assert.match(stdout, /^n0 answered too late, after [\d,]+ ms, in line 2 of its output:\n.*c0 → n0/m)
       })
     )
   )
@@ -120,7 +129,7 @@ describe("test", () => {
     live(
       Effect.gen(function* () {
         const { exitCode, stdout } = yield* test("nobody.cjs", "-w echo --nodes a --runs 2 --seed 7")
-        assert.match(stdout, /^2 runs: valid 0 of 2, complete 2 of 2\n\necho: 1 node, .*, seed 7\n\na did not start: /m)
+        assert.match(stdout, /^2 runs: valid 0 of 2, complete 0 of 2\n\necho: 1 node, .*, seed 7\n\na did not start: /m)
         assert.strictEqual(exitCode, 3)
       })
     )

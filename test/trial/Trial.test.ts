@@ -103,7 +103,7 @@ describe("a trial", () => {
   it.live.each([
     {
       file: "late.cjs",
-      says: /^n\d wrote echo_ok to c\d+, who had left after [\d,]+ ms without an answer, .* in line 2 of/
+      says: /^n\d wrote echo_ok to c\d+, who had left at [\d,]+ ms without an answer, .* in line 2 of/
     },
     { file: "astray.cjs", says: /^n\d wrote echo_ok to nobody, whom nobody has, .* in line 2 of/ }
   ])(
