@@ -85,8 +85,18 @@ const draw = (random: Random.Random): 0 | 1 => (random.nextDoubleUnsafe() < 0.5 
 const withReplica = (replicas: State, place: 0 | 1, replica: Replica): State =>
   place === 0 ? [replica, replicas[1]] : [replicas[0], replica]
 
+const applyAnywhere = (
+  state: State,
+  request: KeyValue.Request,
+  random: Random.Random
+): readonly [State, KeyValue.Reply] => {
+  const place = draw(random)
+  const [replica, reply] = apply(state[place], request)
+  return [withReplica(state, place, replica), reply]
+}
+
 /**
- * The service.
+ * The service as Maelstrom describes it.
  *
  * @category instances
  * @since 0.1.0
@@ -98,11 +108,21 @@ export const service = Service.make({
   step: (state: State, { body }, random): readonly [State, KeyValue.Reply] => {
     const source = draw(random)
     const target = draw(random)
-    const merged = withReplica(state, target, merge(state[source], state[target]))
-    const place = draw(random)
-    const [replica, reply] = apply(merged[place], body)
-    return [withReplica(merged, place, replica), reply]
+    return applyAnywhere(withReplica(state, target, merge(state[source], state[target])), body, random)
   }
+})
+
+/**
+ * The service as Maelstrom runs it: Maelstrom discards each merge, so a write stays on one replica for good.
+ *
+ * @category instances
+ * @since 0.2.0
+ */
+export const serviceUnmerged = Service.make({
+  name: service.name,
+  requests: KeyValue.Requests,
+  initial: service.initial,
+  step: (state: State, { body }, random) => applyAnywhere(state, body, random)
 })
 
 /**

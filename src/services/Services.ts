@@ -1,5 +1,5 @@
 /**
- * All of Maelstrom's services, as the simulator and the test cluster start them.
+ * All of Maelstrom's services, as the simulator, the test cluster and trials start them.
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../protocol/Message.ts"
@@ -20,13 +20,18 @@ const startable = <State>(service: Service.Service<State>): Startable => ({
   start: (random) => Service.start(service, random)
 })
 
-/** Maelstrom's services. */
-export const all: ReadonlyArray<Startable> = [
+const including = (lwwKv: Service.Service<LwwKv.State>): ReadonlyArray<Startable> => [
   startable(SeqKv.service),
   startable(LinKv.service),
-  startable(LwwKv.service),
+  startable(lwwKv),
   startable(LinTso.service)
 ]
+
+/** The services as Maelstrom describes them. */
+export const all = including(LwwKv.service)
+
+/** The services as Maelstrom runs them. A trial has these, so that it passes no node that fails there. */
+export const asRun = including(LwwKv.serviceUnmerged)
 
 /** Their names. */
 export const names: ReadonlyArray<NodeId> = all.map(({ name }) => name)

@@ -10,6 +10,7 @@ import { constVoid } from "effect/Function"
 import * as Schedule from "effect/Schedule"
 import type { NodeId } from "../protocol/Message.ts"
 import { print } from "../protocol/JsonText.ts"
+import * as Services from "../services/Services.ts"
 import type { Progress } from "../simulation/Run.ts"
 import * as Patience from "../simulation/Patience.ts"
 import * as Scenarios from "../simulation/Scenario.ts"
@@ -126,6 +127,7 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
     }),
     suggests: workload.topology ? "whole" : "nothing",
     takesLateAnswers: workload.takesLateAnswers ?? false,
+    services: Services.asRun,
     start: executables.start,
     setClock: constVoid,
     defects: []

@@ -10,7 +10,7 @@ import { print } from "../protocol/JsonText.ts"
 import { sealNumbers, unseal } from "../protocol/Literals.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import * as Wire from "../protocol/Wire.ts"
-import { all } from "../services/Services.ts"
+import { all, type Startable } from "../services/Services.ts"
 import type { Frame } from "./Network.ts"
 import { chance } from "./Chance.ts"
 
@@ -27,9 +27,10 @@ export const make = Effect.fnUntraced(function* (options: {
   readonly nodes: ReadonlyArray<NodeId>
   readonly settings: { readonly seed: number; readonly service_faults: boolean }
   readonly send: (frame: Frame) => void
+  readonly offered?: ReadonlyArray<Startable> | undefined
 }) {
-  const { nodes, send, settings } = options
-  const started = yield* Effect.forEach(all, ({ name, start }) =>
+  const { nodes, offered = all, send, settings } = options
+  const started = yield* Effect.forEach(offered, ({ name, start }) =>
     Effect.map(chance(settings.seed, `service/${name}`), (random) => {
       const place = nodes[Math.floor(random.nextDoubleUnsafe() * nodes.length)]
       return { name, place: settings.service_faults ? place : undefined, answer: start(random) }

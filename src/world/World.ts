@@ -8,6 +8,7 @@ import * as Effect from "effect/Effect"
 import { print, Printed } from "../protocol/JsonText.ts"
 import type { NodeId, WireBody } from "../protocol/Message.ts"
 import type { RawBody } from "../protocol/Wire.ts"
+import type { Startable } from "../services/Services.ts"
 import { chance } from "./Chance.ts"
 import { Clients } from "./Clients.ts"
 import { deedOf } from "./faults/Fault.ts"
@@ -46,6 +47,8 @@ export interface Options<Op extends Operation> {
   readonly suggests: "nothing" | "whole" | "own"
   /** Whether a node may still answer clients that have given up. */
   readonly takesLateAnswers: boolean
+  /** Left out: the services as Maelstrom describes them. */
+  readonly services?: ReadonlyArray<Startable>
   readonly start: Start
   readonly setClock: Victims["setClock"]
   /** Whoever runs the nodes adds their defects to this list. */
@@ -102,7 +105,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
   const random = yield* chance(settings.seed, "network")
   const scatter = Scatter.make(settings, yield* chance(settings.seed, "scatter"))
   const send = (frame: Frame, by?: NodeId) => network.send(frame, by)
-  const services = yield* Services.make({ nodes: names, settings, send })
+  const services = yield* Services.make({ nodes: names, offered: options.services, settings, send })
   const nodes = new Nodes(names, time, start, send)
   const network: Network<Post> = new Network<Post>({
     time,

@@ -64,6 +64,14 @@ describe("a trial", () => {
       })
   )
 
+  it.live("lww-kv in a trial never stops missing a key that was written once, as in Maelstrom", () =>
+    Effect.gen(function* () {
+      const { history } = yield* attempt(echo, "stores.cjs")
+      const answers = history.transmissions.filter(({ dest, src }) => src === "lww-kv" && dest === "n0")
+      assert.sameMembers([...new Set(answers.slice(100).map(({ type }) => type))], ["read_ok", "error"])
+    })
+  )
+
   it.live("the progress of a trial is 0 until clients begin", () =>
     Effect.gen(function* () {
       const times = new Set<number>()
