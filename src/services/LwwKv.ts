@@ -118,10 +118,10 @@ export const service = Service.make({
  * @category instances
  * @since 0.2.0
  */
-export const serviceUnmerged = Service.make({
-  name: service.name,
+export const serviceUnmerged = /* @__PURE__ */ Service.make({
+  name: "lww-kv",
   requests: KeyValue.Requests,
-  initial: service.initial,
+  initial: [empty, empty],
   step: (state: State, { body }, random) => applyAnywhere(state, body, random)
 })
 
