@@ -18,6 +18,7 @@ import * as Workload from "../workload/Workload.ts"
 import type * as Fault from "../world/faults/Fault.ts"
 import type { Failure, History, Operation } from "../world/History.ts"
 import * as Nemesis from "../world/Nemesis.ts"
+import * as Turns from "../world/Turns.ts"
 import * as Unanswered from "../world/Unanswered.ts"
 import * as World from "../world/World.ts"
 import * as Executables from "./Executables.ts"
@@ -66,6 +67,10 @@ const whyUnready = (
   const remedy = hasSpoken ? `the answer is ${request}_ok` : advice
   return `did not answer ${request}; ${instead === undefined ? remedy : `it ${instead}`}`
 }
+
+/** How many clients share a generator in Maelstrom: in `echo` each has its own, in `lin-kv` the readers of a key have one, and its writers. */
+const poolSize = <Op extends Operation>({ clients, nodes, workload }: Options<Op>): number =>
+  workload.name === "echo" ? 1 : workload.name === "lin-kv" ? nodes.length : clients
 
 /** Node's own timers. With a fiber for each, as `Clock` has it, answers wait longer until they are read. */
 const timers: Timers = {
@@ -141,6 +146,7 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
   const nemeses = yield* Effect.forEach([...new Set(scenario.nemesis)], (kind) =>
     Effect.map(Scenarios.chance(scenario.seed, `nemesis/${kind}`), (random) => ({ kind, random }))
   )
+  const turns = Turns.jepsen(clients, poolSize(options), yield* Scenarios.chance(scenario.seed, "turns"))
   const work = Effect.callback<void>((resume) => {
     const done = () => resume(Effect.void)
     world.begin((unready) => {
@@ -155,7 +161,7 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
       for (const { kind, random } of nemeses) {
         Nemesis.schedule({ kind, random, strength: scenario, nodes, time, until, inflict: world.inflict })
       }
-      world.work(until)
+      world.work(until, turns)
       time.at(until + scenario.quiet, () => world.finish(done))
     })
   })

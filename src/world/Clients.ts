@@ -2,7 +2,7 @@
  * The clients. Each has a place beside one node, asks that node one thing at a time, and waits for the reply.
  *
  * A client that waits in vain gives up, and so does one that cannot tell what became of its request. Another with a new name takes
- * its place. In some workloads a client that has given up still takes answers, which change nothing any more. Requests go to the places in turn; those whose client waits for a reply are skipped.
+ * its place. In some workloads a client that has given up still takes answers, which change nothing any more.
  */
 import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
@@ -13,6 +13,7 @@ import type { Frame } from "./Network.ts"
 import { Replies } from "./Replies.ts"
 import type { Asked, Session, Turn } from "./Session.ts"
 import type { Time } from "./Time.ts"
+import * as Turns from "./Turns.ts"
 
 /** A client, and the request that it waits for. */
 interface Client {
@@ -128,19 +129,18 @@ export class Clients<Op extends Operation> {
    * Makes the requests of a session, each when it is due, until `until`, in ms since the start. One that finds all clients busy is
    * made as soon as one is free. The next is due after that, so what was missed is not made up for.
    */
-  work({ arrive }: Pick<Session<Op>, "arrive">, until: number): void {
-    let turn = 0
+  work({ arrive }: Pick<Session<Op>, "arrive">, until: number, turns = Turns.even(this.#places.length)): void {
+    const isFree = (place: number) => this.#clientAt(place).pending === undefined
     const next = (last: number) => {
       const { after, ask } = arrive()
       const make = (due: number) => {
         if (this.#time.now >= until) return
-        const place = this.#freeFrom(turn)
+        const place = turns(isFree)
         if (place === undefined) {
           this.#whenFree = () => make(this.#time.now)
           return
         }
         this.#whenFree = constVoid
-        turn = place + 1
         this.#performAt(place, ask, false, constVoid)
         next(Math.max(due, this.#time.now - timerSlack))
       }
@@ -188,14 +188,6 @@ export class Clients<Op extends Operation> {
     const reply = this.#replies.read(`${src} ${type}`, text)
     if (Result.isFailure(reply) || reply.success.body["in_reply_to"] !== client.pending.id) return
     client.pending.settle(reply.success.body)
-  }
-
-  /** The first place from this one on whose client is free. */
-  #freeFrom(turn: number): number | undefined {
-    const isFree = ({ pending }: Client) => pending === undefined
-    const after = this.#places.findIndex((client, place) => place >= turn && isFree(client))
-    const place = after === -1 ? this.#places.findIndex(isFree) : after
-    return place === -1 ? undefined : place
   }
 
   #nodeAt(place: number): Message.NodeId {

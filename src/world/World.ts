@@ -25,6 +25,7 @@ import * as Services from "./Services.ts"
 import type { Asked, Session } from "./Session.ts"
 import type { Time } from "./Time.ts"
 import * as Topology from "./Topology.ts"
+import type { Turns } from "./Turns.ts"
 
 /** How a world behaves. These are settings of a scenario. */
 export interface Settings extends Latency.Latency, Scatter.Machine {
@@ -73,8 +74,8 @@ export interface World<Op extends Operation> {
    * did not.
    */
   readonly begin: (done: (unready: ReadonlyArray<Unready>) => void) => void
-  /** Lets clients make the requests of the workload until then. */
-  readonly work: (until: number) => void
+  /** Lets clients make the requests of the workload until then. Without `turns`, each has the same share. */
+  readonly work: (until: number, turns?: Turns) => void
   /** Lets clients make the last requests, and calls `done` when all have ended. */
   readonly finish: (done: () => void) => void
   /** A further client makes this request now. */
@@ -186,7 +187,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
         else prepare(suggestion(), settings.request_timeout, done)
       })
     },
-    work: (until) => clients.work(session, until),
+    work: (until, turns) => clients.work(session, until, turns),
     finish: (done) => {
       lastRequestsAt = time.now
       clients.finish(session, done)
