@@ -66,7 +66,7 @@ describe("a trial", () => {
 
   it.live("lww-kv in a trial never stops missing a key that was written once, as in Maelstrom", () =>
     Effect.gen(function* () {
-      const { history } = yield* attempt(echo, "stores.cjs")
+      const { history } = yield* attempt(echo, "rereads.cjs")
       const answers = history.transmissions.filter(({ dest, src }) => src === "lww-kv" && dest === "n0")
       assert.sameMembers([...new Set(answers.slice(100).map(({ type }) => type))], ["read_ok", "error"])
     })
