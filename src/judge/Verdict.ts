@@ -16,6 +16,7 @@ import {
   type Operation,
   type Transmission
 } from "../world/History.ts"
+import { timedOut } from "../world/Unanswered.ts"
 import { place } from "./Defects.ts"
 import { number, percent } from "../text/Words.ts"
 
@@ -97,7 +98,7 @@ export interface General {
   readonly defects: ReadonlyArray<DistinctDefect>
   /** What ended the run before its time, which is then neither valid nor complete. Left out: nothing did. */
   readonly failures?: ReadonlyArray<Failure>
-  /** The last lines in the logs of nodes that could not go on, were not read any more, or answered nothing. */
+  /** The last lines in the logs of nodes that could not go on, were not read any more, or let a client wait in vain. */
   readonly logs?: Readonly<Record<NodeId, ReadonlyArray<string>>>
   /** The number of requests that clients made. */
   readonly ops: number
@@ -170,7 +171,7 @@ const defectiveness = ([first, ...others]: ReadonlyArray<Defect>): ReadonlyArray
 /** Says which nodes are read no more, because they wrote to somebody who was not there, or as somebody else. */
 const silenced = ({ operations, silences = [] }: Pick<History, "operations" | "silences">): ReadonlyArray<string> =>
   silences.map(({ at, dest, line, node, src, type }) => {
-    const unanswered = operations.find(({ client, ending }) => client === dest && ending !== "ok")
+    const unanswered = operations.findLast(({ client, ending }) => client === dest && ending !== "ok")
     const whom =
       src !== undefined
         ? `as ${src}, whom nobody has`
@@ -207,7 +208,8 @@ const logsOf = ({ failures = [], logs, nodes, operations, silences = [] }: Histo
   if (logs === undefined) return {}
   const answered = new Set(operations.flatMap(({ ending, node }) => (ending === "ok" ? [node] : [])))
   const asked = new Set(operations.map(({ node }) => node))
-  const inTrouble = new Set([...failures, ...silences].map(({ node }) => node))
+  const unanswered = operations.filter(({ reason }) => reason === timedOut)
+  const inTrouble = new Set([...failures, ...silences, ...unanswered].map(({ node }) => node))
   const told = nodes.filter((node) => inTrouble.has(node) || (asked.has(node) && !answered.has(node)))
   return { logs: Object.fromEntries(told.map((node) => [node, logs[node] ?? []])) }
 }

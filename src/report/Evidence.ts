@@ -66,7 +66,12 @@ const late = (history: History): ReadonlyArray<Evidence> => {
   if (found === undefined || found.answer.fate._tag === "Dropped") return []
   const { answer, request } = found
   const where = answer.line === undefined ? "" : `, in line ${Words.number(answer.line)} of its output`
-  const title = `${answer.by ?? answer.src} answered too late, after ${ms(answer.sent - request.sent)}${where}:`
+  const node = answer.by ?? answer.src
+  const wasPaused = history.faults.some(
+    ({ fault, from, to }) =>
+      fault._tag === "Pause" && fault.nodes.includes(node) && from < answer.sent && to > request.sent
+  )
+  const title = `${node} ${wasPaused ? "was paused, and " : ""}answered too late, after ${ms(answer.sent - request.sent)}${where}:`
   return [{ title, lines: [tell(request), tell(answer)] }]
 }
 

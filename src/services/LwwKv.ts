@@ -7,6 +7,8 @@
  * happens at the other replica. As in Maelstrom, `create_if_not_exists` is ignored: a `cas` of a key that does not exist is
  * error 20.
  *
+ * Maelstrom itself discards the merges, and so does `serviceUnmerged`, which the command `test` runs.
+ *
  * @module
  * @since 0.1.0
  */

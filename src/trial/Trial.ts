@@ -68,7 +68,7 @@ const whyUnready = (
   return `did not answer ${request}; ${instead === undefined ? remedy : `it ${instead}`}`
 }
 
-/** How many clients share a generator in Maelstrom: in `echo` each has its own, in `lin-kv` the readers of a key have one, and its writers. */
+/** The size of Maelstrom's pools of clients: in `echo` each is alone, in `lin-kv` the readers of a key are one pool and its writers another. */
 const poolSize = <Op extends Operation>({ clients, nodes, workload }: Options<Op>): number =>
   workload.name === "echo" ? 1 : workload.name === "lin-kv" ? nodes.length : clients
 

@@ -95,7 +95,7 @@ export interface Transmission {
   readonly by?: NodeId
   /** The line, without its line feed. */
   readonly text: string
-  /** Which line of its output that is, from 1 on, if an executable has printed it. */
+  /** If an executable has printed it: which line of the output it was, from 1 on. */
   readonly line?: number
   /** The length of the line in bytes, line feed included. */
   readonly bytes: number

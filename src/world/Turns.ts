@@ -30,7 +30,7 @@ export const even = (count: number): Turns => {
 
 /**
  * Jepsen's way. Places form pools of `size`, of which one is drawn. The turn goes round all places and the nemesis, one step a request.
- * Whenever it is outside the pool, it falls to the first place in it, which so has a larger share than the others.
+ * A turn outside the pool falls to the pool's first free place, so the first place has the largest share.
  */
 export const jepsen = (count: number, size: number, random: Random.Random): Turns => {
   const pools = Math.ceil(count / size)

@@ -94,6 +94,7 @@ describe("test", () => {
         const { exitCode, stdout } = yield* test("late.cjs", "-w echo --node-count 1 --rate 20 --time-limit 7 -- 6000")
         assert.include(stdout, "no request echo succeeded")
         assert.match(stdout, /^n0 wrote echo_ok to c\d+, who had left at [\d,]+ ms without an answer/m)
+        assert.notInclude(stdout, "answered too late")
         assert.match(stdout, /^verdict +NOT VALID/m)
         assert.strictEqual(exitCode, 1)
       })

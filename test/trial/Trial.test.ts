@@ -72,6 +72,13 @@ describe("a trial", () => {
     })
   )
 
+  it.live("the clients of echo are drawn at random, as in Maelstrom, so the seed says who begins", () =>
+    Effect.gen(function* () {
+      const runs = yield* Effect.forEach([1, 2, 3], (seed) => attempt(echo, "echo.cjs", { seed }))
+      assert.isAbove(new Set(runs.map(({ history }) => history.operations[0]?.node)).size, 1)
+    })
+  )
+
   it.live("the progress of a trial is 0 until clients begin", () =>
     Effect.gen(function* () {
       const times = new Set<number>()
