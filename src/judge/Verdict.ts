@@ -208,8 +208,10 @@ const logsOf = ({ failures = [], logs, nodes, operations, silences = [] }: Histo
   if (logs === undefined) return {}
   const answered = new Set(operations.flatMap(({ ending, node }) => (ending === "ok" ? [node] : [])))
   const asked = new Set(operations.map(({ node }) => node))
-  const unanswered = operations.filter(({ reason }) => reason === timedOut)
-  const inTrouble = new Set([...failures, ...silences, ...unanswered].map(({ node }) => node))
+  const broken = [...failures, ...silences]
+  // Nodes that wait for a broken one are late too, and their logs would hide its own.
+  const causes = broken.length > 0 ? broken : operations.filter(({ reason }) => reason === timedOut)
+  const inTrouble = new Set(causes.map(({ node }) => node))
   const told = nodes.filter((node) => inTrouble.has(node) || (asked.has(node) && !answered.has(node)))
   return { logs: Object.fromEntries(told.map((node) => [node, logs[node] ?? []])) }
 }

@@ -38,3 +38,9 @@ it("a client has left when it gave up, not when it was refused before", () => {
 it("a verdict has the log of a node that let a client wait in vain", () => {
   assert.deepStrictEqual(judge({ logs: { n0: ["slow"] } }).logs, { n0: ["slow"] })
 })
+
+it("a verdict has the log of a node that ended, and not those of nodes that were only late", () => {
+  const failures = [{ node: "n1", at: 6000, text: "ended", hasRun: true }]
+  const { logs } = judge({ nodes: ["n0", "n1"], failures, logs: { n0: ["slow"], n1: ["panic"] } })
+  assert.deepStrictEqual(logs, { n1: ["panic"] })
+})
