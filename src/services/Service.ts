@@ -35,12 +35,21 @@ export interface Definition<State, Body extends Tagged, Reply extends WireBody> 
 export interface Service<State> {
   readonly name: NodeId
   readonly initial: State
-  /** Answers a request. As in Maelstrom, a body that is no request of the service gets no reply: it is undefined. */
-  readonly answer: (
+  /** Handles any body. As in Maelstrom, one that is no request of the service gets no reply: it is undefined. */
+  readonly handle: (
     state: State,
     request: Request<RawBody>,
     random: Random.Random
   ) => readonly [state: State, reply: WireBody | undefined]
+  /**
+   * `handle`, typed for a caller who knows that the body is a request of the service. For any other body the reply is
+   * undefined here too, although the type does not say so.
+   */
+  readonly answer: (
+    state: State,
+    request: Request<RawBody>,
+    random: Random.Random
+  ) => readonly [state: State, reply: WireBody]
 }
 
 const isError = Schema.is(ErrorReply)
@@ -51,25 +60,23 @@ export const make = <State, Body extends Tagged, Reply extends WireBody>(
 ): Service<State> => {
   const { initial, name, requests, step } = definition
   const decode = Schema.decodeUnknownResult(requests)
-  return {
-    name,
-    initial,
-    answer: (state, { body, from }, random) =>
-      Result.match(decode(body), {
-        onFailure: () => [state, undefined],
-        onSuccess: (request) => step(state, { from, body: request }, random)
-      })
-  }
+  const handle: Service<State>["handle"] = (state, { body, from }, random) =>
+    Result.match(decode(body), {
+      onFailure: () => [state, undefined],
+      onSuccess: (request) => step(state, { from, body: request }, random)
+    })
+  // Released programs force this cast: some read the reply of `answer` unchecked, others compare it with undefined.
+  return { name, initial, handle, answer: handle as Service<State>["answer"] }
 }
 
 /** Answers requests, one after another; undefined if there is no reply. */
 export type Answer = (from: NodeId, body: RawBody) => WireBody | undefined
 
 /** Starts a service in its first state. */
-export const start = <State>({ answer, initial }: Service<State>, random: Random.Random): Answer => {
+export const start = <State>({ handle, initial }: Service<State>, random: Random.Random): Answer => {
   let state = initial
   return (from, body) => {
-    const [next, reply] = answer(state, { from, body }, random)
+    const [next, reply] = handle(state, { from, body }, random)
     state = next
     return reply
   }

@@ -7,6 +7,7 @@ import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
 import * as Rpc from "../../src/node/Rpc.ts"
 import * as Message from "../../src/protocol/Message.ts"
+import type { RawBody } from "../../src/protocol/Wire.ts"
 import * as LinKv from "../../src/services/LinKv.ts"
 import * as LinTso from "../../src/services/LinTso.ts"
 import * as LwwKv from "../../src/services/LwwKv.ts"
@@ -64,6 +65,30 @@ describe("a service", () => {
       for (const ask of yield* stores) {
         assert.deepStrictEqual(ask("n1", { ...write("x", 1), msg_id: 7 }), { type: "write_ok" })
       }
+    })
+  )
+})
+
+// `npm run check` compiles these as users wrote them against the releases.
+describe("the public `answer` of a service", () => {
+  it.effect("a program reads the reply to a request without checking it for undefined", () =>
+    Effect.gen(function* () {
+      const random = yield* seeded(1)
+      const ask = <State>({ answer, initial }: Service.Service<State>, body: RawBody): Message.WireBody =>
+        answer(initial, { from: "n1", body }, random)[1]
+      assert.strictEqual(ask(LinKv.service, write("x", 1)).type, "write_ok")
+      assert.strictEqual(ask(SeqKv.service, write("x", 1)).type, "write_ok")
+      assert.strictEqual(ask(LwwKv.service, read("x"))["code"], 20)
+      assert.strictEqual(ask(LinTso.service, { type: "ts" })["ts"], 0)
+    })
+  )
+
+  it.effect("a program recognises a body that is no request by comparing the reply with undefined", () =>
+    Effect.gen(function* () {
+      const { answer, initial } = LinKv.service
+      const [state, reply] = answer(initial, { from: "n1", body: { type: "delete" } }, yield* seeded(1))
+      assert.isTrue(reply === undefined)
+      assert.strictEqual(state, initial)
     })
   )
 })
