@@ -30,8 +30,8 @@ const files = Effect.promise(() =>
 
 const page = Effect.promise(() =>
   esbuild.build({
-    entryPoints: ["dist/lib/report/page/*.js"],
-    outdir: "dist/lib/report/page",
+    entryPoints: ["dist/lib/harness/report/page/*.js"],
+    outdir: "dist/lib/harness/report/page",
     allowOverwrite: true,
     bundle: true,
     external: ["*.js"],

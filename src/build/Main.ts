@@ -16,13 +16,13 @@ const bundle = (options: esbuild.BuildOptions) =>
   // esbuild has printed what is wrong; there is nothing to add.
   Effect.promise(() => esbuild.build({ bundle: true, minify: true, metafile: true, logLevel: "warning", ...options }))
 
-/** The parts of the pages, as text files that `src/report/page` imports. */
+/** The parts of the pages, as text files that `src/harness/report/page` imports. */
 const page = bundle({
   entryPoints: [
-    "src/report/page/browser/Charts.ts",
-    "src/report/page/browser/Sorting.ts",
-    "src/report/page/browser/View.ts",
-    "src/report/page/browser/Style.css"
+    "src/harness/report/page/browser/Charts.ts",
+    "src/harness/report/page/browser/Sorting.ts",
+    "src/harness/report/page/browser/View.ts",
+    "src/harness/report/page/browser/Style.css"
   ],
   format: "iife",
   target: "es2022",
@@ -43,9 +43,9 @@ const interpreted: esbuild.Plugin = {
 /** The programs and the style of the playground. */
 const playground = bundle({
   entryPoints: [
-    "src/playground/browser/Play.ts",
-    "src/playground/browser/Worker.ts",
-    "src/playground/browser/Playground.css"
+    "src/harness/playground/browser/Play.ts",
+    "src/harness/playground/browser/Worker.ts",
+    "src/harness/playground/browser/Playground.css"
   ],
   plugins: [interpreted],
   format: "iife",
@@ -56,7 +56,7 @@ const playground = bundle({
 
 /** The program that writes the page of the playground, with all that is in it. */
 const writer = bundle({
-  entryPoints: ["src/playground/Page.ts"],
+  entryPoints: ["src/harness/playground/Page.ts"],
   format: "esm",
   platform: "node",
   target: "node20",
@@ -71,7 +71,7 @@ const writePlayground = Effect.gen(function* () {
   yield* fs.writeFileString("build/page/PlaygroundLicences.txt", yield* Licences.collect(metafile))
   yield* writer
   const { href } = yield* path.toFileUrl(path.resolve("build/page/Page.mjs"))
-  const { page: html }: typeof import("../playground/Page.ts") = yield* Effect.promise(() => import(href))
+  const { page: html }: typeof import("../harness/playground/Page.ts") = yield* Effect.promise(() => import(href))
   yield* fs.writeFileString("dist/playground.html", html())
 })
 
@@ -98,7 +98,7 @@ const executable = bundle({
     "maelstrom-gossip": "src/bin.ts",
     "cli/Node": "src/cli/Node.ts",
     "cli/Main": "src/cli/Main.ts",
-    "cli/Thread": "src/cli/Thread.ts",
+    "cli/Thread": "src/cli/runs/Thread.ts",
     "cli/Nats": "src/transport/nats/Client.ts",
     "cli/Exporters": "src/cli/Exporters.ts"
   },

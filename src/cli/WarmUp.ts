@@ -7,9 +7,9 @@
 import { execPath } from "node:process"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
-import { defaults } from "../simulation/Scenario.ts"
-import { echo } from "../workload/Echo.ts"
-import * as Trial from "../trial/Trial.ts"
+import { defaults } from "../harness/drivers/Scenario.ts"
+import { echo } from "../harness/workload/Echo.ts"
+import * as ProcessRun from "../harness/drivers/process/ProcessRun.ts"
 import * as Optimiser from "./Optimiser.ts"
 
 /** From so many requests a second on, a trial is busy. */
@@ -28,7 +28,7 @@ const standIn = `require("node:readline").createInterface(process.stdin).on("lin
 export const before = Effect.fnUntraced(function* (rate: number) {
   if (rate < busy) return []
   const histories = yield* Effect.forEach(rounds, (time_limit) =>
-    Trial.run({
+    ProcessRun.run({
       file: execPath,
       args: ["--eval", standIn],
       folder: ".",

@@ -10,7 +10,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Layer from "effect/Layer"
 import * as Path from "effect/Path"
 import * as Runtime from "effect/Runtime"
-import * as Job from "../../src/cli/Job.ts"
+import * as Job from "../../src/cli/runs/Job.ts"
 import * as Main from "../../src/cli/Main.ts"
 import * as Process from "../../src/cli/Process.ts"
 

@@ -7,7 +7,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Schema from "effect/Schema"
 import { simulate } from "../cli/CommandLine.ts"
 import { emptyFolder, file, live, root } from "../process/Executable.ts"
-import * as Markdown from "./Markdown.ts"
+import * as Markdown from "../tools/tables/Markdown.ts"
 
 const decode = Schema.decodeSync(Schema.fromJsonString(Schema.Record(Schema.String, Schema.Json)))
 

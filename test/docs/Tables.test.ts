@@ -6,7 +6,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { root } from "../process/Executable.ts"
-import * as Tables from "./Tables.ts"
+import * as Tables from "../tools/tables/Tables.ts"
 
 describe("the documentation", () => {
   it.effect.each(Tables.documents)("%s has the table of flags that `npm run tables` writes", (document) =>

@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as TestClock from "effect/testing/TestClock"
 import { parts } from "../../docs/examples/flags.ts"
-import { TestCluster } from "../../src/testing/TestCluster.ts"
+import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
 
 const nodes = ["n0", "n1", "n2"]
 

@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as TestClock from "effect/testing/TestClock"
 import { parts } from "../../docs/examples/membership.ts"
-import { TestCluster } from "../../src/testing/TestCluster.ts"
+import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
 
 const cluster = TestCluster.layer(parts, { nodes: 4, seed: 1, latency: "20 millis" })
 

@@ -13,7 +13,7 @@ import { byteLength, print } from "../../src/protocol/JsonText.ts"
 import type { WireBody } from "../../src/protocol/Message.ts"
 import type { Value } from "../../src/protocol/Value.ts"
 import type { Outgoing } from "../../src/protocol/Wire.ts"
-import { layerRandom } from "../../src/testing/TestNode.ts"
+import { layerRandom } from "../../src/harness/drivers/testing/TestNode.ts"
 import { message, type Parts } from "../node/Cluster.ts"
 
 /** Runs a node whose messages have at most so many bytes, and returns what asks it. */

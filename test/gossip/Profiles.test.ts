@@ -7,7 +7,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type { Profile } from "../../src/gossip/Settings.ts"
-import * as Sample from "../figures/Sample.ts"
+import * as Sample from "../tools/figures/Sample.ts"
 
 const runsOf = (profile: Profile, seeds: number) => Sample.measure({ profile, seeds }, Sample.run)
 

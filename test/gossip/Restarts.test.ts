@@ -14,8 +14,8 @@ import * as Node from "../../src/node/Node.ts"
 import { Transport } from "../../src/node/Transport.ts"
 import { print } from "../../src/protocol/JsonText.ts"
 import { printer } from "../../src/protocol/Wire.ts"
-import { TestCluster } from "../../src/testing/TestCluster.ts"
-import { layerRandom } from "../../src/testing/TestNode.ts"
+import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
+import { layerRandom } from "../../src/harness/drivers/testing/TestNode.ts"
 import { message, names } from "../node/Cluster.ts"
 
 /** What each node has on disk. */

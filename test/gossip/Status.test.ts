@@ -9,8 +9,8 @@ import * as TestClock from "effect/testing/TestClock"
 import { Gossip } from "../../src/gossip/Gossip.ts"
 import * as Settings from "../../src/gossip/Settings.ts"
 import { GossipStatusOk } from "../../src/gossip/Status.ts"
-import { TestCluster } from "../../src/testing/TestCluster.ts"
-import { TestNode } from "../../src/testing/TestNode.ts"
+import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
+import { TestNode } from "../../src/harness/drivers/testing/TestNode.ts"
 import { init, layerGossip, message } from "../node/Cluster.ts"
 
 const decode = Schema.decodeUnknownSync(GossipStatusOk)

@@ -8,8 +8,8 @@ import * as Layer from "effect/Layer"
 import * as Gossip from "../../src/gossip/Gossip.ts"
 import { Peers } from "../../src/gossip/Peers.ts"
 import * as Settings from "../../src/gossip/Settings.ts"
-import * as Scenario from "../../src/simulation/Scenario.ts"
-import * as Simulation from "../../src/simulation/Simulation.ts"
+import * as Scenario from "../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../src/harness/drivers/simulation/Simulation.ts"
 
 describe("25 nodes that send only to their neighbours", () => {
   for (const topology of ["line", "grid", "tree4"] as const) {

@@ -18,7 +18,7 @@ import * as Output from "../../src/node/Output.ts"
 import type { Provided } from "../../src/node/Node.ts"
 import { DuplicateHandler } from "../../src/node/Registry.ts"
 import { RequestError } from "../../src/node/RequestError.ts"
-import { TestNode } from "../../src/testing/TestNode.ts"
+import { TestNode } from "../../src/harness/drivers/testing/TestNode.ts"
 import { body, ErrorCode, Init, InitOk } from "../../src/protocol/Message.ts"
 import { init, layerLog, message } from "./Cluster.ts"
 

@@ -16,7 +16,7 @@ import { Transport } from "../../src/node/Transport.ts"
 import { print } from "../../src/protocol/JsonText.ts"
 import type { Value } from "../../src/protocol/Value.ts"
 import type { Envelope, Outgoing } from "../../src/protocol/Wire.ts"
-import { layerRandom } from "../../src/testing/TestNode.ts"
+import { layerRandom } from "../../src/harness/drivers/testing/TestNode.ts"
 import { init, message } from "./Cluster.ts"
 
 /** Lets all fibers go on until they wait. */

@@ -19,7 +19,7 @@ import { Transport } from "../../src/node/Transport.ts"
 import { print } from "../../src/protocol/JsonText.ts"
 import * as Message from "../../src/protocol/Message.ts"
 import type { Outgoing } from "../../src/protocol/Wire.ts"
-import { layerRandom } from "../../src/testing/TestNode.ts"
+import { layerRandom } from "../../src/harness/drivers/testing/TestNode.ts"
 import { layerLog, message, type Parts } from "./Cluster.ts"
 
 /** Runs a node of these parts, and returns the test's end of its transport. */

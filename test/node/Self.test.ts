@@ -7,7 +7,7 @@ import { Gossip } from "../../src/gossip/Gossip.ts"
 import * as Rpc from "../../src/node/Rpc.ts"
 import type { Identity } from "../../src/node/State.ts"
 import * as Self from "../../src/node/Self.ts"
-import { TestNode } from "../../src/testing/TestNode.ts"
+import { TestNode } from "../../src/harness/drivers/testing/TestNode.ts"
 import * as Echo from "../../docs/examples/echo.ts"
 import { init, layerLog, message } from "./Cluster.ts"
 

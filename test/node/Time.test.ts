@@ -13,7 +13,7 @@ import * as Handler from "../../src/node/Handler.ts"
 import * as Output from "../../src/node/Output.ts"
 import * as Time from "../../src/node/Time.ts"
 import { body, union } from "../../src/protocol/Message.ts"
-import { TestCluster } from "../../src/testing/TestCluster.ts"
+import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
 
 const year = 365 * 86_400_000
 

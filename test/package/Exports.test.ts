@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import manifest from "../../package.json" with { type: "json" }
 import { root } from "../process/Executable.ts"
-import { documentation, examples, formerPaths, publicModules } from "./Reference.ts"
+import { documentation, examples, formerPaths, publicModules, sources } from "./Reference.ts"
 
 const read = (file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(`${root}/${file}`))
 
@@ -38,7 +38,7 @@ describe("the exports of the package", () => {
       ]
       const modules = lines.map(({ groups }) => groups?.["module"] ?? "")
       const names = lines.map(({ groups }) => groups?.["name"] ?? "")
-      assert.sameMembers(modules, [...publicModules])
+      assert.sameMembers(modules, [...sources.values()])
       assert.lengthOf(new Set(names), names.length)
     }).pipe(Effect.provide(NodeServices.layer))
   )

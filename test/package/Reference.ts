@@ -11,12 +11,20 @@ const paths = Object.entries(manifest.exports)
   .filter(([path]) => path !== "." && path !== "./package.json")
   .map(([path, file]) => [path.slice(2), /^\.\/dist\/lib\/(?<module>.+)\.js$/.exec(file)?.groups?.["module"]] as const)
 
-/** The public modules, by their own paths. */
-export const publicModules: ReadonlyArray<string> = paths.flatMap(([path, module]) => (path === module ? [path] : []))
+/** The first path of a file is its own; later ones are aliases. */
+const ownPath = (file: string | undefined): string | undefined => paths.find(([, other]) => other === file)?.[0]
 
-/** Paths of modules that have moved. Programs still import them by these. */
+/** The file of each public module, without `src/` and `.ts`, by the path that users import. */
+export const sources: ReadonlyMap<string, string> = new Map(
+  paths.flatMap(([path, file]) => (file !== undefined && ownPath(file) === path ? [[path, file] as const] : []))
+)
+
+/** The public modules, by their own paths. */
+export const publicModules: ReadonlyArray<string> = [...sources.keys()]
+
+/** The aliases that released programs import, each with the module's own path. */
 export const formerPaths: Readonly<Record<string, string | undefined>> = Object.fromEntries(
-  paths.filter(([path, module]) => path !== module)
+  paths.filter(([path]) => !sources.has(path)).map(([path, file]) => [path, ownPath(file)])
 )
 
 /** An export of a public module, or the module itself, with the comment before it. */
@@ -37,7 +45,7 @@ const textOf = (comment: string | undefined): string => (comment ?? "").replaceA
 /** All that a public module exports, and the module itself. Of a function with several signatures, those that callers see. */
 const documented = Effect.fnUntraced(function* (module: string) {
   const fs = yield* FileSystem.FileSystem
-  const text = yield* fs.readFileString(`${root}/src/${module}.ts`)
+  const text = yield* fs.readFileString(`${root}/src/${sources.get(module)}.ts`)
   const own = /^\/\*\*(?<comment>(?:(?!\*\/).)*)\*\//s.exec(text)?.groups?.["comment"]
   const found = [...text.matchAll(exported)].map(({ groups }): Documented => ({
     module,

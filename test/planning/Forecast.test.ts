@@ -11,10 +11,10 @@ import * as Forecast from "../../src/planning/Forecast.ts"
 import type { Kind } from "../../src/planning/Latency.ts"
 import * as Waits from "../../src/planning/Waits.ts"
 import * as Settings from "../../src/gossip/Settings.ts"
-import * as Scenario from "../../src/simulation/Scenario.ts"
-import * as Scatter from "../../src/world/Scatter.ts"
-import * as Sample from "../figures/Sample.ts"
-import { standard } from "../simulation/Standard.ts"
+import * as Scenario from "../../src/harness/drivers/Scenario.ts"
+import * as Scatter from "../../src/harness/world/Scatter.ts"
+import * as Sample from "../tools/figures/Sample.ts"
+import { standard } from "../harness/drivers/simulation/Standard.ts"
 
 /** A cluster, its settings, and for how many seconds and with how many seeds it is simulated. */
 interface Case {

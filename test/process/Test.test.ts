@@ -10,7 +10,7 @@ import * as Schema from "effect/Schema"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { assertRefused, emptyFolder, file, live, root, run, start, text } from "./Executable.ts"
 
-const nodes = `${root}/test/trial/nodes`
+const nodes = `${root}/test/harness/drivers/process/nodes`
 
 /** Tests a node of that folder, with these flags. */
 const test = (program: string, flags: string) =>

@@ -4,13 +4,13 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { Fault, type History } from "../../src/world/History.ts"
-import type { BroadcastOperation } from "../../src/judge/Report.ts"
-import * as Scenario from "../../src/simulation/Scenario.ts"
-import { assess, broadcast, history, message, read } from "../judge/Histories.ts"
-import * as Finding from "./Finding.ts"
-import * as Row from "./Row.ts"
-import * as Trials from "./Trials.ts"
+import { Fault, type History } from "../../src/harness/history/History.ts"
+import type { BroadcastOperation } from "../../src/harness/checker/Report.ts"
+import * as Scenario from "../../src/harness/drivers/Scenario.ts"
+import { assess, broadcast, history, message, read } from "../harness/checker/Histories.ts"
+import * as Finding from "../tools/soak/Finding.ts"
+import * as Row from "../tools/soak/Row.ts"
+import * as Trials from "../tools/soak/Trials.ts"
 
 const small = { ...Trials.cluster, node_count: 9, rate: 60, time_limit: 6000, nemesis_interval: 1500 }
 

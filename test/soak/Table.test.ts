@@ -2,8 +2,8 @@
  * The table of the soak keeps what other soaks have found.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Row from "./Row.ts"
-import * as Table from "./Table.ts"
+import * as Row from "../tools/soak/Row.ts"
+import * as Table from "../tools/soak/Table.ts"
 
 const row = (profile: string, faults: string, runs: string) => [
   profile,

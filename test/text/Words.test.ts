@@ -2,11 +2,11 @@
  * Numbers and faults as people read them.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { ClockError, Fault } from "../../src/world/History.ts"
-import { deedOf } from "../../src/world/faults/Fault.ts"
-import * as Terminal from "../../src/report/Terminal.ts"
+import { ClockError, Fault } from "../../src/harness/history/History.ts"
+import { deedOf } from "../../src/harness/faults/Fault.ts"
+import * as Terminal from "../../src/harness/report/Terminal.ts"
 import * as Words from "../../src/text/Words.ts"
-import { nodeIds } from "../../src/simulation/Scenario.ts"
+import { nodeIds } from "../../src/harness/drivers/Scenario.ts"
 
 describe("numbers", () => {
   it("numbers have their thousands separated and as many decimals as wanted", () => {

@@ -9,7 +9,7 @@ import { Gossip } from "../../../src/gossip/Gossip.ts"
 import * as Node from "../../../src/node/Node.ts"
 import { Transport } from "../../../src/node/Transport.ts"
 import type { Envelope, Outgoing } from "../../../src/protocol/Wire.ts"
-import { layerRandom } from "../../../src/testing/TestNode.ts"
+import { layerRandom } from "../../../src/harness/drivers/testing/TestNode.ts"
 import { assemble, init, lines, message } from "../../node/Cluster.ts"
 
 const broadcast = (value: number) => message({ type: "broadcast", message: value })

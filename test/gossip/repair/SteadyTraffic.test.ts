@@ -9,9 +9,9 @@ import * as Gossip from "../../../src/gossip/Gossip.ts"
 import { Peers } from "../../../src/gossip/Peers.ts"
 import * as Pace from "../../../src/gossip/repair/Pace.ts"
 import * as Settings from "../../../src/gossip/Settings.ts"
-import * as Scenario from "../../../src/simulation/Scenario.ts"
-import * as Simulation from "../../../src/simulation/Simulation.ts"
-import { Fault } from "../../../src/world/History.ts"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
+import { Fault } from "../../../src/harness/history/History.ts"
 
 const millis = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 5000 }))
 

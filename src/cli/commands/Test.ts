@@ -1,0 +1,322 @@
+/**
+ * `test`: executables in any language as the nodes of a cluster, and the verdict on them. Its flags are Maelstrom's, by their names,
+ * their forms and their defaults.
+ */
+import * as Console from "effect/Console"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Option from "effect/Option"
+import * as Path from "effect/Path"
+import type * as PlatformError from "effect/PlatformError"
+import * as Argument from "effect/cli/Argument"
+import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
+import type * as Models from "../../harness/checker/txn/Models.ts"
+import * as Report from "../../harness/checker/Report.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import { names as serviceNames } from "../../services/Services.ts"
+import { record } from "../../harness/report/recording/Recorder.ts"
+import * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as Range from "../../text/Range.ts"
+import { quoted } from "../../text/Shell.ts"
+import * as Trials from "../../harness/drivers/process/ProcessRun.ts"
+import { broadcast } from "../../harness/workload/Broadcast.ts"
+import type { Workload } from "../../harness/workload/Workload.ts"
+import * as Workloads from "../../harness/workload/Workloads.ts"
+import { processKinds } from "../../harness/faults/Fault.ts"
+import type { Operation } from "../../harness/history/History.ts"
+import * as NodeNames from "../../harness/world/NodeNames.ts"
+import * as Flags from "../Flags.ts"
+import * as Folder from "../output/Folder.ts"
+import * as Job from "../runs/Job.ts"
+import * as NodeLogs from "../output/NodeLogs.ts"
+import * as Process from "../Process.ts"
+import * as Runs from "../runs/Runs.ts"
+import * as ScenarioFlags from "../input/ScenarioFlags.ts"
+import * as WarmUp from "../WarmUp.ts"
+
+const { defaults } = Scenario
+const { shared } = ScenarioFlags
+
+const usualWorkload = "lin-kv"
+const usualNodes = "n1,n2,n3,n4,n5"
+const usualTime = 60_000
+const usualModel = "strict-serializable"
+
+const concurrency = (): Flags.Described<string> => {
+  const meaning = "How many clients ask at the same time; 2n is twice the number of nodes"
+  const usual = "1n"
+  return {
+    flag: "--concurrency",
+    meaning,
+    takes: "1 to 99,999, or that and `n`",
+    usual: Flags.code(usual),
+    parser: Flags.last(Flag.String("concurrency")).pipe(
+      Flag.withMetavar("number"),
+      Flag.withDefault(usual),
+      Flag.filter(
+        (text) => /^[1-9]\d{0,4}n?$/.test(text),
+        () => "a number from 1 to 99,999, or one followed by n, as in 2n"
+      ),
+      Flag.withDescription(`${meaning} (${usual})`)
+    )
+  }
+}
+
+/** How many clients that is for so many nodes. */
+const clientsOf = (text: string, nodes: number): number => Number.parseInt(text, 10) * (text.endsWith("n") ? nodes : 1)
+
+const nodeCount = (): Flags.Described<Option.Option<number>> => {
+  const range = Scenario.ranges.node_count
+  const meaning = "How many nodes, named n0, n1 and so on; it overrides --nodes"
+  const takes = Range.describe(range)
+  const parser = Flags.number("node-count", range).pipe(Flag.optional, Flag.withDescription(`${meaning}. ${takes}`))
+  return { flag: "--node-count", meaning, takes, usual: "", parser }
+}
+
+const nodeNames = (): Flags.Described<string> => {
+  const meaning = "The names of the nodes, separated by commas"
+  const parser = Flags.last(Flag.String("nodes")).pipe(
+    Flag.withMetavar("names"),
+    Flag.withDefault(usualNodes),
+    Flag.withDescription(`${meaning} (${usualNodes})`)
+  )
+  return { flag: "--nodes NAMES", meaning, takes: "", usual: Flags.code(usualNodes), parser }
+}
+
+const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
+  const meaning = "What transactions must keep to, separated by commas"
+  const parser = ScenarioFlags.consistencyModels.pipe(
+    Flag.withDefault([usualModel]),
+    Flag.withDescription(`${meaning} (${usualModel})`)
+  )
+  return { flag: "--consistency-models", meaning, takes: "Jepsen's names", usual: Flags.code(usualModel), parser }
+}
+
+const positive = Range.integer(1, 1_000_000)
+
+/** The flags, as the documentation shows them. */
+export const described = {
+  workload: ScenarioFlags.workload(Workloads.names, usualWorkload),
+  bin: Flags.free(
+    "--bin FILE",
+    "The program that each node runs",
+    Flags.last(Flag.String("bin")).pipe(Flag.withMetavar("file"))
+  ),
+  node_count: nodeCount(),
+  nodes: nodeNames(),
+  time_limit: ScenarioFlags.numeric("time_limit", "For how many seconds clients work", usualTime),
+  // Maelstrom's chapter on Raft watches elections at rate 0.
+  rate: Flags.counted("rate", shared.rate.meaning, { ...Scenario.ranges.rate, minimum: 0 }, defaults.rate),
+  concurrency: concurrency(),
+  latency: shared.latency,
+  latency_dist: shared.latency_dist,
+  topology: shared.topology,
+  nemesis: ScenarioFlags.nemesis(processKinds),
+  nemesis_interval: shared.nemesis_interval,
+  loss_rate: shared.loss_rate,
+  duplicate_rate: shared.duplicate_rate,
+  availability: shared.availability,
+  consistency_models: consistencyModels(),
+  key_count: Flags.counted("key-count", "How many keys are in use at a time", positive, 10),
+  max_txn_length: Flags.counted("max-txn-length", "How many steps a transaction has at most", positive, 4),
+  max_writes_per_key: Flags.counted(
+    "max-writes-per-key",
+    "After how many writes another key takes the place of a key",
+    positive,
+    16
+  ),
+  seed: shared.seed,
+  // The second name is Maelstrom's.
+  runs: {
+    ...shared.runs,
+    flag: "--runs, --test-count",
+    parser: Flag.withAlias(shared.runs.parser, "test-count")
+  },
+  log_stderr: Flags.toggle(
+    "log-stderr",
+    "Shows what nodes write to standard error, each line with the name of its node"
+  ),
+  out: ScenarioFlags.out(
+    "results, operations, messages (compressed above 10 MB), the logs of the nodes and a page for the browser"
+  ),
+  force: shared.force,
+  json: shared.json
+}
+
+const flags = {
+  ...Flags.parsers(described),
+  args: Argument.String("args").pipe(
+    Argument.withDescription("Arguments for the nodes; they follow --"),
+    Argument.variadic()
+  )
+}
+
+/** A run of executables. */
+interface Trial extends Job.Plan, Pick<Trials.Options<never>, "args" | "clients" | "file" | "nodes"> {
+  readonly scenario: Trials.Scenario
+  readonly isLogShown: boolean
+  readonly workload: Workloads.Name
+  /** What the workload is made with. */
+  readonly options: Workloads.Options
+}
+
+/** What a trial is made of, besides what its run is. */
+type Surroundings = Pick<Trials.Options<never>, "folder" | "log" | "progress">
+
+/** Runs the executables, and judges them by the rules of their workload. */
+const judged = ({ options, workload: name, ...plan }: Trial, surroundings: Surroundings) => {
+  const { nodes, scenario } = plan
+  const run = <Op extends Operation>(workload: Workload<Op>) => Trials.run({ ...plan, ...surroundings, workload })
+  if (name !== "broadcast") {
+    return Workloads.workloads[name]((make) => {
+      const workload = make(options)
+      return Effect.map(run(workload), (history): Report.Report<Trials.Scenario> =>
+        Report.assess(scenario, workload, history)
+      )
+    })
+  }
+  return Effect.map(run(broadcast), (history): Report.Report<Trials.Scenario> => {
+    const report = Report.assessBroadcast(scenario, broadcast, history)
+    // Nodes may carry values in fields of their own. Then messages do not tell who knew what.
+    return nodes.length === 1 || record(report).isReadable ? report : Report.assess(scenario, broadcast, history)
+  })
+}
+
+/** Makes a run. Its nodes share a folder, which is gone afterwards. */
+const perform = Effect.fnUntraced(function* (trial: Trial, progress: Job.Watch) {
+  const { folder: out, isLogShown, nodes } = trial
+  const refused = Effect.mapError((error: PlatformError.PlatformError) => Folder.refusal(out ?? "", error))
+  const folder = yield* FileSystem.FileSystem.use((fs) => fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
+  const logs = yield* refused(NodeLogs.make(out, nodes, isLogShown))
+  const report = yield* judged(trial, { folder, log: logs.log, progress })
+  const done = yield* Job.finish(report, trial, { evidence: true })
+  return { ...done, files: [...done.files, ...(yield* refused(logs.written))] }
+}, Effect.scoped)
+
+/** The names of the nodes. */
+const namesOf = Effect.fnUntraced(function* (count: Option.Option<number>, list: string) {
+  const names: ReadonlyArray<NodeId> = Option.match(count, {
+    onNone: () => list.split(",").map((name) => name.trim()),
+    onSome: NodeNames.numbered
+  })
+  yield* Effect.mapError(
+    NodeNames.validate(names, serviceNames),
+    ({ message }) => new Process.UsageError({ message: `--${message}` })
+  )
+  return names
+})
+
+/** What flags stand for by themselves, by the names that a command has for them. */
+const usual = {
+  ...defaults,
+  workload: usualWorkload,
+  nodes: usualNodes,
+  time_limit: usualTime,
+  concurrency: "1n",
+  nemesis: "",
+  consistency_models: usualModel,
+  key_count: 10,
+  max_txn_length: 4,
+  max_writes_per_key: 16
+}
+
+/** The subcommand. */
+export const test = Command.make(
+  "test",
+  flags,
+  Effect.fnUntraced(
+    function* ({ args, bin, force, json, log_stderr, out, runs, ...given }) {
+      const { concurrency: clients, consistency_models, key_count, max_txn_length, max_writes_per_key } = given
+      const nodes = yield* namesOf(given.node_count, given.nodes)
+      const file = (yield* Path.Path).resolve(bin)
+      const folder = Option.getOrUndefined(out)
+      const { availability, duplicate_rate, latency, latency_dist, loss_rate } = given
+      const { nemesis, nemesis_interval, rate, time_limit, topology, workload } = given
+      const cluster = Option.match(given.node_count, {
+        onNone: () => ({ nodes: given.nodes }),
+        onSome: (node_count) => ({ node_count })
+      })
+      const command = (seed: number, more: ScenarioFlags.Words = []) => {
+        const { node_count: _count, nodes: _nodes, seed: _seed, ...rest } = given
+        const words = ScenarioFlags.unusual(
+          { ...rest, nemesis: nemesis.join(), consistency_models: consistency_models.join() },
+          usual
+        )
+        const named = ScenarioFlags.unusual(cluster, { nodes: usualNodes })
+        const line = ScenarioFlags.line(`${Process.called()} test`, [
+          ["bin", bin],
+          ...words,
+          ...named,
+          ["seed", seed],
+          ...more
+        ])
+        return args.length === 0 ? line : `${line} -- ${args.map(quoted).join(" ")}`
+      }
+      const trial = (place: number): Trial => {
+        const seed = given.seed + place
+        return {
+          args,
+          clients: clientsOf(clients, nodes.length),
+          command: command(seed),
+          file,
+          folder: folder === undefined ? undefined : Folder.place(folder, runs === 1, seed),
+          isLogShown: log_stderr,
+          nodes,
+          options: {
+            consistencyModels: consistency_models,
+            keyCount: key_count,
+            maxTxnLength: max_txn_length,
+            maxWritesPerKey: max_writes_per_key
+          },
+          scenario: {
+            ...defaults,
+            availability,
+            duplicate_rate,
+            latency,
+            latency_dist,
+            loss_rate,
+            nemesis,
+            nemesis_interval,
+            node_count: nodes.length,
+            quiet: Workloads.workloads[workload]((make) => make().asksLast === true) ? defaults.quiet : 0,
+            rate,
+            seed,
+            time_limit,
+            topology
+          },
+          workload
+        }
+      }
+      if (folder !== undefined) yield* Folder.prepare(folder, force)
+      yield* WarmUp.before(rate)
+      return yield* Runs.execute(trial, {
+        command: command(given.seed, [["runs", runs]]),
+        folder,
+        isJson: json,
+        note: [],
+        runs,
+        start: () => Effect.succeed(perform),
+        threads: 1,
+        time: "real"
+      })
+    },
+    Effect.tapErrorTag("NotWritten", ({ message }) => Console.error(`maelstrom-gossip: ${message}`))
+  )
+).pipe(
+  Command.withDescription(
+    "Runs executables as the nodes of a cluster and judges them as Maelstrom does. " +
+      "Exit code 0 if every run is valid and complete, 1 if not, 3 if the nodes cannot be run or files cannot be written. " +
+      "Chance is seeded, but processes take their own time: a second run is like the first one, not the same."
+  ),
+  Command.withExamples([
+    {
+      command: `${Process.called()} test -w echo --bin ./node.py --time-limit 5`,
+      description: "Five nodes of your own, whatever they are written in"
+    },
+    {
+      command: `${Process.called()} test -w g-set --bin ./node -- --loud`,
+      description: "What follows -- goes to the nodes"
+    }
+  ])
+)

@@ -1,0 +1,91 @@
+/**
+ * What nodes write to standard error: kept in a file for each node, shown at the terminal, or both.
+ */
+import type * as Cause from "effect/Cause"
+import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as FileSystem from "effect/FileSystem"
+import * as Path from "effect/Path"
+import * as Predicate from "effect/Predicate"
+import * as Queue from "effect/Queue"
+import * as Stream from "effect/Stream"
+import * as Lines from "../../protocol/Lines.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+
+/** The folder for the files, in that of the run. */
+const name = "node-logs"
+
+/** How much a file takes, in bytes. A node that floods its log must not fill the disk. */
+const maxBytes = 100_000_000
+
+/** Removes the logs of an earlier run and nothing else. */
+export const discard = Effect.fnUntraced(function* (folder: string) {
+  const fs = yield* FileSystem.FileSystem
+  const path = yield* Path.Path
+  const logs = path.join(folder, name)
+  if (!(yield* fs.exists(logs))) return
+  for (const file of yield* fs.readDirectory(logs)) if (file.endsWith(".log")) yield* fs.remove(path.join(logs, file))
+  if ((yield* fs.readDirectory(logs)).length === 0) yield* fs.remove(logs, { recursive: true })
+})
+
+/** Opens a file for the log of a node. */
+const open = Effect.fnUntraced(function* (path: string) {
+  const fs = yield* FileSystem.FileSystem
+  const queue = yield* Queue.unbounded<Uint8Array, Cause.Done>()
+  const fiber = yield* Effect.forkScoped(Stream.run(Stream.fromQueue(queue), fs.sink(path)))
+  let left = maxBytes
+  return {
+    add: (bytes: Uint8Array): void => {
+      if (left > 0) Queue.offerUnsafe(queue, bytes.subarray(0, left))
+      left -= bytes.length
+    },
+    /** Waits until everything is written, and returns the size of the file. */
+    close: Queue.end(queue).pipe(
+      Effect.andThen(Fiber.join(fiber)),
+      Effect.andThen(fs.stat(path)),
+      Effect.map(({ size }) => size)
+    )
+  }
+})
+
+/** Shows what nodes write, a line at a time. */
+const show = () => {
+  const rests = new Map<NodeId, Lines.Rest>()
+  return (node: NodeId, bytes: Uint8Array): void => {
+    const [rest, lines] = Lines.push(rests.get(node) ?? Lines.start, bytes)
+    rests.set(node, rest)
+    for (const line of lines) {
+      // oxlint-disable-next-line no-console -- no Effect runs where a process is heard
+      console.error(`${node}: ${Predicate.isString(line) ? line : `(${line.reason})`}`)
+    }
+  }
+}
+
+/** Takes the logs of these nodes. `folder` is that of the run; undefined if no files are wanted. */
+export const make = Effect.fnUntraced(function* (
+  folder: string | undefined,
+  nodes: ReadonlyArray<NodeId>,
+  isShown: boolean
+) {
+  const path = yield* Path.Path
+  const files = new Map<NodeId, Effect.Success<ReturnType<typeof open>>>()
+  if (folder !== undefined) {
+    yield* discard(folder)
+    yield* FileSystem.FileSystem.use((fs) => fs.makeDirectory(path.join(folder, name), { recursive: true }))
+    for (const node of nodes) {
+      files.set(node, yield* open(path.join(folder, name, `${encodeURIComponent(node)}.log`)))
+    }
+  }
+  const shown = isShown ? show() : undefined
+  return {
+    log: (node: NodeId, bytes: Uint8Array): void => {
+      files.get(node)?.add(bytes)
+      shown?.(node, bytes)
+    },
+    /** Waits until the files are written, and returns what they take together. */
+    written: Effect.map(
+      Effect.forEach([...files.values()], ({ close }) => close),
+      (sizes) => (sizes.length === 0 ? [] : [{ name, size: sizes.reduce((sum, size) => sum + size, 0n) }])
+    )
+  }
+})

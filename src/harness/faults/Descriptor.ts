@@ -1,0 +1,27 @@
+/**
+ * What every fault has: words for it, the nodes that it names, and what it does to the world. Each kind of fault has a module
+ * here.
+ */
+import type * as Schema from "effect/Schema"
+import type { NodeId } from "../../protocol/Message.ts"
+import type { Matter } from "./Impact.ts"
+import type { Powers, Undo } from "./Injector.ts"
+
+/** A fault that can be done. */
+export interface Deed {
+  /** The name of its kind, as in a scenario. */
+  readonly name: string
+  /** What exactly it does, in words. */
+  readonly detail: string
+  /** What was the matter while it was on; undefined if it harmed nobody. */
+  readonly matter: Matter | undefined
+  /** The nodes that it names. */
+  readonly nodes: ReadonlyArray<NodeId>
+  /** Why it cannot be done, whatever the cluster; undefined if it can. */
+  readonly flaw?: string | undefined
+  /** Does it, and returns what undoes it. */
+  readonly inflict: (powers: Powers) => Undo
+}
+
+/** The type of the faults that a schema describes. */
+export type Of<Fault extends Schema.Top> = Fault["Type"]

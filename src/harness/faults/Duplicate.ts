@@ -1,0 +1,24 @@
+/**
+ * Duplication: a share of the messages between nodes is delivered twice.
+ */
+import * as Schema from "effect/Schema"
+import { percent } from "../../text/Words.ts"
+import type { Deed, Of } from "./Descriptor.ts"
+import type { Draw } from "./Sampling.ts"
+import * as Impact from "./Impact.ts"
+import * as Share from "./Probability.ts"
+
+/** The share is from 0 to 1. */
+export const Duplicate = Schema.TaggedStruct("Duplicate", { share: Schema.Finite })
+export type Duplicate = Of<typeof Duplicate>
+
+export const deed = ({ share }: Duplicate): Deed => ({
+  name: "duplicate",
+  detail: `${percent(share)} twice`,
+  matter: Impact.ofNetwork(Impact.messages(share), "delivered twice"),
+  nodes: [],
+  flaw: Share.flawOf(share),
+  inflict: ({ duplicate }) => duplicate(share)
+})
+
+export const draw: Draw<Duplicate> = (_random, _nodes, { duplicate_rate }) => Duplicate.make({ share: duplicate_rate })

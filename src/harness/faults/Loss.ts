@@ -1,0 +1,24 @@
+/**
+ * Loss: a share of the messages between nodes is lost.
+ */
+import * as Schema from "effect/Schema"
+import { percent } from "../../text/Words.ts"
+import type { Deed, Of } from "./Descriptor.ts"
+import type { Draw } from "./Sampling.ts"
+import * as Impact from "./Impact.ts"
+import * as Share from "./Probability.ts"
+
+/** The share is from 0 to 1. */
+export const Loss = Schema.TaggedStruct("Loss", { share: Schema.Finite })
+export type Loss = Of<typeof Loss>
+
+export const deed = ({ share }: Loss): Deed => ({
+  name: "loss",
+  detail: `${percent(share)} lost`,
+  matter: Impact.ofNetwork(Impact.messages(share), "lost", share),
+  nodes: [],
+  flaw: Share.flawOf(share),
+  inflict: ({ lose }) => lose(share)
+})
+
+export const draw: Draw<Loss> = (_random, _nodes, { loss_rate }) => Loss.make({ share: loss_rate })

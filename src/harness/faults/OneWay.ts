@@ -1,0 +1,31 @@
+/**
+ * A one-way cut: the deaf nodes receive nothing from the others, but the others receive what the deaf ones send.
+ */
+import * as Schema from "effect/Schema"
+import * as NodeNames from "../world/NodeNames.ts"
+import type { Deed, Of } from "./Descriptor.ts"
+import { type Draw, some } from "./Sampling.ts"
+import * as Impact from "./Impact.ts"
+
+export const OneWay = Schema.TaggedStruct("OneWay", {
+  deaf: Schema.Array(Schema.String),
+  others: Schema.Array(Schema.String)
+})
+export type OneWay = Of<typeof OneWay>
+
+export const deed = ({ deaf, others }: OneWay): Deed => ({
+  name: "one-way",
+  detail: `nothing from ${NodeNames.told(others)} reaches ${NodeNames.told(deaf)}`,
+  matter: Impact.ofNodes(deaf, "deaf to the others"),
+  nodes: [...deaf, ...others],
+  inflict: ({ cut }) => {
+    const [isDeaf, isOther] = [new Set(deaf), new Set(others)]
+    return cut((src, dest) => isOther.has(src) && isDeaf.has(dest))
+  }
+})
+
+/** At most half of the nodes are deaf. */
+export const draw: Draw<OneWay> = (random, nodes) => {
+  const [deaf, others] = some(random, nodes, 1 / 2)
+  return OneWay.make({ deaf, others })
+}

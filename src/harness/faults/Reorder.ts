@@ -1,0 +1,22 @@
+/**
+ * Reordering: messages between nodes are delayed by up to so many ms more, so that later ones overtake them.
+ */
+import * as Schema from "effect/Schema"
+import { number } from "../../text/Words.ts"
+import type { Deed, Of } from "./Descriptor.ts"
+import type { Draw } from "./Sampling.ts"
+import * as Impact from "./Impact.ts"
+
+export const Reorder = Schema.TaggedStruct("Reorder", { jitter: Schema.Finite })
+export type Reorder = Of<typeof Reorder>
+
+export const deed = ({ jitter }: Reorder): Deed => ({
+  name: "reorder",
+  detail: `up to ${number(jitter)} ms late`,
+  matter: Impact.ofNetwork("messages", `up to ${number(jitter)} ms late`),
+  nodes: [],
+  flaw: jitter >= 0 ? undefined : `jitter is ${jitter} ms; it must be at least 0`,
+  inflict: ({ delay }) => delay(jitter)
+})
+
+export const draw: Draw<Reorder> = (_random, _nodes, { latency }) => Reorder.make({ jitter: Math.max(10, 4 * latency) })

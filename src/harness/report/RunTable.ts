@@ -1,0 +1,183 @@
+/**
+ * Several runs in one table: a row for each, and below them the mean, the minimum and the maximum of each column. Figures
+ * are written as in the account of a single run.
+ */
+import * as Account from "./TextReport.ts"
+import { type Figure, type FigurePath, type Outline, type Summary, summarise } from "./Summary.ts"
+import * as Figures from "./Figures.ts"
+import * as Terminal from "./Terminal.ts"
+import * as Words from "../../text/Words.ts"
+
+interface Column {
+  readonly name: string
+  /** Two lines. */
+  readonly head: readonly [string, string]
+  readonly path: string
+  readonly text: (value: number) => string
+  /** Wide enough for most figures. A longer one still has a space before it. */
+  readonly width: number
+}
+
+const ms = (value: number): string => `${Words.number(value)} ms`
+
+/** A figure of a checker; the mean of large ones needs no decimals. */
+const counted = (value: number): string => (Math.abs(value) < 100 ? Figures.figure(value) : Words.number(value))
+
+const messages: Column = {
+  name: "messages per request",
+  head: ["messages", "per request"],
+  path: "net.servers.msgs_per_op" satisfies FigurePath,
+  text: (value) => Words.number(value, 2),
+  width: 11
+}
+
+const ofBroadcast: ReadonlyArray<Column> = [
+  messages,
+  {
+    name: "stable latency, median",
+    head: ["stable,", "median"],
+    path: "set.stable_latencies.0.5" satisfies FigurePath,
+    text: ms,
+    width: 11
+  },
+  {
+    name: "stable latency, at most",
+    head: ["stable,", "at most"],
+    path: "set.stable_latencies.1" satisfies FigurePath,
+    text: ms,
+    width: 11
+  },
+  {
+    name: "coverage",
+    head: ["", "coverage"],
+    path: "spread.coverage" satisfies FigurePath,
+    text: Words.percent,
+    width: 8
+  }
+]
+
+/** The columns of any other workload are what its checker counts. */
+const ofFigures = ({ figures }: Outline): ReadonlyArray<Column> => [
+  messages,
+  ...Object.keys(figures).map((name): Column => {
+    const words = Figures.label(name).split(" ")
+    const last = words.pop() ?? ""
+    return {
+      name: Figures.label(name),
+      head: [words.join(" "), last],
+      path: `figures.${name}`,
+      text: counted,
+      width: 6
+    }
+  })
+]
+
+const columnsOf = (outline: Outline): ReadonlyArray<Column> => ("spread" in outline ? ofBroadcast : ofFigures(outline))
+
+const seedWidth = 4
+const verdictWidth = "NOT VALID, NOT COMPLETE".length
+
+/** A column is as wide as its head, and as most figures. */
+const row = (name: string, verdict: string, columns: ReadonlyArray<Column>, cells: ReadonlyArray<string>): string =>
+  [
+    name.padStart(seedWidth),
+    ` ${verdict.padEnd(verdictWidth)}`,
+    ...cells.map((cell, place) =>
+      cell.padStart(Math.max(columns[place]?.width ?? 0, ...(columns[place]?.head ?? []).map(({ length }) => length)))
+    )
+  ]
+    .join(" ")
+    .trimEnd()
+
+const figureOf = (summary: Summary, path: string): Figure | undefined => new Map(Object.entries(summary)).get(path)
+
+const cellsOf = (summary: Summary, columns: ReadonlyArray<Column>, of: keyof Figure): ReadonlyArray<string> =>
+  columns.map(({ path, text }) => {
+    const figure = figureOf(summary, path)
+    return figure === undefined ? "—" : text(figure[of])
+  })
+
+/** The head of a table whose first row is this run. */
+export const head = (outline: Outline): ReadonlyArray<string> => {
+  const columns = columnsOf(outline)
+  return [
+    row(
+      "",
+      "",
+      columns,
+      columns.map(({ head: [line] }) => line)
+    ),
+    row(
+      "seed",
+      "verdict",
+      columns,
+      columns.map(({ head: [, line] }) => line)
+    )
+  ]
+}
+
+/**
+ * The columns as data, for the page over several runs: the name of each, how it writes a number, and the number of each run.
+ */
+export const figures = (outlines: ReadonlyArray<Outline>) => {
+  const [first] = outlines
+  const summaries = outlines.map((outline) => summarise([outline]))
+  return (first === undefined ? [] : columnsOf(first)).map(({ name, path, text }) => ({
+    name,
+    text,
+    numbers: summaries.map((summary) => figureOf(summary, path)?.mean)
+  }))
+}
+
+/** What the columns of these runs mean, as far as their names do not say it all. */
+export const legend = ([first]: ReadonlyArray<Outline>): string => {
+  if (first === undefined) return ""
+  if ("spread" in first) {
+    return (
+      "Stable latency is the time from the acknowledgement of a value to the last read without it. " +
+      "Coverage is the share of the nodes that learned a value."
+    )
+  }
+  return Object.keys(first.figures)
+    .flatMap((name) => {
+      const meaning = Figures.meaning(name)
+      return meaning === undefined ? [] : [`${Figures.label(name)}: ${meaning}`]
+    })
+    .join("; ")
+}
+
+/** The row of a run. */
+export const line = (outline: Outline): string => {
+  const columns = columnsOf(outline)
+  return row(
+    String(outline.seed),
+    // The longest verdict would take a third of the terminal.
+    Account.verdictOf(outline.valid, outline.complete).replace("validity unknown", "unknown"),
+    columns,
+    cellsOf(summarise([outline]), columns, "mean")
+  )
+}
+
+/** What stands below the rows. `runs` is how many were asked for; if fewer were made, somebody interrupted them. */
+export const foot = (outlines: ReadonlyArray<Outline>, runs: number): ReadonlyArray<string> => {
+  const [first] = outlines
+  if (first === undefined) return []
+  const columns = columnsOf(first)
+  const summary = summarise(outlines)
+  const meanings = legend(outlines)
+  const count = (isGood: (outline: Outline) => boolean) =>
+    `${Words.number(outlines.filter(isGood).length)} of ${Words.number(outlines.length)}`
+  const made =
+    outlines.length === runs
+      ? `${Words.number(runs)} runs`
+      : `interrupted after ${Words.number(outlines.length)} of ${Words.number(runs)} runs`
+  return [
+    "",
+    row("mean", "", columns, cellsOf(summary, columns, "mean")),
+    row("min", "", columns, cellsOf(summary, columns, "min")),
+    row("max", "", columns, cellsOf(summary, columns, "max")),
+    "",
+    ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
+    `${made}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`
+  ]
+}

@@ -1,0 +1,346 @@
+/**
+ * A run told to a person at a terminal: which node had which value when, the faults, the figures, and the verdict.
+ *
+ * @module
+ * @since 0.2.0
+ */
+import * as Arr from "effect/Array"
+import * as Record from "effect/Record"
+import * as Range from "../../text/Range.ts"
+import { key, type Value } from "../../protocol/Value.ts"
+import { started } from "../checker/propagation/Propagation.ts"
+import * as Anomaly from "../checker/Anomaly.ts"
+import * as Failures from "../checker/Failures.ts"
+import * as Forgotten from "../checker/set/Forgotten.ts"
+import * as Report from "../checker/Report.ts"
+import type { Quantiles } from "../checker/Quantiles.ts"
+import * as Verdict from "../checker/Verdict.ts"
+import * as Anomalies from "./Anomalies.ts"
+import * as Evidence from "./Evidence.ts"
+import * as Figures from "./Figures.ts"
+import { deedOf } from "../faults/Fault.ts"
+import { left } from "../history/History.ts"
+import { place } from "../checker/Defects.ts"
+import * as Terminal from "./Terminal.ts"
+import * as Words from "../../text/Words.ts"
+
+const { entry } = Terminal
+const { number, percent, plural, seconds } = Words
+
+/**
+ * How a run is told.
+ *
+ * @category models
+ * @since 0.2.0
+ */
+export interface Options {
+  /** Whether the account names the flags of the command `simulate` that tell more. Without this it names none. */
+  readonly flags?: boolean
+  /** Whether the account shows how the first things that went wrong came about. Left out: no. */
+  readonly evidence?: boolean
+}
+
+const maxRows = 10
+const maxDefects = 3
+const maxLogs = 2
+
+/** The width of a column of the table of who had what when. */
+const column = 8
+
+/** How many nodes fit into a line of the table, beside the value and the time of its broadcast. */
+const maxNodes = Terminal.terminalWidth / column - 2
+
+const row = (cells: ReadonlyArray<string>): string => cells.map((cell) => cell.padStart(column)).join("")
+
+/**
+ * When each node had each of the first values, in ms after a client's broadcast of the value reached the cluster. Values that
+ * every node had at once, as most are without latency, are only counted.
+ */
+const whoHadItWhen = (
+  { courses, history, scenario }: Report.BroadcastReport,
+  { flags = false }: Options
+): ReadonlyArray<string> => {
+  const nodes = history.nodes.slice(0, maxNodes)
+  const all = started(courses)
+  const values = all.filter(
+    ({ lessons, start }) =>
+      lessons.size < history.nodes.length || [...lessons.values()].some(({ at }) => Math.round(at - start) > 0)
+  )
+  const atOnce = all.length - values.length
+  const hint = flags && scenario.latency === 0 && history.nodes.length > 1 ? "; --latency 50 lets them take time" : ""
+  if (values.length === 0) {
+    return atOnce === 0 ? [] : [`every node had ${plural(atOnce, "value", "values")} at once${hint}`, ""]
+  }
+  const rows = values.slice(0, maxRows).map(({ lessons, start, value }) => {
+    const delays = nodes.map((node) => {
+      const lesson = lessons.get(node)
+      return lesson === undefined ? "never" : `+${number(lesson.at - start)}`
+    })
+    return [key(value), number(start), ...delays]
+  })
+  const hidden = [
+    ...(values.length > maxRows ? [plural(values.length - maxRows, "more value", "more values")] : []),
+    ...(history.nodes.length > maxNodes ? [plural(history.nodes.length - maxNodes, "more node", "more nodes")] : [])
+  ]
+  return [
+    "who had it when (ms after the broadcast):",
+    row(["value", "at", ...nodes]),
+    ...rows.map(row),
+    ...(hidden.length === 0 ? [] : [`  … ${hidden.join(", ")}${flags ? ": see --explain VALUE" : ""}`]),
+    ...(atOnce === 0 ? [] : [`  ${plural(atOnce, "other value was", "other values were")} everywhere at once${hint}`]),
+    ""
+  ]
+}
+
+const missing = ({ verdict }: Report.BroadcastReport, { flags = false }: Options): ReadonlyArray<string> => {
+  const { duplicated, duplicated_count, incomplete, incomplete_count } = verdict.set
+  const [first] = incomplete
+  if (first === undefined) return []
+  return entry(
+    "missing       ",
+    `${plural(incomplete_count, "value is", "values are")} missing at some nodes` +
+      `${duplicated_count === 0 ? "" : `, or shown twice (${some(duplicated)})`}; the first is ` +
+      `${key(first.value)}, at ${Words.several(first.nodes)}` +
+      (flags ? ` (--explain ${key(first.value)} tells why)` : "")
+  )
+}
+
+/** The values that were never acknowledged: no node has promised to keep them. */
+const unacknowledged = ({ verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
+  const { unacknowledged: values, unacknowledged_count } = verdict.set
+  if (values.length === 0) return []
+  return entry(
+    "unanswered    ",
+    `${plural(unacknowledged_count, "value was", "values were")} never acknowledged, ` +
+      `and no read shows ${values.length === 1 ? "it" : "them"}: ${some(values)}`
+  )
+}
+
+const some = (values: ReadonlyArray<Value>): string => Words.some(values.map(key))
+
+/** Which of the missing values are missing because of amnesia, and which are not. */
+const excuses = ({ forgotten, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
+  if (forgotten.length === 0) return []
+  const others = Forgotten.inexcusable(verdict.set.incomplete, forgotten)
+  return [
+    `${number(forgotten.length)} of them forgotten by every node that had them:`,
+    ...forgotten
+      .slice(0, maxRows)
+      .flatMap((one) => Terminal.paragraph(`${key(one.value)}: ${Forgotten.reason(one)}`, "  ")),
+    ...(others.length === 0 ? [] : entry("", `${number(others.length)} of them not forgotten: ${some(others)}`))
+  ]
+}
+
+/** How long the cluster took to recover from the slowest of its partitions. */
+const healed = ({ healing }: Report.BroadcastReport): ReadonlyArray<string> => {
+  const [slowest] = healing.toSorted((a, b) => (b.after ?? Infinity) - (a.after ?? Infinity))
+  if (slowest === undefined) return []
+  const { after, at, fault, undisturbed } = slowest
+  return entry(
+    "healing       ",
+    `${plural(healing.length, "partition", "partitions")} ended; ` +
+      `${after === null ? "some node never got every value" : `every node had every value at most ${number(after)} ms later`} ` +
+      `(after the ${fault} until ${seconds(at)} s${undisturbed ? "" : ", with other faults meanwhile"})`
+  )
+}
+
+/** The first of the defects, with their stacks. */
+const defects = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyArray<string> => {
+  if (verdict.defect_count === 0) return []
+  const shown = verdict.defects
+    .slice(0, maxDefects)
+    .flatMap((defect) => [
+      `  ${defect.node} at ${number(defect.at)} ms${defect.count === 1 ? "" : `, first of ${number(defect.count)}`}: ${place(defect)}`,
+      ...[...defect.text.split("\n"), ...defect.stack].map((line) => `    ${line}`)
+    ])
+  const hidden = verdict.defects.length - maxDefects
+  return [
+    `${number(verdict.defect_count)} ${verdict.defect_count === 1 ? "defect" : "defects"} of the program:`,
+    ...shown,
+    ...(hidden > 0 ? [`  and ${plural(hidden, "other", "others")}${flags ? " (--json tells them all)" : ""}`] : [])
+  ]
+}
+
+/** What nodes in trouble wrote last to their logs. */
+const logs = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyArray<string> => {
+  const all = Record.toEntries(verdict.logs ?? {}).filter(([, lines]) => lines.length > 0)
+  const hidden = all.length - maxLogs
+  return [
+    ...all
+      .slice(0, maxLogs)
+      .flatMap(([node, lines]) => [
+        "",
+        `the last lines of ${node} on standard error:`,
+        ...lines.map((line) => `  ${line}`)
+      ]),
+    ...(hidden > 0
+      ? [`and of ${plural(hidden, "other node", "other nodes")}${flags ? " (--json tells them all)" : ""}`]
+      : [])
+  ]
+}
+
+/** How the first things that went wrong came about. */
+const evidence = (report: Report.Report): ReadonlyArray<string> =>
+  Evidence.evidence(report).flatMap(({ lines, title }) => [
+    "",
+    ...Terminal.paragraph(title),
+    ...lines.flatMap((line) => Terminal.paragraph(line, "  "))
+  ])
+
+const inTime = ({ "0.5": median, "1": longest }: Quantiles): string =>
+  `${number(median)} ms (median), ${number(longest)} ms (at most)`
+
+/** How long values took to reach every node, and how many never did. */
+const spreadTime = ({ spread: { partial_count, times } }: Report.BroadcastReport): ReadonlyArray<string> => {
+  if (times === null) return partial_count === 0 ? [] : ["spread time   none: no value reached every node"]
+  const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} never got so far`
+  return entry("spread time   ", `${inTime(times)} until all nodes had a value${others}`)
+}
+
+/** The lines that only a run of the broadcast workload has. */
+const spreading = (report: Report.BroadcastReport, options: Options): ReadonlyArray<string> => {
+  const { spread, verdict } = report
+  const { set } = verdict
+  const latencies = set.stable_latencies
+  return [
+    `coverage      ${percent(spread.coverage)} of the nodes learned a value`,
+    ...spreadTime(report),
+    `RMR           ${number(spread.rmr, 2)} copies of a value sent to a node beyond the first`,
+    `LDH           ${number(spread.ldh, 2)} hops from a value's first node to its last`,
+    ...entry(
+      "stable        ",
+      latencies === null
+        ? "no value: the last reads show none"
+        : `${plural(set.stable_count, "value", "values")}; stable latency ${inTime(latencies)}: ` +
+            "the time from the acknowledgement to the last read without the value"
+    ),
+    ...healed(report),
+    ...missing(report, options),
+    ...excuses(report),
+    ...(set.lost_count === 0
+      ? []
+      : entry(
+          "lost          ",
+          `${plural(set.lost_count, "value was", "values were")} known, but the newest reads no longer show ` +
+            `${set.lost_count === 1 ? "it" : "them"}: ${some(set.lost)}`
+        )),
+    ...(set.unexpected.length === 0
+      ? []
+      : entry(
+          "unexpected    ",
+          `${plural(set.unexpected.length, "value was", "values were")} read that nobody has broadcast: ${some(set.unexpected)}`
+        )),
+    ...unacknowledged(report),
+    ...(verdict.failures === undefined
+      ? Failures.unread(Evidence.unread(report.history), report.history.operations).flatMap((one) => entry("", one))
+      : []),
+    ...Verdict.troubles(report.history, report.scenario.availability).flatMap((trouble) => entry("", trouble))
+  ]
+}
+
+/** What the checker of any other workload counted, and what was wrong. */
+const judged = ({ verdict: { anomalies = [], figures: counted, problems } }: Report.Report): ReadonlyArray<string> => {
+  const told = new Set(Anomaly.report(anomalies).problems)
+  const others = problems.filter((problem) => !told.has(problem))
+  // How many more there are of an anomaly comes after those that are told.
+  const isMore = (problem: string) => anomalies.some(({ name }) => problem.startsWith(`${name}: `))
+  return [
+    ...Object.entries(counted).flatMap(([name, figure]) => {
+      const meaning = Figures.meaning(name)
+      return entry(
+        Figures.label(name).padEnd(14),
+        Figures.figure(figure) + (meaning === undefined ? "" : ` (${meaning})`)
+      )
+    }),
+    ...others.filter((problem) => !isMore(problem)).flatMap((problem) => entry("", problem)),
+    ...Anomalies.tell(anomalies),
+    ...others.filter(isMore).flatMap((problem) => ["", ...entry("", problem)])
+  ]
+}
+
+/** How many requests of each kind clients made. */
+const requests = (report: Report.Report): string => {
+  const { history, verdict } = report
+  if (Report.isBroadcast(report)) {
+    const { attempt_count } = report.verdict.set
+    return `${plural(attempt_count, "broadcast", "broadcasts")}, ${plural(verdict.ops - attempt_count, "read", "reads")}`
+  }
+  const asked = history.operations.filter(({ reason }) => reason !== left)
+  const gone = history.operations.length - asked.length
+  const byType = Record.toEntries(Arr.groupBy(asked, ({ f }) => f))
+  return [
+    ...byType.map(([f, same]) => `${number(same.length)} ${f}`),
+    ...(gone === 0 ? [] : [plural(gone, "client that left", "clients that left")])
+  ].join(", ")
+}
+
+const faults = ({ history }: Report.Report): ReadonlyArray<string> => {
+  if (history.faults.length === 0) return []
+  const lines = history.faults
+    .toSorted((a, b) => a.from - b.from)
+    .flatMap(({ fault, from, to }) => {
+      const { detail, name } = deedOf(fault)
+      return entry(`  ${seconds(from)}–${seconds(to)} s `, `${name}: ${detail}`)
+    })
+  return ["faults:", ...lines, ""]
+}
+
+/**
+ * The verdict in words, as in `valid, NOT COMPLETE`.
+ *
+ * @category formatting
+ * @since 0.2.0
+ */
+export const verdictOf = (valid: boolean | "unknown", complete: boolean): string =>
+  `${valid === true ? "valid" : valid === false ? "NOT VALID" : "validity unknown"}, ` +
+  (complete ? "complete" : "NOT COMPLETE")
+
+/** Why nobody can tell whether a run was valid. */
+const whyUnknown = ({ scenario }: Report.Report): string =>
+  scenario.time_limit === 0 ? "clients had no time" : scenario.rate === 0 ? "the rate was 0" : "no answer shows it"
+
+/**
+ * The lines that the command `simulate` prints of a run. They tell any other run as well: of nodes of your own, with a workload
+ * of your own.
+ *
+ * @category formatting
+ * @since 0.2.0
+ */
+export const account = (report: Report.Report, options: Options = {}): ReadonlyArray<string> => {
+  const { scenario, verdict, workload } = report
+  const { net } = verdict
+  const isBroadcast = Report.isBroadcast(report)
+  const figures = [
+    ...entry(
+      "requests      ",
+      verdict.ops === 0 ? "none" : `${requests(report)}, ${percent(verdict.availability)} succeeded`
+    ),
+    ...entry(
+      "between nodes ",
+      `${number(net.servers.msgs_per_op, 2)} messages per request ` +
+        `(${number(net.servers.msg_count)} in all, ${Words.size(net.servers.bytes)}), ` +
+        `${number(verdict.quiet.server_messages)} of them in the quiet time at the end`
+    ),
+    ...(isBroadcast ? spreading(report, options) : judged(report))
+  ]
+  const hasBegun = verdict.ops > 0 || verdict.failures === undefined
+  return [
+    ...entry(
+      isBroadcast ? "" : `${workload}: `,
+      `${plural(scenario.node_count, "node", "nodes")}, latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}, ` +
+        `${Range.format(scenario.rate)} requests/s for ${Range.format(scenario.time_limit / 1000)} s, seed ${scenario.seed}`
+    ),
+    "",
+    ...(isBroadcast ? whoHadItWhen(report, options) : []),
+    ...faults(report),
+    ...(hasBegun ? figures : verdict.problems.flatMap((problem) => entry("", problem))),
+    ...defects(report, options),
+    ...(options.evidence === true ? evidence(report) : []),
+    ...logs(report, options),
+    "",
+    ...entry(
+      "verdict       ",
+      verdictOf(verdict.valid, verdict.complete) + (verdict.valid === "unknown" ? `: ${whyUnknown(report)}` : "")
+    )
+  ]
+}

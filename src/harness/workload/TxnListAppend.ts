@@ -1,0 +1,19 @@
+/**
+ * Maelstrom's `txn-list-append`: transactions that read lists and append to them.
+ *
+ * @module
+ * @since 0.2.0
+ */
+import * as ListAppend from "../checker/txn/ListAppend.ts"
+import * as Transactions from "./Transactions.ts"
+
+export type { ConsistencyModel, TransactionsOptions } from "./Transactions.ts"
+
+/**
+ * Maelstrom's `txn-list-append`: valid if the transactions can have happened in an order that the consistency models allow. It
+ * finds more than `txn-rw-register`, because a list shows all appends to it in their order.
+ *
+ * @category workloads
+ * @since 0.2.0
+ */
+export const txnListAppend = Transactions.make("txn-list-append", "append", ListAppend.find)

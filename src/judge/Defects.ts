@@ -1,7 +1,0 @@
-/**
- * Defects in words.
- */
-import type { Defect } from "../world/History.ts"
-
-/** Where a defect was noticed. */
-export const place = ({ from, where }: Defect): string => (from === undefined ? where : `${where} from ${from}`)

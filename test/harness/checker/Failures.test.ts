@@ -1,0 +1,57 @@
+/**
+ * What a verdict says of requests that did not succeed.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Schema from "effect/Schema"
+import * as Failures from "../../../src/harness/checker/Failures.ts"
+import * as Handler from "../../../src/node/Handler.ts"
+import * as Message from "../../../src/protocol/Message.ts"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
+import { Generate, uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
+import { answered, unanswered } from "../workload/Operations.ts"
+
+describe("requests that did not succeed", () => {
+  it.live.each([
+    { fields: {}, why: "id: Missing key" },
+    { fields: { id: 1, ID: 1 }, why: "ID: Unexpected field" }
+  ])("a run is not valid if nodes give every reply the fields $fields, and says what is wrong with them", (given) =>
+    Effect.gen(function* () {
+      const parts = Handler.layer({
+        request: Generate,
+        sends: [
+          Message.body("generate_ok", { id: Schema.optionalKey(Schema.Int), ID: Schema.optionalKey(Schema.Int) })
+        ],
+        handle: (_, { reply }) => Effect.succeed([reply({ type: "generate_ok", ...given.fields })])
+      })
+      const { verdict } = yield* Simulation.simulate({ scenario: Scenario.defaults, parts, workload: uniqueIds })
+      assert.strictEqual(verdict.valid, false)
+      assert.deepStrictEqual(verdict.problems, [
+        `no request generate succeeded; the first, to n0: generate_ok: ${given.why}`
+      ])
+    })
+  )
+
+  it("a type of request that succeeded at least once is no problem", () => {
+    const read = { type: "read" }
+    const add = { type: "add" }
+    const operations = [
+      unanswered(read, "fail"),
+      answered(read, { type: "read_ok" }),
+      unanswered(add, "info", { node: "n2" }),
+      unanswered(add, "info", { node: "n1" })
+    ]
+    assert.deepStrictEqual(Failures.neverSucceeded({ operations, transmissions: [] }), [
+      "no request add succeeded; the first, to n2: no answer in time"
+    ])
+  })
+
+  it("last reads that failed for the same reason share a sentence", () => {
+    const failed = ["n0", "n1"].map((node) => unanswered({ type: "read" }, "fail", { node, final: true }))
+    assert.deepStrictEqual(Failures.unread(["n0", "n1", "n2"], failed), [
+      "the last read of n0 and n1 did not succeed: no answer in time",
+      "the last read of n2 did not succeed: it was never made"
+    ])
+  })
+})

@@ -1,0 +1,40 @@
+/**
+ * Histories that Jepsen's checkers have judged.
+ */
+import { readFileSync } from "node:fs"
+import { gunzipSync } from "node:zlib"
+import * as Result from "effect/Result"
+import * as Operations from "../../../src/cli/input/Operations.ts"
+import type { Workload } from "../../../src/harness/workload/Workload.ts"
+import type { History, Operation } from "../../../src/harness/history/History.ts"
+import { root } from "../../process/Executable.ts"
+import { happened } from "../workload/Operations.ts"
+
+type Valid = boolean | "unknown"
+
+/** A history and its verdict: see `histories/README.md`. */
+export interface Judged {
+  readonly name: string
+  readonly about: string
+  readonly valid: Valid
+  readonly anomalies: ReadonlyArray<string>
+  readonly models?: Readonly<Record<string, Valid>>
+  readonly exact?: Readonly<Record<string, boolean | null>> | null
+  readonly keys?: ReadonlyArray<unknown>
+  readonly operations: ReadonlyArray<unknown>
+}
+
+/** The histories of a workload. */
+export const histories = (workload: string): ReadonlyArray<Judged> =>
+  gunzipSync(readFileSync(`${root}/test/harness/checker/histories/${workload}.jsonl.gz`))
+    .toString()
+    .trim()
+    .split("\n")
+    .map((line) => JSON.parse(line))
+
+/** The lines of a history as a file has them. */
+export const lines = ({ operations }: Judged): string => operations.map((one) => `${JSON.stringify(one)}\n`).join("")
+
+/** A history as a workload judges it. */
+export const restore = <Op extends Operation>(judged: Judged, workload: Workload<Op>): History<Op> =>
+  happened(Result.getOrThrow(Operations.parse(new TextEncoder().encode(lines(judged)), workload)))

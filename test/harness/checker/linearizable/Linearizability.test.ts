@@ -1,0 +1,120 @@
+/**
+ * Registers are judged as Knossos judges them, and as a plain search does that tries every order.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import type * as Random from "effect/Random"
+import { linKv, type LinKvOperation } from "../../../../src/harness/workload/LinKv.ts"
+import { seeded } from "../../../gossip/Seeded.ts"
+import { answered, happened, unanswered } from "../../workload/Operations.ts"
+import { histories, restore } from "../Jepsen.ts"
+
+const values = [0, 1, 2]
+
+/** Requests of three clients to one key. Some replies are those of a register, others are drawn. */
+const drawn = (random: Random.Random): ReadonlyArray<LinKvOperation> => {
+  const draw = (count: number) => Math.floor(random.nextDoubleUnsafe() * count)
+  const free = [0, 0, 0]
+  let value: number | null = null
+  return Array.from({ length: 8 }, (): LinKvOperation => {
+    const client = draw(free.length)
+    const invoked = (free[client] ?? 0) + draw(4) + client / 10
+    const completed = invoked + 0.5 + draw(6)
+    free[client] = completed
+    const [from, to] = [draw(8) > 0 ? value : draw(values.length), draw(values.length)]
+    if (draw(2) === 0) {
+      return { ...answered({ type: "read", key: 0 }, { type: "read_ok", value: from }), invoked, completed }
+    }
+    value = to
+    const inDoubt = draw(4) === 0
+    if (draw(2) === 0) {
+      const write = { type: "write", key: 0, value: to } as const
+      return { ...(inDoubt ? unanswered(write, "info") : answered(write, { type: "write_ok" })), invoked, completed }
+    }
+    const cas = { type: "cas", key: 0, from, to } as const
+    return { ...(inDoubt ? unanswered(cas, "info") : answered(cas, { type: "cas_ok" })), invoked, completed }
+  }).toSorted((a, b) => a.invoked - b.invoked)
+}
+
+const none: ReadonlySet<LinKvOperation> = new Set()
+
+/**
+ * Whether some order of the requests explains every reply and keeps to time, by trying all orders. Those that are `free` may as well not
+ * have happened.
+ */
+const hasOrder = (left: ReadonlyArray<LinKvOperation>, free = none, value: unknown = null): boolean => {
+  const ends = left.map(({ completed, ending }) => (ending === "ok" ? completed : Infinity))
+  const soonest = Math.min(...ends)
+  if (soonest === Infinity) return true
+  return left.some((one, place) => {
+    if (one.invoked > soonest) return false
+    const rest = left.toSpliced(place, 1)
+    if (free.has(one) && hasOrder(rest, free, value)) return true
+    if (one.f === "write") return hasOrder(rest, free, one.request.value)
+    if (one.f === "cas") return one.request.from === value && hasOrder(rest, free, one.request.to)
+    return [null, value].includes(one.reply?.value ?? null) && hasOrder(rest, free, value)
+  })
+}
+
+describe("the judge of registers", () => {
+  it.each(histories("lin-kv"))("the lin-kv history $name gets Knossos' verdict: $about", (judged) => {
+    const { anomalies = [], valid } = linKv.check(restore(judged, linKv))
+    assert.strictEqual(valid, judged.valid)
+    const keys = anomalies.map(({ requests: [first] }) => Object(first?.request).key)
+    assert.sameDeepMembers(keys, [...(judged.keys ?? [])])
+  })
+
+  it.effect("the judge of registers agrees with a search of all orders, and shows requests that have none", () =>
+    Effect.gen(function* () {
+      const random = yield* seeded("registers")
+      const count = { valid: 0, invalid: 0 }
+      for (let round = 0; round < 3000; round++) {
+        const operations = drawn(random)
+        const { anomalies: [anomaly] = [], valid } = linKv.check(happened(operations))
+        assert.strictEqual(valid, hasOrder(operations), `round ${round}`)
+        count[valid === true ? "valid" : "invalid"]++
+        if (anomaly === undefined) continue
+        const shown = new Set<unknown>(anomaly.requests)
+        const free = new Set(operations.filter((one) => !shown.has(one)))
+        const since = Math.min(...anomaly.requests.map(({ invoked }) => invoked))
+        const recent = operations.filter(({ completed, ending }) => ending === "info" || completed > since)
+        assert.isTrue(
+          !hasOrder(operations, free) || [null, ...values].every((value) => !hasOrder(recent, free, value)),
+          `round ${round}`
+        )
+      }
+      assert.isAbove(Math.min(count.valid, count.invalid), 500)
+    })
+  )
+
+  it("the proof against a register has both of two equal cas requests if one alone has an order", () => {
+    const write = (value: number) => answered({ type: "write", key: 0, value }, { type: "write_ok" })
+    const cas = answered({ type: "cas", key: 0, from: 0, to: 1 }, { type: "cas_ok" })
+    const operations: ReadonlyArray<LinKvOperation> = [
+      { ...write(0), invoked: 0, completed: 1 },
+      { ...cas, invoked: 2, completed: 8 },
+      { ...write(1), invoked: 2, completed: 6 },
+      { ...cas, invoked: 3, completed: 8 },
+      { ...answered({ type: "read", key: 0 }, { type: "read_ok", value: 1 }), invoked: 8, completed: 15 }
+    ]
+    const { anomalies: [anomaly] = [] } = linKv.check(happened(operations))
+    assert.strictEqual(anomaly?.requests.filter(({ f }) => f === "cas").length, 2)
+  })
+
+  it("a key is unknown, and the verdict says why, where too many requests in doubt can have happened in too many orders", () => {
+    const places = Array.from({ length: 10 }, (_, place) => place)
+    const change = (from: number, to: number) => unanswered({ type: "cas", key: 0, from, to } as const, "info")
+    const { problems, valid } = linKv.check(
+      happened<LinKvOperation>([
+        answered({ type: "write", key: 0, value: 0 }, { type: "write_ok" }),
+        ...places.flatMap((from) => places.flatMap((to) => (from === to ? [] : [change(from, to)]))),
+        // Neither 10 nor 11 can ever be there, but that shows only when everything else has been tried.
+        change(10, 11),
+        change(11, 10),
+        answered({ type: "read", key: 0 }, { type: "read_ok", value: 11 }, { at: 20 })
+      ])
+    )
+    assert.strictEqual(valid, "unknown")
+    assert.deepStrictEqual(problems, ["there are too many orders in which requests to key 0 can have happened"])
+  })
+})

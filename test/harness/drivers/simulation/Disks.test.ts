@@ -1,0 +1,96 @@
+/**
+ * Nodes that crash while they write to their disks: whatever was acknowledged is there afterwards.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import { Gossip } from "../../../../src/gossip/Gossip.ts"
+import * as Journal from "../../../../src/node/Journal.ts"
+import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
+import { Fault } from "../../../../src/harness/history/History.ts"
+import { seeded } from "../../../gossip/Seeded.ts"
+
+const nodes = Scenario.nodeIds(3)
+
+/** All nodes crash at the same moment while clients work, again and again. */
+const crashing = Effect.fnUntraced(function* <A, E, R>(seed: number, parts: Layer.Layer<A, E, R>) {
+  const random = yield* seeded(`crashes ${seed}`)
+  const crashes = Array.from({ length: 30 }, (_, index) => 100 * (index + random.nextDoubleUnsafe()))
+  const scenario: Scenario.Scenario = {
+    ...Scenario.defaults,
+    node_count: nodes.length,
+    rate: 300,
+    latency: 5,
+    time_limit: 3200,
+    request_timeout: 30,
+    seed,
+    faults: crashes.map((from) => ({ from, to: from + 0.5, fault: Fault.Crash({ nodes }) }))
+  }
+  return yield* Simulation.simulate({ scenario, parts })
+})
+
+/** Tells others of what it has learned before that is on the disk. */
+const impatient = Layer.effect(
+  Journal.Journal,
+  Effect.map(Journal.Journal, (keeper): Journal.Keeper => ({ ...keeper, synced: Effect.void }))
+)
+
+describe("nodes that crash, all at once", () => {
+  // 240 crashes of three nodes.
+  it.live("nothing that was acknowledged is lost, whenever all nodes crash", () =>
+    Effect.gen(function* () {
+      let unanswered = 0
+      for (let seed = 1; seed <= 8; seed++) {
+        const { verdict } = yield* crashing(seed, Gossip.layer)
+        const { defects, set } = verdict
+        assert.deepStrictEqual(
+          [set.lost, defects, verdict.valid, verdict.complete],
+          [[], [], true, true],
+          `seed ${seed}`
+        )
+        unanswered += set.unacknowledged_count
+      }
+      // Many of the crashes came while something was written.
+      assert.isAbove(unanswered, 50)
+    })
+  )
+
+  it.live("a node that tells others of a value before that is on its disk is found out", () =>
+    Effect.gen(function* () {
+      let lost = 0
+      for (let seed = 1; seed <= 3; seed++) {
+        lost += (yield* crashing(seed, Layer.provideMerge(Gossip.layer, impatient))).verdict.set.lost_count
+      }
+      assert.isAbove(lost, 0)
+    })
+  )
+
+  it.live(
+    "a broadcast that was not on the disk when the node crashed is told as lost, and only then the value is missing",
+    () =>
+      Effect.gen(function* () {
+        const request = { type: "broadcast", message: "x" } as const
+        const fates = new Set<string>()
+        for (let seed = 1; seed <= 30; seed++) {
+          const scenario: Scenario.Scenario = {
+            ...Scenario.defaults,
+            node_count: 1,
+            rate: 0.001,
+            time_limit: 1000,
+            sync_time: 400,
+            seed,
+            requests: [{ at: 100, node: "n0", request }],
+            faults: [{ from: 300, to: 310, fault: Fault.Crash({ nodes: ["n0"] }) }]
+          }
+          const { operations, transmissions } = yield* Simulation.run({ scenario, parts: Gossip.layer })
+          const asked = transmissions.find(({ type }) => type === "broadcast")
+          const last = operations.find(({ final }) => final)
+          const isKnown = last?.f === "read" && last.reply?.messages.includes("x") === true
+          assert.strictEqual(asked?.fate._tag, isKnown ? "Delivered" : "Dropped", `seed ${seed}`)
+          fates.add(asked?.fate._tag ?? "")
+        }
+        assert.strictEqual(fates.size, 2)
+      })
+  )
+})

@@ -1,0 +1,183 @@
+/**
+ * A run that goes on only when it is told to, and the same run as a scenario.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { Gossip } from "../../../../src/gossip/Gossip.ts"
+import * as Run from "../../../../src/harness/drivers/simulation/Run.ts"
+import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
+import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
+import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
+import { Fault, type History } from "../../../../src/harness/history/History.ts"
+import { seeded } from "../../../gossip/Seeded.ts"
+
+const scenario: Scenario.Scenario = {
+  ...Scenario.defaults,
+  rate: 20,
+  latency: 30,
+  scatter: 0,
+  time_limit: 3000,
+  quiet: 2000,
+  nemesis: ["loss"],
+  nemesis_interval: 500
+}
+
+const start = (given: Partial<Scenario.Scenario> = {}) =>
+  Run.start({ scenario: { ...scenario, ...given }, parts: Gossip.layer, workload: broadcast })
+
+const asText = (history: History) => JSON.stringify(history)
+
+const alone = Fault.Partition({ groups: [["n1"], ["n0", "n2", "n3", "n4"]] })
+
+describe("a run by hand", () => {
+  it.effect(
+    "a run by hand stands still until it is told to go on, and then all events before the given time happen, none at it",
+    () =>
+      Effect.gen(function* () {
+        const run = yield* start({ nemesis: [], rate: 0.001, latency: 100 })
+        yield* run.advance(1000)
+        yield* run.ask("n0", { type: "broadcast", message: "x" })
+        const types = Effect.map(run.history, ({ transmissions }) =>
+          transmissions.filter(({ sent }) => sent >= 1000).map(({ fate, type }) => [type, fate._tag])
+        )
+        assert.deepStrictEqual(yield* types, [["broadcast", "InFlight"]])
+        yield* run.advance(1100)
+        assert.deepInclude(yield* types, ["gossip", "InFlight"])
+        assert.notDeepInclude(yield* types, ["gossip", "Delivered"])
+        yield* run.advance(1100.001)
+        assert.deepInclude(yield* types, ["gossip", "Delivered"])
+        assert.deepStrictEqual([yield* run.now, yield* run.isOver], [1100.001, false])
+      })
+  )
+
+  it.effect("each node is told its own neighbours only, if the options say so, and spreads values as before", () =>
+    Effect.gen(function* () {
+      const of = (topology: "whole" | "own") =>
+        Effect.flatMap(
+          Run.start({ scenario, parts: Gossip.layer, workload: broadcast, topology }),
+          ({ finish }) => finish
+        )
+      const [whole, own] = [yield* of("whole"), yield* of("own")]
+      const told = ({ transmissions }: History) =>
+        transmissions.flatMap(({ dest, text, type }): ReadonlyArray<readonly [string, ReadonlyArray<string>]> =>
+          type === "topology" ? [[dest, Object.keys(JSON.parse(text).body.topology)]] : []
+        )
+      assert.deepStrictEqual(
+        told(whole),
+        whole.nodes.map((node) => [node, whole.nodes])
+      )
+      assert.deepStrictEqual(
+        told(own),
+        own.nodes.map((node) => [node, [node]])
+      )
+      assert.deepStrictEqual(own.operations, whole.operations)
+    })
+  )
+
+  it.effect("a run by hand shows a fault from when it is inflicted until it is ended", () =>
+    Effect.gen(function* () {
+      const run = yield* start({ nemesis: [] })
+      yield* run.advance(500)
+      const cut = yield* run.inflict(alone)
+      yield* run.advance(800)
+      assert.deepStrictEqual((yield* run.history).faults, [{ fault: alone, from: 500, to: 800 }])
+      yield* cut.end
+      yield* cut.end
+      const { faults } = yield* run.finish
+      assert.deepStrictEqual(faults, [{ fault: alone, from: 500, to: 800 }])
+    })
+  )
+
+  it.effect(
+    "a run by hand equals its script, byte for byte, also when something is done at the very time of an event",
+    () =>
+      Effect.gen(function* () {
+        for (let seed = 1; seed <= 6; seed++) {
+          const random = yield* seeded(`by hand ${seed}`)
+          const whole = yield* Simulation.run({ scenario: { ...scenario, seed }, parts: Gossip.layer })
+          const events = whole.transmissions.map(({ sent }) => sent).filter((at) => at > 0 && at < 4000)
+          const some = () => events[Math.floor(random.nextDoubleUnsafe() * events.length)] ?? 1
+          const [from = 1, at = 2, to = 3] = [some(), some(), some() + 1].toSorted((a, b) => a - b)
+          const request = { type: "broadcast", message: "by hand" } as const
+
+          const run = yield* start({ seed })
+          yield* run.advance(from)
+          const cut = yield* run.inflict(alone)
+          yield* run.advance(at)
+          yield* run.ask("n1", request)
+          yield* run.advance(to)
+          yield* cut.end
+          const byHand = yield* run.finish
+
+          const script = {
+            ...scenario,
+            seed,
+            faults: [{ fault: alone, from, to }],
+            requests: [{ at, node: "n1", request }]
+          }
+          const scripted = yield* Simulation.run({ scenario: script, parts: Gossip.layer })
+          assert.strictEqual(asText(byHand), asText(scripted), `seed ${seed}: ${from}, ${at}, ${to}`)
+          assert.notStrictEqual(asText(byHand), asText(whole))
+        }
+      })
+  )
+
+  it.effect("a run by hand equals its script if several things are done at one moment, crashes among them", () =>
+    Effect.gen(function* () {
+      const message = (value: string) => ({ type: "broadcast", message: value }) as const
+      const [down, slow] = [Fault.Crash({ nodes: ["n1"] }), Fault.Pause({ nodes: ["n0"] })]
+      const run = yield* Run.start({ scenario, parts: Gossip.layer, workload: broadcast, disks: true })
+      yield* run.advance(1000)
+      const [crash, pause] = [yield* run.inflict(down), yield* run.inflict(slow)]
+      yield* run.ask("n0", message("a"))
+      yield* run.ask("n2", message("b"))
+      yield* run.advance(2000)
+      yield* crash.end
+      yield* pause.end
+      yield* run.ask("n0", message("c"))
+      yield* run.ask("n1", message("d"))
+      const byHand = yield* run.finish
+
+      const script = {
+        ...scenario,
+        faults: [down, slow].map((fault) => ({ fault, from: 1000, to: 2000 })),
+        requests: [
+          { at: 1000, node: "n0", request: message("a") },
+          { at: 1000, node: "n2", request: message("b") },
+          { at: 2000, node: "n0", request: message("c") },
+          { at: 2000, node: "n1", request: message("d") }
+        ]
+      }
+      const scripted = yield* Simulation.run({ scenario: script, parts: Gossip.layer })
+      assert.strictEqual(asText(byHand), asText(scripted))
+    })
+  )
+
+  it.effect("a run by hand refuses a crash unless its nodes have disks, or are said to have none", () =>
+    Effect.gen(function* () {
+      const crash = Fault.Crash({ nodes: ["n1"] })
+      const refused = yield* Effect.flip((yield* start()).inflict(crash))
+      assert.match(refused.message, /^Crash: the nodes have no disks, .*; start with disks: true$/)
+      yield* (yield* start({ nemesis: ["crash"] })).inflict(crash)
+      for (const disks of [true, false]) {
+        const run = yield* Run.start({ scenario, parts: Gossip.layer, workload: broadcast, disks })
+        yield* run.inflict(crash)
+      }
+    })
+  )
+
+  it.effect("a run by hand refuses a fault that names a stranger, and a request that the workload does not know", () =>
+    Effect.gen(function* () {
+      const run = yield* start()
+      const stranger = yield* Effect.flip(run.inflict(Fault.Pause({ nodes: ["n9"] })))
+      assert.instanceOf(stranger, InvalidOptions)
+      assert.match(stranger.message, /^Pause: n9 is no node of this cluster/)
+      const node = yield* Effect.flip(run.ask("n9", { type: "read" }))
+      assert.match(node.message, /^n9 is no node of this cluster/)
+      const script = { ...scenario, requests: [{ at: 1, node: "n0", request: { type: "sing" } }] }
+      const unknown = yield* Effect.flip(Simulation.run({ scenario: script, parts: Gossip.layer }))
+      assert.match(String(unknown), /makes a request sing, which is not among its calls/)
+    })
+  )
+})

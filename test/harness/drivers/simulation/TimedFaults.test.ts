@@ -1,0 +1,244 @@
+/**
+ * Faults that a scenario lists, each with its time.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import { constVoid } from "effect/Function"
+import * as Effect from "effect/Effect"
+import { ClockError, Fault, type History } from "../../../../src/harness/history/History.ts"
+import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
+import { deedOf } from "../../../../src/harness/faults/Fault.ts"
+import { healthy, over } from "../../../../src/harness/faults/Injector.ts"
+import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
+import { VirtualTime } from "../../../../src/harness/world/VirtualTime.ts"
+import { flood } from "./Programs.ts"
+
+const scenario: Scenario.Scenario = { ...Scenario.defaults, rate: 50, latency: 20, network: "ideal" }
+
+const run = (faults: ReadonlyArray<Scenario.TimedFault>, rest: Partial<Scenario.Scenario> = {}) =>
+  Simulation.run({ scenario: { ...scenario, ...rest, faults }, parts: flood })
+
+/** When clients begin, in ms since the start: the nodes are told everything at once. */
+const begin = ({ lastRequestsAt }: History) => lastRequestsAt - scenario.quiet - scenario.time_limit
+
+const dropped = ({ transmissions }: History) =>
+  transmissions.flatMap(({ dest, fate, src }) => (fate._tag === "Dropped" ? [{ dest, src, ...fate }] : []))
+
+describe("timed faults", () => {
+  it.live("a partition cuts exactly those that it names, from its first moment to its last", () =>
+    Effect.gen(function* () {
+      const fault = Fault.Partition({ groups: [["n0"], ["n1", "n2", "n3", "n4"]] })
+      const history = yield* run([{ from: 2000, to: 5000, fault }])
+      const start = begin(history)
+      assert.deepStrictEqual(history.faults, [{ fault, from: start + 2000, to: start + 5000 }])
+      const lost = dropped(history)
+      assert.isNotEmpty(lost)
+      for (const { at, dest, src, why } of lost) {
+        assert.strictEqual(why, "partition")
+        assert.isTrue((src === "n0") !== (dest === "n0"))
+        assert.isTrue(start + 2000 <= at && at <= start + 5000)
+      }
+    })
+  )
+
+  it.live("a node that is paused for longer than clients wait is still read when it resumes", () =>
+    Effect.gen(function* () {
+      const pause = { from: 2000, to: 9000, fault: Fault.Pause({ nodes: ["n2"] }) }
+      const history = yield* run([pause], { network: "maelstrom" })
+      assert.isTrue(history.operations.some(({ ending, node }) => node === "n2" && ending === "info"))
+      assert.deepStrictEqual(history.silences, [])
+    })
+  )
+
+  it.live("timed faults are added to random ones, and do not change which faults are drawn at random", () =>
+    Effect.gen(function* () {
+      const chance = { nemesis: ["partition" as const], nemesis_interval: 1000 }
+      const without = yield* run([], chance)
+      const both = yield* run([{ from: 3000, to: 4000, fault: Fault.Pause({ nodes: ["n2"] }) }], chance)
+      const [timed, others] = [true, false].map((isTimed) =>
+        both.faults.filter(({ fault }) => (fault._tag === "Pause") === isTimed)
+      )
+      assert.lengthOf(timed ?? [], 1)
+      assert.deepStrictEqual(others, without.faults)
+      assert.deepStrictEqual(
+        both.operations.map(({ request }) => request),
+        without.operations.map(({ request }) => request)
+      )
+    })
+  )
+
+  it.live("a node that crashes at a given time loses what is sent to it until it comes back", () =>
+    Effect.gen(function* () {
+      const fault = Fault.Crash({ nodes: ["n3"] })
+      const history = yield* run([{ from: 1000, to: 4000, fault }])
+      const lost = dropped(history)
+      assert.isNotEmpty(lost)
+      for (const { dest, why } of lost) assert.deepStrictEqual([dest, why], ["n3", "crash"])
+    })
+  )
+
+  it.live("a fault that outlasts the run is recorded as ending with the run", () =>
+    Effect.gen(function* () {
+      const fault = Fault.Loss({ share: 1 })
+      const history = yield* run([{ from: 1000, to: 86_400_000, fault }])
+      assert.deepStrictEqual(
+        history.faults.map(({ from, to }) => [from - begin(history), to >= history.lastRequestsAt]),
+        [[1000, true]]
+      )
+    })
+  )
+
+  it.live.each([
+    {
+      what: "names a node that is not there",
+      timed: { from: 0, to: 10, fault: Fault.OneWay({ deaf: ["n0"], others: ["n9"] }) },
+      message: "faults.1 (OneWay): n9 is no node of this cluster; its nodes are n0, n1, n2, n3 and n4"
+    },
+    {
+      what: "ends before it begins",
+      timed: { from: 10, to: 5, fault: Fault.Loss({ share: 0.5 }) },
+      message: "faults.1 (Loss): lasts from 10 to 5 ms; from must be at least 0 and before to"
+    },
+    {
+      what: "begins when the run is over",
+      timed: { from: 20_000, to: 30_000, fault: Fault.Loss({ share: 0.5 }) },
+      message:
+        "faults.1 (Loss): begins at 20000 ms, but the last requests are made at 20000 ms; begin earlier, or raise time_limit or quiet"
+    },
+    {
+      what: "puts a node into two groups of a partition",
+      timed: { from: 0, to: 10, fault: Fault.Partition({ groups: [["n0"], ["n0", "n1"]] }) },
+      message: "faults.1 (Partition): n0 is named twice; a node can be in one group only"
+    },
+    {
+      what: "loses more messages than there are",
+      timed: { from: 0, to: 10, fault: Fault.Loss({ share: 30 }) },
+      message: "faults.1 (Loss): share is 30; it must be from 0 to 1"
+    },
+    {
+      what: "delays messages by less than nothing",
+      timed: { from: 0, to: 10, fault: Fault.Reorder({ jitter: -1 }) },
+      message: "faults.1 (Reorder): jitter is -1 ms; it must be at least 0"
+    },
+    {
+      what: "sets a clock to no time",
+      timed: { from: 0, to: 10, fault: Fault.Clock({ errors: [["n0", ClockError.Offset({ offset: Number.NaN })]] }) },
+      message: "faults.1 (Clock): offset is NaN; it must be a number of ms"
+    },
+    {
+      what: "lets a clock run backwards",
+      timed: { from: 0, to: 10, fault: Fault.Clock({ errors: [["n0", ClockError.Drift({ rate: -2 })]] }) },
+      message: "faults.1 (Clock): rate is -2; it must be a number above -1"
+    },
+    {
+      what: "lets a clock jump all the time",
+      timed: {
+        from: 0,
+        to: 10,
+        fault: Fault.Clock({ errors: [["n0", ClockError.Jumps({ offsets: [1, 2], every: 0 })]] })
+      },
+      message: "faults.1 (Clock): jumps to 1 and 2 every 0 ms; these must be numbers, the last of them above 0"
+    }
+  ])("a timed fault that $what is an error that says so", ({ message, timed }) =>
+    Effect.gen(function* () {
+      const fine = { from: 0, to: 10, fault: Fault.Crash({ nodes: ["n4"] }) }
+      const error = yield* Effect.flip(run([fine, timed]))
+      assert.instanceOf(error, InvalidOptions)
+      assert.strictEqual(error.message, message)
+    })
+  )
+})
+
+describe("faults that overlap", () => {
+  /** What holds after each change: loss, paused nodes, and how far the clock of n0 is off. */
+  const changes = (faults: ReadonlyArray<Scenario.TimedFault>) => {
+    const conditions = healthy()
+    const paused = new Set<string>()
+    let off: number | undefined
+    const time = new VirtualTime()
+    const powers = over(conditions, {
+      pause: (node) => paused.add(node),
+      resume: (node) => paused.delete(node),
+      crash: constVoid,
+      restart: constVoid,
+      setClock: (_, error) => (off = error?.(0))
+    })
+    for (const { fault, from, to } of faults) {
+      time.at(from, () => time.at(to, deedOf(fault).inflict(powers)))
+    }
+    const seen: Array<readonly [at: number, loss: number, paused: string, off: number | undefined]> = []
+    while (!time.isIdle) {
+      time.step()
+      seen.push([time.now, conditions.loss, [...paused].join(), off])
+    }
+    return seen
+  }
+
+  it.live("a message is dropped if any of two partitions cuts it off", () =>
+    Effect.gen(function* () {
+      const history = yield* run([
+        { from: 2000, to: 4000, fault: Fault.Partition({ groups: [["n0"], ["n1", "n2", "n3", "n4"]] }) },
+        { from: 3000, to: 5000, fault: Fault.OneWay({ deaf: ["n1"], others: ["n2", "n3"] }) }
+      ])
+      const cutBetween = (from: number, to: number) => {
+        const lost = dropped(history).filter(({ at }) => from < at - begin(history) && at - begin(history) < to)
+        return new Set(lost.map(({ dest, src }) => (src === "n0" || dest === "n0" ? "n0" : `${src}→${dest}`)))
+      }
+      assert.sameMembers([...cutBetween(2000, 3000)], ["n0"])
+      assert.sameMembers([...cutBetween(3000, 4000)], ["n0", "n2→n1", "n3→n1"])
+      assert.sameMembers([...cutBetween(4000, 5000)], ["n2→n1", "n3→n1"])
+    })
+  )
+
+  it("the latest loss decides, and the earlier one holds again when it ends", () => {
+    const faults = [
+      { from: 0, to: 30, fault: Fault.Loss({ share: 0.1 }) },
+      { from: 10, to: 20, fault: Fault.Loss({ share: 0.9 }) },
+      { from: 25, to: 40, fault: Fault.Loss({ share: 0.5 }) }
+    ]
+    assert.deepStrictEqual(
+      changes(faults).map(([at, loss]) => [at, loss]),
+      [
+        [0, 0.1],
+        [10, 0.9],
+        [20, 0.1],
+        [25, 0.5],
+        [30, 0.5],
+        [40, 0]
+      ]
+    )
+  })
+
+  it("a node that is paused twice resumes when both pauses are over", () => {
+    const faults = [
+      { from: 0, to: 20, fault: Fault.Pause({ nodes: ["n0", "n1"] }) },
+      { from: 10, to: 30, fault: Fault.Pause({ nodes: ["n1"] }) }
+    ]
+    assert.deepStrictEqual(
+      changes(faults).map(([at, , paused]) => [at, paused]),
+      [
+        [0, "n0,n1"],
+        [10, "n0,n1"],
+        [20, "n1"],
+        [30, ""]
+      ]
+    )
+  })
+
+  it("a clock is right again when the last of its errors is over", () => {
+    const [fast, slow] = [ClockError.Offset({ offset: 50 }), ClockError.Offset({ offset: -50 })]
+    const faults = [
+      { from: 0, to: 20, fault: Fault.Clock({ errors: [["n0", fast]] }) },
+      { from: 10, to: 30, fault: Fault.Clock({ errors: [["n0", slow]] }) }
+    ]
+    assert.deepStrictEqual(
+      changes(faults).map(([at, , , off]) => [at, off]),
+      [
+        [0, 50],
+        [10, -50],
+        [20, -50],
+        [30, undefined]
+      ]
+    )
+  })
+})

@@ -1,0 +1,57 @@
+/**
+ * Scripts: what their lines do to a scenario, and why some are refused.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { follow } from "../../../src/harness/playground/Script.ts"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import { Fault } from "../../../src/harness/history/History.ts"
+
+const scenario = { ...Scenario.defaults, node_count: 3, time_limit: 5000, quiet: 1000 }
+
+describe("a script", () => {
+  it.effect("a script inflicts faults that last until the node is healed, or else until clients stop", () =>
+    Effect.gen(function* () {
+      const { faults, requests } = yield* follow(scenario, [
+        "4000 heal n1",
+        "1000 cut-off n1",
+        "",
+        "  1500   pause n2",
+        "2000 heal n0",
+        "3000.5 wipe n1"
+      ])
+      assert.deepStrictEqual(faults, [
+        { fault: Fault.Partition({ groups: [["n1"], ["n0", "n2"]] }), from: 1000, to: 4000 },
+        { fault: Fault.Pause({ nodes: ["n2"] }), from: 1500, to: 5000 },
+        { fault: Fault.Amnesia({ nodes: ["n1"] }), from: 3000.5, to: 4000 }
+      ])
+      assert.deepStrictEqual(requests, [])
+    })
+  )
+
+  it.effect("a script broadcasts any JSON as it stands in the line", () =>
+    Effect.gen(function* () {
+      const { requests } = yield* follow(scenario, ['5500 broadcast n0 {"two  spaces": ["a  b", 1.50]}'])
+      const message = { "two  spaces": ["a  b", 1.5] }
+      const request = { type: "broadcast", message }
+      assert.deepStrictEqual(requests, [{ at: 5500, node: "n0", request }])
+    })
+  )
+
+  it.effect.each<readonly [line: string, reason: string]>([
+    ["crash n0", "it begins with a time in ms, as in 2000 cut-off n4"],
+    ["1 sing n0", "what can be done is broadcast, pause, crash, wipe, cut-off or heal"],
+    ["1 constructor n0", "what can be done is broadcast, pause, crash, wipe, cut-off or heal"],
+    ["1 crash n3", "the nodes are n0 to n2"],
+    ["1 crash n0 n1", "nothing follows the node, as in 1 crash n0"],
+    ["5000 crash n0", "clients stop at 5,000 ms, and everything is healed then"],
+    ["6000 broadcast n0 1", "the run ends at 6,000 ms"],
+    ["1 broadcast n0", "a value is JSON, as in 2000 broadcast n4 17"],
+    ["1 broadcast n0 9007199254740993", "value: the integer is beyond ±(2^53 − 1)"]
+  ])("a script is refused for the line “%s”", ([line, reason]) =>
+    Effect.gen(function* () {
+      const { message } = yield* Effect.flip(follow(scenario, ["1 heal n0", line]))
+      assert.strictEqual(message, `line 2 of the script, ${JSON.stringify(line)}: ${reason}`)
+    })
+  )
+})

@@ -1,0 +1,66 @@
+/**
+ * The clients of a workload around one store in memory. So long histories are there in a moment.
+ */
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+import type { Judgement } from "../../../src/harness/checker/Verdict.ts"
+import * as Wire from "../../../src/protocol/Wire.ts"
+import * as Workload from "../../../src/harness/workload/Workload.ts"
+import { Clients } from "../../../src/harness/world/Clients.ts"
+import type { Operation } from "../../../src/harness/history/History.ts"
+import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { seeded } from "../../gossip/Seeded.ts"
+import { happened } from "./Operations.ts"
+
+/** What a store does with the body of a request, and what it answers, if it does. */
+export type Answer = (body: Wire.RawBody) => Wire.RawBody | undefined
+
+const nodes = Array.from({ length: 10 }, (_, place) => `n${place}`)
+/** Requests a second. */
+const rate = 250
+/** How long a request and a reply take at most, in ms. */
+const delay = 20
+
+/** What happens if ten clients make so many requests, and then the last ones. */
+export const drive = Effect.fnUntraced(function* <Op extends Operation, Judged extends Judgement>(
+  workload: Workload.Workload<Op, Judged>,
+  answer: Answer,
+  requests: number,
+  seed = 0
+) {
+  const random = yield* seeded(`delays ${seed}`)
+  const time = new VirtualTime()
+  const session = Workload.begin(workload, {
+    nodes: nodes.length,
+    clients: nodes.length,
+    rate,
+    random: yield* seeded(`requests ${seed}`)
+  })
+  const soon = (run: () => void) => time.after(random.nextDoubleUnsafe() * delay, run)
+  const clients: Clients<Op> = new Clients<Op>({
+    nodes,
+    count: nodes.length,
+    timeout: 5000,
+    time,
+    learn: session.learn,
+    send: ({ dest, src, text, type }) => {
+      const { body } = Result.getOrThrow(Wire.envelope(text))
+      soon(() => {
+        const answered = answer(body)
+        if (answered === undefined) return
+        const reply = { ...answered, in_reply_to: body["msg_id"] }
+        soon(() =>
+          clients.receive({ src: dest, dest: src, type, text: JSON.stringify({ src: dest, dest: src, body: reply }) })
+        )
+      })
+    }
+  })
+  const until = (requests / rate) * 1000
+  clients.work(session, until)
+  time.at(until, () => clients.finish(session, () => undefined))
+  while (!time.isIdle) time.step()
+  return happened(
+    clients.operations.toSorted((a, b) => a.invoked - b.invoked),
+    nodes
+  )
+})

@@ -1,0 +1,67 @@
+/**
+ * How messages that are sent at one moment come apart.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { Gossip } from "../../../src/gossip/Gossip.ts"
+import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
+import * as Scatter from "../../../src/harness/world/Scatter.ts"
+import { seeded } from "../../gossip/Seeded.ts"
+
+/** How late so many messages are that are sent at one moment; and that some seconds apart, several times. */
+const bursts = (messages: number, times: number, scatter = Scenario.defaults.scatter) =>
+  Effect.map(seeded("scatter"), (random) => {
+    const carry = Scatter.make({ scatter }, random)
+    return Array.from({ length: times }, (_burst, second) =>
+      Array.from({ length: messages }, (_, place) => carry(`n${place}`, 1000 * second) - 1000 * second)
+    )
+  })
+
+describe("scatter", () => {
+  it.effect("messages that are sent at one moment are carried one after another", () =>
+    Effect.gen(function* () {
+      const [lateness = []] = yield* bursts(20, 1)
+      assert.deepStrictEqual(
+        lateness,
+        lateness.toSorted((a, b) => a - b)
+      )
+      assert.lengthOf(new Set(lateness), 20)
+    })
+  )
+
+  it.effect(
+    "17 guests of a meeting are as late as they were under Maelstrom: 10 ms in the median, the last one 15 ms",
+    () =>
+      Effect.gen(function* () {
+        const lateness = yield* bursts(17, 1000)
+        assert.approximately(quantiles(lateness.flat())?.["0.5"] ?? 0, 10, 3)
+        assert.approximately(quantiles(lateness.map((each) => Math.max(...each)))?.["0.5"] ?? 0, 15, 1)
+      })
+  )
+
+  it.effect("no message is later than 45 others take, however many are sent", () =>
+    Effect.gen(function* () {
+      const lateness = yield* bursts(5000, 3)
+      for (const each of lateness) assert.approximately(Math.max(...each), 45 * Scenario.defaults.scatter, 1e-6)
+    })
+  )
+
+  it.effect("a machine that takes no time scatters nothing", () =>
+    Effect.map(bursts(5, 1, 0), (lateness) => assert.deepStrictEqual(lateness, [[0, 0, 0, 0, 0]]))
+  )
+
+  it.live.each([
+    { network: "ideal", changes: false },
+    { network: "maelstrom", changes: true }
+  ] as const)("scatter changes a run on the $network network: $changes", ({ changes, network }) =>
+    Effect.gen(function* () {
+      const scenario = { ...Scenario.defaults, network, latency: 10, time_limit: 2000 }
+      const parts = Gossip.layer
+      const { transmissions } = yield* Simulation.run({ scenario, parts })
+      const { transmissions: without } = yield* Simulation.run({ scenario: { ...scenario, scatter: 0 }, parts })
+      assert.strictEqual(JSON.stringify(transmissions) !== JSON.stringify(without), changes)
+    })
+  )
+})

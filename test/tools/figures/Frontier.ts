@@ -1,0 +1,82 @@
+/**
+ * Messages against time: meetings at many intervals and the profiles, beside gossip among random peers and the published
+ * results of others.
+ */
+import * as Console from "effect/Console"
+import * as Effect from "effect/Effect"
+import { type Changes, profiles } from "../../../src/gossip/Settings.ts"
+import * as Markdown from "../tables/Markdown.ts"
+import * as Blind from "./Blind.ts"
+import * as Picture from "./Picture.ts"
+import * as Rows from "./Rows.ts"
+import * as Sample from "./Sample.ts"
+
+/** Messages per request, median and maximum of the stable latency in ms, and where there is room for the name. */
+type Known = readonly [messages: number, median: number, slowest: number, name: string, side?: "left" | "right"]
+
+/** The same as in `docs/SETTINGS.md`, which says who published them. */
+const published: ReadonlyArray<Known> = [
+  [1.92, 764, 1087, "star, batches", "left"],
+  [3.39, 738, 993, "tree, batches"],
+  [10.7, 560, 1000, "random, p = 0.5"],
+  [21.5, 350, 560, "all to all"],
+  [23.4, 181, 207, "star"]
+]
+
+const blind = Blind.standard.map(({ costs, way }): Known => [...costs, way.split(",")[0] ?? way, "left"])
+
+const intervals = [150, 200, 250, 300, 360, 420, 480, 540, 600, 800, 1000, 1300, 1700, 2200, 3000]
+
+const settings = (meeting_ms: number): Changes => ({ ...profiles.fast, meeting_ms })
+
+const known = (figure: "median" | "slowest", list: ReadonlyArray<Known>): ReadonlyArray<Picture.Point> =>
+  list.map(([x, median, slowest, name, side = "right"]) => ({
+    x,
+    y: figure === "median" ? median : slowest,
+    name,
+    side
+  }))
+
+type Chosen = ReadonlyArray<{ readonly profile: string; readonly sample: Sample.Sample }>
+
+/** Draws samples of several intervals, and the profiles, beside what others have published. */
+export const picture = (folder: string, tried: ReadonlyArray<Sample.Sample>, chosen: Chosen) =>
+  Effect.forEach(["median", "slowest"] as const, (figure) => {
+    const point = (sample: Sample.Sample, name = "") => ({ x: sample.messages.mean, y: sample[figure].mean, name })
+    return Picture.write(`${folder}/frontier-${figure}.svg`, {
+      title: `Messages per request against stable latency (${figure === "median" ? "median" : "maximum"})`,
+      x: { name: "messages between nodes per request", log: true },
+      y: { name: "ms", min: 0 },
+      series: [
+        { name: "published", as: "dots", points: known(figure, published) },
+        { name: "blind gossip", as: "dots", points: known(figure, blind) },
+        { name: "meetings", as: "line", points: tried.map((sample) => point(sample)) },
+        { name: "profiles", as: "dots", points: chosen.map(({ profile, sample }) => point(sample, profile)) }
+      ]
+    })
+  })
+
+/** All intervals under a few seeds: a table and two pictures. */
+export const draw = Effect.fnUntraced(function* (folder: string, chosen: Chosen) {
+  const tried = yield* Effect.forEach(
+    intervals,
+    Effect.fnUntraced(function* (interval) {
+      yield* Console.error(`meetings every ${interval} ms`)
+      return { interval, sample: yield* Sample.take({ settings: settings(interval), seeds: 5 }) }
+    })
+  )
+  yield* picture(
+    folder,
+    tried.map(({ sample }) => sample),
+    chosen
+  )
+  return Markdown.table(
+    ["T", ...Rows.costs, "bytes/op", Rows.verdict],
+    tried.map(({ interval, sample }) => [
+      String(interval),
+      ...Rows.costsOf(sample),
+      Rows.figure(sample.bytes),
+      Rows.verdictOf(sample)
+    ])
+  )
+})

@@ -1,0 +1,61 @@
+/**
+ * The tables of flags in the documentation, made from the descriptions that the flags themselves are made from.
+ *
+ * Each stands between two comments, `<!-- name: npm run tables -->` and `<!-- /name -->`.
+ */
+import * as Flags from "../../../src/cli/Flags.ts"
+import * as Serve from "../../../src/cli/Serve.ts"
+import * as Plan from "../../../src/cli/commands/Plan.ts"
+import * as Simulate from "../../../src/cli/commands/Simulate.ts"
+import * as Test from "../../../src/cli/commands/Test.ts"
+import * as Settings from "../../../src/gossip/Settings.ts"
+import * as Range from "../../../src/text/Range.ts"
+import * as Markdown from "./Markdown.ts"
+import * as Sections from "./Sections.ts"
+
+type Row = ReadonlyArray<string>
+
+/** What the profiles other than the default one set differently. */
+const others = ({ values }: Settings.Description): Row =>
+  Settings.profileNames
+    .slice(1)
+    .map((profile) => (values[profile] === values.default ? "" : Range.format(values[profile])))
+
+const optionRow = ({ flag, meaning, takes, usual, variable }: Flags.NodeFlag<unknown>, profiles: Row): Row => [
+  Flags.code(flag),
+  Flags.code(variable),
+  usual,
+  ...profiles,
+  takes,
+  meaning
+]
+
+const node = Markdown.table(
+  ["flag", "environment variable", ...Settings.profileNames, "takes", "meaning"],
+  [
+    optionRow(Flags.profile, ["", ""]),
+    ...Settings.names.map((name) => optionRow(Flags.settings[name], others(Settings.descriptions[name]))),
+    optionRow(Flags.peers, ["", ""]),
+    ...Object.values(Flags.kept).map((flag) => optionRow(flag, ["", ""]))
+  ]
+)
+
+const flagTable = (described: Readonly<Record<string, Flags.Description>>): string =>
+  Markdown.table(
+    ["flag", "default", "takes", "meaning"],
+    Object.values(described).map(({ flag, meaning, takes, usual }) => [Flags.code(flag), usual, takes, meaning])
+  )
+
+const tables = {
+  node,
+  simulate: flagTable(Simulate.described),
+  test: flagTable(Test.described),
+  plan: flagTable(Plan.described),
+  serve: flagTable(Serve.described)
+}
+
+/** The documents that have such tables. */
+export const documents = ["docs/SETTINGS.md", "docs/SIMULATOR.md", "docs/TEST.md", "docs/PLAN.md", "docs/OPERATIONS.md"]
+
+/** A document with its tables as they should be. */
+export const renew = (document: string): string => Sections.renew(document, "npm run tables", tables)
