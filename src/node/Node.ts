@@ -28,9 +28,9 @@ import type { Line } from "../protocol/Lines.ts"
 import { ErrorCode, type NodeId } from "../protocol/Message.ts"
 import { Defect } from "./Defect.ts"
 import * as Journal from "./Journal.ts"
-import * as Keeping from "./Keeping.ts"
 import { Observer } from "./Observer.ts"
 import { type Calling, type Conflict, Registry } from "./Registry.ts"
+import * as Replay from "./Replay.ts"
 import { RequestError } from "./RequestError.ts"
 import * as Rpc from "./Rpc.ts"
 import { type Running, Self } from "./Self.ts"
@@ -124,9 +124,8 @@ const loop = Effect.gen(function* () {
   const takeUp = Effect.fnUntraced(function* (node: NodeId) {
     const before = yield* Ref.get(state)
     if (!hasJournal || before.identity !== undefined) return
-    const after = yield* journal.open(node, before, Keeping.restorer(parts))
+    const after = yield* Replay.replay(journal, node, state, parts)
     time = Time.begin(clock, after.time)
-    yield* Ref.set(state, after)
     yield* countOn
   })
 
@@ -143,7 +142,7 @@ const loop = Effect.gen(function* () {
         batches: transport.batches === true
       })
       // Here, and not in a step of its own, because whoever sees the new state must wait for its records.
-      if (hasJournal) journal.note(Keeping.added(before, after, parts))
+      if (hasJournal) journal.note(Replay.recordsOf(before, after, parts))
       return [{ before, after, turn }, after]
     })
 

@@ -1,0 +1,44 @@
+/**
+ * Between a node's state and its journal: the records of a step, and the replay of records into a state.
+ */
+import * as Effect from "effect/Effect"
+import * as Ref from "effect/Ref"
+import type { NodeId } from "../protocol/Message.ts"
+import { anew, type Entry, type Keeper } from "./Journal.ts"
+import type { Resolved } from "./Registry.ts"
+import { type State, update } from "./State.ts"
+
+/** The records of what a step has added to the persistent state. */
+export const recordsOf = (before: State, after: State, { parts }: Resolved): ReadonlyArray<Entry> =>
+  after.slices === before.slices
+    ? []
+    : parts.flatMap(({ kept, name }) =>
+        kept === undefined ? [] : kept.added(before.slices, after.slices).map((fact) => ({ set: name, ...fact }))
+      )
+
+/** Makes the function that applies a record to a state. A record of a component that the node lacks only advances its time. */
+const applier = ({ parts }: Resolved) => {
+  const byName = new Map(parts.map(({ kept, name }) => [name, kept]))
+  return (state: State, { set, ...fact }: Entry): State => {
+    const kept = byName.get(set)
+    const time = Math.max(state.time, fact.at)
+    const slices = fact.kind === anew ? kept?.without(state.slices) : kept?.restore(state.slices, fact)
+    // A node writes no record before it is awake.
+    return update(state, { time, awake: time, slices: slices ?? state.slices })
+  }
+}
+
+/**
+ * Opens the journal of a node and replays it into the node's `Ref`. Returns the new state. From then on, every change of the `Ref` must
+ * hand its {@link recordsOf} to the journal in the same `Ref.modify`.
+ */
+export const replay = Effect.fnUntraced(function* (
+  journal: Keeper,
+  node: NodeId,
+  state: Ref.Ref<State>,
+  resolved: Resolved
+) {
+  const replayed = yield* journal.open(node, yield* Ref.get(state), applier(resolved))
+  yield* Ref.set(state, replayed)
+  return replayed
+})
