@@ -19,7 +19,6 @@ import * as Node from "../node/Node.ts"
 import * as Self from "../node/Self.ts"
 import { Transport } from "../node/Transport.ts"
 import { printer } from "../protocol/Wire.ts"
-import * as Optimiser from "./Optimiser.ts"
 
 const names = Array.from({ length: 25 }, (_, place) => `n${place}`)
 
@@ -61,12 +60,12 @@ export const play = Effect.gen(function* () {
   return printed
 })
 
-/** The part of a node that gets it ready for its peers. It also puts off optimisation, for the whole process. */
+/** The part of a node that gets it ready for its peers. */
 export const layer = Effect.gen(function* () {
   // `Self.identity` would warn of a node that sleeps for long.
   yield* Deferred.await((yield* Self.Self).awake)
   const { nodes } = yield* Self.identity
-  if (nodes.length > 1) yield* Effect.andThen(Optimiser.putOff, play)
+  if (nodes.length > 1) yield* play
 }).pipe(
   Effect.orDie,
   Effect.catchDefect((thrown) => Effect.logError("a defect in the rehearsal", Cause.die(thrown))),

@@ -7,8 +7,6 @@
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
 
-// Marked, so that the playground is built without the counters that it does not use.
-/* @__NO_SIDE_EFFECTS__ */
 const counter = (name: string, description: string) => Metric.counter(name, { description, incremental: true })
 
 /**

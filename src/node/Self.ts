@@ -84,7 +84,7 @@ export const running = ({ awake }: Self["Service"], what: string): Effect.Effect
  * @category accessors
  * @since 0.1.0
  */
-export const identity: Effect.Effect<Identity, never, Self | NodeState> = /* @__PURE__ */ Effect.gen(function* () {
+export const identity: Effect.Effect<Identity, never, Self | NodeState> = Effect.gen(function* () {
   yield* running(yield* Self, "Self.identity")
   const state = yield* Effect.flatMap(NodeState, Ref.get)
   return yield* Effect.orDie(Effect.fromNullishOr(state.identity))

@@ -5,8 +5,6 @@
  * ever cut; what is left of the last line waits for the next chunk. Bytes that are not UTF-8 are never replaced in
  * silence: their line is reported as unreadable. A line may begin with a byte order mark, because files that begin with one
  * are joined; it is left out.
- *
- * The constants are marked as pure, so that the playground, which reads no bytes, is built without them.
  */
 
 /** A line that is no message, and why. The reason is empty if the line is blank: nothing is wrong with that. */
@@ -45,7 +43,7 @@ export const maxBytes = 128 * 1024 * 1024
 const lineFeed = 0x0a
 
 // It keeps byte order marks. Otherwise, it would leave out the first one of each chunk.
-const decoder = /* @__PURE__ */ new TextDecoder("utf-8", { ignoreBOM: true, fatal: true })
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true })
 const byteOrderMark = "\uFEFF"
 
 const join = (rest: Rest): Uint8Array => {
@@ -67,9 +65,9 @@ const decode = (bytes: Uint8Array): string | undefined => {
   }
 }
 
-const notUtf8 = /* @__PURE__ */ new Unreadable("not UTF-8")
-const utf16 = /* @__PURE__ */ new Unreadable("UTF-16, as may be more lines; text must be UTF-8")
-const utf16Again = /* @__PURE__ */ new Unreadable("")
+const notUtf8 = new Unreadable("not UTF-8")
+const utf16 = new Unreadable("UTF-16, as may be more lines; text must be UTF-8")
+const utf16Again = new Unreadable("")
 
 /** Whether a line begins with a byte order mark of UTF-16, with ASCII in UTF-16, or with what is left of its line feed. */
 const isUtf16 = ([first, second]: Uint8Array): boolean =>
@@ -107,7 +105,7 @@ const keep = (rest: Rest, bytes: Uint8Array): Rest => {
   return { size, last: last === undefined ? { bytes } : { bytes, before: last }, isUtf16: isNamed }
 }
 
-const tooLong = /* @__PURE__ */ new Unreadable(`longer than ${maxBytes} bytes`)
+const tooLong = new Unreadable(`longer than ${maxBytes} bytes`)
 
 const close = (rest: Rest): ReadonlyArray<Line> => (rest.size > maxBytes ? [tooLong] : decodeLines(join(rest)))
 

@@ -257,27 +257,6 @@ export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => Wir
   }
 }
 
-const lastTwoDigits = Array.from({ length: 100 }, (_, number) => String(number).padStart(2, "0"))
-
-/**
- * Makes the function that prints a member whose value is an id. Most ids are greater by one than the last, so it keeps
- * the text of all digits but the last two. To print each number as a whole would be slower: V8 keeps the text of every
- * number that it prints, and each garbage collection copies the latest ones.
- */
-const idPrinter = (name: string): ((id: MessageId) => string) => {
-  let hundreds = 0
-  let start = ""
-  return (id) => {
-    if (id < 100) return `, "${name}": ${id}`
-    const rest = id % 100
-    if (id - rest !== hundreds) {
-      hundreds = id - rest
-      start = `, "${name}": ${hundreds / 100}`
-    }
-    return `${start}${lastTwoDigits[rest]}`
-  }
-}
-
 /**
  * Makes the function that prints messages. It remembers the text of the last body, because one body often goes to many nodes.
  *
@@ -287,12 +266,10 @@ const idPrinter = (name: string): ((id: MessageId) => string) => {
 export const printer = (): ((message: Outgoing) => string) => {
   let last: WireBody | undefined
   let members = ""
-  const printInReplyTo = idPrinter("in_reply_to")
-  const printId = idPrinter("msg_id")
   return ({ body, dest, in_reply_to, msg_id, src }) => {
     if (last !== body) members = printOpen(body)
     last = body
-    const replies = in_reply_to === undefined ? "" : printInReplyTo(in_reply_to)
-    return `{"src": ${print(src)}, "dest": ${print(dest)}, "body": ${members}${replies}${printId(msg_id)}}}`
+    const replies = in_reply_to === undefined ? "" : `, "in_reply_to": ${in_reply_to}`
+    return `{"src": ${print(src)}, "dest": ${print(dest)}, "body": ${members}${replies}, "msg_id": ${msg_id}}}`
   }
 }

@@ -120,7 +120,7 @@ export const service = Service.make({
  * @category instances
  * @since 0.2.0
  */
-export const serviceUnmerged = /* @__PURE__ */ Service.make({
+export const serviceUnmerged = Service.make({
   name: "lww-kv",
   requests: KeyValue.Requests,
   initial: [empty, empty],

@@ -30,8 +30,8 @@ const including = (lwwKv: Service.Service<LwwKv.State>): ReadonlyArray<Startable
 /** The services as Maelstrom describes them. */
 export const all = including(LwwKv.service)
 
-/** The services as Maelstrom runs them, for trials. Marked as pure, so that the playground is built without them. */
-export const asRun = /* @__PURE__ */ including(LwwKv.serviceUnmerged)
+/** The services as Maelstrom runs them, for runs of real processes. */
+export const asRun = including(LwwKv.serviceUnmerged)
 
 /** Their names. */
 export const names: ReadonlyArray<NodeId> = all.map(({ name }) => name)

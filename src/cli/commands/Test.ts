@@ -33,7 +33,6 @@ import * as NodeLogs from "../output/NodeLogs.ts"
 import * as Process from "../Process.ts"
 import * as Runs from "../runs/Runs.ts"
 import * as ScenarioFlags from "../input/ScenarioFlags.ts"
-import * as WarmUp from "../WarmUp.ts"
 
 const { defaults } = Scenario
 const { shared } = ScenarioFlags
@@ -289,7 +288,6 @@ export const test = Command.make(
         }
       }
       if (folder !== undefined) yield* Folder.prepare(folder, force)
-      yield* WarmUp.before(rate)
       return yield* Runs.execute(trial, {
         command: command(given.seed, [["runs", runs]]),
         folder,

@@ -20,7 +20,7 @@ import * as Pause from "./Pause.ts"
 import * as Reorder from "./Reorder.ts"
 
 /** What can be done to a cluster. */
-export const schema = /* @__PURE__ */ Schema.Union([
+export const schema = Schema.Union([
   Partition.Partition,
   MajoritiesRing.MajoritiesRing,
   OneWay.OneWay,

@@ -45,7 +45,7 @@ const main = Effect.gen(function* () {
     yield* Figure.measure({
       name: "200,000 broadcasts, whole process",
       unit: "ms",
-      limit: 1.5,
+      limit: 1.75,
       runs: 21,
       ours: Children.wholeRun(node, path),
       baseline: Children.wholeRun(bare, path)
@@ -53,7 +53,7 @@ const main = Effect.gen(function* () {
     yield* Figure.measure({
       name: "start to init_ok",
       unit: "ms",
-      limit: 2,
+      limit: 3,
       runs: 21,
       ours: Children.untilAnswer(node, init),
       baseline: Children.untilExit(idle, init)

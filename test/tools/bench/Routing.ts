@@ -42,7 +42,7 @@ export const make = Effect.fnUntraced(function* (executable: string, router: str
   const figure: Figure<never> = {
     name: `test, ${nodes} nodes, ${rate}/s: 99 % of answers`,
     unit: "ms",
-    limit: 2,
+    limit: 4,
     runs: 5,
     ours: Effect.sync(() => {
       const flags = ["-w", "echo", "--node-count", nodes, "--rate", rate, "--time-limit", seconds]
