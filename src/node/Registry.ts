@@ -17,10 +17,11 @@ import * as Ref from "effect/Ref"
 import type * as Result from "effect/Result"
 import type { Line } from "../protocol/Lines.ts"
 import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "../protocol/Message.ts"
-import * as Wire from "../protocol/Wire.ts"
+import type * as Wire from "../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
 import type { Fact } from "./Journal.ts"
 import type { Output } from "./Output.ts"
+import { ReaderFactory } from "./ReaderFactory.ts"
 import type { RequestError } from "./RequestError.ts"
 import type { Slices } from "./Slices.ts"
 
@@ -247,12 +248,12 @@ const settle = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, P
  * @since 0.1.0
  */
 export const resolve = (parts: ReadonlyArray<Part>): Effect.Effect<Resolved, Conflict> =>
-  Effect.map(settle(parts), (byType) => {
+  Effect.zipWith(settle(parts), ReaderFactory, (byType, makeReader) => {
     const requests = [...byType].flatMap(([type, part]) => {
       const schema = part.requests[type]
       return schema === undefined ? [] : [[type, schema] as const]
     })
-    return { parts, byType, read: Wire.reader(Object.fromEntries([[ownType, Init], ...requests])) }
+    return { parts, byType, read: makeReader(Object.fromEntries([[ownType, Init], ...requests])) }
   })
 
 /**

@@ -16,7 +16,6 @@ import {
   type Tagged,
   type WireBody
 } from "../protocol/Message.ts"
-import * as Roll from "../protocol/Roll.ts"
 import type { Header, Received, Refused } from "../protocol/Wire.ts"
 import * as Complaints from "./Complaints.ts"
 import { Defect, textOf } from "./Defect.ts"
@@ -121,7 +120,7 @@ export const introduced = (lines: ReadonlyArray<Line>, { read }: Resolved): Node
 const introduce = (next: Draft, read: Received<Tagged> | Refused, line: number): void => {
   if (read._tag === "Received" && isInit(read.message)) {
     const { node_id: self, node_ids: nodes } = read.message
-    next.state.identity = { self, nodes: Roll.share(nodes) }
+    next.state.identity = { self, nodes }
     if (next.state.awake !== undefined) next.state.awake = next.state.time
     next.post({ from: read.from, to: self, id: read.id, isReply: read.isReply }, [initOk])
     return

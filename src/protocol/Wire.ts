@@ -17,7 +17,6 @@ import { print, printOpen } from "./JsonText.ts"
 import { type Line, Unreadable } from "./Lines.ts"
 import { findFlaw } from "./Literals.ts"
 import { type BodySchema, ErrorCode, type MessageId, NodeId, type Tagged, type WireBody } from "./Message.ts"
-import * as Roll from "./Roll.ts"
 
 /**
  * Who sent a message to whom, and how a reply refers to it.
@@ -214,14 +213,11 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
   const isKnown = (type: string) => Object.hasOwn(cases, type)
   return (line) => {
     if (typeof line !== "string") return line
-    const roll = line.length < Roll.leastLength ? undefined : Roll.split(line)
-    const text = roll === undefined ? line : roll[0]
-    const message = read(text)
+    const message = read(line)
     if (message instanceof Unreadable) return message
-    const { dest: to, src: from } = message
-    const body = roll === undefined ? message.body : { ...message.body, node_ids: roll[1] }
+    const { body, dest: to, src: from } = message
     const { in_reply_to, msg_id, type } = body
-    const flaw = findFlaw(text, body)
+    const flaw = findFlaw(line, body)
     if (typeof in_reply_to === "number" && in_reply_to >= callIds && Number.isSafeInteger(in_reply_to)) {
       return { _tag: "Answer", from, to, id: in_reply_to, body, flaw }
     }

@@ -14,6 +14,7 @@ import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import * as Node from "../../node/Node.ts"
 import { Observer } from "../../node/Observer.ts"
+import { ReaderFactory } from "../../node/ReaderFactory.ts"
 import * as State from "../../node/State.ts"
 import { Transport } from "../../node/Transport.ts"
 import type { NodeId } from "../../protocol/Message.ts"
@@ -21,6 +22,7 @@ import { printer } from "../../protocol/Wire.ts"
 import { chance } from "./Rng.ts"
 import type { Disks, Keeping } from "./Disks.ts"
 import type { Transmission } from "../history/History.ts"
+import * as NodeListCache from "./NodeListCache.ts"
 import type { Start } from "./Process.ts"
 import type { Gate, Time } from "./Time.ts"
 
@@ -119,6 +121,8 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
     nodes.map((node, place) => [node, { state: undefined, metrics: new Map(), writers: new Set(), starts: 0, place }])
   )
 
+  const makeReader = NodeListCache.reader(nodes)
+
   const run = Effect.fnUntraced(function* (
     node: NodeId,
     remains: Remains,
@@ -144,6 +148,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
     const random = yield* chance(seed, `node/${remains.place}/${remains.starts++}`)
     const process = Node.runIn(state, parts).pipe(
       Effect.provideService(Transport, transport),
+      Effect.provideService(ReaderFactory, makeReader),
       Effect.provideService(Random.Random, random),
       Effect.provideService(Metric.MetricRegistry, remains.metrics),
       Effect.provideService(

@@ -1,46 +1,65 @@
 /**
- * The list of all nodes is read as it is, whether or not the last `init` had the same one.
+ * The list of all nodes is read as it is, whether or not it is the shared one.
  */
 import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
-import * as Message from "../../src/protocol/Message.ts"
-import * as Roll from "../../src/protocol/Roll.ts"
-import * as Wire from "../../src/protocol/Wire.ts"
+import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
+import * as NodeListCache from "../../../src/harness/world/NodeListCache.ts"
+import * as Handler from "../../../src/node/Handler.ts"
+import * as Message from "../../../src/protocol/Message.ts"
 
 const Note = Message.body("note", { node_ids: Schema.Unknown, about: Schema.Unknown })
-const read = Wire.reader({ init: Message.Init, note: Note })
 
 const namesOf = (count: number): ReadonlyArray<string> =>
   Array.from({ length: count }, (_, place) => (place === 7 ? 'n"7]' : `n${place}`))
 
 const names = namesOf(2000)
+const read = NodeListCache.reader(names)({ init: Message.Init, note: Note })
 const list = `[${names.map((name) => JSON.stringify(name)).join(", ")}]`
 
-/** The message that a line is read as, when the list above was the latest. */
+/** The message that a line is read as. */
 const message = (body: string): object => {
-  Roll.share(names)
   const reading = read(`{"src": "c1", "dest": "n1", "body": ${body}}`)
   return reading._tag === "Received" ? reading.message : reading
 }
 
-describe("Roll", () => {
-  it("an init with the latest list of nodes is read like any other, and all share the list", () => {
+describe("NodeListCache", () => {
+  it("an init with the shared list of nodes is read like any other, and all share the list", () => {
     const init = message(`{"type": "init", "node_id": "n1", "node_ids": ${list}, "msg_id": 1}`)
     assert.deepStrictEqual(init, { type: "init", node_id: "n1", node_ids: names })
-    assert.strictEqual(Roll.share([...names]), Roll.share(names))
+    assert.strictEqual(Reflect.get(init, "node_ids"), names)
+  })
+
+  it.effect("the nodes of a simulated cluster share one node list", () => {
+    const lists = new Set<ReadonlyArray<string>>()
+    const parts = Handler.layer({
+      request: Message.body("ping", {}),
+      sends: [Message.body("ping_ok", {})],
+      handle: (_, { nodes, reply }) =>
+        Effect.as(
+          Effect.sync(() => lists.add(nodes)),
+          [reply({ type: "ping_ok" })]
+        )
+    })
+    return Effect.gen(function* () {
+      const { ask } = yield* TestCluster
+      for (const node of ["n0", "n1"]) yield* ask(node, { type: "ping" })
+      assert.deepStrictEqual([...lists], [["n0", "n1"]])
+    }).pipe(Effect.provide(TestCluster.layer(parts, { nodes: 2, seed: 1 })))
   })
 
   it.each([
     ["is longer", `${list.slice(0, -1)}, "x"]`, [...names, "x"]],
     ["has another last name", `${list.slice(0, -3)}x"]`, [...names.slice(0, -1), "n199x"]],
-    ["comes behind the latest one", `${list}, "node_ids": ["n1"]`, ["n1"]],
+    ["comes behind the shared one", `${list}, "node_ids": ["n1"]`, ["n1"]],
     ["has other white space", `${list.slice(0, -1)} ]`, names]
   ])("a list of nodes that %s is read as it is", (_, other, expected) => {
     const init = message(`{"type": "init", "node_id": "n1", "node_ids": ${other}, "msg_id": 1}`)
     assert.deepStrictEqual(init, { type: "init", node_id: "n1", node_ids: expected })
   })
 
-  it("a message that has the latest list of nodes elsewhere is read as it is", () => {
+  it("a message that has the shared list of nodes elsewhere is read as it is", () => {
     const note = message(
       `{"type": "note", "about": {"type": "init", "node_id": "n1", "node_ids": ${list}}, "node_ids": 1}`
     )
@@ -51,7 +70,7 @@ describe("Roll", () => {
     })
   })
 
-  it("an integer that a float does not hold is refused in a message with the latest list of nodes", () => {
+  it("an integer that a float does not hold is refused in a message with the shared list of nodes", () => {
     const refused = message(
       `{"type": "init", "node_id": "n1", "node_ids": ${list}, "x": 9007199254740993, "msg_id": 1}`
     )
