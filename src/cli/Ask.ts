@@ -15,7 +15,7 @@ import { readValue } from "../protocol/Literals.ts"
 import * as Message from "../protocol/Message.ts"
 import { type Value, Values } from "../protocol/Value.ts"
 import * as Words from "../text/Words.ts"
-import * as Asking from "../transport/nats/Asking.ts"
+import * as Requests from "../transport/nats/Requests.ts"
 import * as Connection from "../transport/nats/Connection.ts"
 import * as Flags from "./Flags.ts"
 import * as Nats from "./Nats.ts"
@@ -43,10 +43,10 @@ const self = "cli"
 /** Connects to a cluster for as long as something needs it. Errors become one line. */
 const withCluster = <A, E extends { readonly message: string }, R>(
   options: Nats.Options,
-  use: (asking: ReturnType<typeof Asking.make>) => Effect.Effect<A, E, R>
+  use: (asking: ReturnType<typeof Requests.make>) => Effect.Effect<A, E, R>
 ) =>
   Connection.open({ ...Nats.connection(options), name: `maelstrom-gossip ${options.cluster}` }).pipe(
-    Effect.flatMap((connection) => use(Asking.make(connection, options.cluster, self))),
+    Effect.flatMap((connection) => use(Requests.make(connection, options.cluster, self))),
     Effect.scoped,
     Effect.mapError(({ message }) => new Process.Failed({ message }))
   )
@@ -87,7 +87,7 @@ export const broadcast = Command.make(
 
 /** Reads the values of a node after so many, and hands them over in parts, oldest first. Returns how many there are. */
 const readFrom = Effect.fnUntraced(function* <E, R>(
-  { ask }: ReturnType<typeof Asking.make>,
+  { ask }: ReturnType<typeof Requests.make>,
   node: string,
   from: number,
   take: (values: ReadonlyArray<Value>) => Effect.Effect<void, E, R>

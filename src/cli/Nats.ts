@@ -5,7 +5,7 @@ import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import * as CliError from "effect/cli/CliError"
 import * as Flag from "effect/cli/Flag"
-import type * as Connection from "../transport/nats/Connection.ts"
+import { type Options as ConnectionOptions, variables } from "../transport/nats/Options.ts"
 import * as Flags from "./Flags.ts"
 
 const text = (name: string, metavar: string) => Flags.last(Flag.String(name)).pipe(Flag.withMetavar(metavar))
@@ -27,9 +27,9 @@ const optional = (flag: string, metavar: string, meaning: string, name: string):
 export const described = {
   nats: Flags.free(
     "--nats URLS",
-    "NATS servers of one NATS cluster, separated by commas: nats://host, or tls://user:password@host:4222 (NATS_URL)",
+    `NATS servers of one NATS cluster, separated by commas: nats://host, or tls://user:password@host:4222 (${variables.servers})`,
     text("nats", "urls").pipe(
-      Flags.orVariable(variable("NATS_URL")),
+      Flags.orVariable(variable(variables.servers)),
       Flag.mapEffect((urls) =>
         urls === undefined ? Effect.fail(new CliError.MissingOption({ option: "nats" })) : Effect.succeed(urls)
       )
@@ -40,10 +40,10 @@ export const described = {
     "The name of the cluster; several may share their servers",
     text("cluster", "name")
   ),
-  creds: optional("creds", "file", "A file with credentials, as NATS's tools write it", "NATS_CREDS"),
-  tlsca: optional("tlsca", "file", "The authority that has signed the certificate of the servers", "NATS_CA"),
-  tlscert: optional("tlscert", "file", "A certificate for this process", "NATS_CERT"),
-  tlskey: optional("tlskey", "file", "The key of that certificate", "NATS_KEY")
+  creds: optional("creds", "file", "A file with credentials, as NATS's tools write it", variables.credentials),
+  tlsca: optional("tlsca", "file", "The authority that has signed the certificate of the servers", variables.ca),
+  tlscert: optional("tlscert", "file", "A certificate for this process", variables.certificate),
+  tlskey: optional("tlskey", "file", "The key of that certificate", variables.key)
 }
 
 /** What these flags say. */
@@ -57,7 +57,7 @@ export interface Options {
 }
 
 /** How to connect. */
-export const connection = ({ creds, nats, tlsca, tlscert, tlskey }: Options): Connection.Options => ({
+export const connection = ({ creds, nats, tlsca, tlscert, tlskey }: Options): ConnectionOptions => ({
   servers: nats,
   credentials: creds,
   tls:

@@ -63,14 +63,14 @@ const make = Effect.fnUntraced(function* (options: Options) {
   if (cluster === "") return yield* new Connection.NatsError({ message: "the name of the cluster is empty" })
   const connection = yield* Connection.open({ ...options, name: `maelstrom-gossip ${cluster} ${self}` })
   const { join, members, replaced } = yield* Presence.make(connection, cluster, self)
-  const { maxBytes } = connection
+  const maxBytes = connection.maxBytes()
   const context = yield* Effect.context<never>()
   const scope = yield* Effect.scope
   const drop = () => Metrics.messagesDropped.updateUnsafe(1, context)
   const count = Traffic.make(context)
   const inbox = yield* Inbox.make(drop)
 
-  const take = ({ payload, reply, subject }: Connection.Letter): void => {
+  const take = ({ payload, reply, subject }: Connection.Message): void => {
     const from = Subjects.senderOf(subject)
     if (from === undefined || (reply !== undefined && !Subjects.isInbox(reply))) return drop()
     const sender = reply === undefined ? from : Subjects.atInbox(from, reply)

@@ -16,7 +16,7 @@ import { GossipStatusOk } from "../../src/gossip/Status.ts"
 import { BroadcastOk } from "../../src/protocol/Broadcast.ts"
 import * as Message from "../../src/protocol/Message.ts"
 import { type Value, Values } from "../../src/protocol/Value.ts"
-import * as Asking from "../../src/transport/nats/Asking.ts"
+import * as Requests from "../../src/transport/nats/Requests.ts"
 import * as Connection from "../../src/transport/nats/Connection.ts"
 import { linesOf, run as runExecutable, spawn } from "../process/Executable.ts"
 
@@ -207,7 +207,7 @@ const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
 /** A client of the cluster, in the process of the test. */
 export const client = Effect.fnUntraced(function* (url: string) {
   const connection = yield* Connection.open({ servers: url })
-  const { ask, askAll } = Asking.make(connection, cluster, "test")
+  const { ask, askAll } = Requests.make(connection, cluster, "test")
   const status = (name: string) => ask(name, { request: { type: "gossip_status" }, reply: GossipStatusOk })
   const known = Effect.fnUntraced(function* (name: string) {
     const all: Array<Value> = []

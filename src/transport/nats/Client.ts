@@ -1,61 +1,213 @@
 /**
- * The client of NATS, and what only Node has of what it needs. Nothing loads this module before somebody connects: its package is
- * optional, and the executable keeps it in a bundle of its own.
+ * A `Session` on NATS's own client. Nothing loads this module before somebody connects: the client's package is optional, and the
+ * executable keeps it in a bundle of its own.
  */
 import { readFile } from "node:fs/promises"
+import { isIP, type Socket } from "node:net"
 import { hostname } from "node:os"
+import { checkServerIdentity, createSecureContext, type PeerCertificate } from "node:tls"
 import {
   type Authenticator,
   type ConnectionOptions,
   connect,
   credsAuthenticator,
+  type Msg,
   type NatsConnection,
   tokenAuthenticator,
   usernamePasswordAuthenticator
 } from "@nats-io/transport-node"
-import type { Options } from "./Connection.ts"
+import type { Endpoint, Login } from "./Endpoints.ts"
+import type { Options } from "./Options.ts"
+import type { Session } from "./Session.ts"
+import * as Sockets from "./Sockets.ts"
 
 /** The name of this machine. */
 export const host = hostname
 
-/** Who connects, by the part of a URL before the `@`: `user:password` or a token. */
-const authenticator = ({ password, username }: URL): ReadonlyArray<Authenticator> => {
-  if (username === "") return []
-  const name = decodeURIComponent(username)
-  return [
-    password === "" ? tokenAuthenticator(name) : usernamePasswordAuthenticator(name, decodeURIComponent(password))
-  ]
+const handshakeTimeoutMs = 5000
+
+/** A file of the options cannot be read, or does not hold what it should. */
+class FileError extends Error {}
+
+/** Runs `load`, and puts the names of its files before its error. */
+const naming = async <A>(files: ReadonlyArray<string | undefined>, load: () => Promise<A>): Promise<A> => {
+  try {
+    return await load()
+  } catch (error) {
+    const names = files.filter((file) => file !== undefined).join(", ")
+    throw new FileError(`${names}: ${error instanceof Error ? error.message : error}`)
+  }
 }
 
-const parse = (server: string): URL => new URL(server.includes("://") ? server : `nats://${server}`)
+const readCredentials = (file: string): Promise<Authenticator> =>
+  naming([file], async () => {
+    const authenticator = credsAuthenticator(await readFile(file))
+    // It parses the file only when it is called.
+    await authenticator("")
+    return authenticator
+  })
 
-/** Connects. It comes back when the server has answered, and fails if none does. */
-export const open = async ({ credentials, name, servers, tls }: Options): Promise<NatsConnection> => {
-  const urls = (typeof servers === "string" ? servers.split(",") : servers).map((server) => parse(server.trim()))
-  const known = credentials === undefined ? [] : [credsAuthenticator(await readFile(credentials))]
-  const isSecure = tls !== undefined || urls.some(({ protocol }) => protocol === "tls:")
-  const options: ConnectionOptions = {
-    servers: urls.map(({ hostname: address, port }) => (port === "" ? address : `${address}:${port}`)),
-    authenticator: [...known, ...urls.flatMap(authenticator)],
-    ...(isSecure
-      ? {
-          tls: {
-            ...(tls?.ca === undefined ? {} : { caFile: tls.ca }),
-            ...(tls?.certificate === undefined ? {} : { certFile: tls.certificate }),
-            ...(tls?.key === undefined ? {} : { keyFile: tls.key })
-          }
-        }
-      : {}),
-    ...(name === undefined ? {} : { name }),
-    noEcho: true,
-    timeout: 5000,
-    maxReconnectAttempts: -1,
-    // Otherwise the client gives up for ever at the second refusal in a row, for instance while passwords are changed.
-    ignoreAuthErrorAbort: true,
-    reconnectTimeWait: 200,
-    // A server that is cut off is given up after 4 s.
-    pingInterval: 2000,
-    maxPingOut: 2
+const readTlsFiles = async ({ ca, certificate, key }: NonNullable<Options["tls"]>) => {
+  const read = (file: string) => naming([file], () => readFile(file, "utf8"))
+  const pems = {
+    ...(ca === undefined ? {} : { ca: await read(ca) }),
+    ...(certificate === undefined ? {} : { cert: await read(certificate) }),
+    ...(key === undefined ? {} : { key: await read(key) })
   }
-  return connect(options)
+  // A key that does not fit its certificate is an error even while no server answers.
+  if (certificate !== undefined || key !== undefined) {
+    await naming([certificate, key], async () => createSecureContext(pems))
+  }
+  return pems
+}
+
+const authenticatorOf = ({ password, user }: Login): Authenticator =>
+  password === "" ? tokenAuthenticator(user) : usernamePasswordAuthenticator(user, password)
+
+/** Checks a certificate against the names of an endpoint. Client 3.4 would check every IP address as `localhost`. */
+const identityOptions = ({ tlsNames }: Endpoint) => {
+  const isLoopback = tlsNames[0] === "127.0.0.1" || tlsNames[0] === "::1"
+  const names = isLoopback ? [...tlsNames, "localhost"] : tlsNames
+  return {
+    // SNI cannot carry an IP address.
+    servername: tlsNames.find((name) => isIP(name) === 0) ?? "",
+    checkServerIdentity: (_: string, certificate: PeerCertificate): Error | undefined => {
+      const errors = names.map((name) => checkServerIdentity(name, certificate))
+      return errors.includes(undefined) ? undefined : errors[0]
+    }
+  }
+}
+
+const clientOptions = async (endpoint: Endpoint, { credentials, name, tls }: Options): Promise<ConnectionOptions> => ({
+  servers: endpoint.address,
+  authenticator: [
+    ...(credentials === undefined ? [] : [await readCredentials(credentials)]),
+    ...(endpoint.login === undefined ? [] : [authenticatorOf(endpoint.login)])
+  ],
+  ...(endpoint.requiresTls ? { tls: { ...(await readTlsFiles(tls ?? {})), ...identityOptions(endpoint) } } : {}),
+  ...(name === undefined ? {} : { name }),
+  noEcho: true,
+  noAsyncTraces: true,
+  timeout: handshakeTimeoutMs,
+  // Of several addresses, the client reports the error of the last. For localhost that should be 127.0.0.1's, not ::1's.
+  noRandomize: endpoint.tlsNames[0] === "localhost",
+  // The client's own reconnect loop stalls when the wall clock goes back, and has one login for all servers.
+  reconnect: false,
+  // Its own heartbeat takes a busy link for a dead one.
+  maxPingOut: Infinity
+})
+
+const codeOf = (error: unknown): string => (error instanceof Error && "code" in error ? String(error.code) : "")
+
+/** Whether an attempt has failed because of the configuration (a file, a password, a certificate) and not of the network. */
+export const isMisconfiguration = (error: unknown): boolean =>
+  error instanceof FileError ||
+  /CERT|^ERR_(?:SSL|TLS|OSSL)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/.test(codeOf(error)) ||
+  (error instanceof Error && /authorization violation|authentication expired|does not support/i.test(error.message))
+
+const isNoResponders = (message: Msg): boolean => {
+  try {
+    return message.data.length === 0 && message.headers?.code === 503
+  } catch {
+    // Anybody may publish headers that the client cannot parse.
+    return false
+  }
+}
+
+const toSession = (connection: NatsConnection, socket: Socket | undefined): Session => {
+  // The client leaves a flush pending for ever when the connection ends.
+  const pendingPings = new Set<() => void>()
+  void connection.closed().then(() => pendingPings.forEach((resolve) => resolve()))
+  let pongs = 0
+  let { info } = connection
+  return {
+    info: () => {
+      info = connection.info ?? info
+      return { maxBytes: info?.max_payload ?? Infinity, advertised: info?.connect_urls ?? [] }
+    },
+    async *events() {
+      if (connection.isClosed()) return
+      for await (const status of connection.status()) {
+        if (status.type === "update") yield { _tag: "Info" }
+        if (status.type === "error") yield { _tag: "Error", error: status.error }
+      }
+    },
+    publish: (subject, payload, reply) => connection.publish(subject, payload, reply === undefined ? {} : { reply }),
+    subscribe: ({ onDenied, onMessage, queue, subject }) => {
+      if (connection.isClosed()) return () => undefined
+      const subscription = connection.subscribe(subject, {
+        ...(queue === undefined ? {} : { queue }),
+        callback: (error, message) =>
+          error === null
+            ? onMessage({
+                subject: message.subject,
+                payload: message.data,
+                reply: message.reply || undefined,
+                isNoResponders: isNoResponders(message)
+              })
+            : onDenied(error)
+      })
+      return () => subscription.unsubscribe()
+    },
+    request: async (subject, payload, timeout) => (await connection.request(subject, payload, { timeout })).data,
+    async *requestMany(subject, payload, maxWait) {
+      for await (const { data } of await connection.requestMany(subject, payload, { strategy: "timer", maxWait })) {
+        yield data
+      }
+    },
+    ping: () =>
+      new Promise((resolve) => {
+        const settle = () => {
+          pendingPings.delete(settle)
+          pongs++
+          resolve()
+        }
+        pendingPings.add(settle)
+        connection.flush().then(settle, settle)
+      }),
+    // A runtime that does not announce sockets still shows whole messages and pongs.
+    bytesReceived: () => socket?.bytesRead ?? connection.stats().inBytes + pongs,
+    bytesSent: () => connection.stats().outBytes,
+    close: async () => {
+      // The client writes what was just published in a microtask.
+      await Promise.resolve()
+      socket?.destroy()
+      await connection.close()
+    }
+  }
+}
+
+const handshake = async (options: ConnectionOptions, signal: AbortSignal): Promise<Session> => {
+  let socket: Socket | undefined
+  const abort = () => socket?.destroy()
+  signal.addEventListener("abort", abort)
+  try {
+    // The client tries the addresses of a name one after the other.
+    const connection = await Sockets.observe(
+      () => connect(options),
+      (next) => {
+        abort()
+        socket = next
+        if (signal.aborted) abort()
+      }
+    )
+    if (signal.aborted) await connection.close()
+    return toSession(connection, socket)
+  } catch (error) {
+    abort()
+    throw error
+  } finally {
+    signal.removeEventListener("abort", abort)
+  }
+}
+
+/** Makes one attempt to connect. It reads all files and resolves the server's name again. */
+export const open = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
+  try {
+    return await handshake(await clientOptions(endpoint, options), signal)
+  } catch (error) {
+    // The server has switched to TLS unasked, so the client has checked the certificate against a name of its own choice.
+    if (endpoint.requiresTls || codeOf(error) !== "ERR_TLS_CERT_ALTNAME_INVALID") throw error
+    return open({ ...endpoint, requiresTls: true }, options, signal)
+  }
 }

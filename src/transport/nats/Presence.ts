@@ -11,7 +11,7 @@ import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import type { Identity } from "../../node/State.ts"
 import type { NodeId } from "../../protocol/Message.ts"
-import { type Connection, type Letter, NatsError } from "./Connection.ts"
+import { type Connection, type Message, NatsError } from "./Connection.ts"
 import * as Membership from "./Membership.ts"
 import * as Subjects from "./Subjects.ts"
 
@@ -59,7 +59,7 @@ export const make = Effect.fnUntraced(function* (connection: Connection, cluster
     const message = `the cluster ${cluster} has a node named ${self} already: give this one another name, with --node`
     Deferred.doneUnsafe(failure, new NatsError({ message }))
   }
-  const take = ({ payload, subject }: Letter): void => {
+  const take = ({ payload, subject }: Message): void => {
     const from = Subjects.senderOf(subject)
     const sign = decodeSign(new TextDecoder().decode(payload))
     if (from === undefined || Option.isNone(sign)) return
@@ -95,7 +95,9 @@ export const make = Effect.fnUntraced(function* (connection: Connection, cluster
     )
     yield* Effect.forkScoped(Effect.forever(look))
     yield* Effect.forkScoped(Effect.forever(answer))
-    yield* Effect.forkScoped(Stream.runForEach(connection.returns, () => returned))
+    yield* Effect.forkScoped(
+      Stream.runForEach(Stream.filter(connection.changes, connection.isConnected), () => returned)
+    )
   })
 
   const current = Effect.sync((): Identity => ({ self, nodes: Membership.nodes(membership, self) }))

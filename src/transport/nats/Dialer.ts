@@ -1,0 +1,35 @@
+/**
+ * Connects to whichever server answers first. Each server has its own retry loop, so one that hangs delays no other.
+ */
+import * as Effect from "effect/Effect"
+import * as Latch from "effect/Latch"
+import * as Schedule from "effect/Schedule"
+
+/** Exponential backoff with jitter: 50 ms at first, and never more than 480 ms. */
+const backoff = Schedule.jittered(Schedule.min([Schedule.exponential("50 millis"), Schedule.spaced("400 millis")]))
+
+/** The head start of a server over the next one, unless it fails earlier (as in Happy Eyeballs, RFC 8305). */
+const headStart = "250 millis"
+
+/** Retries `attempt` for each server, beginning in their order, until one succeeds. The other attempts are interrupted. */
+export const dial = <Server, A, E, R>(
+  servers: ReadonlyArray<Server>,
+  attempt: (server: Server) => Effect.Effect<A, E, R>
+): Effect.Effect<A, never, R> =>
+  Effect.suspend(() => {
+    const turns = servers.map((server, index) => ({ server, mayStart: Latch.makeUnsafe(index === 0) }))
+    return Effect.raceAll(
+      turns.map(
+        Effect.fnUntraced(function* ({ mayStart, server }, index) {
+          const startNext = turns[index + 1]?.mayStart.open ?? Effect.void
+          yield* mayStart.await
+          yield* Effect.forkChild(Effect.delay(startNext, headStart))
+          return yield* attempt(server).pipe(
+            Effect.tapError(() => startNext),
+            Effect.retry(backoff),
+            Effect.orDie
+          )
+        })
+      )
+    )
+  })

@@ -1,0 +1,24 @@
+/**
+ * The errors of NATS, as users read them.
+ */
+import * as Data from "effect/Data"
+import * as Predicate from "effect/Predicate"
+
+/**
+ * A cluster on NATS cannot be reached or joined. The message says why, and what to do.
+ *
+ * @category errors
+ * @since 0.2.0
+ */
+export class NatsError extends Data.TaggedError("NatsError")<{ readonly message: string }> {}
+
+/** Nobody subscribes to the subject of a request, so it was certainly not carried out. */
+export class NoResponders extends NatsError {}
+
+/** Why something failed, in words. Network errors often have no message but that of their cause. */
+export const reasonOf = (error: unknown): string => {
+  if (!Predicate.isError(error)) return String(error)
+  const inner = error instanceof AggregateError ? error.errors[0] : error.cause
+  const isVague = error.message === "" || error.message === "connection refused"
+  return isVague && inner !== undefined ? reasonOf(inner) : error.message.trim() || error.name
+}

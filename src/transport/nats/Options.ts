@@ -1,0 +1,73 @@
+/**
+ * How to connect to NATS, and the environment variables that say so. They have the names that NATS's own tools use.
+ */
+import * as Config from "effect/Config"
+import * as Effect from "effect/Effect"
+import { NatsError } from "./NatsError.ts"
+
+/**
+ * Where the servers are, and who connects.
+ *
+ * @category models
+ * @since 0.2.0
+ */
+export interface Options {
+  /**
+   * The URLs of servers of one NATS cluster, as a list or separated by commas: `nats://host`, or `tls://host`. Each URL may have its
+   * own user and password, or token: `nats://user:password@host`. A URL with neither uses those of the last URL that has them.
+   */
+  readonly servers: string | ReadonlyArray<string>
+  /** The file with credentials that NATS's own tools write. It is read again for every connection attempt. */
+  readonly credentials?: string | undefined
+  /**
+   * Files for TLS: the authority that has signed the server's certificate, and the client's own certificate with its key. They are
+   * read again for every connection attempt.
+   */
+  readonly tls?:
+    | { readonly ca?: string | undefined; readonly certificate?: string | undefined; readonly key?: string | undefined }
+    | undefined
+  /** How the connection is named in the server's reports. */
+  readonly name?: string | undefined
+}
+
+/** The environment variable of each option. */
+export const variables = {
+  servers: "NATS_URL",
+  credentials: "NATS_CREDS",
+  ca: "NATS_CA",
+  certificate: "NATS_CERT",
+  key: "NATS_KEY"
+} as const
+
+/** Options of which any may be missing. */
+export interface Given extends Omit<Options, "servers"> {
+  readonly servers?: Options["servers"] | undefined
+}
+
+const orVariable = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined, NatsError> =>
+  given === undefined
+    ? Effect.mapError(
+        Config.withDefault(Config.String(name), undefined),
+        (error) => new NatsError({ message: `${name}: ${error.message}` })
+      )
+    : Effect.succeed(given)
+
+/** Fills each option that is not given from its variable; an empty variable counts as unset. Other fields stay as they are. */
+export const withEnvironment = Effect.fnUntraced(function* <A extends Given>(given: A) {
+  const servers = yield* orVariable(given.servers, variables.servers)
+  if (servers === undefined) {
+    return yield* new NatsError({ message: `no NATS server is named: give servers, or set ${variables.servers}` })
+  }
+  const files = {
+    ca: yield* orVariable(given.tls?.ca, variables.ca),
+    certificate: yield* orVariable(given.tls?.certificate, variables.certificate),
+    key: yield* orVariable(given.tls?.key, variables.key)
+  }
+  const filled: Omit<Options, "name"> = {
+    servers,
+    credentials: yield* orVariable(given.credentials, variables.credentials),
+    // Even an empty `tls` asks for TLS.
+    tls: Object.values(files).some((file) => file !== undefined) ? files : given.tls
+  }
+  return { ...given, ...filled }
+})

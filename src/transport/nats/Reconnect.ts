@@ -1,0 +1,135 @@
+/**
+ * The reconnect loop: dials a server, restores the subscriptions, and begins again when the session ends. It never gives up, not even
+ * on a refused password, which may be in the middle of being changed.
+ */
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as Latch from "effect/Latch"
+import * as PubSub from "effect/PubSub"
+import * as Random from "effect/Random"
+import type * as Scope from "effect/Scope"
+import * as Stream from "effect/Stream"
+import * as Dialer from "./Dialer.ts"
+import * as Endpoints from "./Endpoints.ts"
+import * as Heartbeat from "./Heartbeat.ts"
+import { type NatsError, reasonOf } from "./NatsError.ts"
+import type { Session, Subscription } from "./Session.ts"
+
+const defaultMaxBytes = 1024 * 1024
+
+/** A server that accepts and then drops each session is dialled no more often than this. */
+const minSessionSpacing = "250 millis"
+
+/** The session that is up. */
+export interface Active {
+  readonly session: Session
+  readonly heartbeat: Heartbeat.Heartbeat
+}
+
+/** What the reconnect loop shares with the methods of a connection. */
+export interface State {
+  active: Active | undefined
+  maxBytes: number
+  connects: number
+  /** Whether the log has said that there is no server. Until then, `open` reports failed attempts, not the log. */
+  hasLoggedOutage: boolean
+  /** Each subscription, with the function that cancels it in the present session. */
+  readonly subscriptions: Map<Subscription, () => void>
+  /** Open while there is a session. */
+  readonly connected: Latch.Latch
+  readonly changes: PubSub.PubSub<void>
+  readonly refusal: Deferred.Deferred<never, NatsError>
+}
+
+/** The state before the first session. */
+export const makeState: Effect.Effect<State> = Effect.gen(function* () {
+  return {
+    active: undefined,
+    maxBytes: defaultMaxBytes,
+    connects: 0,
+    hasLoggedOutage: false,
+    subscriptions: new Map(),
+    connected: yield* Latch.make(),
+    changes: yield* PubSub.sliding<void>({ capacity: 1, replay: 1 }),
+    refusal: yield* Deferred.make<never, NatsError>()
+  }
+})
+
+/** A failed attempt to connect. */
+export interface Failure {
+  readonly endpoint: Endpoints.Endpoint
+  readonly reason: string
+  /** Whether the cause is a file, a password or a certificate. Waiting is unlikely to help. */
+  readonly isMisconfiguration: boolean
+}
+
+/** Makes a session the active one, until it ends or its link is dead. */
+const runSession = Effect.fnUntraced(function* (state: State, session: Session) {
+  const heartbeat = Heartbeat.make(session)
+  const notify = PubSub.publish(state.changes, undefined)
+  // Subscriptions go first on the wire, so that no reply to a publish can miss them.
+  for (const subscription of state.subscriptions.keys()) {
+    state.subscriptions.set(subscription, session.subscribe(subscription))
+  }
+  state.active = { session, heartbeat }
+  state.maxBytes = session.info().maxBytes
+  state.connects++
+  yield* Effect.addFinalizer(() =>
+    Effect.suspend(() => {
+      state.active = undefined
+      return Effect.andThen(state.connected.close, notify)
+    })
+  )
+  yield* state.connected.open
+  yield* Effect.forkScoped(Effect.andThen(Effect.promise(session.ping), notify))
+  yield* Effect.forkScoped(Effect.andThen(heartbeat.untilDead, Effect.promise(session.close)))
+  let hasLoggedError = false
+  yield* Stream.runForEach(Stream.orDie(Stream.fromAsyncIterable(session.events(), reasonOf)), (event) => {
+    if (event._tag === "Info") {
+      const before = state.maxBytes
+      state.maxBytes = session.info().maxBytes
+      return state.maxBytes === before ? Effect.void : notify
+    }
+    // Further errors are likely the same, and a denied subscription is reported by `refused`.
+    if (hasLoggedError || Deferred.isDoneUnsafe(state.refusal)) return Effect.void
+    hasLoggedError = true
+    return Effect.logWarning(`the NATS server says: ${reasonOf(event.error)}`)
+  })
+})
+
+/** Keeps a session up until it is interrupted. `attempt` connects once, and closes its session with the scope. */
+export const run = Effect.fnUntraced(function* (
+  state: State,
+  configured: ReadonlyArray<Endpoints.Endpoint>,
+  attempt: (endpoint: Endpoints.Endpoint) => Effect.Effect<Session, Failure, Scope.Scope>
+) {
+  let endpoints = yield* Random.shuffle(configured)
+  /** The misconfigurations that were logged since the last session. */
+  const logged = new Set<string>()
+  const logOnce = ({ endpoint, isMisconfiguration, reason }: Failure) => {
+    const text = `cannot connect to NATS at ${endpoint.address} (${reason})`
+    if (!state.hasLoggedOutage || !isMisconfiguration || logged.has(text)) return Effect.void
+    logged.add(text)
+    return Effect.logWarning(text)
+  }
+  const connectOnce = Effect.gen(function* () {
+    const [endpoint, session] = yield* Dialer.dial(endpoints, (one) =>
+      Effect.all([Effect.succeed(one), Effect.tapError(attempt(one), logOnce)])
+    )
+    const spacing = yield* Effect.forkChild(Effect.sleep(minSessionSpacing))
+    if (state.hasLoggedOutage) yield* Effect.logInfo(`connected to NATS at ${endpoint.address}`)
+    logged.clear()
+    yield* runSession(state, session)
+    const next = yield* Random.shuffle(Endpoints.withAdvertised(configured, endpoint, session.info().advertised))
+    // The server that was just lost is the least likely to answer.
+    endpoints = next.toSorted((a, b) => Number(a.address === endpoint.address) - Number(b.address === endpoint.address))
+    return spacing
+  })
+  for (;;) {
+    const spacing = yield* Effect.scoped(connectOnce)
+    state.hasLoggedOutage = true
+    yield* Effect.logWarning("there is no connection to NATS until a server is back")
+    yield* Fiber.join(spacing)
+  }
+})

@@ -1,0 +1,83 @@
+/**
+ * Requests of a client to a cluster on NATS: to one node, to any, or to all.
+ */
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+import * as Schedule from "effect/Schedule"
+import * as CallError from "../../node/CallError.ts"
+import { print } from "../../protocol/JsonText.ts"
+import type { BodySchema, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
+import { envelope } from "../../protocol/Wire.ts"
+import type { Connection } from "./Connection.ts"
+import * as Letters from "./Letters.ts"
+import { NatsError, NoResponders } from "./NatsError.ts"
+import * as Subjects from "./Subjects.ts"
+
+/** A request, and the schema of its reply. */
+export interface Call<Reply extends Tagged> {
+  readonly request: WireBody
+  readonly reply: BodySchema<Reply>
+  /** Whether it is for the process that has answered before. If that is gone, nobody waits for another one of its name. */
+  readonly isFollowUp?: boolean
+}
+
+const requestTimeout = "5 seconds"
+
+/** Retries for five seconds while nobody subscribes: a node may have just been started. */
+const untilSubscribed = {
+  while: (error: NatsError) => error instanceof NoResponders,
+  schedule: Schedule.spaced("100 millis"),
+  times: 50
+}
+
+/** Of several nodes, the server may pick one that has just died or is stopped. A retry is likely to reach another. */
+const failover = { while: (error: NatsError) => !(error instanceof NoResponders), times: 2 }
+
+/** Makes the functions that send requests to a cluster in the name of `self`. */
+export const make = (connection: Connection, cluster: string, self: NodeId) => {
+  const decode = <Reply extends Tagged>(node: NodeId, { reply, request }: Call<Reply>, payload: Uint8Array) => {
+    const called = { dest: node, request: request.type }
+    const line = Letters.line(payload, node, self, false)
+    const body = Result.getOrUndefined(envelope(typeof line === "string" ? line : ""))?.body ?? {}
+    const answer = { _tag: "Answer", from: node, to: self, id: 0, body, flaw: undefined } as const
+    return Result.flatMap(CallError.read(called, answer), (raw) => CallError.decode(called, reply, raw))
+  }
+  const noAnswer =
+    (node: NodeId | undefined) =>
+    ({ message }: NatsError) =>
+      new NatsError({
+        message:
+          node === undefined
+            ? `no node of the cluster ${cluster} answers: ${message}`
+            : `the node ${node} of the cluster ${cluster} does not answer: ${message}`
+      })
+  return {
+    /** Asks a node, or any if none is named. */
+    ask: Effect.fnUntraced(function* <Reply extends Tagged>(node: NodeId | undefined, call: Call<Reply>) {
+      const subject =
+        node === undefined ? Subjects.toSome(cluster, Subjects.anyNode, self) : Subjects.to(cluster, node, self)
+      const once = connection.request(subject, print(call.request), requestTimeout)
+      const sent = node === undefined ? Effect.retry(once, failover) : once
+      const payload = yield* Effect.mapError(
+        call.isFollowUp ? sent : Effect.retry(sent, untilSubscribed),
+        noAnswer(node)
+      )
+      return yield* Effect.fromResult(decode(node ?? cluster, call, payload))
+    }),
+    /** Asks all nodes, and waits until their replies are enough, or for a few seconds. */
+    askAll: Effect.fnUntraced(function* <Reply extends Tagged>(
+      call: Call<Reply>,
+      areEnough: (replies: ReadonlyArray<Reply>) => boolean
+    ) {
+      const subject = Subjects.toSome(cluster, Subjects.allNodes, self)
+      const decodeAll = (payloads: ReadonlyArray<Uint8Array>) =>
+        Result.all(payloads.map((payload) => decode(cluster, call, payload)))
+      const payloads = yield* connection
+        .requestAll(subject, print(call.request), (some) =>
+          Result.match(decodeAll(some), { onFailure: () => true, onSuccess: areEnough })
+        )
+        .pipe(Effect.retry(untilSubscribed), Effect.mapError(noAnswer(undefined)))
+      return yield* Effect.fromResult(decodeAll(payloads))
+    })
+  }
+}

@@ -1,0 +1,57 @@
+/**
+ * One TCP connection to one NATS server, from its handshake to its end. It never reconnects: `Connection` does.
+ *
+ * Only plain values and promises cross this interface, because the executable keeps `Client`, which implements it, in a bundle
+ * without Effect.
+ */
+
+/** A message that has arrived. */
+export interface Message {
+  readonly subject: string
+  readonly payload: Uint8Array
+  /** The subject on which its sender waits for a reply, if it does. */
+  readonly reply: string | undefined
+  /** Whether this is the server's notice (status 503) that nobody subscribes to what was published with this reply subject. */
+  readonly isNoResponders: boolean
+}
+
+/** What a subscriber wants. */
+export interface Subscription {
+  readonly subject: string
+  readonly queue: string | undefined
+  readonly onMessage: (message: Message) => void
+  /** Called if the server does not permit the subscription. */
+  readonly onDenied: (error: Error) => void
+}
+
+/** What the server has last said of itself. */
+export interface ServerInfo {
+  readonly maxBytes: number
+  /** `host:port` of the servers of its cluster. */
+  readonly advertised: ReadonlyArray<string>
+}
+
+/** What a server says besides messages. */
+export type ServerEvent = { readonly _tag: "Info" } | { readonly _tag: "Error"; readonly error: Error }
+
+/** An established connection. */
+export interface Session {
+  readonly info: () => ServerInfo
+  /** Ends with the session. The session cannot close unless this is read. */
+  readonly events: () => AsyncIterable<ServerEvent>
+  /** Throws if a subject is invalid, the payload is too large, or the session is closed. */
+  readonly publish: (subject: string, payload: string, reply: string | undefined) => void
+  /** Returns the function that unsubscribes. */
+  readonly subscribe: (subscription: Subscription) => () => void
+  readonly request: (subject: string, payload: string, timeoutMs: number) => Promise<Uint8Array>
+  /** The replies that arrive within `timeoutMs`. */
+  readonly requestMany: (subject: string, payload: string, timeoutMs: number) => AsyncIterable<Uint8Array>
+  /** Resolves when the server has read all that was sent before, or the session has ended. */
+  readonly ping: () => Promise<void>
+  /** Grows whenever anything arrives, even a part of a message. */
+  readonly bytesReceived: () => number
+  /** The payload bytes that were handed over for sending. */
+  readonly bytesSent: () => number
+  /** Ends the session at once. */
+  readonly close: () => Promise<void>
+}
