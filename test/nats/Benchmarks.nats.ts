@@ -1,0 +1,90 @@
+/**
+ * The benchmarks of the service run, at tiny sizes, and count what they claim to. Their timings are not judged here.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as ChildProcess from "effect/process/ChildProcess"
+import { live, root, text } from "../process/Executable.ts"
+import { connectNats } from "../tools/service/Nodes.ts"
+import { natsServer, supervise } from "../tools/service/Processes.ts"
+import type { System } from "../tools/service/systems/System.ts"
+import { trackTraffic } from "../tools/service/Usage.ts"
+import { throughput } from "../tools/service/Workloads.ts"
+
+/** Runs a script of npm, which must succeed. Returns the cells in the body of its table. */
+const tableOf = Effect.fnUntraced(function* (script: string, flags: string) {
+  const child = yield* ChildProcess.make("npm", ["run", "--silent", script, "--", ...flags.split(" ")], { cwd: root })
+  const [stdout, stderr, exitCode] = yield* Effect.all([text(child.stdout), text(child.stderr), child.exitCode], {
+    concurrency: "unbounded"
+  })
+  assert.strictEqual(Number(exitCode), 0, stderr)
+  const rows = stdout.split("\n").filter((line) => line.startsWith("|"))
+  return rows.slice(2).map((row) => row.split("|").slice(1, -1))
+})
+
+const numberOf = (cell = "") => Number.parseFloat(cell.replaceAll(",", ""))
+
+describe("the benchmarks of the service", () => {
+  it.live("bench:service has a figure in every row for this project, etcd and JetStream", () =>
+    live(
+      Effect.gen(function* () {
+        const rows = yield* tableOf("bench:service", "--runs 1 --seconds 0.2 --only throughput,latency-5")
+        assert.isNotEmpty(rows)
+        for (const [label, ...cells] of rows) {
+          for (const cell of cells.slice(0, 3)) assert.isAbove(numberOf(cell), 0, label)
+        }
+      })
+    )
+  )
+
+  it.live("bench:repair has a figure in every row, and sees at least one copy of the set go to a joiner", () =>
+    live(
+      Effect.gen(function* () {
+        const only = "difference,return,join,copies-3,saturation,slow-link"
+        const rows = yield* tableOf("bench:repair", `--runs 1 --scale 0.002 --seconds 0.2 --idle 0.1 --only ${only}`)
+        for (const [, label, measured] of rows) assert.isAtLeast(numberOf(measured), 0, label)
+        assert.isAtLeast(numberOf(rows.find(([name]) => name?.trim() === "copies-3")?.[2]), 1)
+      })
+    )
+  )
+
+  it.live("a benchmark run fails if one node lacks an acknowledged write", () =>
+    live(
+      Effect.gen(function* () {
+        const keys: Array<string> = []
+        const lossy: System = {
+          name: "lossy",
+          describe: Effect.succeed(""),
+          start: () =>
+            Effect.succeed({
+              pids: [],
+              put: (_, key) =>
+                Effect.delay(
+                  Effect.sync(() => keys.push(key)),
+                  "1 milli"
+                ),
+              count: () => Effect.sync(() => keys.length),
+              keys: (node) => Effect.sync(() => (node === 1 ? keys.slice(1) : keys))
+            })
+        }
+        const error = yield* Effect.flip(supervise(throughput(2).run(lossy, { dist: "", seconds: 0.05 })))
+        assert.include(error.message, keys[0] ?? assert.fail("nothing was written"))
+      })
+    )
+  )
+
+  it.live("a benchmark counts each byte once, and none that another process receives", () =>
+    live(
+      Effect.gen(function* () {
+        const [measured, other] = [yield* natsServer(), yield* natsServer()]
+        const clients = [yield* connectNats(measured.url), yield* connectNats(other.url)]
+        const traffic = yield* trackTraffic([process.pid, measured.pid])
+        for (const { connection } of clients) {
+          connection.publish("nobody", new Uint8Array(500_000))
+          yield* Effect.promise(() => connection.flush())
+        }
+        assert.closeTo(yield* traffic.bytes, 500_000, 1000)
+      })
+    )
+  )
+})
