@@ -19,7 +19,8 @@ import { record } from "../../harness/report/recording/Recorder.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Range from "../../text/Range.ts"
 import { quoted } from "../../text/Shell.ts"
-import * as Trials from "../../harness/drivers/process/ProcessRun.ts"
+import type * as Driver from "../../harness/drivers/Driver.ts"
+import * as ProcessRun from "../../harness/drivers/process/ProcessRun.ts"
 import { broadcast } from "../../harness/workload/Broadcast.ts"
 import type { Workload } from "../../harness/workload/Workload.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
@@ -152,8 +153,8 @@ const flags = {
 }
 
 /** A run of executables. */
-interface Trial extends Job.Plan, Pick<Trials.Options<never>, "args" | "clients" | "file" | "nodes"> {
-  readonly scenario: Trials.Scenario
+interface Trial extends Job.Plan, Pick<ProcessRun.Options<never>, "args" | "clients" | "file" | "nodes"> {
+  readonly scenario: Driver.Scenario
   readonly isLogShown: boolean
   readonly workload: Workloads.Name
   /** What the workload is made with. */
@@ -161,21 +162,21 @@ interface Trial extends Job.Plan, Pick<Trials.Options<never>, "args" | "clients"
 }
 
 /** What a trial is made of, besides what its run is. */
-type Surroundings = Pick<Trials.Options<never>, "folder" | "log" | "progress">
+type Surroundings = Pick<ProcessRun.Options<never>, "folder" | "log" | "progress">
 
 /** Runs the executables, and judges them by the rules of their workload. */
 const judged = ({ options, workload: name, ...plan }: Trial, surroundings: Surroundings) => {
   const { nodes, scenario } = plan
-  const run = <Op extends Operation>(workload: Workload<Op>) => Trials.run({ ...plan, ...surroundings, workload })
+  const run = <Op extends Operation>(workload: Workload<Op>) => ProcessRun.run({ ...plan, ...surroundings, workload })
   if (name !== "broadcast") {
     return Workloads.workloads[name]((make) => {
       const workload = make(options)
-      return Effect.map(run(workload), (history): Report.Report<Trials.Scenario> =>
+      return Effect.map(run(workload), (history): Report.Report<Driver.Scenario> =>
         Report.assess(scenario, workload, history)
       )
     })
   }
-  return Effect.map(run(broadcast), (history): Report.Report<Trials.Scenario> => {
+  return Effect.map(run(broadcast), (history): Report.Report<Driver.Scenario> => {
     const report = Report.assessBroadcast(scenario, broadcast, history)
     // Nodes may carry values in fields of their own. Then messages do not tell who knew what.
     return nodes.length === 1 || record(report).isReadable ? report : Report.assess(scenario, broadcast, history)

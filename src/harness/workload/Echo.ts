@@ -38,6 +38,7 @@ const texts = 128
 export const echo = Workload.make({
   name: "echo",
   calls: [Workload.update(Echo, EchoOk)],
+  poolSize: () => 1,
   requests: function* (random) {
     for (;;) yield { type: "echo", echo: `Please echo ${Math.floor(random.nextDoubleUnsafe() * texts)}` }
   },

@@ -129,6 +129,8 @@ export const linKv = Workload.make({
   calls: [Workload.query(Read, ReadOk), Workload.update(Write, WriteOk), Workload.update(Cas, CasOk)],
   takesLateAnswers: true,
   timeout: (latency) => Math.max(1000, 10 * latency),
+  // The readers of a key are one pool, and its writers another.
+  poolSize: ({ nodes }) => nodes,
   requests: {
     initial: (run): State => ({ ...run, groups: HashMap.empty(), nextKey: 0 }),
     next,

@@ -77,6 +77,12 @@ export interface Workload<Op extends Operation = Operation, Judged extends Judge
   readonly takesLateAnswers?: boolean
   /** How long clients wait for a reply at this mean latency, both in ms. Left out: 5,000. A scenario may say otherwise. */
   readonly timeout?: (latency: number) => number
+  /**
+   * The size of Jepsen's client pools, which decides whose turn it is in runs of executables. Default: all clients are one pool.
+   *
+   * @since 0.3.0
+   */
+  readonly poolSize?: (run: Run) => number
   /** An operation that was saved, or what is wrong with it. */
   readonly restore?: (saved: Saved) => Result.Result<Op, string>
 }
@@ -356,10 +362,16 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
   readonly takesLateAnswers?: boolean
   /** How long clients wait for a reply at this mean latency, both in ms. Left out: 5,000. A scenario may say otherwise. */
   readonly timeout?: (latency: number) => number
+  /**
+   * The size of Jepsen's client pools, which decides whose turn it is in runs of executables. Default: all clients are one pool.
+   *
+   * @since 0.3.0
+   */
+  readonly poolSize?: (run: Run) => number
   /** Judges what happened. */
   readonly check: (history: History<Ops[number]>) => Judged
 }): Workload<Ops[number], Judged> => {
-  const { calls, check, final, name, requests, takesLateAnswers = false, timeout, topology = false } = options
+  const { calls, check, final, name, poolSize, requests, takesLateAnswers = false, timeout, topology = false } = options
   const ask = (request: Ops[number]["request"]): Asked<Ops[number]> => {
     for (const one of calls) {
       const asked = one.ask(request)
@@ -384,6 +396,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
     asksLast: final !== undefined,
     takesLateAnswers,
     ...(timeout === undefined ? {} : { timeout }),
+    ...(poolSize === undefined ? {} : { poolSize }),
     topology,
     check
   }

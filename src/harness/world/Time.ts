@@ -1,6 +1,6 @@
 /**
  * The time in which the world around nodes happens. It is virtual in simulations ({@link VirtualTime}), that of a `Clock`
- * in tests ({@link ClockTime}), and real around executables (`trial/RealTime`).
+ * in tests ({@link ClockTime}), and real around executables (`drivers/process/RealTime`).
  */
 
 /** What happens at some time. An object, so that an event with a state of its own needs no closure. */

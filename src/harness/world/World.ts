@@ -49,7 +49,7 @@ export interface Options<Op extends Operation> {
   /** Whether a node may still answer clients that have given up. */
   readonly takesLateAnswers: boolean
   /** Left out: the services as Maelstrom describes them. */
-  readonly services?: ReadonlyArray<Startable>
+  readonly services?: ReadonlyArray<Startable> | undefined
   readonly start: Start
   readonly setClock: Victims["setClock"]
   /** Whoever runs the nodes adds their defects to this list. */

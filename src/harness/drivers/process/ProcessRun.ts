@@ -1,76 +1,29 @@
 /**
- * A trial: executables under a scenario, as processes in real time, from the first `init` to the last requests.
+ * A run of executables, as processes in real time.
  *
- * The network, the clients, the faults and the rules are those of a simulation. Chance is seeded as there. But processes take
- * their own time, so two trials with one seed are alike, not the same.
+ * The network, the clients, the faults and the checkers are those of a simulation, and are seeded as there. But processes take
+ * their own time, so two runs with one seed are alike, not identical.
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import { constVoid } from "effect/Function"
 import * as Schedule from "effect/Schedule"
-import type { NodeId } from "../../../protocol/Message.ts"
-import { print } from "../../../protocol/JsonText.ts"
 import * as Services from "../../../services/Services.ts"
-import type { Progress } from "../simulation/Run.ts"
-import * as RequestTimeout from "../RequestTimeout.ts"
-import * as Scenarios from "../Scenario.ts"
-import * as Workload from "../../workload/Workload.ts"
-import type * as Fault from "../../faults/Fault.ts"
-import type { Failure, History, Operation } from "../../history/History.ts"
-import * as Nemesis from "../../world/Nemesis.ts"
-import * as Turns from "../../world/Turns.ts"
-import * as Unanswered from "../../history/Unanswered.ts"
-import * as World from "../../world/World.ts"
+import type { Operation } from "../../history/History.ts"
+import * as Driver from "../Driver.ts"
+import * as Diagnostics from "./Diagnostics.ts"
 import * as Executables from "./Executables.ts"
 import { RealTime, type Timers } from "./RealTime.ts"
-import * as LogTail from "./LogTail.ts"
 
-/** What determines a trial, apart from the processes. */
-export interface Scenario extends Omit<Scenarios.Scenario, "nemesis"> {
-  readonly nemesis: ReadonlyArray<Fault.Kind>
+/** What to run. */
+export interface Options<Op extends Operation>
+  extends
+    Pick<Driver.Options<Op>, "scenario" | "nodes" | "clients" | "workload">,
+    Pick<Executables.Options, "file" | "args" | "folder" | "log" | "memory"> {
+  /** Is called periodically. `at` counts from the beginning of the workload. */
+  readonly progress?: (progress: Driver.Progress) => Effect.Effect<void>
 }
 
-/** What is tried. */
-export interface Options<Op extends Operation> extends Pick<
-  Executables.Options,
-  "file" | "args" | "folder" | "log" | "memory"
-> {
-  readonly scenario: Scenario
-  readonly nodes: ReadonlyArray<NodeId>
-  /** How many clients ask at the same time. */
-  readonly clients: number
-  readonly workload: Workload.Workload<Op>
-  /** Is called again and again with how far the trial is. */
-  readonly progress?: (progress: Progress) => Effect.Effect<void>
-}
-
-/** How often progress is told, in ms. */
-const betweenReports = 100
-
-/** How long after the first failure others are waited for, in ms. Mostly, what is wrong with one node is wrong with all. */
-const together = 300
-
-/** Many languages keep back what is printed to a pipe. That is the first thing that people stumble over. */
-const advice = "a node has to end each message with a line feed, and to flush it"
-
-/** What nodes have done instead of getting ready, in words that follow their names. What is wrong with one is mostly wrong with all. */
-const whyUnready = (
-  { node, reply, request }: World.Unready,
-  place: number,
-  history: Pick<History, "transmissions" | "unended">
-): string => {
-  if (reply !== undefined) return `answered ${request} with ${print(reply)}`
-  if (place > 0) return `did not answer ${request}`
-  const asked = history.transmissions.findLast(({ dest, type }) => dest === node && type === request)
-  const instead = asked === undefined ? undefined : Unanswered.instead(history, asked)
-  const hasSpoken = history.transmissions.some(({ src }) => src === node)
-  const remedy = hasSpoken ? `the answer is ${request}_ok` : advice
-  return `did not answer ${request}; ${instead === undefined ? remedy : `it ${instead}`}`
-}
-
-/** The size of Maelstrom's pools of clients: in `echo` each is alone, in `lin-kv` the readers of a key are one pool and its writers another. */
-const poolSize = <Op extends Operation>({ clients, nodes, workload }: Options<Op>): number =>
-  workload.name === "echo" ? 1 : workload.name === "lin-kv" ? nodes.length : clients
+const progressIntervalMs = 100
 
 /** Node's own timers. With a fiber for each, as `Clock` has it, answers wait longer until they are read. */
 const timers: Timers = {
@@ -92,83 +45,50 @@ const realTime = Effect.gen(function* () {
   return { time, failure: Deferred.await(broken) }
 })
 
-/** Runs the executables, and returns what happened. All processes have ended by then. */
-export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
-  const { args, clients, file, folder, log, memory, nodes, scenario, workload } = options
-  const { progress = () => Effect.void } = options
-  const { failure, time } = yield* realTime
-  const failures: Array<Failure> = []
-  const stopped = yield* Deferred.make<void>()
-  /** When clients began. */
-  let begun: number | undefined
-  const fail = (node: NodeId, text: string, isOver: boolean) => {
-    if (failures.length === 0) time.after(together, () => Deferred.doneUnsafe(stopped, Effect.void))
-    failures.push({ node, at: time.now, text, hasRun: begun !== undefined || !isOver })
-  }
-  const tails = LogTail.make(nodes)
+const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
+  { args, file, folder, log, memory, nodes }: Options<Op>,
+  control: Driver.Control
+) {
+  const diagnostics = Diagnostics.make(nodes, control)
   const executables = yield* Executables.make({
     args,
-    fail,
     file,
     folder,
     memory,
-    time,
+    time: control.time,
+    fail: diagnostics.fail,
     log: (node, bytes) => {
-      tails.add(node, bytes)
+      diagnostics.log(node, bytes)
       log(node, bytes)
     }
   })
-  const world = yield* World.make({
-    nodes,
-    clients,
-    // Real processes on a real machine scatter by themselves.
-    settings: { ...RequestTimeout.settle(scenario, workload), scatter: 0 },
-    time,
-    session: Workload.begin(workload, {
-      nodes: nodes.length,
-      clients,
-      rate: scenario.rate,
-      random: yield* Scenarios.chance(scenario.seed, "workload")
-    }),
-    suggests: workload.topology ? "whole" : "nothing",
-    takesLateAnswers: workload.takesLateAnswers ?? false,
-    services: Services.asRun,
+  return {
     start: executables.start,
-    setClock: constVoid,
-    defects: []
-  })
-  const history = (): History<Op> => ({
-    ...world.history(),
-    failures,
-    logs: tails.all(),
-    unended: executables.unended()
-  })
-  const nemeses = yield* Effect.forEach([...new Set(scenario.nemesis)], (kind) =>
-    Effect.map(Scenarios.chance(scenario.seed, `nemesis/${kind}`), (random) => ({ kind, random }))
+    diagnostics: () => ({ ...diagnostics.collected(), unended: executables.unended() }),
+    onUnready: diagnostics.onUnready,
+    failure: Effect.never
+  } satisfies Driver.Backend<never>
+})
+
+/** Runs the executables, and returns the history. All processes have ended by then. */
+export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
+  const { clients, nodes, progress = () => Effect.void, workload } = options
+  // Real processes on a real machine scatter by themselves.
+  const scenario = { ...options.scenario, scatter: 0 }
+  const { failure, time } = yield* realTime
+  const ended = yield* Deferred.make<void>()
+  const driver = yield* Driver.make(
+    { clients, nodes, scenario, workload, services: Services.asRun, turns: "jepsen" },
+    time,
+    (control) => makeBackend(options, control),
+    () => Deferred.doneUnsafe(ended, Effect.void)
   )
-  const turns = Turns.jepsen(clients, poolSize(options), yield* Scenarios.chance(scenario.seed, "turns"))
-  const work = Effect.callback<void>((resume) => {
-    const done = () => resume(Effect.void)
-    world.begin((unready) => {
-      if (unready.length > 0) {
-        for (const [place, one] of unready.entries()) {
-          fail(one.node, whyUnready(one, place, history()), false)
-        }
-        return
-      }
-      begun = time.now
-      const until = begun + scenario.time_limit
-      for (const { kind, random } of nemeses) {
-        Nemesis.schedule({ kind, random, strength: scenario, nodes, time, until, inflict: world.inflict })
-      }
-      world.work(until, turns)
-      time.at(until + scenario.quiet, () => world.finish(done))
-    })
+  const report = Effect.suspend(() => {
+    const { now } = time
+    return progress({ at: now - (driver.begunAt() ?? now), messages: driver.delivered() })
   })
-  const report = Effect.suspend(() =>
-    progress({ at: begun === undefined ? 0 : time.now - begun, messages: world.delivered() })
-  )
-  yield* Effect.forkScoped(Effect.repeat(report, Schedule.spaced(betweenReports)))
-  yield* Effect.raceAllFirst([work, Deferred.await(stopped), failure])
-  return history()
+  yield* Effect.forkScoped(Effect.repeat(report, Schedule.spaced(progressIntervalMs)))
+  driver.init(driver.begin)
+  yield* Effect.raceAllFirst([Deferred.await(ended), failure, driver.failure])
+  return driver.history()
 }, Effect.scoped)

@@ -17,7 +17,7 @@ import type * as Workload from "../../workload/Workload.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Run from "./Run.ts"
 import type * as Scenario from "../Scenario.ts"
-import * as Script from "./Script.ts"
+import * as Script from "../Script.ts"
 
 /**
  * What to run. The workload is broadcast unless another is given.

@@ -8,6 +8,7 @@ import { constVoid } from "effect/Function"
 import * as Report from "../../../../src/harness/checker/Report.ts"
 import type { Judgement } from "../../../../src/harness/checker/Verdict.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
+import type * as Driver from "../../../../src/harness/drivers/Driver.ts"
 import * as ProcessRun from "../../../../src/harness/drivers/process/ProcessRun.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
 import { echo } from "../../../../src/harness/workload/Echo.ts"
@@ -21,7 +22,7 @@ const nodes = ["n0", "n1", "n2"]
 /** Clients work for a second, and they wait for answers as long as it takes. */
 const short = { ...Scenario.defaults, node_count: 3, rate: 40, time_limit: 1000, quiet: 0, request_timeout: 60_000 }
 
-interface Options extends Partial<ProcessRun.Scenario>, Pick<ProcessRun.Options<never>, "progress"> {
+interface Options extends Partial<Driver.Scenario>, Pick<ProcessRun.Options<never>, "progress"> {
   readonly args?: ReadonlyArray<string>
   readonly memory?: number
 }

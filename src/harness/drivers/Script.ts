@@ -2,10 +2,10 @@
  * What is done to a run at given times: faults and requests of a scenario, as if by hand.
  */
 import * as Effect from "effect/Effect"
-import type { InvalidOptions } from "../../world/ClusterError.ts"
-import type { Operation } from "../../history/History.ts"
-import type { Run } from "./Run.ts"
-import type { Scenario, TimedFault } from "../Scenario.ts"
+import type { InvalidOptions } from "../world/ClusterError.ts"
+import type { Operation } from "../history/History.ts"
+import type { Run } from "./VirtualRun.ts"
+import type { Scenario, TimedFault } from "./Scenario.ts"
 
 /** Something that is done to a run at a time, in ms since clients began. */
 interface Act {
