@@ -2,8 +2,7 @@
  * Amnesia: the processes of these nodes end, and others take their places and remember nothing.
  */
 import * as Schema from "effect/Schema"
-import * as NodeNames from "../world/NodeNames.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import { type Deed, formatNodes, type Of } from "./Descriptor.ts"
 import { type Draw, struck } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import { all } from "./Injector.ts"
@@ -17,7 +16,7 @@ export type Amnesia = Of<typeof Amnesia>
 
 export const deed = ({ disks = false, nodes }: Amnesia): Deed => ({
   name: disks ? "kill" : "amnesia",
-  detail: NodeNames.told(nodes),
+  detail: formatNodes(nodes),
   matter: Impact.ofNodes(nodes, disks ? "down" : "down and wiped"),
   nodes,
   inflict: ({ crash }) => all(nodes.map((node) => crash(node, false)))

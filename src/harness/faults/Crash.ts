@@ -2,8 +2,7 @@
  * A crash: the processes of these nodes end, and others take their places and know what was on the disks.
  */
 import * as Schema from "effect/Schema"
-import * as NodeNames from "../world/NodeNames.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import { type Deed, formatNodes, type Of } from "./Descriptor.ts"
 import { type Draw, struck } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import { all } from "./Injector.ts"
@@ -13,7 +12,7 @@ export type Crash = Of<typeof Crash>
 
 export const deed = ({ nodes }: Crash): Deed => ({
   name: "crash",
-  detail: NodeNames.told(nodes),
+  detail: formatNodes(nodes),
   matter: Impact.ofNodes(nodes, "down"),
   nodes,
   inflict: ({ crash }) => all(nodes.map((node) => crash(node, true)))

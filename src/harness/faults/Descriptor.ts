@@ -4,6 +4,7 @@
  */
 import type * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
+import { several } from "../../text/Words.ts"
 import type { Matter } from "./Impact.ts"
 import type { Powers, Undo } from "./Injector.ts"
 
@@ -22,6 +23,10 @@ export interface Deed {
   /** Does it, and returns what undoes it. */
   readonly inflict: (powers: Powers) => Undo
 }
+
+/** Formats node names for a `detail`, in numeric order (n10 after n9). A long list is cut short. */
+export const formatNodes = (names: ReadonlyArray<NodeId>): string =>
+  several(names.toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1)))
 
 /** The type of the faults that a schema describes. */
 export type Of<Fault extends Schema.Top> = Fault["Type"]

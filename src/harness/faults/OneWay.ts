@@ -2,8 +2,7 @@
  * A one-way cut: the deaf nodes receive nothing from the others, but the others receive what the deaf ones send.
  */
 import * as Schema from "effect/Schema"
-import * as NodeNames from "../world/NodeNames.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import { type Deed, formatNodes, type Of } from "./Descriptor.ts"
 import { type Draw, some } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 
@@ -15,7 +14,7 @@ export type OneWay = Of<typeof OneWay>
 
 export const deed = ({ deaf, others }: OneWay): Deed => ({
   name: "one-way",
-  detail: `nothing from ${NodeNames.told(others)} reaches ${NodeNames.told(deaf)}`,
+  detail: `nothing from ${formatNodes(others)} reaches ${formatNodes(deaf)}`,
   matter: Impact.ofNodes(deaf, "deaf to the others"),
   nodes: [...deaf, ...others],
   inflict: ({ cut }) => {

@@ -6,12 +6,18 @@
  */
 import * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
-import * as NodeNames from "../world/NodeNames.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import { type Deed, formatNodes, type Of } from "./Descriptor.ts"
 import { below, type Draw, shuffle, split } from "./Sampling.ts"
 import * as MajoritiesRing from "./MajoritiesRing.ts"
 import * as Impact from "./Impact.ts"
 import type { Cut } from "./Injector.ts"
+
+/** What is wrong with the groups of a partition if a node is named twice; undefined if none is. */
+export const overlap = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): string | undefined => {
+  const names = groups.flat()
+  const twice = names.find((name, at) => names.indexOf(name) !== at)
+  return twice === undefined ? undefined : `${twice} is named twice; a node can be in one group only`
+}
 
 /** A single group: nobody is cut off. */
 export const Partition = Schema.TaggedStruct("Partition", { groups: Schema.Array(Schema.Array(Schema.String)) })
@@ -32,10 +38,10 @@ const matter = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Impact.Matter | u
 
 export const deed = ({ groups }: Partition): Deed => ({
   name: "partition",
-  detail: groups.length === 1 ? "cuts nobody off" : groups.map(NodeNames.told).join(" | "),
+  detail: groups.length === 1 ? "cuts nobody off" : groups.map(formatNodes).join(" | "),
   matter: matter(groups),
   nodes: groups.flat(),
-  flaw: NodeNames.overlap(groups),
+  flaw: overlap(groups),
   inflict: ({ cut }) => cut(between(groups))
 })
 

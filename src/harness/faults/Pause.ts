@@ -2,8 +2,7 @@
  * A pause: nothing happens at these nodes until they resume. Then they handle all that has waited for them.
  */
 import * as Schema from "effect/Schema"
-import * as NodeNames from "../world/NodeNames.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import { type Deed, formatNodes, type Of } from "./Descriptor.ts"
 import { type Draw, struck } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import { all } from "./Injector.ts"
@@ -13,7 +12,7 @@ export type Pause = Of<typeof Pause>
 
 export const deed = ({ nodes }: Pause): Deed => ({
   name: "pause",
-  detail: NodeNames.told(nodes),
+  detail: formatNodes(nodes),
   matter: Impact.ofNodes(nodes, "paused"),
   nodes,
   inflict: ({ pause }) => all(nodes.map(pause))

@@ -10,14 +10,12 @@
  * @since 0.1.0
  */
 import * as Schema from "effect/Schema"
-import * as Failures from "../checker/Failures.ts"
+import * as CounterChecker from "../checker/counter/Counter.ts"
 import type { History, Operation } from "../history/History.ts"
-import type { Judgement } from "../checker/Verdict.ts"
-import * as Words from "../../text/Words.ts"
 import * as Message from "../../protocol/Message.ts"
-import * as Sums from "../checker/counter/Sums.ts"
 import * as Workload from "./Workload.ts"
 
+export type { CounterJudgement, LastRead } from "../checker/counter/Counter.ts"
 export type { Interval, Sums } from "../checker/counter/Sums.ts"
 
 /**
@@ -51,38 +49,6 @@ export const Read = Message.body("read", {})
 export const ReadOk = Message.body("read_ok", { value: Schema.Int })
 
 /**
- * What the last read of a node shows.
- *
- * @category models
- * @since 0.1.0
- */
-export interface LastRead {
-  readonly node: Message.NodeId
-  readonly value: number
-}
-
-/**
- * What the checker says: valid if every last read shows a possible sum, unknown if none succeeded; complete if the last read
- * of every node succeeded and all of them show the same.
- *
- * @category models
- * @since 0.1.0
- */
-export interface CounterJudgement extends Judgement {
-  readonly counter: {
-    readonly attempt_count: number
-    readonly acknowledged_count: number
-    /** How many additions are in doubt. */
-    readonly doubtful_count: number
-    /** The sum of the acknowledged additions. */
-    readonly sum: number
-    /** The sums that are possible. */
-    readonly possible: Sums.Sums
-    readonly last_reads: ReadonlyArray<LastRead>
-  }
-}
-
-/**
  * A request of a counter and its outcome.
  *
  * @category models
@@ -92,77 +58,13 @@ export type CounterOperation =
   | Operation<typeof Add.Type, typeof AddOk.Type>
   | Operation<typeof Read.Type, typeof ReadOk.Type>
 
-const bounds = ({ exact, intervals }: Sums.Sums): string =>
-  Words.some(
-    intervals.map(([first, last]) =>
-      first === last ? Words.number(first) : `${Words.number(first)} to ${Words.number(last)}`
-    ),
-    "or"
-  ) + (exact ? "" : " at most")
-
 /**
  * Judges the history of a counter.
  *
  * @category validation
  * @since 0.1.0
  */
-export const check = ({ nodes, operations }: History<CounterOperation>): CounterJudgement => {
-  const additions = operations.filter((operation) => operation.f === "add")
-  const deltas = (ending: Operation["ending"]) =>
-    additions.filter((addition) => addition.ending === ending).map(({ request }) => request.delta)
-  const [acknowledged, doubtful] = [deltas("ok"), deltas("info")]
-  const sum = acknowledged.reduce((total, delta) => total + delta, 0)
-  const possible = Sums.of(sum, doubtful)
-  const lastReads = operations
-    .filter((operation) => operation.f === "read" && operation.ending === "ok")
-    .flatMap(({ final, node, reply }): ReadonlyArray<LastRead> => (final ? [{ node, value: reply.value }] : []))
-  const verdicts = lastReads.map((read) => ({ read, isPossible: Sums.has(possible, read.value) }))
-  const wrong = verdicts.filter(({ isPossible }) => isPossible === false)
-  const isUnknown = verdicts.every(({ isPossible }) => isPossible === "unknown")
-  const unread = nodes.filter((node) => lastReads.every((read) => read.node !== node))
-  const [first] = lastReads
-  const others = lastReads.filter(({ value }) => value !== first?.value)
-  const inDoubt =
-    doubtful.length === 0
-      ? ""
-      : `, and with ${Words.number(doubtful.length)} in doubt the sum may be ${bounds(possible)}`
-  return {
-    valid: wrong.length > 0 ? false : isUnknown ? "unknown" : true,
-    complete: unread.length === 0 && others.length === 0,
-    problems: [
-      ...Words.first(
-        wrong.map(
-          ({ read: { node, value } }) =>
-            `the last read of ${node} shows ${Words.number(value)}, but the acknowledged additions make ` +
-            `${Words.number(sum)}${inDoubt}`
-        ),
-        "last reads that are wrong"
-      ),
-      ...Words.first(
-        others.map(
-          ({ node, value }) =>
-            `${node} and ${first?.node} differ in their last reads: ${Words.number(value)} and ${Words.number(first?.value ?? 0)}`
-        ),
-        "nodes that differ"
-      ),
-      ...Failures.unread(unread, operations)
-    ],
-    figures: {
-      additions: additions.length,
-      acknowledged: acknowledged.length,
-      in_doubt: doubtful.length,
-      sum
-    },
-    counter: {
-      attempt_count: additions.length,
-      acknowledged_count: acknowledged.length,
-      doubtful_count: doubtful.length,
-      sum,
-      possible,
-      last_reads: lastReads
-    }
-  }
-}
+export const check: (history: History<CounterOperation>) => CounterChecker.CounterJudgement = CounterChecker.check
 
 const counter = (name: string, suits: (delta: number) => boolean) =>
   Workload.make({

@@ -4,10 +4,9 @@
  * @module
  * @since 0.1.0
  */
-import type { Judgement } from "../checker/Verdict.ts"
-import * as Words from "../../text/Words.ts"
+import * as EchoChecker from "../checker/echo/Echo.ts"
 import * as Message from "../../protocol/Message.ts"
-import { key, Value } from "../../protocol/Value.ts"
+import { Value } from "../../protocol/Value.ts"
 import * as Workload from "./Workload.ts"
 
 /**
@@ -42,24 +41,5 @@ export const echo = Workload.make({
   requests: function* (random) {
     for (;;) yield { type: "echo", echo: `Please echo ${Math.floor(random.nextDoubleUnsafe() * texts)}` }
   },
-  check: ({ operations }): Judgement => {
-    const answered = operations.filter((operation) => operation.ending === "ok")
-    const wrong = operations.filter(
-      ({ ending, reply, request }) =>
-        ending === "fail" || (reply !== undefined && key(reply.echo) !== key(request.echo))
-    )
-    return {
-      valid: wrong.length > 0 ? false : answered.length === 0 ? "unknown" : true,
-      complete: true,
-      problems: Words.first(
-        wrong.map(
-          ({ invoked, node, reason, reply, request }) =>
-            `${node} was told ${key(request.echo)} at ${Words.number(invoked)} ms and answered ` +
-            (reply === undefined ? `with an error: ${reason}` : key(reply.echo))
-        ),
-        "wrong answers"
-      ),
-      figures: { answered: answered.length, wrong: wrong.length }
-    }
-  }
+  check: EchoChecker.check
 })

@@ -5,23 +5,11 @@
  */
 import * as Effect from "effect/Effect"
 import type { NodeId } from "../../protocol/Message.ts"
-import { several } from "../../text/Words.ts"
 import { InvalidOptions } from "./ClusterError.ts"
 
 /** The names that Maelstrom gives so many nodes: n0, n1, … */
 export const numbered = (count: number): ReadonlyArray<NodeId> =>
   Array.from({ length: count }, (_, index) => `n${index}`)
-
-/** Names of nodes in their order, n10 after n9; of many the first ones, and how many others there are. */
-export const told = (names: ReadonlyArray<NodeId>): string =>
-  several(names.toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1)))
-
-/** What is wrong with the groups of a partition if a node is named twice; undefined if none is. */
-export const overlap = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): string | undefined => {
-  const names = groups.flat()
-  const twice = names.find((name, at) => names.indexOf(name) !== at)
-  return twice === undefined ? undefined : `${twice} is named twice; a node can be in one group only`
-}
 
 const isClient = (name: NodeId): boolean => /^c\d+$/.test(name)
 

@@ -39,6 +39,7 @@ import { chance } from "../../world/Rng.ts"
 import { ClockTime } from "../../world/ClockTime.ts"
 import { Ideal } from "../../world/Ideal.ts"
 import { type Frame, Network } from "../../world/Network.ts"
+import * as Partition from "../../faults/Partition.ts"
 import * as NodeNames from "../../world/NodeNames.ts"
 import { Nodes } from "../../world/Nodes.ts"
 import * as Programs from "../../world/Programs.ts"
@@ -449,7 +450,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
   const partition = Effect.fnUntraced(function* (groups: ReadonlyArray<ReadonlyArray<NodeId>>) {
     const named = groups.flat()
     yield* Effect.forEach(named, known, { discard: true })
-    const overlap = NodeNames.overlap(groups)
+    const overlap = Partition.overlap(groups)
     if (overlap !== undefined) return yield* Effect.die(new Error(`partition: ${overlap}`))
     yield* heal
     const rest = names.filter((name) => !named.includes(name))

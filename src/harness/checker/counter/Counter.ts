@@ -1,0 +1,112 @@
+/**
+ * The counter checker: every final read must show the sum of the acknowledged additions, plus any subset of the indeterminate ones.
+ */
+import type * as Message from "../../../protocol/Message.ts"
+import * as Words from "../../../text/Words.ts"
+import type { History, Operation } from "../../history/History.ts"
+import * as Failures from "../Failures.ts"
+import type { Judgement } from "../Verdict.ts"
+import * as Sums from "./Sums.ts"
+
+type CounterOperation =
+  | Operation<{ readonly type: "add"; readonly delta: number }>
+  | Operation<{ readonly type: "read" }, { readonly type: "read_ok"; readonly value: number }>
+
+/**
+ * What the last read of a node shows.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface LastRead {
+  readonly node: Message.NodeId
+  readonly value: number
+}
+
+/**
+ * What the checker says: valid if every last read shows a possible sum, unknown if none succeeded; complete if the last read
+ * of every node succeeded and all of them show the same.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface CounterJudgement extends Judgement {
+  readonly counter: {
+    readonly attempt_count: number
+    readonly acknowledged_count: number
+    /** How many additions are in doubt. */
+    readonly doubtful_count: number
+    /** The sum of the acknowledged additions. */
+    readonly sum: number
+    /** The sums that are possible. */
+    readonly possible: Sums.Sums
+    readonly last_reads: ReadonlyArray<LastRead>
+  }
+}
+
+const bounds = ({ exact, intervals }: Sums.Sums): string =>
+  Words.some(
+    intervals.map(([first, last]) =>
+      first === last ? Words.number(first) : `${Words.number(first)} to ${Words.number(last)}`
+    ),
+    "or"
+  ) + (exact ? "" : " at most")
+
+/** Checks the history of a counter. */
+export const check = ({ nodes, operations }: History<CounterOperation>): CounterJudgement => {
+  const additions = operations.filter((operation) => operation.f === "add")
+  const deltas = (ending: Operation["ending"]) =>
+    additions.filter((addition) => addition.ending === ending).map(({ request }) => request.delta)
+  const [acknowledged, doubtful] = [deltas("ok"), deltas("info")]
+  const sum = acknowledged.reduce((total, delta) => total + delta, 0)
+  const possible = Sums.of(sum, doubtful)
+  const lastReads = operations
+    .filter((operation) => operation.f === "read" && operation.ending === "ok")
+    .flatMap(({ final, node, reply }): ReadonlyArray<LastRead> => (final ? [{ node, value: reply.value }] : []))
+  const verdicts = lastReads.map((read) => ({ read, isPossible: Sums.has(possible, read.value) }))
+  const wrong = verdicts.filter(({ isPossible }) => isPossible === false)
+  const isUnknown = verdicts.every(({ isPossible }) => isPossible === "unknown")
+  const unread = nodes.filter((node) => lastReads.every((read) => read.node !== node))
+  const [first] = lastReads
+  const others = lastReads.filter(({ value }) => value !== first?.value)
+  const inDoubt =
+    doubtful.length === 0
+      ? ""
+      : `, and with ${Words.number(doubtful.length)} in doubt the sum may be ${bounds(possible)}`
+  return {
+    valid: wrong.length > 0 ? false : isUnknown ? "unknown" : true,
+    complete: unread.length === 0 && others.length === 0,
+    problems: [
+      ...Words.first(
+        wrong.map(
+          ({ read: { node, value } }) =>
+            `the last read of ${node} shows ${Words.number(value)}, but the acknowledged additions make ` +
+            `${Words.number(sum)}${inDoubt}`
+        ),
+        "last reads that are wrong"
+      ),
+      ...Words.first(
+        others.map(
+          ({ node, value }) =>
+            `${node} and ${first?.node} differ in their last reads: ${Words.number(value)} and ${Words.number(first?.value ?? 0)}`
+        ),
+        "nodes that differ"
+      ),
+      ...Failures.unread(unread, operations)
+    ],
+    figures: {
+      additions: additions.length,
+      acknowledged: acknowledged.length,
+      in_doubt: doubtful.length,
+      sum
+    },
+    counter: {
+      attempt_count: additions.length,
+      acknowledged_count: acknowledged.length,
+      doubtful_count: doubtful.length,
+      sum,
+      possible,
+      last_reads: lastReads
+    }
+  }
+}

@@ -1,0 +1,33 @@
+/**
+ * The echo checker: every reply must equal its request.
+ */
+import { key, type Value } from "../../../protocol/Value.ts"
+import * as Words from "../../../text/Words.ts"
+import type { History, Operation } from "../../history/History.ts"
+import type { Judgement } from "../Verdict.ts"
+
+type EchoOperation = Operation<
+  { readonly type: "echo"; readonly echo: Value },
+  { readonly type: "echo_ok"; readonly echo: Value }
+>
+
+/** Checks the history of an echo workload. A definite error counts as a wrong reply. */
+export const check = ({ operations }: History<EchoOperation>): Judgement => {
+  const answered = operations.filter((operation) => operation.ending === "ok")
+  const wrong = operations.filter(
+    ({ ending, reply, request }) => ending === "fail" || (reply !== undefined && key(reply.echo) !== key(request.echo))
+  )
+  return {
+    valid: wrong.length > 0 ? false : answered.length === 0 ? "unknown" : true,
+    complete: true,
+    problems: Words.first(
+      wrong.map(
+        ({ invoked, node, reason, reply, request }) =>
+          `${node} was told ${key(request.echo)} at ${Words.number(invoked)} ms and answered ` +
+          (reply === undefined ? `with an error: ${reason}` : key(reply.echo))
+      ),
+      "wrong answers"
+    ),
+    figures: { answered: answered.length, wrong: wrong.length }
+  }
+}
