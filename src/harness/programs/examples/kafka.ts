@@ -1,0 +1,79 @@
+/**
+ * Logs as Kafka has them, kept in Maelstrom's service `lin-kv`: each log is a value there, and so is each committed offset.
+ *
+ * `update` appends by compare-and-set. It begins anew if another node was faster, so no two messages get one offset, and whoever
+ * polls sees a log grow at its end and nowhere else. Since the whole log travels each time, it should have thousands of messages
+ * at most.
+ *
+ * Survives every fault of the nodes and between them, because they remember nothing. When the service cannot be reached, a request
+ * fails, and a message may or may not have been sent.
+ */
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Record from "effect/Record"
+import * as Schema from "effect/Schema"
+import * as Handler from "maelstrom-gossip/node/Handler"
+import * as Node from "maelstrom-gossip/node/Node"
+import * as Message from "maelstrom-gossip/protocol/Message"
+import { Value } from "maelstrom-gossip/protocol/Value"
+import * as Kv from "maelstrom-gossip/services/Kv"
+import { LinKv } from "maelstrom-gossip/services/LinKv"
+
+const Offsets = Schema.Record(Schema.String, Schema.Int)
+const Messages = Schema.Array(Schema.Tuple([Schema.Int, Value]))
+
+/** The service, once for logs and once for committed offsets. */
+const logs = Effect.map(LinKv, (kv) => Kv.schema(kv, { key: Schema.String, value: Messages }))
+const committed = Effect.map(LinKv, (kv) => Kv.schema(kv, { key: Schema.String, value: Schema.Int }))
+
+const atOnce = { concurrency: "unbounded" } as const
+
+const Send = Handler.layer({
+  request: Message.body("send", { key: Schema.String, msg: Value }),
+  sends: [Message.body("send_ok", { offset: Schema.Int })],
+  handle: Effect.fnUntraced(function* ({ key, msg }, { reply }) {
+    const store = yield* logs
+    const log = yield* store.update(`log ${key}`, (before) => [...before, [before.length, msg]], { initial: [] })
+    return [reply({ type: "send_ok", offset: log.length - 1 })]
+  })
+})
+
+const Poll = Handler.layer({
+  request: Message.body("poll", { offsets: Offsets }),
+  sends: [Message.body("poll_ok", { msgs: Schema.Record(Schema.String, Messages) })],
+  handle: Effect.fnUntraced(function* ({ offsets }, { reply }) {
+    const store = yield* logs
+    const reads = Record.map(offsets, (_, key) => store.readOption(`log ${key}`))
+    const found = Record.getSomes(yield* Effect.all(reads, atOnce))
+    const msgs = Record.map(found, (log, key) => log.slice(offsets[key]))
+    return [reply({ type: "poll_ok", msgs })]
+  })
+})
+
+const CommitOffsets = Handler.layer({
+  request: Message.body("commit_offsets", { offsets: Offsets }),
+  sends: [Message.body("commit_offsets_ok", {})],
+  handle: Effect.fnUntraced(function* ({ offsets }, { reply }) {
+    const store = yield* committed
+    const writes = Record.map(offsets, (offset, key) => store.write(`committed ${key}`, offset))
+    yield* Effect.all(writes, atOnce)
+    return [reply({ type: "commit_offsets_ok" })]
+  })
+})
+
+const ListCommittedOffsets = Handler.layer({
+  request: Message.body("list_committed_offsets", { keys: Schema.Array(Schema.String) }),
+  sends: [Message.body("list_committed_offsets_ok", { offsets: Offsets })],
+  handle: Effect.fnUntraced(function* ({ keys }, { reply }) {
+    const store = yield* committed
+    const reads = Record.fromIterableWith(keys, (key) => [key, store.readOption(`committed ${key}`)])
+    const found = Record.getSomes(yield* Effect.all(reads, atOnce))
+    return [reply({ type: "list_committed_offsets_ok", offsets: found })]
+  })
+})
+
+const inTime = Layer.succeed(Node.LatestReply, "4 seconds")
+
+export const parts = Layer.mergeAll(Send, Poll, CommitOffsets, ListCommittedOffsets, inTime).pipe(
+  Layer.provide(LinKv.layer)
+)
