@@ -1,0 +1,83 @@
+/**
+ * The linter's rules, and the layers of `src/`.
+ */
+
+/**
+ * The rooms that each room may import from. A room is a folder of `src/` or of `src/harness/`; `cli` and `build` may import from all.
+ * docs/ARCHITECTURE.md says what each is for.
+ *
+ * @type {Readonly<Record<string, ReadonlyArray<string>>>}
+ */
+const layers = {
+  text: [],
+  protocol: [],
+  node: ["protocol"],
+  transport: ["node", "protocol"],
+  journal: ["node", "protocol"],
+  services: ["node", "protocol"],
+  gossip: ["node", "protocol", "text"],
+  planning: ["gossip"],
+  "harness/faults": ["protocol", "text"],
+  "harness/history": ["faults", "protocol"],
+  "harness/checker": ["history", "faults", "protocol", "text"],
+  "harness/world": ["history", "faults", "journal", "services", "node", "protocol", "text"],
+  "harness/workload": ["checker", "world", "history", "protocol", "text"],
+  "harness/drivers": ["workload", "checker", "world", "history", "faults", "services", "node", "protocol", "text"],
+  "harness/programs": ["drivers", "workload", "checker", "history", "gossip", "node", "protocol"],
+  "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
+  "harness/playground": ["report", "drivers", "workload", "checker", "world", "history", "gossip", "protocol", "text"]
+}
+
+/** @param {string} folder */
+const nameOf = (folder) => folder.replace("harness/", "")
+
+const rooms = [...Object.keys(layers).map(nameOf), "cli", "build"]
+
+const outsideSrc = { regex: "^(\\.\\./)+(docs|test)/", message: "src/ imports nothing from docs/ or test/." }
+
+/** @param {[string, ReadonlyArray<string>]} layer */
+const restrictImports = ([folder, allowed]) => {
+  const forbidden = rooms.filter((room) => room !== nameOf(folder) && !allowed.includes(room))
+  // Only modules count: the pages also import texts from the folder build/ beside src/.
+  const regex = `^(\\.\\./)+(harness/)?(${forbidden.join("|")})/.*\\.ts$`
+  const message = `${folder}/ may import from: ${allowed.join(", ") || "no other room"}. The table is in .oxlintrc.mjs.`
+  return {
+    files: [`src/${folder}/**`],
+    rules: { "no-restricted-imports": ["error", { patterns: [{ regex, message }, outsideSrc] }] }
+  }
+}
+
+export default {
+  options: { reportUnusedDisableDirectives: "error" },
+  plugins: ["typescript", "unicorn", "oxc", "import", "vitest"],
+  categories: { correctness: "error", suspicious: "error", perf: "error" },
+  rules: {
+    "typescript/no-explicit-any": "error",
+    "typescript/no-non-null-assertion": "error",
+    "import/no-cycle": ["error", { ignoreTypes: false }],
+    "no-shadow": ["error", { allow: ["it"] }],
+    "no-underscore-dangle": "off",
+    "oxc/no-map-spread": "off",
+    "unicorn/consistent-function-scoping": "off"
+  },
+  overrides: [
+    {
+      files: ["src/**"],
+      rules: {
+        "no-console": "error",
+        "no-restricted-globals": [
+          "error",
+          "process",
+          "Date",
+          "performance",
+          "setTimeout",
+          "setInterval",
+          "setImmediate"
+        ],
+        "no-restricted-properties": ["error", { object: "Math", property: "random", message: "Use effect/Random." }],
+        "no-restricted-imports": ["error", { patterns: [outsideSrc] }]
+      }
+    },
+    ...Object.entries(layers).map(restrictImports)
+  ]
+}
