@@ -77,7 +77,8 @@ const show = Effect.fnUntraced(function* (options: Options, node: string) {
   const logLevel = yield* References.MinimumLogLevel
   yield* Effect.acquireRelease(
     Effect.tryPromise({
-      try: async () => (await import("./Exporters.ts")).open({ ...options, node, metrics, logLevel }),
+      try: async () =>
+        (await import("./Exporters.ts")).open({ ...options, node, metrics, logLevel, notReady: () => undefined }),
       catch: (error) => new Process.UsageError({ message: Predicate.isError(error) ? error.message : String(error) })
     }),
     (close) => Effect.promise(close).pipe(Effect.interruptible, Effect.timeoutOption(patience))

@@ -164,19 +164,20 @@ describe.concurrent("the metrics of a node", () => {
     )
   )
 
-  it.live("a variable of OpenTelemetry that cannot be followed is refused by name", () =>
+  it.live("a variable of OpenTelemetry that cannot be followed is named in a warning, and the node runs", () =>
     live(
       Effect.gen(function* () {
+        const { received, url: OTEL_EXPORTER_OTLP_ENDPOINT } = yield* collector
         const { url } = yield* server()
-        const refused = yield* node(url, "a", {
-          OTEL_EXPORTER_OTLP_ENDPOINT: "http://127.0.0.1:1",
-          OTEL_EXPORTER_OTLP_PROTOCOL: "grpc"
+        const { log, while: during } = yield* node(url, "a", {
+          OTEL_EXPORTER_OTLP_ENDPOINT,
+          OTEL_METRIC_EXPORT_INTERVAL: "100",
+          OTEL_EXPORTER_OTLP_PROTOCOL: "grpc",
+          OTEL_RESOURCE_ATTRIBUTES: "a=%"
         })
-        assert.strictEqual(yield* refused.exitCode, 2)
-        assert.match((yield* Queue.takeAll(refused.log)).join("\n"), /OTEL_EXPORTER_OTLP_PROTOCOL.*http\/json/)
-        const lost = yield* node(url, "a", { OTEL_EXPORTER_OTLP_ENDPOINT: "nowhere" })
-        assert.strictEqual(yield* lost.exitCode, 2)
-        assert.match((yield* Queue.takeAll(lost.log)).join("\n"), /OTEL_EXPORTER_OTLP_ENDPOINT/)
+        yield* during(Queue.take(received))
+        yield* during((yield* client(url)).joined("a", "a"))
+        assert.match((yield* Queue.takeAll(log)).join("\n"), /OTEL_EXPORTER_OTLP_PROTOCOL.*http\/json/)
       })
     )
   )

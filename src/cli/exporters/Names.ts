@@ -1,0 +1,46 @@
+/**
+ * The names and units under which metrics are exported.
+ */
+import type * as Metric from "effect/Metric"
+
+/** The exported names of metrics whose names in the library are older. */
+const names: Readonly<Record<string, string>> = {
+  broadcasts_received: "gossip_broadcasts",
+  gossip_messages_sent: "gossip_spreading_messages",
+  gossip_duplicates_received: "gossip_duplicates",
+  node_messages_in: "gossip_received_messages",
+  node_messages_out: "gossip_sent_messages",
+  node_bytes_in: "gossip_received_bytes",
+  node_bytes_out: "gossip_sent_bytes",
+  node_messages_dropped: "gossip_dropped_messages",
+  node_lines_skipped: "gossip_skipped_messages",
+  node_errors_replied: "gossip_errors_replied",
+  replies_late: "gossip_late_replies",
+  journal_write_seconds: "gossip_journal_write_seconds"
+}
+
+type Registered = Metric.MetricRegistry extends Map<string, infer One> ? One : never
+
+/** A view of a registry with the exported names. Prometheus wants a suffix for counters; collectors add it themselves. */
+export class Renamed extends Map<string, Registered> {
+  readonly #metrics: Metric.MetricRegistry
+  readonly #counterSuffix: string
+
+  constructor(metrics: Metric.MetricRegistry, counterSuffix: string) {
+    super()
+    this.#metrics = metrics
+    this.#counterSuffix = counterSuffix
+  }
+
+  override *values() {
+    for (const metric of this.#metrics.values()) {
+      yield { ...metric, id: `${names[metric.id] ?? metric.id}${metric.type === "Counter" ? this.#counterSuffix : ""}` }
+    }
+    return undefined
+  }
+}
+
+const units: Readonly<Record<string, string>> = { seconds: "s", milliseconds: "ms", bytes: "By", ratio: "1" }
+
+/** The UCUM unit that the last word of a name says. A count has none: collectors take "1" for a ratio. */
+export const unitOf = (name: string): string => units[name.slice(name.lastIndexOf("_") + 1)] ?? ""
