@@ -17,7 +17,10 @@ import { judge } from "./commands/Judge.ts"
 import { plan } from "./commands/Plan.ts"
 import { play } from "./commands/Play.ts"
 import * as Process from "./Process.ts"
-import { broadcast, read, showStatus, watch } from "./Ask.ts"
+import { broadcast } from "./commands/Broadcast.ts"
+import { read } from "./commands/Read.ts"
+import { status } from "./commands/Status.ts"
+import { watch } from "./commands/Watch.ts"
 import { serve } from "./Serve.ts"
 import { simulate } from "./commands/Simulate.ts"
 import { test } from "./commands/Test.ts"
@@ -28,7 +31,7 @@ const root = Command.make("maelstrom-gossip", { ...Flags.node, ...Flags.parsers(
     "Gossip broadcast for Maelstrom: a node that forwards values to random peers and brings them to meetings. " +
       "Messages come in on standard input and go out on standard output, one JSON object a line; logs go to standard error."
   ),
-  Command.withSubcommands([serve, broadcast, read, watch, showStatus, simulate, test, plan, judge, play])
+  Command.withSubcommands([serve, broadcast, read, watch, status, simulate, test, plan, judge, play])
 )
 
 // Only a person who asks for help gets it on standard output: a peer may be reading there.

@@ -5,7 +5,7 @@ import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schedule from "effect/Schedule"
 import * as CallError from "../../node/CallError.ts"
-import { print } from "../../protocol/JsonText.ts"
+import { byteLength, print } from "../../protocol/JsonText.ts"
 import type { BodySchema, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
 import { envelope } from "../../protocol/Wire.ts"
 import type { Connection } from "./Connection.ts"
@@ -56,7 +56,17 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
     ask: Effect.fnUntraced(function* <Reply extends Tagged>(node: NodeId | undefined, call: Call<Reply>) {
       const subject =
         node === undefined ? Subjects.toSome(cluster, Subjects.anyNode, self) : Subjects.to(cluster, node, self)
-      const once = connection.request(subject, print(call.request), requestTimeout)
+      const text = print(call.request)
+      const bytes = byteLength(text)
+      if (bytes > connection.maxBytes()) {
+        const reason = `the request has ${bytes} bytes, and the server's max_payload is ${connection.maxBytes()}`
+        return yield* new CallError.MalformedRequest({
+          dest: node ?? cluster,
+          request: call.request.type,
+          text: reason
+        })
+      }
+      const once = connection.request(subject, text, requestTimeout)
       const sent = node === undefined ? Effect.retry(once, failover) : once
       const payload = yield* Effect.mapError(
         call.isFollowUp ? sent : Effect.retry(sent, untilSubscribed),

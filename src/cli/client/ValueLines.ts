@@ -1,0 +1,79 @@
+/**
+ * Values as the commands print and read them: JSON, one a line. `parse` takes whatever `print` writes.
+ */
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+import * as Stdio from "effect/Stdio"
+import * as Stream from "effect/Stream"
+import * as Lines from "../../protocol/Lines.ts"
+import { readValue } from "../../protocol/Literals.ts"
+import type { Value } from "../../protocol/Value.ts"
+import * as Process from "../Process.ts"
+
+const isTakenByNodes = (literal: string): boolean => Result.isSuccess(readValue(literal, "number", ""))
+
+/** A number as JavaScript prints it, in a form that nodes take. Any other literal stays as it is. */
+const respell = (literal: string): string => {
+  const number = Number(literal)
+  if (String(number) !== literal || isTakenByNodes(literal)) return literal
+  const shortest = number.toExponential()
+  return isTakenByNodes(shortest) ? shortest : number.toExponential(16)
+}
+
+/**
+ * Respells the numbers in JSON that `print` writes and nodes refuse: integers beyond 2^53 without an exponent, and the shortest forms
+ * of a few powers of two. Each is the very text that its float prints as, so no digit is lost.
+ */
+export const forNodes = (json: string): string =>
+  /[\d.]{16}/.test(json)
+    ? json.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/gs, (token) =>
+        token.startsWith('"') ? token : respell(token)
+      )
+    : json
+
+/** The value of a line, or why it has none that a node could carry unaltered. */
+export const parse = (line: Lines.Line): Result.Result<Value, string> =>
+  typeof line === "string" ? readValue(forNodes(line), "value", "not JSON") : Result.fail(line.reason || "not UTF-8")
+
+/** Prints pages of values, no faster than standard output takes them, until they end or it is closed. */
+export const print = Effect.fnUntraced(function* <E, R>(pages: Stream.Stream<ReadonlyArray<Value>, E, R>) {
+  const stdio = yield* Stdio.Stdio
+  const write = (values: ReadonlyArray<Value>) =>
+    Stream.run(Stream.make(`${values.map((value) => JSON.stringify(value)).join("\n")}\n`), stdio.stdout()).pipe(
+      // `outputClosed` ends the race, and `Process` reports the error unless the reader has simply left.
+      Effect.catch(() => Effect.never)
+    )
+  yield* Effect.raceFirst(
+    Process.outputClosed,
+    Stream.runForEach(pages, (values) => (values.length === 0 ? Effect.void : write(values)))
+  )
+})
+
+/** A line of input that is not blank. */
+export interface NumberedLine {
+  /** Counts from 1, blank lines included. */
+  readonly number: number
+  readonly line: Lines.Line
+}
+
+interface Position {
+  readonly rest: Lines.Rest
+  readonly count: number
+}
+
+const numbered = (lines: ReadonlyArray<Lines.Line>, before: number): ReadonlyArray<NumberedLine> =>
+  lines
+    .map((line, index) => ({ number: before + index + 1, line }))
+    .filter(({ line }) => typeof line !== "string" || line.trim() !== "")
+
+/** The lines that each chunk of bytes completes. */
+export const split = <E, R>(bytes: Stream.Stream<Uint8Array, E, R>): Stream.Stream<ReadonlyArray<NumberedLine>, E, R> =>
+  Stream.mapAccum(
+    bytes,
+    (): Position => ({ rest: Lines.start, count: 0 }),
+    ({ count, rest }, chunk) => {
+      const [next, lines] = Lines.push(rest, chunk)
+      return [{ rest: next, count: count + lines.length }, [numbered(lines, count)]]
+    },
+    { onHalt: ({ count, rest }) => [numbered(Lines.end(rest), count)] }
+  )

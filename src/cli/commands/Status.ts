@@ -1,0 +1,76 @@
+/**
+ * `status`: shows the nodes of a cluster on NATS.
+ */
+import * as Console from "effect/Console"
+import * as Effect from "effect/Effect"
+import * as Command from "effect/cli/Command"
+import * as Settings from "../../gossip/Settings.ts"
+import { GossipStatusOk } from "../../gossip/Status.ts"
+import * as Words from "../../text/Words.ts"
+import * as Cluster from "../client/Cluster.ts"
+import * as Flags from "../Flags.ts"
+
+const getStatus = { request: { type: "gossip_status" }, reply: GossipStatusOk }
+
+type Status = typeof GossipStatusOk.Type
+
+/** The nodes that others know, and that have not answered. */
+const unanswered = (found: ReadonlyArray<Status>): ReadonlyArray<string> => {
+  const names = new Set(found.flatMap(({ nodes }) => nodes))
+  for (const { node } of found) names.delete(node)
+  return [...names]
+}
+
+const describeMeeting = ({ meeting: { confirmed } }: Status, now: number): string =>
+  confirmed === null ? "none" : `${Words.seconds(Math.max(0, now - confirmed))} s ago`
+
+const changedSettings = ({ settings }: Status): string =>
+  Settings.names
+    .filter((name) => settings[name] !== Settings.defaults[name])
+    .map((name) => `${name} ${settings[name]}`)
+    .join(", ")
+
+/** Formats rows as lines with aligned columns. */
+const alignColumns = (rows: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<string> =>
+  rows.map((row) =>
+    row
+      .map((cell, column) => cell.padEnd(Math.max(...rows.map((other) => other[column]?.length ?? 0))))
+      .join("  ")
+      .trimEnd()
+  )
+
+/** The subcommand. */
+export const status = Command.make(
+  "status",
+  { ...Cluster.flags, json: Flags.toggle("json", "Prints all that the nodes tell, one JSON object a line").parser },
+  Effect.fnUntraced(function* ({ json, node, ...options }) {
+    const found = yield* Cluster.withClient(options, ({ ask, askAll }) =>
+      node === undefined
+        ? askAll(getStatus, (all) => unanswered(all).length === 0)
+        : Effect.map(ask(node, getStatus), (one) => [one])
+    )
+    const all = found.toSorted((a, b) => (a.node < b.node ? -1 : 1))
+    if (json) return yield* Console.log(all.map((one) => JSON.stringify(one)).join("\n"))
+    const now = yield* Effect.clockWith((clock) => clock.currentTimeMillis)
+    yield* Console.log(
+      alignColumns([
+        ["node", "values", "unconfirmed", "lag", "last meeting", "settings"],
+        ...all.map((one) => [
+          one.node,
+          Words.number(one.values),
+          Words.number(one.unconfirmed),
+          `${Words.number(one.lag)} ms`,
+          describeMeeting(one, now),
+          changedSettings(one) || "default"
+        ])
+      ]).join("\n")
+    )
+    const missing = unanswered(all)
+    if (node === undefined && missing.length > 0) yield* Console.error(`no answer from ${Words.list(missing)}`)
+  })
+).pipe(
+  Command.withDescription(
+    "Shows the nodes of a cluster on NATS: how many values each knows, of how many it is not sure that everybody was told, and for " +
+      "how long (lag), when a meeting last confirmed values, and the settings that are not the default."
+  )
+)
