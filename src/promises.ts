@@ -97,9 +97,9 @@ const files = Layer.unwrap(
 )
 
 const keeping =
-  ({ data, durability = "disk" }: Options) =>
+  ({ cluster, data, durability = "disk" }: Options) =>
   <E, R>(node: Effect.Effect<void, E, R>) =>
-    data === undefined ? node : Effect.provide(FileJournal.keepIn({ folder: data, durability })(node), files)
+    data === undefined ? node : Effect.provide(FileJournal.keepIn({ folder: data, durability, cluster })(node), files)
 
 /**
  * Joins a cluster on NATS, and resolves when this node is part of it. The package `@nats-io/transport-node` must be installed.

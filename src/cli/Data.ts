@@ -1,28 +1,33 @@
 /**
- * `--data`: a node that keeps what it learns on disk.
+ * `--data`: a node with a journal.
  */
 import * as Effect from "effect/Effect"
 import * as FileJournal from "../journal/FileJournal.ts"
 import * as Node from "./Node.ts"
 import * as Process from "./Process.ts"
 
-/** Whether and how a node keeps what it learns. */
+/** Whether a node has a journal, and of what kind. */
 export interface Options {
-  /** Where it keeps that; undefined: nowhere. */
+  /** The folder of the journal; undefined: no journal. */
   readonly data: string | undefined
   readonly durability: FileJournal.Durability
+  /** Default: none, as under Maelstrom. */
+  readonly cluster?: string
 }
 
-/** Tells why a node cannot keep what it learns. */
-const refusal = ({ during, message }: FileJournal.JournalError) =>
+/** The error with the exit code for it. */
+const toProcessError = ({ during, message }: FileJournal.JournalError) =>
   during === "start" ? new Process.UsageError({ message }) : new Process.OutputFailed({ message })
 
-/** Runs a node that keeps what it learns, if it is told where. */
-export const keep = Effect.fnUntraced(function* <E, R>({ data, durability }: Options, node: Effect.Effect<void, E, R>) {
+/** Runs a node, with a journal if `data` is given. */
+export const keep = Effect.fnUntraced(function* <E, R>(
+  { cluster, data, durability }: Options,
+  node: Effect.Effect<void, E, R>
+) {
   if (data === undefined) return yield* node
   yield* node.pipe(
-    FileJournal.keepIn({ folder: data, durability }),
-    Effect.mapError((error) => (error instanceof FileJournal.JournalError ? refusal(error) : error))
+    FileJournal.keepIn({ folder: data, durability, cluster }),
+    Effect.mapError((error) => (error instanceof FileJournal.JournalError ? toProcessError(error) : error))
   )
 })
 

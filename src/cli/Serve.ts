@@ -63,7 +63,7 @@ export const serve = Command.make(
     yield* withoutDebugger
     const transport = NatsTransport.layer({ ...Nats.connection(nats), cluster: nats.cluster, node })
     yield* Monitor.monitored({ host: metricsHost, port: metricsPort }, node, (beside) =>
-      Data.keep({ data, durability }, Node.operate(options, transport, beside))
+      Data.keep({ data, durability, cluster: nats.cluster }, Node.operate(options, transport, beside))
     ).pipe(
       Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
       Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message })))

@@ -1,21 +1,23 @@
 /**
  * Keeps what a node learns in a file, so that whatever it has told anybody survives the end of its process.
  *
- * All records that wait are written at once and synced at once. Meanwhile others gather. So the busier a node is, the less each value
- * costs. docs/JOURNAL.md describes the file.
+ * Records are written by group commit: one write and one fsync for all that wait. So the busier a node is, the less each value costs.
+ * docs/JOURNAL.md describes the file.
  *
  * @module
  * @since 0.2.0
  */
-import type * as Effect from "effect/Effect"
+import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
-import type * as Path from "effect/Path"
+import * as Path from "effect/Path"
 import type { JournalError } from "./JournalError.ts"
-import * as Keeper from "./Keeper.ts"
-import * as Lock from "./Lock.ts"
+import { fastPath } from "./NodeSyscalls.ts"
+import * as Writer from "./Writer.ts"
+import { bootId } from "./lock/Holder.ts"
+import * as Lock from "./lock/Lock.ts"
 
 export { JournalError } from "./JournalError.ts"
-export { writeTime } from "./Keeper.ts"
+export { writeTime } from "./Writer.ts"
 
 /**
  * What an acknowledged value may survive: `disk`, that the machine loses power; `process`, that the node's process is killed.
@@ -42,9 +44,18 @@ export type Durability = (typeof durabilities)[number]
 export interface Options {
   /** Each node has a folder of its name in there. */
   readonly folder: string
-  /** `disk` unless you say otherwise. */
+  /** Default: `disk`. */
   readonly durability?: Durability
+  /**
+   * The name of the node's cluster. A folder belongs to the first cluster that opens it, and is refused to every other. Default: none,
+   * and any folder is opened.
+   *
+   * @since 0.3.0
+   */
+  readonly cluster?: string | undefined
 }
+
+const platform: Writer.Platform = { lock: Lock.hold, bootId, fastPath, tickMs: 1000 }
 
 /**
  * Lets a node keep what it learns in this folder. If that becomes impossible, the node ends with a {@link JournalError}, because it
@@ -68,10 +79,11 @@ export interface Options {
  * @category running
  * @since 0.2.0
  */
-export const keepIn = ({
-  durability = "disk",
-  folder
-}: Options): (<A, E, R>(
-  node: Effect.Effect<A, E, R>
-) => Effect.Effect<A, E | JournalError, R | FileSystem.FileSystem | Path.Path>) =>
-  Keeper.keepIn({ folder, syncs: durability === "disk", hold: Lock.hold })
+export const keepIn =
+  ({ cluster, durability = "disk", folder }: Options) =>
+  <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | JournalError, R | FileSystem.FileSystem | Path.Path> =>
+    Effect.flatMap(Path.Path, (path) => {
+      // Absolute, because the program may change its working directory later.
+      const absolute = path.isAbsolute(folder) ? folder : `${path.resolve()}/${folder}`
+      return Writer.keepIn({ folder: absolute, cluster, syncsEachCommit: durability === "disk", platform })(node)
+    })

@@ -1,30 +1,39 @@
 /**
- * Folders that are on disk once they are made.
+ * Folders whose entries survive a power cut.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
+import { errnoOf } from "./JournalError.ts"
 
-/** Brings the names in a folder to disk. Some systems do so by themselves, and refuse to be asked. */
-export const sync = Effect.fnUntraced(function* (folder: string) {
-  const fs = yield* FileSystem.FileSystem
-  yield* Effect.ignore(Effect.flatMap(fs.open(folder), (opened) => opened.sync))
-}, Effect.scoped)
+/** Some systems cannot fsync a folder, and refuse in various ways. Only these errors mean that the disk has failed. */
+const diskErrors = new Set<unknown>(["EIO", "ENOSPC", "EDQUOT", "EMFILE", "ENFILE"])
 
-/** Makes a folder and those above it. Node's own way of doing so never ends in /proc, where nothing can be made. */
-export const make: (
-  folder: string
-) => Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> = Effect.fnUntraced(
-  function* (folder) {
+/** Fsyncs a folder, which makes the creation and renaming of its files durable. */
+export const sync = Effect.fnUntraced(
+  function* (folder: string) {
     const fs = yield* FileSystem.FileSystem
-    const above = (yield* Path.Path).dirname(folder)
-    yield* fs
-      .makeDirectory(folder)
-      .pipe(
-        Effect.catchReason("PlatformError", "NotFound", () => Effect.andThen(make(above), fs.makeDirectory(folder)))
-      )
-    yield* sync(above)
+    yield* (yield* fs.open(folder)).sync
+  },
+  Effect.scoped,
+  Effect.catchIf(
+    (error) => !diskErrors.has(errnoOf(error.reason.cause)),
+    () => Effect.void
+  )
+)
+
+/** Makes a folder and its missing parents. Node's recursive `mkdir` never returns in /proc, where nothing can be made. */
+export const make: (
+  folder: string,
+  options?: { readonly mode?: number }
+) => Effect.Effect<void, PlatformError.PlatformError, FileSystem.FileSystem | Path.Path> = Effect.fnUntraced(
+  function* (folder, options) {
+    const fs = yield* FileSystem.FileSystem
+    const parent = (yield* Path.Path).dirname(folder)
+    const mkdir = fs.makeDirectory(folder, options)
+    yield* Effect.catchReason(mkdir, "PlatformError", "NotFound", () => Effect.andThen(make(parent, options), mkdir))
+    yield* sync(parent)
   },
   Effect.catchReason("PlatformError", "AlreadyExists", () => Effect.void)
 )

@@ -1,5 +1,5 @@
 /**
- * Why a node cannot keep what it learns.
+ * Why a journal cannot be used.
  */
 import * as Data from "effect/Data"
 import type * as PlatformError from "effect/PlatformError"
@@ -17,6 +17,18 @@ export class JournalError extends Data.TaggedError("JournalError")<{
   readonly message: string
 }> {}
 
-/** Why a file cannot be used, as the system says it. */
-export const reasonOf = ({ reason }: PlatformError.PlatformError): string =>
-  Predicate.isError(reason.cause) ? reason.cause.message : reason.message
+/** The error of a node that must not start. */
+export const refusal = (message: string): JournalError => new JournalError({ during: "start", message })
+
+/** An open file is not what this process has made it. */
+export class FileChanged extends Data.TaggedError("FileChanged")<{ readonly message: string }> {}
+
+/** What using a file can fail with. */
+export type IoError = PlatformError.PlatformError | FileChanged
+
+/** The reason for an error, in the words of the operating system where it has any. */
+export const reasonOf = (error: IoError): string =>
+  error._tag === "PlatformError" && Predicate.isError(error.reason.cause) ? error.reason.cause.message : error.message
+
+/** The `errno` of an error as Node names it, such as `EIO`. */
+export const errnoOf = (error: unknown): unknown => (Predicate.hasProperty(error, "code") ? error.code : undefined)

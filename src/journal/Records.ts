@@ -1,9 +1,8 @@
 /**
- * The format of a journal: what a node has learned, as lines of text. docs/JOURNAL.md describes it for others.
+ * The journal's file format, version 1. docs/JOURNAL.md specifies it.
  *
- * The first line says which format it is. Every other line is one record, after a checksum of its bytes. Records that were written
- * together follow each other without a gap, and an empty line says that everything before it has reached the disk. So a reader can
- * tell the torn end of the last write, which nobody was told of, from damage to what was promised.
+ * The first line is the header. Every other line is a record (a checksum and a JSON object) or a sync marker (an empty line), which says
+ * that everything before it has reached the disk.
  */
 import * as Predicate from "effect/Predicate"
 import type { Entry } from "../node/Journal.ts"
@@ -13,47 +12,64 @@ const format = "maelstrom-gossip"
 /** The version that is written. Every version up to this one can be read. */
 export const version = 1
 
-const lineFeed = 0x0a
-/** How many characters a checksum has, with the space after it. */
-const sumLength = 9
+/** Ends a line. */
+export const lineFeed = 0x0a
+
+/** Eight hexadecimal digits and a space. */
+const checksumBytes = 9
 
 const encoder = new TextEncoder()
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true })
 
-/** What each byte contributes to a checksum. */
-const contributions = Uint32Array.from({ length: 256 }, (_, byte) => {
-  let sum = byte
-  for (let bit = 0; bit < 8; bit++) sum = (sum & 1) === 0 ? sum >>> 1 : (sum >>> 1) ^ 0xedb88320
-  return sum
+const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte
+  for (let bit = 0; bit < 8; bit++) crc = (crc & 1) === 0 ? crc >>> 1 : (crc >>> 1) ^ 0xedb88320
+  return crc
 })
 
-/**
- * The checksum of these bytes: CRC-32, as gzip has it, in eight hexadecimal digits. Node's own is in `node:zlib`, which is nowhere
- * else, and takes longer for lines as short as these.
- */
-const sumOf = (bytes: Uint8Array): string => {
-  let sum = 0xffffffff
-  for (const byte of bytes) sum = (sum >>> 8) ^ (contributions[(sum ^ byte) & 0xff] ?? 0)
-  return (~sum >>> 0).toString(16).padStart(8, "0")
+/** CRC-32, as in gzip. Not that of `node:zlib`, because the simulator also runs in a browser. */
+const crc32 = (bytes: Uint8Array, from: number, to: number): number => {
+  let crc = -1
+  for (let index = from; index < to; index++) crc = (crc >>> 8) ^ (crcTable[(crc ^ (bytes[index] ?? 0)) & 0xff] ?? 0)
+  return ~crc
 }
 
-const print = (record: object): string => {
-  const json = JSON.stringify(record)
-  return `${sumOf(encoder.encode(json))} ${json}\n`
+/** One byte of the field that a line with this CRC begins with. */
+const checksumByte = (crc: number, index: number): number =>
+  index === 8 ? 0x20 : "0123456789abcdef".charCodeAt((crc >>> (28 - 4 * index)) & 0xf)
+
+/** Makes a line of each JSON text. All are encoded at once, and the checksums filled in afterwards: a buffer for each line is slow. */
+export const frame = (texts: ReadonlyArray<string>): Uint8Array => {
+  const bytes = encoder.encode(texts.map((json) => `00000000 ${json}\n`).join(""))
+  for (let start = 0; start < bytes.length;) {
+    const end = bytes.indexOf(lineFeed, start)
+    const crc = crc32(bytes, start + checksumBytes, end)
+    for (let index = 0; index < checksumBytes; index++) bytes[start + index] = checksumByte(crc, index)
+    start = end + 1
+  }
+  return bytes
 }
+
+/** The lines of these records. */
+export const encode = (entries: ReadonlyArray<Entry>): Uint8Array =>
+  frame(entries.map((entry) => JSON.stringify(entry)))
 
 /** The first line. */
-export const header: Uint8Array = encoder.encode(print({ journal: format, version }))
+export const header: Uint8Array = frame([JSON.stringify({ journal: format, version })])
 
-/** Records that are written together. `isSynced` says that everything before them has reached the disk. */
-export const batch = (entries: ReadonlyArray<Entry>, isSynced: boolean): Uint8Array =>
-  encoder.encode((isSynced ? "\n" : "") + entries.map(print).join(""))
+/** The sync marker. */
+export const marker: Uint8Array = Uint8Array.of(lineFeed)
 
-/** What the bytes of a line say; undefined if they are damaged. */
+/** Whether a line, without its line feed, has the right checksum. */
+export const isIntact = (line: Uint8Array): boolean => {
+  const crc = crc32(line, checksumBytes, line.length)
+  for (let index = 0; index < checksumBytes; index++) if (line[index] !== checksumByte(crc, index)) return false
+  return true
+}
+
 const parse = (line: Uint8Array): unknown => {
   try {
-    const text = decoder.decode(line)
-    return text.startsWith(`${sumOf(line.subarray(sumLength))} `) ? JSON.parse(text.slice(sumLength)) : undefined
+    return isIntact(line) ? JSON.parse(decoder.decode(line.subarray(checksumBytes))) : undefined
   } catch {
     // Not UTF-8, or not JSON.
     return undefined
@@ -69,54 +85,30 @@ const isEntry = (record: unknown): record is Entry =>
   "at" in record &&
   Predicate.isNumber(record.at)
 
-/** What the first line says about a file. */
-export type Beginning =
-  | { readonly _tag: "Known"; readonly size: number }
-  | { readonly _tag: "Newer"; readonly version: number }
-  | { readonly _tag: "Foreign" }
-
-/** Reads the first line of a file from its first bytes. */
-export const begin = (bytes: Uint8Array): Beginning => {
-  const end = bytes.indexOf(lineFeed)
-  const said = parse(bytes.subarray(0, Math.max(0, end)))
-  if (
-    !Predicate.isObject(said) ||
-    !("journal" in said && said.journal === format) ||
-    !("version" in said && Predicate.isNumber(said.version))
-  ) {
-    return { _tag: "Foreign" }
-  }
-  return said.version > version ? { _tag: "Newer", version: said.version } : { _tag: "Known", size: end + 1 }
+/** The record in a line without its line feed; undefined if the line is damaged. */
+export const decode = (line: Uint8Array): Entry | undefined => {
+  const record = parse(line)
+  return isEntry(record) ? record : undefined
 }
 
-/** What a part of a journal says, up to its last whole line or the first damaged one. */
-export interface Reading {
-  readonly entries: ReadonlyArray<Entry>
-  /** How many bytes were read. */
-  readonly size: number
-  readonly isDamaged: boolean
+/** The version that a header states; undefined if the line is no header. */
+export const decodeHeader = (line: Uint8Array): number | undefined => {
+  const record = parse(line)
+  const isHeader = Predicate.isObject(record) && "journal" in record && record.journal === format
+  return isHeader && "version" in record && Predicate.isNumber(record.version) ? record.version : undefined
 }
 
-/** Reads bytes that begin with a line. */
-export const read = (bytes: Uint8Array): Reading => {
-  const entries: Array<Entry> = []
-  let from = 0
-  for (;;) {
-    const end = bytes.indexOf(lineFeed, from)
-    if (end === -1) return { entries, size: from, isDamaged: false }
-    if (end > from) {
-      const record = parse(bytes.subarray(from, end))
-      if (!isEntry(record)) return { entries, size: from, isDamaged: true }
-      entries.push(record)
-    }
-    from = end + 1
-  }
-}
+/** The set of the records that describe the journal itself. Version 0.2.0 skips them like those of any component that it lacks. */
+export const metadataSet = "$journal"
 
-/** Whether there is an empty line in these bytes: what comes before it has reached the disk once. */
-export const hasGap = (bytes: Uint8Array): boolean => {
-  for (let at = bytes.indexOf(lineFeed); at !== -1; at = bytes.indexOf(lineFeed, at + 1)) {
-    if (bytes[at + 1] === lineFeed) return true
-  }
-  return false
-}
+/** Says which cluster the journal belongs to. */
+export const clusterRecord = (name: string): Entry => ({ set: metadataSet, kind: "cluster", at: 0, name })
+
+/**
+ * Says that everything before the previous checkpoint has reached the disk, and during which boot of the machine records were
+ * acknowledged without fsync. A writer that never pauses for an fsync can rarely write a sync marker, and writes these instead.
+ */
+export const checkpointRecord = (boot: string): Entry => ({ set: metadataSet, kind: "checkpoint", at: 0, boot })
+
+/** Whether a record is a checkpoint. */
+export const isCheckpoint = ({ kind, set }: Entry): boolean => set === metadataSet && kind === "checkpoint"

@@ -235,7 +235,7 @@ export const recovering = Effect.fnUntraced(function* (values: number) {
       at: 0,
       values: [`value ${from + index}`]
     }))
-    yield* fs.writeFile(`${data}/a/journal`, Records.batch(batch, true), { flag: "a" })
+    yield* fs.writeFile(`${data}/a/journal`, Records.encode(batch), { flag: "a" })
   }
   const { url } = yield* server()
   const asking = yield* client(url)

@@ -5,7 +5,6 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as FileSystem from "effect/FileSystem"
-import * as Option from "effect/Option"
 import * as Queue from "effect/Queue"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
@@ -101,7 +100,7 @@ describe.concurrent("a node with --data", () => {
     )
   )
 
-  it.live("the torn end of a journal is cut off, and said", () =>
+  it.live("the torn end of a journal is cut off, copied, and logged", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
@@ -111,6 +110,7 @@ describe.concurrent("a node with --data", () => {
         assert.include(lines[1], '"messages": ["first"]')
         assert.match(stderr, /level=WARN .*journal: the last write was not finished; its last \d+ bytes are cut off/)
         assert.strictEqual(yield* file(`${folder}/n1`, "journal"), `${header}\n${first}\n`)
+        assert.strictEqual(yield* file(`${folder}/n1`, "journal.torn.1"), second.slice(0, -9))
       })
     )
   )
@@ -153,18 +153,15 @@ describe.concurrent("a node with --data", () => {
     )
   )
 
-  it.live("of processes that start at once on the folder of a node that was killed, one goes on", () =>
+  it.live("a replay needs no heap for the records that it has passed", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
-        const startOne = Effect.tap(start({ args: ["--data", folder] }), (node) => node.send(init("n1")))
-        const killed = yield* startOne
-        yield* killed.next
-        yield* killed.signal("SIGKILL")
-        yield* killed.rest
-        const nodes = yield* Effect.all([startOne, startOne, startOne], { concurrency: "unbounded" })
-        const answers = yield* Effect.forEach(nodes, ({ next }) => Effect.option(next), { concurrency: "unbounded" })
-        assert.lengthOf(answers.filter(Option.isSome), 1)
+        // 15 MB of records, and one value.
+        yield* write(folder, header + first.repeat(200_000))
+        const env = { NODE_OPTIONS: "--max-old-space-size=20" }
+        const { lines } = yield* run(`${init("n1")}\n${read(2)}\n`, { args: ["--data", folder], env })
+        assert.include(lines[1], '"messages": ["first"]')
       })
     )
   )

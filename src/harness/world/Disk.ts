@@ -1,9 +1,8 @@
 /**
- * A simulated disk, for whatever keeps files by Effect's `FileSystem`.
+ * A simulated disk, as Effect's `FileSystem`.
  *
- * What was written can be read at once, but only a sync brings it to the disk, and that takes time. When the power is cut, chance
- * decides what is there of what was not synced: nothing, everything, or a part, which may have a hole. A folder has its old names then,
- * or the new ones.
+ * A write can be read at once, but only an fsync makes it durable, and that takes time. A power cut keeps a random part of what was not
+ * synced: a file ends anywhere in it, and sectors of it may read as zeros. A folder has its synced entries then, or its latest ones.
  */
 import * as ByteSize from "effect/ByteSize"
 import * as Effect from "effect/Effect"
@@ -11,22 +10,30 @@ import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import * as PlatformError from "effect/PlatformError"
 import type * as Random from "effect/Random"
+import { sectorBytes } from "../../journal/TornWrite.ts"
 import type { Gate, Time } from "./Time.ts"
 
-/** Something that has a name on the disk. */
-interface Entry {
-  /** Begins a sync. What it returns ends it: then all that was there at the beginning is on the disk. */
-  readonly sync: () => () => void
-  /** Loses what chance does not bring to the disk. */
+/** A file or a folder. */
+interface Inode {
+  readonly number: number
+  readonly size: number
+  /** Begins an fsync, and returns the function that completes it. Then all that was there at the beginning is durable. */
+  readonly beginSync: () => () => void
+  /** Loses a random part of what is not durable. */
   readonly tear: (random: Random.Random) => void
 }
 
-class File implements Entry {
-  /** The content, and room for more. */
+class File implements Inode {
+  readonly number: number
+  /** The content, and spare capacity. */
   #bytes = new Uint8Array()
   #size = 0
-  /** How much has reached the disk. That is more than there is if the file was cut since. */
-  #synced = 0
+  /** The durable size. It exceeds the size after a truncation that is not synced. */
+  #syncedSize = 0
+
+  constructor(number: number) {
+    this.number = number
+  }
 
   get size(): number {
     return this.#size
@@ -39,12 +46,12 @@ class File implements Entry {
   append(bytes: Uint8Array): void {
     const end = this.#size + bytes.length
     if (end > this.#bytes.length) {
-      const room = new Uint8Array(2 * end)
-      room.set(this.#bytes)
-      this.#bytes = room
+      const grown = new Uint8Array(2 * end)
+      grown.set(this.#bytes)
+      this.#bytes = grown
     }
     this.#bytes.set(bytes, this.#size)
-    this.#synced = Math.min(this.#synced, this.#size)
+    this.#syncedSize = Math.min(this.#syncedSize, this.#size)
     this.#size = end
   }
 
@@ -52,56 +59,63 @@ class File implements Entry {
     this.#size = size
   }
 
-  sync(): () => void {
+  beginSync(): () => void {
     const size = this.#size
-    return () => void (this.#synced = size)
+    return () => void (this.#syncedSize = size)
   }
 
   tear(random: Random.Random): void {
-    const synced = this.#synced
-    const place = (share: number) => synced + Math.round(share * (this.#size - synced))
-    // In one of four cases nothing is there of what was not synced, and in another one everything.
-    this.#size = place(Math.min(1, Math.max(0, 2 * random.nextDoubleUnsafe() - 0.5)))
-    const [from, to] = [place(random.nextDoubleUnsafe()), place(random.nextDoubleUnsafe())]
-    if (from < to) this.#bytes.fill(0, from, to)
-    this.#synced = this.#size
+    const synced = this.#syncedSize
+    // One time in four nothing of the unsynced bytes is kept, and one time in four all of them.
+    const share = Math.min(1, Math.max(0, 2 * random.nextDoubleUnsafe() - 0.5))
+    this.#size = synced + Math.round(share * (this.#size - synced))
+    for (let sector = synced - (synced % sectorBytes); sector < this.#size; sector += sectorBytes) {
+      if (random.nextDoubleUnsafe() < 0.25) this.#bytes.fill(0, Math.max(sector, synced), sector + sectorBytes)
+    }
+    this.#syncedSize = this.#size
   }
 }
 
-class Folder implements Entry {
-  names = new Map<string, Entry>()
-  #synced: ReadonlyMap<string, Entry> = this.names
+class Folder implements Inode {
+  readonly number: number
+  readonly size = 0
+  entries = new Map<string, Inode>()
+  #syncedEntries: ReadonlyMap<string, Inode> = new Map()
 
-  sync(): () => void {
-    const names = new Map(this.names)
-    return () => void (this.#synced = names)
+  constructor(number: number) {
+    this.number = number
+  }
+
+  beginSync(): () => void {
+    const entries = new Map(this.entries)
+    return () => void (this.#syncedEntries = entries)
   }
 
   tear(random: Random.Random): void {
-    if (random.nextDoubleUnsafe() < 0.5) this.names = new Map(this.#synced)
-    this.#synced = new Map(this.names)
-    for (const entry of this.names.values()) entry.tear(random)
+    if (random.nextDoubleUnsafe() < 0.5) this.entries = new Map(this.#syncedEntries)
+    this.#syncedEntries = new Map(this.entries)
+    for (const inode of this.entries.values()) inode.tear(random)
   }
 }
 
-/** A machine that has a disk, from when it starts until its power is cut. */
+/** A machine that has a disk, from its boot until its power is cut. */
 export interface Machine {
   readonly files: FileSystem.FileSystem
-  /** Whoever uses the disk is interrupted, and nothing reaches it any more. */
+  /** Interrupts every pending and later use of `files`, and tears what was not synced. */
   readonly cutPower: () => void
 }
 
 const unknown = Option.none()
 
-const infoOf = ({ size }: File): FileSystem.File.Info => ({
-  type: "File",
-  size: ByteSize.bytes(size),
+const infoOf = (inode: Inode): FileSystem.File.Info => ({
+  type: inode instanceof File ? "File" : "Directory",
+  size: ByteSize.bytes(inode.size),
+  ino: Option.some(BigInt(inode.number)),
   dev: 0n,
   mode: 0,
   mtime: unknown,
   atime: unknown,
   birthtime: unknown,
-  ino: unknown,
   nlink: unknown,
   uid: unknown,
   gid: unknown,
@@ -113,45 +127,48 @@ const infoOf = ({ size }: File): FileSystem.File.Info => ({
 const failure = (method: string, reason: PlatformError.SystemErrorTag, path: string) =>
   Effect.fail(PlatformError.systemError({ _tag: reason, module: "FileSystem", method, pathOrDescriptor: path }))
 
-/** What simulated disks cannot do, because nobody needs it. */
-const impossible = () => Effect.die(new Error("simulated disks cannot do this"))
+/** For what the journal does not need. */
+const unsupported = () => Effect.die(new Error("simulated disks cannot do this"))
 
-/** An empty disk. A sync takes a time drawn uniformly from 0 to `syncTime` ms. `random` is this disk's own source of chance. */
+/** An empty disk. An fsync takes a time drawn uniformly from 0 to `maxSyncMs`. `random` is for this disk alone. */
 export class Disk {
   readonly #time: Time
   readonly #random: Random.Random
-  readonly #syncTime: number
-  readonly #root = new Folder()
+  readonly #maxSyncMs: number
+  readonly #root = new Folder(0)
+  #lastInode = 0
 
-  constructor(time: Time, random: Random.Random, syncTime: number) {
+  constructor(time: Time, random: Random.Random, maxSyncMs: number) {
     this.#time = time
     this.#random = random
-    this.#syncTime = syncTime
+    this.#maxSyncMs = maxSyncMs
   }
 
-  /** Starts a machine with this disk. It notices the end of a sync through the gate. */
+  /** Boots a machine with this disk. The end of an fsync reaches it through the gate. */
   start(gate: Gate): Machine {
     let hasPower = true
-    const waiting = new Set<(end: Effect.Effect<void>) => void>()
-    const use = <A, E>(access: () => Effect.Effect<A, E>) =>
+    const pendingSyncs = new Set<(result: Effect.Effect<void>) => void>()
+    const powered = <A, E>(access: () => Effect.Effect<A, E>) =>
       Effect.suspend((): Effect.Effect<A, E> => (hasPower ? access() : Effect.interrupt))
 
-    const syncing = (entry: Entry) =>
-      use(() =>
+    const sync = (inode: Inode) =>
+      powered(() =>
         Effect.callback<void>((resume) => {
-          const end = entry.sync()
-          waiting.add(resume)
-          this.#time.after(this.#random.nextDoubleUnsafe() * this.#syncTime, () => {
-            if (!waiting.delete(resume)) return
-            end()
-            gate(() => resume(Effect.void))
+          const complete = inode.beginSync()
+          pendingSyncs.add(resume)
+          this.#time.after(this.#random.nextDoubleUnsafe() * this.#maxSyncMs, () => {
+            if (!hasPower) return
+            complete()
+            gate(() => {
+              if (pendingSyncs.delete(resume)) resume(Effect.void)
+            })
           })
         })
       )
 
-    const opened = (entry: Entry): FileSystem.File => {
-      const access = <A>(what: (file: File) => A) =>
-        use(() => (entry instanceof File ? Effect.sync(() => what(entry)) : impossible()))
+    const handleOf = (inode: Inode): FileSystem.File => {
+      const access = <A>(use: (file: File) => A) =>
+        powered(() => (inode instanceof File ? Effect.sync(() => use(inode)) : unsupported()))
       return {
         [FileSystem.FileTypeId]: FileSystem.FileTypeId,
         readAlloc: (size, { position = 0n } = {}) =>
@@ -162,69 +179,78 @@ export class Disk {
         writeAll: (bytes) => access((file) => file.append(bytes)),
         truncate: (size = 0) => access((file) => file.truncate(size)),
         stat: access(infoOf),
-        sync: syncing(entry),
-        read: impossible,
-        seek: impossible,
-        write: impossible
+        sync: sync(inode),
+        read: unsupported,
+        seek: unsupported,
+        write: unsupported
       }
     }
 
     const files = FileSystem.makeNoop({
-      exists: (path) => use(() => Effect.succeed(this.#find(path) !== undefined)),
+      exists: (path) => powered(() => Effect.succeed(this.#find(path) !== undefined)),
+      stat: (path) =>
+        powered(() => {
+          const inode = this.#find(path)
+          return inode === undefined ? failure("stat", "NotFound", path) : Effect.succeed(infoOf(inode))
+        }),
       makeDirectory: (path) =>
-        use(() => {
-          const [folder, name] = this.#place(path)
+        powered(() => {
+          const [folder, name] = this.#split(path)
           if (folder === undefined) return failure("makeDirectory", "NotFound", path)
-          if (folder.names.has(name)) return failure("makeDirectory", "AlreadyExists", path)
-          folder.names.set(name, new Folder())
+          if (folder.entries.has(name)) return failure("makeDirectory", "AlreadyExists", path)
+          folder.entries.set(name, new Folder(++this.#lastInode))
           return Effect.void
         }),
       open: (path, { flag = "r" } = {}) =>
-        use(() => {
-          const [folder, name] = this.#place(path)
-          let entry = this.#find(path)
-          if (entry === undefined) {
+        powered(() => {
+          const [folder, name] = this.#split(path)
+          let inode = this.#find(path)
+          if (inode === undefined) {
             if (folder === undefined || flag === "r") return failure("open", "NotFound", path)
-            entry = new File()
-            folder.names.set(name, entry)
+            inode = new File(++this.#lastInode)
+            folder.entries.set(name, inode)
           }
-          if (flag === "w" && entry instanceof File) entry.truncate(0)
-          return Effect.succeed(opened(entry))
+          if (flag === "w" && inode instanceof File) inode.truncate(0)
+          return Effect.succeed(handleOf(inode))
+        }),
+      remove: (path, { force = false } = {}) =>
+        powered(() => {
+          const [folder, name] = this.#split(path)
+          return folder?.entries.delete(name) === true || force ? Effect.void : failure("remove", "NotFound", path)
         }),
       rename: (from, to) =>
-        use(() => {
-          const [source, old] = this.#place(from)
-          const [target, name] = this.#place(to)
-          const entry = source?.names.get(old)
-          if (entry === undefined || target === undefined) return failure("rename", "NotFound", from)
-          source?.names.delete(old)
-          target.names.set(name, entry)
+        powered(() => {
+          const [source, oldName] = this.#split(from)
+          const [target, newName] = this.#split(to)
+          const inode = source?.entries.get(oldName)
+          if (inode === undefined || target === undefined) return failure("rename", "NotFound", from)
+          source?.entries.delete(oldName)
+          target.entries.set(newName, inode)
           return Effect.void
         })
     })
 
     const cutPower = () => {
       hasPower = false
-      for (const resume of waiting) resume(Effect.interrupt)
-      waiting.clear()
+      for (const resume of pendingSyncs) resume(Effect.interrupt)
+      pendingSyncs.clear()
       this.#root.tear(this.#random)
     }
     return { files, cutPower }
   }
 
-  /** What has this name. */
-  #find(path: string): Entry | undefined {
+  #find(path: string): Inode | undefined {
     const names = path.split("/").filter((name) => name !== "" && name !== ".")
-    return names.reduce<Entry | undefined>(
-      (entry, name) => (entry instanceof Folder ? entry.names.get(name) : undefined),
+    return names.reduce<Inode | undefined>(
+      (inode, name) => (inode instanceof Folder ? inode.entries.get(name) : undefined),
       this.#root
     )
   }
 
-  /** The folder in which a name is or would be; undefined if there is no such folder. */
-  #place(path: string): readonly [folder: Folder | undefined, name: string] {
+  /** The parent folder of a path, undefined if there is none, and the last name. */
+  #split(path: string): readonly [parent: Folder | undefined, name: string] {
     const end = path.lastIndexOf("/")
-    const folder = this.#find(path.slice(0, Math.max(0, end)))
-    return [folder instanceof Folder ? folder : undefined, path.slice(end + 1)]
+    const parent = this.#find(path.slice(0, Math.max(0, end)))
+    return [parent instanceof Folder ? parent : undefined, path.slice(end + 1)]
   }
 }

@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import { JournalError } from "../../journal/JournalError.ts"
-import * as Keeper from "../../journal/Keeper.ts"
+import * as Writer from "../../journal/Writer.ts"
 import * as Journal from "../../node/Journal.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { chance } from "./Rng.ts"
@@ -38,6 +38,9 @@ export interface Keeping {
 
 /** Gives a process of a node the disk of that node, or an empty one if the process remembers nothing. */
 export type Disks = (node: NodeId, life: { readonly remembers: boolean; readonly gate: Gate }) => Keeping
+
+/** No other process uses a simulated disk, so there is nothing to lock or to watch. */
+const platform: Writer.Platform = { lock: () => Effect.void, bootId: Effect.succeed("") }
 
 const isJournalError = (error: unknown): error is JournalError => error instanceof JournalError
 
@@ -113,8 +116,7 @@ export const make = Effect.fnUntraced(function* ({ failed, nodes, seed, syncTime
     return {
       keep: (process) =>
         Effect.updateService(process, Journal.Journal, (keeper) => owned.watch(keeper)).pipe(
-          // Nobody else has this disk.
-          Keeper.keepIn({ folder: "data", syncs: true, hold: () => Effect.void }),
+          Writer.keepIn({ folder: "data", syncsEachCommit: true, platform }),
           Effect.catchIf(isJournalError, (error) => Effect.sync(() => failed(node, error))),
           Effect.provideService(FileSystem.FileSystem, files),
           Effect.provideService(Path.Path, path)

@@ -17,7 +17,7 @@ const bytes = (text: string) => new TextEncoder().encode(text)
 /** The text of a file; undefined if there is none. */
 const textOf = (files: FileSystem.FileSystem, path: string) =>
   files.open(path).pipe(
-    Effect.flatMap((file) => file.readAlloc(1000, { position: 0n })),
+    Effect.flatMap((file) => file.readAlloc(2000, { position: 0n })),
     Effect.map((read) => new TextDecoder().decode(Option.getOrElse(read, () => new Uint8Array()))),
     Effect.orElseSucceed(() => undefined),
     Effect.scoped
@@ -39,34 +39,37 @@ const make = Effect.fnUntraced(function* (seed: number) {
   return { disk, during, time }
 })
 
-/** What may be there of `-second`: nothing, everything, or a part that may have a hole. */
-const isRemainder = (text: string): boolean =>
-  [...text].every((character, place) => character === "\0" || character === "-second"[place])
+/** Ends in the third sector of 512 bytes. */
+const unsynced = "x".repeat(1400)
 
 describe("a simulated disk", () => {
-  it.effect("a disk has what was synced when the power was cut, and chance decides about the rest", () =>
-    Effect.gen(function* () {
-      const found = new Set<string>()
-      for (let seed = 1; seed <= 200; seed++) {
-        const { disk, during } = yield* make(seed)
-        const before = disk.start(atOnce)
-        yield* Effect.gen(function* () {
-          const file = yield* before.files.open("file", { flag: "a+" })
-          yield* file.writeAll(bytes("first"))
-          yield* file.sync
-          yield* (yield* before.files.open(".")).sync
-          yield* file.writeAll(bytes("-second"))
-        }).pipe(Effect.scoped, during)
-        assert.strictEqual(yield* textOf(before.files, "file"), "first-second")
-        before.cutPower()
-        const text = (yield* textOf(disk.start(atOnce).files, "file")) ?? ""
-        assert.strictEqual(text.slice(0, 5), "first")
-        assert.isTrue(isRemainder(text.slice(5)), JSON.stringify(text))
-        found.add(text.slice(5))
-      }
-      assert.includeMembers([...found], ["", "-second", "-sec"])
-      assert.isTrue([...found].some((text) => /\0.*[a-z]/.test(text)))
-    })
+  it.effect(
+    "a disk has what was synced when the power was cut, and a random part of the rest, with whole sectors missing",
+    () =>
+      Effect.gen(function* () {
+        const found = new Set<string>()
+        for (let seed = 1; seed <= 200; seed++) {
+          const { disk, during } = yield* make(seed)
+          const before = disk.start(atOnce)
+          yield* Effect.gen(function* () {
+            const file = yield* before.files.open("file", { flag: "a+" })
+            yield* file.writeAll(bytes("first"))
+            yield* file.sync
+            yield* (yield* before.files.open(".")).sync
+            yield* file.writeAll(bytes(unsynced))
+          }).pipe(Effect.scoped, during)
+          assert.strictEqual(yield* textOf(before.files, "file"), `first${unsynced}`)
+          before.cutPower()
+          const text = (yield* textOf(disk.start(atOnce).files, "file")) ?? ""
+          assert.strictEqual(text.slice(0, 5), "first")
+          for (const sector of [text.slice(5, 512), text.slice(512, 1024), text.slice(1024)])
+            assert.match(sector, /^(x*|\0*)$/)
+          found.add(text.slice(5))
+        }
+        assert.includeMembers([...found], ["", unsynced])
+        assert.isTrue([...found].some((text) => /^x{1,1399}$/.test(text)))
+        assert.isTrue([...found].some((text) => /\0.*[a-z]/.test(text)))
+      })
   )
 
   it.effect("a file whose folder was not synced has its old name or the new one", () =>

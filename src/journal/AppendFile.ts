@@ -1,0 +1,77 @@
+/**
+ * An open file that only this process appends to, and that notices when that stops being true.
+ */
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Option from "effect/Option"
+import type { PlatformError } from "effect/PlatformError"
+import { FileChanged, type IoError } from "./JournalError.ts"
+import * as Modes from "./Modes.ts"
+
+/** What a path leads to. */
+export interface Stat {
+  /** Device and inode. */
+  readonly id: string
+  readonly size: number
+}
+
+/** The system calls of a group commit. */
+export interface Syscalls {
+  readonly append: (bytes: Uint8Array) => Effect.Effect<void, PlatformError>
+  readonly sync: Effect.Effect<void, PlatformError>
+  readonly stat: (path: string) => Effect.Effect<Stat, PlatformError>
+}
+
+/** Offers faster system calls for a file than those of `FileSystem`, if it can. */
+export type FastPath = (file: FileSystem.File) => Syscalls | undefined
+
+/** Device and inode of a file. */
+export const idOf = ({ dev, ino }: FileSystem.File.Info): string => `${dev}:${Option.getOrElse(ino, () => 0)}`
+
+/** An open file. */
+export interface AppendFile {
+  /** For reading. */
+  readonly handle: FileSystem.File
+  readonly size: () => number
+  readonly append: (bytes: Uint8Array) => Effect.Effect<void, PlatformError>
+  readonly truncate: (size: number) => Effect.Effect<void, PlatformError>
+  readonly sync: Effect.Effect<void, PlatformError>
+  /**
+   * Fails unless the path leads to this file, and nobody else has changed its size. Writes to a file that was removed go on succeeding,
+   * but no later process finds them. Must not run during an `append`.
+   */
+  readonly verify: (path: string) => Effect.Effect<void, IoError>
+}
+
+const changed = (message: string) => Effect.fail(new FileChanged({ message }))
+
+/** Opens a file until the scope closes, and creates it if there is none. */
+export const open = Effect.fnUntraced(function* (path: string, fastPath: FastPath | undefined) {
+  const fs = yield* FileSystem.FileSystem
+  const handle = yield* fs.open(path, { flag: "a+", mode: Modes.file })
+  const { append, stat, sync }: Syscalls = fastPath?.(handle) ?? {
+    append: (bytes) => handle.writeAll(bytes),
+    sync: handle.sync,
+    stat: (name) => Effect.map(fs.stat(name), (info) => ({ id: idOf(info), size: Number(info.size) }))
+  }
+  const opened = yield* stat(path)
+  let { size } = opened
+  // Writes are uninterruptible, because a file must not be closed while the system uses its descriptor.
+  const file: AppendFile = {
+    handle,
+    size: () => size,
+    append: (bytes) => Effect.uninterruptible(Effect.map(append(bytes), () => void (size += bytes.length))),
+    truncate: (length) => Effect.uninterruptible(Effect.map(handle.truncate(length), () => void (size = length))),
+    sync: Effect.uninterruptible(sync),
+    verify: (name) =>
+      Effect.matchEffect(stat(name), {
+        onFailure: (error): Effect.Effect<void, IoError> =>
+          error.reason._tag === "NotFound" ? changed("it or its folder was removed or renamed") : Effect.fail(error),
+        onSuccess: (found) => {
+          if (found.id !== opened.id) return changed("it or its folder was replaced")
+          return found.size === size ? Effect.void : changed("another program has written to it")
+        }
+      })
+  }
+  return file
+})

@@ -1,0 +1,58 @@
+/**
+ * Reads a file block by block, so that neither memory nor any one step grows with its size.
+ */
+import * as Effect from "effect/Effect"
+import type * as FileSystem from "effect/FileSystem"
+import * as Option from "effect/Option"
+import { FileChanged } from "./JournalError.ts"
+import { lineFeed } from "./Records.ts"
+
+/** How much is read or written at once, unless a line is longer. */
+export const blockBytes = 128 * 1024
+
+/** A line of a file. */
+export interface Line {
+  /** Without the line feed. */
+  readonly bytes: Uint8Array
+  readonly offset: number
+  /** The offset of the next line. */
+  readonly end: number
+  /** Whether it has its line feed. Only the last line may lack it. */
+  readonly isComplete: boolean
+}
+
+/** Reads the bytes in a range, which must be there. */
+export const read = Effect.fnUntraced(function* (file: FileSystem.File, from: number, to: number) {
+  const block = yield* file.readAlloc(to - from, { position: BigInt(from) })
+  const bytes = Option.getOrElse(block, () => new Uint8Array())
+  if (bytes.length < to - from) return yield* new FileChanged({ message: "another program has truncated it" })
+  // Not a Buffer, whose `subarray` is slower.
+  return new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.length)
+})
+
+/** Reads the first lines of a range that is not empty: one at least, and about a block of them. */
+export const readLines = Effect.fnUntraced(function* (file: FileSystem.File, from: number, to: number) {
+  const lines: Array<Line> = []
+  for (let size = blockBytes; lines.length === 0; size *= 2) {
+    const block = yield* read(file, from, Math.min(to, from + size))
+    let start = 0
+    for (let end = block.indexOf(lineFeed); end !== -1; end = block.indexOf(lineFeed, start)) {
+      lines.push({ bytes: block.subarray(start, end), offset: from + start, end: from + end + 1, isComplete: true })
+      start = end + 1
+    }
+    if (lines.length === 0 && from + size >= to) lines.push({ bytes: block, offset: from, end: to, isComplete: false })
+  }
+  return lines
+})
+
+/** Hands a range of a file to `write`. */
+export const copy = Effect.fnUntraced(function* <E>(
+  file: FileSystem.File,
+  from: number,
+  to: number,
+  write: (bytes: Uint8Array) => Effect.Effect<void, E>
+) {
+  for (let offset = from; offset < to; offset += blockBytes) {
+    yield* write(yield* read(file, offset, Math.min(to, offset + blockBytes)))
+  }
+})

@@ -1,0 +1,216 @@
+/**
+ * The journal writer, on any `FileSystem`.
+ *
+ * Group commit: all records that wait get one write and one fsync, and meanwhile the next batch gathers. So the busier a node is, the
+ * less each record costs.
+ */
+import * as Cause from "effect/Cause"
+import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import type * as FileSystem from "effect/FileSystem"
+import * as Metric from "effect/Metric"
+import type * as Path from "effect/Path"
+import type { PlatformError } from "effect/PlatformError"
+import * as Queue from "effect/Queue"
+import type * as Scope from "effect/Scope"
+import * as Semaphore from "effect/Semaphore"
+import * as Journal from "../node/Journal.ts"
+import type { NodeId } from "../protocol/Message.ts"
+import type { AppendFile, FastPath } from "./AppendFile.ts"
+import * as Folders from "./Folders.ts"
+import { type IoError, JournalError, reasonOf, refusal } from "./JournalError.ts"
+import * as Modes from "./Modes.ts"
+import * as Records from "./Records.ts"
+import * as Recovery from "./Recovery.ts"
+
+/** What differs between a real machine and a simulated one, besides the `FileSystem`. */
+export interface Platform {
+  /** Locks a folder until the scope closes. */
+  readonly lock: (
+    folder: string
+  ) => Effect.Effect<void, JournalError | PlatformError, FileSystem.FileSystem | Scope.Scope>
+  /** Identifies the present boot of the machine; empty where the system does not say. */
+  readonly bootId: Effect.Effect<string, never, FileSystem.FileSystem>
+  readonly fastPath?: FastPath
+  /** How often an idle writer verifies its file, and records that were acknowledged without fsync get one. Default: never. */
+  readonly tickMs?: number
+}
+
+/** Where and how a journal is written. */
+export interface Options {
+  /** Each node has a folder of its name in there. */
+  readonly folder: string
+  /** Default: none. */
+  readonly cluster?: string | undefined
+  /** Whether records are acknowledged only after their fsync. */
+  readonly syncsEachCommit: boolean
+  readonly platform: Platform
+}
+
+/**
+ * How long a group commit takes: the write and the fsync.
+ *
+ * @category metrics
+ * @since 0.2.0
+ */
+export const writeTime = Metric.histogram("journal_write_seconds", {
+  description: "How long it took to write and sync what had waited",
+  boundaries: [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1]
+})
+
+/** The records of one group commit. */
+interface Batch {
+  readonly entries: Array<Journal.Entry>
+  readonly committed: Deferred.Deferred<void>
+}
+
+/** Where the node and the writer meet. */
+interface Backlog {
+  /** The batch that takes new records. */
+  pending: Batch | undefined
+  /** The batch that is being committed. */
+  inFlight: Batch | undefined
+  readonly wakeUp: Queue.Queue<void>
+  readonly failure: Deferred.Deferred<never, JournalError>
+}
+
+/** Starts the fibers that commit a backlog to an open journal, until the scope closes. */
+const start = Effect.fnUntraced(function* (
+  backlog: Backlog,
+  file: AppendFile,
+  { bootId, path, syncsEachCommit }: Recovery.Target,
+  tickMs: number | undefined
+) {
+  const clock = yield* Clock.Clock
+  const metrics = yield* Effect.context<never>()
+  const mutex = yield* Semaphore.make(1)
+  /** Whether records were committed since the last sync marker. */
+  let isDirty = false
+
+  const fail = (cause: Cause.Cause<IoError>) => {
+    const toJournalError = (error: IoError) =>
+      new JournalError({ during: "work", message: `${path} cannot be written (${reasonOf(error)})` })
+    return Cause.hasInterruptsOnly(cause)
+      ? Effect.void
+      : Effect.asVoid(Deferred.failCause(backlog.failure, Cause.map(cause, toJournalError)))
+  }
+
+  /** Changes the file. Nothing is written after an error: it would bury a torn line, or vouch for records whose fsync has failed. */
+  const exclusively = (change: Effect.Effect<void, IoError>) =>
+    Effect.suspend(() =>
+      Deferred.isDoneUnsafe(backlog.failure) ? Effect.interrupt : Effect.onError(change, fail)
+    ).pipe(Effect.uninterruptible, Semaphore.withPermit(mutex))
+
+  const commit = Effect.gen(function* () {
+    const batch = backlog.pending
+    if (batch === undefined) return yield* file.verify(path)
+    backlog.pending = undefined
+    backlog.inFlight = batch
+    const began = clock.monotonicTimeNanosUnsafe()
+    yield* file.append(Records.encode(batch.entries))
+    if (syncsEachCommit) yield* file.sync
+    yield* file.verify(path)
+    // Before the acknowledgement, so that after a `kill -9` no acknowledged record can be taken for a torn write.
+    if (syncsEachCommit) yield* file.append(Records.marker)
+    else isDirty = true
+    writeTime.updateUnsafe(Number(clock.monotonicTimeNanosUnsafe() - began) / 1e9, metrics)
+    backlog.inFlight = undefined
+    yield* Deferred.succeed(batch.committed, undefined)
+  })
+
+  /** Fsyncs what was acknowledged without that, while commits go on, and says so in the file. */
+  const flush = Effect.gen(function* () {
+    if (!isDirty) return
+    const syncedBytes = file.size()
+    yield* Effect.onError(file.sync, fail)
+    yield* exclusively(
+      Effect.gen(function* () {
+        yield* file.verify(path)
+        isDirty = file.size() > syncedBytes
+        yield* file.append(isDirty ? Records.encode([Records.checkpointRecord(bootId)]) : Records.marker)
+      })
+    )
+  })
+
+  // Registers the metric, so that it is exported before the first commit.
+  yield* Metric.value(writeTime)
+  // Finalizers run in reverse order, so this one runs when the fibers have ended.
+  yield* Effect.addFinalizer(() => Effect.exit(flush))
+  yield* Effect.forkScoped(Effect.forever(Effect.andThen(Queue.take(backlog.wakeUp), exclusively(commit))))
+  if (tickMs === undefined) return
+  const tick = Effect.andThen(Queue.offer(backlog.wakeUp, undefined), flush)
+  yield* Effect.forkScoped(Effect.forever(Effect.delay(tick, tickMs)))
+})
+
+/** The name of a node as that of a folder. */
+const folderNameOf = (node: NodeId): string =>
+  encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
+
+const make = Effect.fnUntraced(function* ({ cluster, folder: parent, platform, syncsEachCommit }: Options) {
+  const context = yield* Effect.context<FileSystem.FileSystem | Path.Path | Scope.Scope>()
+  const backlog: Backlog = {
+    pending: undefined,
+    inFlight: undefined,
+    wakeUp: yield* Queue.sliding<void>(1),
+    failure: yield* Deferred.make<never, JournalError>()
+  }
+
+  const open: Journal.Keeper["open"] = (node, initial, restore) => {
+    const folder = `${parent}/${folderNameOf(node)}`
+    return Effect.gen(function* () {
+      yield* Folders.make(folder, { mode: Modes.folder })
+      yield* platform.lock(folder)
+      const target: Recovery.Target = {
+        folder,
+        path: `${folder}/journal`,
+        draftPath: `${folder}/journal.new`,
+        cluster,
+        bootId: yield* platform.bootId,
+        syncsEachCommit,
+        fastPath: platform.fastPath
+      }
+      let state = initial
+      const file = yield* Recovery.open(target, (entry) => {
+        state = restore(state, entry)
+      })
+      yield* start(backlog, file, target, platform.tickMs)
+      return state
+    }).pipe(
+      Effect.mapError((error) =>
+        error._tag === "JournalError" ? error : refusal(`${folder} cannot be used (${reasonOf(error)})`)
+      ),
+      Effect.catch((error) => Effect.andThen(Deferred.fail(backlog.failure, error), Effect.never)),
+      Effect.provideContext(context)
+    )
+  }
+
+  const journal: Journal.Keeper = {
+    open,
+    note: (entries) => {
+      if (entries.length === 0) return
+      if (backlog.pending === undefined) {
+        backlog.pending = { entries: [], committed: Deferred.makeUnsafe() }
+        Queue.offerUnsafe(backlog.wakeUp, undefined)
+      }
+      for (const entry of entries) backlog.pending.entries.push(entry)
+    },
+    synced: Effect.interruptible(
+      Effect.suspend(() => {
+        const last = backlog.pending ?? backlog.inFlight
+        return last === undefined ? Effect.void : Deferred.await(last.committed)
+      })
+    )
+  }
+  return { journal, failed: Deferred.await(backlog.failure) }
+})
+
+/** Gives a node a journal. Fails when the journal does. */
+export const keepIn =
+  (options: Options) =>
+  <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | JournalError, R | FileSystem.FileSystem | Path.Path> =>
+    Effect.scoped(
+      Effect.flatMap(make(options), ({ failed, journal }) =>
+        Effect.raceFirst(Effect.provideService(node, Journal.Journal, journal), failed)
+      )
+    )

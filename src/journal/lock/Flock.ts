@@ -1,0 +1,51 @@
+/**
+ * flock(2) without native code.
+ *
+ * Node has no call for it, but the program `flock` (util-linux, BusyBox) locks a descriptor that it inherits. The lock belongs to the
+ * open file, which stays open here when that program has exited. The kernel releases it when this process ends, in whatever way.
+ */
+import { spawn } from "node:child_process"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import type { PlatformError } from "effect/PlatformError"
+import type * as Scope from "effect/Scope"
+import { idOf } from "../AppendFile.ts"
+import * as Modes from "../Modes.ts"
+import { descriptorOf } from "../NodeSyscalls.ts"
+
+/** `unsupported`: there is no such program, or the file system has no locks. */
+export type Outcome = "locked" | "busy" | "unsupported"
+
+const flock = (fd: number): Effect.Effect<Outcome> =>
+  Effect.callback<Outcome>((resume) => {
+    const child = spawn("flock", ["-x", "-n", "3"], { stdio: ["ignore", "ignore", "pipe", fd] })
+    // BusyBox exits with 1 on any error, but is silent only on a conflict.
+    let isSilent = true
+    child.stderr?.on("data", () => (isSilent = false))
+    child.on("error", () => resume(Effect.succeed("unsupported")))
+    child.on("close", (code) => {
+      resume(Effect.succeed(code === 0 ? "locked" : code === 1 && isSilent ? "busy" : "unsupported"))
+    })
+    // `spawn` throws where Node's permission model forbids it.
+  }).pipe(Effect.catchDefect(() => Effect.succeed<Outcome>("unsupported")))
+
+/** Tries to lock a file, which it creates. The file is unlocked and removed when the scope closes. */
+export const tryLock = Effect.fnUntraced(function* (
+  path: string
+): Effect.fn.Return<Outcome, PlatformError, FileSystem.FileSystem | Scope.Scope> {
+  const fs = yield* FileSystem.FileSystem
+  for (let attempt = 0; attempt < 3; attempt++) {
+    const file = yield* fs.open(path, { flag: "a", mode: Modes.file })
+    const fd = descriptorOf(file)
+    const outcome = fd === undefined ? "unsupported" : yield* flock(fd)
+    if (outcome !== "locked") return outcome
+    const id = idOf(yield* file.stat)
+    const isAtPath = Effect.match(fs.stat(path), { onFailure: () => false, onSuccess: (info) => idOf(info) === id })
+    // The last holder may have removed the file after it was opened here. A lock on that would exclude nobody.
+    if (!(yield* isAtPath)) continue
+    yield* Effect.addFinalizer(() => Effect.ignore(Effect.when(fs.remove(path), isAtPath)))
+    return outcome
+  }
+  // The file system has no stable inode numbers, or processes keep coming and going. The other guard handles both.
+  return "unsupported"
+})

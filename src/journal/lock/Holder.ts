@@ -1,0 +1,84 @@
+/**
+ * The process that a lock file names, and whether it still lives.
+ */
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Result from "effect/Result"
+import { idOf } from "../AppendFile.ts"
+import * as Socket from "./Socket.ts"
+
+/** A field is empty where the system does not say. Version 0.2.0 writes and reads only the first two. */
+export interface Holder {
+  readonly pid: number
+  /** Boot id and start time, because pids are reused. */
+  readonly started: string
+  /** What the kernel holds for the process until it ends: `flock`, or the name of a socket. */
+  readonly guard: string
+  readonly pidNamespace: string
+  /** Device and inode of the folder, which a copy of it does not share. */
+  readonly folderId: string
+}
+
+/** The text of a lock file. */
+export const format = ({ folderId, guard, pid, pidNamespace, started }: Holder): string =>
+  `${pid} ${started} ${guard} ${pidNamespace} ${folderId}\n`
+
+/** Undefined if the text names no process. */
+export const parse = (text: string): Holder | undefined => {
+  const [number = "", started = "", guard = "", pidNamespace = "", folderId = ""] = text.trim().split(" ")
+  const pid = Number(number)
+  return Number.isInteger(pid) && pid > 0 ? { pid, started, guard, pidNamespace, folderId } : undefined
+}
+
+// oxlint-disable-next-line no-restricted-globals -- Effect has no service for processes
+const thisProcess = () => process
+
+const readProc = (path: string) =>
+  FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.readFileString(`/proc/${path}`), () => ""))
+
+/** Identifies the present boot of the machine; empty where the system does not say. */
+export const bootId = Effect.map(readProc("sys/kernel/random/boot_id"), (text) => text.trim())
+
+/** Empty if the process has ended, or there is no /proc. */
+const startOf = Effect.fnUntraced(function* (pid: number | "self") {
+  const stat = yield* readProc(`${pid}/stat`)
+  // The name of the program comes before, in parentheses. It may contain spaces and parentheses.
+  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ")
+  const [state = ""] = fields
+  return ["", "X", "Z"].includes(state) ? "" : `${yield* bootId}/${fields[19]}`
+})
+
+/** This process as the holder of a folder. */
+export const self = Effect.fnUntraced(function* (folder: string, guard: string) {
+  const fs = yield* FileSystem.FileSystem
+  const holder: Holder = {
+    pid: thisProcess().pid,
+    started: yield* startOf("self"),
+    guard,
+    pidNamespace: yield* Effect.orElseSucceed(fs.readLink("/proc/self/ns/pid"), () => ""),
+    folderId: idOf(yield* fs.stat(folder))
+  }
+  return holder
+})
+
+/** Whether the pid of a holder means nothing to another process. */
+export const isInOtherNamespace = ({ pidNamespace }: Holder, other: Holder): boolean =>
+  pidNamespace !== "" && pidNamespace !== other.pidNamespace
+
+/** Whether a holder lives and holds this very folder, as far as the process `me` can tell. */
+export const liveness = Effect.fnUntraced(function* (
+  folder: string,
+  holder: Holder,
+  me: Holder
+): Effect.fn.Return<Socket.Liveness, never, FileSystem.FileSystem> {
+  const isCopy = holder.folderId !== "" && holder.folderId !== me.folderId
+  if (!isCopy && holder.started !== "" && holder.started === (yield* startOf(holder.pid))) return "alive"
+  if (holder.guard === "flock" && me.guard === "flock") return "dead"
+  const probed = Socket.isName(holder.guard) ? yield* Socket.probe(folder, holder.guard) : "unknown"
+  if (probed !== "unknown") return probed
+  if (isCopy) return "dead"
+  if (isInOtherNamespace(holder, me)) return holder.started.startsWith(yield* bootId) ? "unknown" : "dead"
+  // Without /proc there is only the pid.
+  if (holder.started !== "" || me.started !== "" || holder.pid === me.pid) return "dead"
+  return Result.isSuccess(Result.try(() => thisProcess().kill(holder.pid, 0))) ? "alive" : "dead"
+})
