@@ -56,6 +56,7 @@ export default {
     "typescript/no-non-null-assertion": "error",
     "import/no-cycle": ["error", { ignoreTypes: false }],
     "no-shadow": ["error", { allow: ["it"] }],
+    "vitest/expect-expect": ["error", { assertFunctionNames: ["assert*", "assert.*", "expect", "expectTypeOf"] }],
     "no-underscore-dangle": "off",
     "oxc/no-map-spread": "off",
     "unicorn/consistent-function-scoping": "off"

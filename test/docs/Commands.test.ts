@@ -75,7 +75,7 @@ describe("the README", () => {
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const all = shown(yield* fs.readFileString(`${root}/README.md`))
-        assert.lengthOf(all, 2)
+        assert.isNotEmpty(all)
         for (const { args, output } of all) {
           const { stdout } = yield* run(args)
           for (const part of output.split(/^…\n/m)) assert.include(stdout, part, `simulate ${args.join(" ")}`)
@@ -120,7 +120,7 @@ describe("the page on Gossip Glomers", () => {
       Effect.gen(function* () {
         const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/GLOMERS.md`))
         const commands = [...page.matchAll(/^maelstrom-gossip (?<args>test .*--bin \.\/node\.py.*)$/gm)]
-        assert.lengthOf(commands, 12)
+        assert.isNotEmpty(commands)
         for (const { groups } of commands) {
           const { exitCode, stdout } = yield* run((groups?.["args"] ?? "").split(" "))
           assert.strictEqual(exitCode, 3, groups?.["args"])

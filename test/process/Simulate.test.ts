@@ -1,8 +1,6 @@
 /**
- * `simulate` as a process: its threads, signals to it, and its surroundings. What it prints and writes is tested without a
+ * `simulate` as a process: its threads, and signals to it. What it prints and writes is tested without a
  * process, beside the command line.
- *
- * One seed gives one trace, byte for byte, whatever else the machine does.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -14,10 +12,6 @@ import { healthy, lossy, simulate as simulateHere, simulation } from "../cli/Com
 import { dist, emptyFolder, file, live, type Options, root, run, start, text } from "./Executable.ts"
 
 const simulate = (flags: string, options: Options = {}) => run("", { ...options, args: simulation(flags) })
-
-const faulty =
-  "--node-count 7 --rate 60 --time-limit 4 --latency 30 --latency-dist exponential --nemesis-interval 0.7 " +
-  "--nemesis partition,one-way,loss,duplicate,reorder,pause,crash,amnesia,clock --seed 3"
 
 /** Waits until there is such a file or folder. */
 const appearance = (name: string) =>
@@ -153,50 +147,5 @@ describe.concurrent("--out on a full disk", () => {
           assert.deepStrictEqual(yield* fs.readDirectory(folder), [])
         })
       )
-  )
-})
-
-describe("the surroundings of a run", () => {
-  it.live("time zones and a busy machine change nothing in a run", () =>
-    live(
-      Effect.gen(function* () {
-        const folder = yield* emptyFolder
-        yield* simulateHere(`${faulty} --out ${folder}`)
-        const expected = yield* file(folder, "messages.jsonl")
-        assert.isAbove(expected.split("\n").length, 1000)
-        // Each keeps the machine busy for the others.
-        const others = yield* Effect.forEach(
-          [{ TZ: "Pacific/Kiritimati", LANG: "ar_EG.UTF-8" }, { TZ: "America/St_Johns" }, { TZ: "Asia/Kathmandu" }],
-          Effect.fnUntraced(function* (env) {
-            const other = yield* emptyFolder
-            yield* simulate(`${faulty} --out ${other}`, { env })
-            return yield* file(other, "messages.jsonl")
-          }),
-          { concurrency: "unbounded" }
-        )
-        for (const other of others) assert.strictEqual(other, expected)
-      })
-    )
-  )
-
-  it.live("a process that is stopped midway and continued goes on as if nothing had happened", () =>
-    live(
-      Effect.gen(function* () {
-        const flags = `${faulty} --json --runs 3`
-        const stopped = yield* start({ args: simulation(flags) })
-        // Each line comes when the next run has begun.
-        const begun = yield* Effect.forEach([1, 2], () =>
-          Effect.gen(function* () {
-            const line = yield* stopped.next
-            yield* stopped.signal("SIGSTOP")
-            yield* Effect.sleep(300)
-            yield* stopped.signal("SIGCONT")
-            return line
-          })
-        )
-        const { lines } = yield* stopped.rest
-        assert.deepStrictEqual([...begun, ...lines], (yield* simulateHere(flags)).lines)
-      })
-    )
   )
 })

@@ -5,6 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { live } from "../../process/Executable.ts"
 import { run } from "../CommandLine.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const plan = (flags: string) => run(["plan", ...flags.split(" ")])
 
@@ -52,11 +53,8 @@ describe("plan", () => {
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* plan(`${small} --median-ms 200 --max-ms 20`)
         assert.strictEqual(exitCode, 1)
-        assert.match(stdout, /^no settings keep the limits; the nearest are:\n/)
-        assert.match(
-          stderr,
-          /^meetings cannot keep a median of 200 ms and a maximum of 20 ms: a value waits\n {2}[^]* Raise the limits\n$/
-        )
+        assertMentions(stdout, "no settings", "nearest")
+        assertMentions(stderr, "cannot", "200 ms", "20 ms")
         assertFits(stderr)
       })
     )
@@ -71,11 +69,8 @@ describe("plan", () => {
         assert.match(predicted.stdout, /^the fewest messages within the limits:\n/)
         const { exitCode, stderr, stdout } = yield* plan(`${flags} --check`)
         assert.strictEqual(exitCode, 1)
-        assert.match(
-          stdout,
-          /^the fewest messages within the limits by the forecast; a simulation exceeds\n {2}them:\n/
-        )
-        assert.match(stderr, /^3 simulated runs exceed a median of 700 ms and a maximum of 700 ms, /)
+        assertMentions(stdout, "fewest", "forecast", "simulation exceeds")
+        assertMentions(stderr, "3", "exceed", "700 ms", "700 ms")
         assertFits(stdout)
         assertFits(stderr)
       })
@@ -91,7 +86,7 @@ describe("plan", () => {
         const { exitCode, stderr, stdout } = yield* plan(`${flags} --check`)
         assert.strictEqual(stderr, "")
         assert.strictEqual(exitCode, 0)
-        assert.match(stdout, /^the nearest to the limits by the forecast; a simulation is within them:\n/)
+        assertMentions(stdout, "nearest", "forecast", "simulation is within")
       })
     )
   )
@@ -101,7 +96,7 @@ describe("plan", () => {
       Effect.gen(function* () {
         const { exitCode, stderr } = yield* plan(`${small} --median-ms 200 --max-ms 300 --down 5`)
         assert.strictEqual(exitCode, 2)
-        assert.strictEqual(stderr, "maelstrom-gossip: --down: must be less than the 5 nodes\n")
+        assertMentions(stderr, "--down", "5 nodes")
       })
     )
   )

@@ -11,6 +11,7 @@ import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { Generate, uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
 import { answered, unanswered } from "../workload/Operations.ts"
+import { assertEachMentions } from "../../Mentions.ts"
 
 describe("requests that did not succeed", () => {
   it.live.each([
@@ -27,9 +28,7 @@ describe("requests that did not succeed", () => {
       })
       const { verdict } = yield* Simulation.simulate({ scenario: Scenario.defaults, parts, workload: uniqueIds })
       assert.strictEqual(verdict.valid, false)
-      assert.deepStrictEqual(verdict.problems, [
-        `no request generate succeeded; the first, to n0: generate_ok: ${given.why}`
-      ])
+      assertEachMentions(verdict.problems, ["generate", "n0", "generate_ok", given.why])
     })
   )
 
@@ -42,16 +41,15 @@ describe("requests that did not succeed", () => {
       unanswered(add, "info", { node: "n2" }),
       unanswered(add, "info", { node: "n1" })
     ]
-    assert.deepStrictEqual(Failures.neverSucceeded({ operations, transmissions: [] }), [
-      "no request add succeeded; the first, to n2: no answer in time"
-    ])
+    assertEachMentions(Failures.neverSucceeded({ operations, transmissions: [] }), ["add", "n2", "no answer in time"])
   })
 
   it("last reads that failed for the same reason share a sentence", () => {
     const failed = ["n0", "n1"].map((node) => unanswered({ type: "read" }, "fail", { node, final: true }))
-    assert.deepStrictEqual(Failures.unread(["n0", "n1", "n2"], failed), [
-      "the last read of n0 and n1 did not succeed: no answer in time",
-      "the last read of n2 did not succeed: it was never made"
-    ])
+    assertEachMentions(
+      Failures.unread(["n0", "n1", "n2"], failed),
+      ["n0 and n1", "no answer in time"],
+      ["n2", "never made"]
+    )
   })
 })

@@ -8,6 +8,7 @@ import type { Defect } from "../../../src/harness/history/History.ts"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
 import type { BroadcastOperation as Operation } from "../../../src/harness/checker/Report.ts"
 import { broadcast, history, judge, message, read } from "./Histories.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const setOf = (...operations: ReadonlyArray<Operation>) => judge(history(operations)).set
 
@@ -346,9 +347,14 @@ describe("defects", () => {
     const [without, withDefect] = [[], [defect]].map((defects) => judge(history(operations, { defects })))
     assert.strictEqual(without?.valid, valid)
     assert.strictEqual(withDefect?.valid, false)
-    assert.strictEqual(
+    assertMentions(
       withDefect?.problems.at(-1),
-      "the program has a defect at n1 after 100 ms, set, share from n0: Error: 17 of [1,2] are too many"
+      "defect",
+      "n1",
+      "100 ms",
+      "set, share",
+      "n0",
+      "Error: 17 of [1,2] are too many"
     )
     assert.strictEqual(withDefect?.complete, without?.complete)
     assert.deepStrictEqual([without?.defect_count, without?.defects], [0, []])

@@ -6,6 +6,7 @@ import * as Effect from "effect/Effect"
 import { follow } from "../../../src/harness/playground/Script.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const scenario = { ...Scenario.defaults, node_count: 3, time_limit: 5000, quiet: 1000 }
 
@@ -38,20 +39,20 @@ describe("a script", () => {
     })
   )
 
-  it.effect.each<readonly [line: string, reason: string]>([
-    ["crash n0", "it begins with a time in ms, as in 2000 cut-off n4"],
-    ["1 sing n0", "what can be done is broadcast, pause, crash, wipe, cut-off or heal"],
-    ["1 constructor n0", "what can be done is broadcast, pause, crash, wipe, cut-off or heal"],
-    ["1 crash n3", "the nodes are n0 to n2"],
-    ["1 crash n0 n1", "nothing follows the node, as in 1 crash n0"],
-    ["5000 crash n0", "clients stop at 5,000 ms, and everything is healed then"],
-    ["6000 broadcast n0 1", "the run ends at 6,000 ms"],
-    ["1 broadcast n0", "a value is JSON, as in 2000 broadcast n4 17"],
-    ["1 broadcast n0 9007199254740993", "value: the integer is beyond ±(2^53 − 1)"]
-  ])("a script is refused for the line “%s”", ([line, reason]) =>
+  it.effect.each<readonly [line: string, facts: ReadonlyArray<string>]>([
+    ["crash n0", ["time", "ms"]],
+    ["1 sing n0", ["broadcast, pause, crash, wipe, cut-off or heal"]],
+    ["1 constructor n0", ["broadcast, pause, crash, wipe, cut-off or heal"]],
+    ["1 crash n3", ["n0", "n2"]],
+    ["1 crash n0 n1", ["1 crash n0"]],
+    ["5000 crash n0", ["5,000 ms"]],
+    ["6000 broadcast n0 1", ["6,000 ms"]],
+    ["1 broadcast n0", ["JSON"]],
+    ["1 broadcast n0 9007199254740993", ["value", "2^53"]]
+  ])("a script is refused for the line “%s”", ([line, facts]) =>
     Effect.gen(function* () {
       const { message } = yield* Effect.flip(follow(scenario, ["1 heal n0", line]))
-      assert.strictEqual(message, `line 2 of the script, ${JSON.stringify(line)}: ${reason}`)
+      assertMentions(message, "line 2", JSON.stringify(line), ...facts)
     })
   )
 })

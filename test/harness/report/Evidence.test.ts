@@ -8,6 +8,7 @@ import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
 import { answered, happened } from "../workload/Operations.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const nodes = ["n0", "n1"]
 
@@ -133,9 +134,10 @@ describe("evidence", () => {
         message("c0", "n0", { type: "topology" }, 20)
       ]
     })
-    assert.deepStrictEqual(
-      evidence(assess(run)).map(({ lines, title }) => [title, lines.length]),
-      [["the last messages to and from n0:", 2]]
-    )
+    const [shown, ...others] = evidence(assess(run))
+    assert.isEmpty(others)
+    assertMentions(shown?.title, "n0")
+    assertMentions(shown?.lines.join("\n"), "c0 → n0", "topology")
+    assertMentions(shown?.lines.join("\n"), "n0 → c0", "init_ok")
   })
 })

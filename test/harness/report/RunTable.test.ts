@@ -9,6 +9,7 @@ import type { Operation } from "../../../src/harness/history/History.ts"
 import type { Checker, Judgement } from "../../../src/harness/checker/Verdict.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const nodes = ["n0", "n1"]
 
@@ -66,17 +67,15 @@ describe("the table of several runs", () => {
   })
 
   it("the table of several runs ends with mean, minimum and maximum, and how many were valid and complete", () => {
-    assert.deepStrictEqual(RunTable.foot([first, run(8, 2000, 8), lost], 3), [
+    const foot = RunTable.foot([first, run(8, 2000, 8), lost], 3)
+    assert.deepStrictEqual(foot.slice(0, 4), [
       "",
       "mean                                 1.00    1,617 ms    1,617 ms   66.7 %",
       " min                                 0.00    1,234 ms    1,234 ms    0.0 %",
-      " max                                 2.00    2,000 ms    2,000 ms  100.0 %",
-      "",
-      "Stable latency is the time from the acknowledgement of a value to the last read",
-      "without it. Coverage is the share of the nodes that learned a value.",
-      "",
-      "3 runs: valid 2 of 3, complete 2 of 3"
+      " max                                 2.00    2,000 ms    2,000 ms  100.0 %"
     ])
+    assertMentions(foot.slice(4, -1).join(" "), "Stable latency", "Coverage")
+    assertMentions(foot.at(-1), "3 runs", "valid 2", "complete 2")
   })
 
   it("the table of several runs says so if not all runs were made", () => {

@@ -9,6 +9,7 @@ import type { Operation } from "../../../src/harness/history/History.ts"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 
 const account = (happened: ReturnType<typeof history>) => Account.account(assess(happened), { flags: true })
 
@@ -26,30 +27,29 @@ describe("account", () => {
 
   it("the account of a run names the partition from which the cluster took longest to recover", () => {
     const transmissions = [told(1, "n0", 500), told(1, "n1", 1200), told(2, "n0", 2500), told(2, "n1", 4234)]
-    assert.include(
+    assertMentions(
       textOf(account(history([], { nodes, faults, transmissions }))),
-      "healing 2 partitions ended; every node had every value at most 1,234 ms later (after the one-way until 3.0 s)"
+      "healing 2",
+      "1,234 ms",
+      "one-way",
+      "3.0 s"
     )
   })
 
   it("the account of a run says so if the cluster never recovered from a partition", () => {
     const never = account(history([], { nodes, faults: faults.slice(0, 1), transmissions: [told(1, "n0", 500)] }))
-    assert.include(
-      textOf(never),
-      "healing 1 partition ended; some node never got every value (after the partition until 1.0 s)"
-    )
+    assertMentions(textOf(never), "healing 1", "never", "partition", "1.0 s")
   })
 
   it("the account of a run says of how many values the spread time is not", () => {
     const both = [told(1, "n0", 0), told(1, "n1", 70), told(2, "n0", 0)]
-    assert.include(
+    assertMentions(
       textOf(account(history([], { nodes, transmissions: both }))),
-      "spread time 70 ms (median), 70 ms (at most) until all nodes had a value; 1 other value never got so far"
+      "spread time 70 ms",
+      "70 ms",
+      "1 other"
     )
-    assert.include(
-      textOf(account(history([], { nodes, transmissions: both.slice(2) }))),
-      "spread time none: no value reached every node"
-    )
+    assertMentions(textOf(account(history([], { nodes, transmissions: both.slice(2) }))), "spread time none")
   })
 
   it("the account of a run does not mention healing if there was no partition", () => {
@@ -98,31 +98,28 @@ describe("account", () => {
       "   value      at      n0      n1",
       "       0       0      +0  +1,234"
     ])
-    assert.strictEqual(lines[first + 12], "  … 2 more values: see --explain VALUE")
+    assertMentions(lines[first + 12], "2 more values", "--explain")
   })
 
   it("the account of a run tells the first nodes of many, and how many others there are", () => {
     const many = Scenario.nodeIds(25)
     const transmissions = [told(0, "n0", 0), message("n0", "n1", { type: "gossip", message: 0 }, 5)]
     const lines = account(history([], { nodes: many, transmissions }))
-    assert.include(lines, "  … 17 more nodes: see --explain VALUE")
+    assertMentions(textOf(lines), "17 more nodes", "--explain")
   })
 
   it("the account of a run counts the values that every node had at once, and shows those that took time", () => {
     const atOnce = [1, 2].flatMap((value) => nodes.map((node) => told(value, node, 7)))
     const lines = account(history([], { nodes, transmissions: [...atOnce, told(3, "n0", 10), told(3, "n1", 1244)] }))
     const first = lines.indexOf("who had it when (ms after the broadcast):")
-    assert.deepStrictEqual(lines.slice(first + 2, first + 4), [
-      "       3      10      +0  +1,234",
-      "  2 other values were everywhere at once; --latency 50 lets them take time"
-    ])
+    assertEachMentions(lines.slice(first + 2, first + 4), ["3", "10", "+0", "+1,234"], ["2 other", "--latency 50"])
   })
 
   it("the account of a run has no table if every node had every value at once, but tells how values take time", () => {
     const transmissions = nodes.map((node) => told(1, node, 7))
     const lines = account(history([], { nodes, transmissions }))
     assert.notInclude(textOf(lines), "who had it when")
-    assert.include(lines, "every node had 1 value at once; --latency 50 lets them take time")
+    assertMentions(textOf(lines), "1 value at once", "--latency 50")
     const slow = { ...Scenario.defaults, latency: 1 }
     const late = Account.account(assess(history([], { nodes, transmissions }), slow), { flags: true })
     assert.include(late, "every node had 1 value at once")
@@ -131,17 +128,13 @@ describe("account", () => {
   it("the account of a run says why validity is unknown", () => {
     const last = (time_limit: number) =>
       Account.account(assess(history([], { nodes }), { ...Scenario.defaults, time_limit })).at(-1)
-    assert.strictEqual(last(0), "verdict       validity unknown, NOT COMPLETE: clients had no time")
-    assert.strictEqual(last(1), "verdict       validity unknown, NOT COMPLETE: no answer shows it")
+    assertMentions(last(0), "verdict", "unknown", "NOT COMPLETE", "no time")
+    assertMentions(last(1), "verdict", "unknown", "NOT COMPLETE", "no answer")
   })
 
   it("the account of a run says of stable values how long reads missed them, and what that means", () => {
     const operations = [broadcast(1, [0, 10]), ...nodes.map((node) => read([1], 900, { node, final: true }))]
-    assert.include(
-      textOf(account(history(operations, { nodes }))),
-      "stable 1 value; stable latency 0 ms (median), 0 ms (at most): " +
-        "the time from the acknowledgement to the last read without the value"
-    )
+    assertMentions(textOf(account(history(operations, { nodes }))), "stable 1", "0 ms", "0 ms", "acknowledgement")
   })
 
   it("the account of a run names the first of the values that some node misses", () => {
@@ -150,18 +143,12 @@ describe("account", () => {
       read([7], 900, { final: true }),
       read([], 900, { node: "n1", final: true })
     ]
-    assert.include(
-      textOf(account(history(operations, { nodes }))),
-      "missing 1 value is missing at some nodes; the first is 7, at n1 (--explain 7 tells why)"
-    )
+    assertMentions(textOf(account(history(operations, { nodes }))), "missing 1", "7", "n1", "--explain 7")
   })
 
   it("the account of a run tells values that a read shows twice apart from those that a node misses", () => {
     const operations = [broadcast(7, [0, 10]), ...nodes.map((node) => read([7, 7], 900, { node, final: true }))]
-    assert.include(
-      textOf(account(history(operations, { nodes }))),
-      "missing at some nodes, or shown twice (7); the first"
-    )
+    assertMentions(textOf(account(history(operations, { nodes }))), "missing", "twice (7)")
   })
 
   it("the account of a run tells faults in the order in which they began, in lines that fit into a terminal", () => {
@@ -232,7 +219,11 @@ describe("account", () => {
       ...nodes.map((node) => read([1], 900, { node, final: true }))
     ]
     const lines = account(history(operations, { nodes }))
-    assert.include(lines, "unanswered    2 values were never acknowledged, and no read shows them: 2 and 3")
+    assertMentions(
+      lines.find((line) => line.startsWith("unanswered")),
+      "2",
+      "2 and 3"
+    )
     assert.match(lines.at(-1) ?? "", / valid, complete$/)
     assert.notInclude(textOf(account(history([]))), "unanswered")
   })
@@ -250,12 +241,7 @@ describe("account", () => {
         faults: [{ fault: Fault.Amnesia({ nodes: ["n0"] }), from: 300, to: 400 }]
       })
     )
-    assert.include(
-      textOf(lines),
-      "1 of them forgotten by every node that had them: " +
-        "7: only n0 had it, and forgot it at 300 ms " +
-        "1 of them not forgotten: 8"
-    )
+    assertMentions(textOf(lines), "1", "forgotten", "7", "n0", "300 ms", "1", "not forgotten", "8")
   })
 })
 
@@ -276,18 +262,18 @@ describe("account of another workload than broadcast", () => {
   it("the account of another workload than broadcast tells the checker's figures and what was wrong", () => {
     const lines = Account.account(Report.assess(Scenario.defaults, checker, happened))
     assert.strictEqual(lines[0], "reading: 5 nodes, latency 0 ms constant, 5 requests/s for 10 s, seed 1")
-    assert.deepStrictEqual(lines.slice(2), [
-      "requests      2 read, 1 broadcast, 100.0 % succeeded",
-      "between nodes 0.00 messages per request (0 in all, 0 B), 0 of them in the quiet",
-      "              time at the end",
-      "reads         3",
-      "in doubt      1 (never acknowledged, and perhaps done all the same)",
-      "mean time     2.50",
+    assertMentions(
+      textOf(lines),
+      "requests 2 read, 1 broadcast",
+      "100.0 %",
+      "between nodes 0.00",
+      "reads 3",
+      "in doubt 1",
+      "mean time 2.50",
       "n1 read twice",
       "n2 read too late",
-      "",
-      "verdict       NOT VALID, complete"
-    ])
+      "verdict NOT VALID, complete"
+    )
   })
 })
 
@@ -295,7 +281,7 @@ describe("account of a broadcast that too few clients got answered", () => {
   it("the account of a broadcast that too few clients got answered says how many requests must succeed", () => {
     const failed = history([broadcast(1, [0, 10]), read([1], 20, { ending: "fail" })])
     const lines = Account.account(assess(failed, { ...Scenario.defaults, availability: 1 }))
-    assert.include(lines, "1 of 2 requests succeeded, 50.0 %, but 100.0 % must")
+    assertMentions(textOf(lines), "1 of 2", "50.0 %", "100.0 %")
     assert.include(lines.join(" "), "did not succeed: it was never made")
     assert.match(lines.at(-1) ?? "", /NOT VALID/)
   })

@@ -20,6 +20,7 @@ import {
 } from "../../../src/harness/workload/Counter.ts"
 import { seeded } from "../../gossip/Seeded.ts"
 import { answered, happened, unanswered } from "./Operations.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 
 const nodes = ["n0", "n1"]
 
@@ -116,11 +117,7 @@ describe("the judgement on a counter", () => {
     assert.strictEqual(judgement.valid, valid)
     assert.isTrue(judgement.complete)
     if (valid) return
-    assert.strictEqual(
-      judgement.problems[0],
-      `the last read of n0 shows ${value}, but the acknowledged additions make 7, ` +
-        "and with 2 in doubt the sum may be 7, 9, 12 or 14"
-    )
+    assertMentions(judgement.problems[0], "n0", String(value), "7", "2", "7, 9, 12 or 14")
   })
 
   it("a counter is valid but not complete if nodes differ in what is in doubt", () => {
@@ -132,7 +129,7 @@ describe("the judgement on a counter", () => {
   it("a counter is not complete if the last read of a node did not succeed, and unknown if none did", () => {
     const one = judge([added(7), unanswered({ type: "read" }, "fail", { node: "n1", final: true })], 7)
     assert.deepStrictEqual([one.valid, one.complete], [true, false])
-    assert.deepStrictEqual(one.problems, ["the last read of n1 did not succeed: no answer in time"])
+    assertEachMentions(one.problems, ["n1", "no answer in time"])
     const none = judge([added(7), shown(9, "n0", false)])
     assert.deepStrictEqual([none.valid, none.complete], ["unknown", false])
   })

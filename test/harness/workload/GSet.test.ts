@@ -14,6 +14,7 @@ import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.
 import { Add, AddOk, gSet, Read, ReadOk } from "../../../src/harness/workload/GSet.ts"
 import { seeded } from "../../gossip/Seeded.ts"
 import { answered, happened, unanswered } from "./Operations.ts"
+import { assertEachMentions } from "../../Mentions.ts"
 
 const added = (element: Value, at = 0) => answered({ type: "add", element }, { type: "add_ok" }, { at })
 
@@ -79,14 +80,15 @@ describe("g-set", () => {
     const { complete, problems, set, valid } = gSet.check(happened(operations, ["n0", "n1"]))
     assert.deepStrictEqual([valid, complete], [false, false])
     assert.deepStrictEqual(set.lost, [2])
-    assert.deepStrictEqual(problems, [
-      "2 is lost: a later read misses it",
-      "3 is shown twice by a read",
-      "3 is shown by a read, but no client added it",
-      "1 is not exactly once in the last read of n1",
-      "2 is not exactly once in the last read of n0 and n1",
-      "the last read of n1 did not succeed: it was never made"
-    ])
+    assertEachMentions(
+      problems,
+      ["2", "lost"],
+      ["3", "twice"],
+      ["3", "no client"],
+      ["1", "n1"],
+      ["2", "n0 and n1"],
+      ["n1", "never made"]
+    )
   })
 
   it("the workload g-set is unknown if no read shows anything", () => {

@@ -8,6 +8,7 @@ import type { Turn } from "../../../src/node/Turn.ts"
 import { callIds } from "../../../src/protocol/CallIds.ts"
 import type { Outgoing } from "../../../src/protocol/Wire.ts"
 import * as Invariants from "../../../src/harness/world/Invariants.ts"
+import { assertEachMentions } from "../../Mentions.ts"
 
 const hello = (msg_id: number, rest: Partial<Outgoing> = {}): Outgoing => ({
   src: "n0",
@@ -82,16 +83,12 @@ describe("the invariants of a step", () => {
   })
 
   it("a step's invariants are broken if a message is sent before the first message other than init, which a reply may be", () => {
-    assert.deepStrictEqual(violations([hello(5)], { awake: undefined }), [
-      "hello to n1 was sent before the first message other than init"
-    ])
+    assertEachMentions(violations([hello(5)], { awake: undefined }), ["hello", "n1", "init"])
     assert.deepStrictEqual(violations([hello(5, { in_reply_to: 1 })], { awake: undefined }), [])
   })
 
   it("a step's invariants are broken if a message is sent unasked to a stranger, which a reply may be", () => {
-    assert.deepStrictEqual(violations([hello(5, { dest: "c7" })]), [
-      "hello to c7 was sent unasked, and c7 is no node and no service (seq-kv,lin-kv,lww-kv,lin-tso) and has never written to this one"
-    ])
+    assertEachMentions(violations([hello(5, { dest: "c7" })]), ["hello", "c7", "seq-kv,lin-kv,lww-kv,lin-tso"])
     assert.deepStrictEqual(violations([hello(5, { dest: "c7", in_reply_to: 1 })]), [])
   })
 

@@ -15,6 +15,7 @@ import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import * as Histories from "../Histories.ts"
 import { broadcast, history, message, read } from "../Histories.ts"
+import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 
 const nodes = ["n0", "n1", "n2"]
 
@@ -43,7 +44,7 @@ describe("a missing value", () => {
   it("a missing value is excused if the only node that had it forgot it", () => {
     const { forgotten, verdict } = assess([amnesia], [gossip("n0", "n1", 5200, { _tag: "InFlight" })])
     assert.deepStrictEqual(forgotten, [{ value: 7, by: [{ node: "n0", learned: 100, forgot: 5231.4 }] }])
-    assert.deepStrictEqual(forgotten.map(Forgotten.reason), ["only n0 had it, and forgot it at 5,231 ms"])
+    assertEachMentions(forgotten.map(Forgotten.reason), ["n0", "5,231 ms"])
     assert.deepStrictEqual(Forgotten.inexcusable(verdict.set.incomplete, forgotten), [])
     assert.isFalse(verdict.complete)
   })
@@ -59,15 +60,12 @@ describe("a missing value", () => {
         ]
       }
     ])
-    assert.include(forgotten.map(Forgotten.reason)[0], "only n0 and n2 had it, and forgot it at 5,231 ms")
+    assertMentions(forgotten.map(Forgotten.reason)[0], "n0 and n2", "5,231 ms")
   })
 
   it("a missing value is excused with the names of all nodes that had it and when they forgot it", () => {
     const by = ["n0", "n1", "n2"].map((node, place) => ({ node, learned: place, forgot: 1000 * (2 + (place % 2)) }))
-    assert.strictEqual(
-      Forgotten.reason({ value: 7, by }),
-      "only n0, n1 and n2 had it, and forgot it at 2,000 ms and 3,000 ms"
-    )
+    assertMentions(Forgotten.reason({ value: 7, by }), "n0, n1 and n2", "2,000 ms", "3,000 ms")
   })
 
   it.each([

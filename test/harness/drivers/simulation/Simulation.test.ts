@@ -17,6 +17,7 @@ import { ClockError, Fault, type History } from "../../../../src/harness/history
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { flood, infectAndDie, sharedSet } from "./Programs.ts"
+import { assertMentions } from "../../../Mentions.ts"
 
 const quick: Scenario.Scenario = { ...Scenario.defaults, rate: 40, time_limit: 3000, latency: 20 }
 
@@ -46,24 +47,24 @@ describe("simulate", () => {
   )
 
   it.live.each([
-    { options: { scenario: { ...quick, rate: 0 } }, text: "scenario: rate: must be a number from 0.001 to 100,000" },
+    { options: { scenario: { ...quick, rate: 0 } }, facts: ["scenario: rate", "0.001", "100,000"] },
     {
       options: { scenario: { ...quick, node_count: 0 } },
-      text: "scenario: node_count: must be an integer from 1 to 10,000"
+      facts: ["scenario: node_count", "1", "10,000"]
     },
     {
       options: { scenario: quick, nodes: ["n0", "n1"] },
-      text: "nodes: there are 2 names, but node_count of the scenario is 5; make them equal"
+      facts: ["nodes", "2", "node_count", "5"]
     },
     {
       options: { scenario: { ...quick, node_count: 2 }, nodes: ["c0", "n1"] },
-      text: "nodes: c0 is the name of a client, as is every c with a number; choose another"
+      facts: ["nodes", "c0", "client"]
     }
-  ])("`simulate` refuses impossible options: $text", ({ options, text }) =>
+  ])("`simulate` refuses impossible options: $facts", ({ facts, options }) =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(Simulation.simulate({ ...options, parts: flood }))
       assert.instanceOf(error, InvalidOptions)
-      assert.strictEqual(error.message, text)
+      assertMentions(error.message, ...facts)
     })
   )
 

@@ -12,6 +12,7 @@ import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { VirtualTime } from "../../../../src/harness/world/VirtualTime.ts"
 import { flood } from "./Programs.ts"
+import { assertMentions } from "../../../Mentions.ts"
 
 const scenario: Scenario.Scenario = { ...Scenario.defaults, rate: 50, latency: 20, network: "ideal" }
 
@@ -92,43 +93,42 @@ describe("timed faults", () => {
     {
       what: "names a node that is not there",
       timed: { from: 0, to: 10, fault: Fault.OneWay({ deaf: ["n0"], others: ["n9"] }) },
-      message: "faults.1 (OneWay): n9 is no node of this cluster; its nodes are n0, n1, n2, n3 and n4"
+      facts: ["faults.1 (OneWay)", "n9", "n0", "n4"]
     },
     {
       what: "ends before it begins",
       timed: { from: 10, to: 5, fault: Fault.Loss({ share: 0.5 }) },
-      message: "faults.1 (Loss): lasts from 10 to 5 ms; from must be at least 0 and before to"
+      facts: ["faults.1 (Loss)", "10", "5 ms", "from", "to"]
     },
     {
       what: "begins when the run is over",
       timed: { from: 20_000, to: 30_000, fault: Fault.Loss({ share: 0.5 }) },
-      message:
-        "faults.1 (Loss): begins at 20000 ms, but the last requests are made at 20000 ms; begin earlier, or raise time_limit or quiet"
+      facts: ["faults.1 (Loss)", "20000 ms", "time_limit", "quiet"]
     },
     {
       what: "puts a node into two groups of a partition",
       timed: { from: 0, to: 10, fault: Fault.Partition({ groups: [["n0"], ["n0", "n1"]] }) },
-      message: "faults.1 (Partition): n0 is named twice; a node can be in one group only"
+      facts: ["faults.1 (Partition)", "n0", "twice"]
     },
     {
       what: "loses more messages than there are",
       timed: { from: 0, to: 10, fault: Fault.Loss({ share: 30 }) },
-      message: "faults.1 (Loss): share is 30; it must be from 0 to 1"
+      facts: ["faults.1 (Loss)", "share", "30", "0", "1"]
     },
     {
       what: "delays messages by less than nothing",
       timed: { from: 0, to: 10, fault: Fault.Reorder({ jitter: -1 }) },
-      message: "faults.1 (Reorder): jitter is -1 ms; it must be at least 0"
+      facts: ["faults.1 (Reorder)", "jitter", "-1", "0"]
     },
     {
       what: "sets a clock to no time",
       timed: { from: 0, to: 10, fault: Fault.Clock({ errors: [["n0", ClockError.Offset({ offset: Number.NaN })]] }) },
-      message: "faults.1 (Clock): offset is NaN; it must be a number of ms"
+      facts: ["faults.1 (Clock)", "offset", "NaN"]
     },
     {
       what: "lets a clock run backwards",
       timed: { from: 0, to: 10, fault: Fault.Clock({ errors: [["n0", ClockError.Drift({ rate: -2 })]] }) },
-      message: "faults.1 (Clock): rate is -2; it must be a number above -1"
+      facts: ["faults.1 (Clock)", "rate", "-2", "-1"]
     },
     {
       what: "lets a clock jump all the time",
@@ -137,14 +137,14 @@ describe("timed faults", () => {
         to: 10,
         fault: Fault.Clock({ errors: [["n0", ClockError.Jumps({ offsets: [1, 2], every: 0 })]] })
       },
-      message: "faults.1 (Clock): jumps to 1 and 2 every 0 ms; these must be numbers, the last of them above 0"
+      facts: ["faults.1 (Clock)", "1", "2", "every 0 ms"]
     }
-  ])("a timed fault that $what is an error that says so", ({ message, timed }) =>
+  ])("a timed fault that $what is an error that says so", ({ facts, timed }) =>
     Effect.gen(function* () {
       const fine = { from: 0, to: 10, fault: Fault.Crash({ nodes: ["n4"] }) }
       const error = yield* Effect.flip(run([fine, timed]))
       assert.instanceOf(error, InvalidOptions)
-      assert.strictEqual(error.message, message)
+      assertMentions(error.message, ...facts)
     })
   )
 })

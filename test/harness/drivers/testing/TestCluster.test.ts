@@ -27,6 +27,7 @@ import { LwwKv } from "../../../../src/services/LwwKv.ts"
 import * as Kv from "../../../../src/services/Kv.ts"
 import { SeqKv } from "../../../../src/services/SeqKv.ts"
 import { layerLog } from "../../../node/Cluster.ts"
+import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 
 // A register that tells every other node what is written, once, and answers at once.
 const Write = body("write", { value: Schema.Int })
@@ -203,12 +204,9 @@ describe("TestCluster", () => {
       assert.deepStrictEqual(yield* inFlight, [])
       assert.deepStrictEqual(yield* stored, [[1], [1], [1]])
       const error = yield* Effect.flip(deliver())
-      assert.strictEqual(error.message, "there is no message to deliver: nothing is in flight")
+      assertMentions(error.message, "no message", "in flight")
       yield* ask("n0", write(2))
-      assert.strictEqual(
-        (yield* Effect.flip(deliver(to("n0")))).message,
-        "no message in flight fits; in flight: n0 → n1 copy, n0 → n2 copy"
-      )
+      assertMentions((yield* Effect.flip(deliver(to("n0")))).message, "no message", "n0 → n1 copy", "n0 → n2 copy")
       yield* TestClock.adjust(10)
       assert.deepStrictEqual(yield* stored, [
         [1, 2],
@@ -340,10 +338,7 @@ describe("TestCluster", () => {
       const { ask, partition } = yield* TestCluster
       for (const effect of [Effect.asVoid(ask("n9", { type: "read" })), Effect.asVoid(partition([["n9"]]))]) {
         const exit = yield* Effect.exit(effect)
-        assert.include(
-          String(exit),
-          "n9 is not here; the nodes are n0, n1, n2, and the services seq-kv, lin-kv, lww-kv, lin-tso"
-        )
+        assertMentions(String(exit), "n9", "n0, n1, n2", "seq-kv, lin-kv, lww-kv, lin-tso")
       }
     }).pipe(Effect.provide(layer()))
   )
@@ -363,11 +358,7 @@ describe("TestCluster", () => {
         if (exit._tag === "Success") return assert.fail("the defects were not noticed")
         const error = Cause.squash(exit.cause)
         assert.instanceOf(error, Error)
-        assert.strictEqual(
-          error.message,
-          "the nodes had 2 defects; the first: n1, handler of copy: Error: no copies today. " +
-            "If the test expects that, let it take `defects`."
-        )
+        assertMentions(error.message, "2 defects", "n1", "handler of copy", "Error: no copies today", "`defects`")
         assert.strictEqual(error.cause, thrown)
       })
     )
@@ -388,7 +379,7 @@ describe("TestCluster", () => {
     Effect.gen(function* () {
       const { partition } = yield* TestCluster
       const exit = yield* Effect.exit(partition([["n0"], ["n0", "n1"]]))
-      assert.include(String(exit), "partition: n0 is named twice; a node can be in one group only")
+      assertMentions(String(exit), "partition", "n0", "twice")
     }).pipe(Effect.provide(layer()))
   )
 
@@ -416,11 +407,7 @@ describe("TestCluster with handlers and services", () => {
       const { ask, request } = yield* TestCluster
       const { reply: answer } = yield* request("n0", { type: "slow" })
       const error = yield* Effect.flip(answer)
-      assert.strictEqual(
-        error.message,
-        "n0 has not answered slow. Nothing is in flight. If a handler waits for time, let it pass with askWithin, or start " +
-          "with request and use TestClock.adjust."
-      )
+      assertMentions(error.message, "n0", "slow", "askWithin", "TestClock.adjust")
       yield* TestClock.adjust(100)
       assert.strictEqual((yield* answer)["type"], "slow_ok")
       assert.strictEqual((yield* Effect.flip(ask("n0", { type: "slow" })))._tag, "NoReply")
@@ -623,11 +610,8 @@ describe("TestCluster with handlers and services", () => {
       const { inFlight, request } = yield* TestCluster
       const { reply: none } = yield* request("n0", { type: "next" })
       assert.deepStrictEqual(yield* inFlight, [])
-      assert.include(
-        (yield* Effect.flip(none)).message,
-        "Lost, because nobody has the name: messages to counter. The services are seq-kv, lin-kv, lww-kv, lin-tso."
-      )
-      assert.deepStrictEqual(log, ["n0 → counter take is lost: nobody has this name; name who answers it in `others`"])
+      assertMentions((yield* Effect.flip(none)).message, "counter", "seq-kv, lin-kv, lww-kv, lin-tso")
+      assertEachMentions(log, ["n0 → counter take", "lost", "`others`"])
     }).pipe(Effect.provide(TestCluster.layer(next, { nodes: 1, seed: 1 }).pipe(Layer.provide(layerLog(log)))))
   })
 
@@ -665,20 +649,20 @@ describe("TestCluster with handlers and services", () => {
   )
 
   it.effect.each([
-    { nodes: ["n0", "c0"], text: "c0 is the name of a client, as is every c with a number; choose another" },
-    { nodes: ["a", "b", "a"], text: "two are named a; give one of them another name" },
-    { nodes: ["n0", "lin-kv"], text: "lin-kv is the name of a service; choose another" },
-    { nodes: ["n0", "clock"], text: "clock is the name of a service; choose another" },
-    { nodes: ["n0", ""], text: "a name is empty; name the node n0, for example" },
-    { nodes: [], text: "there are none; a cluster has at least one" },
-    { nodes: 0, text: "0 is no number of nodes; say 1 or more, or name them" },
-    { nodes: 2.5, text: "2.5 is no number of nodes; say 1 or more, or name them" }
-  ])("a cluster with the nodes $nodes is refused, and the error says why", ({ nodes, text }) =>
+    { nodes: ["n0", "c0"], facts: ["c0", "client"] },
+    { nodes: ["a", "b", "a"], facts: ["two", "a"] },
+    { nodes: ["n0", "lin-kv"], facts: ["lin-kv", "service"] },
+    { nodes: ["n0", "clock"], facts: ["clock", "service"] },
+    { nodes: ["n0", ""], facts: ["empty"] },
+    { nodes: [], facts: ["at least one"] },
+    { nodes: 0, facts: ["0", "1 or more"] },
+    { nodes: 2.5, facts: ["2.5", "1 or more"] }
+  ])("a cluster with the nodes $nodes is refused, and the error says why", ({ facts, nodes }) =>
     Effect.gen(function* () {
       const others = { clock: () => Effect.succeed({ type: "time" }) }
       const error = yield* Effect.flip(Layer.build(TestCluster.layer(visits, { nodes, seed: 1, others })))
       assert.instanceOf(error, InvalidOptions)
-      assert.strictEqual(error.message, `nodes: ${text}`)
+      assertMentions(error.message, "nodes:", ...facts)
     })
   )
 

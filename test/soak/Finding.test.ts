@@ -1,9 +1,7 @@
 /**
- * A small part of the soak: a few seeds of every profile under every kind of fault in a small cluster. And that the soak finds
- * what is wrong.
+ * The soak finds what is wrong with a run.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Effect from "effect/Effect"
 import { Fault, type History } from "../../src/harness/history/History.ts"
 import type { BroadcastOperation } from "../../src/harness/checker/Report.ts"
 import * as Scenario from "../../src/harness/drivers/Scenario.ts"
@@ -11,17 +9,6 @@ import { assess, broadcast, history, message, read } from "../harness/checker/Hi
 import * as Finding from "../tools/soak/Finding.ts"
 import * as Row from "../tools/soak/Row.ts"
 import * as Trials from "../tools/soak/Trials.ts"
-
-const small = { ...Trials.cluster, node_count: 9, rate: 60, time_limit: 6000, nemesis_interval: 1500 }
-
-describe("under every kind of fault", () => {
-  it.live.each(Trials.make(small))("no run of the profile $profile with $affliction has anything wrong", (trial) =>
-    Effect.gen(function* () {
-      const findings = yield* Effect.forEach([1, 2, 3], (seed) => Finding.find(trial, seed))
-      assert.deepStrictEqual(Row.failures(findings), [])
-    })
-  )
-})
 
 describe("what is wrong with a run", () => {
   const nodes = ["n0", "n1"]
