@@ -2,9 +2,11 @@
  * An open file that only this process appends to, and that notices when that stops being true.
  */
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import type { PlatformError } from "effect/PlatformError"
+import * as Scope from "effect/Scope"
 import { FileChanged, type IoError } from "./JournalError.ts"
 import * as Modes from "./Modes.ts"
 
@@ -41,6 +43,8 @@ export interface AppendFile {
    * but no later process finds them. Must not run during an `append`.
    */
   readonly verify: (path: string) => Effect.Effect<void, IoError>
+  /** Closes the file before its scope does. */
+  readonly close: Effect.Effect<void>
 }
 
 const changed = (message: string) => Effect.fail(new FileChanged({ message }))
@@ -48,7 +52,8 @@ const changed = (message: string) => Effect.fail(new FileChanged({ message }))
 /** Opens a file until the scope closes, and creates it if there is none. */
 export const open = Effect.fnUntraced(function* (path: string, fastPath: FastPath | undefined) {
   const fs = yield* FileSystem.FileSystem
-  const handle = yield* fs.open(path, { flag: "a+", mode: Modes.file })
+  const scope = yield* Scope.fork(yield* Effect.scope)
+  const handle = yield* Scope.provide(fs.open(path, { flag: "a+", mode: Modes.file }), scope)
   const { append, stat, sync }: Syscalls = fastPath?.(handle) ?? {
     append: (bytes) => handle.writeAll(bytes),
     sync: handle.sync,
@@ -63,6 +68,7 @@ export const open = Effect.fnUntraced(function* (path: string, fastPath: FastPat
     append: (bytes) => Effect.uninterruptible(Effect.map(append(bytes), () => void (size += bytes.length))),
     truncate: (length) => Effect.uninterruptible(Effect.map(handle.truncate(length), () => void (size = length))),
     sync: Effect.uninterruptible(sync),
+    close: Scope.close(scope, Exit.void),
     verify: (name) =>
       Effect.matchEffect(stat(name), {
         onFailure: (error): Effect.Effect<void, IoError> =>

@@ -18,6 +18,7 @@ import * as Lock from "./lock/Lock.ts"
 
 export { JournalError } from "./JournalError.ts"
 export { writeTime } from "./Writer.ts"
+export { compactions } from "./compaction/Compactor.ts"
 
 /**
  * What an acknowledged value may survive: `disk`, that the machine loses power; `process`, that the node's process is killed.

@@ -29,6 +29,13 @@ export interface Target {
   readonly fastPath: AppendFile.FastPath | undefined
 }
 
+/** A journal that is ready for commits. */
+export interface Opened {
+  readonly file: AppendFile.AppendFile
+  /** The cluster that it belongs to, even if the node has none. */
+  readonly cluster: string | undefined
+}
+
 /** What the lines that were replayed say about the journal itself. */
 interface Metadata {
   cluster: string | undefined
@@ -186,5 +193,6 @@ export const open = Effect.fnUntraced(function* (target: Target, apply: (entry: 
   if (!syncsEachCommit && metadata.bootId !== bootId) {
     yield* file.append(Records.encode([Records.checkpointRecord(bootId)]))
   }
-  return file
+  const opened: Opened = { file, cluster: metadata.cluster ?? cluster }
+  return opened
 })

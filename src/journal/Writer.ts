@@ -13,16 +13,18 @@ import * as Metric from "effect/Metric"
 import type * as Path from "effect/Path"
 import type { PlatformError } from "effect/PlatformError"
 import * as Queue from "effect/Queue"
-import type * as Scope from "effect/Scope"
-import * as Semaphore from "effect/Semaphore"
+import * as Scope from "effect/Scope"
 import * as Journal from "../node/Journal.ts"
 import type { NodeId } from "../protocol/Message.ts"
-import type { AppendFile, FastPath } from "./AppendFile.ts"
+import * as ActiveFile from "./ActiveFile.ts"
+import type { FastPath } from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
 import { type IoError, JournalError, reasonOf, refusal } from "./JournalError.ts"
 import * as Modes from "./Modes.ts"
 import * as Records from "./Records.ts"
 import * as Recovery from "./Recovery.ts"
+import * as Compactor from "./compaction/Compactor.ts"
+import { Usage } from "./compaction/Usage.ts"
 
 /** What differs between a real machine and a simulated one, besides the `FileSystem`. */
 export interface Platform {
@@ -71,75 +73,63 @@ interface Backlog {
   pending: Batch | undefined
   /** The batch that is being committed. */
   inFlight: Batch | undefined
+  sources: ReadonlyArray<Journal.SnapshotSource>
   readonly wakeUp: Queue.Queue<void>
   readonly failure: Deferred.Deferred<never, JournalError>
 }
 
-/** Starts the fibers that commit a backlog to an open journal, until the scope closes. */
+/** Starts the fibers that commit a backlog to an open journal and compact it, until the scope closes. */
 const start = Effect.fnUntraced(function* (
   backlog: Backlog,
-  file: AppendFile,
-  { bootId, path, syncsEachCommit }: Recovery.Target,
+  target: Recovery.Target,
+  { cluster, file }: Recovery.Opened,
+  usage: Usage,
   tickMs: number | undefined
 ) {
   const clock = yield* Clock.Clock
   const metrics = yield* Effect.context<never>()
-  const mutex = yield* Semaphore.make(1)
-  /** Whether records were committed since the last sync marker. */
-  let isDirty = false
-
+  const wakeUp = () => void Queue.offerUnsafe(backlog.wakeUp, undefined)
   const fail = (cause: Cause.Cause<IoError>) => {
     const toJournalError = (error: IoError) =>
-      new JournalError({ during: "work", message: `${path} cannot be written (${reasonOf(error)})` })
+      new JournalError({ during: "work", message: `${target.path} cannot be written (${reasonOf(error)})` })
     return Cause.hasInterruptsOnly(cause)
       ? Effect.void
       : Effect.asVoid(Deferred.failCause(backlog.failure, Cause.map(cause, toJournalError)))
   }
+  // A scope closes in reverse order: the fibers end, then the last records are synced, then the files are closed.
+  const fileScope = yield* Scope.fork(yield* Effect.scope)
+  const active = yield* ActiveFile.make(file, target, fail)
+  yield* Effect.addFinalizer(() => Effect.exit(active.flush))
+  const compactor = yield* Compactor.make({ active, target, usage, cluster, fileScope, onProgress: wakeUp })
 
-  /** Changes the file. Nothing is written after an error: it would bury a torn line, or vouch for records whose fsync has failed. */
-  const exclusively = (change: Effect.Effect<void, IoError>) =>
-    Effect.suspend(() =>
-      Deferred.isDoneUnsafe(backlog.failure) ? Effect.interrupt : Effect.onError(change, fail)
-    ).pipe(Effect.uninterruptible, Semaphore.withPermit(mutex))
-
-  const commit = Effect.gen(function* () {
-    const batch = backlog.pending
-    if (batch === undefined) return yield* file.verify(path)
-    backlog.pending = undefined
-    backlog.inFlight = batch
+  const commitPending = Effect.gen(function* () {
+    if (compactor.isBehind()) return
     const began = clock.monotonicTimeNanosUnsafe()
-    yield* file.append(Records.encode(batch.entries))
-    if (syncsEachCommit) yield* file.sync
-    yield* file.verify(path)
-    // Before the acknowledgement, so that after a `kill -9` no acknowledged record can be taken for a torn write.
-    if (syncsEachCommit) yield* file.append(Records.marker)
-    else isDirty = true
-    writeTime.updateUnsafe(Number(clock.monotonicTimeNanosUnsafe() - began) / 1e9, metrics)
-    backlog.inFlight = undefined
-    yield* Deferred.succeed(batch.committed, undefined)
+    // No `yield*` until the plan is made: a step in between would be in the snapshots, but not in this batch.
+    const batch = (backlog.inFlight = backlog.pending)
+    backlog.pending = undefined
+    const entries = batch?.entries ?? []
+    const bytes = Records.encode(entries)
+    usage.addAll(entries, bytes)
+    const plan = compactor.plan(backlog.sources, bytes.length)
+    if (batch !== undefined) {
+      yield* active.commit(bytes)
+      writeTime.updateUnsafe(Number(clock.monotonicTimeNanosUnsafe() - began) / 1e9, metrics)
+      backlog.inFlight = undefined
+      yield* Deferred.succeed(batch.committed, undefined)
+    }
+    if (plan !== undefined) yield* compactor.start(plan)
   })
 
-  /** Fsyncs what was acknowledged without that, while commits go on, and says so in the file. */
-  const flush = Effect.gen(function* () {
-    if (!isDirty) return
-    const syncedBytes = file.size()
-    yield* Effect.onError(file.sync, fail)
-    yield* exclusively(
-      Effect.gen(function* () {
-        yield* file.verify(path)
-        isDirty = file.size() > syncedBytes
-        yield* file.append(isDirty ? Records.encode([Records.checkpointRecord(bootId)]) : Records.marker)
-      })
-    )
-  })
-
-  // Registers the metric, so that it is exported before the first commit.
+  // Registers the metrics, so that they are exported from the start.
   yield* Metric.value(writeTime)
-  // Finalizers run in reverse order, so this one runs when the fibers have ended.
-  yield* Effect.addFinalizer(() => Effect.exit(flush))
-  yield* Effect.forkScoped(Effect.forever(Effect.andThen(Queue.take(backlog.wakeUp), exclusively(commit))))
+  yield* Metric.value(Compactor.compactions)
+  yield* Effect.forkScoped(
+    Effect.onError(Effect.forever(Effect.andThen(Queue.take(backlog.wakeUp), commitPending)), fail)
+  )
   if (tickMs === undefined) return
-  const tick = Effect.andThen(Queue.offer(backlog.wakeUp, undefined), flush)
+  // Live data also shrinks without new records, so the commit loop is woken to look at it.
+  const tick = active.verify.pipe(Effect.andThen(active.flush), Effect.map(wakeUp))
   yield* Effect.forkScoped(Effect.forever(Effect.delay(tick, tickMs)))
 })
 
@@ -152,6 +142,7 @@ const make = Effect.fnUntraced(function* ({ cluster, folder: parent, platform, s
   const backlog: Backlog = {
     pending: undefined,
     inFlight: undefined,
+    sources: [],
     wakeUp: yield* Queue.sliding<void>(1),
     failure: yield* Deferred.make<never, JournalError>()
   }
@@ -171,10 +162,12 @@ const make = Effect.fnUntraced(function* ({ cluster, folder: parent, platform, s
         fastPath: platform.fastPath
       }
       let state = initial
-      const file = yield* Recovery.open(target, (entry) => {
+      const usage = new Usage()
+      const opened = yield* Recovery.open(target, (entry, bytes) => {
         state = restore(state, entry)
+        usage.add(entry, bytes)
       })
-      yield* start(backlog, file, target, platform.tickMs)
+      yield* start(backlog, target, opened, usage, platform.tickMs)
       return state
     }).pipe(
       Effect.mapError((error) =>
@@ -194,6 +187,10 @@ const make = Effect.fnUntraced(function* ({ cluster, folder: parent, platform, s
         Queue.offerUnsafe(backlog.wakeUp, undefined)
       }
       for (const entry of entries) backlog.pending.entries.push(entry)
+    },
+    enableCompaction: (sources) => {
+      backlog.sources = sources
+      Queue.offerUnsafe(backlog.wakeUp, undefined)
     },
     synced: Effect.interruptible(
       Effect.suspend(() => {

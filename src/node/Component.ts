@@ -147,6 +147,18 @@ interface StepPart extends Part {
   receive(slices: Slices.Slices, received: Received<Tagged>, env: Env): Stepped
 }
 
+/** The same functions for the slices of a whole node. */
+const keptInSlot = <State>(kept: Kept<State>, slot: Slices.Slot<State>): Kept<Slices.Slices> => {
+  const { liveBytes, snapshot } = kept
+  return {
+    added: (before, after) => kept.added(Slices.get(before, slot), Slices.get(after, slot)),
+    restore: (slices, fact) => Slices.set(slices, slot, kept.restore(Slices.get(slices, slot), fact)),
+    without: (slices) => Slices.set(slices, slot, kept.without(Slices.get(slices, slot))),
+    ...(snapshot === undefined ? {} : { snapshot: (slices) => snapshot(Slices.get(slices, slot)) }),
+    ...(liveBytes === undefined ? {} : { liveBytes: (slices) => liveBytes(Slices.get(slices, slot)) })
+  }
+}
+
 const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extends Tagged>(
   component: Component<State, Request, Body, Reply>,
   override: boolean,
@@ -200,15 +212,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
             }
           })
     },
-    ...(kept === undefined
-      ? {}
-      : {
-          kept: {
-            added: (before, after) => kept.added(Slices.get(before, component), Slices.get(after, component)),
-            restore: (slices, fact) => Slices.set(slices, component, kept.restore(Slices.get(slices, component), fact)),
-            without: (slices) => Slices.set(slices, component, kept.without(Slices.get(slices, component)))
-          }
-        }),
+    ...(kept === undefined ? {} : { kept: keptInSlot(kept, component) }),
     violations: (before, after) =>
       violations === undefined ? [] : violations(Slices.get(before, component), Slices.get(after, component))
   }

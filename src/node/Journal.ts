@@ -1,8 +1,8 @@
 /**
- * What a node keeps on disk, if it has one: records of what its components have learned.
+ * A node's write-ahead log, if it has a disk: records of what its components have learned.
  *
- * After each step the node notes what was added. Before anything of that shows outside, it waits until the journal is synced.
- * So whatever a node has told anybody survives the end of its process. By default there is no disk, and nothing waits.
+ * After each step the node appends the step's records, and waits until they are synced before it sends anything. So whatever a node has
+ * sent survives a crash. By default there is no disk, and nothing waits.
  *
  * @module
  * @since 0.2.0
@@ -14,13 +14,13 @@ import type * as Schema from "effect/Schema"
 import type { NodeId } from "../protocol/Message.ts"
 
 /**
- * What a component has learned, as JSON.
+ * A record as its component sees it: any JSON object with a kind and a time.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Fact {
-  /** What kind of fact it is. {@link anew} is every component's. */
+  /** The kind of record. {@link anew} is reserved. */
   readonly kind: string
   /** When it was learned, in ms since the epoch. A node that starts again begins at this time or later. */
   readonly at: number
@@ -28,7 +28,7 @@ export interface Fact {
 }
 
 /**
- * A fact in a journal. No record refers to another one by its place.
+ * A record in a journal. No record refers to the position of another.
  *
  * @category models
  * @since 0.2.0
@@ -39,8 +39,7 @@ export interface Entry extends Fact {
 }
 
 /**
- * The kind of a fact that says: whatever this component has learned before is no more. So a journal can be replaced by what is left
- * of it.
+ * The kind of record that resets a component: replay discards its earlier records. A snapshot begins with it.
  *
  * @category constants
  * @since 0.2.0
@@ -48,21 +47,43 @@ export interface Entry extends Fact {
 export const anew = "anew"
 
 /**
- * Keeps records.
+ * A component whose records compaction may replace by a snapshot. Both functions describe the state after all records noted so far.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface SnapshotSource {
+  /** The name of the component. */
+  readonly set: string
+  /** About how many bytes the snapshot would take. */
+  readonly liveBytes: () => number
+  /** Records that restore the state at the time of this call, however late they are iterated. */
+  readonly snapshot: () => Iterable<Fact>
+}
+
+/**
+ * A journal writer.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Keeper {
-  /** Opens the journal of the node of this name, and folds all records in it, oldest first. */
+  /** Opens the journal of the node of this name, and replays its records, oldest first. */
   readonly open: <A>(node: NodeId, start: A, restore: (before: A, entry: Entry) => A) => Effect.Effect<A>
-  /** Takes records, to be written soon. */
+  /** Queues records for the next group commit. */
   readonly note: (entries: ReadonlyArray<Entry>) => void
   /**
    * Waits until all that was noted so far is on disk. If that is impossible, it waits until it is interrupted, even where the node
    * cannot be interrupted otherwise.
    */
   readonly synced: Effect.Effect<void>
+  /**
+   * Called once after the replay, with the components that have snapshots. Their functions must not be called from within `note`.
+   * Default: the journal is never compacted.
+   *
+   * @since 0.3.0
+   */
+  readonly enableCompaction?: (sources: ReadonlyArray<SnapshotSource>) => void
 }
 
 /**

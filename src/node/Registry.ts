@@ -135,6 +135,21 @@ export interface Kept<State> {
   readonly restore: (state: State, fact: Fact) => State
   /** The state without anything that is on disk. */
   readonly without: (state: State) => State
+  /**
+   * Facts from which `restore` rebuilds the state, starting from `without`. With this and `liveBytes`, compaction replaces the
+   * component's records by them. They are iterated in slices while the node steps on, so use a generator, and keep each fact below
+   * about 100 kB. Default: all records stay.
+   *
+   * @since 0.3.0
+   */
+  readonly snapshot?: (state: State) => Iterable<Fact>
+  /**
+   * About how many bytes the `snapshot` has as JSON. The journal stays within twice that, plus 1 MB. It is called for every group
+   * commit, so keep a running sum in the state.
+   *
+   * @since 0.3.0
+   */
+  readonly liveBytes?: (state: State) => number
 }
 
 /**

@@ -1,10 +1,10 @@
 /**
- * Between a node's state and its journal: the records of a step, and the replay of records into a state.
+ * Between a node's state and its journal: the records of a step, their replay into a state, and snapshots for compaction.
  */
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import type { NodeId } from "../protocol/Message.ts"
-import { anew, type Entry, type Keeper } from "./Journal.ts"
+import { anew, type Entry, type Keeper, type SnapshotSource } from "./Journal.ts"
 import type { Resolved } from "./Registry.ts"
 import { type State, update } from "./State.ts"
 
@@ -28,9 +28,17 @@ const applier = ({ parts }: Resolved) => {
   }
 }
 
+const snapshotSources = (state: Ref.Ref<State>, { parts }: Resolved): ReadonlyArray<SnapshotSource> =>
+  parts.flatMap(({ kept, name }) => {
+    const { liveBytes, snapshot } = kept ?? {}
+    if (liveBytes === undefined || snapshot === undefined) return []
+    const slices = () => Ref.getUnsafe(state).slices
+    return [{ set: name, liveBytes: () => liveBytes(slices()), snapshot: () => snapshot(slices()) }]
+  })
+
 /**
  * Opens the journal of a node and replays it into the node's `Ref`. Returns the new state. From then on, every change of the `Ref` must
- * hand its {@link recordsOf} to the journal in the same `Ref.modify`.
+ * hand its {@link recordsOf} to the journal in the same `Ref.modify`, because compaction takes its snapshots from the `Ref`.
  */
 export const replay = Effect.fnUntraced(function* (
   journal: Keeper,
@@ -40,5 +48,6 @@ export const replay = Effect.fnUntraced(function* (
 ) {
   const replayed = yield* journal.open(node, yield* Ref.get(state), applier(resolved))
   yield* Ref.set(state, replayed)
+  journal.enableCompaction?.(snapshotSources(state, resolved))
   return replayed
 })

@@ -6,6 +6,7 @@ import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as FileSystem from "effect/FileSystem"
 import * as Logger from "effect/Logger"
+import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
 import * as Path from "effect/Path"
 import * as Result from "effect/Result"
@@ -59,6 +60,7 @@ export class Machine {
     return Effect.scoped(process).pipe(
       Writer.keepIn({ folder: "data", syncsEachCommit: true, platform, ...options }),
       Effect.provideService(FileSystem.FileSystem, this.intercept(this.#powered.files)),
+      Effect.provideService(Metric.MetricRegistry, new Map()),
       Effect.provideService(Clock.Clock, this.time.clock()),
       Effect.provide([Path.layer, Logger.layer([Logger.make(({ message }) => void this.log.push(String(message)))])]),
       (effect) => Effect.runFork(effect, { scheduler: this.time.scheduler })

@@ -1,7 +1,7 @@
 /**
- * Simulated nodes with disks: each keeps what it learns by the same code as a real one, and has after a crash what its disk has.
+ * The disks of simulated nodes. Each node runs the real journal writer on one, and replays it after a crash.
  *
- * A message whose news were not on the disk yet when the node crashed is lost, as if it had never come.
+ * A message whose records the crash has lost counts as dropped, as if it had never arrived.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -20,76 +20,79 @@ export interface Options {
   readonly nodes: ReadonlyArray<NodeId>
   readonly seed: string | number
   readonly time: Time
-  /** How long a sync takes at most, in ms. */
+  /** How long an fsync takes at most, in ms. */
   readonly syncTime: number
-  /** Is told when a node cannot read or write its journal, which is a bug. */
+  /** Called when a node cannot read or write its journal, which is a bug. */
   readonly failed: (node: NodeId, error: JournalError) => void
 }
 
-/** What a process with a disk has beside others. */
-export interface Keeping {
-  /** Lets the process keep what it learns. */
+/** A disk as one process has it. */
+export interface AttachedDisk {
+  /** Gives the process a journal on the disk. */
   readonly keep: <A, E, R>(process: Effect.Effect<A, E, R>) => Effect.Effect<A | void, E, R>
-  /** Is told what the process reads. */
+  /** Called with the messages that the process reads. */
   readonly read: (messages: ReadonlyArray<Transmission>) => void
   /** The machine of the process loses power. */
   readonly cutPower: () => void
 }
 
 /** Gives a process of a node the disk of that node, or an empty one if the process remembers nothing. */
-export type Disks = (node: NodeId, life: { readonly remembers: boolean; readonly gate: Gate }) => Keeping
+export type Disks = (node: NodeId, life: { readonly remembers: boolean; readonly gate: Gate }) => AttachedDisk
 
 /** No other process uses a simulated disk, so there is nothing to lock or to watch. */
 const platform: Writer.Platform = { lock: () => Effect.void, bootId: Effect.succeed("") }
 
 const isJournalError = (error: unknown): error is JournalError => error instanceof JournalError
 
-/** A disk, and which messages are behind its records. */
-class Owned {
+/** The disk of a node, and which messages caused the records on it. */
+class TracedDisk {
   readonly disk: Disk
-  /** For each record in the order written, the messages that the node had read before it, and after the last one. */
-  readonly #behind: Array<ReadonlyArray<Transmission>> = []
-  #latest: ReadonlyArray<Transmission> = []
-  /** When the power was last cut. */
-  #end = 0
+  /** For each record in the order written, the messages that the node had read since the record before. */
+  readonly #causes: Array<ReadonlyArray<Transmission>> = []
+  #lastRead: ReadonlyArray<Transmission> = []
+  /** How many records are known to be durable. Compaction may have dropped them since. */
+  #durableCount = 0
+  #lastPowerCut = 0
 
   constructor(disk: Disk) {
     this.disk = disk
   }
 
   readonly read = (messages: ReadonlyArray<Transmission>): void => {
-    this.#latest = messages
+    this.#lastRead = messages
   }
 
-  end(now: number): void {
-    this.#end = now
-    this.#latest = []
+  onPowerCut(now: number): void {
+    this.#lastPowerCut = now
+    this.#lastRead = []
   }
 
-  /** The journal, which also tells what became of messages. */
-  watch(keeper: Journal.Keeper): Journal.Keeper {
+  /** Wraps a journal: numbers its records, and after a replay marks the causes of the lost ones as dropped. */
+  trace(journal: Journal.Keeper): Journal.Keeper {
+    const markDurable = (count: number) => void (this.#durableCount = Math.max(this.#durableCount, count))
+    const number = (entry: Journal.Entry): Journal.Entry => {
+      const $count = this.#causes.push(this.#lastRead)
+      this.#lastRead = []
+      return { ...entry, $count }
+    }
+    const dropLost = Effect.sync(() => {
+      for (const message of this.#causes.splice(this.#durableCount).flat()) {
+        message.fate = { _tag: "Dropped", at: this.#lastPowerCut, why: "crash" }
+      }
+    })
     return {
-      synced: keeper.synced,
-      note: (entries) => {
-        for (const _ of entries) {
-          this.#behind.push(this.#latest)
-          this.#latest = []
-        }
-        keeper.note(entries)
-      },
-      open: (node, start, restore) => {
-        let count = 0
-        const opened = keeper.open(node, start, (before, entry) => {
-          count++
-          return restore(before, entry)
+      ...journal,
+      note: (entries) => journal.note(entries.map(number)),
+      synced: Effect.suspend(() => {
+        const count = this.#causes.length
+        return count === this.#durableCount ? journal.synced : Effect.map(journal.synced, () => markDurable(count))
+      }),
+      open: (node, initial, restore) => {
+        const replayed = journal.open(node, initial, (state, { $count = 0, ...entry }) => {
+          markDurable(Number($count))
+          return restore(state, entry)
         })
-        return Effect.tap(opened, () =>
-          Effect.sync(() => {
-            for (const message of this.#behind.splice(count).flat()) {
-              message.fate = { _tag: "Dropped", at: this.#end, why: "crash" }
-            }
-          })
-        )
+        return Effect.tap(replayed, dropLost)
       }
     }
   }
@@ -99,34 +102,34 @@ class Owned {
 export const make = Effect.fnUntraced(function* ({ failed, nodes, seed, syncTime, time }: Options) {
   const path = yield* Path.Path
   const randoms = new Map(
-    yield* Effect.forEach(nodes, (node, place) =>
-      Effect.map(chance(seed, `disk/${place}`), (random) => [node, random] as const)
+    yield* Effect.forEach(nodes, (node, index) =>
+      Effect.map(chance(seed, `disk/${index}`), (random) => [node, random] as const)
     )
   )
-  const all = new Map<NodeId, Owned>()
-  const emptyDisk = (node: NodeId): Owned => {
+  const all = new Map<NodeId, TracedDisk>()
+  const emptyDisk = (node: NodeId): TracedDisk => {
     const random = randoms.get(node)
     if (random === undefined) throw new Error(`${node} is not a node of this cluster`)
-    return new Owned(new Disk(time, random, syncTime))
+    return new TracedDisk(new Disk(time, random, syncTime))
   }
-  const give: Disks = (node, { gate, remembers }) => {
-    const owned = (remembers ? all.get(node) : undefined) ?? emptyDisk(node)
-    all.set(node, owned)
-    const { cutPower, files } = owned.disk.start(gate)
+  const attach: Disks = (node, { gate, remembers }) => {
+    const traced = (remembers ? all.get(node) : undefined) ?? emptyDisk(node)
+    all.set(node, traced)
+    const { cutPower, files } = traced.disk.start(gate)
     return {
       keep: (process) =>
-        Effect.updateService(process, Journal.Journal, (keeper) => owned.watch(keeper)).pipe(
+        Effect.updateService(process, Journal.Journal, (journal) => traced.trace(journal)).pipe(
           Writer.keepIn({ folder: "data", syncsEachCommit: true, platform }),
           Effect.catchIf(isJournalError, (error) => Effect.sync(() => failed(node, error))),
           Effect.provideService(FileSystem.FileSystem, files),
           Effect.provideService(Path.Path, path)
         ),
-      read: owned.read,
+      read: traced.read,
       cutPower: () => {
         cutPower()
-        owned.end(time.now)
+        traced.onPowerCut(time.now)
       }
     }
   }
-  return give
+  return attach
 }, Effect.provide(Path.layer))

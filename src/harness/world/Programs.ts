@@ -20,7 +20,7 @@ import { Transport } from "../../node/Transport.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { printer } from "../../protocol/Wire.ts"
 import { chance } from "./Rng.ts"
-import type { Disks, Keeping } from "./Disks.ts"
+import type { AttachedDisk, Disks } from "./Disks.ts"
 import type { Transmission } from "../history/History.ts"
 import * as NodeListCache from "./NodeListCache.ts"
 import type { Start } from "./Process.ts"
@@ -128,7 +128,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
     remains: Remains,
     input: Input,
     { gate, remembers, send }: Parameters<Start>[1],
-    keeping: Keeping | undefined
+    keeping: AttachedDisk | undefined
   ) {
     const transport = Transport.of({
       incoming: Stream.fromPull(Effect.succeed(input.read)),

@@ -5,6 +5,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import { Gossip } from "../../../../src/gossip/Gossip.ts"
+import * as Component from "../../../../src/node/Component.ts"
+import * as Message from "../../../../src/protocol/Message.ts"
 import * as Journal from "../../../../src/node/Journal.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
@@ -54,6 +56,46 @@ describe("nodes that crash, all at once", () => {
       // Many of the crashes came while something was written.
       assert.isAbove(unanswered, 50)
     })
+  )
+
+  it.live(
+    "nodes that compact their journals between crashes lose nothing, and no answered request counts as dropped",
+    () =>
+      Effect.gen(function* () {
+        let snapshots = 0
+        const messages = Message.union(Message.body("unused", {}))
+        // Overwrites 20 kB every 10 ms.
+        const churn = Component.layer({
+          name: "churn",
+          requests: messages,
+          sends: messages,
+          initial: 0,
+          step: (last: number, input, { now }) => [input._tag === "Tick" ? now : last, []],
+          due: (last, awake) => Math.max(last, awake) + 10,
+          kept: {
+            added: (before, at) => (at === before ? [] : [{ kind: "put", at, ballast: "x".repeat(20_000) }]),
+            restore: (_, { at }) => at,
+            without: () => 0,
+            liveBytes: () => 50,
+            snapshot: (at) => (snapshots++, [{ kind: "put", at }])
+          }
+        })
+        const crashes = [700, 1500].map((from) => ({ from, to: from + 1, fault: Fault.Crash({ nodes: ["n0"] }) }))
+        const scenario = {
+          ...Scenario.defaults,
+          node_count: 1,
+          rate: 100,
+          time_limit: 2000,
+          faults: crashes
+        }
+        const { history, verdict } = yield* Simulation.simulate({ scenario, parts: Layer.merge(Gossip.layer, churn) })
+        assert.isAbove(snapshots, 3)
+        assert.deepStrictEqual([verdict.set.lost, verdict.defects], [[], []])
+        const count = (type: string, fate: string) =>
+          history.transmissions.filter((message) => message.type === type && message.fate._tag === fate).length
+        assert.isAbove(count("broadcast_ok", "Delivered"), 10)
+        assert.isAtLeast(count("broadcast", "Delivered"), count("broadcast_ok", "Delivered"))
+      })
   )
 
   it.live("a node that tells others of a value before that is on its disk is found out", () =>

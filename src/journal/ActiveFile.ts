@@ -1,0 +1,111 @@
+/**
+ * The file that is a node's journal right now. Commits, background fsyncs and the switch to a compacted file take turns here, so that
+ * sync markers are always true.
+ */
+import type * as Cause from "effect/Cause"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Result from "effect/Result"
+import * as Semaphore from "effect/Semaphore"
+import type { AppendFile } from "./AppendFile.ts"
+import * as Folders from "./Folders.ts"
+import type { IoError } from "./JournalError.ts"
+import * as Records from "./Records.ts"
+import type { Target } from "./Recovery.ts"
+
+/** An error of the journal is fatal: it is reported to `onFailure`, and every operation from then on is interrupted. */
+export interface ActiveFile {
+  readonly current: () => AppendFile
+  /** Appends records. When it is done, they may be acknowledged. */
+  readonly commit: (bytes: Uint8Array) => Effect.Effect<void>
+  /** Checks that the file is still the journal. */
+  readonly verify: Effect.Effect<void>
+  /** Fsyncs what was committed without that, while commits go on, and says so in the file. */
+  readonly flush: Effect.Effect<void>
+  /**
+   * Holds up commits, lets `catchUp` complete the draft, and makes that the journal. If this fails, the journal is as it was, and the
+   * node may go on.
+   */
+  readonly replace: (draft: AppendFile, catchUp: Effect.Effect<void, IoError>) => Effect.Effect<void, IoError>
+}
+
+/** Takes over a journal that was just opened. */
+export const make = Effect.fnUntraced(function* (
+  opened: AppendFile,
+  { bootId, draftPath, folder, path, syncsEachCommit }: Target,
+  onFailure: (cause: Cause.Cause<IoError>) => Effect.Effect<void>
+) {
+  const fs = yield* FileSystem.FileSystem
+  const writing = yield* Semaphore.make(1)
+  /** Keeps a file open during its background fsync. */
+  const flushing = yield* Semaphore.make(1)
+  let file = opened
+  /** Whether records were committed since the last sync marker. */
+  let isDirty = false
+  let hasFailed = false
+
+  /** Nothing is written after an error: it would bury a torn line, or vouch for records whose fsync has failed. */
+  const orFail = <A>(operation: Effect.Effect<A, IoError>): Effect.Effect<A> =>
+    Effect.catchCause(
+      Effect.suspend(() => (hasFailed ? Effect.interrupt : operation)),
+      (cause) => {
+        hasFailed = true
+        return Effect.andThen(onFailure(cause), Effect.interrupt)
+      }
+    ).pipe(Effect.uninterruptible)
+
+  const exclusively = <A>(operation: Effect.Effect<A, IoError>) => writing.withPermit(orFail(operation))
+
+  const commit = Effect.fnUntraced(function* (bytes: Uint8Array) {
+    yield* file.append(bytes)
+    if (syncsEachCommit) yield* file.sync
+    yield* file.verify(path)
+    // Before the acknowledgement, so that after a `kill -9` no acknowledged record can be taken for a torn write.
+    if (syncsEachCommit) yield* file.append(Records.marker)
+    else isDirty = true
+  })
+
+  const markSynced = Effect.fnUntraced(function* (synced: AppendFile, syncedBytes: number) {
+    if (synced !== file) return
+    yield* file.verify(path)
+    isDirty = file.size() > syncedBytes
+    yield* file.append(isDirty ? Records.encode([Records.checkpointRecord(bootId)]) : Records.marker)
+  })
+
+  const flush = Effect.suspend(() =>
+    isDirty ? Effect.andThen(orFail(file.sync), exclusively(markSynced(file, file.size()))) : Effect.void
+  )
+
+  /** A crash at any point leaves the old file or the draft as the journal, and each has all that was committed. */
+  const switchTo = Effect.fnUntraced(function* (draft: AppendFile, catchUp: Effect.Effect<void, IoError>) {
+    const old = file
+    const completed = yield* catchUp.pipe(
+      Effect.andThen(draft.append(Records.marker)),
+      Effect.andThen(draft.sync),
+      Effect.andThen(draft.verify(draftPath)),
+      Effect.result
+    )
+    // The rename must not overwrite a file that somebody has put in the journal's place.
+    yield* old.verify(path)
+    const renamed = Result.isFailure(completed) ? completed : yield* Effect.result(fs.rename(draftPath, path))
+    if (Result.isFailure(renamed)) return Result.fail(renamed.failure)
+    file = draft
+    isDirty = false
+    // Until then a power cut may bring back the old file, which later commits would be missing from.
+    yield* Effect.provideService(Folders.sync(folder), FileSystem.FileSystem, fs)
+    return Result.succeed(old)
+  })
+
+  const active: ActiveFile = {
+    current: () => file,
+    commit: (bytes) => exclusively(commit(bytes)),
+    verify: exclusively(Effect.suspend(() => file.verify(path))),
+    flush: flushing.withPermit(flush),
+    replace: (draft, catchUp) =>
+      exclusively(switchTo(draft, catchUp)).pipe(
+        Effect.flatMap(Effect.fromResult),
+        Effect.flatMap((old) => flushing.withPermit(old.close))
+      )
+  }
+  return active
+})

@@ -1,0 +1,46 @@
+/**
+ * When to compact, and how much may be appended meanwhile, so that a journal stays within twice its live data plus 1 MB.
+ */
+
+/** Sizes in bytes. */
+export interface Sizes {
+  /** The records of sets that have no snapshot, which compaction copies. */
+  readonly retained: number
+  /** What the components with a snapshot report as live. */
+  readonly live: number
+}
+
+/** What the last compaction found: the components reported `live` bytes, and their snapshots took `written`. */
+export interface Calibration {
+  readonly live: number
+  readonly written: number
+}
+
+/** Before the first compaction. */
+export const uncalibrated: Calibration = { live: 0, written: 0 }
+
+/** The expected size of the snapshots. Without this correction, a component that reports too little would be compacted without end. */
+export const snapshotBytes = (live: number, last: Calibration): number =>
+  live + Math.max(0, last.written - last.live) * (live < last.live ? live / last.live : 1)
+
+/** The live data that the limits are set by: as reported, unless a compaction at 1.5 times that would gain too little. */
+export const basisBytes = ({ live, retained }: Sizes, last: Calibration): number =>
+  Math.max(retained + live, 0.8 * (retained + snapshotBytes(live, last)))
+
+/** A compaction begins when the file is larger than this. */
+export const thresholdBytes = (basis: number): number => 1.5 * basis + 500_000
+
+/**
+ * Backpressure: the size up to which the file may grow during a compaction that began at size `cut` and has done this share of its work.
+ * Commits that outrun it wait for its next slice, which is short, and not for its end.
+ */
+export const limitBytes = (basis: number, cut: number, progress: number): number => {
+  const share = Math.min(1, progress)
+  // The bound, less room for the commit that crosses the limit.
+  const headroom = 2 * basis + 900_000 - cut
+  // The live data has shrunk at once. Holding up commits would not restore the bound.
+  if (headroom < 0) return cut + 400_000 + (share * cut) / 4
+  // There is less headroom than usual after a crash during a compaction. Commits are slowed down further then, but never stopped.
+  const scale = Math.min(1, Math.max(0.1, headroom / (400_000 + basis / 3)))
+  return cut + scale * (400_000 + (share * basis) / 3)
+}
