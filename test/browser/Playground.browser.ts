@@ -197,12 +197,15 @@ browse("the playground", (it) => {
       yield* Effect.promise(async () => {
         const scene = page.getByRole("link", { name: "Word gets around" })
         const begun = page.locator(".now strong", { hasText: "0.30 s" })
-        await scene.click()
-        await begun.waitFor()
-        await page.getByRole("button", { name: "Next event" }).click()
-        await page.locator(".now strong", { hasNotText: "0.30 s" }).waitFor()
-        await scene.click()
-        await begun.waitFor()
+        // The page opens at this moment too. Only after leaving it does its return show that the new run has arrived.
+        const advanceAndChoose = async () => {
+          await page.getByRole("button", { name: "Next event" }).click()
+          await page.locator(".now strong", { hasNotText: "0.30 s" }).waitFor()
+          await scene.click()
+          await begun.waitFor()
+        }
+        await advanceAndChoose()
+        await advanceAndChoose()
         assert.strictEqual(await scene.getAttribute("aria-current"), "true")
         await page.evaluate("location.hash = 'seed=7'")
         await page.locator("#scenes:not(:has([aria-current=true]))").waitFor()
