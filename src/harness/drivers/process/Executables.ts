@@ -2,7 +2,7 @@
  * Nodes that are executables. Each process is what a shell would start: it reads messages on standard input, one a line, prints its
  * own on standard output, and writes its log to standard error.
  *
- * Each process leads a group of its own, which is killed with it. What has left that group ends with the run: see {@link Leash}.
+ * Each process leads a group of its own, which is killed with it. What has left that group ends with the run: see {@link Reaper}.
  */
 import { type ChildProcessByStdio, spawn } from "node:child_process"
 import type { Readable, Writable } from "node:stream"
