@@ -5,6 +5,8 @@
  * @since 0.2.0
  */
 import * as Cause from "effect/Cause"
+import * as Clock from "effect/Clock"
+import * as ConfigProvider from "effect/ConfigProvider"
 import * as Data from "effect/Data"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -13,19 +15,27 @@ import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as Logger from "effect/Logger"
 import * as Record from "effect/Record"
+import * as Ref from "effect/Ref"
 import * as References from "effect/References"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as GossipNode from "./gossip/Gossip.ts"
-import { Peers } from "./gossip/Peers.ts"
+import * as Parts from "./gossip/Parts.ts"
 import * as Settings from "./gossip/Settings.ts"
+import { outOfMemory } from "./gossip/transitions/Pull.ts"
 import * as FileJournal from "./journal/FileJournal.ts"
 import * as Node from "./node/Node.ts"
 import { Self } from "./node/Self.ts"
+import { Undelivered } from "./node/Shutdown.ts"
+import * as State from "./node/State.ts"
 import * as Issue from "./protocol/Issue.ts"
 import { Value } from "./protocol/Value.ts"
+import * as Range from "./text/Range.ts"
+import { withEnvironment } from "./transport/nats/Options.ts"
 import * as NatsTransport from "./transport/NatsTransport.ts"
+
+export type { Status } from "./gossip/Gossip.ts"
 
 /**
  * Which cluster to join, and how.
@@ -34,13 +44,36 @@ import * as NatsTransport from "./transport/NatsTransport.ts"
  * @since 0.2.0
  */
 export interface Options extends NatsTransport.Options {
-  /** The folder in which the node keeps what it learns. Left out: it forgets everything when the process ends. */
+  /** The folder of the node's journal. With one, it starts while NATS is away. Default: none, and it forgets everything when it ends. */
   readonly data?: string | undefined
   /** What an acknowledged value survives; see `journal/FileJournal`. */
   readonly durability?: FileJournal.Durability | undefined
-  /** The values of all settings that are not given. */
+  /** Spreads values as this profile does under Maelstrom. Default: each is published once to all, unless `settings` has a `fanout`. */
   readonly profile?: Settings.Profile | undefined
   readonly settings?: Settings.Changes | undefined
+  /**
+   * How many MB of the heap the values may take. Beyond that, `add` rejects. Default: a third of the heap.
+   *
+   * @since 0.3.0
+   */
+  readonly maxMemoryMb?: number | undefined
+  /**
+   * Whether the node answers the message `configure` with an error. Default: false.
+   *
+   * @since 0.3.0
+   */
+  readonly refuseConfigure?: boolean | undefined
+}
+
+/**
+ * What {@link join} takes. `servers`, `credentials` and the files of `tls` that are not given come from the variables `NATS_URL`, `NATS_CREDS`,
+ * `NATS_CA`, `NATS_CERT` and `NATS_KEY`.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface JoinOptions extends Omit<Options, "servers"> {
+  readonly servers?: Options["servers"] | undefined
 }
 
 /**
@@ -55,14 +88,34 @@ export interface Gossip {
    * one. The others get it soon.
    */
   readonly add: (value: Value | object) => Promise<void>
-  /** All values that this node knows, oldest first. */
+  /** Copies of all values that this node knows, oldest first. */
   readonly known: () => Promise<ReadonlyArray<Value>>
-  /** All values that this node knows, then each new one, each once. It ends when the node leaves, and throws if that had to end. */
+  /** Copies of all values that this node knows, then each new one, each once. It ends when the node leaves, and throws if that had to end. */
   readonly learned: () => AsyncIterable<Value>
-  /** Leaves the cluster, after the others were told what only this node knows. */
+  /**
+   * Leaves the cluster, once another node has what only this one had. Rejects if none could be reached, unless the values are on this node's
+   * disk, or it was connected and alone.
+   */
   readonly close: () => Promise<void>
   /** Resolves when the node has left. Rejects if it had to end: its disk is full, or another node has its name. */
   readonly closed: () => Promise<void>
+}
+
+/**
+ * A node that has joined a cluster.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Member extends Gossip {
+  /** Whether this node knows a value that is equal to this one as JSON. */
+  readonly has: (value: Value | object) => Promise<boolean>
+  /** The names of all nodes of the cluster as far as this one knows, itself included. */
+  readonly members: () => Promise<ReadonlyArray<string>>
+  /** Whether the node is connected and current, how many of its values may not have reached another node, and more. */
+  readonly status: () => Promise<GossipNode.Status>
+  /** Resolves as soon as the node is connected and current. */
+  readonly ready: () => Promise<void>
 }
 
 /** The node has left its cluster, so it neither takes values nor knows any. */
@@ -73,13 +126,15 @@ class HasLeft extends Data.TaggedError("HasLeft") {
 /** Plain JavaScript has no compiler that looks at options, and they often come from variables or files. */
 const checkOptions = Schema.decodeUnknownResult(
   Schema.Struct({
-    servers: Schema.Union([Schema.String, Schema.Array(Schema.String)]),
+    servers: Schema.optional(Schema.Union([Schema.String, Schema.Array(Schema.String)])),
     cluster: Schema.String,
     node: Schema.optional(Schema.String),
     data: Schema.optional(Schema.String),
     durability: Schema.optional(Schema.Literals(FileJournal.durabilities)),
     profile: Schema.optional(Schema.Literals(Settings.profileNames)),
-    settings: Schema.optional(Schema.Struct(Record.map(Settings.fields, (field) => Schema.optional(field))))
+    settings: Schema.optional(Schema.Struct(Record.map(Settings.fields, (field) => Schema.optional(field)))),
+    maxMemoryMb: Schema.optional(Range.schema(Settings.maxMemoryRange)),
+    refuseConfigure: Schema.optional(Schema.Boolean)
   })
 )
 
@@ -88,7 +143,7 @@ const isValue = Schema.is(Value)
 /** Standard output belongs to the application. */
 const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
 
-/** Loaded only for nodes that keep something. */
+/** Loaded only for nodes with a journal. */
 const files = Layer.unwrap(
   Effect.map(
     Effect.promise(() => import("./journal/NodeFiles.ts")),
@@ -96,13 +151,63 @@ const files = Layer.unwrap(
   )
 )
 
-const keeping =
-  ({ cluster, data, durability = "disk" }: Options) =>
+const withJournal =
+  ({ cluster, data, durability = "disk" }: JoinOptions) =>
   <E, R>(node: Effect.Effect<void, E, R>) =>
     data === undefined ? node : Effect.provide(FileJournal.keepIn({ folder: data, durability, cluster })(node), files)
 
+/** A node that has learned nothing for this long, and is not current, does not get any further by waiting. */
+const stallTimeoutMs = 30_000
+/** A node with a journal that has had no connection for this long starts without one. */
+const offlineTimeoutMs = 300
+
+const pollInterval = "5 millis"
+
+/** Waits until a node is current. One with a journal need not be: it has something to serve, and catches up when it can. */
+const catchUp = Effect.fnUntraced(function* ({ status }: GossipNode.LocalNode["Service"], hasJournal: boolean) {
+  const nowMs = Effect.map(Clock.monotonicTimeNanos, (ns) => Number(ns) / 1e6)
+  let last = yield* status
+  let sinceMs = yield* nowMs
+  while (!last.current) {
+    const next = yield* Effect.delay(status, pollInterval)
+    if (next.memoryBytes !== last.memoryBytes || next.connected !== last.connected) sinceMs = yield* nowMs
+    last = next
+    const timeoutMs =
+      last.reason === outOfMemory ? 0 : hasJournal && !last.connected ? offlineTimeoutMs : stallTimeoutMs
+    if (last.current || (yield* nowMs) - sinceMs < timeoutMs) continue
+    const message = `this node has not caught up with its cluster (${last.reason})`
+    return yield* hasJournal ? Effect.logWarning(message) : new NatsTransport.NatsError({ message })
+  }
+})
+
+/** Runs a node until it is interrupted. `onAwake` gets its services. */
+const runNode = Effect.fnUntraced(
+  function* (
+    options: JoinOptions,
+    state: Ref.Ref<State.State>,
+    onAwake: Effect.Effect<unknown, never, GossipNode.Gossip | GossipNode.LocalNode>
+  ) {
+    const { data, maxMemoryMb, profile, refuseConfigure, settings = {}, waitForServer = data === undefined } = options
+    const transport = NatsTransport.layer({ ...(yield* withEnvironment(options)), waitForServer })
+    const gossip = Parts.parts(Parts.ofService({ profile, settings, peers: "all", maxMemoryMb, refuseConfigure }))
+    const awaken = Effect.flatMap(Self, ({ awake }) => Effect.andThen(Deferred.await(awake), onAwake))
+    yield* Node.runIn(state, Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(awaken)), gossip)).pipe(
+      Effect.provide(transport),
+      Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
+      withJournal(options)
+    )
+  },
+  // Effect's default provider has a copy of the variables from the start of the process.
+  (node) => Effect.provide(node, [logger, ConfigProvider.layer(ConfigProvider.fromEnv())]),
+  Effect.provideService(References.MinimumLogLevel, "Warn")
+)
+
 /**
- * Joins a cluster on NATS, and resolves when this node is part of it. The package `@nats-io/transport-node` must be installed.
+ * Joins a cluster on NATS. The package `@nats-io/transport-node` must be installed.
+ *
+ * It resolves when this node has caught up with its cluster, or has good reason to believe that it is the first. With `data` it also resolves
+ * if NATS is away: `status` then says so, and `ready` waits. Without `data` it rejects if no server answers, or catching up makes no progress
+ * for 30 seconds.
  *
  * ```ts
  * const gossip = await join({ servers: "nats://m1", cluster: "shop", data: "/var/lib/shop" })
@@ -113,44 +218,45 @@ const keeping =
  * @category constructors
  * @since 0.2.0
  */
-export const join = async (options: Options): Promise<Gossip> => {
+export const join = async (options: JoinOptions): Promise<Member> => {
   const checked = checkOptions(options)
   if (Result.isFailure(checked)) throw new TypeError(Issue.format(checked.failure.issue, ["options"]))
-  const joined = Deferred.makeUnsafe<GossipNode.Gossip["Service"]>()
-  const handOver = Effect.gen(function* () {
-    const { awake } = yield* Self
-    yield* Deferred.await(awake)
-    yield* Deferred.succeed(joined, yield* GossipNode.Gossip)
-  })
-  const gossip = GossipNode.Gossip.layerNoDeps.pipe(
-    Layer.provide([Peers.layer, Settings.Settings.layer(options.settings, options.profile)])
-  )
-  const node = Node.run(Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(handOver)), gossip)).pipe(
-    Effect.provide(NatsTransport.layer(options)),
-    Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
-    keeping(options),
-    Effect.provide(logger),
-    Effect.provideService(References.MinimumLogLevel, "Warn"),
-    Effect.runFork
-  )
+  const hasJournal = options.data !== undefined
+  const state = Ref.makeUnsafe(State.initial)
+  const services = Effect.all([GossipNode.Gossip, GossipNode.LocalNode])
+  const awake = Deferred.makeUnsafe<Effect.Success<typeof services>>()
+  const node = Effect.runFork(runNode(options, state, Deferred.into(services, awake)))
   /** Waits until the node has ended, and fails if nobody has asked it to. */
   const closed = Effect.flatMap(Fiber.await(node), (exit) =>
     Exit.isFailure(exit) && !Exit.hasInterrupts(exit) ? Effect.failCause(exit.cause) : Effect.void
   )
   const ended = Effect.andThen(closed, Effect.fail(new HasLeft()))
-  /** Runs something as long as the node does. */
+  /** Runs something for as long as the node runs. */
   const run = <A, E>(effect: Effect.Effect<A, E>): Promise<A> =>
     // What a node does for others is interrupted when it ends.
     Effect.catchCauseIf(effect, Cause.hasInterruptsOnly, () => ended).pipe(
       (working) => Effect.raceFirst(ended, working),
       Effect.runPromise
     )
-  const { add, known, learned } = await run(Deferred.await(joined))
+  const close = Effect.gen(function* () {
+    yield* Fiber.interrupt(node)
+    const count = (yield* Ref.get(state)).health?.undelivered ?? 0
+    if (count > 0 && !hasJournal) return yield* new Undelivered({ count })
+  })
+  const [{ add, known, learned }, local] = await run(Deferred.await(awake))
+  await run(catchUp(local, hasJournal).pipe(Effect.provide(logger))).catch(async (error: unknown) => {
+    await Effect.runPromise(Fiber.interrupt(node))
+    throw error
+  })
   return {
     add: (value) => run(isValue(value) ? add(value) : Effect.fail(new GossipNode.InvalidValue({ value }))),
     known: () => run(known),
     learned: () => Stream.toAsyncIterable(Stream.interruptWhen(learned, closed)),
-    close: () => Effect.runPromise(Fiber.interrupt(node)),
+    has: (value) => run(isValue(value) ? local.has(value) : Effect.succeed(false)),
+    members: () => run(Effect.map(local.status, ({ members }) => members)),
+    status: () => run(local.status),
+    ready: () => run(local.ready),
+    close: () => Effect.runPromise(close),
     closed: () => Effect.runPromise(closed)
   }
 }

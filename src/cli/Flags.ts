@@ -166,6 +166,15 @@ export const profile = choice("profile", Settings.profileNames, Node.config.prof
   variable: Settings.profileVariable
 })
 
+/** The profile if a flag or its variable names one. Naming one, even `default`, turns publishing off. */
+export const givenProfile = last(Flag.Literals("profile", Settings.profileNames)).pipe(
+  Flag.map((name): Settings.Profile | undefined => name),
+  orVariable(Config.withDefault(Config.Literals(Settings.profileNames, Settings.profileVariable), undefined)),
+  Flag.withDescription(
+    `Spreads values as this profile does under Maelstrom. Without it and without --fanout, the node publishes each value once to all (${Settings.profileVariable})`
+  )
+)
+
 /** Each setting. */
 export const settings = Record.map(Settings.descriptions, setting)
 
@@ -212,6 +221,33 @@ const durability = choice(
 
 /** Whether and how a node keeps what it learns. Only a node that is a process has these flags. */
 export const kept = { data, durability }
+
+const maxMemoryMeaning = "How many MB of the heap the values may take; beyond that, those of clients are refused"
+
+const maxMemoryMb: NodeFlag<number | undefined> = {
+  flag: "--max-memory-mb",
+  meaning: maxMemoryMeaning,
+  takes: Range.describe(Settings.maxMemoryRange),
+  usual: "a third of the heap",
+  variable: Node.maxMemoryVariable,
+  parser: number("max-memory-mb", Settings.maxMemoryRange).pipe(
+    Flag.map((mb): number | undefined => mb),
+    orVariable(Node.config.maxMemoryMb),
+    Flag.withDescription(`${maxMemoryMeaning} (${Node.maxMemoryVariable}; a third of the heap)`)
+  )
+}
+
+const refuseConfigure: NodeFlag<boolean> = {
+  ...free(
+    "--refuse-configure",
+    "Answers the message configure with an error, so that no client changes the settings",
+    last(Flag.Boolean("refuse-configure")).pipe(orVariable(Node.config.refuseConfigure))
+  ),
+  variable: Node.refuseConfigureVariable
+}
+
+/** What protects a node from its clients. Only a node that is a process has these flags. */
+export const guards = { maxMemoryMb, refuseConfigure }
 
 /** The options of a node: each is its flag's value, else its variable's, else its default. */
 export const node = {

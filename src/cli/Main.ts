@@ -26,7 +26,11 @@ import { simulate } from "./commands/Simulate.ts"
 import { test } from "./commands/Test.ts"
 import * as Threads from "./runs/Threads.ts"
 
-const root = Command.make("maelstrom-gossip", { ...Flags.node, ...Flags.parsers(Flags.kept) }, Data.serve).pipe(
+const root = Command.make(
+  "maelstrom-gossip",
+  { ...Flags.node, ...Flags.parsers({ ...Flags.kept, ...Flags.guards }) },
+  Data.serve
+).pipe(
   Command.withDescription(
     "Gossip broadcast for Maelstrom: a node that forwards values to random peers and brings them to meetings. " +
       "Messages come in on standard input and go out on standard output, one JSON object a line; logs go to standard error."

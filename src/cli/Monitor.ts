@@ -5,15 +5,18 @@
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
+import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
 import * as Predicate from "effect/Predicate"
+import * as Ref from "effect/Ref"
 import * as References from "effect/References"
-import type * as Scope from "effect/Scope"
-import { duplicatesReceived } from "../gossip/known/Learning.ts"
+import { duplicatesReceived } from "../gossip/transitions/Ingest.ts"
+import { PeerMessage } from "../gossip/Messages.ts"
 import * as Monitoring from "../gossip/Monitoring.ts"
 import * as Metrics from "../node/Metrics.ts"
 import { Observer } from "../node/Observer.ts"
-import type { NodeState } from "../node/State.ts"
+import type { Self } from "../node/Self.ts"
+import { NodeState } from "../node/State.ts"
 import * as Process from "./Process.ts"
 
 /** Where a node shows its metrics. */
@@ -24,10 +27,8 @@ export interface Options {
 }
 
 /** What nodes say to each other, and what clients ask and are told. */
-const types = {
-  in: ["gossip", "gossip_sketch", "gossip_repair", "broadcast", "read"],
-  out: ["gossip", "gossip_sketch", "gossip_repair", "broadcast_ok", "read_ok"]
-}
+const amongPeers = Object.keys(PeerMessage.cases)
+const types = { in: [...amongPeers, "broadcast", "read"], out: [...amongPeers, "broadcast_ok", "read_ok"] }
 
 /** Counters that nothing may touch for a while. They are 0 from the start, so that nobody takes one for missing. */
 const untouched = [
@@ -64,7 +65,7 @@ const isCollected = Effect.map(
 )
 
 /** How long a node that ends waits for a collector to take its last metrics. */
-const patience = "300 millis"
+const lastExportTimeout = "300 millis"
 
 /** Shows the metrics of a node until the scope closes. */
 const show = Effect.fnUntraced(function* (options: Options, node: string) {
@@ -75,24 +76,28 @@ const show = Effect.fnUntraced(function* (options: Options, node: string) {
   Monitoring.lateness.valueUnsafe(context)
   const metrics = yield* Metric.MetricRegistry
   const logLevel = yield* References.MinimumLogLevel
+  const state = yield* NodeState
+  const notReady = (): string | undefined => {
+    const { health } = Ref.getUnsafe(state)
+    return health === undefined ? "starting" : health.notCurrent
+  }
   yield* Effect.acquireRelease(
     Effect.tryPromise({
-      try: async () =>
-        (await import("./Exporters.ts")).open({ ...options, node, metrics, logLevel, notReady: () => undefined }),
+      try: async () => (await import("./Exporters.ts")).open({ ...options, node, metrics, logLevel, notReady }),
       catch: (error) => new Process.UsageError({ message: Predicate.isError(error) ? error.message : String(error) })
     }),
-    (close) => Effect.promise(close).pipe(Effect.interruptible, Effect.timeoutOption(patience))
+    (close) => Effect.promise(close).pipe(Effect.interruptible, Effect.timeoutOption(lastExportTimeout))
   )
 })
 
-/** Runs a node that shows its metrics, if anybody wants them. It is given what goes on beside it. */
+/** Runs a node that shows its metrics, if anybody wants them. `run` is given the part that does so. */
 export const monitored = Effect.fnUntraced(function* <E, R>(
   options: Options,
   node: string,
-  run: (beside: Effect.Effect<void, Process.UsageError, NodeState | Scope.Scope>) => Effect.Effect<void, E, R>
+  run: (monitor: Layer.Layer<never, Process.UsageError, NodeState | Self>) => Effect.Effect<void, E, R>
 ) {
-  if (options.port === undefined && !(yield* isCollected)) return yield* run(Effect.void)
+  if (options.port === undefined && !(yield* isCollected)) return yield* run(Layer.empty)
   yield* Effect.flatMap(Effect.context<never>(), (context) =>
-    Effect.provideService(run(show(options, node)), Observer, Monitoring.observe(context))
+    Effect.provideService(run(Layer.effectDiscard(show(options, node))), Observer, Monitoring.observe(context))
   ).pipe(Effect.provideService(Metric.CurrentMetricAttributes, { node }))
 })

@@ -8,7 +8,6 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import type * as LogLevel from "effect/LogLevel"
 import * as Queue from "effect/Queue"
-import type * as Scope from "effect/Scope"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import { type Options, parts, peerChoices } from "../gossip/Parts.ts"
@@ -17,6 +16,7 @@ import * as Status from "../gossip/Status.ts"
 import * as Node from "../node/Node.ts"
 import { NodeState } from "../node/State.ts"
 import type { Transport } from "../node/Transport.ts"
+import * as Range from "../text/Range.ts"
 import * as StdioTransport from "../transport/StdioTransport.ts"
 import * as Process from "./Process.ts"
 import * as Rehearsal from "./Rehearsal.ts"
@@ -26,25 +26,34 @@ export { type Options, parts, peerChoices }
 /** The environment variable that says how a node chooses its peers. */
 export const peersVariable = "MAELSTROM_GOSSIP_PEERS"
 
+/** The environment variable that limits the memory of a node's values. */
+export const maxMemoryVariable = "MAELSTROM_GOSSIP_MAX_MEMORY_MB"
+
+/** The environment variable that makes a node refuse `configure`. */
+export const refuseConfigureVariable = "MAELSTROM_GOSSIP_REFUSE_CONFIGURE"
+
 /** The options as the environment has them, each read from its variable. */
 export const config = {
   settings: Config.all(Settings.config),
   profile: Settings.profileConfig,
-  peers: Config.Literals(peerChoices, peersVariable).pipe(Config.withDefault("all"))
+  peers: Config.Literals(peerChoices, peersVariable).pipe(Config.withDefault("all")),
+  maxMemoryMb: Config.withDefault(Config.schema(Range.fromText(Settings.maxMemoryRange), maxMemoryVariable), undefined),
+  refuseConfigure: Config.withDefault(Config.Boolean(refuseConfigureVariable), false)
 }
 
-const reportSettings = ({ peers, profile, settings }: Options) =>
+const reportSettings = ({ peers, profile, publish, settings }: Options) =>
   Effect.annotateLogs(Effect.logInfo("settings"), {
     profile,
     ...Settings.change(Settings.profiles[profile], settings),
-    peers
+    peers,
+    ...(publish === true ? { spreading: "publish" } : {})
   })
 
 const reportCounters = (level: LogLevel.Severity) =>
   Effect.flatMap(Status.counters, (counters) => Effect.annotateLogs(Effect.logWithLevel(level)("counters"), counters))
 
 /** How often the counters are logged at level debug. Maelstrom kills its nodes, so these never come to the last report. */
-const betweenReports = "5 seconds"
+const reportInterval = "5 seconds"
 
 /** Maelstrom's clients wait for 5 seconds. It reads nothing more of a node that answers one of them later. */
 const latestReply = "4 seconds"
@@ -74,35 +83,29 @@ const greet = Effect.gen(function* () {
 })
 
 /**
- * Runs a node over this transport, with something beside it and further parts. Its log begins with the settings, and ends with the counters.
+ * Runs a node over this transport, with further parts. Its log begins with the settings, and ends with the counters.
  */
-export const operate = Effect.fnUntraced(
-  function* <E, R, E2 = never>(
-    options: Options,
-    transport: Layer.Layer<Transport, E, R>,
-    beside: Effect.Effect<void, E2, NodeState | Scope.Scope> = Effect.void,
-    further: Layer.Layer<never, never, Node.Provided> = Layer.empty
-  ) {
-    yield* reportSettings(options)
-    yield* beside
-    // Immediately: the signal ends a process that does not listen yet.
-    yield* Effect.forkScoped(
-      Stream.runForEach(userSignals, () => reportCounters("Info")),
-      { startImmediately: true }
-    )
-    yield* Effect.forkScoped(Effect.forever(Effect.delay(reportCounters("Debug"), betweenReports)))
-    yield* Effect.addFinalizer(() => reportCounters("Info"))
-    yield* Effect.provide(Node.runIn(yield* NodeState, Layer.merge(parts(options), further)), transport)
-  },
-  Effect.provide(NodeState.layer()),
-  Effect.scoped
-)
+export const operate = Effect.fnUntraced(function* <E, R, E2 = never>(
+  options: Options,
+  transport: Layer.Layer<Transport, E, R>,
+  further: Layer.Layer<never, E2, Node.Provided>
+) {
+  yield* reportSettings(options)
+  // Immediately: the signal ends a process that does not listen yet.
+  yield* Effect.forkScoped(
+    Stream.runForEach(userSignals, () => reportCounters("Info")),
+    { startImmediately: true }
+  )
+  yield* Effect.forkScoped(Effect.forever(Effect.delay(reportCounters("Debug"), reportInterval)))
+  yield* Effect.addFinalizer(() => reportCounters("Info"))
+  yield* Effect.provide(Node.runIn(yield* NodeState, Layer.merge(parts(options), further)), transport)
+}, Effect.scoped)
 
 /** Runs the node on standard input and output. It ends when standard output takes nothing any more. */
 export const serve = Effect.fnUntraced(
   function* (options: Options) {
     yield* greet
-    const node = operate(options, StdioTransport.layer, Effect.void, Rehearsal.layer)
+    const node = operate(options, StdioTransport.layer, Rehearsal.layer).pipe(Effect.provide(NodeState.layer()))
     yield* Effect.provideService(node, Node.LatestReply, latestReply)
   },
   Effect.catchTag("OutputClosed", (error) =>

@@ -3,9 +3,14 @@
  */
 import { hostname } from "node:os"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import { constVoid } from "effect/Function"
+import * as Ref from "effect/Ref"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
+import * as Parts from "../gossip/Parts.ts"
+import { Undelivered } from "../node/Shutdown.ts"
+import { NodeState } from "../node/State.ts"
 import * as NatsTransport from "../transport/NatsTransport.ts"
 import * as Data from "./Data.ts"
 import * as Flags from "./Flags.ts"
@@ -27,9 +32,10 @@ export const described = {
     )
   ),
   ...Flags.kept,
+  ...Flags.guards,
   metricsPort: Flags.free(
     "--metrics-port PORT",
-    "Shows the metrics of the node at http://HOST:PORT/metrics, as Prometheus reads them",
+    "Serves /metrics for Prometheus, /healthz and /readyz at this port",
     Flags.number("metrics-port", { minimum: 1, maximum: 65_535, isInteger: true }).pipe(
       Flag.map((port): number | undefined => port),
       Flag.withDefault(undefined)
@@ -51,22 +57,47 @@ const withoutDebugger = Effect.sync(() => {
   process.on("SIGUSR1", constVoid)
 })
 
+/** A node without a disk that could not hand its writes to a peer has lost them. */
+const failIfUndelivered = Effect.flatMap(Effect.flatMap(NodeState, Ref.get), ({ health }) =>
+  health === undefined || health.undelivered === 0
+    ? Effect.void
+    : Effect.fail(new Process.Failed({ message: new Undelivered({ count: health.undelivered }).message }))
+)
+
 /** The subcommand. */
 export const serve = Command.make(
   "serve",
-  { ...Flags.parsers(described), options: Flags.node },
-  Effect.fnUntraced(function* ({ data, durability, metricsHost, metricsPort, node = hostname(), options, ...nats }) {
+  { ...Flags.parsers(described), options: { ...Flags.node, profile: Flags.givenProfile } },
+  Effect.fnUntraced(function* (flags) {
+    const {
+      cluster,
+      data,
+      durability,
+      maxMemoryMb,
+      metricsHost,
+      metricsPort,
+      node = hostname(),
+      refuseConfigure
+    } = flags
     // As from a variable that is not set. Node would listen on all addresses.
     if (metricsHost === "") {
       return yield* new Process.UsageError({ message: "--metrics-host: is empty; name an address, or leave it out" })
     }
     yield* withoutDebugger
-    const transport = NatsTransport.layer({ ...Nats.connection(nats), cluster: nats.cluster, node })
-    yield* Monitor.monitored({ host: metricsHost, port: metricsPort }, node, (beside) =>
-      Data.keep({ data, durability, cluster: nats.cluster }, Node.operate(options, transport, beside))
+    const options = Parts.ofService({ ...flags.options, maxMemoryMb, refuseConfigure })
+    const transport = NatsTransport.layer({
+      ...Nats.connection(flags),
+      cluster,
+      node,
+      waitForServer: data === undefined
+    })
+    yield* Monitor.monitored({ host: metricsHost, port: metricsPort }, node, (monitor) =>
+      Data.keep({ data, durability, cluster }, Node.operate(options, transport, monitor))
     ).pipe(
       Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
-      Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message })))
+      Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message }))),
+      Effect.onExit((exit) => (data === undefined && Exit.hasInterrupts(exit) ? failIfUndelivered : Effect.void)),
+      Effect.provide(NodeState.layer())
     )
   })
 ).pipe(

@@ -1,8 +1,8 @@
 /**
  * The mission: gossip broadcast as a component, with one pure step on one state.
  *
- * The step matches every input with its transition. Those that spread values are in Forwarding and Meetings. Those that find
- * and repair losses are in AntiEntropy. The small rest is here. The layers at the end make the component part of a node.
+ * This file has what a node does with its clients' requests. How values then spread is in `transitions/`: begin with `gossip` in Fanout. The
+ * layers at the end make the component part of a node.
  *
  * @module
  * @since 0.1.0
@@ -11,134 +11,139 @@ import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as Option from "effect/Option"
+import * as Ref from "effect/Ref"
+import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Component from "../node/Component.ts"
 import * as Output from "../node/Output.ts"
 import type { Registry } from "../node/Registry.ts"
 import type { Self } from "../node/Self.ts"
-import type { NodeState } from "../node/State.ts"
-import { Transport } from "../node/Transport.ts"
-import { print, Printed } from "../protocol/JsonText.ts"
-import { ErrorCode } from "../protocol/Message.ts"
-import { areValues, isComposite, maxDepth, type Value } from "../protocol/Value.ts"
-import * as AntiEntropy from "./repair/AntiEntropy.ts"
-import * as Batches from "./forwarding/Batches.ts"
-import * as Bounded from "./Bounded.ts"
-import * as Forwarding from "./forwarding/Forwarding.ts"
-import * as Learning from "./known/Learning.ts"
-import * as Meetings from "./meetings/Meetings.ts"
-import { type Configure, matchGossip, type Read, reply, Request, Sent } from "./Messages.ts"
+import { NodeState } from "../node/State.ts"
+import { ErrorCode, type NodeId } from "../protocol/Message.ts"
+import { areValues, maxDepth, type Value, Values } from "../protocol/Value.ts"
+import * as Admission from "./Admission.ts"
+import { asGSet, GSet, heapBytesOf } from "./data/GSet.ts"
+import * as Packed from "./data/Packed.ts"
+import * as Unconfirmed from "./data/Unconfirmed.ts"
+import * as LocalNode from "./LocalNode.ts"
+import { type Configure, reply, Request, Sent } from "./Messages.ts"
+import * as Options from "./Options.ts"
 import { Peers, type Selection } from "./Peers.ts"
+import * as Reads from "./Reads.ts"
 import * as Settings from "./Settings.ts"
-import {
-  componentName,
-  initial,
-  kept,
-  recover,
-  type State,
-  type Step,
-  type Transition,
-  update,
-  violations
-} from "./State.ts"
+import * as State from "./State.ts"
 import * as Status from "./Status.ts"
-import * as Store from "./known/Store.ts"
+import * as Fanout from "./transitions/Fanout.ts"
+import * as Protocol from "./transitions/Protocol.ts"
 
-/** `gossip_stats`: the counters. */
-const gossipStats = (state: State): Step => {
+export { LocalNode, type Status } from "./LocalNode.ts"
+
+type State = State.State
+type Step = State.Step
+
+// The same body every time, so that it is encoded and printed once.
+const broadcastOk = [reply({ type: "broadcast_ok" })]
+
+/** `broadcast`: a new value is stored and spread; a known one is only acknowledged. */
+const onBroadcast = (state: State, value: Value, from: NodeId, env: Component.Env): Step => {
+  // What the node's own parts add gets no reply, so `add` has asked for admission itself.
+  const refusal = from === env.self ? undefined : refusalOf(state, value)
+  if (refusal !== undefined) return [state, [reply({ type: "error", ...refusal })]]
+  // A peer may forward by `broadcast`. It is no client, so this is no operation to count.
+  const isPeer = from !== env.self && env.nodes.includes(from)
+  const [next, outputs] = isPeer
+    ? Fanout.originate(state, [value], from, env)
+    : Protocol.write(State.countWrite(state), [value], env)
+  return [next, outputs.length === 0 ? broadcastOk : [...outputs, ...broadcastOk]]
+}
+
+/** A known value takes no more room, so it is acknowledged even at the limit. */
+const refusalOf = (state: State, value: Value): Admission.Refusal | undefined => {
+  const packed = Packed.pack(value)
+  const refusal = Admission.refusalOf(state, value, packed, heapBytesOf(packed))
+  return refusal?.code === ErrorCode.abort && asGSet(state.store).has(value) ? undefined : refusal
+}
+
+const onStats = (state: State): Step => {
   const { broadcasts, gossipSent } = state.statistics
-  return [
-    state,
-    [
-      reply({
-        type: "gossip_stats_ok",
-        broadcasts_received: broadcasts,
-        gossip_messages_sent: gossipSent,
-        messages_per_op: broadcasts === 0 ? 0 : gossipSent / broadcasts,
-        unique_messages: state.store.size
-      })
-    ]
-  ]
+  const stats = reply({
+    type: "gossip_stats_ok",
+    broadcasts_received: broadcasts,
+    gossip_messages_sent: gossipSent,
+    messages_per_op: broadcasts === 0 ? 0 : gossipSent / broadcasts,
+    unique_messages: state.store.size
+  })
+  return [state, [stats]]
 }
 
-/** `configure`: the settings given replace those of the profile that is given, or else those that hold. */
-const configure =
-  ({ profile, ...changes }: typeof Configure.Type): Transition =>
-  (state, { from }, env) => {
-    const settings = Settings.change(profile === undefined ? state.settings : Settings.profiles[profile], changes)
-    const next = Meetings.configured(update(state, { settings }), env)
-    const changed = Settings.names.filter((name) => settings[name] !== state.settings[name])
-    const note = Output.note(
-      `settings changed by ${from}: ${changed.map((name) => `${name} ${settings[name]}`).join(", ")}`
-    )
-    return [
-      update(next, { repair: Learning.quickened(next) }),
-      [reply({ type: "configure_ok" }), ...(changed.length === 0 ? [] : [note])]
-    ]
+/** `configure`: the settings given replace those of the profile that is given, or else the present ones. */
+const onConfigure = (
+  state: State,
+  { profile, ...changes }: typeof Configure.Type,
+  from: NodeId,
+  env: Component.Env
+): Step => {
+  if (!state.options.isConfigurable) {
+    const text = "configure: this node was started with --refuse-configure; restart it with other settings instead"
+    return [state, [reply({ type: "error", code: ErrorCode.notSupported, text })]]
   }
-
-/** Who all nodes are has changed: this node looks at once whether somebody knows what it has missed. */
-const members = (before: State, env: Component.Env): Step => {
-  const state = Meetings.configured(Meetings.at(before, env), env)
-  return [AntiEntropy.hurried(update(state, { selection: state.selection.withMembers?.(env) ?? state.selection })), []]
+  const settings = Settings.change(profile === undefined ? state.settings : Settings.profiles[profile], changes)
+  // As at the start, a profile or a fanout asks for gossip among random peers.
+  const publishes = state.options.publishes && profile === undefined && changes.fanout === undefined
+  const next = Protocol.reconfigure(state, settings, publishes, env)
+  const changed = [
+    ...Settings.names.flatMap((name) => (settings[name] === state.settings[name] ? [] : [`${name} ${settings[name]}`])),
+    ...(State.publishAddress(next) === State.publishAddress(state) ? [] : ["spreading fanout"])
+  ]
+  const note = Output.note(`settings changed by ${from}: ${changed.join(", ")}`, "Info")
+  return [next, [reply({ type: "configure_ok" }), ...(changed.length === 0 ? [] : [note])]]
 }
 
-/** `read`: all values, or as many of those after a place as fit into a message. */
-const read = ({ settings, store }: State, { after, limit }: typeof Read.Type) => {
-  if (after === undefined && limit === undefined) return reply({ type: "read_ok", messages: Store.printed(store) })
-  const from = Math.min(after ?? 0, store.size)
-  const wanted = Store.slice(store, from, from + Math.min(limit ?? Infinity, settings.message_values))
-  const [values = []] = Batches.deal(wanted, settings)
-  return reply({ type: "read_ok", messages: new Printed(() => print(values)), next: from + values.length })
-}
+type Transition = State.Transition
+
+const fromPeer =
+  (message: Protocol.PeerMessage): Transition =>
+  (state, { from }, env) =>
+    Protocol.onMessage(state, message, from, env)
 
 /** What a node does with each message. */
 const transition = Request.match({
-  broadcast: Forwarding.broadcast,
+  broadcast:
+    ({ message }): Transition =>
+    (state, { from }, env) =>
+      onBroadcast(state, message, from, env),
   read:
     (message): Transition =>
-    (state) => [state, [read(state, message)]],
+    (state, received, env) =>
+      Reads.onRead(state, message, received, env),
   topology:
     ({ topology }): Transition =>
     (state, _, env) => [
-      update(state, { selection: state.selection.withTopology(topology, env) }),
+      State.update(state, { selection: state.selection.withTopology(topology, env) }),
       [reply({ type: "topology_ok" })]
     ],
-  gossip: matchGossip({
-    forward:
-      (message): Transition =>
-      (state, { from }, env) =>
-        Forwarding.relay(AntiEntropy.heard(state), message, from, env),
-    arrival: Meetings.arrival,
-    list: Meetings.list,
-    compare:
-      (message): Transition =>
-      (state, { from }) =>
-        AntiEntropy.compared(AntiEntropy.heard(Meetings.sentAt(state, message.confirmed.up_to)), message, from)
-  }),
-  gossip_sketch: AntiEntropy.sketch,
-  gossip_repair: AntiEntropy.repair,
-  gossip_stats: (): Transition => gossipStats,
-  configure
+  gossip_stats: (): Transition => onStats,
+  configure:
+    (message): Transition =>
+    (state, { from }, env) =>
+      onConfigure(state, message, from, env),
+  gossip: fromPeer,
+  gossip_ack: fromPeer,
+  gossip_offer: fromPeer,
+  gossip_pull: fromPeer,
+  gossip_page: fromPeer,
+  gossip_sketch: fromPeer,
+  gossip_repair: fromPeer
 })
 
-/** Time has passed: what meetings and comparisons are due. */
-const tick = (state: State, env: Component.Env): Step => {
-  const [met, outputs] = Meetings.pass(state, env)
-  const [next, comparisons] = AntiEntropy.pass(met, env)
-  return [next, [...outputs, ...comparisons]]
-}
-
-/** What an input leads to, but for forwarding what is new. */
 const handle = (state: State, input: Component.Input<Request>, env: Component.Env): Step => {
   switch (input._tag) {
     case "Received":
       return transition(input.message)(state, input, env)
     case "Tick":
-      return tick(state, env)
+      return Protocol.onTick(state, env)
     case "Ended":
-      return Meetings.lastWords(state, env)
+      return State.andThen(Protocol.onEnd(state, env), (next) => Reads.answerDue(next, Infinity))
   }
 }
 
@@ -149,36 +154,65 @@ const handle = (state: State, input: Component.Input<Request>, env: Component.En
  * @since 0.1.0
  */
 export const step = (before: State, input: Component.Input<Request>, env: Component.Env): Step => {
-  const [state, outputs] = handle(Meetings.at(before, env), input, env)
-  // More values have come together with these. All of them are forwarded together.
-  if (state.unforwarded.length === 0 || env.more === true) return [state, outputs]
-  const [next, forwards] = Forwarding.forward(state, env)
-  return [next, [...forwards, ...outputs]]
+  const stepped = Protocol.step(before, env, (state) => handle(state, input, env))
+  if (stepped[0].readers.length === 0 || env.more === true) return stepped
+  return State.andThen(stepped, (state) => Reads.answerDue(state, env.now))
 }
 
 /**
- * When a node wants its next tick, in ms of `env.now`: for a meeting, for the list of one that it hosts, or for a comparison; or at
- * once for what is still to be forwarded. `awake` is when it handled its first message.
+ * When a node wants its next tick, in ms of `env.now`: for a meeting, a comparison, a batch or a timeout. `awake` is when it handled its first
+ * message.
  *
  * @category transitions
  * @since 0.1.0
  */
 export const due = (state: State, awake: number): number | undefined => {
-  const { clock, meetings, repair, settings, unforwarded } = state
-  if (unforwarded.length > 0) return clock.time - clock.ahead
-  const { due: meeting = Infinity, hosting } = meetings
-  const list = hosting === undefined ? Infinity : hosting.begin + hosting.wait
-  const comparison =
-    settings.repair_interval_ms === 0
-      ? Infinity
-      : (repair.pace?.due ?? awake + clock.ahead + Learning.comparisonInterval(state))
-  const next = Math.min(meeting, list, comparison)
-  return next === Infinity ? undefined : Math.ceil(next - clock.ahead)
+  const dueMs = Math.min(Protocol.dueMs(state, awake), Reads.dueMs(state))
+  return dueMs === Infinity ? undefined : dueMs
 }
 
+/** The record of the journal: values that a node has learned. */
+const decodeAdd = Schema.decodeUnknownSync(Schema.Struct({ kind: Schema.tag("add"), values: Values }))
+
+const kept: Component.Kept<State> = {
+  added: ({ store: before }, { clock, store }) =>
+    store === before ? [] : [{ kind: "add", at: clock.timeMs, values: asGSet(store).slice(before.size) }],
+  // What was stored opens whole, whatever the limit is now.
+  restore: (state, record) =>
+    State.update(state, { store: state.store.merge(decodeAdd(record).values, Infinity).replica }),
+  without: ({ options, selection, settings }) => State.initial(GSet.empty, settings, selection, options)
+}
+
+const violations = (before: State, after: State): ReadonlyArray<string> => {
+  const set = asGSet(after.store)
+  const broken = set === before.store ? [] : set.violations(asGSet(before.store))
+  if (broken.length > 0) return broken
+  const unconfirmed = after.unconfirmed === before.unconfirmed ? [] : Unconfirmed.facts(after.unconfirmed)
+  const unknown = unconfirmed.filter(({ hash }) => !set.hasHash(hash)).length
+  return unknown > 0 ? [`${unknown} unconfirmed values are not known`] : State.violations(before, after)
+}
+
+const componentWith = (
+  settings: Settings.SettingsShape,
+  selection: Selection,
+  options: State.Options
+): Component.Component<State, Request, Sent> => ({
+  name: Status.componentName,
+  requests: Request,
+  sends: Sent,
+  initial: State.initial(GSet.empty, settings, selection, options),
+  step,
+  due,
+  recover: (state) => State.recover(state, selection),
+  members: Protocol.onMembers,
+  drain: Protocol.onDrain,
+  health: Protocol.health,
+  kept,
+  violations
+})
+
 /**
- * Gossip broadcast with these settings to begin with, among the peers that this selection chooses. No message has more than
- * `maxBytes`.
+ * Gossip broadcast with these initial settings, among the peers that this selection chooses. No message has more than `maxBytes`.
  *
  * @category constructors
  * @since 0.1.0
@@ -187,21 +221,11 @@ export const component = (
   settings: Settings.SettingsShape,
   selection: Selection,
   maxBytes: number = Infinity
-): Component.Component<State, Request, Sent> => ({
-  name: componentName,
-  requests: Request,
-  sends: Sent,
-  initial: initial(Bounded.settings(settings, maxBytes), selection),
-  step: maxBytes === Infinity ? step : Bounded.step(step, maxBytes),
-  due,
-  recover: (state) => recover(state, selection),
-  members,
-  kept,
-  violations
-})
+): Component.Component<State, Request, Sent> =>
+  componentWith(settings, selection, { ...State.defaultOptions, maxMessageBytes: maxBytes })
 
 /**
- * A value that no message can carry unaltered, such as NaN, or that is too large for the transport. It is not stored.
+ * A value that no message can carry unaltered, such as NaN, that is too large for the transport, or that the node has no room for. It is not stored.
  *
  * @category errors
  * @since 0.1.0
@@ -266,40 +290,60 @@ export class Gossip extends Context.Service<
      * is awake, so a layer must not wait for it while it is built.
      */
     readonly add: (value: Value) => Effect.Effect<void, InvalidValue>
-    /** All values known, oldest first. */
+    /** Copies of all values known, oldest first. */
     readonly known: Effect.Effect<ReadonlyArray<Value>>
-    /** All values known, oldest first, then each value as the node learns it; each value once. It never ends. */
+    /** Copies of all values known, oldest first, then each value as the node learns it; each value once. It never ends. */
     readonly learned: Stream.Stream<Value>
   }
 >()("maelstrom-gossip/gossip/Gossip") {
   /** Adds gossip broadcast to a node, with the settings and the peers of these services. */
-  static readonly layerNoDeps: Layer.Layer<Gossip, never, NodeState | Registry | Self | Peers | Settings.Settings> =
-    Layer.unwrap(
-      Effect.gen(function* () {
-        const settings = yield* Settings.Settings
-        const transport = yield* Effect.serviceOption(Transport)
-        const maxBytes = Option.getOrUndefined(transport)?.maxBytes ?? Infinity
-        const { changes, state, tell } = yield* Component.register(component(settings, yield* Peers, maxBytes))
-        const gossip = Gossip.of({
-          add: Effect.fnUntraced(function* (value) {
-            if (!areValues([value])) return yield* new InvalidValue({ value })
-            if (!Bounded.fits(value, maxBytes)) {
-              return yield* new InvalidValue({ value, reason: Bounded.tooLarge(maxBytes) })
-            }
-            // The caller may change what it has handed over. `structuredClone` would refuse a proxy.
-            yield* tell({ type: "broadcast", message: isComposite(value) ? JSON.parse(print(value)) : value })
-          }),
-          known: Effect.map(state, ({ store }) => Store.slice(store)),
-          learned: Stream.mapAccum(
-            changes,
+  static readonly layerNoDeps: Layer.Layer<
+    Gossip | LocalNode.LocalNode,
+    never,
+    NodeState | Registry | Self | Peers | Settings.Settings
+  > = Layer.unwrap(
+    Effect.gen(function* () {
+      const made = componentWith(yield* Settings.Settings, yield* Peers, yield* Options.read)
+      const { changes, state, tell } = yield* Component.register(made)
+      const node = yield* NodeState
+      const gossip = Gossip.of({
+        add: Effect.fnUntraced(function* (value) {
+          if (!areValues([value])) return yield* new InvalidValue({ value })
+          // The caller may change what it has handed over. `structuredClone` would refuse a proxy.
+          const message = Packed.unpack(Packed.pack(value))
+          const refusal = refusalOf(Status.stateIn(yield* Ref.get(node)) ?? made.initial, message)
+          if (refusal !== undefined) return yield* new InvalidValue({ value, reason: refusal.text })
+          yield* tell({ type: "broadcast", message })
+        }),
+        known: Effect.flatMap(state, ({ store }) => Stream.runCollect(copies(asGSet(store), 0))),
+        learned: changes.pipe(
+          Stream.mapAccum(
             () => 0,
-            (from, { store }) => [store.size, Store.slice(store, from)]
-          )
-        })
-        return Layer.merge(Layer.succeed(Gossip, gossip), Status.layer(state))
+            (from, { store }) => [store.size, from < store.size ? [copies(asGSet(store), from)] : []]
+          ),
+          Stream.flatten()
+        )
       })
-    )
+      return Layer.mergeAll(Layer.succeed(Gossip, gossip), LocalNode.layer(state), Status.layer(state))
+    })
+  )
 
-  /** Adds gossip broadcast to a node, with everybody as peers and the default settings. */
-  static readonly layer = this.layerNoDeps.pipe(Layer.provide([Peers.layer, Settings.Settings.layer()]))
+  /**
+   * Adds gossip broadcast to a node, with everybody as peers and the default settings. Where the transport can reach all nodes with one message,
+   * it publishes.
+   */
+  static readonly layer = this.layerNoDeps.pipe(
+    Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])
+  )
+}
+
+/** How many values are copied before other fibers get their turn. */
+const copiesPerChunk = 8192
+
+/** Copies of the values of a set from an index on. */
+const copies = (set: GSet, from: number): Stream.Stream<Value> => {
+  const chunk = Stream.suspend(() => Stream.fromArray(set.slice(from, from + copiesPerChunk)))
+  const next = from + copiesPerChunk
+  if (next >= set.size) return chunk
+  return Stream.concat(chunk, Stream.unwrap(Effect.map(Effect.yieldNow, () => copies(set, next))))
 }

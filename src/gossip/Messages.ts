@@ -1,9 +1,8 @@
 /**
  * The messages of a gossiping node: what it handles, {@link Request}, and what it sends, {@link Sent}.
  *
- * Peers say four things with a `gossip` and two with a `gossip_sketch`. The wire tells them apart by the fields that are
- * there. Here these are variants of one member of the union, told apart by `kind`. Whoever knows no more of a `gossip` than
- * its `messages` learns all values.
+ * A `gossip` has four variants and a `gossip_sketch` two. On the wire they differ in which fields are present; here they are
+ * tagged by `kind`. A peer that reads nothing of a `gossip` but its `messages` still learns all values.
  */
 import * as Schema from "effect/Schema"
 import * as SchemaTransformation from "effect/SchemaTransformation"
@@ -13,51 +12,58 @@ import { BroadcastOk, Broadcast, Topology, TopologyOk } from "../protocol/Broadc
 import { Printed } from "../protocol/JsonText.ts"
 import * as Message from "../protocol/Message.ts"
 import { Value, Values } from "../protocol/Value.ts"
-import * as MeetingClock from "./meetings/MeetingClock.ts"
+import * as HashTrie from "./data/HashTrie.ts"
+import * as MeetingClock from "./data/MeetingClock.ts"
+import * as Pages from "./data/Pages.ts"
 import * as Settings from "./Settings.ts"
 
-/** A digest: how many values are in a set, and the sum of their hashes; see Digest. */
+/** The number of values in a set, and the sum of their hashes. */
 export const Digest = Schema.Struct({ count: Schema.Int, sum: Schema.Int })
 
 /** A time in ms since the epoch, by the meeting clock. */
-const Time = Schema.Finite.check(Schema.isBetween({ minimum: -MeetingClock.horizon, maximum: MeetingClock.horizon }))
+const Time = Schema.Finite.check(
+  Schema.isBetween({ minimum: -MeetingClock.horizonMs, maximum: MeetingClock.horizonMs })
+)
 
 /** How many ms one time is after another; negative if it is before. */
 const Difference = Schema.Finite.check(
-  Schema.isBetween({ minimum: -2 * MeetingClock.horizon, maximum: 2 * MeetingClock.horizon })
+  Schema.isBetween({ minimum: -2 * MeetingClock.horizonMs, maximum: 2 * MeetingClock.horizonMs })
 )
 
 /** How many ms something takes. */
-const Millis = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 * MeetingClock.horizon }))
+const Millis = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 * MeetingClock.horizonMs }))
 
 /** What was confirmed at the sender up to a time. */
 const Confirmed = Schema.Struct({ up_to: Time, ...Digest.fields })
 
-/** New values, to be stored and forwarded. A peer written by others says no more than the values. */
+/** Asks one receiver for a `gossip_ack` once it has stored the values. */
+const AckRequest = Schema.Struct({ id: Schema.Int, by: Schema.String })
+
+/** What all variants with values have. */
+const carrying = { type: Schema.tag("gossip"), values: Values, ack: Schema.optional(AckRequest) }
+
+/** New values, to be stored and forwarded. Third-party peers send nothing but the values. */
 const Forward = Schema.Struct({
-  type: Schema.tag("gossip"),
+  ...carrying,
   kind: Schema.tag("forward"),
-  values: Values,
   /** When their meeting begins, from which on they are only stored; undefined if forwarding does not end. */
   until: Schema.optional(Time)
 })
 
 /** Values that the sender brings to a meeting. The receiver is its host. */
 const Arrival = Schema.Struct({
-  type: Schema.tag("gossip"),
+  ...carrying,
   kind: Schema.tag("arrival"),
-  values: Values,
   /** When the meeting begins. */
   meeting: Time,
-  /** If somebody came too late to the last meeting that the sender hosted: how long it should have waited, in ms. */
+  /** If a guest missed the last list that the sender sent as a host: how long the sender should have waited, in ms. */
   needed: Schema.optional(Millis)
 })
 
-/** The values of a meeting, from its host. */
+/** Values that all nodes are sent: those of a meeting, from its host, or a node's own in a publish. */
 const List = Schema.Struct({
-  type: Schema.tag("gossip"),
+  ...carrying,
   kind: Schema.tag("list"),
-  values: Values,
   /** When the meeting begins. */
   meeting: Time,
   /** How long the host waited, in ms. */
@@ -65,27 +71,28 @@ const List = Schema.Struct({
   /** How long it should have waited, in ms; undefined if it cannot tell. */
   needed: Schema.optional(Millis),
   /**
-   * What was confirmed at the host so many ms before the meeting began. Undefined where repair is off, and in all but the last
+   * What was confirmed at the host `ago` ms before the meeting began. Undefined where repair is off, and in all but the last
    * message of a meeting.
    */
   earlier: Schema.optional(Schema.Struct({ ago: Difference, ...Digest.fields }))
 })
 
-/** Asks whether the receiver knows the same. */
+/** The sender's digest. An equal one is not answered. */
 const Compare = Schema.Struct({ type: Schema.tag("gossip"), kind: Schema.tag("compare"), confirmed: Confirmed })
 
 const GossipVariant = Schema.Union([Forward, Arrival, List, Compare]).pipe(Schema.toTaggedUnion("kind"))
 
 const GossipBody = Message.body("gossip", {
   messages: Schema.optionalKey(Values),
-  /** A single value, from peers written by others. */
+  /** A single value, from third-party peers. */
   message: Schema.optionalKey(Value),
   until: Schema.optionalKey(Time),
   meeting: Schema.optionalKey(Time),
   wait: Schema.optionalKey(Millis),
   needed: Schema.optionalKey(Millis),
   confirmed: Schema.optionalKey(Confirmed),
-  /** The first of three fields that are `earlier` in a list. Most messages have them, so they have no braces. */
+  ack: Schema.optionalKey(AckRequest),
+  /** The first of three fields that are `earlier` in a list. They are inlined to save bytes, because most messages have them. */
   ago: Schema.optionalKey(Difference),
   ...Struct.map(Digest.fields, Schema.optionalKey)
 }).check(
@@ -96,40 +103,45 @@ const GossipBody = Message.body("gossip", {
   )
 )
 
+const ackField = (ack: typeof AckRequest.Type | undefined) => (ack === undefined ? {} : { ack })
+
 const decodeGossip = (body: typeof GossipBody.Type): typeof GossipVariant.Type => {
-  const { ago, confirmed, count, meeting, message, messages = [], needed, sum, until, wait } = body
+  const { ack, ago, confirmed, count, meeting, message, messages = [], needed, sum, until, wait } = body
   const values = message === undefined ? messages : [...messages, message]
   if (meeting !== undefined) {
-    if (wait === undefined) return { type: "gossip", kind: "arrival", values, meeting, needed }
+    if (wait === undefined) return { type: "gossip", kind: "arrival", values, meeting, needed, ...ackField(ack) }
     const earlier = ago === undefined || count === undefined || sum === undefined ? undefined : { ago, count, sum }
-    return { type: "gossip", kind: "list", values, meeting, wait, needed, earlier }
+    return { type: "gossip", kind: "list", values, meeting, wait, needed, earlier, ...ackField(ack) }
   }
   return confirmed !== undefined && values.length === 0
     ? { type: "gossip", kind: "compare", confirmed }
-    : { type: "gossip", kind: "forward", values, ...(until === undefined ? {} : { until }) }
+    : { type: "gossip", kind: "forward", values, ...(until === undefined ? {} : { until }), ...ackField(ack) }
 }
 
 type GossipOnWire = typeof GossipBody.Type
 
 const encodeGossip = GossipVariant.match({
-  forward: ({ type, until, values }): GossipOnWire => ({
+  forward: ({ ack, type, until, values }): GossipOnWire => ({
     type,
     messages: values,
-    ...(until === undefined ? {} : { until })
+    ...(until === undefined ? {} : { until }),
+    ...ackField(ack)
   }),
-  arrival: ({ meeting, needed, type, values }): GossipOnWire => ({
+  arrival: ({ ack, meeting, needed, type, values }): GossipOnWire => ({
     type,
     messages: values,
     meeting,
-    ...(needed === undefined ? {} : { needed })
+    ...(needed === undefined ? {} : { needed }),
+    ...ackField(ack)
   }),
-  list: ({ earlier, meeting, needed, type, values, wait }): GossipOnWire => ({
+  list: ({ ack, earlier, meeting, needed, type, values, wait }): GossipOnWire => ({
     type,
     messages: values,
     meeting,
     wait,
     ...(needed === undefined ? {} : { needed }),
-    ...earlier
+    ...earlier,
+    ...ackField(ack)
   }),
   compare: ({ confirmed, type }): GossipOnWire => ({ type, messages: [], confirmed })
 })
@@ -158,14 +170,18 @@ export type Compare = typeof Compare.Type
 /** Handles a `gossip` by its kind. */
 export const matchGossip = GossipVariant.match
 
-/** A summary is about the values whose hash leaves the remainder `part` when divided by `parts`. */
+/** A summary covers the hashes with the remainder `part` modulo `parts`. */
 const ofPart = {
   part: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
   parts: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 }
 
-/** The sender's own digest, if the summary answers the digest of a host; undefined if it answers anybody else's. */
-const asOf = { confirmed: Schema.optional(Confirmed) }
+const ofSender = {
+  /** The sender's own digest, if the summary answers the digest in a host's list. */
+  confirmed: Schema.optional(Confirmed),
+  /** Whether the sender speaks `gossip_pull`, as nodes do from 0.3.0 on. */
+  pulls: Schema.optional(Schema.Boolean)
+}
 
 const Cells = Schema.Array(Schema.Int).check(
   Schema.makeFilter(
@@ -175,12 +191,12 @@ const Cells = Schema.Array(Schema.Int).check(
 
 const Hashes = Schema.Array(Schema.Int)
 
-/** A summary by an invertible sketch; see Sketch. */
+/** A summary as an IBLT. */
 const Sketched = Schema.Struct({
   type: Schema.tag("gossip_sketch"),
   kind: Schema.tag("sketch"),
   ...ofPart,
-  ...asOf,
+  ...ofSender,
   cells: Cells
 })
 
@@ -189,7 +205,7 @@ const Listed = Schema.Struct({
   type: Schema.tag("gossip_sketch"),
   kind: Schema.tag("hashes"),
   ...ofPart,
-  ...asOf,
+  ...ofSender,
   hashes: Hashes
 })
 
@@ -198,6 +214,7 @@ const SummaryVariant = Schema.Union([Sketched, Listed]).pipe(Schema.toTaggedUnio
 const SummaryBody = Message.body("gossip_sketch", {
   ...ofPart,
   confirmed: Schema.optionalKey(Confirmed),
+  pulls: Schema.optionalKey(Schema.Boolean),
   cells: Schema.optionalKey(Cells),
   hashes: Schema.optionalKey(Hashes)
 }).check(
@@ -212,25 +229,72 @@ export const GossipSketch = SummaryBody.pipe(
   Schema.decodeTo(
     Schema.toType(SummaryVariant),
     SchemaTransformation.transform({
-      decode: ({ cells, confirmed, hashes = [], part, parts, type }): typeof SummaryVariant.Type =>
-        cells === undefined
-          ? { type, kind: "hashes", part, parts, confirmed, hashes }
-          : { type, kind: "sketch", part, parts, confirmed, cells },
-      encode: SummaryVariant.match({
-        sketch: ({ cells, confirmed, part, parts, type }) =>
-          confirmed === undefined ? { type, part, parts, cells } : { type, part, parts, confirmed, cells },
-        hashes: ({ confirmed, hashes, part, parts, type }) =>
-          confirmed === undefined ? { type, part, parts, hashes } : { type, part, parts, confirmed, hashes }
-      })
+      decode: ({ cells, confirmed, hashes = [], part, parts, pulls, type }): typeof SummaryVariant.Type => {
+        const head = { type, part, parts, confirmed, ...(pulls === undefined ? {} : { pulls }) }
+        return cells === undefined ? { ...head, kind: "hashes", hashes } : { ...head, kind: "sketch", cells }
+      },
+      encode: (summary): typeof SummaryBody.Type => {
+        const { confirmed, part, parts, pulls, type } = summary
+        return {
+          type,
+          part,
+          parts,
+          ...(confirmed === undefined ? {} : { confirmed }),
+          ...(pulls === undefined ? {} : { pulls }),
+          ...(summary.kind === "sketch" ? { cells: summary.cells } : { hashes: summary.hashes })
+        }
+      }
     })
   )
 )
 
-/** Handles a `gossip_sketch` by its kind. */
-export const matchSummary = SummaryVariant.match
-
 /** Values that the receiver lacks, and the hashes of values that the sender wants from it. */
 export const GossipRepair = Message.body("gossip_repair", { messages: Values, want: Schema.Array(Schema.Int) })
+
+const Bucket = Schema.Int.check(Schema.makeFilter((number) => HashTrie.isBucket(number) || "must name a bucket"))
+
+/** Asks for the next page of a pull. */
+export const GossipPull = Message.body("gossip_pull", {
+  id: Schema.Int,
+  /** Buckets, each with count and sum of the sender's digest. */
+  buckets: Schema.Array(Schema.Tuple([Bucket, Schema.Natural, Schema.Natural])).check(
+    Schema.isMaxLength(Pages.maxBuckets)
+  ),
+  /** Asks for the receiver's digest as of this time, too. */
+  up_to: Schema.optionalKey(Time)
+})
+
+const Split = Schema.Array(Schema.Int).check(
+  Schema.makeFilter(
+    ([bucket = 0, ...numbers]) =>
+      (HashTrie.isBucket(bucket) && numbers.length === 2 * HashTrie.arity) || "must be a bucket and 16 digests"
+  )
+)
+
+/** The answer to the `gossip_pull` with this id. */
+export const GossipPage = Message.body("gossip_page", {
+  id: Schema.Int,
+  /** How many of the buckets that were asked for it covers. */
+  covered: Schema.Natural,
+  messages: Values,
+  splits: Schema.Array(Split),
+  /** The digest of all that the sender has now. */
+  digest: Digest,
+  /** Whether the sender has caught up with its cluster. */
+  current: Schema.Boolean,
+  confirmed: Schema.optionalKey(Confirmed)
+})
+
+/** Invites the receiver to pull: the sender has values that it may lack. */
+export const GossipOffer = Message.body("gossip_offer", {
+  /** The time as of which their digests differed. */
+  up_to: Schema.optionalKey(Time),
+  /** Asks for a `gossip_ack` with this id once the pull is complete. */
+  ack: Schema.optionalKey(Schema.Int)
+})
+
+/** The sender has stored the values of the `gossip`, or all those of the `gossip_offer`, that asked for this id. */
+export const GossipAck = Message.body("gossip_ack", { id: Schema.Int })
 
 /** Asks a node for its counters. */
 export const GossipStats = Message.body("gossip_stats", {})
@@ -252,7 +316,7 @@ const configurable = {
   ...Settings.fields
 }
 
-/** Changes settings of a running node. Without a profile, those left out stay. */
+/** Changes settings of a running node. Without a profile, the others stay. */
 export const Configure = Message.body("configure", Struct.map(configurable, Schema.optionalKey)).check(
   Schema.makeFilter(
     (configure) =>
@@ -265,31 +329,34 @@ export const Configure = Message.body("configure", Struct.map(configurable, Sche
 /** Says that the new settings hold from now on. */
 export const ConfigureOk = Message.body("configure_ok", {})
 
-/** Asks for every value known, or for a part of them if `after` or `limit` is there. */
+/** The longest that a `read` may wait for a value. */
+const maxWaitMs = 60_000
+
+/** Asks for every value known, or for a page of them if one of the fields is there. */
 export const Read = Message.body("read", {
-  /** How many of the values, oldest first, are left out. */
+  /** How many of the values, oldest first, are skipped. */
   after: Schema.optionalKey(Schema.Natural),
   /** How many values are wanted at most. */
-  limit: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)))
+  limit: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
+  /** Makes it a long poll: if there is no value after `after`, the answer waits this long for one. */
+  wait_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxWaitMs })))
 })
 /** The answer to `read`: values, printed by the store. */
 export const ReadOk = Message.body("read_ok", {
   messages: Schema.instanceOf(Printed),
-  /** The `after` that asks for what follows. Only where a part was asked for. */
+  /** The `after` that asks for what follows. Only where a page was asked for. */
   next: Schema.optionalKey(Schema.Int)
 })
 
+const amongPeers = [Gossip, GossipSketch, GossipRepair, GossipPull, GossipPage, GossipOffer, GossipAck] as const
+
+/** The messages that nodes exchange among themselves. */
+export const PeerMessage = Message.union(...amongPeers)
+/** A message from one node to another. */
+export type PeerMessage = typeof PeerMessage.Type
+
 /** Every message that a gossiping node handles. */
-export const Request = Message.union(
-  Topology,
-  Broadcast,
-  Read,
-  Gossip,
-  GossipSketch,
-  GossipRepair,
-  GossipStats,
-  Configure
-)
+export const Request = Message.union(Topology, Broadcast, Read, GossipStats, Configure, ...amongPeers)
 /** A message that a gossiping node handles. */
 export type Request = typeof Request.Type
 
@@ -298,12 +365,10 @@ export const Sent = Message.union(
   TopologyOk,
   BroadcastOk,
   ReadOk,
-  Gossip,
-  GossipSketch,
-  GossipRepair,
   GossipStatsOk,
   ConfigureOk,
-  Message.ErrorReply
+  Message.ErrorReply,
+  ...amongPeers
 )
 /** A body that a gossiping node sends. */
 export type Sent = typeof Sent.Type

@@ -1,72 +1,48 @@
 /**
- * Figures of a gossiping node for those who watch it while it runs, as Effect metrics.
+ * The metrics of a gossiping node.
  *
- * Most of them are read off the node's state when somebody looks. The others are told by how its state has changed, so that the
- * steps themselves need not count.
+ * Most are read from the node's state at each scrape. The others are derived from how a step has changed it, so that the steps themselves
+ * need not count.
  */
 import type * as Context from "effect/Context"
-import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Metric from "effect/Metric"
 import * as Ref from "effect/Ref"
 import type { Observer } from "../node/Observer.ts"
-import * as Slices from "../node/Slices.ts"
-import * as Whole from "../node/State.ts"
-import * as Store from "./known/Store.ts"
-import * as Unconfirmed from "./meetings/Unconfirmed.ts"
-import { componentName, neverHosted, noStatistics, type State } from "./State.ts"
+import { Self } from "../node/Self.ts"
+import { NodeState, type State as Node } from "../node/State.ts"
+import { neverHosted, type State } from "./State.ts"
+import { stateIn } from "./Status.ts"
+import * as Protocol from "./transitions/Protocol.ts"
 
-/** What is looked at of the state of gossip. */
-interface Seen extends Pick<State, "statistics" | "store" | "unconfirmed"> {
-  readonly meetings: Pick<State["meetings"], "hosted">
-}
+/** Reads a metric. `nowMs` is the node's monotonic time. */
+type Read = (state: State, node: Node, nowMs: number) => number
 
-const slot: Slices.Slot<Seen> = {
-  name: componentName,
-  initial: {
-    store: Store.empty,
-    statistics: noStatistics,
-    unconfirmed: Unconfirmed.none,
-    meetings: { hosted: neverHosted }
-  }
-}
-
-interface Reading extends Seen {
-  readonly nodes: number
-  readonly now: number
-}
-
-/** Figures that may go up and down, each with how it is read. */
-const gauges = [
-  [Metric.gauge("gossip_values", { description: "Values that the node knows" }), ({ store }: Reading) => store.size],
+const gauges: ReadonlyArray<readonly [name: string, description: string, read: Read]> = [
+  ["gossip_values", "Values that the node knows", ({ store }) => store.size],
+  ["gossip_unconfirmed_values", "Values that may not have reached another node", Protocol.unconfirmedCount],
   [
-    Metric.gauge("gossip_unconfirmed_values", {
-      description: "Values of which the node is not sure that everybody was told"
-    }),
-    ({ store, unconfirmed }: Reading) => Unconfirmed.values(unconfirmed, store).length
+    "gossip_lag_seconds",
+    "For how long the oldest of these has been unconfirmed",
+    (state, _, nowMs) => Protocol.lagMs(state, Math.floor(nowMs)) / 1000
   ],
+  ["gossip_nodes", "Nodes of the cluster, as far as this one knows", (_, { identity }) => identity?.nodes.length ?? 0],
+  ["gossip_connected", "1 if the node has a connection to NATS", ({ link }) => Number(link?.isConnected === true)],
   [
-    Metric.gauge("gossip_lag_seconds", { description: "For how long the oldest of these has been unconfirmed" }),
-    ({ now, unconfirmed }: Reading) => Math.max(0, now - Unconfirmed.since(unconfirmed)) / 1000
+    "gossip_current",
+    "1 if the node has caught up with its cluster",
+    (_, { health }) => Number(health !== undefined && health.notCurrent === undefined)
   ],
-  [
-    Metric.gauge("gossip_nodes", { description: "Nodes of the cluster, as far as this one knows" }),
-    ({ nodes }: Reading) => nodes
-  ]
-] as const
+  ["gossip_memory_bytes", "Heap that the values take", ({ store }) => store.heapBytes],
+  ["gossip_memory_limit_bytes", "Beyond this, clients' values are refused", ({ options }) => options.maxHeapBytes]
+]
 
-/** Figures that only grow, each with how it is read. */
-const counters = [
-  [
-    Metric.counter("broadcasts_received", { description: "Values that clients have brought, repeats included" }),
-    ({ statistics }: Reading) => statistics.broadcasts
-  ],
-  [
-    Metric.counter("gossip_messages_sent", { description: "Messages sent to spread values" }),
-    ({ statistics }: Reading) => statistics.gossipSent
-  ]
-] as const
+const counters: typeof gauges = [
+  ["broadcasts_received", "Values from clients, duplicates included", ({ statistics }) => statistics.broadcasts],
+  ["gossip_messages_sent", "Messages sent to spread values", ({ statistics }) => statistics.gossipSent]
+]
 
 /** Meetings that this node has hosted. */
 export const meetings = Metric.counter("gossip_meetings_hosted", {
@@ -74,9 +50,9 @@ export const meetings = Metric.counter("gossip_meetings_hosted", {
   incremental: true
 })
 
-/** Messages that gave a peer values that it had missed. */
+/** Messages that sent a peer values that it had missed. */
 export const repairs = Metric.counter("gossip_repairs", {
-  description: "Messages that gave a peer values that it had missed",
+  description: "Messages that sent a peer values that it had missed",
   incremental: true
 })
 
@@ -86,51 +62,50 @@ export const lateness = Metric.histogram("gossip_meeting_lateness_seconds", {
   boundaries: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5]
 })
 
-/** Makes the observer that counts what steps have done, with these metrics' context. */
+const lastHosted = (node: Node) => stateIn(node)?.meetings.hosted ?? neverHosted
+
+/** Makes the observer that counts what steps have done, in the metrics of this context. */
 export const observe =
   (context: Context.Context<never>): Observer =>
   (before, { messages }, after) => {
-    if (after.slices !== before.slices) {
-      const [{ hosted: last }, { hosted }] = [
-        Slices.get(before.slices, slot).meetings,
-        Slices.get(after.slices, slot).meetings
-      ]
-      const isAnother = hosted.begin !== last.begin
+    const [last, hosted] = [lastHosted(before), lastHosted(after)]
+    if (hosted !== last && hosted !== neverHosted) {
+      const isAnother = hosted.beginMs !== last.beginMs
       if (isAnother) meetings.updateUnsafe(1, context)
-      // Those who come too late are added to a meeting that is over.
-      for (const late of hosted.latenesses.slice(isAnother ? 0 : last.latenesses.length)) {
-        lateness.updateUnsafe(Math.max(0, late) / 1000, context)
+      // Late guests are added to a meeting that is over.
+      for (const latenessMs of hosted.latenessesMs.slice(isAnother ? 0 : last.latenessesMs.length)) {
+        lateness.updateUnsafe(Math.max(0, latenessMs) / 1000, context)
       }
     }
     for (const { body } of messages) {
-      if (body.type === "gossip_repair" && Array.isArray(body["messages"]) && body["messages"].length > 0) {
-        repairs.updateUnsafe(1, context)
-      }
+      const isRepair = body.type === "gossip_repair" || body.type === "gossip_page"
+      if (isRepair && Array.isArray(body["messages"]) && body["messages"].length > 0) repairs.updateUnsafe(1, context)
     }
   }
 
-/** Lets the figures of the node be read for as long as the scope is open. */
+/** Registers the metrics that are read from the state, for as long as the scope is open. */
 export const register = Effect.gen(function* () {
   const context = yield* Effect.context<never>()
-  const clock = yield* Clock.Clock
-  const ref = yield* Whole.NodeState
-  const read = (): Reading => {
-    const { identity, slices } = Ref.getUnsafe(ref)
-    return { ...Slices.get(slices, slot), nodes: identity?.nodes.length ?? 0, now: clock.currentTimeMillisUnsafe() }
+  const ref = yield* NodeState
+  let nowMs: (() => number) | undefined
+  yield* Effect.forkScoped(Effect.map(Deferred.await((yield* Self).awake), (running) => (nowMs = running.nowMs)))
+  const scrape = (read: Read): number => {
+    const node = Ref.getUnsafe(ref)
+    const state = stateIn(node)
+    return state === undefined ? 0 : read(state, node, nowMs?.() ?? node.time)
   }
+  const readOnly = { update: constVoid, modify: constVoid }
   const registrations = [
-    ...gauges.map(([gauge, of]) =>
-      Metric.registerUnsafe(gauge, context, {
-        get: () => ({ value: of(read()) }),
-        update: constVoid,
-        modify: constVoid
+    ...gauges.map(([name, description, read]) =>
+      Metric.registerUnsafe(Metric.gauge(name, { description }), context, {
+        ...readOnly,
+        get: () => ({ value: scrape(read) })
       })
     ),
-    ...counters.map(([counter, of]) =>
-      Metric.registerUnsafe(counter, context, {
-        get: () => ({ count: of(read()), incremental: true }),
-        update: constVoid,
-        modify: constVoid
+    ...counters.map(([name, description, read]) =>
+      Metric.registerUnsafe(Metric.counter(name, { description }), context, {
+        ...readOnly,
+        get: () => ({ count: scrape(read), incremental: true })
       })
     )
   ]

@@ -1,5 +1,5 @@
 /**
- * What a node that gossips is made of, as whoever starts it chooses.
+ * The layers of a gossiping node, from the options that it is started with.
  */
 import * as Layer from "effect/Layer"
 import { Gossip } from "./Gossip.ts"
@@ -15,10 +15,33 @@ export interface Options {
   /** What replaces the settings of the profile. */
   readonly settings: Settings.Changes
   readonly peers: (typeof peerChoices)[number]
+  /** Default: false. See `Settings.Publish`. */
+  readonly publish?: boolean | undefined
+  /** Default: see `Settings.MaxMemoryMb`. */
+  readonly maxMemoryMb?: number | undefined
+  /** Default: false. */
+  readonly refuseConfigure?: boolean | undefined
 }
 
 const layerOf = { all: Peers.layer, topology: Peers.layerTopology }
 
+/** The options of a node on NATS. It publishes, unless it was asked for another way to spread values. */
+export const ofService = (
+  given: Omit<Options, "profile" | "publish"> & { readonly profile: Settings.Profile | undefined }
+): Options => ({
+  ...given,
+  profile: given.profile ?? "default",
+  publish: given.profile === undefined && given.settings.fanout === undefined && given.peers === "all"
+})
+
 /** The components of a node with these options. */
-export const parts = ({ peers, profile, settings }: Options) =>
-  Gossip.layerNoDeps.pipe(Layer.provide([layerOf[peers], Settings.Settings.layer(settings, profile)]))
+export const parts = (options: Options) =>
+  Gossip.layerNoDeps.pipe(
+    Layer.provide([
+      layerOf[options.peers],
+      Settings.Settings.layer(options.settings, options.profile),
+      Layer.succeed(Settings.Publish, options.publish === true),
+      Layer.succeed(Settings.MaxMemoryMb, options.maxMemoryMb),
+      Layer.succeed(Settings.Configurable, options.refuseConfigure !== true)
+    ])
+  )

@@ -1,5 +1,5 @@
 /**
- * Whom a node sends to: a service.
+ * Peer sampling, as a service: whom a node sends to.
  *
  * By default any node may send to any other, and a shuffled ring makes the choice random. To choose otherwise, provide
  * another layer. A selection is a value in the node's state, so it must not change.
@@ -12,7 +12,7 @@ import * as Layer from "effect/Layer"
 import type { Env } from "../node/Component.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import * as Hosts from "./Hosts.ts"
-import * as Ring from "./forwarding/Ring.ts"
+import * as Ring from "./data/Ring.ts"
 
 /**
  * Who neighbours whom, as a `topology` message says it.
@@ -31,7 +31,7 @@ export type Topology = Readonly<Record<string, ReadonlyArray<NodeId>>>
 export interface Selection {
   /**
    * Chooses `count` different peers, never the node itself and never `except`; fewer only if there are no more. Also
-   * returns the selection after that. All chance comes from `env.random`.
+   * returns the selection after that. All randomness comes from `env.random`.
    */
   readonly take: (
     count: number,
@@ -40,7 +40,7 @@ export interface Selection {
   ) => readonly [peers: ReadonlyArray<NodeId>, selection: Selection]
   /** The selection once the topology is known. */
   readonly withTopology: (topology: Topology, env: Env) => Selection
-  /** The selection once `env.nodes` are other nodes than before. Left out: it stays the same. */
+  /** The selection once `env.nodes` are other nodes than before. Default: it stays the same. */
   readonly withMembers?: (env: Env) => Selection
   /**
    * Who hosts the meeting that begins at `begin`: `count` nodes, the node itself perhaps among them, and the same at every
@@ -49,32 +49,32 @@ export interface Selection {
   readonly hosts?: ((begin: number, count: number, env: Env) => ReadonlyArray<NodeId>) | undefined
 }
 
-const everybodysHosts: Selection["hosts"] = (begin, count, { nodes }) => Hosts.of(nodes, begin, count)
+const rendezvousHosts: Selection["hosts"] = (begin, count, { nodes }) => Hosts.of(nodes, begin, count)
 
 /** Chooses the next on a ring. A class, because a new one is made for nearly every message sent. */
 class FromRing implements Selection {
   /** Undefined until the first choice, which is among everybody: a node does not know its peers when it is made. */
   readonly ring: Ring.Ring | undefined
-  readonly heedsTopology: boolean
+  readonly followsTopology: boolean
   /** Those whom the topology names; undefined before there is one, and where it is ignored. */
   readonly neighbours: ReadonlySet<NodeId> | undefined
   readonly hosts: Selection["hosts"]
 
-  constructor(ring: Ring.Ring | undefined, heedsTopology: boolean, neighbours?: ReadonlySet<NodeId>) {
+  constructor(ring: Ring.Ring | undefined, followsTopology: boolean, neighbours?: ReadonlySet<NodeId>) {
     this.ring = ring
-    this.heedsTopology = heedsTopology
+    this.followsTopology = followsTopology
     this.neighbours = neighbours
     // A node that may send to its neighbours alone cannot meet all others.
-    this.hosts = heedsTopology ? undefined : everybodysHosts
+    this.hosts = followsTopology ? undefined : rendezvousHosts
   }
 
   take(count: number, except: NodeId | undefined, env: Env) {
     const [peers, next] = Ring.take(this.ring ?? Ring.make(env.nodes, env.self), count, except, env.random)
-    return [peers, next === this.ring ? this : new FromRing(next, this.heedsTopology, this.neighbours)] as const
+    return [peers, next === this.ring ? this : new FromRing(next, this.followsTopology, this.neighbours)] as const
   }
 
   withTopology(topology: Topology, env: Env): Selection {
-    if (!this.heedsTopology) return this
+    if (!this.followsTopology) return this
     return new FromRing(
       undefined,
       true,
@@ -83,9 +83,9 @@ class FromRing implements Selection {
   }
 
   withMembers(env: Env): Selection {
-    const { heedsTopology, neighbours } = this
+    const { followsTopology, neighbours } = this
     const among = neighbours === undefined ? env.nodes : env.nodes.filter((node) => neighbours.has(node))
-    return new FromRing(Ring.make(among, env.self), heedsTopology, neighbours)
+    return new FromRing(Ring.make(among, env.self), followsTopology, neighbours)
   }
 }
 

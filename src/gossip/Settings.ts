@@ -224,3 +224,42 @@ export class Settings extends Context.Service<Settings, SettingsShape>()("maelst
     )
   )
 }
+
+/**
+ * Whether a node publishes its clients' values to all nodes at once, where its transport can do that. Otherwise it forwards them to K random
+ * peers. Default: false; `Gossip.layer` sets it.
+ *
+ * @category references
+ * @since 0.3.0
+ */
+export const Publish = Context.Reference<boolean>("maelstrom-gossip/gossip/Settings/Publish", {
+  defaultValue: () => false
+})
+
+/**
+ * How many MB of the heap a node's values may take. Beyond that it refuses those of clients. Default: a third of the heap.
+ *
+ * @category references
+ * @since 0.3.0
+ */
+export const MaxMemoryMb = Context.Reference<number | undefined>("maelstrom-gossip/gossip/Settings/MaxMemoryMb", {
+  defaultValue: () => undefined
+})
+
+/**
+ * The values that {@link MaxMemoryMb} takes.
+ *
+ * @category constants
+ * @since 0.3.0
+ */
+export const maxMemoryRange = Range.integer(1, 1_000_000)
+
+/**
+ * Whether a node takes the message `configure`. Default: true.
+ *
+ * @category references
+ * @since 0.3.0
+ */
+export const Configurable = Context.Reference<boolean>("maelstrom-gossip/gossip/Settings/Configurable", {
+  defaultValue: () => true
+})

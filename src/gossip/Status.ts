@@ -1,8 +1,7 @@
 /**
- * `gossip_status`: a node tells everything about itself, for people who want to know what it is doing.
+ * `gossip_status`: all that an operator may want to know about a node.
  *
- * The counters are Effect metrics, which only an Effect can read. So this is a handler, and it reads the state of the
- * component beside it.
+ * The counters are Effect metrics, which only an Effect can read. So this is a handler, and it reads the state of the component beside it.
  */
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
@@ -13,29 +12,36 @@ import * as Handler from "../node/Handler.ts"
 import * as Metrics from "../node/Metrics.ts"
 import type { Registry } from "../node/Registry.ts"
 import * as Slices from "../node/Slices.ts"
-import { NodeState } from "../node/State.ts"
+import { NodeState, type State as Node } from "../node/State.ts"
 import * as Message from "../protocol/Message.ts"
 import * as Settings from "./Settings.ts"
-import { componentName, type Meetings, noStatistics, type State } from "./State.ts"
-import * as Unconfirmed from "./meetings/Unconfirmed.ts"
+import { boundsOf, type Meetings, publishAddress, type State } from "./State.ts"
+import * as Protocol from "./transitions/Protocol.ts"
 
-/** Asks a node for everything about itself. */
+/** The name of the set's component. */
+export const componentName = "gossip"
+
+/** The state of the set's component in that of a node; undefined before the component is registered. */
+export const stateIn = ({ slices }: Node): State | undefined =>
+  Slices.get<State | undefined>(slices, { name: componentName, initial: undefined })
+
+/** Asks a node for its status. */
 export const GossipStatus = Message.body("gossip_status", {})
 
 /** What a node knows about its meetings. Times are in ms since the epoch by the meeting clock; null where there was none. */
 const Meeting = Schema.Struct({
-  /** How long hosts wait, as this node thinks, in ms. */
+  /** How long hosts wait, as far as this node knows, in ms. */
   wait: Schema.NullOr(Schema.Finite),
   /** When the next meeting begins that the node goes to. */
   due: Schema.NullOr(Schema.Finite),
-  /** When the last meeting began that confirmed anything. */
+  /** When the last meeting began that confirmed anything. A publish counts as a meeting. */
   confirmed: Schema.NullOr(Schema.Finite),
   /** The last meeting that this node hosted. */
   hosted: Schema.NullOr(
     Schema.Struct({
       /** When it began. */
       meeting: Schema.Finite,
-      /** How many arrivals came before the node told everybody. */
+      /** How many arrivals came before the list was sent. */
       in_time: Schema.Int,
       /** How many came in all. */
       arrivals: Schema.Int
@@ -43,62 +49,71 @@ const Meeting = Schema.Struct({
   )
 })
 
-/** Everything about a node. */
+/** The status of a node. Nodes before 0.3.0 send none of the optional fields. */
 export const GossipStatusOk = Message.body("gossip_status_ok", {
   /** Its name. */
   node: Schema.String,
   /** All nodes of the cluster, as far as it knows. */
   nodes: Schema.Array(Schema.String),
-  /** What was counted since the node started: the first two of `gossip_stats`, and every metric that is a counter. */
+  /** Counters since the node started: the first two of `gossip_stats`, and every metric that is a counter. */
   counters: Schema.Record(Schema.String, Schema.Finite),
   settings: Schema.Struct(Settings.fields),
   /** How many values the node knows. */
   values: Schema.Int,
-  /** Of how many of them it is not sure that everybody was told. */
+  /** How many of them may not have reached another node. */
   unconfirmed: Schema.Int,
   /** For how many ms the oldest of these has been unconfirmed; 0 if there is none. */
   lag: Schema.Finite,
-  meeting: Meeting
+  meeting: Meeting,
+  /** How it sends its clients' values. */
+  spreading: Schema.optionalKey(Schema.Literals(["publish", "fanout"])),
+  /** Whether it has caught up with its cluster. */
+  current: Schema.optionalKey(Schema.Boolean),
+  /** How much of the heap its values take, and may take; null if there is no limit. */
+  memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) }))
 })
 
-/** Where a node keeps what gossip has counted. */
-const slot: Slices.Slot<Pick<State, "statistics">> = { name: componentName, initial: { statistics: noStatistics } }
-
-/** All that a node has counted since it started: what gossip has in its state, and every metric that is a counter. */
+/** All counters of a node since it started: those in the state of gossip, and every metric that is a counter. */
 export const counters: Effect.Effect<Readonly<Record<string, number>>, never, NodeState> = Effect.gen(function* () {
-  const { slices } = yield* Ref.get(yield* NodeState)
-  const { broadcasts, gossipSent } = Slices.get(slices, slot).statistics
+  const { broadcasts = 0, gossipSent = 0 } = stateIn(yield* Ref.get(yield* NodeState))?.statistics ?? {}
   const metrics = Record.map(yield* Metrics.report, Number)
   return { broadcasts_received: broadcasts, gossip_messages_sent: gossipSent, ...metrics }
 })
 
-const meetingOf = ({ confirmed, due, hosted, wait }: Meetings): typeof Meeting.Type => ({
-  wait: wait === undefined ? null : Math.round(wait),
-  due: due ?? null,
-  confirmed: confirmed.meetings.at(-1)?.begin ?? null,
+const meetingOf = ({ confirmed, dueMs, hosted, waitMs }: Meetings): typeof Meeting.Type => ({
+  wait: waitMs === undefined ? null : Math.round(waitMs),
+  due: dueMs ?? null,
+  confirmed: confirmed.meetings.at(-1)?.beginMs ?? null,
   hosted:
-    hosted.begin === -Infinity
+    hosted.beginMs === -Infinity
       ? null
-      : { meeting: hosted.begin, in_time: hosted.inTime, arrivals: hosted.latenesses.length }
+      : { meeting: hosted.beginMs, in_time: hosted.inTime, arrivals: hosted.latenessesMs.length }
 })
 
 /** Adds the handler of `gossip_status` to a node, for the component that has this state. */
-export const layer = (state: Effect.Effect<State>): Layer.Layer<never, never, NodeState | Registry> =>
+export const layer = (current: Effect.Effect<State>): Layer.Layer<never, never, NodeState | Registry> =>
   Handler.layer({
     request: GossipStatus,
     sends: [GossipStatusOk],
-    handle: (_, { nodes, now, reply, self }) =>
-      Effect.map(Effect.all([state, counters]), ([{ meetings, settings, store, unconfirmed }, counted]) => [
+    handle: Effect.fnUntraced(function* (_, { nodes, reply, self }) {
+      const state = yield* current
+      const { health, time } = yield* Ref.get(yield* NodeState)
+      const { maxHeapBytes } = state.options
+      return [
         reply({
           type: "gossip_status_ok",
           node: self,
           nodes,
-          counters: counted,
-          settings,
-          values: store.size,
-          unconfirmed: Unconfirmed.values(unconfirmed, store).length,
-          lag: Math.max(0, now - Unconfirmed.since(unconfirmed)),
-          meeting: meetingOf(meetings)
+          counters: yield* counters,
+          settings: { ...state.settings, ...boundsOf(state) },
+          values: state.store.size,
+          unconfirmed: Protocol.unconfirmedCount(state),
+          lag: Protocol.lagMs(state, time),
+          meeting: meetingOf(state.meetings),
+          spreading: publishAddress(state) === undefined ? "fanout" : "publish",
+          current: health?.notCurrent === undefined,
+          memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes }
         })
-      ])
+      ]
+    })
   })

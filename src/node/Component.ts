@@ -13,7 +13,6 @@ import type * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import { identity } from "effect/Function"
 import * as Layer from "effect/Layer"
-import * as PubSub from "effect/PubSub"
 import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
@@ -21,6 +20,7 @@ import type { Bodies, NodeId, Tagged } from "../protocol/Message.ts"
 import { encoder, type RawBody, type Received } from "../protocol/Wire.ts"
 import * as CallError from "./CallError.ts"
 import { Journal, none } from "./Journal.ts"
+import type { Health } from "./Link.ts"
 import * as Output from "./Output.ts"
 import {
   type Calling,
@@ -33,7 +33,7 @@ import {
   type Tick
 } from "./Registry.ts"
 import * as Rpc from "./Rpc.ts"
-import { running, Self } from "./Self.ts"
+import { changesOf, running, Self } from "./Self.ts"
 import * as Slices from "./Slices.ts"
 import { NodeState, update } from "./State.ts"
 
@@ -133,6 +133,19 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    * out: nothing.
    */
   readonly members?: About<[state: State, env: Env], Step<State, NoInfer<Body>, NoInfer<Reply>>>
+  /**
+   * What it does when a graceful shutdown begins. The node goes on reading while `health` says that the component is draining. `isDurable`
+   * says whether the node has a journal. Default: nothing.
+   *
+   * @since 0.3.0
+   */
+  readonly drain?: About<[state: State, env: Env, isDurable: boolean], Step<State, NoInfer<Body>, NoInfer<Reply>>>
+  /**
+   * Whether it is current, and what a shutdown would lose. A node with a link asks after every step. Default: it is, and nothing.
+   *
+   * @since 0.3.0
+   */
+  readonly health?: About<[state: State], Health>
   /** What of its state is on disk, where the node has one, and how it is restored. Left out: nothing. */
   readonly kept?: NoInfer<Kept<State>>
   /**
@@ -164,18 +177,20 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   override: boolean,
   callTimeout: Duration.Input
 ): StepPart => {
-  const { due, kept, members, name, requests, returns, sends, step, violations } = component
+  const { drain, due, health, kept, members, name, requests, returns, sends, step, violations } = component
   const encodeBody = encoder<Body>(sends.cases)
   const encodeOutput = Output.encoder(encodeBody)
   const encode = (output: Output.Output<Body> | Output.Call<Body>) =>
     output._tag === "Call" ? toCalling(output) : encodeOutput(output)
-  /** Steps on the state in these slices. */
-  const run = (slices: Slices.Slices, input: Input<Request, Body, Reply>, env: Env): Stepped => {
+  /** Takes a transition on the state in these slices. */
+  const lift = (slices: Slices.Slices, transition: (state: State) => Step<State, Body, Reply>): Stepped => {
     const before = Slices.get(slices, component)
-    const [after, outputs] = step(before, input, env)
+    const [after, outputs] = transition(before)
     const next = after === before ? slices : Slices.set(slices, component, after)
     return { _tag: "Stepped", slices: next, outputs: outputs.map(encode) }
   }
+  const run = (slices: Slices.Slices, input: Input<Request, Body, Reply>, env: Env): Stepped =>
+    lift(slices, (state) => step(state, input, env))
   const receive: (slices: Slices.Slices, received: Received<Request>, env: Env) => Stepped = run
   // If `returns` is declared, the component makes calls, and `Returned` is one of its inputs.
   const isInput = (input: Returned<Body, Reply> | Input<Request, Body, Reply>): input is Input<Request, Body, Reply> =>
@@ -203,14 +218,9 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     unasked: {
       due: (slices, awake) => due?.(Slices.get(slices, component), awake),
       step: run,
-      ...(members === undefined
-        ? {}
-        : {
-            members: (slices, env) => {
-              const [after, outputs] = members(Slices.get(slices, component), env)
-              return { _tag: "Stepped", slices: Slices.set(slices, component, after), outputs: outputs.map(encode) }
-            }
-          })
+      ...(members && { members: (slices, env) => lift(slices, (state) => members(state, env)) }),
+      ...(drain && { drain: (slices, env, isDurable) => lift(slices, (state) => drain(state, env, isDurable)) }),
+      ...(health && { health: (slices) => health(Slices.get(slices, component)) })
     },
     ...(kept === undefined ? {} : { kept: keptInSlot(kept, component) }),
     violations: (before, after) =>
@@ -299,9 +309,7 @@ export const register = Effect.fnUntraced(function* <
   const state = Effect.flatMap(Ref.get(ref), ({ slices }) => Effect.as(journal.synced, Slices.get(slices, component)))
   // A change is announced before the loop carries out the step that made it. So let the loop go on first.
   const latest = Effect.andThen(Effect.yieldNow, state)
-  const changes = PubSub.subscribe(self.changed).pipe(
-    Effect.map((news) => Stream.concat(Stream.succeed(undefined), Stream.fromSubscription(news))),
-    Stream.unwrap,
+  const changes = changesOf(self).pipe(
     Stream.mapEffect(() => latest),
     Stream.changesWith((before, after) => before === after)
   )

@@ -66,7 +66,7 @@ export interface Count {
 }
 
 /**
- * Writes a text to the node's log, at level debug.
+ * Writes a text to the node's log.
  *
  * @category models
  * @since 0.1.0
@@ -74,6 +74,8 @@ export interface Count {
 export interface Note {
   readonly _tag: "Note"
   readonly text: string
+  /** Default: `Debug`. */
+  readonly level?: "Debug" | "Info" | "Warn"
 }
 
 /**
@@ -136,12 +138,13 @@ export const of = <Body>(): Outputs<Body> => ({
 export const count = (metric: Metric.Counter<number>, by: number): Count => ({ _tag: "Count", metric, by })
 
 /**
- * Writes a text to the node's log, at level debug.
+ * Writes a text to the node's log, at level debug unless another one is given.
  *
  * @category constructors
  * @since 0.1.0
  */
-export const note = (text: string): Note => ({ _tag: "Note", text })
+export const note = (text: string, level?: Note["level"]): Note =>
+  level === undefined ? { _tag: "Note", text } : { _tag: "Note", text, level }
 
 /**
  * Makes the function that encodes the body of an output. It throws if the body does not fit its schema.

@@ -20,6 +20,7 @@ import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "
 import type * as Wire from "../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
 import type { Fact } from "./Journal.ts"
+import type { Health, Link } from "./Link.ts"
 import type { Output } from "./Output.ts"
 import { ReaderFactory } from "./ReaderFactory.ts"
 import type { RequestError } from "./RequestError.ts"
@@ -53,6 +54,12 @@ export interface Env {
    * until a tick at the latest. Left out: there are none, or the transport has not asked for `batches`.
    */
   readonly more?: boolean
+  /**
+   * The state of the connection to the other nodes. Only a transport with a membership of its own has one.
+   *
+   * @since 0.3.0
+   */
+  readonly link?: Link | undefined
 }
 
 /**
@@ -177,6 +184,10 @@ export interface Part {
         readonly step: (slices: Slices, input: Tick | Ended, env: Env) => Stepped
         /** What it does when it is told who all nodes are. Left out: nothing. */
         readonly members?: (slices: Slices, env: Env) => Stepped
+        /** What it does when a graceful shutdown begins. Default: nothing. */
+        readonly drain?: (slices: Slices, env: Env, isDurable: boolean) => Stepped
+        /** Default: it is current, and has nothing to deliver. */
+        readonly health?: (slices: Slices) => Health
       }
     | undefined
   /** What of its state is on disk, where the node has one. Left out: nothing. */

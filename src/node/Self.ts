@@ -15,6 +15,7 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as PubSub from "effect/PubSub"
 import * as Ref from "effect/Ref"
+import * as Stream from "effect/Stream"
 import { type Identity, NodeState } from "./State.ts"
 import type { Input } from "./Step.ts"
 import type { Turn } from "./Turn.ts"
@@ -31,6 +32,12 @@ export interface Running {
    * meanwhile. `carriedOut` waits until everything is sent.
    */
   readonly step: (input: Input) => Effect.Effect<{ readonly turn: Turn; readonly carriedOut: Effect.Effect<void> }>
+  /**
+   * The node's monotonic time, as `Env.now` has it.
+   *
+   * @since 0.3.0
+   */
+  readonly nowMs?: () => number
 }
 
 /**
@@ -53,12 +60,25 @@ export class Self extends Context.Service<
   /** A node that is not awake yet. */
   static readonly layer = Layer.effect(
     Self,
-    Effect.all({ awake: Deferred.make<Running>(), changed: PubSub.dropping<void>(1) })
+    Effect.all({ awake: Deferred.make<Running>(), changed: PubSub.sliding<void>(1) })
   )
 }
 
+/**
+ * Emits at once, and then after each step that has changed the state of a part. A slow reader gets one event for several steps.
+ *
+ * @category accessors
+ * @since 0.3.0
+ */
+export const changesOf = ({ changed }: Self["Service"]): Stream.Stream<void> =>
+  Stream.unwrap(
+    Effect.map(PubSub.subscribe(changed), (notices) =>
+      Stream.concat(Stream.succeed(undefined), Stream.fromSubscription(notices))
+    )
+  )
+
 /** How long somebody waits for the node to wake before the log says so. */
-const patience = "1 second"
+const wakeWarningDelay = "1 second"
 
 /**
  * The running node, once it is awake. If `what` has to wait for longer than a second, the log says so: a node that nobody writes to
@@ -74,7 +94,7 @@ export const running = ({ awake }: Self["Service"], what: string): Effect.Effect
     `${what} waits for the node to wake. A node wakes with its first message other than init, or when its transport says who the ` +
       "nodes are. A layer that waits for that while it is built waits for ever."
   )
-  return Effect.timeoutOrElse(node, { duration: patience, orElse: () => Effect.andThen(warning, node) })
+  return Effect.timeoutOrElse(node, { duration: wakeWarningDelay, orElse: () => Effect.andThen(warning, node) })
 }
 
 /**

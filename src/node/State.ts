@@ -17,6 +17,7 @@ import type { MessageId, NodeId } from "../protocol/Message.ts"
 import type { Answer } from "../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
 import * as Complaints from "./Complaints.ts"
+import type { Health, Link } from "./Link.ts"
 import * as Slices from "./Slices.ts"
 
 /**
@@ -29,6 +30,12 @@ export interface Identity {
   readonly self: NodeId
   /** All nodes of the cluster, this one included, in the order given. */
   readonly nodes: ReadonlyArray<NodeId>
+  /**
+   * The state of the connection to them. Only a transport with a membership of its own has one.
+   *
+   * @since 0.3.0
+   */
+  readonly link?: Link | undefined
 }
 
 /** A call that waits for its reply. */
@@ -90,6 +97,12 @@ export interface State {
   readonly complaints: Complaints.Complaints
   /** The states of the components. */
   readonly slices: Slices.Slices
+  /**
+   * The health of all components together. Undefined without a link.
+   *
+   * @since 0.3.0
+   */
+  readonly health?: Health | undefined
 }
 
 /**
@@ -109,7 +122,8 @@ export const initial: State = {
   alarm: Infinity,
   resting: new Map(),
   complaints: Complaints.none,
-  slices: Slices.empty
+  slices: Slices.empty,
+  health: undefined
 }
 
 /** New values for some parts of a state. What a node has learned of itself never becomes undefined again. */
@@ -133,7 +147,8 @@ export const update = (state: State, changes: Changes): State => ({
   alarm: changes.alarm ?? state.alarm,
   resting: changes.resting ?? state.resting,
   complaints: changes.complaints ?? state.complaints,
-  slices: changes.slices ?? state.slices
+  slices: changes.slices ?? state.slices,
+  health: changes.health ?? state.health
 })
 
 /**

@@ -39,6 +39,13 @@ export interface Members {
   readonly identity: Identity
 }
 
+/** A graceful shutdown begins. */
+export interface Drain {
+  readonly _tag: "Drain"
+  /** Whether the node has a journal. */
+  readonly isDurable: boolean
+}
+
 /** The work of a handler is done. */
 export interface Done {
   readonly _tag: "Done"
@@ -69,7 +76,7 @@ export interface Own {
 }
 
 /** What a node steps on. A defect comes from what the node does besides its steps. */
-export type Input = Lines | Members | Done | Tick | Ended | Ask | Forget | Own | Defect
+export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | Own | Defect
 
 /** What a step may know besides its state and its input. */
 export interface StepEnv extends Omit<Env, "self" | "nodes"> {
@@ -108,7 +115,7 @@ const refuse = (next: Draft, read: Header, { code, text }: Pick<Refused, "code" 
   wantsNoError(read) ? skip(next, line, text) : next.refuse(read, code, text)
 
 /** The name that a node gets from these lines if it has none; undefined if none of them is an `init`. */
-export const introduced = (lines: ReadonlyArray<Line>, { read }: Resolved): NodeId | undefined => {
+export const findInit = (lines: ReadonlyArray<Line>, { read }: Resolved): NodeId | undefined => {
   for (const line of lines) {
     const reading = read(line)
     if (reading._tag === "Received" && isInit(reading.message)) return reading.message.node_id
@@ -154,13 +161,14 @@ const fail = (next: Draft, received: Header, defect: Defect): void => {
 }
 
 /** What parts of this node may know. */
-const known = ({ nodes, self }: Identity, { more = false, now, random, wall = now }: StepEnv): Env => ({
+const known = ({ link, nodes, self }: Identity, { more = false, now, random, wall = now }: StepEnv): Env => ({
   self,
   nodes,
   now,
   wall,
   random,
-  more
+  more,
+  link
 })
 
 /** Hands a message to the part that handles its type. If the part throws, its state stays as it was. */
@@ -256,7 +264,7 @@ const stepUnasked = (
 }
 
 /** Tells parts that time has passed, who all nodes are, or that the input has ended. */
-const tell = (next: Draft, input: Tick | Members | Ended, env: StepEnv): void => {
+const tell = (next: Draft, input: Tick | Members | Drain | Ended, env: StepEnv): void => {
   const { awake, identity } = next.state
   if (identity === undefined || awake === undefined) return
   for (const part of env.parts.parts) {
@@ -264,8 +272,11 @@ const tell = (next: Draft, input: Tick | Members | Ended, env: StepEnv): void =>
     if (unasked === undefined || (input._tag === "Tick" && dueOf(next, part) > env.now)) continue
     const defect = stepUnasked(next, `${name}, ${input._tag}`, identity, () => {
       const { slices } = next.state
-      if (input._tag !== "Members") return unasked.step(slices, input, known(identity, env))
-      return unasked.members?.(slices, known(identity, env)) ?? { slices, outputs: [] }
+      const partEnv = known(identity, env)
+      if (input._tag === "Tick" || input._tag === "Ended") return unasked.step(slices, input, partEnv)
+      const stepped =
+        input._tag === "Drain" ? unasked.drain?.(slices, partEnv, input.isDurable) : unasked.members?.(slices, partEnv)
+      return stepped ?? { slices, outputs: [] }
     })
     if (defect !== undefined) rest(next, part, defect)
     else if (input._tag === "Tick" && dueOf(next, part) <= env.now) {
@@ -297,6 +308,8 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
       state.awake = awakeSince(state) ?? env.now
       state.identity = input.identity
       return tell(next, input, env)
+    case "Drain":
+      return tell(next, input, env)
     case "Done":
       return finish(next, input)
     case "Ask":
@@ -318,6 +331,27 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
   }
 }
 
+/** Combines the health of all parts. It stays the same object while nothing changes, so that the transport is told of changes only. */
+const updateHealth = (next: Draft, { parts }: Resolved): void => {
+  const { health, identity, slices } = next.state
+  let notCurrent = identity?.link?.isConnected === false ? "not connected" : undefined
+  let undelivered = 0
+  let isDraining = false
+  for (const { name, unasked } of parts) {
+    try {
+      const own = unasked?.health?.(slices)
+      notCurrent ??= own?.notCurrent
+      undelivered += own?.undelivered ?? 0
+      isDraining ||= own?.isDraining === true
+    } catch (thrown) {
+      next.actions.push(new Defect(`${name}, health`, thrown))
+    }
+  }
+  const isSame =
+    health?.undelivered === undelivered && health.notCurrent === notCurrent && health.isDraining === isDraining
+  if (!isSame) next.state.health = { notCurrent, undelivered, isDraining }
+}
+
 /**
  * The step of a node. It changes neither the state nor the input. The next state's `alarm` says when the node wants a
  * `Tick`; after `Ended` it wants none.
@@ -327,5 +361,6 @@ export const step = (state: State, input: Input, env: StepEnv): readonly [state:
   handle(next, input, env)
   for (const part of env.parts.parts) next.state.alarm = Math.min(next.state.alarm, dueOf(next, part))
   if (input._tag === "Ended") next.state.alarm = Infinity
+  if (next.state.identity?.link !== undefined) updateHealth(next, env.parts)
   return [next.state, next]
 }

@@ -14,7 +14,10 @@ import type * as Effect from "effect/Effect"
 import type * as Stream from "effect/Stream"
 import type { Line } from "../protocol/Lines.ts"
 import type { Outgoing } from "../protocol/Wire.ts"
+import type { Health } from "./Link.ts"
 import type { Identity } from "./State.ts"
+
+export type { Health, Link } from "./Link.ts"
 
 /**
  * Nobody reads what the node writes any more.
@@ -89,5 +92,11 @@ export class Transport extends Context.Service<
      * had been killed.
      */
     readonly farewell?: Duration.Input
+    /**
+     * Is told whenever the health of the node's parts changes, if `members` come with a `link`.
+     *
+     * @since 0.3.0
+     */
+    readonly onHealth?: (health: Health) => void
   }
 >()("maelstrom-gossip/node/Transport") {}

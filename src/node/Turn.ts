@@ -20,7 +20,7 @@ import type { State, Waiter } from "./State.ts"
 /** Writes a text to the node's log. */
 export interface Log {
   readonly _tag: "Log"
-  readonly level: "Warn" | "Debug"
+  readonly level: "Warn" | "Info" | "Debug"
   readonly text: string
 }
 
@@ -82,7 +82,7 @@ export class Draft implements Turn {
     const src = header.to
     for (const output of outputs) {
       if (output._tag === "Count") this.counts.push(output)
-      else if (output._tag === "Note") this.log("Debug", output.text)
+      else if (output._tag === "Note") this.log(output.level ?? "Debug", output.text)
       else if (output._tag === "Call") this.actions.push(output)
       else if (output._tag === "Send") {
         const { body, to: dest } = output

@@ -6,7 +6,7 @@
  */
 import * as Latency from "./Latency.ts"
 import type { SettingsShape } from "../gossip/Settings.ts"
-import * as Wait from "../gossip/meetings/Wait.ts"
+import * as Wait from "../gossip/data/Wait.ts"
 import * as Waits from "./Waits.ts"
 
 /** A cluster and its clients, as Maelstrom has them. The fields are those of a scenario. Times in ms. */
@@ -96,7 +96,7 @@ const following = (cluster: Cluster, { attendance, hosts, meeting_ms }: Settings
   // If all guests are late, a host with values of its own has told everybody already.
   const tellsTwice = (each: number) =>
     attendance < 1 ? latency.later(each) * before : -Math.expm1(-guests * latency.later(each))
-  const again = meeting_ms * Math.max(1, Math.ceil(Wait.answerIn(wait, attendance) / meeting_ms))
+  const again = meeting_ms * Math.max(1, Math.ceil(Wait.listTimeoutMs(wait, attendance) / meeting_ms))
   const isUnanswered = 1 - (1 - expected((each) => latency.later(again - each))) * (1 - lost)
   // A host brings values that reached it too late to the next meeting.
   const brings = 1 - (1 - fresh) * (1 - (hosts / node_count) * (1 - (1 - lost) ** guests))

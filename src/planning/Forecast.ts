@@ -6,8 +6,8 @@
  */
 import * as Attendance from "./Attendance.ts"
 import * as Latency from "./Latency.ts"
-import * as Learning from "../gossip/known/Learning.ts"
-import * as Pace from "../gossip/repair/Pace.ts"
+import * as Schedule from "../gossip/transitions/Schedule.ts"
+import * as Backoff from "../gossip/data/Backoff.ts"
 import type { SettingsShape } from "../gossip/Settings.ts"
 import * as Staleness from "./Staleness.ts"
 
@@ -36,7 +36,9 @@ const gapCount = 16
 const comparisons = (ms: number, interval: number): number => {
   const intervals = ms / interval
   if (intervals <= 1) return 0
-  return intervals <= Pace.slowest ? Math.log2(intervals) : Math.log2(Pace.slowest) + intervals / Pace.slowest - 1
+  return intervals <= Backoff.maxFactor
+    ? Math.log2(intervals)
+    : Math.log2(Backoff.maxFactor) + intervals / Backoff.maxFactor - 1
 }
 
 /**
@@ -60,7 +62,7 @@ const messagesOf = (cluster: Attendance.Cluster, settings: SettingsShape, meetin
   const batches = Math.ceil(((rate / 2) * meeting_ms) / 1000 / message_values)
   const atStart = tooShort.reduce((sum, ms) => sum + tellsTwice(ms), 0)
   const lists = (meetings * (1 + twice - never) + atStart) * batches
-  const interval = Math.max(repair_interval_ms, Learning.meetingsPerComparison * meeting_ms)
+  const interval = Math.max(repair_interval_ms, Schedule.meetingsPerComparison * meeting_ms)
   const skipped = 1 - isHeld(meeting_ms)
   const gap = (share: number) => meeting_ms * Math.ceil(Math.log(1 - share) / Math.log(skipped))
   const between = Latency.mean(

@@ -9,7 +9,7 @@
 import * as Attendance from "./Attendance.ts"
 import * as Latency from "./Latency.ts"
 import type { SettingsShape } from "../gossip/Settings.ts"
-import * as Wait from "../gossip/meetings/Wait.ts"
+import * as Wait from "../gossip/data/Wait.ts"
 import * as Waits from "./Waits.ts"
 
 /** Stable latencies in ms. */
@@ -145,7 +145,7 @@ const fates = (
 ): ReadonlyArray<Fate> => {
   // If the first guest is late, all are. A host that has sent a list of its own values then sends another one, later.
   const excess = latency.excess(wait)
-  const reopened = comes * (Wait.beyond(wait + excess) - wait) + (1 - comes) * excess
+  const reopened = comes * (Wait.extendInitial(wait + excess) - wait) + (1 - comes) * excess
   // The hosts bring late values to the next meeting. So does the node of a value, if it no longer waits for an answer.
   const isBrought = again === meeting_ms
   const missedNext = isBrought || lost === 0 ? 0 : Math.min(1, latency.later(meeting_ms) / slow)
@@ -188,7 +188,7 @@ const startIsLonger = (
   { latency, tooShort, wait }: Attendance.Attendance,
   busy: number
 ): OfTime => {
-  const sent = Wait.beyond(wait - Wait.margin) + busy
+  const sent = Wait.extendInitial(wait - Wait.marginMs) + busy
   const beginnings = Latency.middles(firstBeginnings)
   // The chance that a value comes in the first so many ms, and a read that misses it in the last.
   const comesWithin = (ms: number) => (1 - Attendance.quiet((ms * rate) / 2000)) ** 2

@@ -1,12 +1,12 @@
 /**
- * How long hosts wait: what {@link Wait.after} makes of what they measure.
+ * How long hosts wait: what {@link Wait.adapt} makes of what they measure.
  *
  * Measures vary, so the wait varies from meeting to meeting. In some meetings it is shorter than the slowest guests need, and
  * these guests decide the slowest values. So a forecast needs the distribution of waits, not their mean. It is the stationary
- * distribution of a Markov chain, and each step of the chain is `Wait.after`.
+ * distribution of a Markov chain, and each step of the chain is `Wait.adapt`.
  */
 import * as Latency from "./Latency.ts"
-import * as Wait from "../gossip/meetings/Wait.ts"
+import * as Wait from "../gossip/data/Wait.ts"
 
 /** How late a node's timer fires at most, in ms. It was measured under Maelstrom, and is the simulator's default. */
 export const timerLateness = 1.2
@@ -96,8 +96,8 @@ export const second = (latency: Latency.Latency, all: ReadonlyArray<Measure>, ho
   all.map(({ guests, share }) => {
     const measured = lateness(latency, share, guests)
     return Array.from({ length: hosts - 1 }).reduce<number>(
-      (wait) => Wait.after(wait, measured),
-      Wait.after(undefined, measured)
+      (wait) => Wait.adapt(wait, measured),
+      Wait.adapt(undefined, measured)
     )
   })
 
@@ -106,11 +106,12 @@ export const second = (latency: Latency.Latency, all: ReadonlyArray<Measure>, ho
  * latencies when a run begins. The first wait is a guess, and each meeting makes it longer by a limited step.
  */
 export const tooShort = (wait: number, hosts: number): ReadonlyArray<number> => {
-  const needed = wait - Wait.margin
+  const needed = wait - Wait.marginMs
   const learn = (before: number | undefined): number =>
-    Array.from({ length: hosts - 1 }).reduce<number>((next) => Wait.after(next, needed), Wait.after(before, needed))
+    Array.from({ length: hosts - 1 }).reduce<number>((next) => Wait.adapt(next, needed), Wait.adapt(before, needed))
   const waits: Array<number> = []
-  for (let next = Wait.guess; next < needed; next = learn(waits.length === 1 ? undefined : next)) waits.push(next)
+  for (let next = Wait.initialWaitMs; next < needed; next = learn(waits.length === 1 ? undefined : next))
+    waits.push(next)
   return waits
 }
 
@@ -132,9 +133,9 @@ const firsts = Latency.middles(firstCount)
  */
 export const settled = (latency: Latency.Latency, all: ReadonlyArray<Measure>, attendance: number): Waits => {
   const latest = all.map(({ guests }) => lateness(latency, surely, guests))
-  const longest = Math.max(...latest) + Wait.margin
+  const longest = Math.max(...latest) + Wait.marginMs
   if (Latency.isConstant(latency)) {
-    return [[Latency.mean(latest.map((last) => Wait.withGuest(longest, last, attendance))), 1]]
+    return [[Latency.mean(latest.map((last) => Wait.extend(longest, last, attendance))), 1]]
   }
   const step = longest / waitCount
   // What a host measures of all guests, and of a guest slower than those that it waits for, whatever the wait is.
@@ -146,7 +147,7 @@ export const settled = (latency: Latency.Latency, all: ReadonlyArray<Measure>, a
   const stepsFrom = (wait: number): Float64Array => {
     const next = new Float64Array(waitCount + 1)
     const add = (measured: number, chance: number) => {
-      const at = Math.min(waitCount, Wait.after(wait, measured) / step)
+      const at = Math.min(waitCount, Wait.adapt(wait, measured) / step)
       const below = Math.min(waitCount - 1, Math.floor(at))
       next[below] = (next[below] ?? 0) + (chance / all.length) * (below + 1 - at)
       next[below + 1] = (next[below + 1] ?? 0) + (chance / all.length) * (at - below)

@@ -35,6 +35,8 @@ const isHeld = (literal: string): boolean => {
   if (digits === "") return true
   if (digits.length > maxDigits) return false
   const held = (count: number) => digitsOf(Number(literal).toExponential(count - 1))
+  // Below a power of two, floats are closer together, so the shortest form of one may not be the nearest with its digits.
+  if (digitsOf(String(Number(literal))) === digits) return true
   // Of two that are equally near, JavaScript prints the greater one, and others may print the lesser.
   return held(digits.length) === digits || held(maxDigits) === `${digits}5`
 }

@@ -1,12 +1,13 @@
 /**
- * The transport of nodes on several machines: they talk over [NATS](https://nats.io), and tell each other that they are there.
+ * The transport of nodes on several machines: they talk over [NATS](https://nats.io), and find each other by heartbeats.
  *
- * What NATS loses, for instance while its server is away, is lost without an error. Gossip finds that and repairs it. Not only nodes
+ * What NATS loses, for instance while its server is away, is lost without an error. Anti-entropy finds that and repairs it. Not only nodes
  * may write to a node: a plain NATS request to `gossip.<cluster>.<node>.<your name>`, with the body of a message, is answered.
  *
  * @module
  * @since 0.2.0
  */
+import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Scope from "effect/Scope"
@@ -14,6 +15,7 @@ import * as Stream from "effect/Stream"
 import * as Metrics from "../node/Metrics.ts"
 import { OutputClosed, Transport } from "../node/Transport.ts"
 import { byteLength } from "../protocol/JsonText.ts"
+import type { Line } from "../protocol/Lines.ts"
 import { ErrorCode, ErrorReply } from "../protocol/Message.ts"
 import type { Outgoing } from "../protocol/Wire.ts"
 import * as Connection from "./nats/Connection.ts"
@@ -34,8 +36,14 @@ export { NatsError } from "./nats/Connection.ts"
 export interface Options extends Omit<Connection.Options, "name"> {
   /** The name of the cluster. Several may share their servers. */
   readonly cluster: string
-  /** The name of this node, which no other living node of the cluster may have. Left out: that of the machine. */
+  /** The name of this node, which no other living node of the cluster may have. Default: that of the machine. */
   readonly node?: string | undefined
+  /**
+   * Whether the node fails if no server answers at its start. Otherwise it starts without one, and connects in the background. Default: true.
+   *
+   * @since 0.3.0
+   */
+  readonly waitForServer?: boolean | undefined
 }
 
 /**
@@ -47,76 +55,132 @@ export interface Options extends Omit<Connection.Options, "name"> {
 export const reasonOf = ({ cause }: OutputClosed): Connection.NatsError =>
   cause instanceof Connection.NatsError ? cause : new Connection.NatsError({ message: Connection.reasonOf(cause) })
 
-/** How many bytes may be on their way to the server before the node waits for it. */
-const window = 4 * 1024 * 1024
+/** How many bytes may be on their way to the server before the node waits for it: backpressure. */
+const windowBytes = 4 * 1024 * 1024
 
-/** How long an interrupted node takes for its last words. With its goodbye after that, it ends within a second. */
-const farewell = "500 millis"
+/** How long each phase of a graceful shutdown may take. */
+const farewell = "450 millis"
+
+/** A message that is too large for the server is logged at most once in this time. */
+const warningIntervalMs = 10_000
+
+/** Makes the function that publishes a node's messages. `onDrop` is called for each that does not leave. */
+const makeSender = Effect.fnUntraced(function* (
+  connection: Connection.Connection,
+  cluster: string,
+  count: Traffic.Count,
+  onDrop: () => void
+) {
+  const clock = yield* Clock.Clock
+  let unflushedBytes = 0
+  let warnedMs = -Infinity
+
+  /** Returns why the message is too large, if it is and nobody else is told. */
+  const publish = (message: Outgoing, print: (message: Outgoing) => string): string | undefined => {
+    const { body, dest, in_reply_to, src } = message
+    const text = print(message)
+    const [bytes, maxBytes] = [byteLength(text), connection.maxBytes()]
+    if (bytes > maxBytes) {
+      const reason = `${body.type} has ${bytes} bytes, and no message here has more than ${maxBytes}`
+      if (in_reply_to === undefined || body.type === "error") {
+        onDrop()
+        return reason
+      }
+      const error = ErrorReply.make({ code: ErrorCode.crash, text: `${reason}; a read may ask for a part` })
+      return publish({ ...message, body: error }, print)
+    }
+    unflushedBytes += bytes
+    count("out", body.type, bytes)
+    if (!connection.publish(Subjects.route(cluster, dest, src), text)) onDrop()
+    return undefined
+  }
+
+  const warn = (reason: string): Effect.Effect<void> => {
+    const nowMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+    if (nowMs - warnedMs < warningIntervalMs) return Effect.void
+    warnedMs = nowMs
+    return Effect.logWarning(`${reason}: it is dropped; raise max_payload of the NATS server`)
+  }
+
+  return (messages: ReadonlyArray<Outgoing>): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      const print = Letters.printer()
+      let tooLarge: string | undefined
+      for (const message of messages) tooLarge = publish(message, print) ?? tooLarge
+      const warned = tooLarge === undefined ? Effect.void : warn(tooLarge)
+      if (unflushedBytes < windowBytes) return warned
+      unflushedBytes = 0
+      return Effect.andThen(warned, connection.flush)
+    })
+})
 
 const make = Effect.fnUntraced(function* (options: Options) {
   const { host } = yield* Connection.client
-  const { cluster, node: self = host() } = options
+  const { cluster, node: self = host(), waitForServer } = options
   if (/^$|\s/.test(self)) {
     return yield* new Connection.NatsError({ message: `"${self}" cannot be the name of a node: it has white space` })
   }
-  // A subject has no empty parts, so the server would carry nothing.
+  // A subject has no empty tokens, so the server would carry nothing.
   if (cluster === "") return yield* new Connection.NatsError({ message: "the name of the cluster is empty" })
-  const connection = yield* Connection.open({ ...options, name: `maelstrom-gossip ${cluster} ${self}` })
-  const { join, members, replaced } = yield* Presence.make(connection, cluster, self)
-  const maxBytes = connection.maxBytes()
+  const name = `maelstrom-gossip ${cluster} ${self}`
+  const connection = yield* Connection.open({ ...options, name }, { waitForServer })
+  const presence = yield* Presence.make(connection, cluster, self)
   const context = yield* Effect.context<never>()
   const scope = yield* Effect.scope
-  const drop = () => Metrics.messagesDropped.updateUnsafe(1, context)
+  const onDrop = () => Metrics.messagesDropped.updateUnsafe(1, context)
   const count = Traffic.make(context)
-  const inbox = yield* Inbox.make(drop)
+  const inbox = yield* Inbox.make<Connection.Message>(onDrop)
 
-  const take = ({ payload, reply, subject }: Connection.Message): void => {
-    const from = Subjects.senderOf(subject)
-    if (from === undefined || (reply !== undefined && !Subjects.isInbox(reply))) return drop()
-    const sender = reply === undefined ? from : Subjects.atInbox(from, reply)
-    const line = Letters.line(payload, sender, self, reply !== undefined)
-    count("in", typeof line === "string" ? Traffic.typeOf(line) : "other", payload.length)
-    inbox.offer(line)
+  const enqueue = (message: Connection.Message): void => {
+    if (!message.isNoResponders) inbox.offer(message)
   }
 
-  /** How many bytes were sent since the node last waited for the server. */
-  let sent = 0
-  const post = (message: Outgoing, print: (message: Outgoing) => string): void => {
-    const { body, dest, in_reply_to } = message
-    const text = print(message)
-    const bytes = byteLength(text)
-    if (bytes > maxBytes) {
-      if (in_reply_to === undefined) return drop()
-      const reason = `${body.type} has ${bytes} bytes, and no message here has more than ${maxBytes}; a read may ask for a part`
-      return post({ ...message, body: ErrorReply.make({ code: ErrorCode.crash, text: reason }) }, print)
+  const decode = ({ payload, reply, subject }: Connection.Message): Line => {
+    const from = Subjects.senderOf(subject)
+    if (from === undefined || (reply !== undefined && !Subjects.isInbox(reply))) {
+      onDrop()
+      return ""
     }
-    sent += bytes
-    count("out", body.type, bytes)
-    if (!connection.publish(Subjects.inboxOf(dest) ?? Subjects.to(cluster, dest, self), text)) drop()
+    const line = Letters.line(
+      payload,
+      reply === undefined ? from : Subjects.atInbox(from, reply),
+      self,
+      reply !== undefined
+    )
+    count("in", typeof line === "string" ? Traffic.typeOf(line) : "other", payload.length)
+    return line
+  }
+
+  let leaveQueueGroup: (() => void) | undefined
+  const onServing = (isServing: boolean): void => {
+    if (isServing) {
+      leaveQueueGroup ??= connection.subscribe(Subjects.ofSome(cluster, Subjects.anyNode), enqueue, "nodes")
+    } else {
+      leaveQueueGroup?.()
+      leaveQueueGroup = undefined
+    }
   }
 
   return Transport.of({
-    members,
+    members: presence.members,
     incoming: Stream.unwrap(
       Effect.gen(function* () {
-        // Not before, because a node may take a while to restore what it has kept.
-        connection.subscribe(Subjects.of(cluster, self), take)
-        connection.subscribe(Subjects.ofSome(cluster, Subjects.allNodes), take)
-        connection.subscribe(Subjects.ofSome(cluster, Subjects.anyNode), take, "nodes")
-        yield* Scope.provide(join, scope)
-        return inbox.lines
+        // Not before, because a node may take a while to replay its journal.
+        connection.subscribe(Subjects.of(cluster, self), enqueue)
+        connection.subscribe(Subjects.ofSome(cluster, Subjects.allNodes), enqueue)
+        yield* Scope.provide(presence.join(onServing), scope)
+        return Stream.map(inbox.messages, decode)
       })
     ),
-    send: (messages) =>
-      Effect.suspend(() => {
-        const print = Letters.printer()
-        for (const message of messages) post(message, print)
-        if (sent < window) return Effect.void
-        sent = 0
-        return connection.flush
-      }),
-    closed: Effect.mapError(Effect.raceFirst(replaced, connection.refused), (cause) => new OutputClosed({ cause })),
-    maxBytes,
+    send: yield* makeSender(connection, cluster, count, onDrop),
+    closed: Effect.mapError(
+      Effect.raceFirst(presence.nameTaken, connection.refused),
+      (cause) => new OutputClosed({ cause })
+    ),
+    onHealth: ({ notCurrent }) => presence.setCurrent(notCurrent === undefined),
+    get maxBytes() {
+      return connection.maxBytes()
+    },
     batches: true,
     farewell
   })

@@ -13,9 +13,19 @@ import * as Hosts from "../../src/gossip/Hosts.ts"
 import { Request, Sent } from "../../src/gossip/Messages.ts"
 import { Peers } from "../../src/gossip/Peers.ts"
 import * as Settings from "../../src/gossip/Settings.ts"
-import { initial, recover, type State, violations } from "../../src/gossip/State.ts"
-import * as Store from "../../src/gossip/known/Store.ts"
-import type { Input } from "../../src/node/Component.ts"
+import {
+  defaultOptions,
+  initial,
+  type Options as NodeOptions,
+  recover,
+  type State,
+  type Step,
+  update
+} from "../../src/gossip/State.ts"
+import { asGSet, GSet } from "../../src/gossip/data/GSet.ts"
+import * as Protocol from "../../src/gossip/transitions/Protocol.ts"
+import type { Env, Input } from "../../src/node/Component.ts"
+import type { Link } from "../../src/node/Link.ts"
 import { print } from "../../src/protocol/JsonText.ts"
 import { key, type Value } from "../../src/protocol/Value.ts"
 import { encoder, type RawBody } from "../../src/protocol/Wire.ts"
@@ -55,6 +65,24 @@ export interface Options {
   readonly peers?: Layer.Layer<Peers>
   /** Peers written by others: of all messages they know only `gossip` with `messages` or `message`. */
   readonly foreign?: ReadonlyArray<string>
+  /** Options of the nodes. With `publishes`, a message to {@link all} goes to each other node, and has a fate of its own there. */
+  readonly options?: Partial<NodeOptions>
+  /** Is called with each step of a node, and must take it. */
+  readonly around?: <A>(name: string, step: () => A) => A
+}
+
+/** The address of all nodes. */
+export const all = "all"
+
+/** A link that is up, and knows all nodes. */
+const healthy: Link = {
+  isConnected: true,
+  connects: 1,
+  isDiscovered: true,
+  hasLostPeers: false,
+  legacyPeers: new Set(),
+  all,
+  maxBytes: 1024 * 1024
 }
 
 /** When tests begin, in ms: a whole number of seconds, so that meetings begin then. */
@@ -65,7 +93,8 @@ export const hostOf = (nodes: ReadonlyArray<string>, begin: number): string => H
 
 interface Node {
   readonly name: string
-  readonly nodes: ReadonlyArray<string>
+  nodes: ReadonlyArray<string>
+  link?: Link
   state: State
   /** How far its machine's clock is ahead of the test's time, in ms. */
   offset: number
@@ -79,6 +108,11 @@ interface Node {
 /** When a node wants its next tick. */
 const dueOf = ({ awake, hasEnded, state }: Node): number =>
   awake === undefined || hasEnded ? Infinity : (Gossip.due(state, awake) ?? Infinity)
+
+const { violations = () => [] } = Gossip.component(Settings.defaults, {
+  take: () => assert.fail(),
+  withTopology: () => assert.fail()
+})
 
 const encode = encoder<Sent>(Sent.cases)
 const decode = Schema.decodeUnknownSync(Request)
@@ -105,7 +139,12 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
   const strangers = new Map(foreign.map((name) => [name, new Map<string, Value>()]))
   for (const name of everybody) {
     if (strangers.has(name)) continue
-    const state = initial(Settings.change(Settings.defaults, { fanout: 0, meeting_ms: 1000, ...settings }), selection)
+    const state = initial(
+      GSet.empty,
+      Settings.change(Settings.defaults, { fanout: 0, meeting_ms: 1000, ...settings }),
+      selection,
+      { ...defaultOptions, ...options.options }
+    )
     nodes.set(name, {
       name,
       nodes: options.nodes?.(name) ?? everybody,
@@ -118,6 +157,8 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
   }
   const sent: Array<Crossing> = []
   const notes: Array<string> = []
+  const replies: Array<Sent> = []
+  const { around = (_, step) => step() } = options
   const time = new VirtualTime()
   const now = () => start + time.now
   /** What the messages under way say. */
@@ -155,24 +196,32 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     network.send({ src: from, dest: to, type: crossing.kind, text })
   }
 
-  const take = (node: Node, input: Input<Request>): void => {
-    const { name, nodes: known, offset, state } = node
+  const apply = (node: Node, transition: (state: State, env: Env) => Step, isTick = false): void => {
+    const { link, name, nodes: known, offset, state } = node
     // A node is not ticked before it is due, be it by what is lost when times are rounded.
-    const least = input._tag === "Tick" ? dueOf(node) : -Infinity
-    const env = { self: name, nodes: known, now: Math.max(now(), least), wall: now() + offset, random }
-    const [after, outputs] = Gossip.step(state, input, env)
+    const least = isTick ? dueOf(node) : -Infinity
+    const env = { self: name, nodes: known, now: Math.max(now(), least), wall: now() + offset, random, link }
+    const [after, outputs] = around(name, () => transition(state, env))
     const broken = violations(state, after)
     // Deep comparison after every step would take longer than the step.
     if (broken.length > 0) assert.deepStrictEqual(broken, [], `${name} at ${now()}`)
     node.state = after
     node.awake ??= env.now
-    if (input._tag === "Tick" && !(dueOf(node) > env.now)) assert.fail(`${name} is due again at once, at ${now()}`)
+    if (isTick && !(dueOf(node) > env.now)) assert.fail(`${name} is due again at once, at ${now()}`)
     for (const output of outputs) {
-      if (output._tag === "Send") post(name, output.to, encode(output.body))
+      if (output._tag === "Send") {
+        const body = encode(output.body)
+        for (const to of output.to === all ? everybody.filter((other) => other !== name) : [output.to])
+          post(name, to, body)
+      }
+      if (output._tag === "Reply") replies.push(output.body)
       if (output._tag === "Note") notes.push(`${name}: ${output.text}`)
     }
     plan(node)
   }
+
+  const take = (node: Node, input: Input<Request>): void =>
+    apply(node, (state, env) => Gossip.step(state, input, env), input._tag === "Tick")
 
   /** Plans the next tick of a node. One that was planned for another time does not happen. */
   const plan = (node: Node): void => {
@@ -204,7 +253,8 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
   const deliver = (from: string, to: string, body: RawBody): void => {
     const node = nodes.get(to)
     if (node === undefined) return stepAsStranger(to, from, body, false)
-    if (!node.hasEnded)
+    // A node with a link gets nothing before it has connected.
+    if (!node.hasEnded && (options.options === undefined || node.link !== undefined))
       take(node, { _tag: "Received", from, to, id: undefined, isReply: false, message: carried(body).request })
   }
 
@@ -222,7 +272,26 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     sent,
     /** What nodes have said in their logs, each with the name of the node. */
     notes,
+    /** What nodes have answered their clients. */
+    replies,
     now,
+    /** Gives a node values as its journal would. */
+    load: (name: string, values: ReadonlyArray<Value>): void => {
+      const node = nodeOf(name)
+      node.state = update(node.state, { store: node.state.store.merge(values, Infinity).replica })
+    },
+    /** The transport of a node says who all nodes are, and what has changed about its link. */
+    announce: (name: string, members: ReadonlyArray<string> = everybody, changes: Partial<Link> = {}): void => {
+      const node = nodeOf(name)
+      node.nodes = members
+      node.link = { ...(node.link ?? healthy), ...changes }
+      apply(node, Protocol.onMembers)
+    },
+    /** A graceful shutdown of a node begins. */
+    drain: (name: string, isDurable = false): void =>
+      apply(nodeOf(name), (state, env) => Protocol.onDrain(state, env, isDurable)),
+    health: (name: string) => Protocol.health(nodeOf(name).state),
+    lagMs: (name: string): number => Protocol.lagMs(nodeOf(name).state, now()),
     state: (name: string): State => nodeOf(name).state,
     /** A client tells a node values. A peer written by others forwards them to everybody. */
     tell: (name: string, ...values: ReadonlyArray<Value>): void => {
@@ -253,7 +322,9 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     /** What a node knows, as keys in their order. */
     known: (name: string): ReadonlyArray<string> => {
       const stranger = strangers.get(name)
-      return (stranger === undefined ? Store.slice(nodeOf(name).state.store).map(key) : [...stranger.keys()]).toSorted()
+      return (
+        stranger === undefined ? asGSet(nodeOf(name).state.store).slice().map(key) : [...stranger.keys()]
+      ).toSorted()
     },
     /** The messages that were sent since a time in ms of the test's. */
     since: (at: number): ReadonlyArray<Crossing> => sent.filter((crossing) => crossing.at >= at)

@@ -24,7 +24,9 @@ describe("gossip_status", () => {
   it.effect("gossip_status says of a node that it knows nothing, with null where there was no meeting", () =>
     Effect.gen(function* () {
       yield* (yield* TestNode).lines(init(3))
-      assert.deepStrictEqual(yield* status, {
+      const { memory, ...rest } = yield* status
+      assert.strictEqual(memory?.bytes, 0)
+      assert.deepStrictEqual(rest, {
         type: "gossip_status_ok",
         node: "n1",
         nodes: ["n1", "n2", "n3"],
@@ -33,6 +35,8 @@ describe("gossip_status", () => {
         values: 0,
         unconfirmed: 0,
         lag: 0,
+        current: true,
+        spreading: "fanout",
         meeting: { wait: null, due: null, confirmed: null, hosted: null }
       })
     }).pipe(Effect.provide(layerGossip()), Effect.provideService(Metric.MetricRegistry, new Map()))
@@ -50,7 +54,8 @@ describe("gossip_status", () => {
         "no JSON",
         message({ type: "unheard of", msg_id: 7 })
       )
-      const { meeting, ...rest } = yield* status
+      const { meeting, memory, ...rest } = yield* status
+      assert.isAbove(memory?.bytes ?? 0, 0)
       assert.deepStrictEqual(rest, {
         type: "gossip_status_ok",
         node: "n1",
@@ -65,7 +70,9 @@ describe("gossip_status", () => {
         settings: { ...Settings.defaults, fanout: 1 },
         values: 3,
         unconfirmed: 1,
-        lag: 0
+        lag: 0,
+        current: true,
+        spreading: "fanout"
       })
       assert.deepStrictEqual(meeting, { wait: null, due: 150, confirmed: -1000, hosted: null })
     }).pipe(Effect.provide(layerGossip()), Effect.provideService(Metric.MetricRegistry, new Map()))

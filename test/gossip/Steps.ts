@@ -3,21 +3,22 @@
  */
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
-import * as Digest from "../../src/gossip/known/Digest.ts"
+import * as Digest from "../../src/gossip/data/Digest.ts"
 import * as Gossip from "../../src/gossip/Gossip.ts"
 import type { Request, Sent } from "../../src/gossip/Messages.ts"
 import { Peers } from "../../src/gossip/Peers.ts"
-import * as Reconciliation from "../../src/gossip/repair/Reconciliation.ts"
+import * as Reconciliation from "../../src/gossip/data/Reconciliation.ts"
 import * as Settings from "../../src/gossip/Settings.ts"
-import { confirmedAsOf, initial, type State } from "../../src/gossip/State.ts"
-import * as Sketch from "../../src/gossip/repair/Sketch.ts"
-import * as Store from "../../src/gossip/known/Store.ts"
+import { digestAsOf, initial, type State } from "../../src/gossip/State.ts"
+import * as Iblt from "../../src/gossip/data/Iblt.ts"
+import { asGSet, GSet } from "../../src/gossip/data/GSet.ts"
 import type { Env, Input } from "../../src/node/Component.ts"
 import type { Output } from "../../src/node/Output.ts"
 import { print } from "../../src/protocol/JsonText.ts"
 import type { Value } from "../../src/protocol/Value.ts"
 import { names } from "../node/Cluster.ts"
 import { seeded } from "./Seeded.ts"
+import * as Sets from "./Sets.ts"
 
 /** One step that was taken. */
 export interface Taken {
@@ -33,7 +34,7 @@ export interface Taken {
 /** The first state of a node with these settings. */
 export const first = (settings: Partial<Settings.SettingsShape> = {}) =>
   Effect.gen(function* () {
-    return initial(Settings.change(Settings.defaults, settings), yield* Peers)
+    return initial(GSet.empty, Settings.change(Settings.defaults, settings), yield* Peers)
   }).pipe(Effect.provide(Peers.layer))
 
 /** A source that a text repeats. Effect's own takes longer to begin than most steps take. */
@@ -52,10 +53,15 @@ export const take = (before: State, input: Input<Request>, env: Omit<Env, "rando
 /** All that can be seen of a state. */
 export const look = (state: State) => ({
   ...state,
+  // A Chunk caches its array, so equal ones may differ inside.
+  unconfirmed: JSON.stringify(state.unconfirmed),
+  unforwarded: JSON.stringify(state.unforwarded),
+  publishing: JSON.stringify(state.publishing),
+  meetings: JSON.stringify(state.meetings),
   store: {
-    values: Store.slice(state.store),
-    printed: Store.printed(state.store).print(),
-    digest: Store.digest(state.store)
+    values: asGSet(state.store).slice(),
+    printed: asGSet(state.store).printed().print(),
+    digest: state.store.digest
   }
 })
 
@@ -115,8 +121,8 @@ type Dice = ReturnType<typeof dice>
 const asOf = (state: State, now: number, { below, pick, values }: Dice): Digest.AsOf => {
   const up_to = now - below(400) + pick([0, 0, 100_000_000, -1000])
   const { count, sum } = pick([
-    confirmedAsOf(state, up_to) ?? Digest.of([]),
-    Store.digest(Store.add(Store.empty, values())),
+    digestAsOf(state, up_to) ?? Sets.digestOf([]),
+    Sets.setOf(values()).digest,
     { count: below(50) - 5, sum: below(2 ** 52) }
   ])
   return { up_to, count, sum }
@@ -155,11 +161,11 @@ const draw = (kind: (typeof inputs)[number], state: State, now: number, random: 
     case "compare":
       return { type: "gossip", kind, confirmed: asOf(state, now, random) }
     case "gossip_sketch": {
-      const theirs = Store.slice(Store.add(pick([Store.empty, state.store]), values()))
+      const theirs = Sets.addTo(pick([GSet.empty, asGSet(state.store)]), values()).slice()
       // A sketch of three cells seldom tells enough.
-      const cells = Sketch.make(theirs.map(Digest.hash), 3)
+      const cells = Iblt.make(theirs.map(Digest.hash), 3)
       const summary = pick([
-        Reconciliation.begin(theirs, below(60), pick([4000, 1_000_000])),
+        { type: kind, ...Reconciliation.begin(Sets.sideOf(theirs), below(60), pick([4000, 1_000_000])) },
         { type: kind, kind: "sketch" as const, part: 0, parts: 1, cells }
       ])
       // Several peers find the same difference now and then.
@@ -170,7 +176,7 @@ const draw = (kind: (typeof inputs)[number], state: State, now: number, random: 
       return {
         type: kind,
         messages: values(),
-        want: [...Store.slice(state.store, below(20)), ...values()].map(Digest.hash)
+        want: [...asGSet(state.store).slice(below(20)), ...values()].map(Digest.hash)
       }
     case "configure":
       return pick<Request>([

@@ -87,7 +87,9 @@ describe.concurrent("the metrics of a node", () => {
         const asking = yield* client(url)
         const ports = [yield* freePort, yield* freePort]
         const names = ["a", "b"]
-        yield* Effect.forEach(names, (name, place) => node(url, name, "--metrics-port", `${ports[place]}`))
+        yield* Effect.forEach(names, (name, place) =>
+          node(url, name, "--profile", "default", "--metrics-port", `${ports[place]}`)
+        )
         yield* Effect.forEach(names, (name) => asking.joined(name, ...names))
         yield* asking.add("x", "a")
         yield* asking.add("x", "a")

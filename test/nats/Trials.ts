@@ -79,7 +79,8 @@ export const serverAway = Effect.fnUntraced(function* (away: number) {
   const members = yield* Effect.forEach(names, (name) =>
     Effect.acquireRelease(
       Effect.promise(() => join({ servers: nats.url, cluster: "shop", node: name })),
-      (member) => Effect.promise(() => member.close())
+      // The server that was started again ends before them, and may take their last acknowledgements along.
+      (member) => Effect.ignore(Effect.tryPromise(() => member.close()))
     )
   )
   const added: Array<string> = []

@@ -9,12 +9,12 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
-import * as Digest from "../../src/gossip/known/Digest.ts"
+import * as Digest from "../../src/gossip/data/Digest.ts"
 import * as Gossip from "../../src/gossip/Gossip.ts"
 import { Peers } from "../../src/gossip/Peers.ts"
 import * as Settings from "../../src/gossip/Settings.ts"
-import * as Sketch from "../../src/gossip/repair/Sketch.ts"
-import * as Store from "../../src/gossip/known/Store.ts"
+import * as Iblt from "../../src/gossip/data/Iblt.ts"
+import { asGSet } from "../../src/gossip/data/GSet.ts"
 import * as Slices from "../../src/node/Slices.ts"
 import * as Component from "../../src/node/Component.ts"
 import * as Output from "../../src/node/Output.ts"
@@ -26,6 +26,7 @@ import { body, union } from "../../src/protocol/Message.ts"
 import type { RawBody } from "../../src/protocol/Wire.ts"
 import { seeded } from "../gossip/Seeded.ts"
 import { actionsOf, assemble, init, lines, message, names, printed } from "./Cluster.ts"
+import * as Sets from "../gossip/Sets.ts"
 
 const Roll = body("roll", { sides: Schema.Int })
 const RollOk = body("roll_ok", { rolled: Schema.Int })
@@ -74,12 +75,13 @@ const nodeOf = Effect.fnUntraced(function* ({ heedsTopology, profile }: typeof S
     return {
       ...rest,
       resting: [...state.resting],
-      read: print(Store.printed(known.store)),
-      digest: Store.digest(known.store),
-      unconfirmed: known.unconfirmed,
+      read: print(asGSet(known.store).printed()),
+      digest: known.store.digest,
+      // A Chunk caches its array, so equal ones may differ inside.
+      unconfirmed: JSON.stringify(known.unconfirmed),
       settings: known.settings,
       statistics: known.statistics,
-      meetings: known.meetings,
+      meetings: JSON.stringify(known.meetings),
       repair: known.repair,
       peers: [1, 2, 3].map((count) => known.selection.take(count, undefined, env)[0]),
       dice: Slices.get(slices, dice)
@@ -145,7 +147,7 @@ const changes: ReadonlyArray<RawBody> = [
 ]
 
 const digestOf = (values: ReadonlyArray<typeof Value.Type> | undefined) =>
-  values === undefined ? undefined : { up_to: 1150, ...Store.digest(Store.add(Store.empty, values)) }
+  values === undefined ? undefined : { up_to: 1150, ...Sets.setOf(values).digest }
 
 const hashesOf = (values: ReadonlyArray<typeof Value.Type>) => [...new Set(values.map(Digest.hash))]
 
@@ -165,7 +167,7 @@ const bodyOf = (request: typeof Request.Type): RawBody =>
     gossip_sketch: ({ confirmed, isListed, known, parts, type }) => {
       const hashes = hashesOf(known).filter((hash) => hash % parts === 0)
       const asOf = digestOf(confirmed)
-      return { type, part: 0, parts, confirmed: asOf, ...(isListed ? { hashes } : { cells: Sketch.make(hashes, 6) }) }
+      return { type, part: 0, parts, confirmed: asOf, ...(isListed ? { hashes } : { cells: Iblt.make(hashes, 6) }) }
     },
     gossip_repair: ({ messages, type, wanted }) => ({ type, messages, want: hashesOf(wanted) }),
     gossip_stats: (stats) => stats,

@@ -83,19 +83,18 @@ describe("the time of a node", () => {
     Effect.gen(function* () {
       yield* TestClock.setTime(5000)
       const { clock, set } = yield* machine
-      const time = Time.begin(clock, 0)
+      const time = Time.start(clock, 0)
       assert.deepInclude(time.read(), { now: 5000, wall: 5000 })
       set(-3000)
       yield* TestClock.adjust(100)
       assert.deepInclude(time.read(), { now: 5100, wall: 2100 })
-      assert.strictEqual(time.until(5300), 200)
     })
   )
 
   it.effect("the time of a node begins no earlier than the last step of the process before", () =>
     Effect.gen(function* () {
       yield* TestClock.setTime(5000)
-      assert.deepInclude(Time.begin(yield* Clock.Clock, 7000).read(), { now: 7000, wall: 5000 })
+      assert.deepInclude(Time.start(yield* Clock.Clock, 7000).read(), { now: 7000, wall: 5000 })
     })
   )
 

@@ -240,3 +240,13 @@ describe("Literals", () => {
     assert.strictEqual(keepDigits(text), '{"body": {"msg_id": 1766183580123456789, "id": "1766183580123456789"}}')
   })
 })
+
+describe("floats as JavaScript prints them", () => {
+  it("every power of two that a node prints is taken by its peers", () => {
+    const powers = Array.from({ length: 2098 }, (_, index) => print(2 ** (index - 1074)))
+    assert.deepStrictEqual(
+      powers.filter((text) => flawOf(around(text)) !== undefined),
+      []
+    )
+  })
+})

@@ -10,15 +10,15 @@ describe("Inbox", () => {
   it.effect("when more waits than there is room for, the oldest messages are dropped and counted", () =>
     Effect.gen(function* () {
       let dropped = 0
-      const { lines, offer } = yield* Inbox.make(() => dropped++)
-      const megabyte = "x".repeat(1024 * 1024)
-      for (let index = 0; index < 100; index++) offer(`${index} ${megabyte}`)
+      const { messages, offer } = yield* Inbox.make<{ payload: Uint8Array; index: number }>(() => dropped++)
+      const megabyte = new Uint8Array(1024 * 1024)
+      for (let index = 0; index < 100; index++) offer({ index, payload: megabyte })
       const kept = 100 - dropped
       assert.isAbove(dropped, 0)
       assert.isAbove(kept, 50)
-      const left = yield* Stream.runCollect(Stream.take(lines, kept))
+      const left = yield* Stream.runCollect(Stream.take(messages, kept))
       assert.deepStrictEqual(
-        left.map((line) => Number.parseInt(String(line), 10)),
+        left.map(({ index }) => index),
         Array.from({ length: kept }, (_, index) => dropped + index)
       )
     })

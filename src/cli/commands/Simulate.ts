@@ -58,6 +58,10 @@ export const described = {
     "service-faults",
     "Lets the network's faults affect seq-kv, lin-kv, lww-kv and lin-tso too; each shares the connection of a random node"
   ),
+  publish: Flags.toggle(
+    "publish",
+    "Spreads values as serve does over NATS: each is published once to all, and a fault may keep a publish from some nodes only"
+  ),
   nemesis: ScenarioFlags.nemesis(Scenario.faults),
   nemesis_interval: shared.nemesis_interval,
   loss_rate: shared.loss_rate,
@@ -164,7 +168,7 @@ export const simulate = Command.make(
   "simulate",
   flags,
   Effect.fnUntraced(
-    function* ({ explain, force, jobs, json, node, out, runs, script, workload: name, ...given }) {
+    function* ({ explain, force, jobs, json, node, out, publish, runs, script, workload: name, ...given }) {
       if (Option.isSome(explain) && name !== "broadcast") {
         const message = `--explain: works only with the workload broadcast, not with ${name}`
         return yield* new Process.UsageError({ message })
@@ -174,7 +178,13 @@ export const simulate = Command.make(
         return yield* new Process.UsageError({ message })
       }
       const { quiet, request_timeout } = defaults
-      const unattended: Scenario.Scenario = { ...given, request_timeout, quiet, faults: [] }
+      const unattended: Scenario.Scenario = {
+        ...given,
+        ...(publish && { publish }),
+        request_timeout,
+        quiet,
+        faults: []
+      }
       const lines = Option.isSome(script) ? yield* ScriptFile.read(script.value) : []
       const attended = yield* Effect.mapError(
         follow(unattended, lines),
@@ -190,7 +200,7 @@ export const simulate = Command.make(
         return {
           workload: name,
           scenario,
-          node,
+          node: publish ? { ...node, publish } : node,
           command: repeat(scenario, node, name, here, more),
           explain: Option.toArray(explain),
           folder: folder === undefined ? undefined : Folder.place(folder, runs === 1, scenario.seed)

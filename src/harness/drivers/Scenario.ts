@@ -133,6 +133,11 @@ export const Scenario = Schema.Struct({
    * each service is beside a node that chance draws: whatever cuts that node off cuts the service off with it.
    */
   service_faults: Schema.Boolean,
+  /**
+   * Whether nodes are connected as by a broker: they are told who all nodes are, and may publish a message to all. Each copy of a publish has a
+   * fate of its own, so a fault may keep it from some nodes only. Default: false.
+   */
+  publish: Schema.optionalKey(Schema.Boolean),
   /** How late a timer of a node wakes at most. Each is late by a time drawn uniformly from 0 to this. */
   timer_lateness: numbers.timer_lateness,
   /** How far the clock of a node is off throughout the run, at most. Each is fast or slow by a time drawn uniformly. */

@@ -23,6 +23,7 @@ export const msPerUnit: Readonly<Record<string, number>> = { time_limit: 1000, n
 const usual: Readonly<Record<string, unknown>> = {
   ...Scenario.defaults,
   ...Settings.defaults,
+  publish: false,
   profile: "default",
   peers: "all"
 }
@@ -69,6 +70,7 @@ export const read = Effect.fnUntraced(function* (flags: Flags) {
     decode({ ...given, settings }),
     ({ issue }) => new InvalidOptions({ message: Issue.format(issue) })
   )
-  const asked: Asked = { scenario: { ...scenario, faults: [] }, node: { peers, profile, settings: changes } }
+  const node = { peers, profile, settings: changes, ...(scenario.publish === true && { publish: true }) }
+  const asked: Asked = { scenario: { ...scenario, faults: [] }, node }
   return asked
 })

@@ -20,6 +20,7 @@ import { Transport } from "../../node/Transport.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { printer } from "../../protocol/Wire.ts"
 import { chance } from "./Rng.ts"
+import * as Broker from "./Broker.ts"
 import type { AttachedDisk, Disks } from "./Disks.ts"
 import type { Transmission } from "../history/History.ts"
 import * as NodeListCache from "./NodeListCache.ts"
@@ -86,6 +87,8 @@ export interface Options<A, E, R> {
   readonly seed: string | number
   readonly time: Time
   readonly observe: Observe
+  /** Whether nodes are connected as by a broker. Default: as under Maelstrom. */
+  readonly hasBroker?: boolean
   /** The clock of a node. Left out or undefined: that of the fiber that makes this. */
   readonly clock?: (node: NodeId, gate: Gate) => Clock.Clock | undefined
   /** The disks of the nodes. Left out or undefined: they have none, and know after a crash whatever they knew before. */
@@ -130,7 +133,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
     { gate, remembers, send }: Parameters<Start>[1],
     keeping: AttachedDisk | undefined
   ) {
-    const transport = Transport.of({
+    const direct = Transport.of({
       incoming: Stream.fromPull(Effect.succeed(input.read)),
       send: (messages) =>
         Effect.sync(() => {
@@ -141,6 +144,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
           }
         })
     })
+    const transport = options.hasBroker === true ? Broker.connect(direct, node, nodes) : direct
     const last = remembers && remains.state !== undefined ? yield* Ref.get(remains.state) : undefined
     const state = yield* Ref.make(last === undefined ? State.initial : State.recover(last))
     remains.state = state

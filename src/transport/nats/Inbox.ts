@@ -1,79 +1,71 @@
 /**
- * Messages that wait for the node. If they take too much memory, the oldest are dropped: gossip brings their values anyway, and
- * clients ask again.
+ * The bounded queue of messages that wait for the node. When it overflows, the oldest are dropped: anti-entropy repairs their values, and
+ * clients retry.
+ *
+ * Messages wait as bytes, outside the heap, and are decoded when the node takes them.
  */
 import * as Effect from "effect/Effect"
+import * as MutableList from "effect/MutableList"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
-import type { Line } from "../../protocol/Lines.ts"
 
-/** How many characters may wait. */
-const room = 64 * 1024 * 1024
+/** How much may wait. */
+const capacity = { bytes: 64 * 1024 * 1024, messages: 50_000 }
 
-/** A node handles so many characters at once, so that it has time for other things in between. */
-const portion = 1024 * 1024
+/** How much the node handles in one step, so that timers and heartbeats get their turn. */
+const maxChunk = { bytes: 128 * 1024, messages: 1024 }
 
-const sizeOf = (line: Line): number => (typeof line === "string" ? line.length : 0)
-
-/** Lines, first in, first out. */
-class Waiting {
-  #lines: Array<Line> = []
-  /** How many of the lines are gone. */
-  #gone = 0
-  /** How many characters the others have. */
-  size = 0
-
-  get count(): number {
-    return this.#lines.length - this.#gone
-  }
-
-  add(line: Line): void {
-    this.#lines.push(line)
-    this.size += sizeOf(line)
-  }
-
-  /** Takes the first line; there must be one. */
-  take(): Line {
-    const line = this.#lines[this.#gone] ?? ""
-    this.size -= sizeOf(line)
-    // Its memory is free even while its place is not.
-    this.#lines[this.#gone++] = ""
-    if (this.#gone > 1024 && 2 * this.#gone > this.#lines.length) {
-      this.#lines = this.#lines.slice(this.#gone)
-      this.#gone = 0
-    }
-    return line
-  }
+/** A queue of messages. */
+export interface Inbox<A> {
+  readonly offer: (message: A) => void
+  /** The messages, in chunks. */
+  readonly messages: Stream.Stream<A>
 }
 
-/** Makes an inbox that tells of every message that it drops. */
-export const make = Effect.fnUntraced(function* (dropped: () => void) {
-  const waiting = new Waiting()
-  const bell = yield* Queue.sliding<void>(1)
+/** Makes an inbox that calls `onDrop` for every message that it drops. */
+export const make = Effect.fnUntraced(function* <A extends { readonly payload: Uint8Array }>(
+  onDrop: () => void
+): Effect.fn.Return<Inbox<A>> {
+  const waiting = MutableList.make<A>()
+  let waitingBytes = 0
+  const wakeUp = yield* Queue.sliding<void>(1)
 
-  const pull: Effect.Effect<readonly [Line, ...ReadonlyArray<Line>]> = Effect.suspend(() => {
-    if (waiting.count === 0) return Effect.andThen(Queue.take(bell), pull)
-    const first = waiting.take()
-    const others: Array<Line> = []
-    for (let taken = sizeOf(first); taken < portion && waiting.count > 0;) {
-      const line = waiting.take()
-      taken += sizeOf(line)
-      others.push(line)
+  const take = (): A | undefined => {
+    const message = MutableList.take(waiting)
+    if (message === MutableList.Empty) return undefined
+    waitingBytes -= message.payload.length
+    return message
+  }
+
+  let wasBacklogged = false
+  const pull: Effect.Effect<readonly [A, ...ReadonlyArray<A>]> = Effect.suspend(() => {
+    if (wasBacklogged) {
+      wasBacklogged = false
+      return Effect.andThen(Effect.yieldNow, pull)
     }
-    return Effect.succeed([first, ...others] as const)
+    const first = take()
+    if (first === undefined) return Effect.andThen(Queue.take(wakeUp), pull)
+    const chunk: [A, ...Array<A>] = [first]
+    for (let bytes = first.payload.length; bytes < maxChunk.bytes && chunk.length < maxChunk.messages;) {
+      const next = take()
+      if (next === undefined) break
+      bytes += next.payload.length
+      chunk.push(next)
+    }
+    wasBacklogged = waiting.length > 0
+    return Effect.succeed(chunk)
   })
 
   return {
-    /** Adds a line. */
-    offer: (line: Line): void => {
-      waiting.add(line)
-      while (waiting.size > room && waiting.count > 1) {
-        waiting.take()
-        dropped()
+    offer: (message) => {
+      MutableList.append(waiting, message)
+      waitingBytes += message.payload.length
+      while (waiting.length > capacity.messages || (waitingBytes > capacity.bytes && waiting.length > 1)) {
+        take()
+        onDrop()
       }
-      Queue.offerUnsafe(bell, undefined)
+      Queue.offerUnsafe(wakeUp, undefined)
     },
-    /** The lines, in portions. */
-    lines: Stream.fromPull(Effect.succeed(pull))
+    messages: Stream.fromPull(Effect.succeed(pull))
   }
 })

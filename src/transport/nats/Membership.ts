@@ -1,73 +1,91 @@
 /**
- * Who is there: every node says so again and again, and says goodbye when it ends. Whoever falls silent is gone.
+ * Membership by heartbeats, with a timeout as the failure detector. A node that shuts down says goodbye.
  *
- * A node that was stopped itself has heard nobody for a while. So has one without a server. Neither takes the others for gone. All
- * functions here are pure; times are in ms of a clock that never jumps.
+ * A node that was paused has heard nobody for a while, and so has one without a server. Neither takes its peers for failed. All functions
+ * are pure; times are in ms of a monotonic clock.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 
-interface Peer {
-  /** Tells a process from others of its name. */
+/** What a heartbeat says about its sender. */
+export interface Heartbeat {
+  /** Distinguishes a process from others of its name, before or after it. */
   readonly process: string
-  /** When it was heard of last. */
-  readonly heard: number
+  /** Whether it has caught up with its cluster. Nodes before 0.3.0 do not say. */
+  readonly current?: boolean
 }
 
-/** The others, as one node knows them. */
+interface Peer extends Heartbeat {
+  readonly seenMs: number
+}
+
+/** The other nodes, as one node knows them. */
 export interface Membership {
   readonly peers: ReadonlyMap<NodeId, Peer>
-  /** When the node last looked who has fallen silent. */
-  readonly looked: number
-  /** Grows with every change. */
-  readonly changes: number
+  /** Peers that have timed out and not returned, the latest last. */
+  readonly lost: ReadonlyArray<NodeId>
+  /** When timeouts were last checked. */
+  readonly checkedMs: number
+  /** Grows with every change that the node is to be told of. */
+  readonly version: number
 }
 
-/** Nobody was heard of yet. */
-export const alone = (now: number): Membership => ({ peers: new Map(), looked: now, changes: 0 })
+/** No peer was heard yet. */
+export const empty = (nowMs: number): Membership => ({ peers: new Map(), lost: [], checkedMs: nowMs, version: 0 })
 
-/** A cluster sends each of its nodes about so many signs of life a second at most. */
-const mostSigns = 100
+/** A node receives about this many heartbeats a second at most. */
+const maxHeartbeatsPerSecond = 100
 
-/** How long a node waits until it says again that it is there, in ms: a second, or longer in a large cluster. */
-export const interval = ({ peers }: Membership): number => Math.max(1000, (1000 * peers.size) / mostSigns)
+/** The time between two heartbeats of a node: a second, or longer in a large cluster. */
+export const heartbeatIntervalMs = ({ peers }: Membership): number =>
+  Math.max(1000, (1000 * peers.size) / maxHeartbeatsPerSecond)
 
-/** After how many intervals of silence a node is gone. */
-const patience = 4
+/** After this many intervals of silence a peer has failed. */
+const missedHeartbeats = 4
 
-/** A process says that it is there. Another process of that name is a change, because it may know less than the one before. */
-export const here = (before: Membership, name: NodeId, process: string, now: number): Membership => {
-  const { changes, looked, peers } = before
-  const isKnown = peers.get(name)?.process === process
-  return {
-    peers: new Map(peers).set(name, { process, heard: now }),
-    looked,
-    changes: isKnown ? changes : changes + 1
-  }
+/** Instances with generated names never return, so the list of lost peers needs a bound. */
+const maxLost = 1024
+
+/** A heartbeat has arrived. Another process under a known name is a change, because it may know less than the one before. */
+export const onHeartbeat = (before: Membership, name: NodeId, heartbeat: Heartbeat, nowMs: number): Membership => {
+  const peers = new Map(before.peers).set(name, { ...heartbeat, seenMs: nowMs })
+  if (before.peers.get(name)?.process === heartbeat.process) return { ...before, peers }
+  return { ...before, peers, lost: before.lost.filter((other) => other !== name), version: before.version + 1 }
 }
 
 /** A process says goodbye. That does not concern another one that has taken its name. */
-export const gone = (before: Membership, name: NodeId, process: string): Membership => {
+export const onGoodbye = (before: Membership, name: NodeId, process: string): Membership => {
   if (before.peers.get(name)?.process !== process) return before
   const peers = new Map(before.peers)
   peers.delete(name)
-  return { peers, looked: before.looked, changes: before.changes + 1 }
+  return { ...before, peers, version: before.version + 1 }
 }
 
-/** Everybody has as much time as if they were heard of just now, and what they know may have changed meanwhile. */
-export const spared = ({ changes, peers }: Membership, now: number): Membership => ({
-  peers: new Map([...peers].map(([name, { process }]) => [name, { process, heard: now }])),
-  looked: now,
-  changes: changes + 1
+/** Restarts every peer's timeout, after this node could not listen. What the peers know may have changed meanwhile. */
+export const resetTimeouts = ({ lost, peers, version }: Membership, nowMs: number): Membership => ({
+  peers: new Map([...peers].map(([name, peer]) => [name, { ...peer, seenMs: nowMs }])),
+  lost,
+  checkedMs: nowMs,
+  version: version + 1
 })
 
-/** Looks who has fallen silent, once in an {@link interval}. */
-export const look = (before: Membership, now: number): Membership => {
-  const every = interval(before)
-  // This node was stopped itself: what the others have said meanwhile is still to be read.
-  if (now - before.looked > 2 * every) return spared(before, now)
-  const peers = new Map([...before.peers].filter(([, { heard }]) => now - heard <= patience * every))
-  return { peers, looked: now, changes: before.changes + (peers.size === before.peers.size ? 0 : 1) }
+/** Removes the peers that have timed out. It is called once in a heartbeat interval. */
+export const expire = (before: Membership, nowMs: number): Membership => {
+  const intervalMs = heartbeatIntervalMs(before)
+  // This node was paused: the heartbeats of that time are still to be read.
+  if (nowMs - before.checkedMs > 2 * intervalMs) return resetTimeouts(before, nowMs)
+  const peers = new Map([...before.peers].filter(([, { seenMs }]) => nowMs - seenMs <= missedHeartbeats * intervalMs))
+  const failed = [...before.peers.keys()].filter((name) => !peers.has(name))
+  if (failed.length === 0) return { ...before, checkedMs: nowMs }
+  return { peers, lost: [...before.lost, ...failed].slice(-maxLost), checkedMs: nowMs, version: before.version + 1 }
 }
 
 /** All nodes, in an order that is the same everywhere. */
 export const nodes = ({ peers }: Membership, self: NodeId): ReadonlyArray<NodeId> => [self, ...peers.keys()].toSorted()
+
+/** The peers that run a version before 0.3.0. */
+export const legacyPeers = ({ peers }: Membership): ReadonlySet<NodeId> =>
+  new Set([...peers].flatMap(([name, { current }]) => (current === undefined ? [name] : [])))
+
+/** Whether some peer answers reads with all that the cluster has, as far as it says. */
+export const hasCurrentPeer = ({ peers }: Membership): boolean =>
+  [...peers.values()].some(({ current }) => current !== false)

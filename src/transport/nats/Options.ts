@@ -56,7 +56,7 @@ const orVariable = <A>(given: A | undefined, name: string): Effect.Effect<A | st
 export const withEnvironment = Effect.fnUntraced(function* <A extends Given>(given: A) {
   const servers = yield* orVariable(given.servers, variables.servers)
   if (servers === undefined) {
-    return yield* new NatsError({ message: `no NATS server is named: give servers, or set ${variables.servers}` })
+    return yield* new NatsError({ message: `servers: no NATS server is named; give one, or set ${variables.servers}` })
   }
   const files = {
     ca: yield* orVariable(given.tls?.ca, variables.ca),

@@ -1,114 +1,224 @@
 /**
- * The nodes of a cluster tell each other that they are there.
+ * Runs membership over NATS: sends this node's heartbeats, takes those of its peers, and reports every change of members or connection.
  */
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as FiberHandle from "effect/FiberHandle"
+import { constVoid } from "effect/Function"
 import * as Option from "effect/Option"
 import * as Queue from "effect/Queue"
 import * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
+import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import type { Identity } from "../../node/State.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { type Connection, type Message, NatsError } from "./Connection.ts"
+import * as Discovery from "./Discovery.ts"
 import * as Membership from "./Membership.ts"
 import * as Subjects from "./Subjects.ts"
 
-/** What a node says to all others. `process` tells it from others of its name, before or after. */
-const Sign = Schema.Union([
-  Schema.Struct({ type: Schema.tag("here"), process: Schema.String }),
+/** What a node publishes on the subject of members. */
+const Announcement = Schema.Union([
+  /** A heartbeat. */
+  Schema.Struct({
+    type: Schema.tag("here"),
+    process: Schema.String,
+    current: Schema.optionalKey(Schema.Boolean),
+    /** For how many ms the process has been a member. */
+    age: Schema.optionalKey(Schema.Finite)
+  }),
+  /** A goodbye. */
   Schema.Struct({ type: Schema.tag("gone"), process: Schema.String }),
-  /** Asks everybody to say that they are there. */
+  /** Asks everybody for a heartbeat. */
   Schema.Struct({ type: Schema.tag("who") })
 ]).pipe(Schema.toTaggedUnion("type"))
+type Announcement = typeof Announcement.Type
 
-const decodeSign = Schema.decodeUnknownOption(Schema.fromJsonString(Sign))
+const decodeAnnouncement = Schema.decodeUnknownOption(Schema.fromJsonString(Announcement))
+const decoder = new TextDecoder()
 
-/** After one change others are likely to follow: when a server has come back, nodes return one by one. */
-const gathering = "100 millis"
+/** After one change of members, others are likely to follow: when a server is back, nodes return one by one. */
+const debounce = "100 millis"
 
-/** Many who ask within this time get one answer. */
-const betweenAnswers = "50 millis"
+/** All who ask within this time get one heartbeat. */
+const minHeartbeatSpacing = "50 millis"
 
-/** How long a node that ends tries to say so. */
-const patience = "300 millis"
+const goodbyeTimeout = "300 millis"
 
-/** Finds out who is there, and that nobody has this node's name. The others do not know of it yet. */
-export const make = Effect.fnUntraced(function* (connection: Connection, cluster: string, self: NodeId) {
+/** Ages that differ by less may be the same but for the latency. */
+const ageToleranceMs = 2000
+
+/** A node's membership in its cluster. */
+export interface Presence {
+  /** Who all nodes are and how the connection stands: at once, and after each change. */
+  readonly members: Stream.Stream<Identity>
+  /** Fails if another process has this node's name. */
+  readonly nameTaken: Effect.Effect<never, NatsError>
+  /**
+   * Makes this node a member until the scope closes. `onServing` is told whether it should take requests that are for any node: if it is
+   * current, or if no other node is.
+   */
+  readonly join: (onServing: (isServing: boolean) => void) => Effect.Effect<void, never, Scope.Scope>
+  readonly setCurrent: (isCurrent: boolean) => void
+}
+
+/** Finds out who is there, and that nobody has this node's name. The others do not know of it before it joins. */
+export const make = Effect.fnUntraced(function* (
+  connection: Connection,
+  cluster: string,
+  self: NodeId
+): Effect.fn.Return<Presence, NatsError, Scope.Scope> {
   const clock = yield* Clock.Clock
-  const now = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+  const nowMs = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
   const process = `${clock.currentTimeMillisUnsafe()} ${yield* Random.nextInt}`
-  const failure = yield* Deferred.make<never, NatsError>()
+  const nameTaken = yield* Deferred.make<never, NatsError>()
   const changed = yield* Queue.sliding<void>(1)
-  const asked = yield* Queue.sliding<void>(1)
-  let isMember = false
-  let membership = Membership.alone(now())
+  const linkChanged = yield* Queue.sliding<void>(1)
+  const heartbeatWanted = yield* Queue.sliding<void>(1)
+  const discoverer = yield* FiberHandle.make<void, never>()
+  let membership = Membership.empty(nowMs())
+  let discovery = Discovery.start(nowMs())
+  let isDiscovered = false
+  let isCurrent = false
+  let joinedMs: number | undefined
+  let onServing: (isServing: boolean) => void = constVoid
 
-  const update = (next: Membership.Membership): void => {
-    if (next.changes !== membership.changes) Queue.offerUnsafe(changed, undefined)
+  const updateServing = (): void => {
+    const knowsOthers = isDiscovered || membership.peers.size > 0 || Discovery.hadNoResponders(discovery)
+    onServing(isCurrent || (knowsOthers && !Membership.hasCurrentPeer(membership)))
+  }
+  const updateMembership = (next: Membership.Membership): void => {
+    if (next.version !== membership.version) Queue.offerUnsafe(changed, undefined)
     membership = next
+    updateServing()
   }
-  const say = (sign: typeof Sign.Type) =>
-    Effect.sync(() => connection.publish(Subjects.toSome(cluster, Subjects.members, self), JSON.stringify(sign)))
-  const here = say({ type: "here", process })
+  const announce = (announcement: Announcement, reply?: string): void =>
+    void connection.publish(Subjects.toSome(cluster, Subjects.members, self), JSON.stringify(announcement), reply)
+  const sendHeartbeat = Effect.sync(() =>
+    announce({ type: "here", process, current: isCurrent, age: Math.round(nowMs() - (joinedMs ?? 0)) })
+  )
+  const ask = (): void => {
+    discovery = { ...discovery, askedMs: nowMs() }
+    announce({ type: "who" }, Subjects.probe(cluster, self))
+  }
 
-  const meetNamesake = (other: string): void => {
-    // Of two that have come at the same time, the later one leaves.
-    if (other === process || (isMember && other > process)) return
+  /** Of two processes with one name, the younger leaves. Wall clocks decide only where ages cannot. */
+  const onNamesake = (other: string, ageMs: number | undefined): void => {
+    if (other === process) return
+    if (joinedMs !== undefined) {
+      const olderByMs = ageMs === undefined ? 0 : nowMs() - joinedMs - ageMs
+      if (Math.abs(olderByMs) > ageToleranceMs ? olderByMs > 0 : other > process) return
+    }
     const message = `the cluster ${cluster} has a node named ${self} already: give this one another name, with --node`
-    Deferred.doneUnsafe(failure, new NatsError({ message }))
+    Deferred.doneUnsafe(nameTaken, new NatsError({ message }))
   }
-  const take = ({ payload, subject }: Message): void => {
+  const onAnnouncement = ({ payload, subject }: Message): void => {
     const from = Subjects.senderOf(subject)
-    const sign = decodeSign(new TextDecoder().decode(payload))
-    if (from === undefined || Option.isNone(sign)) return
-    Sign.match(sign.value, {
-      here: ({ process: other }) =>
-        from === self ? meetNamesake(other) : update(Membership.here(membership, from, other, now())),
-      gone: ({ process: other }) => update(Membership.gone(membership, from, other)),
-      who: () => void Queue.offerUnsafe(asked, undefined)
+    const announcement = decodeAnnouncement(decoder.decode(payload))
+    if (from === undefined || Option.isNone(announcement)) return
+    Announcement.match(announcement.value, {
+      here: (heartbeat) =>
+        from === self
+          ? onNamesake(heartbeat.process, heartbeat.age)
+          : updateMembership(Membership.onHeartbeat(membership, from, heartbeat, nowMs())),
+      gone: (goodbye) => updateMembership(Membership.onGoodbye(membership, from, goodbye.process)),
+      who: () => void Queue.offerUnsafe(heartbeatWanted, undefined)
     })
   }
 
-  connection.subscribe(Subjects.ofSome(cluster, Subjects.members), take)
-  yield* say({ type: "who" })
+  const discover = Effect.gen(function* () {
+    discovery = Discovery.start(nowMs())
+    isDiscovered = false
+    ask()
+    while (!Discovery.isComplete(discovery, membership.peers.size > 0, nowMs())) {
+      yield* Effect.sleep(Discovery.askIntervalMs / 5)
+      if (membership.peers.size === 0 && nowMs() - discovery.askedMs >= Discovery.askIntervalMs) ask()
+    }
+    isDiscovered = true
+    updateServing()
+    yield* Queue.offer(linkChanged, undefined)
+  })
+
+  let connects = 0
+  const onConnectionChange = Effect.gen(function* () {
+    if (!connection.isConnected()) yield* FiberHandle.clear(discoverer)
+    else if (connects !== connection.connects()) {
+      connects = connection.connects()
+      updateMembership(Membership.resetTimeouts(membership, nowMs()))
+      yield* Queue.offer(heartbeatWanted, undefined)
+      yield* FiberHandle.run(discoverer, discover, { startImmediately: true })
+    }
+    yield* Queue.offer(linkChanged, undefined)
+  })
+
+  connection.subscribe(Subjects.ofSome(cluster, Subjects.members), onAnnouncement)
+  connection.subscribe(Subjects.probe(cluster, self), ({ isNoResponders }) => {
+    if (isNoResponders) discovery = Discovery.onNoResponders(discovery)
+    updateServing()
+  })
+  yield* onConnectionChange
+  yield* Effect.forkScoped(Stream.runForEach(connection.changes, () => onConnectionChange))
   yield* connection.flush
-  yield* Effect.timeoutOption(Effect.raceFirst(Deferred.await(failure), connection.refused), gathering)
+  // A node whose name is taken fails here, before it opens a journal or announces itself.
+  yield* Effect.timeoutOption(Effect.raceFirst(Deferred.await(nameTaken), connection.refused), debounce)
 
-  const look = Effect.suspend(() => {
+  const heartbeats = Effect.suspend(() => {
     // Without a server, nobody can be heard.
-    if (connection.isConnected()) update(Membership.look(membership, now()))
-    return Effect.andThen(here, Effect.sleep(Membership.interval(membership)))
+    if (connection.isConnected()) updateMembership(Membership.expire(membership, nowMs()))
+    return Effect.andThen(sendHeartbeat, Effect.sleep(Membership.heartbeatIntervalMs(membership)))
   })
-  const answer = Effect.andThen(Queue.take(asked), Effect.andThen(here, Effect.sleep(betweenAnswers)))
-  const returned = Effect.suspend(() => {
-    update(Membership.spared(membership, now()))
-    return Effect.andThen(here, say({ type: "who" }))
-  })
-
-  /** Joins the others, until the scope closes. */
-  const join = Effect.gen(function* () {
-    isMember = true
-    yield* Effect.addFinalizer(() =>
-      Effect.andThen(say({ type: "gone", process }), Effect.timeoutOption(connection.flush, patience))
-    )
-    yield* Effect.forkScoped(Effect.forever(look))
-    yield* Effect.forkScoped(Effect.forever(answer))
-    yield* Effect.forkScoped(
-      Stream.runForEach(Stream.filter(connection.changes, connection.isConnected), () => returned)
-    )
-  })
-
-  const current = Effect.sync((): Identity => ({ self, nodes: Membership.nodes(membership, self) }))
-  const next = Queue.take(changed).pipe(
-    Effect.andThen(Effect.sleep(gathering)),
-    Effect.andThen(Queue.clear(changed)),
-    Effect.andThen(current)
+  const answers = Queue.take(heartbeatWanted).pipe(
+    Effect.andThen(sendHeartbeat),
+    Effect.andThen(Effect.sleep(minHeartbeatSpacing))
   )
+
+  const identity = Effect.sync((): Identity => ({
+    self,
+    nodes: Membership.nodes(membership, self),
+    link: {
+      // Before it joins, a node does not subscribe to its own subjects.
+      isConnected: joinedMs !== undefined && connection.isConnected() && connects === connection.connects(),
+      connects: joinedMs === undefined ? 0 : connects,
+      isDiscovered,
+      hasLostPeers: membership.lost.length > 0,
+      legacyPeers: Membership.legacyPeers(membership),
+      all: Subjects.everybody,
+      maxBytes: connection.maxBytes()
+    }
+  }))
+  const debounced = Queue.take(changed).pipe(
+    Effect.andThen(Effect.sleep(debounce)),
+    Effect.andThen(Queue.clear(changed)),
+    Effect.andThen(Queue.offer(linkChanged, undefined))
+  )
+
   return {
-    members: Stream.concat(Stream.fromEffect(current), Stream.fromEffectRepeat(next)),
-    replaced: Deferred.await(failure),
-    join
+    members: Stream.concat(
+      Stream.fromEffect(identity),
+      Stream.fromEffectRepeat(Effect.andThen(Queue.take(linkChanged), identity))
+    ),
+    nameTaken: Deferred.await(nameTaken),
+    join: Effect.fnUntraced(function* (listener) {
+      joinedMs = nowMs()
+      onServing = listener
+      updateServing()
+      yield* Effect.addFinalizer(() => {
+        announce({ type: "gone", process })
+        return Effect.timeoutOption(connection.flush, goodbyeTimeout)
+      })
+      yield* Queue.clear(heartbeatWanted)
+      for (const loop of [heartbeats, answers, debounced]) {
+        yield* Effect.forkScoped(Effect.forever(loop), { startImmediately: true })
+      }
+      yield* Queue.offer(linkChanged, undefined)
+    }),
+    setCurrent: (next) => {
+      if (next === isCurrent) return
+      isCurrent = next
+      updateServing()
+      Queue.offerUnsafe(heartbeatWanted, undefined)
+    }
   }
 })

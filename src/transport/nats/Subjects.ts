@@ -11,8 +11,11 @@ import type { NodeId } from "../../protocol/Message.ts"
 export const anyNode = "@any"
 /** Every node gets what is sent to this receiver. */
 export const allNodes = "@all"
-/** Nodes tell each other here that they are there. */
+/** Heartbeats go to this receiver. */
 export const members = "@members"
+
+/** What a node's parts call {@link allNodes}. It begins with a space, so it is neither a node nor a client's inbox. */
+export const everybody: NodeId = " all"
 
 /** A name as one token of a subject. Letters, digits, `-` and `_` stay as they are. */
 export const encode = (name: string): string =>
@@ -47,6 +50,13 @@ export const of = (cluster: string, receiver: NodeId): string => between(cluster
 export const ofSome = (cluster: string, receivers: typeof anyNode | typeof allNodes | typeof members): string =>
   between(cluster, receivers, "*")
 
+/** The reply subject at which the server tells a node that nobody subscribes to heartbeats. It is among the node's own subjects. */
+export const probe = (cluster: string, node: NodeId): string => between(cluster, encode(node), "@probe")
+
+/** The subject of a message from a node to one of the names that its parts know. */
+export const route = (cluster: string, dest: NodeId, sender: NodeId): string =>
+  dest === everybody ? toSome(cluster, allNodes, sender) : (inboxOf(dest) ?? to(cluster, dest, sender))
+
 /** Who wrote on a subject; undefined if that is nobody's name. */
 export const senderOf = (subject: string): NodeId | undefined => decode(subject.slice(subject.lastIndexOf(".") + 1))
 
@@ -57,7 +67,7 @@ export const senderOf = (subject: string): NodeId | undefined => decode(subject.
 export const atInbox = (sender: NodeId, inbox: string): NodeId => `${sender} ${inbox}`
 
 /** The inbox in a name; undefined if the name has none. */
-export const inboxOf = (name: NodeId): string | undefined => {
+const inboxOf = (name: NodeId): string | undefined => {
   const at = name.indexOf(" ")
   return at === -1 ? undefined : name.slice(at + 1)
 }

@@ -10,26 +10,29 @@ const directions = {
   out: [Metrics.messagesOut, Metrics.bytesOut]
 } as const
 
-/** A type beyond so many is counted as `other`. Anybody may invent types, and each takes memory for ever. */
-const mostTypes = 50
+/** Bounds the cardinality: further types count as `other`. Anybody may invent types, and each takes memory for ever. */
+const maxSeries = 50
 
 /** The type of a message, as far as the beginning of its body tells. */
 export const typeOf = (line: string): string =>
   /"type"\s*:\s*"(?<type>\w{1,40})"/.exec(line.slice(0, 100))?.groups?.["type"] ?? "other"
 
-/** Makes the function that counts a message. */
-export const make = (context: Context.Context<never>) => {
+/** Counts a message. */
+export type Count = (direction: keyof typeof directions, type: string, bytes: number) => void
+
+/** Makes the function that counts a message, in the metrics of this context. */
+export const make = (context: Context.Context<never>): Count => {
   const series = new Map<string, ReadonlyArray<Metric.Counter<number>>>()
   const find = (direction: keyof typeof directions, type: string): ReadonlyArray<Metric.Counter<number>> => {
     const key = `${direction} ${type}`
     const known = series.get(key)
     if (known !== undefined) return known
-    if (series.size >= mostTypes && type !== "other") return find(direction, "other")
+    if (series.size >= maxSeries && type !== "other") return find(direction, "other")
     const found = directions[direction].map(Metric.withAttributes({ type }))
     series.set(key, found)
     return found
   }
-  return (direction: keyof typeof directions, type: string, bytes: number): void => {
+  return (direction, type, bytes) => {
     const [messages, size] = find(direction, type)
     messages?.updateUnsafe(1, context)
     size?.updateUnsafe(bytes, context)

@@ -2,7 +2,7 @@
  * The memory that a million different integers take in the store, beside the memory that they take in a Set.
  */
 import * as Effect from "effect/Effect"
-import * as Store from "../../../src/gossip/known/Store.ts"
+import { GSet } from "../../../src/gossip/data/GSet.ts"
 import type { Figure } from "./Figure.ts"
 
 const count = 1_000_000
@@ -24,8 +24,8 @@ const grown = (fill: () => { readonly size: number }) =>
   })
 
 const inStore = () => {
-  let store = Store.empty
-  for (let value = 0; value < count; value++) store = Store.add(store, [value])
+  let store = GSet.empty
+  for (let value = 0; value < count; value++) store = store.merge([value]).replica
   return store
 }
 

@@ -18,7 +18,7 @@ const waiting = (wait: number) =>
   Layer.unwrap(
     Effect.gen(function* () {
       const gossip = Gossip.component(yield* Settings, yield* Peers)
-      const fixed = (state: State): State => ({ ...state, meetings: { ...state.meetings, wait } })
+      const fixed = (state: State): State => ({ ...state, meetings: { ...state.meetings, waitMs: wait } })
       return Component.layer({
         ...gossip,
         initial: fixed(gossip.initial),

@@ -36,7 +36,7 @@ const node = Markdown.table(
     optionRow(Flags.profile, ["", ""]),
     ...Settings.names.map((name) => optionRow(Flags.settings[name], others(Settings.descriptions[name]))),
     optionRow(Flags.peers, ["", ""]),
-    ...Object.values(Flags.kept).map((flag) => optionRow(flag, ["", ""]))
+    ...Object.values({ ...Flags.kept, ...Flags.guards }).map((flag) => optionRow(flag, ["", ""]))
   ]
 )
 

@@ -8,6 +8,7 @@ import { stackOf, textOf } from "../../../node/Defect.ts"
 import type { NodeId } from "../../../protocol/Message.ts"
 import { names as serviceNames } from "../../../services/Services.ts"
 import type { Defect } from "../../history/History.ts"
+import * as Broker from "../../world/Broker.ts"
 import * as Disks from "../../world/Disks.ts"
 import * as Invariants from "../../world/Invariants.ts"
 import { NodeClock } from "../../world/NodeClock.ts"
@@ -28,7 +29,7 @@ const describeThrown = (thrown: unknown) => ({ text: textOf(thrown), stack: stac
 
 /** Records what nodes throw, and the invariants that their steps break. */
 const watch = (nodes: ReadonlyArray<NodeId>, time: VirtualTime, defects: Array<Defect>): Programs.Observe => {
-  const known = new Set([...nodes, ...serviceNames])
+  const known = new Set([...nodes, ...serviceNames, Broker.all])
   return (node, hasHeardFrom) => {
     const mayWriteTo = (name: NodeId) => known.has(name) || hasHeardFrom(name)
     const note = (defect: Omit<Defect, "node" | "at">) => defects.push({ node, at: time.now, ...defect })
@@ -62,6 +63,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     parts,
     seed,
     time,
+    hasBroker: scenario.publish === true,
     observe: watch(nodes, time, defects),
     clock: (node, gate) => clocks.get(node)?.service(gate),
     disks: hasDisks ? yield* Disks.make({ nodes, seed, time, syncTime, failed }) : undefined

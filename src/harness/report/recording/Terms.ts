@@ -4,7 +4,11 @@
 const meanings = new Map([
   ["gossip", "new values, or those of a meeting"],
   ["gossip_sketch", "a comparison: what does one of us lack?"],
-  ["gossip_repair", "what a comparison showed to be missing"]
+  ["gossip_repair", "what a comparison showed to be missing"],
+  ["gossip_ack", "a peer has stored a write"],
+  ["gossip_offer", "an invitation to pull"],
+  ["gossip_pull", "asks for a page of what may be missing"],
+  ["gossip_page", "a page of what was missing"]
 ])
 
 /** What a type of message means; undefined if it is not one of gossip. */

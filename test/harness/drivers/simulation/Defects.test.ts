@@ -9,8 +9,9 @@ import * as Node from "../../../../src/cli/Node.ts"
 import * as Gossip from "../../../../src/gossip/Gossip.ts"
 import { Peers } from "../../../../src/gossip/Peers.ts"
 import * as Settings from "../../../../src/gossip/Settings.ts"
+import { asGSet } from "../../../../src/gossip/data/GSet.ts"
+import * as Unconfirmed from "../../../../src/gossip/data/Unconfirmed.ts"
 import type { State } from "../../../../src/gossip/State.ts"
-import * as Store from "../../../../src/gossip/known/Store.ts"
 import * as Component from "../../../../src/node/Component.ts"
 import * as Handler from "../../../../src/node/Handler.ts"
 import * as Output from "../../../../src/node/Output.ts"
@@ -18,6 +19,7 @@ import * as Message from "../../../../src/protocol/Message.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { sharedSet } from "./Programs.ts"
+import * as Sets from "../../../gossip/Sets.ts"
 
 const quick: Scenario.Scenario = {
   ...Scenario.defaults,
@@ -290,15 +292,13 @@ describe("a broken invariant makes a run invalid and is told once, in a sentence
   const tampered: ReadonlyArray<readonly [what: string, tamper: (state: State) => Partial<State>, text: RegExp]> = [
     [
       "a set that shrinks",
-      ({ store }) => ({ store: Store.add(Store.empty, Store.slice(store, 0, store.size - 1)) }),
+      ({ store }) => ({ store: Sets.setOf(asGSet(store).slice(0, store.size - 1)) }),
       /^gossip: the set shrank from \d+ to \d+ values$/
     ],
     [
       "an unconfirmed value that is not known",
-      ({ store: { size } }) => ({
-        unconfirmed: [{ from: size, to: size + 1, meetings: 1, last: -Infinity, next: 0, learned: 0 }]
-      }),
-      /^gossip: unconfirmed values that are not known/
+      () => ({ unconfirmed: Unconfirmed.add(Unconfirmed.none, Sets.factsOf(["unknown"]), 0, 0) }),
+      /^gossip: 1 unconfirmed values are not known/
     ]
   ]
 

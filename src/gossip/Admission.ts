@@ -1,0 +1,50 @@
+/**
+ * Admission control: a write that a node could not spread or has no room for is refused at once, not acknowledged and then lost.
+ */
+import { ErrorCode } from "../protocol/Message.ts"
+import type { Value } from "../protocol/Value.ts"
+import * as Batches from "./data/Batches.ts"
+import type { Packed } from "./data/Packed.ts"
+import { mebibyte } from "./Options.ts"
+import { maxMessageBytes, type State } from "./State.ts"
+
+/** Why a write is refused. The code is definite. */
+export interface Refusal {
+  readonly code: number
+  readonly text: string
+}
+
+/** About what V8 takes for each array, object and member of a parsed value. */
+const bytesPerNode = 64
+
+/** How much heap a value takes while it is handled. A megabyte of `{},` is twenty when it is parsed. */
+const parsedBytes = (packed: Packed): number =>
+  typeof packed === "string" && packed.length > 4096 ? bytesPerNode * (packed.match(/[[{:]/g)?.length ?? 0) : 0
+
+/** JSON as messages print it takes at most this many bytes for each character of the compact text. */
+const maxBytesPerCharacter = 3
+
+/** Whether one message can carry a fact. */
+const fitsMessage = (value: Value, packed: Packed, maxBytes: number): boolean => {
+  const roomBytes = Batches.roomBytes({ message_bytes: maxBytes })
+  const isShort = typeof packed !== "string" || maxBytesPerCharacter * packed.length < roomBytes / 2
+  return isShort || Batches.bytesOf(value) <= roomBytes
+}
+
+/** Why a fact that would add `addedBytes` to the replica is refused; undefined if it is not. */
+export const refusalOf = (state: State, value: Value, packed: Packed, addedBytes: number): Refusal | undefined => {
+  const { delivery, options, store } = state
+  if (delivery.drain !== undefined) {
+    return { code: ErrorCode.temporarilyUnavailable, text: "this node is shutting down: ask another one" }
+  }
+  const maxBytes = maxMessageBytes(state)
+  if (!fitsMessage(value, packed, maxBytes)) {
+    const text = `message: too large to be spread, where no message has more than ${maxBytes} bytes`
+    return { code: ErrorCode.malformedRequest, text }
+  }
+  const isOverLimit = addedBytes > 0 && store.heapBytes + addedBytes > options.maxHeapBytes
+  if (!isOverLimit && parsedBytes(packed) <= options.maxHeapBytes) return undefined
+  const [held, limit] = [store.heapBytes, options.maxHeapBytes].map((bytes) => (bytes / mebibyte).toFixed(1))
+  const text = `no room for this value: the node holds ${held} MB, and its limit is ${limit} MB; raise --max-memory-mb (maxMemoryMb)`
+  return { code: ErrorCode.abort, text }
+}

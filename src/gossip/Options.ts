@@ -1,0 +1,48 @@
+/**
+ * What is fixed when a node starts, read from its references, its transport and the size of its heap.
+ */
+import * as Effect from "effect/Effect"
+import { memoize } from "effect/Function"
+import * as Option from "effect/Option"
+import { Transport } from "../node/Transport.ts"
+import * as Settings from "./Settings.ts"
+import type { Options } from "./State.ts"
+
+/** The MB of `--max-memory-mb`, as of Node's own flags. */
+export const mebibyte = 1024 * 1024
+
+/** V8's young generation, which its heap limit includes, and what a node takes before it has any values. */
+const youngGenerationBytes = 48 * mebibyte
+const baselineBytes = 32 * mebibyte
+
+/** The old generation that a flag asks for. Later versions of V8 add a larger young generation to it than Node 20 does. */
+const requestedHeapBytes = ({ env, execArgv }: NodeJS.Process): number => {
+  const flags = [...`${env["NODE_OPTIONS"] ?? ""} ${execArgv.join(" ")}`.matchAll(/max[-_]old[-_]space[-_]size=(\d+)/g)]
+  return Number(flags.at(-1)?.[1] ?? Infinity) * mebibyte || Infinity
+}
+
+/**
+ * The default limit of what a node holds: a third of its heap. Peers' writes may add half as much again, and the rest is for messages,
+ * reads and the garbage collector. There is no limit in a browser.
+ */
+const defaultMaxHeapBytes = (): number => {
+  const host: NodeJS.Process | undefined = globalThis.process
+  return host?.getBuiltinModule === undefined ? Infinity : limitOf(host)
+}
+
+const limitOf = memoize((host: NodeJS.Process): number => {
+  const { heap_size_limit } = host.getBuiltinModule("node:v8").getHeapStatistics()
+  const heapBytes = Math.min(heap_size_limit - youngGenerationBytes, requestedHeapBytes(host))
+  return Math.max(2, Math.floor((heapBytes - baselineBytes) / 3 / mebibyte)) * mebibyte
+})
+
+/** The options of this node. */
+export const read: Effect.Effect<Options> = Effect.gen(function* () {
+  const maxMemoryMb = yield* Settings.MaxMemoryMb
+  return {
+    publishes: yield* Settings.Publish,
+    isConfigurable: yield* Settings.Configurable,
+    maxHeapBytes: maxMemoryMb === undefined ? defaultMaxHeapBytes() : maxMemoryMb * mebibyte,
+    maxMessageBytes: Option.getOrUndefined(yield* Effect.serviceOption(Transport))?.maxBytes ?? Infinity
+  }
+})

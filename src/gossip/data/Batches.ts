@@ -1,0 +1,83 @@
+/**
+ * Splits values into batches that fit into a message.
+ *
+ * Transports drop messages that are too large for them, often in silence, so a node never sends one.
+ */
+import { byteLength, print } from "../../protocol/JsonText.ts"
+import type { Value } from "../../protocol/Value.ts"
+
+/** How large a message may be. */
+export interface Bounds {
+  /** At least 1. */
+  readonly message_values: number
+  /** The line feed included. A value that is larger has a message of its own. */
+  readonly message_bytes: number
+}
+
+/** Reserved for everything but the values: names of up to 64 bytes, numbers, digests. */
+const envelopeBytes = 400
+
+/** A comma and a space. */
+const separatorBytes = 2
+
+const maxNumberBytes = 25
+
+/** As in \u0000. */
+const maxBytesPerCharacter = 6
+
+/** How many bytes of a message are left for values. */
+export const roomBytes = ({ message_bytes }: Pick<Bounds, "message_bytes">): number => message_bytes - envelopeBytes
+
+/** How many bytes a value takes in a batch. */
+export const bytesOf = (value: Value): number => byteLength(print(value)) + separatorBytes
+
+/** No value takes fewer bytes in a batch. */
+export const minBytes = 1 + separatorBytes
+
+/** An upper bound of {@link bytesOf}, for which scalars need not be printed. */
+export const maxBytesOf = (value: Value): number => {
+  switch (typeof value) {
+    case "number":
+    case "boolean":
+      return maxNumberBytes + separatorBytes
+    case "string":
+      return 2 + maxBytesPerCharacter * value.length + separatorBytes
+    default:
+      return bytesOf(value)
+  }
+}
+
+const sum = (values: ReadonlyArray<Value>, bytes: (value: Value) => number): number =>
+  values.reduce<number>((total, value) => total + bytes(value), 0)
+
+/** Splits values into batches within the bounds, in their order, reading no further than the next batch needs. */
+export function* chunkLazily<A extends Value>(values: Iterable<A>, bounds: Bounds): Iterable<ReadonlyArray<A>> {
+  let batch: Array<A> = []
+  let bytes = 0
+  for (const value of values) {
+    const more = bytesOf(value)
+    if (batch.length > 0 && (batch.length === bounds.message_values || bytes + more > roomBytes(bounds))) {
+      yield batch
+      batch = []
+      bytes = 0
+    }
+    batch.push(value)
+    bytes += more
+  }
+  yield batch
+}
+
+/** Splits values into batches within the bounds, in their order; one empty batch if there are none. */
+export const chunk = <A extends Value>(values: ReadonlyArray<A>, bounds: Bounds): ReadonlyArray<ReadonlyArray<A>> => {
+  // Nearly always everything fits, and need not be measured exactly.
+  const fitsAtOnce =
+    values.length < 2 || (values.length <= bounds.message_values && sum(values, maxBytesOf) <= roomBytes(bounds))
+  return fitsAtOnce ? [values] : [...chunkLazily(values, bounds)]
+}
+
+/** Whether both batches are there and fit into one message together. */
+export const fitTogether = (
+  a: ReadonlyArray<Value> | undefined,
+  b: ReadonlyArray<Value> | undefined,
+  bounds: Bounds
+): boolean => a !== undefined && b !== undefined && sum(a, bytesOf) + sum(b, bytesOf) <= roomBytes(bounds)

@@ -1,0 +1,158 @@
+/**
+ * A Merkle trie over 52-bit hashes: every node has the digest of all hashes below it. So the digest of a bucket costs
+ * O(log n), and no insertion ever rehashes or copies more than one leaf.
+ *
+ * The trie is persistent, with transients as Clojure has them: an update copies the nodes on its path, except those that the same
+ * {@link Owner} has created, which it changes in place. To keep a version, never use its owner again.
+ */
+import * as Digest from "./Digest.ts"
+
+/**
+ * The hashes with the remainder r modulo m, where m is a power of 16, written as m + r. So 1 is all hashes, and 16 to 31 are its
+ * sixteenths. Buckets are part of the wire protocol.
+ */
+export type Bucket = number
+
+/** The bucket of all hashes. */
+export const root: Bucket = 1
+
+/** Into how many buckets a bucket is split. */
+export const arity = 16
+
+const modulusOf = (bucket: Bucket): number => {
+  let modulus = 1
+  while (modulus * arity <= bucket) modulus *= arity
+  return modulus
+}
+
+/** Whether a number names a bucket. */
+export const isBucket = (number: number): boolean =>
+  Number.isSafeInteger(number) && number >= root && number < 2 * modulusOf(number)
+
+/** The buckets that a bucket is split into. None if it has room for a single hash only. */
+export const split = (bucket: Bucket): ReadonlyArray<Bucket> => {
+  const modulus = modulusOf(bucket)
+  if (modulus === Digest.modulus) return []
+  return Array.from({ length: arity }, (_, digit) => (arity + digit) * modulus + (bucket - modulus))
+}
+
+/** Identifies one series of updates, whose intermediate versions nobody keeps. */
+export type Owner = object
+
+/** Items by their hashes. Several items may have the same hash. */
+export interface HashTrie<A> {
+  readonly owner: Owner | undefined
+  count: number
+  sum: number
+  /** Undefined in a leaf. */
+  children: Array<HashTrie<A>> | undefined
+  /** Only a leaf has hashes, and an item for each. */
+  hashes: Array<number>
+  items: Array<A>
+}
+
+/** A leaf with more hashes is split. Smaller leaves would take more memory than their items, larger ones longer to copy. */
+const maxLeafSize = 128
+
+/** No items. Nobody owns it, so it never changes. */
+export const empty: HashTrie<never> = { owner: undefined, count: 0, sum: 0, children: undefined, hashes: [], items: [] }
+
+/** The child that a hash belongs to, in a node that stands for a remainder modulo `modulus`. */
+const digitOf = (hash: number, modulus: number): number => (hash / modulus) & (arity - 1)
+
+const editable = <A>(node: HashTrie<A>, owner: Owner): HashTrie<A> => {
+  if (node.owner === owner) return node
+  const { children, count, hashes, items, sum } = node
+  return { owner, count, sum, children: children?.slice(), hashes: hashes.slice(), items: items.slice() }
+}
+
+const insertAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, item: A, owner: Owner): HashTrie<A> => {
+  const node = editable(trie, owner)
+  node.count++
+  node.sum = Digest.plus(node.sum, hash)
+  if (node.children !== undefined) {
+    const digit = digitOf(hash, modulus)
+    node.children[digit] = insertAt(node.children[digit] ?? empty, modulus * arity, hash, item, owner)
+    return node
+  }
+  node.hashes.push(hash)
+  node.items.push(item)
+  if (node.count <= maxLeafSize || modulus === Digest.modulus) return node
+  const branch: HashTrie<A> = { ...editable<A>(empty, owner), children: Array.from({ length: arity }, () => empty) }
+  node.items.forEach((moved, index) => insertAt(branch, modulus, node.hashes[index] ?? 0, moved, owner))
+  return branch
+}
+
+/** Adds an item, also if another one has its hash. */
+export const insert = <A>(trie: HashTrie<A>, hash: number, item: A, owner: Owner): HashTrie<A> =>
+  insertAt(trie, 1, hash, item, owner)
+
+/** The deepest node that has all hashes with this remainder modulo `modulus`. */
+const descend = <A>(trie: HashTrie<A>, remainder: number, modulus: number): HashTrie<A> => {
+  let node = trie
+  for (let level = 1; level < modulus && node.children !== undefined; level *= arity) {
+    node = node.children[digitOf(remainder, level)] ?? empty
+  }
+  return node
+}
+
+/** The items with this hash: none or one, unless hashes collide. */
+export const get = <A>(trie: HashTrie<A>, hash: number): ReadonlyArray<A> => {
+  const { hashes, items } = descend(trie, hash, Digest.modulus)
+  return hashes.includes(hash) ? items.filter((_, index) => hashes[index] === hash) : []
+}
+
+const removeAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, index: number, owner: Owner): HashTrie<A> => {
+  if (trie.count === 1) return empty
+  const node = editable(trie, owner)
+  node.count--
+  node.sum = Digest.minus(node.sum, hash)
+  if (node.children === undefined) {
+    node.hashes.splice(index, 1)
+    node.items.splice(index, 1)
+  } else {
+    const digit = digitOf(hash, modulus)
+    node.children[digit] = removeAt(node.children[digit] ?? empty, modulus * arity, hash, index, owner)
+  }
+  return node
+}
+
+/** Removes this very item, if it is there. */
+export const remove = <A>(trie: HashTrie<A>, hash: number, item: A, owner: Owner): HashTrie<A> => {
+  const index = descend(trie, hash, Digest.modulus).items.indexOf(item)
+  return index === -1 ? trie : removeAt(trie, 1, hash, index, owner)
+}
+
+/** Visits the leaves of a trie, in no useful order. */
+function* leaves<A>(trie: HashTrie<A>): Iterable<HashTrie<A>> {
+  const stack = [trie]
+  for (let node = stack.pop(); node !== undefined; node = stack.pop()) {
+    if (node.children === undefined) yield node
+    else stack.push(...node.children)
+  }
+}
+
+/** All items, in no useful order. */
+export function* values<A>(trie: HashTrie<A>): Iterable<A> {
+  for (const leaf of leaves(trie)) yield* leaf.items
+}
+
+/** The hashes in a bucket. */
+export const hashesIn = <A>(trie: HashTrie<A>, bucket: Bucket): ReadonlyArray<number> => {
+  const modulus = modulusOf(bucket)
+  const node = descend(trie, bucket - modulus, modulus)
+  // A leaf may hold more than the bucket.
+  if (node.children === undefined) return node.hashes.filter((hash) => hash % modulus === bucket - modulus)
+  const hashes: Array<number> = []
+  for (const leaf of leaves(node)) for (const hash of leaf.hashes) hashes.push(hash)
+  return hashes
+}
+
+/** The digest of the hashes in a bucket. */
+export const digestOf = <A>(trie: HashTrie<A>, bucket: Bucket): Digest.Digest => {
+  const modulus = modulusOf(bucket)
+  const node = descend(trie, bucket - modulus, modulus)
+  if (node.children !== undefined) return { count: node.count, sum: node.sum }
+  const hashes = hashesIn(trie, bucket)
+  return { count: hashes.length, sum: hashes.reduce(Digest.plus, 0) }
+}

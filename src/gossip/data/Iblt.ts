@@ -1,0 +1,108 @@
+/**
+ * An invertible Bloom lookup table (IBLT) of a set of hashes; a sketch, on the wire. The difference of two IBLTs decodes to the
+ * difference of the sets. So its size depends on how much the sets differ, not on how large they are.
+ *
+ * Every hash is added to one cell of each of three tables. What both sets have cancels in the subtraction. A cell that then holds a
+ * single hash reveals it, and peeling that hash off its other cells reveals more.
+ * Eppstein, Goodrich, Uyeda, Varghese: What's the Difference? Efficient Set Reconciliation without Prior Context (2011).
+ */
+import { minus, plus } from "./Digest.ts"
+
+/** One cell after the other, three numbers each: the count of its hashes, their sum, the sum of their checksums. */
+export type Cells = ReadonlyArray<number>
+
+/** The hashes that only one of two sets has. */
+export interface Difference {
+  readonly ours: ReadonlyArray<number>
+  readonly theirs: ReadonlyArray<number>
+}
+
+/** Decodes a difference of 30 nineteen times out of twenty. */
+export const smallCellCount = 60
+/** Decodes a difference of 1,000 nearly always. It is 80 kB in print. */
+export const largeCellCount = 1920
+/** The sizes that nodes send, unless their messages are too small. */
+export const cellCounts: ReadonlyArray<number> = [smallCellCount, largeCellCount]
+
+const tables = 3
+const numbersPerCell = 3
+
+const mix = (bits: number): number => {
+  let mixed = Math.imul(bits ^ (bits >>> 16), 2246822507)
+  mixed = Math.imul(mixed ^ (mixed >>> 13), 3266489909)
+  return (mixed ^ (mixed >>> 16)) >>> 0
+}
+
+const highBits = (hash: number): number => Math.floor(hash / 2 ** 32)
+
+/** Distinguishes a single hash from a sum of several that looks like one. */
+const checksum = (hash: number): number => mix(hash ^ Math.imul(highBits(hash), 1597334677))
+
+/** The offset of the cell that a hash belongs to in a table. */
+const offsetOf = (cells: Cells, hash: number, table: number): number => {
+  const cellsPerTable = cells.length / (tables * numbersPerCell)
+  const cell = mix((hash ^ Math.imul(highBits(hash) + table, 2654435761)) | 0) % cellsPerTable
+  return numbersPerCell * (table * cellsPerTable + cell)
+}
+
+const at = (cells: Cells, offset: number): number => cells[offset] ?? 0
+
+const change = (cells: Array<number>, hash: number, sign: 1 | -1): void => {
+  const combine = sign === 1 ? plus : minus
+  for (let table = 0; table < tables; table++) {
+    const offset = offsetOf(cells, hash, table)
+    cells[offset] = at(cells, offset) + sign
+    cells[offset + 1] = combine(at(cells, offset + 1), hash)
+    cells[offset + 2] = combine(at(cells, offset + 2), checksum(hash))
+  }
+}
+
+/** Adds a hash, in place. */
+export const insert = (cells: Array<number>, hash: number): void => change(cells, hash, 1)
+
+/** The IBLT of a set of hashes in `cellCount` cells, rounded down to a multiple of the three tables; at least three. */
+export const make = (hashes: Iterable<number>, cellCount: number): Array<number> => {
+  const cells = Array.from({ length: Math.max(1, Math.floor(cellCount / tables)) * tables * numbersPerCell }, () => 0)
+  for (const hash of hashes) insert(cells, hash)
+  return cells
+}
+
+/** The IBLT of a set without some of its hashes. */
+export const without = (cells: Cells, hashes: Iterable<number>): Cells => {
+  const rest = cells.slice()
+  for (const hash of hashes) change(rest, hash, -1)
+  return rest
+}
+
+/** How many cells an IBLT has. */
+export const cellCount = (cells: Cells): number => cells.length / numbersPerCell
+
+/** How many hashes are in an IBLT. */
+export const hashCount = (cells: Cells): number =>
+  cells.reduce((sum, number, offset) => (offset % numbersPerCell === 0 ? sum + number : sum), 0) / tables
+
+/**
+ * The difference of two sets, from IBLTs with equally many cells. Undefined if there are too few cells: about two thirds as many
+ * hashes as cells can be decoded.
+ */
+export const difference = (ours: Cells, theirs: Cells): Difference | undefined => {
+  const cells = ours.map((number, offset) =>
+    offset % numbersPerCell === 0 ? number - at(theirs, offset) : minus(number, at(theirs, offset))
+  )
+  const found = { ours: new Array<number>(), theirs: new Array<number>() }
+  const pending = Array.from({ length: cellCount(cells) }, (_, cell) => cell * numbersPerCell)
+  // No IBLT decodes to more hashes than it has cells. Malformed cells might go on for ever.
+  let budget = pending.length
+  for (let offset = pending.pop(); offset !== undefined; offset = pending.pop()) {
+    const count = at(cells, offset)
+    if (count !== 1 && count !== -1) continue
+    const signed = (number: number) => (count === 1 ? number : minus(0, number))
+    const hash = signed(at(cells, offset + 1))
+    if (checksum(hash) !== signed(at(cells, offset + 2))) continue
+    if (budget-- === 0) return undefined
+    found[count === 1 ? "ours" : "theirs"].push(hash)
+    change(cells, hash, count === 1 ? -1 : 1)
+    for (let table = 0; table < tables; table++) pending.push(offsetOf(cells, hash, table))
+  }
+  return cells.every((number) => number === 0) ? found : undefined
+}

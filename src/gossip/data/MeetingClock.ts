@@ -1,0 +1,43 @@
+/**
+ * The time by which nodes meet: a hybrid logical clock (Kulkarni, Demirbas et al. 2014). It follows the wall clock, and is put
+ * forward whenever a message shows that a peer's is ahead.
+ *
+ * No message comes from its future, and it does not go back when the wall clock is set back. So the messages that are sent anyway bring
+ * skewed clocks to within about a latency of the fastest one. Its logical part is its lead on the node's monotonic time. Leads do not
+ * add up: the meeting clock is never ahead of the furthest time that any machine has shown.
+ *
+ * A clock that is more than a day ahead is broken. Nobody follows it, and it goes back once the wall clock is right.
+ */
+
+/** A reading of the clock. */
+export interface MeetingClock {
+  /** How far it is ahead of `Env.now`. */
+  readonly leadMs: number
+  readonly timeMs: number
+}
+
+/**
+ * No time is further from 1970 than this, before or after: the year 10,000. It bounds the times and durations in messages, so that no
+ * arithmetic with them overflows.
+ */
+export const horizonMs = 253_402_300_800_000
+
+/** A clock that was never read. */
+export const unread: MeetingClock = { leadMs: 0, timeMs: -Infinity }
+
+/** A clock that is further ahead is broken. */
+const maxSkewMs = 86_400_000
+
+/** The clock at a monotonic time and a wall time. It counts whole ms, so that no sum of its times is rounded. */
+export const read = (clock: MeetingClock, nowMs: number, wallMs = nowMs): MeetingClock => {
+  const wallLeadMs = Math.round(wallMs - nowMs)
+  const leadMs = wallLeadMs > clock.leadMs || wallLeadMs < clock.leadMs - maxSkewMs ? wallLeadMs : clock.leadMs
+  const timeMs = Math.floor(nowMs) + leadMs
+  return timeMs === clock.timeMs && leadMs === clock.leadMs ? clock : { leadMs, timeMs }
+}
+
+/** The clock after a message that a peer sent at this time or later. */
+export const observe = (clock: MeetingClock, sentMs: number): MeetingClock => {
+  const skewMs = Math.ceil(sentMs) - clock.timeMs
+  return skewMs > 0 && skewMs <= maxSkewMs ? { leadMs: clock.leadMs + skewMs, timeMs: clock.timeMs + skewMs } : clock
+}

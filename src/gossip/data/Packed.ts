@@ -1,0 +1,29 @@
+/**
+ * A value as a node stores it: strings, arrays and objects as their JSON text, other values as they are.
+ *
+ * Text takes half the memory of a parsed object, and how much is known exactly, whatever shape a client gives its values. And
+ * every reader gets a copy of its own.
+ */
+import { key, type Value } from "../../protocol/Value.ts"
+
+/** A stored value. */
+export type Packed = string | number | boolean | null
+
+/** Packs a value. −0 becomes 0, as in JSON. */
+export const pack = (value: Value): Packed => {
+  if (typeof value === "number") return value === 0 ? 0 : value
+  return typeof value === "boolean" || value === null ? value : JSON.stringify(value)
+}
+
+/** A new copy of the value. */
+export const unpack = (packed: Packed): Value => (typeof packed === "string" ? JSON.parse(packed) : packed)
+
+/** Whether two values are equal as JSON. Their texts may have the keys of an object in different orders. */
+export const equals = (a: Packed, b: Packed): boolean => a === b || key(unpack(a)) === key(unpack(b))
+
+/** V8's header of a string or of a boxed number, with padding. */
+const headerBytes = 24
+
+/** How much of V8's heap a text takes: one byte a character if all are Latin-1, else two. */
+export const heapBytes = (packed: Packed): number =>
+  typeof packed === "string" ? headerBytes + packed.length * (/[^\0-\xff]/.test(packed) ? 2 : 1) : headerBytes

@@ -1,0 +1,137 @@
+/**
+ * Set reconciliation by Merkle trie, one bounded page at a time. It finds a difference of any size, at a cost that follows the
+ * difference. Meyer: Range-Based Set Reconciliation (2023).
+ *
+ * The puller sends its digests of some buckets. For each that differs, the peer sends the facts that the puller lacks if it can tell
+ * which, and otherwise its digests of the 16 sub-buckets. The puller goes on with those that differ. The peer keeps no state.
+ */
+import type { Value } from "../../protocol/Value.ts"
+import * as Batches from "./Batches.ts"
+import * as Digest from "./Digest.ts"
+import * as HashTrie from "./HashTrie.ts"
+import type { Replica } from "./Replica.ts"
+
+/** A bucket, and the count and the sum of its digest. */
+export type BucketDigest = readonly [bucket: HashTrie.Bucket, count: number, sum: number]
+
+/** A bucket, then count and sum of each of its sub-buckets. */
+export type Split = ReadonlyArray<number>
+
+/** The answer to a request for some buckets. */
+export interface Page {
+  /** How many of the buckets it covers, from the first on. The puller asks again for the others. */
+  readonly covered: number
+  readonly values: ReadonlyArray<Value>
+  readonly splits: ReadonlyArray<Split>
+}
+
+/** A page takes some tens of ms to process, and a tenth of a second on a link of 10 Mbit/s. */
+const maxPageBytes = 128 * 1024
+const maxPageValues = 4096
+
+/** The most that a printed {@link BucketDigest} and a printed {@link Split} take. */
+const bucketDigestBytes = 50
+const splitBytes = 500
+
+/** How many buckets a request has at most. Their splits fill a page. */
+export const maxBuckets = 256
+
+/** A bucket is sent whole if the puller has at most this share of it. Finding that share would take more bytes than it has. */
+const maxRedundancy = 1 / 4
+
+/** The bounds of a page, for a node with these bounds for a message. */
+export const boundsOf = ({ message_bytes, message_values }: Batches.Bounds): Batches.Bounds => ({
+  message_bytes: Math.min(message_bytes, maxPageBytes),
+  message_values: Math.min(message_values, maxPageValues)
+})
+
+/** The puller's request for the first of these buckets. */
+export const request = (
+  replica: Replica,
+  buckets: ReadonlyArray<HashTrie.Bucket>,
+  bounds: Batches.Bounds
+): ReadonlyArray<BucketDigest> =>
+  buckets.slice(0, Math.min(maxBuckets, Batches.roomBytes(bounds) / bucketDigestBytes)).map((bucket) => {
+    const { count, sum } = replica.digestOf(bucket)
+    return [bucket, count, sum]
+  })
+
+/** If this replica has exactly one fact more than another in a bucket, the difference of their sums is its hash. */
+const soleSurplus = (replica: Replica, ours: Digest.Digest, theirs: Digest.Digest): number | undefined => {
+  const { count, sum } = Digest.without(ours, theirs)
+  return count === 1 && replica.select([sum]).length > 0 ? sum : undefined
+}
+
+/** What a page says about one bucket. */
+interface Answer {
+  readonly hashes: ReadonlyArray<number>
+  readonly split?: Split
+  readonly bytes: number
+}
+
+const nothing: Answer = { hashes: [], bytes: 0 }
+
+/** The facts with these hashes. Undefined if they take more than `maxBytes`, which is found without unpacking them all. */
+const measure = (replica: Replica, hashes: ReadonlyArray<number>, maxBytes: number): Answer | undefined => {
+  let bytes = 0
+  for (const hash of hashes) {
+    for (const value of replica.select([hash])) bytes += Batches.bytesOf(value)
+    if (bytes > maxBytes) return undefined
+  }
+  return { hashes, bytes }
+}
+
+const answerBucket = (replica: Replica, [bucket, count, sum]: BucketDigest, bounds: Batches.Bounds): Answer => {
+  const ours = replica.digestOf(bucket)
+  if (ours.count === 0 || Digest.equals(ours, { count, sum })) return nothing
+  const surplus = soleSurplus(replica, ours, { count, sum })
+  const children = HashTrie.split(bucket)
+  if (surplus !== undefined || ours.count === 1 || children.length === 0) {
+    // A single fact may be larger than a page.
+    const hashes = surplus === undefined ? replica.hashesIn(bucket) : [surplus]
+    return measure(replica, hashes, Infinity) ?? nothing
+  }
+  const maxBytes = count <= maxRedundancy * ours.count ? Batches.roomBytes(bounds) : splitBytes
+  const mayFit = ours.count <= Math.min(bounds.message_values, maxBytes / Batches.minBytes)
+  const whole = mayFit ? measure(replica, replica.hashesIn(bucket), maxBytes) : undefined
+  if (whole !== undefined) return whole
+  const digests = children.map((child) => replica.digestOf(child))
+  return { hashes: [], split: [bucket, ...digests.flatMap((digest) => [digest.count, digest.sum])], bytes: splitBytes }
+}
+
+/** The peer's answer to a request. A fact of more than `maxFactBytes`, which the transport does not carry any more, is left out. */
+export const answer = (
+  replica: Replica,
+  buckets: ReadonlyArray<BucketDigest>,
+  bounds: Batches.Bounds,
+  maxFactBytes: number
+): Page => {
+  const hashes: Array<number> = []
+  const splits: Array<Split> = []
+  let bytes = 0
+  let covered = 0
+  for (const bucket of buckets) {
+    const found = answerBucket(replica, bucket, bounds)
+    const next = found.bytes > maxFactBytes ? nothing : found
+    const fits =
+      bytes + next.bytes <= Batches.roomBytes(bounds) && hashes.length + next.hashes.length <= bounds.message_values
+    if (!fits && bytes > 0) break
+    hashes.push(...next.hashes)
+    if (next.split !== undefined) splits.push(next.split)
+    bytes += next.bytes
+    covered++
+  }
+  return { covered, values: replica.select(hashes), splits }
+}
+
+/** The sub-buckets in which the peer may have a fact that this replica lacks. */
+export const differing = (
+  replica: Replica,
+  [bucket = HashTrie.root, ...numbers]: Split
+): ReadonlyArray<HashTrie.Bucket> =>
+  HashTrie.split(bucket).filter((child, index) => {
+    const theirs = { count: numbers[2 * index] ?? 0, sum: numbers[2 * index + 1] ?? 0 }
+    if (theirs.count === 0) return false
+    const ours = replica.digestOf(child)
+    return !Digest.equals(ours, theirs) && soleSurplus(replica, ours, theirs) === undefined
+  })

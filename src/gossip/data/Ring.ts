@@ -1,0 +1,97 @@
+/**
+ * Peer sampling without replacement: a shuffled ring, as in SWIM.
+ *
+ * The peers are shuffled and the list is walked; at its end it is shuffled again. Within a lap each step is a random draw
+ * without replacement, so every peer has its turn once a lap and none is unlucky for long. That spreads a value
+ * better than independent draws do. In a cluster of thousands, a lap has some peers only.
+ */
+import { memoize } from "effect/Function"
+import type * as Random from "effect/Random"
+import type { NodeId } from "../../protocol/Message.ts"
+
+/** A position on the ring. Immutable. */
+export interface Ring {
+  /** The peers, and perhaps the node itself. All nodes of a simulation share this list. */
+  readonly nodes: ReadonlyArray<NodeId>
+  /** The node itself, which is no peer. */
+  readonly self: NodeId | undefined
+  /** How many peers there are. */
+  readonly size: number
+  /** The indices of the peers in `nodes`, in the shuffled order of the current lap. */
+  readonly lap: Uint32Array
+  /** How many peers of the lap have been passed. */
+  readonly position: number
+  /** Peers that were skipped because they were excepted or taken already; they come first next time. */
+  readonly skipped: ReadonlyArray<NodeId>
+}
+
+const distinct = memoize((nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => [...new Set(nodes)])
+
+const noLap = new Uint32Array()
+
+/** A ring of these nodes but for the node itself, before its first lap. Peers named twice count once. */
+export const make = (named: ReadonlyArray<NodeId>, self?: NodeId): Ring => {
+  const nodes = distinct(named)
+  const size = self !== undefined && nodes.includes(self) ? nodes.length - 1 : nodes.length
+  return { nodes, self, size, lap: noLap, position: 0, skipped: [] }
+}
+
+/** A lap around more peers would hardly ever end, and shuffling them would take longer than all else that a node does. */
+const maxShuffledPeers = 1000
+
+/** In such a cluster, each lap is a new random sample of this size. */
+const sampleSize = 100
+
+/** The indices of the peers that the next lap has. */
+const sampleIndices = ({ nodes, self, size }: Ring, wanted: number, random: Random.Random): Uint32Array => {
+  if (size <= maxShuffledPeers || wanted > sampleSize) {
+    return Uint32Array.from(nodes.keys()).filter((index) => nodes[index] !== self)
+  }
+  const indices = new Set<number>()
+  while (indices.size < sampleSize) {
+    const index = Math.floor(random.nextDoubleUnsafe() * nodes.length)
+    if (nodes[index] !== self) indices.add(index)
+  }
+  return Uint32Array.from(indices)
+}
+
+/** Fisher–Yates: every order is equally likely. */
+const shuffle = (order: Uint32Array, random: Random.Random): Uint32Array => {
+  for (let last = order.length - 1; last > 0; last--) {
+    const other = Math.floor(random.nextDoubleUnsafe() * (last + 1))
+    const moved = order[last] ?? 0
+    order[last] = order[other] ?? 0
+    order[other] = moved
+  }
+  return order
+}
+
+/**
+ * The next `count` peers, all different and none of them `except`; fewer only if there are no more. Also the ring after
+ * them.
+ */
+export const take = (
+  ring: Ring,
+  count: number,
+  except: NodeId | undefined,
+  random: Random.Random
+): readonly [peers: ReadonlyArray<NodeId>, ring: Ring] => {
+  const { nodes, self, size } = ring
+  // Whether `except` is among the peers only matters when all the others are wanted.
+  const isPeer = count >= size && except !== undefined && except !== self && nodes.includes(except)
+  const wanted = Math.min(count, isPeer ? size - 1 : size)
+  if (wanted === 0) return [[], ring]
+  const taken: Array<NodeId> = []
+  const skipped: Array<NodeId> = []
+  let { lap, position } = ring
+  for (let turn = 0; turn < ring.skipped.length || taken.length < wanted; turn++) {
+    if (turn >= ring.skipped.length && position === lap.length) {
+      lap = shuffle(sampleIndices(ring, wanted, random), random)
+      position = 0
+    }
+    const peer = ring.skipped[turn] ?? nodes[lap[position++] ?? 0] ?? ""
+    if (taken.length < wanted && peer !== except && !taken.includes(peer)) taken.push(peer)
+    else if (!skipped.includes(peer)) skipped.push(peer)
+  }
+  return [taken, { nodes, self, size, lap, position, skipped }]
+}

@@ -1,0 +1,128 @@
+/**
+ * The facts that no host has listed yet.
+ *
+ * A fact from a client is unconfirmed, and so is one from a peer that is no host. The node brings it to meetings until a host's list
+ * names it.
+ */
+import * as Chunk from "effect/Chunk"
+import type { Fact } from "./Replica.ts"
+
+/** Facts that were learned in a row, and brought to the same meetings. Times of meetings are in ms of the meeting clock. */
+interface Cohort {
+  readonly facts: Chunk.Chunk<Fact>
+  /** To how many meetings this node has brought them. */
+  readonly attempts: number
+  /** When the last of these meetings began; −∞ if there was none. */
+  readonly lastMeetingMs: number
+  /** They are brought to no meeting that begins earlier. Until then a list is expected, or another node brings them. */
+  readonly notBeforeMs: number
+  /** When the first of them was learned, in ms of `Env.now`. */
+  readonly learnedMs: number
+}
+
+/** Cohorts in the order in which they were learned. */
+export type Unconfirmed = ReadonlyArray<Cohort>
+
+/** Everything is confirmed. */
+export const none: Unconfirmed = []
+
+/** The unconfirmed facts, oldest first. */
+export const facts = (unconfirmed: Unconfirmed): ReadonlyArray<Fact> =>
+  unconfirmed.flatMap((cohort) => Chunk.toReadonlyArray(cohort.facts))
+
+/** How many facts are unconfirmed. */
+export const size = (unconfirmed: Unconfirmed): number =>
+  unconfirmed.reduce((sum, cohort) => sum + cohort.facts.length, 0)
+
+/** Whether some fact was never brought to a meeting. */
+export const hasUnsent = (unconfirmed: Unconfirmed): boolean => unconfirmed.some(({ attempts }) => attempts === 0)
+
+/** When the oldest unconfirmed fact was learned, in ms of `Env.now`; infinite if there is none. */
+export const oldestMs = (unconfirmed: Unconfirmed): number =>
+  unconfirmed.reduce((min, { learnedMs }) => Math.min(min, learnedMs), Infinity)
+
+/** When a fact may be brought to a meeting at the earliest; infinite if there is none. */
+export const earliestMs = (unconfirmed: Unconfirmed): number =>
+  unconfirmed.reduce((min, { notBeforeMs }) => Math.min(min, notBeforeMs), Infinity)
+
+const append = (unconfirmed: Unconfirmed, cohort: Cohort): Unconfirmed => {
+  if (cohort.facts.length === 0) return unconfirmed
+  const last = unconfirmed.at(-1)
+  const { attempts, lastMeetingMs, notBeforeMs } = cohort
+  return last?.attempts === attempts && last.lastMeetingMs === lastMeetingMs && last.notBeforeMs === notBeforeMs
+    ? unconfirmed.with(unconfirmed.length - 1, { ...last, facts: Chunk.appendAll(last.facts, cohort.facts) })
+    : [...unconfirmed, cohort]
+}
+
+/** Adds facts that were just learned. */
+export const add = (
+  unconfirmed: Unconfirmed,
+  learned: Iterable<Fact>,
+  notBeforeMs: number,
+  learnedMs: number
+): Unconfirmed =>
+  append(unconfirmed, {
+    facts: Chunk.fromIterable(learned),
+    attempts: 0,
+    lastMeetingMs: -Infinity,
+    notBeforeMs,
+    learnedMs
+  })
+
+/** The same facts, as if they had never been brought to a meeting. */
+export const resetAttempts = (unconfirmed: Unconfirmed): Unconfirmed =>
+  unconfirmed.reduce((rest, cohort) => add(rest, cohort.facts, -Infinity, cohort.learnedMs), none)
+
+/** The result of going to a meeting. */
+export interface Brought {
+  /** The facts that are brought, oldest first. */
+  readonly facts: ReadonlyArray<Fact>
+  /** How many of them are retries. */
+  readonly retried: number
+  /** How many other facts have used up their attempts. They are left to anti-entropy. */
+  readonly givenUp: number
+  /** When the meetings began whose hosts have not answered, each once. */
+  readonly unanswered: ReadonlyArray<number>
+  readonly unconfirmed: Unconfirmed
+}
+
+/** A meeting that a node goes to. */
+export interface Attempt {
+  readonly beginMs: number
+  /** Facts that no host confirms are brought again at this time or later. */
+  readonly retryMs: number
+  readonly maxAttempts: number
+}
+
+/** Takes the facts that are due for a meeting. */
+export const bring = (unconfirmed: Unconfirmed, { beginMs, maxAttempts, retryMs }: Attempt): Brought => {
+  const due = unconfirmed.filter(({ notBeforeMs }) => notBeforeMs <= beginMs)
+  const brought = due.filter(({ attempts }) => attempts < maxAttempts)
+  const after = unconfirmed.reduce((rest, cohort) => {
+    if (cohort.notBeforeMs > beginMs) return append(rest, cohort)
+    if (cohort.attempts >= maxAttempts) return rest
+    return append(rest, { ...cohort, attempts: cohort.attempts + 1, lastMeetingMs: beginMs, notBeforeMs: retryMs })
+  }, none)
+  return {
+    facts: facts(brought),
+    retried: size(brought.filter(({ attempts }) => attempts > 0)),
+    givenUp: size(due) - size(brought),
+    unanswered: [...new Set(due.flatMap(({ attempts, lastMeetingMs }) => (attempts === 0 ? [] : [lastMeetingMs])))],
+    unconfirmed: after
+  }
+}
+
+/** Confirms the facts with these hashes; returns them, and what stays unconfirmed. */
+export const confirm = (
+  unconfirmed: Unconfirmed,
+  hashes: ReadonlySet<number>
+): readonly [confirmed: ReadonlyArray<Fact>, unconfirmed: Unconfirmed] => {
+  const confirmed = hashes.size === 0 ? [] : facts(unconfirmed).filter(({ hash }) => hashes.has(hash))
+  if (confirmed.length === 0) return [[], unconfirmed]
+  const rest = unconfirmed.reduce(
+    (others, cohort) =>
+      append(others, { ...cohort, facts: Chunk.filter(cohort.facts, ({ hash }) => !hashes.has(hash)) }),
+    none
+  )
+  return [confirmed, rest]
+}

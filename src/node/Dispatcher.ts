@@ -1,0 +1,114 @@
+/**
+ * Applies the effects of steps, once the journal has synced: persist, then send. It sends messages, counts, logs, starts handlers and calls,
+ * and sets the timer. Their results come back as further inputs.
+ */
+import * as Cause from "effect/Cause"
+import * as Deferred from "effect/Deferred"
+import type * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as PubSub from "effect/PubSub"
+import * as Ref from "effect/Ref"
+import type * as Scope from "effect/Scope"
+import { Defect } from "./Defect.ts"
+import * as Journal from "./Journal.ts"
+import { Observer } from "./Observer.ts"
+import type { Calling, Resolved } from "./Registry.ts"
+import * as Rpc from "./Rpc.ts"
+import { type Running, Self } from "./Self.ts"
+import { NodeState } from "./State.ts"
+import * as Step from "./Step.ts"
+import type { Stepper, Taken } from "./Stepper.ts"
+import * as Tasks from "./Tasks.ts"
+import * as Timer from "./Timer.ts"
+import { Transport } from "./Transport.ts"
+import type { Action } from "./Turn.ts"
+
+/** Drives a node. */
+export interface Dispatcher {
+  /** Takes a step, and applies its effects. */
+  readonly dispatch: (input: Step.Input) => Effect.Effect<void>
+  /** Waits for all handlers, stops the timer, and takes the last step. */
+  readonly end: Effect.Effect<void>
+}
+
+/** Makes the dispatcher of a node with these parts. */
+export const make = Effect.fnUntraced(function* (
+  parts: Resolved,
+  { nowMs, step }: Stepper,
+  latestReply: Duration.Duration
+): Effect.fn.Return<Dispatcher, never, NodeState | Rpc.Rpc | Scope.Scope | Self | Transport> {
+  const self = yield* Self
+  const { ask } = yield* Rpc.Rpc
+  const transport = yield* Transport
+  const observe = yield* Observer
+  const journal = yield* Journal.Journal
+  const metrics = yield* Effect.context<never>()
+  const dispatch = (input: Step.Input): Effect.Effect<void> => Effect.flatMap(step(input), apply)
+  const tasks = yield* Tasks.make(nowMs, latestReply, dispatch)
+  const timer = yield* Timer.make(nowMs, (alarmMs) => Effect.flatMap(step({ _tag: "Tick" }, alarmMs), apply))
+
+  const call = ({ body, name, step: stepOn, timeout, to }: Calling) =>
+    Effect.flatMap(Effect.result(ask(to, body, timeout)), (result) =>
+      dispatch({ _tag: "Own", what: `${name}, Returned`, step: (slices, env) => stepOn(slices, result, env) })
+    )
+
+  const perform = (action: Action): Effect.Effect<unknown> => {
+    switch (action._tag) {
+      case "Log":
+        return Effect.logWithLevel(action.level)(action.text)
+      case "Defect":
+        return Effect.logError(`a defect in ${action.where}`, Cause.die(action.thrown))
+      case "Deliver":
+        return Deferred.succeed(action.waiter, action.answer)
+      case "Call":
+        return tasks.fork(call(action))
+      case "Task":
+        return tasks.start(action)
+    }
+  }
+
+  const wakes = ({ after, before }: Taken): boolean => Step.awakeSince(after) !== Step.awakeSince(before)
+
+  const afterSend = Effect.fnUntraced(function* (taken: Taken) {
+    if (wakes(taken)) yield* Deferred.succeed(self.awake, running)
+    for (const action of taken.turn.actions) yield* perform(action)
+    if (taken.after.alarm < taken.before.alarm) yield* timer.restart
+  })
+
+  const apply = (taken: Taken): Effect.Effect<void> => {
+    const { after, before, turn } = taken
+    observe(before, turn, after, parts)
+    // Counted without an Effect for each, because nearly every message between nodes counts something.
+    for (const { by, metric } of turn.counts) metric.updateUnsafe(by, metrics)
+    if (after.health !== before.health && after.health !== undefined) transport.onHealth?.(after.health)
+    // If a message cannot be printed, the node goes on. Whether those sent with it are lost is up to the transport.
+    const sent =
+      turn.messages.length === 0
+        ? Effect.void
+        : Effect.catchDefect(transport.send(turn.messages), (thrown) => dispatch(new Defect("sending", thrown)))
+    const isOnlySend = turn.actions.length === 0 && !wakes(taken) && after.alarm >= before.alarm
+    const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
+    const durable = journal === Journal.none ? applied : Effect.andThen(journal.synced, applied)
+    // The unsafe way fails while one subscriber has not taken the last notice. That must not hold up the others.
+    const isNotified = after.slices === before.slices || PubSub.publishUnsafe(self.changed, undefined)
+    return isNotified ? durable : Effect.andThen(PubSub.publish(self.changed, undefined), durable)
+  }
+
+  const running: Running = {
+    nowMs,
+    step: (input) =>
+      step(input).pipe(
+        Effect.flatMap((taken) =>
+          Effect.map(tasks.fork(apply(taken)), (fiber) => ({ turn: taken.turn, carriedOut: Fiber.join(fiber) }))
+        ),
+        Effect.uninterruptible
+      )
+  }
+  if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* Deferred.succeed(self.awake, running)
+
+  return {
+    dispatch,
+    end: tasks.awaitEmpty.pipe(Effect.andThen(timer.stop), Effect.andThen(dispatch({ _tag: "Ended" })))
+  }
+})

@@ -1,0 +1,157 @@
+/**
+ * A node with a link knows which writes only it has, and hands them over before it leaves.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import type { Options } from "../Gathering.ts"
+import { connect, connected, hasConverged, passUntil, service } from "../Service.ts"
+import { blocklist } from "../Sets.ts"
+
+/** A cluster whose network can be cut. */
+const cuttable = Effect.fnUntraced(function* (options: Options = {}) {
+  const network = { isCut: false }
+  const cluster = yield* connected({ count: 2, carry: () => (network.isCut ? [] : [10]), ...options })
+  return { ...cluster, network }
+})
+
+const ways: ReadonlyArray<readonly [string, Options]> = [
+  ["publishes", {}],
+  ["forwards", { options: { publishes: false } }],
+  ["only meets", { options: { publishes: false }, settings: { fanout: 0 } }],
+  ["holds no meetings", { options: { publishes: false }, settings: { meeting_ms: 0 } }]
+]
+
+describe.each(ways)("a node that %s", (way, options) => {
+  it.effect(`a node that ${way} has its writes acknowledged within a meeting, whoever hosts that`, () =>
+    Effect.gen(function* () {
+      const cluster = yield* cuttable(options)
+      for (let value = 0; value < 20; value++) {
+        cluster.tell("n1", value)
+        assert.strictEqual(cluster.health("n1").undelivered, 1)
+        assert.isBelow(
+          passUntil(cluster, () => cluster.health("n1").undelivered === 0),
+          500
+        )
+        assert.include(cluster.known("n2"), String(value))
+      }
+    })
+  )
+
+  it.effect(`a node that ${way} shows a growing lag while it is cut off, also once it takes its peers for gone`, () =>
+    Effect.gen(function* () {
+      const cluster = yield* cuttable(options)
+      cluster.network.isCut = true
+      cluster.tell("n1", "only here")
+      cluster.pass(5000)
+      cluster.announce("n1", ["n1"], { hasLostPeers: true })
+      cluster.pass(55_000)
+      assert.deepStrictEqual([cluster.lagMs("n1"), cluster.health("n1").undelivered], [60_000, 1])
+      cluster.network.isCut = false
+      cluster.announce("n1", cluster.names, { hasLostPeers: false })
+      assert.isBelow(
+        passUntil(cluster, () => cluster.lagMs("n1") === 0),
+        500
+      )
+      assert.deepStrictEqual(cluster.known("n2"), ['"only here"'])
+    })
+  )
+
+  it.effect(`a node that ${way} drains until a peer has its last write, though the first message is lost`, () =>
+    Effect.gen(function* () {
+      const cluster = yield* cuttable(options)
+      cluster.network.isCut = true
+      cluster.tell("n1", "last")
+      cluster.drain("n1")
+      cluster.pass(1000)
+      assert.isTrue(cluster.health("n1").isDraining)
+      cluster.network.isCut = false
+      passUntil(cluster, () => !cluster.health("n1").isDraining)
+      assert.deepStrictEqual([cluster.health("n1").undelivered, cluster.known("n2")], [0, ['"last"']])
+    })
+  )
+})
+
+describe("delivery", () => {
+  it.effect("a node that has always been alone has no lag, and leaves at once", () =>
+    Effect.gen(function* () {
+      const cluster = yield* connected({ count: 1 })
+      cluster.tell("n1", 1, 2)
+      cluster.pass(10_000)
+      assert.strictEqual(cluster.lagMs("n1"), 0)
+      cluster.drain("n1")
+      assert.include(cluster.health("n1"), { isDraining: false, undelivered: 0 })
+    })
+  )
+
+  it.effect("a node whose peers have said goodbye shows lag, but leaves without an error", () =>
+    Effect.gen(function* () {
+      const cluster = yield* cuttable()
+      cluster.end("n2")
+      cluster.announce("n1", ["n1"])
+      cluster.tell("n1", 1)
+      cluster.pass(10_000)
+      assert.strictEqual(cluster.lagMs("n1"), 10_000)
+      cluster.drain("n1")
+      assert.include(cluster.health("n1"), { isDraining: false, undelivered: 0 })
+    })
+  )
+
+  it.effect.each([
+    { what: "has no connection", link: { isConnected: false } },
+    { what: "has lost its peers", link: { hasLostPeers: true } }
+  ])("a node that $what gives up draining within seconds, and says what is undelivered", ({ link }) =>
+    Effect.gen(function* () {
+      const cluster = yield* connected({ count: 1 })
+      cluster.tell("n1", 1, 2)
+      cluster.pass(10_000)
+      cluster.announce("n1", ["n1"], link)
+      cluster.drain("n1")
+      assert.isAtMost(
+        passUntil(cluster, () => !cluster.health("n1").isDraining),
+        3000
+      )
+      assert.strictEqual(cluster.health("n1").undelivered, 2)
+    })
+  )
+
+  it.effect("a node without a disk stays until a joiner has all of the set, however long that takes", () =>
+    Effect.gen(function* () {
+      const cluster = yield* service({ count: 2, carry: () => [150] })
+      cluster.load("n1", blocklist(0, 30_000))
+      connect(cluster, ["n1"])
+      for (const name of cluster.names) cluster.announce(name)
+      cluster.drain("n1")
+      assert.isAbove(
+        passUntil(cluster, () => !cluster.health("n1").isDraining),
+        3000
+      )
+      assert.isTrue(hasConverged(cluster))
+    })
+  )
+
+  it.effect("a node that is leaving without a disk refuses writes, and acknowledges none of its peers'", () =>
+    Effect.gen(function* () {
+      const cluster = yield* cuttable()
+      cluster.drain("n2")
+      cluster.tell("n2", "refused")
+      assert.include(cluster.replies.at(-1), { type: "error", code: 11 })
+      cluster.tell("n1", "not safe yet")
+      cluster.pass(300)
+      assert.strictEqual(cluster.health("n1").undelivered, 1)
+    })
+  )
+
+  it.effect("more writes than a node tracks one by one are acknowledged when a peer has pulled them", () =>
+    Effect.gen(function* () {
+      const cluster = yield* cuttable()
+      cluster.network.isCut = true
+      cluster.tell("n1", ...blocklist(0, 12_000))
+      cluster.pass(5000)
+      assert.strictEqual(cluster.health("n1").undelivered, 12_000)
+      assert.isBelow(cluster.state("n1").delivery.unacknowledged.tracked.count, 10_000)
+      cluster.network.isCut = false
+      passUntil(cluster, () => cluster.health("n1").undelivered === 0)
+      assert.isTrue(hasConverged(cluster))
+    })
+  )
+})
