@@ -15,8 +15,19 @@ export const mebibyte = 1024 * 1024
 const youngGenerationBytes = 48 * mebibyte
 const baselineBytes = 32 * mebibyte
 
+/** What is read of Node's `process`. A browser has none, nor its types. */
+interface Host {
+  readonly env: Readonly<Record<string, string | undefined>>
+  readonly execArgv: ReadonlyArray<string>
+  readonly getBuiltinModule: (name: "node:v8") => {
+    readonly getHeapStatistics: () => { readonly heap_size_limit: number }
+  }
+}
+
+const isNode = (host: Partial<Host> | undefined): host is Host => host?.getBuiltinModule !== undefined
+
 /** The old generation that a flag asks for. Later versions of V8 add a larger young generation to it than Node 20 does. */
-const requestedHeapBytes = ({ env, execArgv }: NodeJS.Process): number => {
+const requestedHeapBytes = ({ env, execArgv }: Host): number => {
   const flags = [...`${env["NODE_OPTIONS"] ?? ""} ${execArgv.join(" ")}`.matchAll(/max[-_]old[-_]space[-_]size=(\d+)/g)]
   return Number(flags.at(-1)?.[1] ?? Infinity) * mebibyte || Infinity
 }
@@ -26,11 +37,11 @@ const requestedHeapBytes = ({ env, execArgv }: NodeJS.Process): number => {
  * reads and the garbage collector. There is no limit in a browser.
  */
 const defaultMaxHeapBytes = (): number => {
-  const host: NodeJS.Process | undefined = globalThis.process
-  return host?.getBuiltinModule === undefined ? Infinity : limitOf(host)
+  const host: Partial<Host> | undefined = Reflect.get(globalThis, "process")
+  return isNode(host) ? limitOf(host) : Infinity
 }
 
-const limitOf = memoize((host: NodeJS.Process): number => {
+const limitOf = memoize((host: Host): number => {
   const { heap_size_limit } = host.getBuiltinModule("node:v8").getHeapStatistics()
   const heapBytes = Math.min(heap_size_limit - youngGenerationBytes, requestedHeapBytes(host))
   return Math.max(2, Math.floor((heapBytes - baselineBytes) / 3 / mebibyte)) * mebibyte
