@@ -18,7 +18,7 @@ import * as Runtime from "effect/Runtime"
 import * as Schema from "effect/Schema"
 import type * as Stdio from "effect/Stdio"
 import * as Issue from "../protocol/Issue.ts"
-import { quoted } from "../text/Shell.ts"
+import { quote } from "../text/Shell.ts"
 
 /** The executable cannot be started like this: exit code 2. The message names the flag or variable and what it takes. */
 export class UsageError extends Data.TaggedError("UsageError")<{ readonly message: string }> {
@@ -32,8 +32,8 @@ export const called = (): string => {
   // oxlint-disable-next-line no-restricted-globals -- Effect's Stdio has only the arguments after this one
   const path = resolve(process.argv[1] ?? "maelstrom-gossip")
   const near = relative("", path)
-  if (near.startsWith("..")) return quoted(path)
-  return quoted(near.includes("/") ? near : `./${near}`)
+  if (near.startsWith("..")) return quote(path)
+  return quote(near.includes("/") ? near : `./${near}`)
 }
 
 /** What is wrong with an environment variable. The sentence begins with the variable's name. */

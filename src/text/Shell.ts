@@ -3,5 +3,5 @@
  */
 
 /** A word as a shell takes it. */
-export const quoted = (word: string): string =>
+export const quote = (word: string): string =>
   /^[\w./:@%+=,-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`

@@ -8,11 +8,11 @@ export const number = (value: number, decimals = 0): string =>
   value.toLocaleString("en-US", { minimumFractionDigits: decimals, maximumFractionDigits: decimals })
 
 /** A text that begins with a capital letter. */
-export const capital = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1)
+export const capitalize = (text: string): string => text.slice(0, 1).toUpperCase() + text.slice(1)
 
 /** How many there are of something. */
-export const plural = (count: number, one: string, several: string): string =>
-  `${number(count)} ${count === 1 ? one : several}`
+export const plural = (count: number, one: string, many: string): string =>
+  `${number(count)} ${count === 1 ? one : many}`
 
 /** A share from 0 to 1 in percent, with one decimal. */
 export const percent = (share: number): string => `${number(100 * share, 1)} %`
@@ -21,7 +21,7 @@ export const percent = (share: number): string => `${number(100 * share, 1)} %`
 export const seconds = (ms: number): string => number(ms / 1000, 1)
 
 /** The names of nodes, or other short texts; of a long list the first ones, and how many others there are. */
-export const several = (texts: ReadonlyArray<string>, separator = ","): string =>
+export const abbreviate = (texts: ReadonlyArray<string>, separator = ","): string =>
   texts.length > 5 ? `${texts.slice(0, 3).join(separator)} and ${number(texts.length - 3)} more` : texts.join(separator)
 
 /** How much data this is, in bytes or the greatest unit that fits. */
@@ -33,16 +33,16 @@ export const list = (words: ReadonlyArray<string>, conjunction = "and"): string 
   words.length < 2 ? words.join() : `${words.slice(0, -1).join(", ")} ${conjunction} ${words.at(-1)}`
 
 /** How many entries of a longer list are told. */
-export const most = 10
+export const maxListed = 10
 
 /** The first words of a list, and how many others there are. */
-export const some = (words: ReadonlyArray<string>, conjunction = "and"): string =>
-  words.length > most
-    ? `${words.slice(0, most).join(", ")} ${conjunction} ${number(words.length - most)} more`
+export const shortList = (words: ReadonlyArray<string>, conjunction = "and"): string =>
+  words.length > maxListed
+    ? `${words.slice(0, maxListed).join(", ")} ${conjunction} ${number(words.length - maxListed)} more`
     : list(words, conjunction)
 
 /** The first of some sentences, and how many others there are. */
-export const first = (sentences: ReadonlyArray<string>, what: string): ReadonlyArray<string> =>
-  sentences.length > most
-    ? [...sentences.slice(0, most), `and ${number(sentences.length - most)} more ${what}`]
+export const truncateLines = (sentences: ReadonlyArray<string>, what: string): ReadonlyArray<string> =>
+  sentences.length > maxListed
+    ? [...sentences.slice(0, maxListed), `and ${number(sentences.length - maxListed)} more ${what}`]
     : sentences

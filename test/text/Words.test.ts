@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import { ClockError, Fault } from "../../src/harness/history/History.ts"
-import { deedOf } from "../../src/harness/faults/Fault.ts"
+import { descriptorOf } from "../../src/harness/faults/Fault.ts"
 import * as Terminal from "../../src/harness/report/Terminal.ts"
 import * as Words from "../../src/text/Words.ts"
 import { nodeIds } from "../../src/harness/drivers/Scenario.ts"
@@ -109,7 +109,7 @@ describe("a fault", () => {
         "n4 jumping between −40 ms and +500 ms"
     }
   ])("a fault is told by its name and what exactly it did: $told", ({ fault, told }) => {
-    const { detail, name } = deedOf(fault)
+    const { detail, name } = descriptorOf(fault)
     assert.strictEqual(`${name}: ${detail}`, told)
   })
 })

@@ -18,7 +18,7 @@ import { names as serviceNames } from "../../services/Services.ts"
 import { record } from "../../harness/report/recording/Recorder.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Range from "../../text/Range.ts"
-import { quoted } from "../../text/Shell.ts"
+import { quote } from "../../text/Shell.ts"
 import type * as Driver from "../../harness/drivers/Driver.ts"
 import * as ProcessRun from "../../harness/drivers/process/ProcessRun.ts"
 import { broadcast } from "../../harness/workload/Broadcast.ts"
@@ -251,7 +251,7 @@ export const test = Command.make(
           ["seed", seed],
           ...more
         ])
-        return args.length === 0 ? line : `${line} -- ${args.map(quoted).join(" ")}`
+        return args.length === 0 ? line : `${line} -- ${args.map(quote).join(" ")}`
       }
       const trial = (place: number): Trial => {
         const seed = given.seed + place

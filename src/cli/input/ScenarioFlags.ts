@@ -11,7 +11,7 @@ import * as Models from "../../harness/checker/txn/Models.ts"
 import { flagOf, msPerUnit } from "../../harness/playground/Flags.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Range from "../../text/Range.ts"
-import { quoted } from "../../text/Shell.ts"
+import { quote } from "../../text/Shell.ts"
 import * as Flags from "../Flags.ts"
 
 const { defaults, ranges } = Scenario
@@ -172,4 +172,4 @@ export const unusual = (given: Readonly<Record<string, unknown>>, usual: Readonl
 
 /** A command with these flags. */
 export const line = (command: string, flags: Words): string =>
-  flags.reduce((text, [name, value]) => `${text} --${flagOf(name)} ${quoted(String(value))}`, command)
+  flags.reduce((text, [name, value]) => `${text} --${flagOf(name)} ${quote(String(value))}`, command)

@@ -15,7 +15,7 @@ export const neverSucceeded = (
     const [first] = same
     const { f, node, reason } = first
     if (reason === undefined || reason === left || same.some(({ ending }) => ending === "ok")) return []
-    const instead = Unanswered.insteadOf(history, first)
+    const instead = Unanswered.explainOperation(history, first)
     return [
       `no request ${f} succeeded; the first, to ${node}: ${reason}${instead === undefined ? "" : `; ${node} ${instead}`}`
     ]
@@ -25,8 +25,10 @@ export const neverSucceeded = (
 export const unread = (nodes: ReadonlyArray<string>, operations: ReadonlyArray<Operation>): ReadonlyArray<string> => {
   const reasons = new Map(operations.flatMap(({ final, node, reason }) => (final ? [[node, reason] as const] : [])))
   const same = Arr.groupBy(nodes, (node) => reasons.get(node) ?? "it was never made")
-  return Words.first(
-    Object.entries(same).map(([reason, names]) => `the last read of ${Words.some(names)} did not succeed: ${reason}`),
+  return Words.truncateLines(
+    Object.entries(same).map(
+      ([reason, names]) => `the last read of ${Words.shortList(names)} did not succeed: ${reason}`
+    ),
     "reasons why last reads did not succeed"
   )
 }

@@ -288,4 +288,4 @@ export const neighbours: (
  * @category constructors
  * @since 0.1.0
  */
-export const chance: (seed: number, part: string) => Effect.Effect<Random.Random> = Rng.chance
+export const chance: (seed: number, part: string) => Effect.Effect<Random.Random> = Rng.deriveRng

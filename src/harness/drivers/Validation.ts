@@ -4,22 +4,22 @@
 import * as Effect from "effect/Effect"
 import { textOf } from "../../node/Defect.ts"
 import type { NodeId } from "../../protocol/Message.ts"
-import { some } from "../../text/Words.ts"
+import { shortList } from "../../text/Words.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
-import { deedOf } from "../faults/Fault.ts"
+import { descriptorOf } from "../faults/Fault.ts"
 import type { Fault, Operation } from "../history/History.ts"
 import type { Scenario, TimedRequest } from "./Scenario.ts"
 
 const refuse = (text: string) => new InvalidOptions({ message: text })
 
 const stranger = (node: NodeId, nodes: ReadonlyArray<NodeId>): string =>
-  `${node} is no node of this cluster; its nodes are ${some(nodes)}`
+  `${node} is no node of this cluster; its nodes are ${shortList(nodes)}`
 
 /** Why a fault cannot be done to these nodes; undefined if it can. */
 const flawOf = (fault: Fault, nodes: ReadonlyArray<NodeId>): string | undefined => {
-  const deed = deedOf(fault)
-  if (deed.flaw !== undefined) return deed.flaw
+  const deed = descriptorOf(fault)
+  if (deed.invalidReason !== undefined) return deed.invalidReason
   const isNode = new Set(nodes)
   const unknown = deed.nodes.find((node) => !isNode.has(node))
   return unknown === undefined ? undefined : stranger(unknown, nodes)

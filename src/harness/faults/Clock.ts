@@ -5,11 +5,11 @@ import * as Data from "effect/Data"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
-import { number, percent, several } from "../../text/Words.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import { number, percent, abbreviate } from "../../text/Words.ts"
+import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import { below, type Draw, some, type Strength } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
-import { all } from "./Injector.ts"
+import { undoAll } from "./Injector.ts"
 
 export const ClockError = Schema.Union([
   /** It is off by so many ms. */
@@ -19,13 +19,13 @@ export const ClockError = Schema.Union([
   /** For so many ms it is off by the first of these, for as many by the second, and so on. */
   Schema.TaggedStruct("Jumps", { offsets: Schema.Tuple([Schema.Finite, Schema.Finite]), every: Schema.Finite })
 ])
-export type ClockError = Of<typeof ClockError>
+export type ClockError = TypeOf<typeof ClockError>
 const { $match: match, Drift, Jumps, Offset } = Data.taggedEnum<ClockError>()
 
 export const Clock = Schema.TaggedStruct("Clock", {
   errors: Schema.Array(Schema.Tuple([Schema.String, ClockError]))
 })
-export type Clock = Of<typeof Clock>
+export type Clock = TypeOf<typeof Clock>
 
 /** How far a clock is off, in ms, when it has had this error for `elapsed` ms. */
 export const offAfter = (error: ClockError, elapsed: number): number =>
@@ -54,21 +54,22 @@ const impossible: (error: ClockError) => string | undefined = match({
       : `jumps to ${offsets.join(" and ")} every ${every} ms; these must be numbers, the last of them above 0`
 })
 
-const matter = (nodes: ReadonlyArray<NodeId>): Impact.Matter => {
-  const { who, ...rest } = Impact.ofNodes(nodes, "wrong", 0)
-  return { ...rest, who: rest.areSeveral ? `the clocks of ${who}` : `the clock of ${who}` }
+const matter = (nodes: ReadonlyArray<NodeId>): Impact.Impact => {
+  const { subject: who, ...rest } = Impact.ofNodes(nodes, "wrong", 0)
+  return { ...rest, subject: rest.isPlural ? `the clocks of ${who}` : `the clock of ${who}` }
 }
 
-export const deed = ({ errors }: Clock): Deed => ({
+export const descriptor = ({ errors }: Clock): Descriptor => ({
   name: "clock",
-  detail: several(
+  detail: abbreviate(
     errors.map(([node, error]) => `${node} ${told(error)}`),
     "; "
   ),
-  matter: matter(errors.map(([node]) => node)),
+  impact: matter(errors.map(([node]) => node)),
   nodes: errors.map(([node]) => node),
-  flaw: errors.map(([, error]) => impossible(error)).find((text) => text !== undefined),
-  inflict: ({ setClock }) => all(errors.map(([node, error]) => setClock(node, (elapsed) => offAfter(error, elapsed))))
+  invalidReason: errors.map(([, error]) => impossible(error)).find((text) => text !== undefined),
+  inflict: ({ setClock }) =>
+    undoAll(errors.map(([node, error]) => setClock(node, (elapsed) => offAfter(error, elapsed))))
 })
 
 /** The fastest drift of a clock, in ms per ms. It is less than 1, so that a clock that drifts never runs backwards. */

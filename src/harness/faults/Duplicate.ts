@@ -3,21 +3,21 @@
  */
 import * as Schema from "effect/Schema"
 import { percent } from "../../text/Words.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import type { Draw } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import * as Share from "./Probability.ts"
 
 /** The share is from 0 to 1. */
 export const Duplicate = Schema.TaggedStruct("Duplicate", { share: Schema.Finite })
-export type Duplicate = Of<typeof Duplicate>
+export type Duplicate = TypeOf<typeof Duplicate>
 
-export const deed = ({ share }: Duplicate): Deed => ({
+export const descriptor = ({ share }: Duplicate): Descriptor => ({
   name: "duplicate",
   detail: `${percent(share)} twice`,
-  matter: Impact.ofNetwork(Impact.messages(share), "delivered twice"),
+  impact: Impact.ofNetwork(Impact.formatMessageShare(share), "delivered twice"),
   nodes: [],
-  flaw: Share.flawOf(share),
+  invalidReason: Share.flawOf(share),
   inflict: ({ duplicate }) => duplicate(share)
 })
 

@@ -9,7 +9,7 @@ import type { NodeId } from "../../protocol/Message.ts"
 import * as Amnesia from "./Amnesia.ts"
 import * as Clock from "./Clock.ts"
 import * as Crash from "./Crash.ts"
-import type { Deed } from "./Descriptor.ts"
+import type { Descriptor } from "./Descriptor.ts"
 import type { Draw, Strength } from "./Sampling.ts"
 import * as Duplicate from "./Duplicate.ts"
 import * as Loss from "./Loss.ts"
@@ -36,17 +36,17 @@ export type Fault = typeof schema.Type
 export const Fault = Data.taggedEnum<Fault>()
 
 /** What a fault is and does. */
-export const deedOf: (fault: Fault) => Deed = Fault.$match({
-  Partition: Partition.deed,
-  MajoritiesRing: MajoritiesRing.deed,
-  OneWay: OneWay.deed,
-  Loss: Loss.deed,
-  Duplicate: Duplicate.deed,
-  Reorder: Reorder.deed,
-  Pause: Pause.deed,
-  Crash: Crash.deed,
-  Amnesia: Amnesia.deed,
-  Clock: Clock.deed
+export const descriptorOf: (fault: Fault) => Descriptor = Fault.$match({
+  Partition: Partition.descriptor,
+  MajoritiesRing: MajoritiesRing.descriptor,
+  OneWay: OneWay.descriptor,
+  Loss: Loss.descriptor,
+  Duplicate: Duplicate.descriptor,
+  Reorder: Reorder.descriptor,
+  Pause: Pause.descriptor,
+  Crash: Crash.descriptor,
+  Amnesia: Amnesia.descriptor,
+  Clock: Clock.descriptor
 })
 
 /** The kinds of faults that chance can switch on and off in a simulation. */

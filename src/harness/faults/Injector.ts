@@ -12,7 +12,7 @@ import type { NodeId } from "../../protocol/Message.ts"
 export type Undo = () => void
 
 /** How far a clock is off, in ms, so many ms after it became wrong. */
-export type Off = (elapsed: number) => number
+export type ClockOffset = (elapsed: number) => number
 
 /** Whether messages from `src` to `dest` are cut off. */
 export type Cut = (src: NodeId, dest: NodeId) => boolean
@@ -33,29 +33,29 @@ export interface Conditions {
 export const healthy = (): Conditions => ({ cuts: new Set(), loss: 0, duplication: 0, jitter: 0 })
 
 /** What can be done to nodes. */
-export interface Victims {
+export interface NodeControl {
   readonly pause: (node: NodeId) => void
   readonly resume: (node: NodeId) => void
   readonly crash: (node: NodeId) => void
   /** Starts a crashed node again, with what it knew or with nothing. */
   readonly restart: (node: NodeId, remembers: boolean) => void
   /** Makes the clock of a node wrong, or right again. */
-  readonly setClock: (node: NodeId, error: Off | undefined) => void
+  readonly setClock: (node: NodeId, error: ClockOffset | undefined) => void
 }
 
 /** What faults can do. Each returns what ends it. */
-export interface Powers {
+export interface Injector {
   readonly cut: (isCut: Cut) => Undo
   readonly lose: (share: number) => Undo
   readonly duplicate: (share: number) => Undo
   readonly delay: (jitter: number) => Undo
   readonly pause: (node: NodeId) => Undo
   readonly crash: (node: NodeId, remembers: boolean) => Undo
-  readonly setClock: (node: NodeId, error: Off) => Undo
+  readonly setClock: (node: NodeId, error: ClockOffset) => Undo
 }
 
 /** Does several things, and returns what ends them all. */
-export const all = (undos: ReadonlyArray<Undo>): Undo => {
+export const undoAll = (undos: ReadonlyArray<Undo>): Undo => {
   return () => undos.forEach((undo) => undo())
 }
 
@@ -63,7 +63,7 @@ export const all = (undos: ReadonlyArray<Undo>): Undo => {
  * Lets faults that set the same condition overlap. The fault that began last, of those still on, decides the value; without
  * any, the value is `usual`.
  */
-const overlapping = <A>(usual: A, apply: (value: A) => void): ((value: A) => Undo) => {
+const overlapping = <A>(baseline: A, apply: (value: A) => void): ((value: A) => Undo) => {
   const on: Array<{ readonly value: A }> = []
   return (value) => {
     const one = { value }
@@ -72,13 +72,13 @@ const overlapping = <A>(usual: A, apply: (value: A) => void): ((value: A) => Und
     return () => {
       const isLatest = on.at(-1) === one
       on.splice(on.indexOf(one), 1)
-      if (isLatest) apply(on.at(-1)?.value ?? usual)
+      if (isLatest) apply(on.at(-1)?.value ?? baseline)
     }
   }
 }
 
 /** Calls `make` only the first time that a node is asked for, and returns the same result from then on. */
-const each = <A>(make: (node: NodeId) => A) => {
+const memoizePerNode = <A>(make: (node: NodeId) => A) => {
   const made = new Map<NodeId, A>()
   return (node: NodeId): A => {
     const one = made.get(node) ?? make(node)
@@ -88,11 +88,13 @@ const each = <A>(make: (node: NodeId) => A) => {
 }
 
 /** The powers over a network in these conditions and over these nodes. */
-export const over = (conditions: Conditions, victims: Victims): Powers => {
-  const pause = each((node) =>
-    overlapping(false, (isPaused) => (isPaused ? victims.pause(node) : victims.resume(node)))
+export const make = (conditions: Conditions, nodes: NodeControl): Injector => {
+  const pause = memoizePerNode((node) =>
+    overlapping(false, (isPaused) => (isPaused ? nodes.pause(node) : nodes.resume(node)))
   )
-  const clock = each((node) => overlapping<Off | undefined>(undefined, (error) => victims.setClock(node, error)))
+  const clock = memoizePerNode((node) =>
+    overlapping<ClockOffset | undefined>(undefined, (error) => nodes.setClock(node, error))
+  )
   return {
     cut: (isCut) => {
       conditions.cuts.add(isCut)
@@ -103,8 +105,8 @@ export const over = (conditions: Conditions, victims: Victims): Powers => {
     delay: overlapping(0, (ms) => (conditions.jitter = ms)),
     pause: (node) => pause(node)(true),
     crash: (node, remembers) => {
-      victims.crash(node)
-      return () => victims.restart(node, remembers)
+      nodes.crash(node)
+      return () => nodes.restart(node, remembers)
     },
     setClock: (node, error) => clock(node)(error)
   }

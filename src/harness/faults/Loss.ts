@@ -3,21 +3,21 @@
  */
 import * as Schema from "effect/Schema"
 import { percent } from "../../text/Words.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import type { Draw } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import * as Share from "./Probability.ts"
 
 /** The share is from 0 to 1. */
 export const Loss = Schema.TaggedStruct("Loss", { share: Schema.Finite })
-export type Loss = Of<typeof Loss>
+export type Loss = TypeOf<typeof Loss>
 
-export const deed = ({ share }: Loss): Deed => ({
+export const descriptor = ({ share }: Loss): Descriptor => ({
   name: "loss",
   detail: `${percent(share)} lost`,
-  matter: Impact.ofNetwork(Impact.messages(share), "lost", share),
+  impact: Impact.ofNetwork(Impact.formatMessageShare(share), "lost", share),
   nodes: [],
-  flaw: Share.flawOf(share),
+  invalidReason: Share.flawOf(share),
   inflict: ({ lose }) => lose(share)
 })
 

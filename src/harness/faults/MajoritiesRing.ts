@@ -6,7 +6,7 @@ import { constTrue } from "effect/Function"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import { below } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import type { Cut } from "./Injector.ts"
@@ -14,7 +14,7 @@ import type { Cut } from "./Injector.ts"
 export const MajoritiesRing = Schema.TaggedStruct("MajoritiesRing", {
   heard: Schema.Array(Schema.Tuple([Schema.String, Schema.Array(Schema.String)]))
 })
-export type MajoritiesRing = Of<typeof MajoritiesRing>
+export type MajoritiesRing = TypeOf<typeof MajoritiesRing>
 
 /** Each node and whom it hears. */
 type Heard = MajoritiesRing["heard"]
@@ -100,10 +100,10 @@ const majorities = (heard: Heard): string => {
   return `each node hears ${least === most ? least : `${least} to ${most}`} of the ${heard.length - 1} others`
 }
 
-export const deed = ({ heard }: MajoritiesRing): Deed => ({
+export const descriptor = ({ heard }: MajoritiesRing): Descriptor => ({
   name: "partition",
   detail: `ring of majorities, ${majorities(heard)}`,
-  matter: { ...Impact.ofNetwork("every node", "cut off from some others", 0.5), areSeveral: false },
+  impact: { ...Impact.ofNetwork("every node", "cut off from some others", 0.5), isPlural: false },
   nodes: heard.flatMap(([node, others]) => [node, ...others]),
   inflict: ({ cut }) => cut(beyondMajorities(heard))
 })

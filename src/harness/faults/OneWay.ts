@@ -2,7 +2,7 @@
  * A one-way cut: the deaf nodes receive nothing from the others, but the others receive what the deaf ones send.
  */
 import * as Schema from "effect/Schema"
-import { type Deed, formatNodes, type Of } from "./Descriptor.ts"
+import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
 import { type Draw, some } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 
@@ -10,12 +10,12 @@ export const OneWay = Schema.TaggedStruct("OneWay", {
   deaf: Schema.Array(Schema.String),
   others: Schema.Array(Schema.String)
 })
-export type OneWay = Of<typeof OneWay>
+export type OneWay = TypeOf<typeof OneWay>
 
-export const deed = ({ deaf, others }: OneWay): Deed => ({
+export const descriptor = ({ deaf, others }: OneWay): Descriptor => ({
   name: "one-way",
   detail: `nothing from ${formatNodes(others)} reaches ${formatNodes(deaf)}`,
-  matter: Impact.ofNodes(deaf, "deaf to the others"),
+  impact: Impact.ofNodes(deaf, "deaf to the others"),
   nodes: [...deaf, ...others],
   inflict: ({ cut }) => {
     const [isDeaf, isOther] = [new Set(deaf), new Set(others)]

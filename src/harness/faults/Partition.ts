@@ -6,7 +6,7 @@
  */
 import * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
-import { type Deed, formatNodes, type Of } from "./Descriptor.ts"
+import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
 import { below, type Draw, shuffle, split } from "./Sampling.ts"
 import * as MajoritiesRing from "./MajoritiesRing.ts"
 import * as Impact from "./Impact.ts"
@@ -21,7 +21,7 @@ export const overlap = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): string | 
 
 /** A single group: nobody is cut off. */
 export const Partition = Schema.TaggedStruct("Partition", { groups: Schema.Array(Schema.Array(Schema.String)) })
-export type Partition = Of<typeof Partition>
+export type Partition = TypeOf<typeof Partition>
 
 /** Cuts every group off from the others. */
 const between = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Cut => {
@@ -30,18 +30,18 @@ const between = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Cut => {
 }
 
 /** Those outside the largest group were cut off. */
-const matter = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Impact.Matter | undefined => {
+const matter = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Impact.Impact | undefined => {
   const [, ...smaller] = groups.toSorted((a, b) => b.length - a.length)
   const few = smaller.flat()
   return few.length === 0 ? undefined : Impact.ofNodes(few, "cut off")
 }
 
-export const deed = ({ groups }: Partition): Deed => ({
+export const descriptor = ({ groups }: Partition): Descriptor => ({
   name: "partition",
   detail: groups.length === 1 ? "cuts nobody off" : groups.map(formatNodes).join(" | "),
-  matter: matter(groups),
+  impact: matter(groups),
   nodes: groups.flat(),
-  flaw: overlap(groups),
+  invalidReason: overlap(groups),
   inflict: ({ cut }) => cut(between(groups))
 })
 

@@ -2,20 +2,20 @@
  * A pause: nothing happens at these nodes until they resume. Then they handle all that has waited for them.
  */
 import * as Schema from "effect/Schema"
-import { type Deed, formatNodes, type Of } from "./Descriptor.ts"
+import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
 import { type Draw, struck } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
-import { all } from "./Injector.ts"
+import { undoAll } from "./Injector.ts"
 
 export const Pause = Schema.TaggedStruct("Pause", { nodes: Schema.Array(Schema.String) })
-export type Pause = Of<typeof Pause>
+export type Pause = TypeOf<typeof Pause>
 
-export const deed = ({ nodes }: Pause): Deed => ({
+export const descriptor = ({ nodes }: Pause): Descriptor => ({
   name: "pause",
   detail: formatNodes(nodes),
-  matter: Impact.ofNodes(nodes, "paused"),
+  impact: Impact.ofNodes(nodes, "paused"),
   nodes,
-  inflict: ({ pause }) => all(nodes.map(pause))
+  inflict: ({ pause }) => undoAll(nodes.map(pause))
 })
 
 export const draw: Draw<Pause> = (random, nodes) => Pause.make({ nodes: struck(random, nodes) })

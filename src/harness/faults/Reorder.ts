@@ -3,19 +3,19 @@
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../text/Words.ts"
-import type { Deed, Of } from "./Descriptor.ts"
+import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import type { Draw } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 
 export const Reorder = Schema.TaggedStruct("Reorder", { jitter: Schema.Finite })
-export type Reorder = Of<typeof Reorder>
+export type Reorder = TypeOf<typeof Reorder>
 
-export const deed = ({ jitter }: Reorder): Deed => ({
+export const descriptor = ({ jitter }: Reorder): Descriptor => ({
   name: "reorder",
   detail: `up to ${number(jitter)} ms late`,
-  matter: Impact.ofNetwork("messages", `up to ${number(jitter)} ms late`),
+  impact: Impact.ofNetwork("messages", `up to ${number(jitter)} ms late`),
   nodes: [],
-  flaw: jitter >= 0 ? undefined : `jitter is ${jitter} ms; it must be at least 0`,
+  invalidReason: jitter >= 0 ? undefined : `jitter is ${jitter} ms; it must be at least 0`,
   inflict: ({ delay }) => delay(jitter)
 })
 

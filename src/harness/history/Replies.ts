@@ -14,7 +14,7 @@ import * as Wire from "../../protocol/Wire.ts"
 import { beginsWith, listsIn } from "./TextPool.ts"
 
 /** A list in a reply, which may be the beginning of one that later replies have. */
-export interface Listed<A> {
+export interface ListView<A> {
   /** The same for two replies if one of them has the beginning of what the other has. */
   readonly source: object
   readonly length: number
@@ -23,13 +23,13 @@ export interface Listed<A> {
 }
 
 /** The replies that have the beginning of a list instead of the list itself. */
-const beginnings = new WeakMap<object, Pick<Listed<unknown>, "source" | "length"> & { readonly field: string }>()
+const beginnings = new WeakMap<object, Pick<ListView<unknown>, "source" | "length"> & { readonly field: string }>()
 
 /** The list in this field of a reply. */
 export const listIn = <Name extends string, A>(
   reply: { readonly [field in Name]: ReadonlyArray<A> },
   field: Name
-): Listed<A> => {
+): ListView<A> => {
   const get = () => reply[field]
   const beginning = beginnings.get(reply)
   if (beginning?.field === field) return { source: beginning.source, length: beginning.length, get }

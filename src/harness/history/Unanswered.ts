@@ -13,7 +13,7 @@ const bodyOf = ({ text }: Transmission): Wire.RawBody =>
   Result.match(Wire.envelope(text), { onFailure: () => ({}), onSuccess: ({ body }) => body })
 
 /** What a node did instead of answering this request, in words that follow its name; undefined if it wrote nothing to the client. */
-export const instead = (
+export const explainRequest = (
   { transmissions, unended = {} }: Pick<History, "transmissions" | "unended">,
   request: Transmission
 ): string | undefined => {
@@ -36,18 +36,18 @@ export const instead = (
 }
 
 /** The same for an operation that got no answer. */
-export const insteadOf = (
+export const explainOperation = (
   history: Pick<History, "transmissions" | "unended">,
   { client, completed, f, invoked }: Operation
 ): string | undefined => {
   const request = history.transmissions.find(
     ({ sent, src, type }) => src === client && type === f && sent >= invoked && sent <= completed
   )
-  return request === undefined ? undefined : instead(history, request)
+  return request === undefined ? undefined : explainRequest(history, request)
 }
 
 /** The first answer that was written after its client had given up, and the request that it answers. */
-export const firstLate = ({
+export const firstLateReply = ({
   operations,
   transmissions
 }: Pick<History, "operations" | "transmissions">): { request: Transmission; answer: Transmission } | undefined => {

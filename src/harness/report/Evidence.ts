@@ -11,7 +11,7 @@ import type { Tagged } from "../../protocol/Message.ts"
 import { areValues, key, type Value } from "../../protocol/Value.ts"
 import * as Words from "../../text/Words.ts"
 import { betweenServers, type History, left, type Operation, type Transmission } from "../history/History.ts"
-import { firstLate, timedOut } from "../history/Unanswered.ts"
+import { firstLateReply, timedOut } from "../history/Unanswered.ts"
 import { explain } from "./Explain.ts"
 
 /** Something that went wrong, and what shows how. */
@@ -62,7 +62,7 @@ const astray = ({ transmissions }: History): ReadonlyArray<Evidence> => {
 
 /** The first answer that came too late, where that breaks no rule. Where it does, it has gone astray. */
 const late = (history: History): ReadonlyArray<Evidence> => {
-  const found = firstLate(history)
+  const found = firstLateReply(history)
   if (found === undefined || found.answer.fate._tag === "Dropped") return []
   const { answer, request } = found
   const where = answer.line === undefined ? "" : `, in line ${Words.number(answer.line)} of its output`
@@ -93,7 +93,7 @@ const mute = ({ operations, transmissions }: History): ReadonlyArray<Evidence> =
   const unanswered = requests.filter(({ node }) => !answering.has(node))
   const [earliest] = unanswered
   if (earliest === undefined || answering.size === 0) return []
-  const names = Words.some([...new Set(unanswered.map(({ node }) => node))])
+  const names = Words.shortList([...new Set(unanswered.map(({ node }) => node))])
   return [{ title: `${names} answered no request in time; the first:`, lines: exchange(transmissions, earliest) }]
 }
 
@@ -175,7 +175,7 @@ const wrongValues = (
   add(set.lost, "is lost")
   for (const { nodes, value } of set.incomplete) {
     const lacking = nodes.filter((node) => !unknown.includes(node))
-    if (lacking.length > 0) add([value], `is not exactly once in the last read of ${Words.some(lacking)}`)
+    if (lacking.length > 0) add([value], `is not exactly once in the last read of ${Words.shortList(lacking)}`)
   }
   add(set.duplicated, "is shown twice")
   add(set.unexpected, "is shown, but nobody has added it")

@@ -18,7 +18,7 @@ import * as Verdict from "../checker/Verdict.ts"
 import * as Anomalies from "./Anomalies.ts"
 import * as Evidence from "./Evidence.ts"
 import * as Figures from "./Figures.ts"
-import { deedOf } from "../faults/Fault.ts"
+import { descriptorOf } from "../faults/Fault.ts"
 import { left } from "../history/History.ts"
 import { place } from "../checker/Defects.ts"
 import * as Terminal from "./Terminal.ts"
@@ -100,7 +100,7 @@ const missing = ({ verdict }: Report.BroadcastReport, { flags = false }: Options
     "missing       ",
     `${plural(incomplete_count, "value is", "values are")} missing at some nodes` +
       `${duplicated_count === 0 ? "" : `, or shown twice (${some(duplicated)})`}; the first is ` +
-      `${key(first.value)}, at ${Words.several(first.nodes)}` +
+      `${key(first.value)}, at ${Words.abbreviate(first.nodes)}` +
       (flags ? ` (--explain ${key(first.value)} tells why)` : "")
   )
 }
@@ -116,7 +116,7 @@ const unacknowledged = ({ verdict }: Report.BroadcastReport): ReadonlyArray<stri
   )
 }
 
-const some = (values: ReadonlyArray<Value>): string => Words.some(values.map(key))
+const some = (values: ReadonlyArray<Value>): string => Words.shortList(values.map(key))
 
 /** Which of the missing values are missing because of amnesia, and which are not. */
 const excuses = ({ forgotten, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
@@ -279,7 +279,7 @@ const faults = ({ history }: Report.Report): ReadonlyArray<string> => {
   const lines = history.faults
     .toSorted((a, b) => a.from - b.from)
     .flatMap(({ fault, from, to }) => {
-      const { detail, name } = deedOf(fault)
+      const { detail, name } = descriptorOf(fault)
       return entry(`  ${seconds(from)}–${seconds(to)} s `, `${name}: ${detail}`)
     })
   return ["faults:", ...lines, ""]

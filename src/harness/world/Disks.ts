@@ -10,7 +10,7 @@ import { JournalError } from "../../journal/JournalError.ts"
 import * as Writer from "../../journal/Writer.ts"
 import * as Journal from "../../node/Journal.ts"
 import type { NodeId } from "../../protocol/Message.ts"
-import { chance } from "./Rng.ts"
+import { deriveRng } from "./Rng.ts"
 import { Disk } from "./Disk.ts"
 import type { Transmission } from "../history/History.ts"
 import type { Gate, Time } from "./Time.ts"
@@ -103,7 +103,7 @@ export const make = Effect.fnUntraced(function* ({ failed, nodes, seed, syncTime
   const path = yield* Path.Path
   const randoms = new Map(
     yield* Effect.forEach(nodes, (node, index) =>
-      Effect.map(chance(seed, `disk/${index}`), (random) => [node, random] as const)
+      Effect.map(deriveRng(seed, `disk/${index}`), (random) => [node, random] as const)
     )
   )
   const all = new Map<NodeId, TracedDisk>()

@@ -9,7 +9,7 @@ import type * as Clock from "effect/Clock"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
-import type { Off } from "../faults/Injector.ts"
+import type { ClockOffset } from "../faults/Injector.ts"
 import type { Gate } from "./Time.ts"
 import type { VirtualTime } from "./VirtualTime.ts"
 
@@ -36,7 +36,7 @@ export class NodeClock {
   /** How far it is off throughout the run, in ms. */
   readonly #skew: number
   /** The error that a fault has given it, and since when. */
-  #error: Off | undefined
+  #error: ClockOffset | undefined
   #since = 0
 
   /** `random` is this clock's own source of chance. */
@@ -48,7 +48,7 @@ export class NodeClock {
   }
 
   /** Gives the clock this error from now on. Without an error, only its skew remains. */
-  set(error: Off | undefined): void {
+  set(error: ClockOffset | undefined): void {
     this.#error = error
     this.#since = this.#time.now
   }

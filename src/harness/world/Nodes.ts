@@ -6,7 +6,7 @@
  * it, and its next process is paused until the pause is over.
  */
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Victims } from "../faults/Injector.ts"
+import type { NodeControl } from "../faults/Injector.ts"
 import type { Transmission } from "../history/History.ts"
 import type { Frame } from "./Network.ts"
 import type { Process, Start } from "./Process.ts"
@@ -24,7 +24,7 @@ interface Place {
 }
 
 /** The nodes of a world. They have no processes until they are started. */
-export class Nodes implements Omit<Victims, "setClock" | "restart"> {
+export class Nodes implements Omit<NodeControl, "setClock" | "restart"> {
   readonly #time: Time
   readonly #start: Start
   readonly #send: (frame: Frame, by: NodeId) => void

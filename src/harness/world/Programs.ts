@@ -19,7 +19,7 @@ import * as State from "../../node/State.ts"
 import { Transport } from "../../node/Transport.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { printer } from "../../protocol/Wire.ts"
-import { chance } from "./Rng.ts"
+import { deriveRng } from "./Rng.ts"
 import * as Broker from "./Broker.ts"
 import type { AttachedDisk, Disks } from "./Disks.ts"
 import type { Transmission } from "../history/History.ts"
@@ -149,7 +149,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
     const state = yield* Ref.make(last === undefined ? State.initial : State.recover(last))
     remains.state = state
     remains.metrics = new Map()
-    const random = yield* chance(seed, `node/${remains.place}/${remains.starts++}`)
+    const random = yield* deriveRng(seed, `node/${remains.place}/${remains.starts++}`)
     const process = Node.runIn(state, parts).pipe(
       Effect.provideService(Transport, transport),
       Effect.provideService(ReaderFactory, makeReader),

@@ -8,5 +8,5 @@ import * as Random from "effect/Random"
  * The source of chance for one part of a run. Each part draws from a source of its own, so a change in one part does not
  * change what the others draw.
  */
-export const chance = (seed: string | number, part: string): Effect.Effect<Random.Random> =>
+export const deriveRng = (seed: string | number, part: string): Effect.Effect<Random.Random> =>
   Effect.service(Random.Random).pipe(Random.withSeed(`${seed}/${part}`))

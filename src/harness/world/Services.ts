@@ -12,7 +12,7 @@ import type { NodeId } from "../../protocol/Message.ts"
 import * as Wire from "../../protocol/Wire.ts"
 import { all, type Startable } from "../../services/Services.ts"
 import type { Frame } from "./Network.ts"
-import { chance } from "./Rng.ts"
+import { deriveRng } from "./Rng.ts"
 
 /** The services of a run. */
 export interface Services {
@@ -31,7 +31,7 @@ export const make = Effect.fnUntraced(function* (options: {
 }) {
   const { nodes, offered = all, send, settings } = options
   const started = yield* Effect.forEach(offered, ({ name, start }) =>
-    Effect.map(chance(settings.seed, `service/${name}`), (random) => {
+    Effect.map(deriveRng(settings.seed, `service/${name}`), (random) => {
       const place = nodes[Math.floor(random.nextDoubleUnsafe() * nodes.length)]
       return { name, place: settings.service_faults ? place : undefined, answer: start(random) }
     })

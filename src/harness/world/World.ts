@@ -9,10 +9,10 @@ import { print, Printed } from "../../protocol/JsonText.ts"
 import type { NodeId, WireBody } from "../../protocol/Message.ts"
 import type { RawBody } from "../../protocol/Wire.ts"
 import type { Startable } from "../../services/Services.ts"
-import { chance } from "./Rng.ts"
+import { deriveRng } from "./Rng.ts"
 import { Clients } from "./Clients.ts"
-import { deedOf } from "../faults/Fault.ts"
-import { over, type Undo, type Victims } from "../faults/Injector.ts"
+import { descriptorOf } from "../faults/Fault.ts"
+import { make as makeInjector, type Undo, type NodeControl } from "../faults/Injector.ts"
 import type { Defect, Fault, FaultPeriod, History, Operation } from "../history/History.ts"
 import { Ideal } from "./Ideal.ts"
 import * as Inboxes from "./Inboxes.ts"
@@ -51,7 +51,7 @@ export interface Options<Op extends Operation> {
   /** Left out: the services as Maelstrom describes them. */
   readonly services?: ReadonlyArray<Startable> | undefined
   readonly start: Start
-  readonly setClock: Victims["setClock"]
+  readonly setClock: NodeControl["setClock"]
   /** Whoever runs the nodes adds their defects to this list. */
   readonly defects: ReadonlyArray<Defect>
 }
@@ -103,8 +103,8 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     time
   } = options
   const isNode = new Set(names)
-  const random = yield* chance(settings.seed, "network")
-  const scatter = Scatter.make(settings, yield* chance(settings.seed, "scatter"))
+  const random = yield* deriveRng(settings.seed, "network")
+  const scatter = Scatter.make(settings, yield* deriveRng(settings.seed, "scatter"))
   const send = (frame: Frame, by?: NodeId) => network.send(frame, by)
   const services = yield* Services.make({ nodes: names, offered: options.services, settings, send })
   const nodes = new Nodes(names, time, start, send)
@@ -146,7 +146,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     return () => body
   }
 
-  const powers = over(network.conditions, {
+  const powers = makeInjector(network.conditions, {
     pause: (node) => {
       // It cannot know that it was paused, and answers clients that have given up meanwhile.
       clients.stay()
@@ -194,7 +194,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     },
     ask: (node, asked) => clients.visit(node, asked),
     inflict: (fault) => {
-      const undo = deedOf(fault).inflict(powers)
+      const undo = descriptorOf(fault).inflict(powers)
       const period = { fault, from: time.now }
       on.add(period)
       return () => {

@@ -28,7 +28,7 @@ const request = message(1, "c0", "n0", { type: "echo", msg_id: 7 })
 
 /** What n0 did instead of answering, if it wrote this. */
 const instead = (...later: ReadonlyArray<Transmission>) =>
-  Unanswered.instead({ transmissions: [request, ...later] }, request)
+  Unanswered.explainRequest({ transmissions: [request, ...later] }, request)
 
 describe("instead of an answer", () => {
   it.each([
@@ -50,6 +50,6 @@ describe("instead of an answer", () => {
   it("what others wrote, and what the node wrote before or to others, is no answer", () => {
     const before = message(0, "n0", "c0", { type: "echo_ok" })
     const others = [message(2, "n0", "n1", { type: "tell" }), message(3, "n1", "c0", { type: "echo_ok" })]
-    assert.isUndefined(Unanswered.instead({ transmissions: [before, request, ...others] }, request))
+    assert.isUndefined(Unanswered.explainRequest({ transmissions: [before, request, ...others] }, request))
   })
 })

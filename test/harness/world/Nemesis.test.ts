@@ -8,16 +8,16 @@ import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
 import * as Wire from "../../../src/protocol/Wire.ts"
 import { seeded } from "../../gossip/Seeded.ts"
-import { deedOf, draw as drawFault } from "../../../src/harness/faults/Fault.ts"
+import { descriptorOf, draw as drawFault } from "../../../src/harness/faults/Fault.ts"
 import { Fault, type FaultPeriod, type History, type Transmission } from "../../../src/harness/history/History.ts"
 import * as Nemesis from "../../../src/harness/world/Nemesis.ts"
-import { type Cut, healthy, over, type Victims } from "../../../src/harness/faults/Injector.ts"
+import { type Cut, healthy, make as makeInjector, type NodeControl } from "../../../src/harness/faults/Injector.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
 import { flood } from "../drivers/simulation/Programs.ts"
 
-const unharmed: Victims = {
+const unharmed: NodeControl = {
   pause: constVoid,
   resume: constVoid,
   crash: constVoid,
@@ -28,7 +28,7 @@ const unharmed: Victims = {
 /** What a fault cuts off. */
 const cutOf = (fault: Fault): Cut => {
   const conditions = healthy()
-  deedOf(fault).inflict(over(conditions, unharmed))
+  descriptorOf(fault).inflict(makeInjector(conditions, unharmed))
   return (src, dest) => [...conditions.cuts].some((cut) => cut(src, dest))
 }
 
@@ -130,7 +130,7 @@ describe("partitions", () => {
       assert.approximately(idle.length / 400, 1 / 4, 3 * Math.sqrt(((1 / 4) * (3 / 4)) / 400))
       for (const fault of idle) {
         for (const majority of heard(cutOf(fault), nodes)) assert.deepStrictEqual(majority, nodes)
-        assert.strictEqual(deedOf(fault).detail, "cuts nobody off")
+        assert.strictEqual(descriptorOf(fault).detail, "cuts nobody off")
       }
     })
   )
@@ -195,7 +195,7 @@ describe("the nemesis", () => {
       afflicted.add(node)
       most.afflicted = Math.max(most.afflicted, afflicted.size)
     }
-    const victims: Victims = {
+    const victims: NodeControl = {
       pause: strike,
       crash: strike,
       resume: (node) => afflicted.delete(node),
@@ -211,9 +211,9 @@ describe("the nemesis", () => {
     const changes: Array<number> = []
     const note = () =>
       changes.push(conditions.cuts.size + conditions.loss + conditions.duplication + conditions.jitter + afflicted.size)
-    const powers = over(conditions, victims)
+    const powers = makeInjector(conditions, victims)
     const inflict = (fault: Fault) => {
-      const undo = deedOf(fault).inflict(powers)
+      const undo = descriptorOf(fault).inflict(powers)
       const from = time.now
       return () => {
         undo()
@@ -557,7 +557,7 @@ describe("a run with faults", () => {
       const { history, verdict } = yield* Simulation.simulate({ scenario, parts: flood })
       const end = Math.max(...history.faults.map(({ to }) => to))
       assert.closeTo(end, history.lastRequestsAt - scenario.quiet, 1e-6)
-      const kinds = history.faults.map(({ fault }) => deedOf(fault).name)
+      const kinds = history.faults.map(({ fault }) => descriptorOf(fault).name)
       assert.sameMembers([...new Set(kinds)], [...Scenario.faults])
       const late = history.transmissions.filter(({ sent }) => sent > end)
       assert.isNotEmpty(late)

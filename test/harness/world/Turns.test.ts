@@ -3,11 +3,11 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { chance } from "../../../src/harness/world/Rng.ts"
+import { deriveRng } from "../../../src/harness/world/Rng.ts"
 import * as Turns from "../../../src/harness/world/Turns.ts"
 
 const jepsen = (count: number, size: number) =>
-  Effect.map(chance(1, "turns"), (random) => Turns.jepsen(count, size, random))
+  Effect.map(deriveRng(1, "turns"), (random) => Turns.jepsen(count, size, random))
 
 const take = (turns: Turns.Turns, length: number, isFree: (place: number) => boolean = () => true) =>
   Array.from({ length }, () => turns(isFree))

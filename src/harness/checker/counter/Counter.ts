@@ -45,7 +45,7 @@ export interface CounterJudgement extends Judgement {
 }
 
 const bounds = ({ exact, intervals }: Sums.Sums): string =>
-  Words.some(
+  Words.shortList(
     intervals.map(([first, last]) =>
       first === last ? Words.number(first) : `${Words.number(first)} to ${Words.number(last)}`
     ),
@@ -77,7 +77,7 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
     valid: wrong.length > 0 ? false : isUnknown ? "unknown" : true,
     complete: unread.length === 0 && others.length === 0,
     problems: [
-      ...Words.first(
+      ...Words.truncateLines(
         wrong.map(
           ({ read: { node, value } }) =>
             `the last read of ${node} shows ${Words.number(value)}, but the acknowledged additions make ` +
@@ -85,7 +85,7 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
         ),
         "last reads that are wrong"
       ),
-      ...Words.first(
+      ...Words.truncateLines(
         others.map(
           ({ node, value }) =>
             `${node} and ${first?.node} differ in their last reads: ${Words.number(value)} and ${Words.number(first?.value ?? 0)}`

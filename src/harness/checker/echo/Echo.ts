@@ -20,7 +20,7 @@ export const check = ({ operations }: History<EchoOperation>): Judgement => {
   return {
     valid: wrong.length > 0 ? false : answered.length === 0 ? "unknown" : true,
     complete: true,
-    problems: Words.first(
+    problems: Words.truncateLines(
       wrong.map(
         ({ invoked, node, reason, reply, request }) =>
           `${node} was told ${key(request.echo)} at ${Words.number(invoked)} ms and answered ` +

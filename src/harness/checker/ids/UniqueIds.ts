@@ -61,9 +61,9 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
   return {
     valid: duplicated.length > 0 ? false : made.length === 0 ? "unknown" : true,
     complete: true,
-    problems: Words.first(
+    problems: Words.truncateLines(
       duplicated.map(
-        ({ id, nodes }) => `${key(id)} was made ${Words.number(nodes.length)} times: by ${Words.some(nodes)}`
+        ({ id, nodes }) => `${key(id)} was made ${Words.number(nodes.length)} times: by ${Words.shortList(nodes)}`
       ),
       "ids that were made more than once"
     ),

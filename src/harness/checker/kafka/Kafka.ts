@@ -26,7 +26,9 @@ const wrongPlaces = ({ name, order }: Log): ReadonlyArray<Anomaly.Anomaly> =>
     if (messages.length === 1) return []
     const told = messages.map((message, place) => `${nameOf(message)} by #${place + 1}`)
     const requests = messages.flatMap(({ offsets }) => offsets.get(offset) ?? [])
-    return [{ name: "inconsistent-offsets", text: `offset ${offset} of ${name} has ${Words.some(told)}`, requests }]
+    return [
+      { name: "inconsistent-offsets", text: `offset ${offset} of ${name} has ${Words.shortList(told)}`, requests }
+    ]
   })
 
 /** The message that stands furthest in a log, of those that were polled. */
@@ -51,7 +53,7 @@ const wrongMessages = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
     if (offsets.size > 1) {
       add(
         "duplicate",
-        `${what()} stands at the offsets ${Words.some([...offsets.keys()].map(String))}`,
+        `${what()} stands at the offsets ${Words.shortList([...offsets.keys()].map(String))}`,
         ...offsets.values()
       )
     }

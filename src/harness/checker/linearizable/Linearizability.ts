@@ -154,7 +154,7 @@ export const judge = (operations: ReadonlyArray<RegisterOperation>): Judgement =
     ...told,
     problems: [
       ...told.problems,
-      ...Words.first(
+      ...Words.truncateLines(
         unknown.map((key) => `there are too many orders in which requests to key ${key} can have happened`),
         "keys with too many orders"
       )

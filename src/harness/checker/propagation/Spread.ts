@@ -10,7 +10,7 @@
 import { type Course, type Courses, started } from "./Propagation.ts"
 import type { FaultPeriod, History } from "../../history/History.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
-import { deedOf } from "../../faults/Fault.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
 
 /**
  * Figures on the spread of all values. Times in ms.
@@ -139,7 +139,12 @@ export const healings = (courses: Courses, { faults, nodes }: History): Readonly
       const { to } = period
       const whole = spread.reduce((latest, { end, start }) => (start <= to ? Math.max(latest, end) : latest), to)
       const undisturbed = faults.every((other) => other === period || other.to <= to || other.from >= whole)
-      return { fault: deedOf(period.fault).name, at: to, after: whole === Infinity ? null : whole - to, undisturbed }
+      return {
+        fault: descriptorOf(period.fault).name,
+        at: to,
+        after: whole === Infinity ? null : whole - to,
+        undisturbed
+      }
     })
     .toSorted((a, b) => a.at - b.at)
 }

@@ -16,7 +16,7 @@ import { key, type Value } from "../../../protocol/Value.ts"
 import type { NodeId } from "../../../protocol/Message.ts"
 import * as Failures from "../Failures.ts"
 import type { History, Operation } from "../../history/History.ts"
-import type { Listed } from "../../history/Replies.ts"
+import type { ListView } from "../../history/Replies.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
 import type { Judgement } from "../Verdict.ts"
 import * as Words from "../../../text/Words.ts"
@@ -82,7 +82,7 @@ export interface SetOperations<Op extends Operation> {
   /** The value that an operation adds, whether it succeeded or not. */
   readonly added: (operation: Op) => Value | undefined
   /** The values that a successful read shows. */
-  readonly shown: (operation: Op) => ReadonlyArray<Value> | Listed<Value> | undefined
+  readonly shown: (operation: Op) => ReadonlyArray<Value> | ListView<Value> | undefined
 }
 
 /** A value that was added or that reads show, and what is known of it. Times in ms since the start. */
@@ -106,7 +106,7 @@ const identity = (value: Value): number | string => (typeof value === "number" ?
 
 /** A successful read. */
 interface Read extends Pick<Operation, "node" | "invoked" | "completed"> {
-  readonly shown: Listed<Value>
+  readonly shown: ListView<Value>
 }
 
 interface Gathered {
@@ -249,7 +249,7 @@ const valueOf = ({ value }: Element): Value => value
 /** What is wrong with a set, in sentences. `unread` are those about last reads that did not succeed. */
 const problems = (set: SetFigures, unread: ReadonlyArray<string>): ReadonlyArray<string> => {
   const about = (values: ReadonlyArray<Value>, one: string, several: string): ReadonlyArray<string> =>
-    values.length === 0 ? [] : [`${Words.some(values.map(key))} ${values.length === 1 ? one : several}`]
+    values.length === 0 ? [] : [`${Words.shortList(values.map(key))} ${values.length === 1 ? one : several}`]
   return [
     ...about(set.lost, "is lost: a later read misses it", "are lost: later reads miss them"),
     ...about(set.duplicated, "is shown twice by a read", "are shown twice by a read"),
@@ -258,9 +258,9 @@ const problems = (set: SetFigures, unread: ReadonlyArray<string>): ReadonlyArray
       "is shown by a read, but no client added it",
       "are shown by reads, but no client added them"
     ),
-    ...Words.first(
+    ...Words.truncateLines(
       set.incomplete.map(
-        ({ nodes, value }) => `${key(value)} is not exactly once in the last read of ${Words.some(nodes)}`
+        ({ nodes, value }) => `${key(value)} is not exactly once in the last read of ${Words.shortList(nodes)}`
       ),
       "values that are not exactly once in every last read"
     ),

@@ -20,7 +20,7 @@ const explainUnready = ({ node, reply, request }: Unready, isFirst: boolean, his
   if (reply !== undefined) return `answered ${request} with ${print(reply)}`
   if (!isFirst) return `did not answer ${request}`
   const asked = history.transmissions.findLast(({ dest, type }) => dest === node && type === request)
-  const instead = asked === undefined ? undefined : Unanswered.instead(history, asked)
+  const instead = asked === undefined ? undefined : Unanswered.explainRequest(history, asked)
   const hasSpoken = history.transmissions.some(({ src }) => src === node)
   const remedy = hasSpoken ? `the answer is ${request}_ok` : flushAdvice
   return `did not answer ${request}; ${instead === undefined ? remedy : `it ${instead}`}`

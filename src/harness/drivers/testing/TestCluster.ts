@@ -35,7 +35,7 @@ import { type BodySchema, type NodeId, type Tagged } from "../../../protocol/Mes
 import { type Envelope, envelope, type RawBody } from "../../../protocol/Wire.ts"
 import { all as services } from "../../../services/Services.ts"
 import { InvalidOptions, NoReply, NotInFlight, routeOf, WrongReply } from "../../world/ClusterError.ts"
-import { chance } from "../../world/Rng.ts"
+import { deriveRng } from "../../world/Rng.ts"
 import { ClockTime } from "../../world/ClockTime.ts"
 import { Ideal } from "../../world/Ideal.ts"
 import { type Frame, Network } from "../../world/Network.ts"
@@ -234,7 +234,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
   type Answer = (message: Envelope) => Effect.Effect<RawBody | undefined, RequestError, R2>
   const others = new Map<NodeId, Answer>(
     yield* Effect.forEach(services, ({ name, start }) =>
-      Effect.map(chance(options.seed, name), (random) => {
+      Effect.map(deriveRng(options.seed, name), (random) => {
         const answer = start(random)
         return [name, ({ body, src }: Envelope) => Effect.sync(() => answer(src, body))] as const
       })

@@ -5,7 +5,7 @@
 import { html } from "../../report/viewer/Svg.ts"
 import { mount } from "../../report/viewer/Viewer.ts"
 import { type Play, read, write } from "../Address.ts"
-import { quoted } from "../../../text/Shell.ts"
+import { quote } from "../../../text/Shell.ts"
 import type { Shown } from "../Engine.ts"
 import type { Question, Reply } from "./Worker.ts"
 
@@ -150,7 +150,7 @@ const tell = ({ flags, script }: Play): void => {
   )
   const words = Object.entries(flags).flatMap(([name, text]) => [`--${name}`, text])
   const all = ["maelstrom-gossip", "simulate", ...words, ...(script.length === 0 ? [] : ["--script", "script.txt"])]
-  command.textContent = all.map(quoted).join(" ")
+  command.textContent = all.map(quote).join(" ")
 }
 
 const say = (text: string, isBad = false): void => {

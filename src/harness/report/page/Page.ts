@@ -69,7 +69,11 @@ const valueFigures = ({ set, spread }: NonNullable<PageData["values"]>): Readonl
 /** The figures that the checker of any other workload has counted. */
 const counted = ({ figures: found }: PageData["verdict"]): ReadonlyArray<string> =>
   Object.entries(found).map(([name, value]) =>
-    figure(escape(Words.capital(Figures.label(name))), Figures.figure(value), Figures.meaning(name) ?? "by the checker")
+    figure(
+      escape(Words.capitalize(Figures.label(name))),
+      Figures.figure(value),
+      Figures.meaning(name) ?? "by the checker"
+    )
   )
 
 const figures = ({ values, verdict }: PageData): string => {
@@ -116,7 +120,7 @@ const problems = ({ troubles, values, verdict }: PageData): string => {
     table(
       "Values with problems",
       ["value", "problem", "nodes"],
-      values.problems.map(({ nodes, value, what }) => [value, what, Words.several(nodes, ", ")]),
+      values.problems.map(({ nodes, value, what }) => [value, what, Words.abbreviate(nodes, ", ")]),
       "None: every known value is exactly once at every node."
     ),
     ...(values.set.unacknowledged_count === 0

@@ -10,7 +10,7 @@ import * as Report from "../../checker/Report.ts"
 import type { Spread } from "../../checker/propagation/Spread.ts"
 import type { SetFigures } from "../../checker/set/SetFull.ts"
 import { troubles, type Verdict } from "../../checker/Verdict.ts"
-import { deedOf } from "../../faults/Fault.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
 import { key, type Value } from "../../../protocol/Value.ts"
 import type { Told } from "../../drivers/Scenario.ts"
 import { gist } from "../recording/Headline.ts"
@@ -155,7 +155,7 @@ const curves = (courses: Courses, { nodes }: History): Curves | undefined => {
 const faultRows = ({ faults }: History): ReadonlyArray<FaultRow> =>
   faults
     .map(({ fault, from, to }) => {
-      const { detail, name } = deedOf(fault)
+      const { detail, name } = descriptorOf(fault)
       return { fault: name, detail, from, to }
     })
     .toSorted((a, b) => a.from - b.from)

@@ -3,9 +3,9 @@
  */
 import * as Report from "../../checker/Report.ts"
 import { key } from "../../../protocol/Value.ts"
-import { capital, number, percent, plural, some } from "../../../text/Words.ts"
-import { deedOf } from "../../faults/Fault.ts"
-import type { Matter } from "../../faults/Impact.ts"
+import { capitalize, number, percent, plural, shortList } from "../../../text/Words.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
+import type { Impact } from "../../faults/Impact.ts"
 import { type FaultPeriod, left } from "../../history/History.ts"
 import { spread, wholeFrom } from "./Knowledge.ts"
 import { type Recording, shortened } from "./Recording.ts"
@@ -15,14 +15,18 @@ const duration = (ms: number): string => (ms < 100 ? `${number(ms)} ms` : `${num
 
 interface Trouble {
   readonly period: FaultPeriod
-  readonly matter: Matter
+  readonly matter: Impact
   /** Of how many faults it is the worst. */
   readonly among: number
 }
 
-const told = ({ among, matter: { areSeveral, nodes, what, who }, period: { from, to } }: Trouble): string => {
+const told = ({
+  among,
+  matter: { isPlural: areSeveral, nodes, condition: what, subject: who },
+  period: { from, to }
+}: Trouble): string => {
   // The name of a node stays as it is.
-  const subject = nodes.some((node) => who.startsWith(node)) ? who : capital(who)
+  const subject = nodes.some((node) => who.startsWith(node)) ? who : capitalize(who)
   const rank = among === 1 ? "" : `, the worst of ${number(among)} faults`
   return `${subject} ${areSeveral ? "were" : "was"} ${what} for ${duration(to - from)}${rank}.`
 }
@@ -33,8 +37,8 @@ const worst = (
   harm: (period: FaultPeriod, lost: number) => number
 ): Trouble | undefined => {
   const harmful = faults.flatMap((period) => {
-    const found = deedOf(period.fault).matter
-    return found === undefined ? [] : [{ period, matter: found, harm: harm(period, found.lost) }]
+    const found = descriptorOf(period.fault).impact
+    return found === undefined ? [] : [{ period, matter: found, harm: harm(period, found.lossRate) }]
   })
   const [first] = harmful.toSorted(
     (a, b) => b.harm - a.harm || b.period.to - b.period.from - (a.period.to - a.period.from)
@@ -74,7 +78,7 @@ const missing = ({ forgotten, verdict: { set } }: Report.BroadcastReport, record
       ? `Value ${first.text} is gone: every node that had it forgot it.`
       : `${number(count)} values are gone: every node that had them forgot them.`
   }
-  const where = `missing at ${some(first.nodes)}`
+  const where = `missing at ${shortList(first.nodes)}`
   return count === 1
     ? `Value ${first.text} is ${where}.`
     : `${number(count)} values are missing somewhere; value ${first.text} is ${where}.`

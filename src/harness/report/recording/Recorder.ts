@@ -5,7 +5,7 @@ import { key } from "../../../protocol/Value.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
 import { type Carriage, carriages } from "../../checker/propagation/Propagation.ts"
 import { reason } from "../../checker/set/Forgotten.ts"
-import { deedOf } from "../../faults/Fault.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type Operation, type Transmission } from "../../history/History.ts"
 import { Fate, type FaultSpan, follow, type Message, type Recording, shortened } from "./Recording.ts"
 import * as Report from "../../checker/Report.ts"
@@ -64,9 +64,9 @@ const areTaught = ({ messages, values }: Recording, reads: ReturnType<typeof las
 
 /** A fault that harmed somebody, as a picture shows it. */
 const spanOf = ({ fault, from, to }: FaultPeriod, placeOf: (name: string) => number): ReadonlyArray<FaultSpan> => {
-  const found = deedOf(fault).matter
+  const found = descriptorOf(fault).impact
   if (found === undefined) return []
-  const label = `${found.who} ${found.what}`
+  const label = `${found.subject} ${found.condition}`
   const nodes = found.nodes.map(placeOf)
   return [{ from: micros(from), to: micros(to), label, nodes, isAmnesia: fault._tag === "Amnesia" }]
 }

@@ -4,7 +4,7 @@
  * The terminal and the page of a run tell the same, since both ask here.
  */
 import { Fate, type Message, type Recording, type Value } from "./Recording.ts"
-import { number, several } from "../../../text/Words.ts"
+import { number, abbreviate } from "../../../text/Words.ts"
 
 const ms = (time: number): string => `${number(time / 1000)} ms`
 
@@ -70,7 +70,7 @@ export const tell = (recording: Recording, place: number): ReadonlyArray<string>
     const { ended, from, to, type } = first.message
     const [since, until] = [ms(ended), ms(others.at(-1)?.message.ended ?? ended)]
     return (
-      `${several([to, ...others.map(({ message }) => message.to)].map(nameOf))} learned it ` +
+      `${abbreviate([to, ...others.map(({ message }) => message.to)].map(nameOf))} learned it ` +
       `at ${since === until ? since : `${since} to ${until}`} from ${nameOf(from)} by ${types[type]}, hop ${first.hop}` +
       (missing.has(to) ? `, but ${others.length === 0 ? "its last read misses it" : "their last reads miss it"}` : "")
     )
@@ -97,7 +97,7 @@ export const tell = (recording: Recording, place: number): ReadonlyArray<string>
       learned
     ),
     ...runsOf(never, ({ why }) => why).map(
-      (alike) => `${several(alike.map(({ node }) => nameOf(node)))} never learned it: ${alike[0].why}`
+      (alike) => `${abbreviate(alike.map(({ node }) => nameOf(node)))} never learned it: ${alike[0].why}`
     ),
     ...(value.gone === undefined ? [] : [value.gone])
   ]

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import * as SetFull from "../../../../src/harness/checker/set/SetFull.ts"
-import type { Listed } from "../../../../src/harness/history/Replies.ts"
+import type { ListView } from "../../../../src/harness/history/Replies.ts"
 import type { BroadcastOperation } from "../../../../src/harness/checker/Report.ts"
 import type { Value } from "../../../../src/protocol/Value.ts"
 import { broadcast, history, read } from "../Histories.ts"
@@ -28,7 +28,7 @@ describe("SetFull", () => {
     "reads that show the beginnings of one list are judged like reads whose lists have nothing to do with each other",
     { reads: Schema.Array(Read), broadcasts: Schema.Array(Schema.Struct({ invoked: place(30), took: place(9) })) },
     ({ broadcasts, reads }) => {
-      const shown = new Map<BroadcastOperation, Listed<Value>>()
+      const shown = new Map<BroadcastOperation, ListView<Value>>()
       const operations = reads.map(({ final, invoked, length, list, took }) => {
         const source = lists[list] ?? []
         const values = source.slice(0, length)

@@ -6,8 +6,8 @@ import { constVoid } from "effect/Function"
 import * as Effect from "effect/Effect"
 import { ClockError, Fault, type History } from "../../../../src/harness/history/History.ts"
 import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
-import { deedOf } from "../../../../src/harness/faults/Fault.ts"
-import { healthy, over } from "../../../../src/harness/faults/Injector.ts"
+import { descriptorOf } from "../../../../src/harness/faults/Fault.ts"
+import { healthy, make as makeInjector } from "../../../../src/harness/faults/Injector.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { VirtualTime } from "../../../../src/harness/world/VirtualTime.ts"
@@ -156,7 +156,7 @@ describe("faults that overlap", () => {
     const paused = new Set<string>()
     let off: number | undefined
     const time = new VirtualTime()
-    const powers = over(conditions, {
+    const powers = makeInjector(conditions, {
       pause: (node) => paused.add(node),
       resume: (node) => paused.delete(node),
       crash: constVoid,
@@ -164,7 +164,7 @@ describe("faults that overlap", () => {
       setClock: (_, error) => (off = error?.(0))
     })
     for (const { fault, from, to } of faults) {
-      time.at(from, () => time.at(to, deedOf(fault).inflict(powers)))
+      time.at(from, () => time.at(to, descriptorOf(fault).inflict(powers)))
     }
     const seen: Array<readonly [at: number, loss: number, paused: string, off: number | undefined]> = []
     while (!time.isIdle) {
