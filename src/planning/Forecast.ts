@@ -24,7 +24,7 @@ export interface Forecast extends Staleness.Staleness {
 }
 
 /** How long Maelstrom leaves the nodes alone before the last reads, in ms. It is the simulator's default. */
-export const quietTime = 10_000
+export const quietMs = 10_000
 
 /** By how many gaps between meetings all gaps are represented. */
 const gapCount = 16
@@ -68,7 +68,7 @@ const messagesOf = (cluster: Attendance.Cluster, settings: SettingsShape, meetin
   const between = Latency.mean(
     Latency.middles(gapCount).map((share) => comparisons(Math.min(gap(share), time_limit), interval))
   )
-  const after = comparisons(quietTime - meeting_ms / 2 - wait, interval)
+  const after = comparisons(quietMs - meeting_ms / 2 - wait, interval)
   const compared = repair_interval_ms === 0 ? 0 : node_count * (meetings * between + after)
   return hosts * (node_count - 1) * (arrivals + lists) + compared
 }

@@ -21,7 +21,7 @@ export interface Limits {
 /** Settings, and what they cost. */
 export interface Plan {
   /** Whether the forecast keeps the limits. If none does, this is the plan that comes nearest. */
-  readonly keeps: boolean
+  readonly meetsLimits: boolean
   /** What replaces the default settings. */
   readonly settings: Pick<Settings.SettingsShape, "fanout" | "meeting_ms" | "hosts" | "attendance">
   readonly forecast: Forecast.Forecast
@@ -36,7 +36,7 @@ const attendances = [1, 0.95, 0.9, 0.8, 0.7]
 const usable = 0.97
 
 /** The part of a limit that is used up. */
-const used = ({ forecast, settings }: Omit<Plan, "keeps">, { maximum, median }: Limits): number =>
+const used = ({ forecast, settings }: Omit<Plan, "meetsLimits">, { maximum, median }: Limits): number =>
   Math.max(
     forecast.median / median,
     forecast.maximum / maximum,
@@ -45,7 +45,7 @@ const used = ({ forecast, settings }: Omit<Plan, "keeps">, { maximum, median }: 
   )
 
 /** What a plan costs. One that does not keep the limits is no choice. */
-const cost = ({ forecast, keeps }: Plan): number => (keeps ? forecast.messages : Infinity)
+const cost = ({ forecast, meetsLimits }: Plan): number => (meetsLimits ? forecast.messages : Infinity)
 
 /**
  * The longest time between meetings, among the times that keep the limits, for so many hosts and this attendance. The search
@@ -58,7 +58,7 @@ const longest = (cluster: Cluster, limits: Limits, hosts: number, attendance: nu
   const at = (meeting_ms: number): Plan => {
     const settings = { fanout: 0, meeting_ms, hosts, attendance }
     const plan = { settings, forecast: Forecast.of(cluster, Settings.change(Settings.defaults, settings)) }
-    return { ...plan, keeps: used(plan, limits) <= usable }
+    return { ...plan, meetsLimits: used(plan, limits) <= usable }
   }
   // Sooner, the next meeting would begin before the host of this one has told everybody. The more often they meet, the fewer come,
   // and the less it waits.
@@ -67,9 +67,9 @@ const longest = (cluster: Cluster, limits: Limits, hosts: number, attendance: nu
   let best = at(soonest)
   let tooLong = Math.min(highest, Math.ceil(limits.maximum)) + 1
   let least = 0
-  while (best.keeps && tooLong - best.settings.meeting_ms > 1 && least < cheapest) {
+  while (best.meetsLimits && tooLong - best.settings.meeting_ms > 1 && least < cheapest) {
     const plan = at(Math.floor((best.settings.meeting_ms + tooLong) / 2))
-    if (plan.keeps) best = plan
+    if (plan.meetsLimits) best = plan
     else {
       tooLong = plan.settings.meeting_ms
       least = plan.forecast.messages
@@ -89,7 +89,7 @@ export const make = (cluster: Cluster, limits: Limits): Plan => {
     }
   }
   return plans.reduce((best, plan) => {
-    if (!best.keeps && !plan.keeps) return used(plan, limits) < used(best, limits) ? plan : best
+    if (!best.meetsLimits && !plan.meetsLimits) return used(plan, limits) < used(best, limits) ? plan : best
     return cost(plan) < cost(best) ? plan : best
   })
 }

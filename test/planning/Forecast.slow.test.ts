@@ -116,7 +116,7 @@ it("a forecast is for the timers, the machine and the quiet time that the simula
   assert.strictEqual(Waits.timerLateness, Scenario.defaults.timer_lateness)
   assert.strictEqual(Waits.scatter, Scenario.defaults.scatter)
   assert.strictEqual(Waits.mostWaiting, Scatter.most)
-  assert.strictEqual(Forecast.quietTime, Scenario.defaults.quiet)
+  assert.strictEqual(Forecast.quietMs, Scenario.defaults.quiet)
 })
 
 describe("a forecast is within 10 % in messages, and 15 % or 20 ms in latencies, of a simulation with", () => {

@@ -19,8 +19,8 @@ describe("a plan", () => {
     ["exponential", frugal]
   ] as const)("a plan at %s latency keeps its limits, by the forecast for its settings", (latency_dist, limits) => {
     const given = { ...cluster, latency_dist }
-    const { forecast, keeps, settings } = Plan.make(given, limits)
-    assert.isTrue(keeps)
+    const { forecast, meetsLimits, settings } = Plan.make(given, limits)
+    assert.isTrue(meetsLimits)
     assert.deepStrictEqual(forecast, Forecast.of(given, Settings.change(Settings.defaults, settings)))
     assert.isAtMost(forecast.median, limits.median)
     assert.isAtMost(forecast.maximum, limits.maximum)
@@ -53,12 +53,12 @@ describe("a plan", () => {
   })
 
   it("a plan is the nearest there is when no settings keep the limits", () => {
-    const { forecast, keeps, settings } = Plan.make(cluster, { median: 50, maximum: 150, down: 0 })
-    assert.isFalse(keeps)
+    const { forecast, meetsLimits, settings } = Plan.make(cluster, { median: 50, maximum: 150, down: 0 })
+    assert.isFalse(meetsLimits)
     assert.isAtMost(settings.meeting_ms, forecast.wait + 1)
   })
 
   it("a plan exists for two nodes, and when all but one may be down", () => {
-    assert.isTrue(Plan.make({ ...cluster, node_count: 2 }, { ...fast, down: 1 }).keeps)
+    assert.isTrue(Plan.make({ ...cluster, node_count: 2 }, { ...fast, down: 1 }).meetsLimits)
   })
 })

@@ -67,11 +67,11 @@ const verdicts = new Map<Judgement["valid"], string>([
 /** What a person reads: figures, what is wrong and which requests prove it, and the verdict. */
 const account = ({ anomalies, figures, problems, valid }: Judgement): ReadonlyArray<string> => [
   ...Record.toEntries(figures).flatMap(([name, figure]) =>
-    Terminal.entry(`${Figures.label(name).padEnd(14)}`, Figures.figure(figure))
+    Terminal.entry(`${Figures.label(name).padEnd(14)}`, Figures.format(figure))
   ),
   ...(anomalies === undefined || anomalies.length === 0
     ? problems.flatMap((problem) => ["", ...Terminal.paragraph(problem)])
-    : Anomalies.tell(anomalies)),
+    : Anomalies.format(anomalies)),
   "",
   ...Terminal.entry("verdict       ", verdicts.get(valid) ?? "")
 ]

@@ -154,14 +154,14 @@ export const plan = Command.make(
     }
     const limits = { median, maximum, down }
     const found = Plan.make(given, limits)
-    const { forecast, keeps, settings } = found
+    const { forecast, meetsLimits, settings } = found
     const scenario = { ...Scenario.defaults, ...given }
     if (check) yield* Memory.suffices(scenario, Settings.change(Settings.defaults, settings))
     const measured = check ? yield* measure(scenario, settings) : undefined
-    const isWithin = measured === undefined ? keeps : measured.median <= median && measured.maximum <= maximum
+    const isWithin = measured === undefined ? meetsLimits : measured.median <= median && measured.maximum <= maximum
     yield* Console.log(
       [
-        ...Terminal.paragraph(titleOf(keeps, isWithin)),
+        ...Terminal.paragraph(titleOf(meetsLimits, isWithin)),
         "",
         `  ${flagsOf(settings)}`,
         "",
@@ -172,7 +172,7 @@ export const plan = Command.make(
     )
     if (isWithin) return
     const asked = `a median of ${number(median)} ms and a maximum of ${number(maximum)} ms`
-    const message = keeps
+    const message = meetsLimits
       ? `${runs} simulated runs exceed ${asked}, though the forecast keeps them. Plan for lower limits: that leaves room`
       : `meetings cannot keep ${asked}: a value waits for the next meeting, and then ${number(forecast.wait)} ms for the ` +
         "host. Raise the limits"

@@ -13,7 +13,7 @@ import * as Settings from "../../gossip/Settings.ts"
 import { Value } from "../../protocol/Value.ts"
 import * as Address from "../../harness/playground/Address.ts"
 import { flagOf } from "../../harness/playground/Flags.ts"
-import { follow } from "../../harness/playground/Script.ts"
+import { applyScript } from "../../harness/playground/Script.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Flags from "../Flags.ts"
 import * as Folder from "../output/Folder.ts"
@@ -187,7 +187,7 @@ export const simulate = Command.make(
       }
       const lines = Option.isSome(script) ? yield* ScriptFile.read(script.value) : []
       const attended = yield* Effect.mapError(
-        follow(unattended, lines),
+        applyScript(unattended, lines),
         ({ message }) => new Process.UsageError({ message: `--script: ${message}` })
       )
       const settings = Settings.change(Settings.profiles[node.profile], node.settings)

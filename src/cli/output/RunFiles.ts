@@ -10,7 +10,7 @@ import * as Stream from "effect/Stream"
 import { byteLength } from "../../protocol/JsonText.ts"
 import * as RunTable from "../../harness/report/RunTable.ts"
 import { overview } from "../../harness/report/page/Overview.ts"
-import { circumstances } from "../../harness/report/page/Page.ts"
+import { describeScenario } from "../../harness/report/page/Page.ts"
 import { page } from "../../harness/report/RunPage.ts"
 import * as NodeLogs from "./NodeLogs.ts"
 import type { Report } from "../../harness/checker/Report.ts"
@@ -93,9 +93,9 @@ export const writeOverview = Effect.fnUntraced(function* (
 ) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const columns = RunTable.figures(outlines)
+  const columns = RunTable.columnData(outlines)
   const html = overview({
-    scenario: circumstances(scenario),
+    scenario: describeScenario(scenario),
     command,
     columns,
     legend: RunTable.legend(outlines),

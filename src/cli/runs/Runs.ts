@@ -10,7 +10,7 @@ import * as Stream from "effect/Stream"
 import * as RunTable from "../../harness/report/RunTable.ts"
 import { type Outline, summarise } from "../../harness/report/Summary.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
-import { circumstances } from "../../harness/report/page/Page.ts"
+import { describeScenario } from "../../harness/report/page/Page.ts"
 import * as Folder from "../output/Folder.ts"
 import type { Done, Plan, Watch } from "./Job.ts"
 import * as Process from "../Process.ts"
@@ -79,7 +79,7 @@ const printer = (
   { folder, isJson, note, runs }: Pick<Options<Plan, never, never>, "folder" | "isJson" | "note" | "runs">,
   { scenario: given, workload }: Plan
 ) => {
-  const scenario = Terminal.entry(`${workload}: `, circumstances(given))
+  const scenario = Terminal.entry(`${workload}: `, describeScenario(given))
   const print = (lines: ReadonlyArray<string>) => (lines.length === 0 ? Effect.void : Console.log(lines.join("\n")))
   const json = (value: unknown) => print([JSON.stringify(value)])
   return {
@@ -87,7 +87,7 @@ const printer = (
     run: ({ account, outline }: Done, isFirst: boolean) => {
       if (isJson) return json(outline)
       if (runs === 1) return print([...note, ...account])
-      return print([...(isFirst ? [...note, ...scenario, "", ...RunTable.head(outline)] : []), RunTable.line(outline)])
+      return print([...(isFirst ? [...note, ...scenario, "", ...RunTable.header(outline)] : []), RunTable.row(outline)])
     },
     explanation: (lines: ReadonlyArray<string>) => {
       if (lines.length === 0) return Effect.void
@@ -100,7 +100,7 @@ const printer = (
       if (runs === 1 || told.length === 0) return Effect.void
       if (isJson) return json({ summary: summarise(outlines) })
       const account = told.find(isFailed)?.account
-      return print([...RunTable.foot(outlines, runs), ...(account === undefined ? [] : ["", ...account])])
+      return print([...RunTable.footer(outlines, runs), ...(account === undefined ? [] : ["", ...account])])
     },
     /** Says which files were written. */
     files: (told: ReadonlyArray<Told>) => {

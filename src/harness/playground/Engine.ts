@@ -13,7 +13,7 @@ import { play } from "../drivers/Script.ts"
 import { broadcast } from "../workload/Broadcast.ts"
 import type { Play } from "./Address.ts"
 import * as Flags from "./Flags.ts"
-import { follow } from "./Script.ts"
+import { applyScript } from "./Script.ts"
 
 /** A run, or what has happened in it so far. */
 export interface Shown {
@@ -44,7 +44,7 @@ export const simulate = Effect.fnUntraced(function* (
   progress: (share: number) => Effect.Effect<void>
 ) {
   const { node, scenario: unattended } = yield* Flags.read(flags)
-  const scenario = yield* follow(unattended, script)
+  const scenario = yield* applyScript(unattended, script)
   const length = scenario.time_limit + scenario.quiet
   const run = yield* Run.start({ scenario, parts: parts(node), workload: broadcast }, ({ at }) => progress(at / length))
   return show(scenario, yield* play(run, scenario))

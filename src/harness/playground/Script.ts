@@ -52,7 +52,7 @@ const read = (line: string, { node_count, quiet, time_limit }: Scenario.Scenario
 }
 
 /** A scenario in which all this is done. What no line heals ends when clients stop. */
-export const follow = Effect.fnUntraced(function* (scenario: Scenario.Scenario, lines: ReadonlyArray<string>) {
+export const applyScript = Effect.fnUntraced(function* (scenario: Scenario.Scenario, lines: ReadonlyArray<string>) {
   const deeds: Array<Deed> = []
   for (const [place, line] of lines.entries()) {
     if (line.trim() === "") continue

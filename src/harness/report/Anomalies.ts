@@ -5,7 +5,7 @@ import * as Anomaly from "../checker/Anomaly.ts"
 import * as Terminal from "./Terminal.ts"
 
 /** The lines that tell these anomalies, with an empty one before each. */
-export const tell = (anomalies: ReadonlyArray<Anomaly.Anomaly>): ReadonlyArray<string> =>
+export const format = (anomalies: ReadonlyArray<Anomaly.Anomaly>): ReadonlyArray<string> =>
   anomalies.flatMap((anomaly) => [
     "",
     ...Terminal.paragraph(`${anomaly.name}: ${anomaly.text}`),

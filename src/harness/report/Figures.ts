@@ -17,4 +17,4 @@ const meanings = new Map([
 export const meaning = (name: string): string | undefined => meanings.get(name)
 
 /** A figure: without decimals if it is whole. */
-export const figure = (value: number): string => number(value, Number.isInteger(value) ? 0 : 2)
+export const format = (value: number): string => number(value, Number.isInteger(value) ? 0 : 2)

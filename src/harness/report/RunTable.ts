@@ -2,7 +2,7 @@
  * Several runs in one table: a row for each, and below them the mean, the minimum and the maximum of each column. Figures
  * are written as in the account of a single run.
  */
-import * as Account from "./TextReport.ts"
+import * as TextReport from "./TextReport.ts"
 import { type Figure, type FigurePath, type Outline, type Summary, summarise } from "./Summary.ts"
 import * as Figures from "./Figures.ts"
 import * as Terminal from "./Terminal.ts"
@@ -21,7 +21,7 @@ interface Column {
 const ms = (value: number): string => `${Words.number(value)} ms`
 
 /** A figure of a checker; the mean of large ones needs no decimals. */
-const counted = (value: number): string => (Math.abs(value) < 100 ? Figures.figure(value) : Words.number(value))
+const counted = (value: number): string => (Math.abs(value) < 100 ? Figures.format(value) : Words.number(value))
 
 const messages: Column = {
   name: "messages per request",
@@ -78,7 +78,12 @@ const seedWidth = 4
 const verdictWidth = "NOT VALID, NOT COMPLETE".length
 
 /** A column is as wide as its head, and as most figures. */
-const row = (name: string, verdict: string, columns: ReadonlyArray<Column>, cells: ReadonlyArray<string>): string =>
+const formatCells = (
+  name: string,
+  verdict: string,
+  columns: ReadonlyArray<Column>,
+  cells: ReadonlyArray<string>
+): string =>
   [
     name.padStart(seedWidth),
     ` ${verdict.padEnd(verdictWidth)}`,
@@ -98,16 +103,16 @@ const cellsOf = (summary: Summary, columns: ReadonlyArray<Column>, of: keyof Fig
   })
 
 /** The head of a table whose first row is this run. */
-export const head = (outline: Outline): ReadonlyArray<string> => {
+export const header = (outline: Outline): ReadonlyArray<string> => {
   const columns = columnsOf(outline)
   return [
-    row(
+    formatCells(
       "",
       "",
       columns,
       columns.map(({ head: [line] }) => line)
     ),
-    row(
+    formatCells(
       "seed",
       "verdict",
       columns,
@@ -119,7 +124,7 @@ export const head = (outline: Outline): ReadonlyArray<string> => {
 /**
  * The columns as data, for the page over several runs: the name of each, how it writes a number, and the number of each run.
  */
-export const figures = (outlines: ReadonlyArray<Outline>) => {
+export const columnData = (outlines: ReadonlyArray<Outline>) => {
   const [first] = outlines
   const summaries = outlines.map((outline) => summarise([outline]))
   return (first === undefined ? [] : columnsOf(first)).map(({ name, path, text }) => ({
@@ -147,19 +152,19 @@ export const legend = ([first]: ReadonlyArray<Outline>): string => {
 }
 
 /** The row of a run. */
-export const line = (outline: Outline): string => {
+export const row = (outline: Outline): string => {
   const columns = columnsOf(outline)
-  return row(
+  return formatCells(
     String(outline.seed),
     // The longest verdict would take a third of the terminal.
-    Account.verdictOf(outline.valid, outline.complete).replace("validity unknown", "unknown"),
+    TextReport.verdictOf(outline.valid, outline.complete).replace("validity unknown", "unknown"),
     columns,
     cellsOf(summarise([outline]), columns, "mean")
   )
 }
 
 /** What stands below the rows. `runs` is how many were asked for; if fewer were made, somebody interrupted them. */
-export const foot = (outlines: ReadonlyArray<Outline>, runs: number): ReadonlyArray<string> => {
+export const footer = (outlines: ReadonlyArray<Outline>, runs: number): ReadonlyArray<string> => {
   const [first] = outlines
   if (first === undefined) return []
   const columns = columnsOf(first)
@@ -173,9 +178,9 @@ export const foot = (outlines: ReadonlyArray<Outline>, runs: number): ReadonlyAr
       : `interrupted after ${Words.number(outlines.length)} of ${Words.number(runs)} runs`
   return [
     "",
-    row("mean", "", columns, cellsOf(summary, columns, "mean")),
-    row("min", "", columns, cellsOf(summary, columns, "min")),
-    row("max", "", columns, cellsOf(summary, columns, "max")),
+    formatCells("mean", "", columns, cellsOf(summary, columns, "mean")),
+    formatCells("min", "", columns, cellsOf(summary, columns, "min")),
+    formatCells("max", "", columns, cellsOf(summary, columns, "max")),
     "",
     ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
     `${made}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`

@@ -249,11 +249,11 @@ const judged = ({ verdict: { anomalies = [], figures: counted, problems } }: Rep
       const meaning = Figures.meaning(name)
       return entry(
         Figures.label(name).padEnd(14),
-        Figures.figure(figure) + (meaning === undefined ? "" : ` (${meaning})`)
+        Figures.format(figure) + (meaning === undefined ? "" : ` (${meaning})`)
       )
     }),
     ...others.filter((problem) => !isMore(problem)).flatMap((problem) => entry("", problem)),
-    ...Anomalies.tell(anomalies),
+    ...Anomalies.format(anomalies),
     ...others.filter(isMore).flatMap((problem) => ["", ...entry("", problem)])
   ]
 }

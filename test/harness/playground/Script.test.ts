@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { follow } from "../../../src/harness/playground/Script.ts"
+import { applyScript } from "../../../src/harness/playground/Script.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
 import { assertMentions } from "../../Mentions.ts"
@@ -13,7 +13,7 @@ const scenario = { ...Scenario.defaults, node_count: 3, time_limit: 5000, quiet:
 describe("a script", () => {
   it.effect("a script inflicts faults that last until the node is healed, or else until clients stop", () =>
     Effect.gen(function* () {
-      const { faults, requests } = yield* follow(scenario, [
+      const { faults, requests } = yield* applyScript(scenario, [
         "4000 heal n1",
         "1000 cut-off n1",
         "",
@@ -32,7 +32,7 @@ describe("a script", () => {
 
   it.effect("a script broadcasts any JSON as it stands in the line", () =>
     Effect.gen(function* () {
-      const { requests } = yield* follow(scenario, ['5500 broadcast n0 {"two  spaces": ["a  b", 1.50]}'])
+      const { requests } = yield* applyScript(scenario, ['5500 broadcast n0 {"two  spaces": ["a  b", 1.50]}'])
       const message = { "two  spaces": ["a  b", 1.5] }
       const request = { type: "broadcast", message }
       assert.deepStrictEqual(requests, [{ at: 5500, node: "n0", request }])
@@ -51,7 +51,7 @@ describe("a script", () => {
     ["1 broadcast n0 9007199254740993", ["value", "2^53"]]
   ])("a script is refused for the line “%s”", ([line, facts]) =>
     Effect.gen(function* () {
-      const { message } = yield* Effect.flip(follow(scenario, ["1 heal n0", line]))
+      const { message } = yield* Effect.flip(applyScript(scenario, ["1 heal n0", line]))
       assertMentions(message, "line 2", JSON.stringify(line), ...facts)
     })
   )

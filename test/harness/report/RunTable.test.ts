@@ -48,7 +48,7 @@ describe("the table of several runs", () => {
 
   it("the table of several runs has a head, and a row for each run with figures as in its own account", () => {
     assert.deepStrictEqual(
-      [...RunTable.head(first), ...[first, second, lost].map(RunTable.line)],
+      [...RunTable.header(first), ...[first, second, lost].map(RunTable.row)],
       [
         "                                 messages     stable,     stable,",
         "seed  verdict                 per request      median     at most coverage",
@@ -61,13 +61,13 @@ describe("the table of several runs", () => {
 
   it("the table of several runs keeps its columns in line, however long a verdict is", () => {
     const verdicts = ([true, false, "unknown"] as const).flatMap((valid) =>
-      [true, false].map((complete) => RunTable.line({ ...first, valid, complete }))
+      [true, false].map((complete) => RunTable.row({ ...first, valid, complete }))
     )
     assert.strictEqual(new Set(verdicts.map(({ length }) => length)).size, 1)
   })
 
   it("the table of several runs ends with mean, minimum and maximum, and how many were valid and complete", () => {
-    const foot = RunTable.foot([first, run(8, 2000, 8), lost], 3)
+    const foot = RunTable.footer([first, run(8, 2000, 8), lost], 3)
     assert.deepStrictEqual(foot.slice(0, 4), [
       "",
       "mean                                 1.00    1,617 ms    1,617 ms   66.7 %",
@@ -80,7 +80,7 @@ describe("the table of several runs", () => {
 
   it("the table of several runs says so if not all runs were made", () => {
     assert.strictEqual(
-      RunTable.foot([first], 20).at(-1),
+      RunTable.footer([first], 20).at(-1),
       "interrupted after 1 of 20 runs: valid 1 of 1, complete 1 of 1"
     )
   })
@@ -92,7 +92,7 @@ describe("the table of several runs", () => {
     }
     const reading = outline(Report.assess(Scenario.defaults, checker, history([])))
     assert.deepStrictEqual(
-      [...RunTable.head(reading), RunTable.line(reading)],
+      [...RunTable.header(reading), RunTable.row(reading)],
       [
         "                                 messages          mean",
         "seed  verdict                 per request  reads   time",
@@ -100,8 +100,11 @@ describe("the table of several runs", () => {
       ]
     )
     const doubtful = { ...reading, figures: { reads: 3, in_doubt: 1 } }
-    assert.include(RunTable.foot([doubtful], 1), "in doubt: never acknowledged, and perhaps done all the same")
+    assert.include(RunTable.footer([doubtful], 1), "in doubt: never acknowledged, and perhaps done all the same")
     const busy = { ...reading, figures: { reads: 12_346, mean_time: 2.5 } }
-    assert.strictEqual(RunTable.foot([reading, busy], 2)[1], "mean                                 0.00  6,175   2.50")
+    assert.strictEqual(
+      RunTable.footer([reading, busy], 2)[1],
+      "mean                                 0.00  6,175   2.50"
+    )
   })
 })

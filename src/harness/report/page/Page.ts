@@ -19,7 +19,7 @@ import type { Told } from "../../drivers/Scenario.ts"
 const { number, percent, seconds } = Words
 
 /** What was simulated, in a line. */
-export const circumstances = (scenario: Told): string =>
+export const describeScenario = (scenario: Told): string =>
   [
     Words.plural(scenario.node_count, "node", "nodes"),
     `${scenario.topology} topology`,
@@ -71,7 +71,7 @@ const counted = ({ figures: found }: PageData["verdict"]): ReadonlyArray<string>
   Object.entries(found).map(([name, value]) =>
     figure(
       escape(Words.capitalize(Figures.label(name))),
-      Figures.figure(value),
+      Figures.format(value),
       Figures.meaning(name) ?? "by the checker"
     )
   )
@@ -233,7 +233,7 @@ export const page = (data: PageData): string => {
     `<header>
 <h1>A run of ${escape(workload)} <span class="verdict">${verdictLine(data)}</span></h1>
 <p class="gist">${sentence(gist)}</p>
-<p>${sentence(circumstances(scenario))} · seed ${scenario.seed}</p>
+<p>${sentence(describeScenario(scenario))} · seed ${scenario.seed}</p>
 <p>${terms(data)}</p>
 </header>
 ${anomalies(data)}
