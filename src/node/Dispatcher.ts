@@ -46,7 +46,19 @@ export const make = Effect.fnUntraced(function* (
   const metrics = yield* Effect.context<never>()
   const dispatch = (input: Step.Input): Effect.Effect<void> => Effect.flatMap(step(input), apply)
   const tasks = yield* Tasks.make(nowMs, latestReply, dispatch)
-  const timer = yield* Timer.make(nowMs, (alarmMs) => Effect.flatMap(step({ _tag: "Tick" }, alarmMs), apply))
+  /**
+   * Takes a step, and applies its effects in a fiber of their own. The state counts the step's messages as sent, so they must be sent even if
+   * the caller is interrupted while they wait for the fsync.
+   */
+  const forkStep = (input: Step.Input, notBeforeMs?: number) =>
+    Effect.uninterruptible(
+      Effect.flatMap(step(input, notBeforeMs), (taken) =>
+        Effect.map(tasks.fork(apply(taken)), (fiber) => ({ turn: taken.turn, carriedOut: Fiber.join(fiber) }))
+      )
+    )
+  const timer = yield* Timer.make(nowMs, (alarmMs) =>
+    Effect.flatMap(forkStep({ _tag: "Tick" }, alarmMs), ({ carriedOut }) => carriedOut)
+  )
 
   const call = ({ body, name, step: stepOn, timeout, to }: Calling) =>
     Effect.flatMap(Effect.result(ask(to, body, timeout)), (result) =>
@@ -95,20 +107,12 @@ export const make = Effect.fnUntraced(function* (
     return isNotified ? durable : Effect.andThen(PubSub.publish(self.changed, undefined), durable)
   }
 
-  const running: Running = {
-    nowMs,
-    step: (input) =>
-      step(input).pipe(
-        Effect.flatMap((taken) =>
-          Effect.map(tasks.fork(apply(taken)), (fiber) => ({ turn: taken.turn, carriedOut: Fiber.join(fiber) }))
-        ),
-        Effect.uninterruptible
-      )
-  }
+  const running: Running = { nowMs, step: forkStep }
   if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* Deferred.succeed(self.awake, running)
 
   return {
     dispatch,
-    end: tasks.awaitEmpty.pipe(Effect.andThen(timer.stop), Effect.andThen(dispatch({ _tag: "Ended" })))
+    // A handler may wait for a tick, and a tick's messages for the fsync.
+    end: tasks.awaitEmpty.pipe(Effect.andThen(timer.stop), Effect.andThen(tasks.awaitEmpty), Effect.andThen(dispatch({ _tag: "Ended" })))
   }
 })

@@ -41,6 +41,9 @@ export const make = Effect.fnUntraced(function* (
   onDone: (done: Done) => Effect.Effect<void>
 ): Effect.fn.Return<Tasks, never, Scope.Scope> {
   const fibers = yield* FiberSet.make()
+  // When a node is killed, its fibers are interrupted one by one. A handler that waits for an earlier one has no defect.
+  let isClosed = false
+  yield* Effect.addFinalizer(() => Effect.sync(() => void (isClosed = true)))
   const permits = yield* Semaphore.make(maxConcurrentHandlers)
   const fork = <A>(effect: Effect.Effect<A>) => FiberSet.run(fibers, effect, { startImmediately: true })
 
@@ -75,7 +78,7 @@ export const make = Effect.fnUntraced(function* (
   const start = (task: Task) => {
     const { replyBy } = task.received
     const handled = (replyBy === undefined ? run(task) : runUntil(task, replyBy)).pipe(
-      Effect.flatMap((result) => onDone({ _tag: "Done", task, result })),
+      Effect.flatMap((result) => (isClosed ? Effect.void : onDone({ _tag: "Done", task, result }))),
       Effect.ensuring(permits.release(1))
     )
     return Effect.andThen(permits.take(1), fork(handled))

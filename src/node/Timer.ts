@@ -28,8 +28,7 @@ export const make = Effect.fnUntraced(function* (
     alarm === Infinity
       ? Effect.void
       : clock.sleep(Duration.millis(Math.max(0, alarm - nowMs()))).pipe(
-          // After a tick, the state counts its messages as sent. So they must be sent, even if the input ends meanwhile.
-          Effect.andThen(Effect.uninterruptible(Effect.suspend(() => tick(alarm)))),
+          Effect.flatMap(() => tick(alarm)),
           Effect.andThen(run)
         )
   )

@@ -7,13 +7,17 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Queue from "effect/Queue"
 import * as Ref from "effect/Ref"
+import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import { Gossip } from "../../src/gossip/Gossip.ts"
+import * as Component from "../../src/node/Component.ts"
 import * as Journal from "../../src/node/Journal.ts"
 import * as Node from "../../src/node/Node.ts"
+import * as Output from "../../src/node/Output.ts"
 import { Transport } from "../../src/node/Transport.ts"
 import { print } from "../../src/protocol/JsonText.ts"
+import * as Message from "../../src/protocol/Message.ts"
 import type { Value } from "../../src/protocol/Value.ts"
 import type { Envelope, Outgoing } from "../../src/protocol/Wire.ts"
 import { layerRandom } from "../../src/harness/drivers/testing/TestNode.ts"
@@ -46,13 +50,15 @@ const slowDisk = (entries: ReadonlyArray<Journal.Entry> = []) => {
     missing = undefined
     return Effect.andThen(done === undefined ? Effect.void : Deferred.succeed(done, undefined), othersFirst)
   })
-  return { kept, keeper, opened, sync }
+  /** Makes those who ask from now on wait for this fsync. */
+  const hold = (fsync: Deferred.Deferred<void> | undefined) => void (missing = fsync)
+  return { hold, kept, keeper, opened, sync }
 }
 
 /** Runs a gossip node on this disk, and returns the test's end of its transport. */
 const running = Effect.fnUntraced(function* (
   keeper: Journal.Keeper,
-  parts: Layer.Layer<never, never, Gossip> = Layer.empty
+  parts: Layer.Layer<never, never, Gossip | Node.Provided> = Layer.empty
 ) {
   const incoming = yield* Queue.unbounded<string>()
   const sent = yield* Ref.make<ReadonlyArray<Outgoing>>([])
@@ -147,6 +153,34 @@ describe("a node with a disk", () => {
       yield* TestClock.adjust("1 second")
       yield* write(message({ type: "gossip", messages: ["x", "y"] }, "n2"))
       assert.deepStrictEqual(kept, [added(["x"]), added(["y"], 1000)])
+    })
+  )
+})
+
+describe("a tick that waits for the fsync", () => {
+  it.effect("the messages of a tick are sent, though another step makes the timer earlier before the fsync", () =>
+    Effect.gen(function* () {
+      const Rang = Message.body("rang", {})
+      const alarmClock = Component.layer({
+        name: "alarm-clock",
+        requests: Message.union(Message.body("set", { at: Schema.Int })),
+        sends: Message.union(Rang),
+        initial: Infinity,
+        step: (_, input) =>
+          input._tag === "Received" ? [input.message.at, []] : [Infinity, [Output.of<typeof Rang.Type>().send("c1", { type: "rang" })]],
+        due: (at) => at
+      })
+      const disk = slowDisk()
+      const node = yield* running(disk.keeper, alarmClock)
+      yield* node.write(init(1), message({ type: "set", at: 10 }))
+      const gate = Deferred.makeUnsafe<void>()
+      disk.hold(gate)
+      yield* TestClock.adjust(10)
+      disk.hold(undefined)
+      yield* node.write(message({ type: "set", at: 20 }))
+      yield* Deferred.succeed(gate, undefined)
+      yield* othersFirst
+      assert.include((yield* node.sent).map(({ body }) => body.type), "rang")
     })
   )
 })
