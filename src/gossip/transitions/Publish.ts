@@ -13,9 +13,13 @@ import * as Delivery from "./Delivery.ts"
 import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 
-/** An idle node publishes at once. A busy one batches, as Nagle's algorithm does: at most one publish in this time, … */
-const lingerMs = 5
-/** … unless the batch has grown to this size. */
+/**
+ * An idle node publishes at once. After a publish it lingers, as Nagle's algorithm does, and longer after a larger one. So up to 250 writes a
+ * second are delayed by a few ms at most, and beyond that batches grow until there are 50 a second.
+ */
+const lingerMsPerFact = 4
+const maxLingerMs = 20
+/** A batch of this size is sent at once. */
 const maxBatchBytes = 64 * 1024
 
 /** Stores a client's values, and adds the new ones to the next batch. */
@@ -38,6 +42,7 @@ export const flush = (before: State, env: Env): Step => {
   const { link, meetings, publishing } = before
   if (publishing.facts.length === 0 || link?.all === undefined) return [before, []]
   const facts = Chunk.toReadonlyArray(publishing.facts)
+  const lingerMs = Math.min(maxLingerMs, lingerMsPerFact * facts.length)
   const state = updateMeetings(
     update(before, { publishing: { ...publishing, facts: Chunk.empty(), bytes: 0, notBeforeMs: env.now + lingerMs } }),
     { confirmed: Confirmed.add(meetings.confirmed, Outbound.publishSlotMs(before), facts, new Set()) }
