@@ -22,6 +22,7 @@ import { NodeState } from "../node/State.ts"
 import { ErrorCode, type NodeId } from "../protocol/Message.ts"
 import { areValues, maxDepth, type Value, Values } from "../protocol/Value.ts"
 import * as Admission from "./Admission.ts"
+import * as Batches from "./data/Batches.ts"
 import { asGSet, GSet, heapBytesOf } from "./data/GSet.ts"
 import * as Packed from "./data/Packed.ts"
 import * as Unconfirmed from "./data/Unconfirmed.ts"
@@ -174,13 +175,22 @@ export const due = (state: State, awake: number): number | undefined => {
 /** The record of the journal: values that a node has learned. */
 const decodeAdd = Schema.decodeUnknownSync(Schema.Struct({ kind: Schema.tag("add"), values: Values }))
 
+const recordBounds = { message_values: 4096, message_bytes: 64 * 1024 }
+
 const kept: Component.Kept<State> = {
   added: ({ store: before }, { clock, store }) =>
     store === before ? [] : [{ kind: "add", at: clock.timeMs, values: asGSet(store).slice(before.size) }],
   // What was stored opens whole, whatever the limit is now.
   restore: (state, record) =>
     State.update(state, { store: state.store.merge(decodeAdd(record).values, Infinity).replica }),
-  without: ({ options, selection, settings }) => State.initial(GSet.empty, settings, selection, options)
+  without: ({ options, selection, settings }) => State.initial(GSet.empty, settings, selection, options),
+  // Nothing in a set is ever obsolete, but a record for each value takes more room than a small value does.
+  snapshot: function* ({ clock, store }) {
+    for (const values of Batches.chunkLazily(asGSet(store).valuesFrom(0), recordBounds)) {
+      yield { kind: "add", at: Math.max(0, clock.timeMs), values }
+    }
+  },
+  liveBytes: ({ store }) => asGSet(store).textBytes
 }
 
 const violations = (before: State, after: State): ReadonlyArray<string> => {

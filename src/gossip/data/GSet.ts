@@ -19,6 +19,9 @@ const overheadBytes = 56
 /** How much of the heap a value takes in a set. */
 export const heapBytesOf = (packed: Packed.Packed): number => overheadBytes + Packed.heapBytes(packed)
 
+/** A rough size of a printed number. Those are stored without their text. */
+const bytesPerScalar = 8
+
 /** A shorter log computes an IBLT on demand. Keeping one would take more memory than the values do. */
 const minSizeForIblts = 4096
 
@@ -122,6 +125,11 @@ export class GSet implements Replica {
   has(value: Value): boolean {
     const index = this.#log.indexOf(Packed.pack(value), Digest.hash(value))
     return index !== -1 && index < this.size
+  }
+
+  /** About how many bytes the values have as JSON. */
+  get textBytes(): number {
+    return this.heapBytes - this.size * (heapBytesOf("") - bytesPerScalar)
   }
 
   hasHash(hash: number): boolean {
