@@ -144,7 +144,13 @@ const runMain = Runtime.makeRunMain(({ fiber, teardown }) => {
     process.on(signal, () => fiber.interruptUnsafe(fiber.id))
   }
   // oxlint-disable-next-line no-restricted-globals -- an open standard input or an unread log would keep the process
-  fiber.addObserver((exit) => teardown(exit, (code) => process.exit(code)))
+  fiber.addObserver((exit) => teardown(exit, (code) => process.exit(process.exitCode ?? code)))
+})
+
+/** Makes the exit code 1. A finalizer needs this after a signal, because its error would be replaced by the interruption. */
+export const markFailed: Effect.Effect<void> = Effect.sync(() => {
+  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for the exit code
+  process.exitCode = 1
 })
 
 /** Runs a program as this process. */

@@ -3,13 +3,11 @@
  */
 import { hostname } from "node:os"
 import * as Effect from "effect/Effect"
-import * as Exit from "effect/Exit"
 import { constVoid } from "effect/Function"
 import * as Ref from "effect/Ref"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Parts from "../gossip/Parts.ts"
-import { Undelivered } from "../node/Shutdown.ts"
 import { NodeState } from "../node/State.ts"
 import * as NatsTransport from "../transport/NatsTransport.ts"
 import * as Data from "./Data.ts"
@@ -57,11 +55,9 @@ const withoutDebugger = Effect.sync(() => {
   process.on("SIGUSR1", constVoid)
 })
 
-/** A node without a disk that could not hand its writes to a peer has lost them. */
+/** A node without a disk that could not hand its writes to a peer has lost them. Its log says how many. */
 const failIfUndelivered = Effect.flatMap(Effect.flatMap(NodeState, Ref.get), ({ health }) =>
-  health === undefined || health.undelivered === 0
-    ? Effect.void
-    : Effect.fail(new Process.Failed({ message: new Undelivered({ count: health.undelivered }).message }))
+  (health?.undelivered ?? 0) === 0 ? Effect.void : Process.markFailed
 )
 
 /** The subcommand. */
@@ -96,7 +92,7 @@ export const serve = Command.make(
     ).pipe(
       Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
       Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message }))),
-      Effect.onExit((exit) => (data === undefined && Exit.hasInterrupts(exit) ? failIfUndelivered : Effect.void)),
+      Effect.onInterrupt(() => (data === undefined ? failIfUndelivered : Effect.void)),
       Effect.provide(NodeState.layer())
     )
   })

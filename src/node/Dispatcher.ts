@@ -113,6 +113,10 @@ export const make = Effect.fnUntraced(function* (
   return {
     dispatch,
     // A handler may wait for a tick, and a tick's messages for the fsync.
-    end: tasks.awaitEmpty.pipe(Effect.andThen(timer.stop), Effect.andThen(tasks.awaitEmpty), Effect.andThen(dispatch({ _tag: "Ended" })))
+    end: tasks.awaitEmpty.pipe(
+      Effect.andThen(timer.stop),
+      Effect.andThen(tasks.awaitEmpty),
+      Effect.andThen(dispatch({ _tag: "Ended" }))
+    )
   }
 })

@@ -67,6 +67,8 @@ export interface Options {
   readonly foreign?: ReadonlyArray<string>
   /** Options of the nodes. With `publishes`, a message to {@link all} goes to each other node, and has a fate of its own there. */
   readonly options?: Partial<NodeOptions>
+  /** Nodes that act as those before 0.3.0 do: they have no link, and neither send nor read what is new since. */
+  readonly legacy?: ReadonlyArray<string>
   /** Is called with each step of a node, and must take it. */
   readonly around?: <A>(name: string, step: () => A) => A
 }
@@ -158,7 +160,7 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
   const sent: Array<Crossing> = []
   const notes: Array<string> = []
   const replies: Array<Sent> = []
-  const { around = (_, step) => step() } = options
+  const { around = (_, step) => step(), legacy = [] } = options
   const time = new VirtualTime()
   const now = () => start + time.now
   /** What the messages under way say. */
@@ -178,7 +180,9 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     }
   })
 
-  const post = (from: string, to: string, body: RawBody): void => {
+  const post = (from: string, to: string, sentBody: RawBody): void => {
+    const { ack: _ack, pulls: _pulls, ...released } = sentBody
+    const body = legacy.includes(from) || legacy.includes(to) ? released : sentBody
     const { bytes, request, values } = carried(body)
     const crossing: Crossing = {
       at: now(),
@@ -254,7 +258,7 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     const node = nodes.get(to)
     if (node === undefined) return stepAsStranger(to, from, body, false)
     // A node with a link gets nothing before it has connected.
-    if (!node.hasEnded && (options.options === undefined || node.link !== undefined))
+    if (!node.hasEnded && (options.options === undefined || node.link !== undefined || legacy.includes(to)))
       take(node, { _tag: "Received", from, to, id: undefined, isReply: false, message: carried(body).request })
   }
 
@@ -284,7 +288,7 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     announce: (name: string, members: ReadonlyArray<string> = everybody, changes: Partial<Link> = {}): void => {
       const node = nodeOf(name)
       node.nodes = members
-      node.link = { ...(node.link ?? healthy), ...changes }
+      node.link = { ...(node.link ?? healthy), legacyPeers: new Set(legacy), ...changes }
       apply(node, Protocol.onMembers)
     },
     /** A graceful shutdown of a node begins. */

@@ -5,6 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as ChildProcess from "effect/process/ChildProcess"
+import { join } from "../../src/promises.ts"
 import * as Connection from "../../src/transport/nats/Connection.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { node, patiently, run, server } from "./Servers.ts"
@@ -64,6 +65,16 @@ describe("the permissions in the manual", () => {
             patiently
           )
           assert.notInclude(known, "forged")
+
+          const app = yield* Effect.promise(() =>
+            join({ servers: as("app:secret-5@"), cluster: "shop", node: "pod-7", tls: { ca: NATS_CA } })
+          )
+          assert.isTrue(yield* Effect.promise(() => app.has("allowed")))
+          yield* Effect.promise(() => app.add("from an instance").then(app.close))
+          yield* Effect.retry(
+            Effect.filterOrFail(ask("read", "--node", "m1"), ({ stdout }) => stdout.includes("from an instance")),
+            patiently
+          )
 
           const another = yield* node(as("m1:secret-1@"), "m3", { NATS_CA })
           assert.strictEqual(yield* another.exitCode, 1)

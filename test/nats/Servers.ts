@@ -208,7 +208,7 @@ const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
 export const client = Effect.fnUntraced(function* (url: string) {
   const connection = yield* Connection.open({ servers: url })
   const { ask, askAll } = Requests.make(connection, cluster, "test")
-  const status = (name: string) => ask(name, { request: { type: "gossip_status" }, reply: GossipStatusOk })
+  const status = (name: string | undefined) => ask(name, { request: { type: "gossip_status" }, reply: GossipStatusOk })
   const known = Effect.fnUntraced(function* (name: string) {
     const all: Array<Value> = []
     for (;;) {

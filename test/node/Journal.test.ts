@@ -167,7 +167,9 @@ describe("a tick that waits for the fsync", () => {
         sends: Message.union(Rang),
         initial: Infinity,
         step: (_, input) =>
-          input._tag === "Received" ? [input.message.at, []] : [Infinity, [Output.of<typeof Rang.Type>().send("c1", { type: "rang" })]],
+          input._tag === "Received"
+            ? [input.message.at, []]
+            : [Infinity, [Output.of<typeof Rang.Type>().send("c1", { type: "rang" })]],
         due: (at) => at
       })
       const disk = slowDisk()
@@ -180,7 +182,10 @@ describe("a tick that waits for the fsync", () => {
       yield* node.write(message({ type: "set", at: 20 }))
       yield* Deferred.succeed(gate, undefined)
       yield* othersFirst
-      assert.include((yield* node.sent).map(({ body }) => body.type), "rang")
+      assert.include(
+        (yield* node.sent).map(({ body }) => body.type),
+        "rang"
+      )
     })
   )
 })

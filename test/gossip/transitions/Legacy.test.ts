@@ -1,0 +1,80 @@
+/**
+ * A node converges with one before 0.3.0, which neither pulls nor acknowledges, and sends it no message that it does not know.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import type { Gathering } from "../Gathering.ts"
+import { hasConverged, isCurrent, passUntil, service } from "../Service.ts"
+import { blocklist } from "../Sets.ts"
+
+/** n1 is new, n2 is not. Each has the objects in a range. */
+const mixed = Effect.fnUntraced(function* (ours: readonly [number, number], theirs: readonly [number, number]) {
+  const cluster = yield* service({ count: 2, legacy: ["n2"] })
+  cluster.load("n1", blocklist(...ours))
+  cluster.load("n2", blocklist(...theirs))
+  cluster.hand("c1", "n2", { type: "gossip_stats" })
+  cluster.announce("n1")
+  return cluster
+})
+
+const assertOnlyReleasedTypes = ({ sent }: Gathering) =>
+  assert.includeMembers(
+    ["gossip", "gossip_sketch", "gossip_repair"],
+    sent.map(({ body }) => body["type"])
+  )
+
+describe("a cluster with a legacy node", () => {
+  it.effect.each([
+    { ours: [0, 0], theirs: [0, 0] },
+    { ours: [0, 500], theirs: [0, 500] },
+    { ours: [0, 0], theirs: [0, 12_000] },
+    { ours: [0, 12_000], theirs: [0, 0] },
+    { ours: [0, 11_000], theirs: [2000, 13_000] }
+  ] as const)(
+    "a new node with the objects $ours is current only when it has $theirs too, and both converge",
+    ({ ours, theirs }) =>
+      Effect.gen(function* () {
+        const cluster = yield* mixed(ours, theirs)
+        passUntil(cluster, () => isCurrent(cluster, "n1"))
+        assert.strictEqual(cluster.state("n1").store.size, Math.max(ours[1], theirs[1]))
+        passUntil(cluster, () => hasConverged(cluster))
+        assertOnlyReleasedTypes(cluster)
+      })
+  )
+
+  it.effect("a legacy joiner is pushed a large set in pages, once", () =>
+    Effect.gen(function* () {
+      const cluster = yield* mixed([0, 12_000], [0, 0])
+      passUntil(cluster, () => hasConverged(cluster))
+      const pages = cluster.sent.filter(
+        ({ from, kind, values }) => from === "n1" && kind === "gossip_repair" && values.length > 0
+      )
+      assert.lengthOf(
+        pages.flatMap(({ values }) => values),
+        12_000
+      )
+      assert.isAbove(new Set(pages.map(({ at }) => at)).size, 4)
+    })
+  )
+
+  it.effect("a legacy node's list acknowledges a write, while the node runs and when it drains", () =>
+    Effect.gen(function* () {
+      const cluster = yield* mixed([0, 10], [0, 10])
+      passUntil(cluster, () => isCurrent(cluster, "n1"))
+      cluster.tell("n1", "running")
+      assert.isBelow(
+        passUntil(cluster, () => cluster.health("n1").undelivered === 0),
+        2500
+      )
+      cluster.tell("n1", "draining")
+      cluster.drain("n1")
+      assert.isBelow(
+        passUntil(cluster, () => !cluster.health("n1").isDraining),
+        500
+      )
+      assert.strictEqual(cluster.health("n1").undelivered, 0)
+      assert.isTrue(hasConverged(cluster))
+      assertOnlyReleasedTypes(cluster)
+    })
+  )
+})

@@ -1,0 +1,155 @@
+/**
+ * What `join`, `close`, SIGTERM and the probes say is true, with real servers and processes.
+ */
+import { rejects } from "node:assert/strict"
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Queue from "effect/Queue"
+import { join, type Member } from "../../src/promises.ts"
+import { blocklist } from "../gossip/Sets.ts"
+import { emptyFolder, live } from "../process/Executable.ts"
+import { client, cluster, freePort, node, patiently, server } from "./Servers.ts"
+
+/** An application that is a node, until the test ends. */
+const member = (servers: string, name: string, data?: string) =>
+  Effect.acquireRelease(
+    Effect.promise(() => join({ servers, cluster, node: name, data })),
+    (joined) => Effect.ignore(Effect.tryPromise(() => joined.close()))
+  )
+
+const statusOf = (joined: Member) => Effect.promise(() => joined.status())
+
+const until = <A, E>(look: Effect.Effect<A, E>, isDone: (found: A) => boolean) =>
+  Effect.retry(Effect.filterOrFail(look, isDone), patiently)
+
+const get = (port: number, path: string) =>
+  Effect.tryPromise(async () => {
+    const response = await fetch(`http://127.0.0.1:${port}${path}`)
+    return { status: response.status, text: await response.text() }
+  })
+
+describe.concurrent("what a node says about itself", () => {
+  it.live("join resolves with all that the cluster has, and close with what only the job had", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        const values = blocklist(0, 6000)
+        const first = yield* member(url, "first")
+        yield* Effect.promise(() => Promise.all(values.map(first.add)))
+        for (let job = 0; job < 3; job++) {
+          yield* Effect.promise(async () => {
+            const joined = await join({ servers: url, cluster, node: `job${job}` })
+            assert.lengthOf(await joined.known(), values.length + job)
+            assert.deepStrictEqual([await joined.has(values[7] ?? 0), await joined.has("other")], [true, false])
+            assert.includeMembers([...(await joined.members())], ["first", `job${job}`])
+            await joined.add(job)
+            await joined.close()
+            assert.isTrue(await first.has(job))
+          })
+        }
+      })
+    )
+  )
+
+  it.live("with data a node starts while NATS is away, says so, and is ready once it has caught up", () =>
+    live(
+      Effect.gen(function* () {
+        const nats = yield* server()
+        const other = yield* member(nats.url, "other")
+        yield* Effect.promise(() => other.add("theirs"))
+        yield* nats.kill
+        const offline = yield* member(nats.url, "offline", yield* emptyFolder)
+        yield* Effect.promise(() => offline.add("ours"))
+        assert.include(yield* statusOf(offline), { connected: false, current: false, unconfirmed: 1 })
+        yield* nats.start
+        yield* Effect.promise(() => offline.ready())
+        assert.include(yield* statusOf(offline), { connected: true, current: true })
+        yield* until(statusOf(offline), ({ unconfirmed, values }) => unconfirmed === 0 && values === 2)
+        assert.isTrue(yield* Effect.promise(() => other.has("ours")))
+      })
+    )
+  )
+
+  it.live("close rejects if a write is on no disk and no peer can be reached, and resolves if it is on disk", () =>
+    live(
+      Effect.gen(function* () {
+        const nats = yield* server()
+        const [inMemory, onDisk] = [yield* member(nats.url, "a"), yield* member(nats.url, "b", yield* emptyFolder)]
+        yield* nats.kill
+        yield* Effect.promise(async () => {
+          await Promise.all([inMemory.add(1), onDisk.add(2)])
+          await Promise.all([rejects(inMemory.close(), /may be lost/), onDisk.close()])
+        })
+      })
+    )
+  )
+
+  it.live("a node whose only peer was killed shows lag, and SIGTERM ends it with exit code 1", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        const asking = yield* client(url)
+        const [a, b] = [yield* node(url, "a"), yield* node(url, "b")]
+        yield* asking.joined("a", "a", "b")
+        yield* b.kill
+        yield* asking.add("only here", "a")
+        yield* asking.joined("a", "a")
+        const { lag, unconfirmed } = yield* asking.status("a")
+        assert.strictEqual(unconfirmed, 1)
+        assert.isAbove(lag, 0)
+        yield* a.signal("SIGTERM")
+        assert.strictEqual(yield* a.exitCode, 1)
+      })
+    )
+  )
+
+  it.live("a node that cannot catch up is healthy but not ready, and takes no request for any node", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        const asking = yield* client(url)
+        const holder = yield* member(url, "holder")
+        yield* Effect.promise(() => Promise.all([..."abcd"].map((letter) => holder.add(letter.repeat(600_000)))))
+        const port = yield* freePort
+        yield* node(url, "small", "--max-memory-mb", "1", "--metrics-port", `${port}`)
+        const { status } = yield* until(get(port, "/readyz"), ({ text }) => text.includes("--max-memory-mb"))
+        assert.deepStrictEqual([status, (yield* get(port, "/healthz")).status], [503, 200])
+        const { text } = yield* get(port, "/metrics")
+        for (const line of ["connected", "current", "memory_limit_bytes"].map(
+          (name, index) => `gossip_${name}{node="small"} ${[1, 0, 1_048_576][index]}\n`
+        )) {
+          assert.include(text, line)
+        }
+        for (let turn = 0; turn < 20; turn++) assert.strictEqual((yield* asking.status(undefined)).node, "holder")
+      })
+    )
+  )
+
+  it.live("serve publishes unless it is given a profile or a fanout, and logs who configures it", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        const asking = yield* client(url)
+        const plain = yield* node(url, "plain")
+        yield* node(url, "profile", "--profile", "default")
+        yield* node(url, "fanout", { MAELSTROM_GOSSIP_FANOUT: "2" })
+        const names = ["plain", "profile", "fanout"]
+        yield* Effect.forEach(names, (name) => asking.joined(name, ...names))
+        const found = yield* Effect.forEach(names, (name) => asking.status(name))
+        assert.deepStrictEqual(
+          found.map(({ spreading }) => spreading),
+          ["publish", "fanout", "fanout"]
+        )
+        yield* Effect.forEach(names, (name) => asking.add(name, name))
+        yield* Effect.forEach(names, (name) => asking.has(name, 3))
+        yield* asking.connection.request(
+          `gossip.${cluster}.plain.operator`,
+          '{"type":"configure","rounds":3}',
+          "30 seconds"
+        )
+        const line = yield* Effect.repeat(Queue.take(plain.log), { until: (text) => text.includes("operator") })
+        assert.include(line, "level=INFO")
+      })
+    )
+  )
+})
