@@ -1,7 +1,7 @@
 /**
- * How long messages between nodes take, as far as planning needs it: constant, uniform or exponential around a mean.
+ * Latency distributions for planning: constant, uniform or exponential, with a given mean.
  *
- * A mean over a distribution is the mean over some of its quantiles, so nothing is drawn by chance.
+ * An expectation is approximated by the mean over evenly spaced quantiles, so planning needs no random numbers.
  */
 import * as Number from "effect/Number"
 
@@ -12,63 +12,63 @@ export type Kind = "constant" | "uniform" | "exponential"
 export interface Latency {
   /** The latency that a share `p` of the messages does not exceed, 0 < `p` < 1. */
   readonly quantile: (p: number) => number
-  /** The share of messages that take longer than this. */
-  readonly later: (ms: number) => number
-  /** Of the messages that take longer than this: how much longer they take in the mean. */
+  /** The survival function: the share of messages that take longer than `ms`. */
+  readonly survival: (ms: number) => number
+  /** The mean excess: how much longer than `ms` the messages take that exceed it. */
   readonly excess: (ms: number) => number
-  /** Latencies each of which stands for an equal share of the messages. */
+  /** Evenly spaced quantiles, each of which represents an equal share of the messages. */
   readonly samples: ReadonlyArray<number>
 }
 
 /** Whether all messages take the same time. */
 export const isConstant = ({ samples }: Latency): boolean => samples.length === 1
 
-/** The middles of so many equal parts of the range from 0 to 1. */
-export const middles = (count: number): ReadonlyArray<number> =>
+/** The midpoints of `count` equal parts of the range 0 to 1. */
+export const midpoints = (count: number): ReadonlyArray<number> =>
   Array.from({ length: count }, (_, index) => (index + 0.5) / count)
 
-/** How many latencies stand for a distribution. */
+/** The number of quantiles that approximate a distribution. */
 const sampleCount = 12
 
 const sampled = (latency: Omit<Latency, "samples">): Latency => ({
   ...latency,
-  samples: middles(sampleCount).map(latency.quantile)
+  samples: midpoints(sampleCount).map(latency.quantile)
 })
 
 const constant = (ms: number): Latency => ({
   quantile: () => ms,
-  later: (than) => (than < ms ? 1 : 0),
+  survival: (than) => (than < ms ? 1 : 0),
   excess: (than) => Math.max(0, ms - than),
   samples: [ms]
 })
 
-/** The latencies of this kind with this mean in ms. */
+/** The distribution of this kind with this mean in ms. */
 export const of = (kind: Kind, average: number): Latency => {
   if (kind === "constant" || average === 0) return constant(average)
   if (kind === "uniform") {
     return sampled({
       quantile: (p) => 2 * average * p,
-      later: (than) => Math.min(1, Math.max(0, 1 - than / (2 * average))),
+      survival: (than) => Math.min(1, Math.max(0, 1 - than / (2 * average))),
       excess: (than) => Math.max(0, average - than / 2)
     })
   }
   return sampled({
     quantile: (p) => -average * Math.log(1 - p),
-    later: (than) => Math.exp(-Math.max(0, than) / average),
+    survival: (than) => Math.exp(-Math.max(0, than) / average),
     excess: () => average
   })
 }
 
-/** The latencies of messages each of which sets out so many ms late. */
-export const delayed = ({ excess, later, quantile, samples }: Latency, ms: number): Latency => ({
+/** Shifts a distribution by `ms`, for messages that are sent that much later. */
+export const delayed = ({ excess, survival, quantile, samples }: Latency, ms: number): Latency => ({
   quantile: (p) => quantile(p) + ms,
-  later: (than) => later(than - ms),
+  survival: (than) => survival(than - ms),
   excess: (than) => excess(than - ms),
   samples: samples.map((each) => each + ms)
 })
 
-/** The mean of some numbers, at least one. */
+/** The mean of a non-empty list. */
 export const mean = (numbers: ReadonlyArray<number>): number => Number.sumAll(numbers) / numbers.length
 
-/** The mean of a function of the latency. */
+/** The expectation of a function of the latency. */
 export const expected = ({ samples }: Latency, figure: (ms: number) => number): number => mean(samples.map(figure))

@@ -1,9 +1,9 @@
 /**
- * Forecasts held against simulated runs.
+ * Forecasts compared with simulated runs.
  *
- * Each case is the mean over as many seeds as make its standard error at most 0.8 of what a forecast may be off. That is one
- * where many values take the same time, and more where there are few values or where latencies vary. The more requests a
- * second, the shorter a run: what counts is how many meetings and values it has.
+ * Each case averages enough seeds that its standard error is at most 0.8 of the forecast's tolerance. One seed suffices
+ * where many values take the same time; more are needed with few values or varying latencies. Runs with higher rates
+ * are shorter, because what counts is the number of meetings and values.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -106,16 +106,16 @@ const cases: ReadonlyArray<Case> = [
 const name = ({ attendance, hosts, interval, kind, latency, nodes, rate }: Case): string =>
   `${nodes} nodes, ${rate} requests a second, ${latency} ms ${kind}: T ${interval}, H ${hosts}, Q ${attendance}`
 
-/** Within a share of what was measured, or within so many ms of it. */
+/** Asserts that a prediction is within `share` of the measurement, or within `ms` of it. */
 const assertClose = (predicted: number, measured: number, share: number, ms: number, what: string) => {
   const tolerance = Math.max(share * measured, ms)
   assert.closeTo(predicted, measured, tolerance, what)
 }
 
-it("a forecast is for the timers, the machine and the quiet time that the simulator has unless it is told otherwise", () => {
-  assert.strictEqual(Waits.timerLateness, Scenario.defaults.timer_lateness)
-  assert.strictEqual(Waits.scatter, Scenario.defaults.scatter)
-  assert.strictEqual(Waits.mostWaiting, Scatter.most)
+it("a forecast assumes the simulator's default timer lateness, scatter and quiet period", () => {
+  assert.strictEqual(Waits.timerLatenessMs, Scenario.defaults.timer_lateness)
+  assert.strictEqual(Waits.scatterMs, Scenario.defaults.scatter)
+  assert.strictEqual(Waits.maxQueuedWriters, Scatter.most)
   assert.strictEqual(Forecast.quietMs, Scenario.defaults.quiet)
 })
 
@@ -136,7 +136,8 @@ describe("a forecast is within 10 % in messages, and 15 % or 20 ms in latencies,
         const forecast = Forecast.of(scenario, Settings.change(Settings.defaults, changes))
         const sample = yield* Sample.take({ settings: changes, scenario, seeds })
         assert.isTrue(sample.flawless)
-        // Fewer requests are made than are due where all clients wait at times. A forecast counts those that are due.
+        // If all clients are blocked at times, fewer requests are sent than scheduled. A forecast counts the scheduled
+        // ones.
         const made = Math.min(1, sample.requests.mean / (rate * seconds + nodes))
         assertClose(forecast.messages, sample.messages.mean * made, 0.1, 0, "messages per request")
         assertClose(forecast.median, sample.median.mean, 0.15, 20, "median")

@@ -1,5 +1,5 @@
 /**
- * What plans promise. That forecasts are true is up to the tests of forecasts.
+ * The guarantees of a plan. The accuracy of forecasts is tested separately.
  */
 import { assert, describe, it } from "@effect/vitest"
 import type { Cluster } from "../../src/planning/Attendance.ts"
@@ -17,7 +17,7 @@ describe("a plan", () => {
     ["constant", frugal],
     ["uniform", { ...fast, down: 1 }],
     ["exponential", frugal]
-  ] as const)("a plan at %s latency keeps its limits, by the forecast for its settings", (latency_dist, limits) => {
+  ] as const)("a plan at %s latency meets its limits, by the forecast for its settings", (latency_dist, limits) => {
     const given = { ...cluster, latency_dist }
     const { forecast, meetsLimits, settings } = Plan.make(given, limits)
     assert.isTrue(meetsLimits)
@@ -42,7 +42,7 @@ describe("a plan", () => {
     assert.strictEqual(Plan.make(cluster, { ...fast, down: 2 }).settings.hosts, 3)
   })
 
-  it("a plan leaves no time between meetings in which nobody may come, however rarely anybody reads", () => {
+  it("a plan's meeting interval plus its wait stays within the maximum, however rare reads are", () => {
     const { forecast, settings } = Plan.make({ ...cluster, rate: 0.1 }, fast)
     assert.isAtMost(settings.meeting_ms + forecast.wait, fast.maximum)
   })
@@ -52,7 +52,7 @@ describe("a plan", () => {
     assert.isAtMost(settings.meeting_ms, cluster.time_limit)
   })
 
-  it("a plan is the nearest there is when no settings keep the limits", () => {
+  it("a plan is the closest possible if no settings meet the limits", () => {
     const { forecast, meetsLimits, settings } = Plan.make(cluster, { median: 50, maximum: 150, down: 0 })
     assert.isFalse(meetsLimits)
     assert.isAtMost(settings.meeting_ms, forecast.wait + 1)
