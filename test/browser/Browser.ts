@@ -1,5 +1,5 @@
 /**
- * The pages that the built executable writes, in a browser.
+ * Helpers that open the pages of the built executable in a browser.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { layer } from "@effect/vitest"
@@ -9,18 +9,18 @@ import type { Page } from "playwright-core"
 import { emptyFolder, run } from "../process/Executable.ts"
 import { Chromium, emptyPage } from "./Chromium.ts"
 
-/** The tests of a file, with the browser that they share. */
+/** Groups tests that share one browser. */
 export const browse = layer(Layer.merge(Chromium.layer, NodeServices.layer), { excludeTestServices: true })
 
-/** The folder of a run with these flags. */
+/** Runs a simulation with these flags, and returns its output folder. */
 export const simulate = Effect.fnUntraced(function* (flags: string) {
   const folder = yield* emptyFolder
   yield* run("", { args: ["simulate", ...flags.split(" "), "--out", folder] })
   return folder
 })
 
-/** How a page is looked at. */
-export interface Look {
+/** The browser settings for a page. */
+export interface PageOptions {
   readonly colorScheme?: "light" | "dark"
   readonly reducedMotion?: "reduce"
   readonly width?: number
@@ -28,20 +28,23 @@ export interface Look {
   readonly before?: string
 }
 
-/** Opens the page in this file, and notes whatever it writes to the console, and what it asks for. */
-export const visit = Effect.fnUntraced(function* (path: string, { before = "", width = 1200, ...look }: Look = {}) {
-  const page = yield* emptyPage({ ...look, viewport: { width, height: 800 } })
-  // On a busy machine everything takes longer. The limit of the whole test ends what hangs.
+/** Opens the page in this file, and records its console output, errors and network requests. */
+export const visit = Effect.fnUntraced(function* (
+  path: string,
+  { before = "", width = 1200, ...options }: PageOptions = {}
+) {
+  const page = yield* emptyPage({ ...options, viewport: { width, height: 800 } })
+  // Everything is slower on a busy machine. The test's own timeout catches hangs.
   page.setDefaultTimeout(300_000)
   yield* Effect.promise(() => page.addInitScript(before))
-  const complaints: Array<string> = []
+  const consoleOutput: Array<string> = []
   const requests: Array<string> = []
-  page.on("console", (line) => complaints.push(line.text()))
-  page.on("pageerror", ({ message }) => complaints.push(message))
+  page.on("console", (line) => consoleOutput.push(line.text()))
+  page.on("pageerror", ({ message }) => consoleOutput.push(message))
   page.on("request", (request) => requests.push(request.url()))
   yield* Effect.promise(() => page.goto(`file://${path}`))
-  return { complaints, page, requests }
+  return { consoleOutput, page, requests }
 })
 
-/** The texts of what is found. */
+/** The inner texts of the elements that match a selector. */
 export const textsOf = (page: Page, selector: string) => Effect.promise(() => page.locator(selector).allInnerTexts())

@@ -1,5 +1,5 @@
 /**
- * Debian's Chromium, without a window.
+ * Debian's Chromium, headless.
  */
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
@@ -17,7 +17,7 @@ const args = [
   "--disable-sync"
 ]
 
-/** A running browser. It takes longer to start than most of what is done with it, so it is shared. */
+/** A running browser. It is shared, because starting it takes longer than most tests. */
 export class Chromium extends Context.Service<Chromium, Browser>()("test/Chromium") {
   static readonly layer = Layer.effect(
     Chromium,
@@ -29,8 +29,8 @@ export class Chromium extends Context.Service<Chromium, Browser>()("test/Chromiu
 }
 
 /** An empty page, which is closed with the scope. */
-export const emptyPage = (look: BrowserContextOptions) =>
+export const emptyPage = (options: BrowserContextOptions) =>
   Effect.acquireRelease(
-    Effect.flatMap(Chromium, (browser) => Effect.promise(() => browser.newPage(look))),
+    Effect.flatMap(Chromium, (browser) => Effect.promise(() => browser.newPage(options))),
     (page) => Effect.promise(() => page.close())
   )

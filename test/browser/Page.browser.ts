@@ -25,22 +25,22 @@ const Results = Schema.fromJsonString(
   })
 )
 
-/** Notes each text that is drawn on a canvas, before it is drawn. */
-const noteDrawnTexts = `{
+/** Records each text that is drawn on a canvas. */
+const recordDrawnTexts = `{
   globalThis.drawn = []
   const { fillText } = CanvasRenderingContext2D.prototype
-  CanvasRenderingContext2D.prototype.fillText = function (text, ...place) {
+  CanvasRenderingContext2D.prototype.fillText = function (text, ...position) {
     drawn.push(text)
-    fillText.call(this, text, ...place)
+    fillText.call(this, text, ...position)
   }
 }`
 
-/** The page of a run with a partition, its charts opened. */
+/** Opens the page of a run with a partition, and expands its charts. */
 const open = Effect.fnUntraced(function* (colorScheme: "light" | "dark", width = 1200) {
   const scenario = "--node-count 5 --nemesis partition --nemesis-interval 2 --latency 50 --rate 20 --time-limit 10"
   const folder = yield* simulate(scenario)
   const results = yield* Schema.decodeEffect(Results)(yield* file(folder, "results.json"))
-  const opened = yield* visit(`${folder}/index.html`, { colorScheme, width, before: noteDrawnTexts })
+  const opened = yield* visit(`${folder}/index.html`, { colorScheme, width, before: recordDrawnTexts })
   yield* Effect.promise(() => opened.page.locator("#more > summary").click())
   return { ...opened, results }
 })
@@ -71,7 +71,7 @@ const percent = (share: number) => `${(100 * share).toFixed(1)} %`
 browse("the page of a run", (it) => {
   it.effect.each(["light", "dark"] as const)("the page draws its charts and shows its figures, %s", (colorScheme) =>
     Effect.gen(function* () {
-      const { complaints, page, requests, results } = yield* open(colorScheme)
+      const { consoleOutput, page, requests, results } = yield* open(colorScheme)
       const { net, quiet, set, spread } = results
 
       assert.deepStrictEqual(yield* textsOf(page, ".verdict > span"), [
@@ -116,10 +116,10 @@ browse("the page of a run", (it) => {
       const gossiped = yield* textsOf(page, "#traffic .u-series:has(.u-label:text-is('gossip')) .u-value")
       assert.deepStrictEqual(gossiped, [`${results.by_type["gossip"]?.toLocaleString("en-US")} in all`])
 
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
       assert.lengthOf(requests, 1)
 
-      // Last, since Chromium remarks on the reading of pixels.
+      // This comes last, because Chromium logs a warning when pixels are read back.
       for (const [chart, colour] of [
         ["coverage", "--series-0"],
         ["everywhere", "--series-1"],

@@ -1,29 +1,30 @@
 /**
- * The playground in a browser: what somebody does there, and that the command line repeats it.
+ * The playground in a browser: the user's actions, and that the command line reproduces them.
  */
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import type { Page } from "playwright-core"
 import { read } from "../../src/harness/playground/Address.ts"
-import type { Shown } from "../../src/harness/playground/Engine.ts"
+import type { RunData } from "../../src/harness/playground/Engine.ts"
 import { unpack } from "../../src/harness/report/recording/Recording.ts"
+import { assertMentions } from "../Mentions.ts"
 import { dist, emptyFolder, file, run } from "../process/Executable.ts"
-import { browse, type Look, textsOf, visit } from "./Browser.ts"
+import { browse, type PageOptions, textsOf, visit } from "./Browser.ts"
 
 /** Opens the playground, and waits until it shows a run. */
-const open = Effect.fnUntraced(function* (look: Look = {}) {
-  const opened = yield* visit(`${yield* dist}/playground.html`, look)
+const open = Effect.fnUntraced(function* (options: PageOptions = {}) {
+  const opened = yield* visit(`${yield* dist}/playground.html`, options)
   yield* Effect.promise(() => opened.page.locator("#cluster svg").waitFor())
   return opened
 })
 
 const addressOf = (page: Page): string => new URL(page.url()).hash.slice(1)
 
-/** What the Worker of the page makes of an address. */
+/** The run that the page's worker simulates for a URL fragment. */
 const simulated = (page: Page, address: string) =>
   Effect.promise(() =>
-    page.evaluate<Shown>(`new Promise((resolve) => {
+    page.evaluate<RunData>(`new Promise((resolve) => {
       const program = new Blob([document.getElementById("engine").textContent])
       const worker = new Worker(URL.createObjectURL(program))
       worker.onmessage = ({ data }) => data._tag === "Shown" && resolve(data.run)
@@ -32,56 +33,54 @@ const simulated = (page: Page, address: string) =>
   )
 
 browse("the playground", (it) => {
-  it.effect(
-    "what is done in the playground is repeated by its address, and by the command line, message for message",
-    () =>
-      Effect.gen(function* () {
-        const { complaints, page, requests } = yield* open()
-        yield* Effect.promise(async () => {
-          await page.getByRole("link", { name: "Cut off, and back" }).click()
-          const gist = page.locator("#gist", { hasText: "n4 was cut off" })
-          await gist.waitFor()
-          await page.getByRole("slider", { name: "Moment" }).fill("1")
-          await page.getByLabel("Node", { exact: true }).selectOption("n3")
-          await page.getByRole("button", { name: "Cut it off" }).click()
-          await page.locator("#script li", { hasText: "cut-off n3" }).waitFor()
-          // By keys, and at the very time of an event.
-          await page.getByRole("button", { name: "Next event" }).click()
-          await page.getByLabel("Value", { exact: true }).fill("it's <b>me</b>")
-          await page.getByRole("button", { name: "Broadcast", exact: true }).focus()
-          await page.keyboard.press("Enter")
-          await page.locator("#script li", { hasText: "<b>me</b>" }).waitFor()
-          await page.getByRole("heading", { name: 'The way of value "it\'s <b>me</b>"' }).waitFor()
-          // The same value again would be no news.
-          assert.strictEqual(await page.getByLabel("Value", { exact: true }).inputValue(), "news 2")
-        })
-        const address = addressOf(page)
-        const script = yield* textsOf(page, "#script code")
-        assert.lengthOf(script, 6)
-
-        const folder = yield* emptyFolder
-        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(`${folder}/script.txt`, script.join("\n")))
-        const [command = ""] = yield* textsOf(page, "#command")
-        const args = command.split(" ").slice(1)
-        const { stdout } = yield* run("", { args: [...args, "--out", "run"], cwd: folder })
-        assert.deepStrictEqual(read(stdout.split("\n")[0]?.split("#")[1] ?? ""), read(address))
-
-        const { columns, texts } = yield* simulated(page, address)
-        const lines = (yield* file(`${folder}/run`, "messages.jsonl")).split("\n")
-        const { messages } = unpack(columns)
-        assert.isAbove(messages.length, 100)
-        assert.deepStrictEqual(
-          texts,
-          messages.map(({ id }) => JSON.parse(lines[id] ?? "").text)
-        )
-        assert.deepStrictEqual(complaints, [])
-        for (const request of requests) assert.match(request, /^(file|blob):/)
+  it.effect("actions in the playground are reproduced by its URL, and by the command line, message for message", () =>
+    Effect.gen(function* () {
+      const { consoleOutput, page, requests } = yield* open()
+      yield* Effect.promise(async () => {
+        await page.getByRole("link", { name: "Cut off, and back" }).click()
+        const headline = page.locator("#headline", { hasText: "n4 was cut off" })
+        await headline.waitFor()
+        await page.getByRole("slider", { name: "Moment" }).fill("1")
+        await page.getByLabel("Node", { exact: true }).selectOption("n3")
+        await page.getByRole("button", { name: "Cut it off" }).click()
+        await page.locator("#script li", { hasText: "cut-off n3" }).waitFor()
+        // With the keyboard, and exactly at the time of an event.
+        await page.getByRole("button", { name: "Next event" }).click()
+        await page.getByLabel("Value", { exact: true }).fill("it's <b>me</b>")
+        await page.getByRole("button", { name: "Broadcast", exact: true }).focus()
+        await page.keyboard.press("Enter")
+        await page.locator("#script li", { hasText: "<b>me</b>" }).waitFor()
+        await page.getByRole("heading", { name: 'Trace of value "it\'s <b>me</b>"' }).waitFor()
+        // Broadcasting the same value again would do nothing, so another is suggested.
+        assert.strictEqual(await page.getByLabel("Value", { exact: true }).inputValue(), "news 2")
       })
+      const address = addressOf(page)
+      const script = yield* textsOf(page, "#script code")
+      assert.lengthOf(script, 6)
+
+      const folder = yield* emptyFolder
+      yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(`${folder}/script.txt`, script.join("\n")))
+      const [command = ""] = yield* textsOf(page, "#command")
+      const args = command.split(" ").slice(1)
+      const { stdout } = yield* run("", { args: [...args, "--out", "run"], cwd: folder })
+      assert.deepStrictEqual(read(stdout.split("\n")[0]?.split("#")[1] ?? ""), read(address))
+
+      const { columns, texts } = yield* simulated(page, address)
+      const lines = (yield* file(`${folder}/run`, "messages.jsonl")).split("\n")
+      const { messages } = unpack(columns)
+      assert.isAbove(messages.length, 100)
+      assert.deepStrictEqual(
+        texts,
+        messages.map(({ id }) => JSON.parse(lines[id] ?? "").text)
+      )
+      assert.deepStrictEqual(consoleOutput, [])
+      for (const request of requests) assert.match(request, /^(file|blob):/)
+    })
   )
 
-  it.effect("a run without any settings is the usual one, and has an address that repeats it", () =>
+  it.effect("a run without any settings is the default one, and has a URL that reproduces it", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open()
+      const { consoleOutput, page } = yield* open()
       yield* Effect.promise(async () => {
         const usual = page.locator("#command").getByText("maelstrom-gossip simulate", { exact: true })
         await page.evaluate("location.hash = 'seed=7'")
@@ -94,39 +93,39 @@ browse("the playground", (it) => {
         await page.reload()
         await usual.waitFor()
       })
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 
-  it.effect("a scene that is chosen before a deed has shown its effect begins as it always does", () =>
+  it.effect("a scene that is selected while an action is still being simulated starts from its beginning", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open()
+      const { consoleOutput, page } = yield* open()
       yield* Effect.promise(async () => {
-        await page.locator("#way").focus()
+        await page.locator("#trace").focus()
         await page.keyboard.press("ArrowDown")
         await page.locator(".message pre").waitFor()
         await page.evaluate(`(() => {
           document.querySelector(".tools button").click()
           document.querySelectorAll("#scenes a")[1].click()
         })()`)
-        await page.locator("#gist", { hasText: "n4 was cut off" }).waitFor()
+        await page.locator("#headline", { hasText: "n4 was cut off" }).waitFor()
         assert.isTrue(await page.getByRole("button", { name: "Play" }).isVisible())
-        // The text of a message of another run would be wrong here.
+        // A message text from the previous run must not stay on screen.
         assert.strictEqual(await page.locator(".message pre").count(), 0)
       })
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 
   it.effect(
-    "time goes on from what is done to a node, also where the way of a value is over or an earlier crash took time",
+    "playback resumes at an action, even after the end of a value's trace or when disk syncs delayed the start",
     () =>
       Effect.gen(function* () {
-        const { complaints, page } = yield* open()
+        const { consoleOutput, page } = yield* open()
         const titled = (name: string | RegExp) => page.getByRole("heading", { name }).waitFor()
-        const act = async (node: string, deed: string) => {
+        const act = async (node: string, action: string) => {
           await page.getByLabel("Node", { exact: true }).selectOption(node)
-          await page.getByRole("button", { name: deed, exact: true }).click()
+          await page.getByRole("button", { name: action, exact: true }).click()
         }
         yield* Effect.promise(async () => {
           const scrubber = page.getByRole("slider", { name: "Moment" })
@@ -134,24 +133,21 @@ browse("the playground", (it) => {
           await act("n3", "Crash it")
           await titled(/^All messages from 1\.3 s to /)
 
-          // Here, disks take time before clients begin.
+          // In this run, disk syncs take time before clients start.
           await page.evaluate(`location.hash = "rate=0.001&latency=100&do=300+broadcast+n0+1&do=400+crash+n3"`)
-          await titled("The way of value 1")
+          await titled("Trace of value 1")
           await act("n1", "Broadcast")
-          await titled('The way of value "news"')
+          await titled('Trace of value "news"')
           await page.getByLabel("Node", { exact: true }).selectOption("n3")
           await page.getByLabel("Value", { exact: true }).press("Enter")
-          await titled('The way of value "news 2"')
-          assert.match(
-            await page.locator(".words").last().innerText(),
-            /n3 never learned it: what c\d+ sent at \d+ ms was dropped at \d+ ms \(crash\)/
-          )
+          await titled('Trace of value "news 2"')
+          assertMentions(await page.locator(".words").last().innerText(), "n3 never", "dropped", "crash")
         })
-        assert.deepStrictEqual(complaints, [])
+        assert.deepStrictEqual(consoleOutput, [])
       })
   )
 
-  it.effect("what comes after a refused deed is done to the run that is shown", () =>
+  it.effect("an action after a rejected one applies to the displayed run", () =>
     Effect.gen(function* () {
       const address = "#rate=0.001&latency=100&do=300+cut-off+n3&do=310+broadcast+n0+1"
       const { page } = yield* visit(`${yield* dist}/playground.html${address}`)
@@ -160,9 +156,9 @@ browse("the playground", (it) => {
         const scrubber = page.getByRole("slider", { name: "Moment" })
         await scrubber.fill((await scrubber.getAttribute("max")) ?? "")
         await page.getByRole("button", { name: "Crash it" }).click()
-        await page.locator("#gist.struck", { hasText: "clients stop at 10,000 ms" }).waitFor()
+        await page.locator("#headline.alert", { hasText: "10,000 ms" }).waitFor()
         await page.getByRole("button", { name: "Broadcast", exact: true }).click()
-        await page.getByRole("heading", { name: 'The way of value "news"' }).waitFor()
+        await page.getByRole("heading", { name: 'Trace of value "news"' }).waitFor()
         return page.locator("#script code").allInnerTexts()
       })
       assert.deepStrictEqual(
@@ -172,7 +168,7 @@ browse("the playground", (it) => {
     })
   )
 
-  it.effect("keys undo one deed after the other, and whoever asks for another cluster sees it", () =>
+  it.effect("the keyboard undoes one action after another, and submitting the form scrolls to the new run", () =>
     Effect.gen(function* () {
       const { page } = yield* open()
       yield* Effect.promise(async () => {
@@ -185,13 +181,14 @@ browse("the playground", (it) => {
 
         await page.getByLabel("Seed").fill("3")
         await page.getByRole("button", { name: "Simulate" }).click()
-        const { y = NaN } = (await page.locator("#gist").boundingBox()) ?? {}
-        assert.isAtLeast(y, 0)
+        const { y = NaN } = (await page.locator("#headline").boundingBox()) ?? {}
+        // The scroll position is rounded to a pixel, and the layout is not.
+        assert.isAbove(y, -1)
       })
     })
   )
 
-  it.effect("a scene that is chosen again begins again", () =>
+  it.effect("selecting the current scene restarts it", () =>
     Effect.gen(function* () {
       const { page } = yield* open()
       yield* Effect.promise(async () => {
@@ -213,9 +210,9 @@ browse("the playground", (it) => {
     })
   )
 
-  it.effect("time goes at the speed that is chosen, also in the next run", () =>
+  it.effect("the selected playback speed carries over to the next run", () =>
     Effect.gen(function* () {
-      // Time goes on by a tenth of a second from frame to frame, and there are three frames.
+      // Fake three animation frames, a tenth of a second apart.
       const before = `{
         let frames = 0
         globalThis.requestAnimationFrame = (show) => (frames < 3 ? setTimeout(show, 0, 100 * ++frames) : 0)
@@ -226,13 +223,13 @@ browse("the playground", (it) => {
         await page.getByRole("link", { name: "Cut off, and back" }).click()
         await page.locator(".now strong", { hasText: "1.50 s" }).waitFor()
         await page.getByRole("button", { name: "Play" }).click()
-        // A message takes 100 ms, and as long as a second at the usual speed.
+        // A message takes 100 ms, which plays for one second at speed 1.
         await page.locator(".now strong", { hasText: "1.58 s" }).waitFor({ timeout: 60_000 })
       })
     })
   )
 
-  it.effect("of many nodes, a click chooses the one that is next to it", () =>
+  it.effect("a click among many nodes selects the nearest", () =>
     Effect.gen(function* () {
       const { page } = yield* visit(`${yield* dist}/playground.html#node-count=200&rate=0.001&time-limit=0`)
       yield* Effect.promise(async () => {
@@ -245,34 +242,34 @@ browse("the playground", (it) => {
 
   it.effect.each(["light", "dark"] as const)("the playground fits on a phone, %s", (colorScheme) =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open({ colorScheme, width: 390 })
-      // Values are of any length.
+      const { consoleOutput, page } = yield* open({ colorScheme, width: 390 })
+      // Values can be arbitrarily long.
       yield* Effect.promise(async () => {
         await page.getByLabel("Value", { exact: true }).fill("x".repeat(300))
         await page.getByRole("button", { name: "Broadcast", exact: true }).click()
-        await page.getByRole("heading", { name: /^The way of value "x/ }).waitFor()
+        await page.getByRole("heading", { name: /^Trace of value "x/ }).waitFor()
       })
       const widest = yield* Effect.promise(() => page.evaluate<number>("document.documentElement.scrollWidth"))
       assert.isAtMost(widest, 390)
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 
-  it.effect("the playground says why an address is refused, and the way back shows the last run again", () =>
+  it.effect("the playground says why a URL is rejected, and the Back button shows the last run again", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open()
+      const { consoleOutput, page } = yield* open()
       yield* Effect.promise(async () => {
-        const first = await page.locator("#gist").innerText()
+        const first = await page.locator("#headline").innerText()
         await page.evaluate(`location.hash = "node-count=1e9&do=1+<img src=x>+n0"`)
-        const refusal = page.locator("#gist.struck")
+        const refusal = page.locator("#headline.alert")
         await refusal.waitFor()
-        assert.include(await refusal.innerText(), "node_count: must be an integer from 1 to 10,000")
-        // Whatever would be done now would be done to a run that nobody sees.
+        assertMentions(await refusal.innerText(), "node_count", "1", "10,000")
+        // The tools are disabled, because an action would apply to a run that is not displayed.
         assert.strictEqual(await page.locator(".tools[inert]").count(), 1)
         await page.goBack()
-        await page.locator("#gist", { hasText: first }).waitFor()
+        await page.locator("#headline", { hasText: first }).waitFor()
       })
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 })

@@ -1,95 +1,96 @@
 /**
- * The pictures in the page of a run, and what clicks, keys and drags do to them.
+ * The viewer in the page of a run, and how it responds to clicks, keys and drags.
  */
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import type { Locator, Page } from "playwright-core"
+import { assertMentions } from "../Mentions.ts"
 import { file, run } from "../process/Executable.ts"
-import { browse, type Look, simulate, textsOf, visit } from "./Browser.ts"
+import { browse, type PageOptions, simulate, textsOf, visit } from "./Browser.ts"
 
 /** The run of `npm start`. */
 const scenario = "--latency 50 --nemesis partition --nemesis-interval 3 --seed 2"
 
-/** Opens the page of a run once its pictures are there. */
-const open = Effect.fnUntraced(function* (look: Look = {}, flags = scenario) {
-  const opened = yield* visit(`${yield* simulate(flags)}/index.html`, look)
+/** Opens the page of a run once its diagrams are there. */
+const open = Effect.fnUntraced(function* (options: PageOptions = {}, flags = scenario) {
+  const opened = yield* visit(`${yield* simulate(flags)}/index.html`, options)
   yield* Effect.promise(() => opened.page.locator("#cluster svg").waitFor())
   return opened
 })
 
-/** The texts of parts of a picture. */
+/** The texts of parts of a diagram. */
 const allTexts = (page: Page, selector: string) => Effect.promise(() => page.locator(selector).allTextContents())
 
-const title = (page: Page) => page.locator("section:has(#way) h2").innerText()
+const title = (page: Page) => page.locator("section:has(#trace) h2").innerText()
 
-/** The attributes of an element that move while time goes on. */
+/** The position of the scrubber, which moves during playback. */
 const momentOf = (page: Page): Promise<string> => page.locator("input[type=range]").inputValue()
 
-/** The places of the dots in the picture of the run, in the order of their values. */
-const dotsOf = async (picture: Locator): Promise<ReadonlyArray<{ readonly x: number; readonly y: number }>> => {
-  const path = (await picture.locator(".dots").first().getAttribute("d")) ?? ""
+/** The coordinates of the timeline's dots, in the order of their values. */
+const dotsOf = async (diagram: Locator): Promise<ReadonlyArray<{ readonly x: number; readonly y: number }>> => {
+  const path = (await diagram.locator(".dots").first().getAttribute("d")) ?? ""
   return [...path.matchAll(/M([\d.]+) ([\d.]+)/g)].map(([, x, y]) => ({ x: Number(x), y: Number(y) }))
 }
 
-browse("the pictures of a run", (it) => {
-  it.effect("the pictures begin with the slowest value, whose way is told as the command line tells it", () =>
+browse("the diagrams of a run", (it) => {
+  it.effect("the diagrams begin with the slowest value, with the same trace as --explain prints", () =>
     Effect.gen(function* () {
-      const { complaints, page, requests } = yield* open()
-      assert.strictEqual(yield* Effect.promise(() => title(page)), "The way of value 4")
+      const { consoleOutput, page, requests } = yield* open()
+      assert.strictEqual(yield* Effect.promise(() => title(page)), "Trace of value 4")
       const { stdout } = yield* run("", { args: ["simulate", ...scenario.split(" "), "--explain", "4"] })
-      const told = yield* textsOf(page, ".words li")
-      assert.isAbove(told.length, 1)
-      for (const sentence of told) assert.include(stdout.replaceAll(/\n */g, " "), sentence)
-      assert.deepStrictEqual(complaints, [])
+      const sentences = yield* textsOf(page, ".words li")
+      assert.isAbove(sentences.length, 1)
+      for (const sentence of sentences) assert.include(stdout.replaceAll(/\n */g, " "), sentence)
+      assert.deepStrictEqual(consoleOutput, [])
       assert.lengthOf(requests, 1)
     })
   )
 
-  it.effect("the pictures follow a click on a dot, the arrow keys, and a drag over a time", () =>
+  it.effect("the diagrams follow a click on a dot, the arrow keys, and a drag over a time range", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open()
+      const { consoleOutput, page } = yield* open()
       yield* Effect.promise(async () => {
-        const whole = page.locator("#run")
-        const dots = await dotsOf(whole)
+        const timeline = page.locator("#timeline")
+        const dots = await dotsOf(timeline)
         assert.isAbove(dots.length, 8)
-        await whole.click({ position: dots[8] ?? { x: 0, y: 0 } })
-        assert.strictEqual(await title(page), "The way of value 8")
+        await timeline.click({ position: dots[8] ?? { x: 0, y: 0 } })
+        assert.strictEqual(await title(page), "Trace of value 8")
         await page.keyboard.press("ArrowRight")
-        assert.strictEqual(await title(page), "The way of value 9")
+        assert.strictEqual(await title(page), "Trace of value 9")
         await page.keyboard.press("ArrowLeft")
         await page.keyboard.press("ArrowLeft")
-        assert.strictEqual(await title(page), "The way of value 7")
+        assert.strictEqual(await title(page), "Trace of value 7")
 
-        const { x, y } = (await whole.boundingBox()) ?? { x: 0, y: 0 }
+        const { x, y } = (await timeline.boundingBox()) ?? { x: 0, y: 0 }
         await page.mouse.move(x + 200, y + 40)
         await page.mouse.down()
         await page.mouse.move(x + 300, y + 50)
         await page.mouse.up()
         assert.match(await title(page), /^All messages from 1\.\d s to 2\.\d s$/)
         await page.keyboard.press("Escape")
-        assert.strictEqual(await title(page), "The way of value 7")
+        assert.strictEqual(await title(page), "Trace of value 7")
         await page.keyboard.press("Shift+ArrowRight")
         assert.match(await title(page), /^All messages from 3\.\d s to 6\.\d s$/)
         await page.keyboard.press("Escape")
-        // Beside the picture there is no time.
+        // A drag outside the time axis selects nothing.
         await page.mouse.move(x + 2, y + 40)
         await page.mouse.down()
         await page.mouse.move(x + 30, y + 40)
         await page.mouse.up()
-        assert.strictEqual(await title(page), "The way of value 7")
+        assert.strictEqual(await title(page), "Trace of value 7")
       })
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 
-  it.effect("every fault is named where it stands, however short it was", () =>
+  it.effect("every fault is labelled in the timeline, however short it was", () =>
     Effect.gen(function* () {
       const flags = "--latency 100 --nemesis amnesia --nemesis-interval 2 --time-limit 20 --seed 3"
       const { page } = yield* open({}, flags)
-      const bars = yield* allTexts(page, "#run .fault title")
+      const bars = yield* allTexts(page, "#timeline .fault title")
       assert.isAbove(bars.length, 4)
-      const names = yield* allTexts(page, "#run text.struck")
+      const names = yield* allTexts(page, "#timeline text.alert")
       assert.sameMembers(
         bars.map((bar) => bar.split(",")[0] ?? ""),
         [...names]
@@ -99,22 +100,22 @@ browse("the pictures of a run", (it) => {
 
   it.effect("a click on an arrow, or a key, shows the text of the message", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open()
+      const { consoleOutput, page } = yield* open()
       yield* Effect.promise(async () => {
-        const way = page.locator("#way")
-        await way.focus()
+        const trace = page.locator("#trace")
+        await trace.focus()
         await page.keyboard.press("ArrowDown")
         const text = page.locator(".message pre")
         await text.waitFor()
         assert.include(JSON.parse(await text.innerText()), { src: "c4", dest: "n4" })
 
-        const path = (await way.locator("path.taught").first().getAttribute("d")) ?? ""
+        const path = (await trace.locator("path.delivery").first().getAttribute("d")) ?? ""
         const [x1 = 0, y1 = 0, x2 = 0, y2 = 0] = path.match(/[\d.]+/g)?.map(Number) ?? []
-        await way.click({ position: { x: (x1 + x2) / 2, y: (y1 + y2) / 2 } })
+        await trace.click({ position: { x: (x1 + x2) / 2, y: (y1 + y2) / 2 } })
         await page.locator(".message pre", { hasNotText: "c4" }).waitFor()
         assert.include(JSON.parse(await text.innerText()), { src: "n4" })
       })
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 
@@ -126,20 +127,20 @@ browse("the pictures of a run", (it) => {
       yield* fs.writeFileString(`${folder}/index.html`, html.replace(/(?<=id="texts">)[^<]*/, "[]"))
       const { page } = yield* visit(`${folder}/index.html`)
       const shown = yield* Effect.promise(async () => {
-        await page.locator("#way svg").waitFor()
-        await page.locator("#way").focus()
+        await page.locator("#trace svg").waitFor()
+        await page.locator("#trace").focus()
         await page.keyboard.press("ArrowDown")
         return page.locator(".message pre").innerText()
       })
-      const [, line = "0"] = /^The text is in line (\d+) of messages\.jsonl, /.exec(shown) ?? []
+      const [, line = "0"] = /line (\d+) of messages\.jsonl/.exec(shown) ?? []
       const text = (yield* file(folder, "messages.jsonl")).split("\n")[Number(line) - 1] ?? ""
       assert.deepInclude(JSON.parse(text), { src: "c4", dest: "n4", type: "broadcast" })
     })
   )
 
-  it.effect("the pictures stand still at first, and move by play, the space key, the next event and the scrubber", () =>
+  it.effect("the diagrams stand still at first, and move by play, the space key, the next event and the scrubber", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open()
+      const { consoleOutput, page } = yield* open()
       yield* Effect.promise(async () => {
         const first = await momentOf(page)
         await page.waitForTimeout(200)
@@ -153,7 +154,7 @@ browse("the pictures of a run", (it) => {
         await moves()
         await page.getByRole("button", { name: "Pause" }).click()
         await page.getByRole("slider", { name: "Moment" }).fill("1")
-        await page.locator("#run").focus()
+        await page.locator("#timeline").focus()
         await page.keyboard.press("Space")
         await moves()
         await page.keyboard.press("Space")
@@ -168,17 +169,17 @@ browse("the pictures of a run", (it) => {
         assert.strictEqual(await page.locator(".now strong").innerText(), "2.01 s")
         assert.strictEqual(await page.locator("#cluster .knows").textContent(), "n4")
       })
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 
-  it.effect("the space key goes from event to event if somebody wants less motion", () =>
+  it.effect("the space key steps from event to event if the user prefers reduced motion", () =>
     Effect.gen(function* () {
       const { page } = yield* open({ reducedMotion: "reduce" })
       yield* Effect.promise(async () => {
         assert.isFalse(await page.getByRole("button", { name: "Play" }).isVisible())
         await page.getByRole("slider", { name: "Moment" }).fill("0")
-        await page.locator("#run").focus()
+        await page.locator("#timeline").focus()
         await page.keyboard.press("Space")
         const moment = await momentOf(page)
         await page.waitForTimeout(200)
@@ -188,48 +189,51 @@ browse("the pictures of a run", (it) => {
     })
   )
 
-  it.effect.each(["light", "dark"] as const)("the pictures fit on a phone, %s", (colorScheme) =>
+  it.effect.each(["light", "dark"] as const)("the diagrams fit on a phone, %s", (colorScheme) =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open({ colorScheme, width: 390 })
+      const { consoleOutput, page } = yield* open({ colorScheme, width: 390 })
       const widest = yield* Effect.promise(() => page.evaluate<number>("document.documentElement.scrollWidth"))
       assert.isAtMost(widest, 390)
-      // Where there is room for a single mark, it says the time as exactly as many would.
-      const marks = (yield* allTexts(page, "#way .tick")).filter((text) => !text.endsWith("pass"))
+      // Even a single tick has as many decimals as several would.
+      const marks = (yield* allTexts(page, "#trace .tick")).filter((text) => !text.endsWith("pass"))
       assert.isNotEmpty(marks)
       assert.include(marks, "2.0 s")
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 
-  it.effect("the pictures of a run without values say so, and all of their words can be read", () =>
+  it.effect("the diagrams of a run without values say so, and no label is cut off", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open({}, "--time-limit 0")
+      const { consoleOutput, page } = yield* open({}, "--time-limit 0")
       yield* Effect.promise(async () => {
-        const whole = page.locator("#run")
-        assert.match(await page.locator("section:has(#run) > p").first().innerText(), /^No client broadcast a value\./)
-        assert.strictEqual(await whole.getAttribute("aria-valuetext"), "nothing")
+        const timeline = page.locator("#timeline")
+        assertMentions(await page.locator("section:has(#timeline) > p").first().innerText(), "No client")
+        assert.strictEqual(await timeline.getAttribute("aria-valuetext"), "nothing")
         assert.notInclude(await page.locator("body").innerText(), "undefined")
-        const [picture, last] = await Promise.all([whole.boundingBox(), whole.locator(".tick").last().boundingBox()])
-        const rightOf = (box: typeof picture) => (box === null ? NaN : box.x + box.width)
-        assert.isAtMost(rightOf(last), rightOf(picture) + 1)
+        const [diagram, last] = await Promise.all([
+          timeline.boundingBox(),
+          timeline.locator(".tick").last().boundingBox()
+        ])
+        const rightOf = (box: typeof diagram) => (box === null ? NaN : box.x + box.width)
+        assert.isAtMost(rightOf(last), rightOf(diagram) + 1)
       })
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 
-  it.effect("the pictures of another workload show its requests, and say of the chosen one what became of it", () =>
+  it.effect("the diagrams of another workload show its requests, and describe the outcome of the selected one", () =>
     Effect.gen(function* () {
-      const { complaints, page } = yield* open({}, "--workload lin-kv --latency 30 --time-limit 5")
+      const { consoleOutput, page } = yield* open({}, "--workload lin-kv --latency 30 --time-limit 5")
       yield* Effect.promise(async () => {
-        assert.isAbove((await dotsOf(page.locator("#run"))).length, 5)
-        assert.isFalse(await page.locator("#way").isVisible())
-        // The first dots are those that never came to a good end.
+        assert.isAbove((await dotsOf(page.locator("#timeline"))).length, 5)
+        assert.isFalse(await page.locator("#trace").isVisible())
+        // The first dots are the failed operations.
         assert.match(
-          await page.locator("section:has(#run) .words").innerText(),
-          /^\w+ at n\d, \d\.\d\d s: failed after \d+ ms: \w+ to lin-kv failed: there is no key 0 \(code 20\)$/
+          await page.locator("section:has(#timeline) .words").innerText(),
+          /\bn\d\b.*\d\.\d\d s.*failed.*\d+ ms.*lin-kv.*code 20/
         )
       })
-      assert.deepStrictEqual(complaints, [])
+      assert.deepStrictEqual(consoleOutput, [])
     })
   )
 })

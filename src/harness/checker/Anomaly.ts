@@ -1,5 +1,5 @@
 /**
- * What breaks a rule, with the requests that prove it.
+ * Anomalies: violations that a checker finds in a history, with the operations that prove them.
  */
 import * as Arr from "effect/Array"
 import type { Operation } from "../history/History.ts"
@@ -7,37 +7,37 @@ import { print } from "../../protocol/JsonText.ts"
 import * as Words from "../../text/Words.ts"
 
 /**
- * Something that a history shows and that a rule forbids.
+ * A violation of a workload's rules that a history shows.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Anomaly {
-  /** What Jepsen calls it. */
+  /** Jepsen's name for it, such as `G1a` or `lost-write`. */
   readonly name: string
-  /** What is wrong, in one sentence, which calls the requests #1, #2 and so on. */
+  /** One sentence that explains it and refers to the operations as #1, #2 and so on. */
   readonly text: string
-  /** The requests that prove it. */
+  /** The operations that prove it. */
   readonly requests: ReadonlyArray<Operation>
 }
 
-/** How many requests of an anomaly are told. */
-const mostRequests = 12
+/** How many operations of an anomaly are printed. */
+const maxOperations = 12
 
-/** How long a request may be when it is told, in characters. */
-const longest = 200
+/** The maximum length of a printed operation, in characters. */
+const maxChars = 200
 
-/** The end of a long text counts: there stands what was added last. */
+/** Cuts the middle out of a long text and keeps more of its end, which holds the most recent additions. */
 const shorten = (text: string): string =>
-  text.length > longest ? `${text.slice(0, longest / 4)} … ${text.slice(-(longest * 3) / 4)}` : text
+  text.length > maxChars ? `${text.slice(0, maxChars / 4)} … ${text.slice(-(maxChars * 3) / 4)}` : text
 
-/** A list without what {@link shorten} would leave out anyway. Reads may show many thousands of values. */
+/** Drops early the elements that {@link shorten} would cut anyway. A read may return many thousands of values. */
 const shortenList = (value: unknown): unknown =>
-  Array.isArray(value) && value.length > longest
-    ? [...value.slice(0, longest / 4), ...value.slice(-(longest * 3) / 4)]
+  Array.isArray(value) && value.length > maxChars
+    ? [...value.slice(0, maxChars / 4), ...value.slice(-(maxChars * 3) / 4)]
     : value
 
-const fields = (body: object): string =>
+const formatFields = (body: object): string =>
   shorten(
     print(
       Object.fromEntries(
@@ -46,40 +46,41 @@ const fields = (body: object): string =>
     )
   )
 
-const time = (ms: number): string => Words.number(ms, Number.isInteger(ms) ? 0 : 1)
+const formatMs = (ms: number): string => Words.number(ms, Number.isInteger(ms) ? 0 : 1)
 
-/** What a request asked for, together with what was answered. */
-export const content = ({ reply, request }: Operation): string => fields({ ...request, ...reply })
+/** The fields of an operation's request and reply, as shortened JSON. */
+export const formatContent = ({ reply, request }: Operation): string => formatFields({ ...request, ...reply })
 
-/** A request in one line, with what was answered, or why it did not succeed. */
-const tell = (operation: Operation): string => {
+/** Formats an operation as one line, with its reply or the reason why it did not succeed. */
+const formatOperation = (operation: Operation): string => {
   const { client, completed, ending, f, invoked, node, reason } = operation
-  const failure = ending === "ok" ? "" : ` ${ending === "fail" ? "was refused" : "is in doubt"}: ${reason}`
-  const what = content(operation) + failure
-  // Histories of other programs may leave out the node.
-  return `${node === "" ? client : node}, ${time(invoked)}–${time(completed)} ms: ${f} ${what}`
+  const failure = ending === "ok" ? "" : ` ${ending === "fail" ? "failed" : "is in doubt"}: ${reason}`
+  const what = formatContent(operation) + failure
+  // Histories recorded by other tools may omit the node.
+  return `${node === "" ? client : node}, ${formatMs(invoked)}–${formatMs(completed)} ms: ${f} ${what}`
 }
 
-/** The requests of an anomaly, a line each, with the numbers by which its text calls them. */
-export const requests = ({ requests: all }: Anomaly): ReadonlyArray<string> => [
-  ...all.slice(0, mostRequests).map((request, place) => `#${place + 1} ${tell(request)}`),
-  ...(all.length > mostRequests ? [`and ${Words.number(all.length - mostRequests)} more`] : [])
+/** Formats an anomaly's operations, one line each, numbered as in its text. */
+export const formatOperations = ({ requests: all }: Anomaly): ReadonlyArray<string> => [
+  ...all.slice(0, maxOperations).map((request, index) => `#${index + 1} ${formatOperation(request)}`),
+  ...(all.length > maxOperations ? [`and ${Words.number(all.length - maxOperations)} more`] : [])
 ]
 
-/** An anomaly in one sentence. */
-const sentence = (anomaly: Anomaly): string => `${anomaly.name}: ${anomaly.text}; ${requests(anomaly).join("; ")}`
+/** Formats an anomaly and its operations as one line. */
+const formatAnomaly = (anomaly: Anomaly): string =>
+  `${anomaly.name}: ${anomaly.text}; ${formatOperations(anomaly).join("; ")}`
 
-/** How many anomalies of one name are told. */
-const most = 3
+/** How many anomalies of each name a verdict includes. */
+const maxPerName = 3
 
-/** The first anomalies of each name, and what a verdict says of them all. */
-export const report = (all: ReadonlyArray<Anomaly>) => {
+/** Keeps the first anomalies of each name, and formats them as a verdict's problems with a count of the rest. */
+export const summarize = (all: ReadonlyArray<Anomaly>) => {
   const groups = Object.values(Arr.groupBy(all, ({ name }) => name))
   return {
-    anomalies: groups.flatMap((same) => same.slice(0, most)),
+    anomalies: groups.flatMap((same) => same.slice(0, maxPerName)),
     problems: groups.flatMap((same) => [
-      ...same.slice(0, most).map(sentence),
-      ...(same.length > most ? [`${same[0].name}: ${Words.number(same.length - most)} more`] : [])
+      ...same.slice(0, maxPerName).map(formatAnomaly),
+      ...(same.length > maxPerName ? [`${same[0].name}: ${Words.number(same.length - maxPerName)} more`] : [])
     ])
   }
 }

@@ -1,14 +1,14 @@
 /**
- * Why requests did not succeed, in sentences. A program that answers nothing, or answers everything in a way that the workload
- * does not understand, breaks no rule of the workload. So a run must say what became of its requests.
+ * Explains why operations did not succeed. A program that never replies, or only sends replies that the workload cannot
+ * decode, violates no rule of the checker. So the verdict has to report these failures separately.
  */
 import * as Arr from "effect/Array"
 import { type History, left, type Operation } from "../history/History.ts"
 import * as Unanswered from "../history/Unanswered.ts"
 import * as Words from "../../text/Words.ts"
 
-/** For each type of request that never succeeded, what became of the first one. */
-export const neverSucceeded = (
+/** For each request type that never succeeded, explains the outcome of its first operation. */
+export const explainNeverSucceeded = (
   history: Pick<History, "operations" | "transmissions" | "unended">
 ): ReadonlyArray<string> =>
   Object.values(Arr.groupBy(history.operations, ({ f }) => f)).flatMap((same) => {
@@ -21,8 +21,11 @@ export const neverSucceeded = (
     ]
   })
 
-/** For nodes whose last read did not succeed, why not. */
-export const unread = (nodes: ReadonlyArray<string>, operations: ReadonlyArray<Operation>): ReadonlyArray<string> => {
+/** Explains why the final reads of these nodes did not succeed, one line per reason. */
+export const explainFailedFinalReads = (
+  nodes: ReadonlyArray<string>,
+  operations: ReadonlyArray<Operation>
+): ReadonlyArray<string> => {
   const reasons = new Map(operations.flatMap(({ final, node, reason }) => (final ? [[node, reason] as const] : [])))
   const same = Arr.groupBy(nodes, (node) => reasons.get(node) ?? "it was never made")
   return Words.truncateLines(

@@ -1,12 +1,12 @@
 /**
- * Quantiles as Maelstrom takes them, so that latencies can be compared with those that it prints.
+ * Quantiles computed as Maelstrom computes them, so that latencies are comparable with its output.
  *
  * @module
  * @since 0.1.0
  */
 
 /**
- * Quantiles of some numbers: the smallest, the median, and so on to the largest.
+ * Quantiles of a sample: minimum, median, p95, p99 and maximum.
  *
  * @category models
  * @since 0.1.0

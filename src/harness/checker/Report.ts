@@ -1,14 +1,14 @@
 /**
- * A run and everything that its history tells.
+ * The report of a run: its parameters, its history and its verdict.
  *
- * Where the history comes from does not matter: a simulated cluster or any other.
+ * The history may come from the simulator or from any other source.
  *
  * @module
  * @since 0.1.0
  */
 import * as Predicate from "effect/Predicate"
 import type { Broadcast, BroadcastOk, Read, ReadOk } from "../../protocol/Broadcast.ts"
-import * as Courses from "./propagation/Propagation.ts"
+import * as Propagation from "./propagation/Propagation.ts"
 import * as Forgotten from "./set/Forgotten.ts"
 import type { History, Operation } from "../history/History.ts"
 import type * as SetFull from "./set/SetFull.ts"
@@ -16,27 +16,27 @@ import * as Spread from "./propagation/Spread.ts"
 import * as Verdict from "./Verdict.ts"
 
 /**
- * The circumstances of a run that a report shows. The scenario of a simulation has these fields, and others.
+ * Run parameters: the subset of a scenario's fields that a report shows.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Circumstances {
   readonly node_count: number
-  /** The mean latency between nodes, in ms, and how latencies are distributed around it. */
+  /** The mean latency between nodes in ms, and its distribution. */
   readonly latency: number
   readonly latency_dist: string
-  /** How many requests clients made a second, in all. */
+  /** Requests per second, over all clients. */
   readonly rate: number
-  /** How long clients worked, in ms. */
+  /** How long clients sent requests, in ms. */
   readonly time_limit: number
   readonly seed: number
-  /** Which share of the requests must succeed, 0 to 1. */
+  /** The fraction of requests that must succeed, 0 to 1. */
   readonly availability: number
 }
 
 /**
- * A run and its verdict, whatever the workload was.
+ * The report of a run of any workload.
  *
  * @category models
  * @since 0.1.0
@@ -54,7 +54,7 @@ export interface Report<
 }
 
 /**
- * A request of the broadcast workload and its outcome.
+ * An operation of the broadcast workload.
  *
  * @category models
  * @since 0.1.0
@@ -64,7 +64,7 @@ export type BroadcastOperation =
   | Operation<typeof Read.Type, typeof ReadOk.Type>
 
 /**
- * A run of the broadcast workload, whose values can be followed through the cluster.
+ * The report of a broadcast run, which adds how each value propagated through the cluster.
  *
  * @category models
  * @since 0.1.0
@@ -74,11 +74,13 @@ export interface BroadcastReport<Scenario extends Circumstances = Circumstances>
   SetFull.SetJudgement,
   BroadcastOperation
 > {
-  readonly courses: Courses.Courses
+  /** The propagation of each value. */
+  readonly courses: Propagation.Courses
+  /** The propagation metrics over all values. */
   readonly spread: Spread.Spread
   /** The recovery from every partition, in the order in which the partitions ended. */
   readonly healing: ReadonlyArray<Spread.Healing>
-  /** The values that no node has at the end because every node that had them forgot them. */
+  /** The values lost to amnesia: every node that had them lost its state. */
   readonly forgotten: ReadonlyArray<Forgotten.Forgotten>
 }
 
@@ -93,7 +95,7 @@ export const isBroadcast = <Scenario extends Circumstances>(
 ): report is BroadcastReport<Scenario> => Predicate.hasProperty(report, "courses")
 
 /**
- * Judges the history of a run by the rules of its workload.
+ * Checks the history of a run with its workload's checker, and returns the report.
  *
  * @category validation
  * @since 0.1.0
@@ -109,15 +111,15 @@ export const assess = <Scenario extends Circumstances, Op extends Operation, Jud
   verdict: Verdict.judge(checker, history, scenario.availability)
 })
 
-/** Computes something when it is first asked for, and remembers it. */
-const once = <A extends object>(compute: () => A): (() => A) => {
+/** Memoizes a computation, which runs on the first call. */
+const lazy = <A extends object>(compute: () => A): (() => A) => {
   let result: A | undefined
   return () => (result ??= compute())
 }
 
 /**
- * Judges the history of a run of the broadcast workload, and follows its values through the cluster. The values are followed
- * when the report is first asked for it, because that takes as long as the verdict, and many look at the verdict alone.
+ * Checks the history of a broadcast run, and traces the propagation of its values. Tracing is lazy, because it takes as
+ * long as the check and many callers read only the verdict.
  *
  * @category validation
  * @since 0.1.0
@@ -128,10 +130,10 @@ export const assessBroadcast = <Scenario extends Circumstances>(
   history: History<BroadcastOperation>
 ): BroadcastReport<Scenario> => {
   const report = assess(scenario, checker, history)
-  const courses = once(() => Courses.courses(history))
-  const spread = once(() => Spread.measure(courses(), history))
-  const healing = once(() => Spread.healings(courses(), history))
-  const forgotten = once(() => Forgotten.find(history, report.verdict.set.incomplete))
+  const courses = lazy(() => Propagation.courses(history))
+  const spread = lazy(() => Spread.measure(courses(), history))
+  const healing = lazy(() => Spread.healings(courses(), history))
+  const forgotten = lazy(() => Forgotten.find(history, report.verdict.set.incomplete))
   return {
     ...report,
     get courses() {

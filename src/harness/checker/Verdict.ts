@@ -1,12 +1,12 @@
 /**
- * The verdict on a run: what the checker of its workload says, and what holds whatever the workload is.
+ * The verdict on a run: the result of its workload's checker, plus the checks and statistics common to all workloads.
  *
  * @module
  * @since 0.1.0
  */
 import * as Arr from "effect/Array"
 import type { Anomaly } from "./Anomaly.ts"
-import { neverSucceeded } from "./Failures.ts"
+import { explainNeverSucceeded } from "./Failures.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import {
   betweenServers,
@@ -17,30 +17,33 @@ import {
   type Transmission
 } from "../history/History.ts"
 import { timedOut } from "../history/Unanswered.ts"
-import { place } from "./Defects.ts"
+import { formatLocation } from "./Defects.ts"
 import { number, percent } from "../../text/Words.ts"
 
 /**
- * What the checker of a workload says of a run.
+ * The result of a workload's checker.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Judgement {
-  /** Whether the workload's rules were kept; unknown if nothing happened by which that could be told. */
+  /** Whether the history satisfies the workload's rules; unknown if it holds too little to decide. */
   readonly valid: boolean | "unknown"
-  /** Whether the last request to every node succeeded and its answer lacks nothing; true where there are no last requests. */
+  /**
+   * Whether the final request to every node succeeded and its reply lacks nothing; true if the workload has no final
+   * requests.
+   */
   readonly complete: boolean
   /** What was wrong, one sentence each: which value, which node, what to look at. */
   readonly problems: ReadonlyArray<string>
-  /** What was counted and measured, by name. */
+  /** The checker's counts and measurements, by name. */
   readonly figures: Readonly<Record<string, number>>
-  /** What breaks the rules, with the requests that prove it. Left out if the checker does not tell requests. */
+  /** The anomalies found, with the operations that prove them. Absent if the checker does not report anomalies. */
   readonly anomalies?: ReadonlyArray<Anomaly>
 }
 
 /**
- * A workload's rules.
+ * A checker: decides whether a history satisfies a workload's rules.
  *
  * @category models
  * @since 0.1.0
@@ -51,54 +54,54 @@ export interface Checker<Op extends Operation, Judged extends Judgement> {
 }
 
 /**
- * Messages of one kind of traffic.
+ * Message statistics for one class of traffic.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Traffic {
   readonly msg_count: number
-  /** The bytes of their lines, line feeds included. */
+  /** The size of their lines, including line feeds. */
   readonly bytes: number
-  /** Messages per request of a client. All requests count, the last ones as well. */
+  /** Messages per client request, including the final requests. */
   readonly msgs_per_op: number
 }
 
 /**
- * A defect that may have been noticed many times, over different messages and at different nodes.
+ * A deduplicated defect. It may have occurred many times, for different messages and on different nodes.
  *
  * @category models
  * @since 0.1.0
  */
 export interface DistinctDefect extends Defect {
-  /** How often it was noticed. */
+  /** How often it occurred. */
   readonly count: number
 }
 
 /**
- * What a verdict says whatever the workload is.
+ * The part of a verdict that is common to all workloads.
  *
  * @category models
  * @since 0.1.0
  */
 export interface General {
   /**
-   * Whether the workload's rules were kept, no defect was noticed, every node could go on, and enough requests succeeded: at least
-   * one of each type, as Maelstrom demands, and the share that the scenario demands.
+   * Whether the checker passed, no defect occurred, no node failed, and enough requests succeeded: at least one of each
+   * type, as Maelstrom requires, and the scenario's `availability`.
    */
   readonly valid: boolean | "unknown"
   /**
-   * Which requests never succeeded and why, what was wrong by the workload's rules, whether too few requests succeeded, and
-   * whether there were defects.
+   * Every problem, one sentence each: request types that never succeeded and why, the checker's problems, too low an
+   * availability, and defects.
    */
   readonly problems: ReadonlyArray<string>
-  /** How many defects were noticed. */
+  /** How many defects occurred. */
   readonly defect_count: number
-  /** Each defect once, as it was noticed first. */
+  /** The first occurrence of each distinct defect, with a count. */
   readonly defects: ReadonlyArray<DistinctDefect>
-  /** What ended the run before its time, which is then neither valid nor complete. Left out: nothing did. */
+  /** The node failures that aborted the run, which is then neither valid nor complete. Absent if there were none. */
   readonly failures?: ReadonlyArray<Failure>
-  /** The last lines in the logs of nodes that could not go on, were not read any more, or let a client wait in vain. */
+  /** The log tails of nodes that failed, whose output was no longer read, or that let a request time out. */
   readonly logs?: Readonly<Record<NodeId, ReadonlyArray<string>>>
   /** The number of requests that clients made. */
   readonly ops: number
@@ -106,9 +109,9 @@ export interface General {
   readonly availability: number
   /** `servers` counts the messages among nodes and services, `clients` those from and to clients. */
   readonly net: { readonly all: Traffic; readonly clients: Traffic; readonly servers: Traffic }
-  /** Messages among nodes and services from 3 s after the last request that was no query until the last requests. */
+  /** Messages among nodes and services in the quiet period: from 3 s after the last update until the final requests. */
   readonly quiet: { readonly server_messages: number }
-  /** The number of messages of each type that were sent, by whomever. */
+  /** The number of messages sent of each type, by any sender. */
   readonly by_type: Readonly<Record<string, number>>
 }
 
@@ -120,8 +123,8 @@ export interface General {
  */
 export type Verdict<Judged extends Judgement = Judgement> = Judged & General
 
-/** How soon after the last change a cluster should be silent, in ms. */
-const silenceAfter = 3000
+/** How soon after the last update a cluster should stop sending messages. */
+const quietAfterMs = 3000
 
 const traffic = (transmissions: ReadonlyArray<Transmission>, ops: number): Traffic => {
   let bytes = 0
@@ -130,17 +133,19 @@ const traffic = (transmissions: ReadonlyArray<Transmission>, ops: number): Traff
 }
 
 /**
- * Equal for two defects that happened in the same place, and whose texts differ only in numbers and in what is in brackets.
+ * The deduplication key of a defect: its location, its top stack frame, and its text without numbers and bracketed
+ * data.
  */
-const likeness = ({ stack, text, where }: Defect): string =>
+const dedupKey = ({ stack, text, where }: Defect): string =>
   JSON.stringify([where, stack[0], text.replaceAll(/\[.*\]|\{.*\}|\d+/g, "…")])
 
-/** Each defect once, as it was noticed first. */
-const distinct = (defects: ReadonlyArray<Defect>): ReadonlyArray<DistinctDefect> =>
-  Object.values(Arr.groupBy(defects, likeness)).map((same) => ({ ...same[0], count: same.length }))
+/** The first occurrence of each distinct defect, with a count. */
+const deduplicate = (defects: ReadonlyArray<Defect>): ReadonlyArray<DistinctDefect> =>
+  Object.values(Arr.groupBy(defects, dedupKey)).map((same) => ({ ...same[0], count: same.length }))
 
 /**
- * What is wrong if fewer requests succeeded than must.
+ * Reports too low an availability: one problem if the fraction of successful requests is below `demanded`, otherwise
+ * none.
  *
  * @category validation
  * @since 0.1.0
@@ -157,38 +162,44 @@ export const unavailability = (
       ]
 
 /** The share of requests that succeeded. */
-const succeeded = (operations: ReadonlyArray<Operation>): number =>
+const successRate = (operations: ReadonlyArray<Operation>): number =>
   operations.length === 0 ? 1 : operations.filter(({ ending }) => ending === "ok").length / operations.length
 
-/** Says how many defects there were, and which was the first. */
-const defectiveness = ([first, ...others]: ReadonlyArray<Defect>): ReadonlyArray<string> => {
+/** Formats the number of defects and the first of them. */
+const formatDefects = ([first, ...others]: ReadonlyArray<Defect>): ReadonlyArray<string> => {
   if (first === undefined) return []
   const { at, node, text } = first
   const many = others.length === 0 ? "a defect" : `${number(others.length + 1)} defects; the first is`
-  return [`the program has ${many} at ${node} after ${number(at)} ms, ${place(first)}: ${text.split("\n")[0]}`]
+  return [`the program has ${many} at ${node} after ${number(at)} ms, ${formatLocation(first)}: ${text.split("\n")[0]}`]
 }
 
-/** Says which nodes are read no more, because they wrote to somebody who was not there, or as somebody else. */
-const silenced = ({ operations, silences = [] }: Pick<History, "operations" | "silences">): ReadonlyArray<string> =>
+/**
+ * Formats the nodes whose output was no longer read, because they wrote to an unknown destination or with an unknown
+ * source.
+ */
+const formatSilences = ({
+  operations,
+  silences = []
+}: Pick<History, "operations" | "silences">): ReadonlyArray<string> =>
   silences.map(({ at, dest, line, node, src, type }) => {
     const unanswered = operations.findLast(({ client, ending }) => client === dest && ending !== "ok")
     const whom =
       src !== undefined
-        ? `as ${src}, whom nobody has`
+        ? `as ${src}, which does not exist`
         : unanswered === undefined
-          ? `to ${dest}, whom nobody has`
+          ? `to ${dest}, which does not exist`
           : `to ${dest}, who had left at ${number(unanswered.completed)} ms without an answer`
     const where = line === undefined ? "" : `, in line ${number(line)} of its output`
     return `${node} wrote ${type} ${whom}, at ${number(at)} ms${where}; nothing that it wrote later was read`
   })
 
-/** Says which nodes could not go on. */
-const failed = (failures: ReadonlyArray<Failure>): ReadonlyArray<string> =>
+/** Formats the node failures that aborted the run. */
+const formatFailures = (failures: ReadonlyArray<Failure>): ReadonlyArray<string> =>
   failures.map(({ at, node, text }) => `${node} ${text} (at ${number(at)} ms)`)
 
 /**
- * What is wrong whatever the workload is, but for defects: nodes that could not go on or were not read any more, and requests that
- * did not succeed.
+ * The workload-independent problems, except defects: nodes that failed or whose output was no longer read, and requests
+ * that did not succeed.
  *
  * @category validation
  * @since 0.2.0
@@ -196,29 +207,29 @@ const failed = (failures: ReadonlyArray<Failure>): ReadonlyArray<string> =>
 export const troubles = (history: History, demanded: number): ReadonlyArray<string> => {
   const { failures = [], operations } = history
   return [
-    ...failed(failures),
-    ...neverSucceeded(history),
-    ...unavailability({ ops: operations.length, availability: succeeded(operations) }, demanded),
-    ...silenced(history)
+    ...formatFailures(failures),
+    ...explainNeverSucceeded(history),
+    ...unavailability({ ops: operations.length, availability: successRate(operations) }, demanded),
+    ...formatSilences(history)
   ]
 }
 
-/** What nodes in trouble wrote last to their logs. */
+/** The log tails of the nodes that failed or did not reply. */
 const logsOf = ({ failures = [], logs, nodes, operations, silences = [] }: History) => {
   if (logs === undefined) return {}
   const answered = new Set(operations.flatMap(({ ending, node }) => (ending === "ok" ? [node] : [])))
   const asked = new Set(operations.map(({ node }) => node))
   const broken = [...failures, ...silences]
-  // Nodes that wait for a broken one are late too, and their logs would hide its own.
+  // Nodes that wait for a broken node time out too, and their logs would hide its log.
   const causes = broken.length > 0 ? broken : operations.filter(({ reason }) => reason === timedOut)
   const inTrouble = new Set(causes.map(({ node }) => node))
-  const told = nodes.filter((node) => inTrouble.has(node) || (asked.has(node) && !answered.has(node)))
-  return { logs: Object.fromEntries(told.map((node) => [node, logs[node] ?? []])) }
+  const suspects = nodes.filter((node) => inTrouble.has(node) || (asked.has(node) && !answered.has(node)))
+  return { logs: Object.fromEntries(suspects.map((node) => [node, logs[node] ?? []])) }
 }
 
 /**
- * The verdict on a run by the rules of its workload. `demanded` is the share of requests that must succeed, or the run is
- * not valid.
+ * Runs a checker on a history and returns the verdict. The run is valid only if at least the fraction `demanded` of its
+ * requests succeeded.
  *
  * @category validation
  * @since 0.1.0
@@ -234,8 +245,8 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   const servers = transmissions.filter(isBetweenServers)
   const clients = transmissions.filter((transmission) => !isBetweenServers(transmission))
   const ops = operations.length
-  const availability = succeeded(operations)
-  const unsuccessful = [...neverSucceeded(history), ...unavailability({ ops, availability }, demanded)]
+  const availability = successRate(operations)
+  const unsuccessful = [...explainNeverSucceeded(history), ...unavailability({ ops, availability }, demanded)]
   const lastChange = operations.reduce((last, { invoked, isQuery }) => (isQuery ? last : Math.max(last, invoked)), 0)
   const byType = new Map<string, number>()
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
@@ -244,21 +255,21 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
     valid: defects.length + failures.length + unsuccessful.length > 0 ? false : judgement.valid,
     complete: judgement.complete && failures.length === 0,
     problems: [
-      ...failed(failures),
+      ...formatFailures(failures),
       ...unsuccessful,
       ...judgement.problems,
-      ...silenced(history),
-      ...defectiveness(defects)
+      ...formatSilences(history),
+      ...formatDefects(defects)
     ],
     ...(failures.length === 0 ? {} : { failures }),
     ...logsOf(history),
     defect_count: defects.length,
-    defects: distinct(defects),
+    defects: deduplicate(defects),
     ops,
     availability,
     net: { all: traffic(transmissions, ops), clients: traffic(clients, ops), servers: traffic(servers, ops) },
     quiet: {
-      server_messages: servers.filter(({ sent }) => sent >= lastChange + silenceAfter && sent < lastRequestsAt).length
+      server_messages: servers.filter(({ sent }) => sent >= lastChange + quietAfterMs && sent < lastRequestsAt).length
     },
     by_type: Object.fromEntries(byType)
   }

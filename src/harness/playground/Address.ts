@@ -1,32 +1,35 @@
 /**
- * The part of the playground's address after `#`: the flags and the script of a run. It is the same for every copy of the page.
+ * Encodes the flags and the script of a run in the playground's URL fragment, the part after `#`. A fragment works with
+ * any copy of the page.
  *
- * Browsers and the command line read and write it, so this module needs nothing else.
+ * Both the browser and the command line use this module, so it has no imports.
  */
 
-/** What determines a run, all of it as text. */
+/** The inputs that determine a run, as text. */
 export interface Play {
-  /** Flags of the command `simulate` by their names, without the dashes before them. */
+  /** Flags of the `simulate` command by name, without the leading dashes. */
   readonly flags: Readonly<Record<string, string>>
-  /** What is done by hand, a line for each deed. */
+  /** The manual actions, one per line. */
   readonly script: ReadonlyArray<string>
 }
 
-/** The name under which the address has the lines of the script. No flag has it. */
-const line = "do"
+/** The parameter that holds the lines of the script. No flag has this name. */
+const scriptParameter = "do"
 
-/** Writes a run as a part of an address. */
+/** Encodes a run as a URL fragment. */
 export const write = ({ flags, script }: Play): string =>
   new URLSearchParams([
     ...Object.entries(flags),
-    ...script.filter((deed) => deed.trim() !== "").map((deed): [name: string, value: string] => [line, deed])
+    ...script
+      .filter((action) => action.trim() !== "")
+      .map((action): [name: string, value: string] => [scriptParameter, action])
   ]).toString()
 
-/** Reads a run from a part of an address. */
+/** Decodes a run from a URL fragment. */
 export const read = (text: string): Play => {
   const all = [...new URLSearchParams(text)]
   return {
-    flags: Object.fromEntries(all.filter(([name]) => name !== line)),
-    script: all.flatMap(([name, deed]) => (name === line ? [deed] : []))
+    flags: Object.fromEntries(all.filter(([name]) => name !== scriptParameter)),
+    script: all.flatMap(([name, action]) => (name === scriptParameter ? [action] : []))
   }
 }

@@ -1,10 +1,10 @@
 /**
- * Simulates a run for the playground, and makes of it what a page shows.
+ * Simulates a run for the playground, and converts it to the data that the page shows.
  */
 import * as Effect from "effect/Effect"
 import { parts } from "../../gossip/Parts.ts"
 import * as Report from "../checker/Report.ts"
-import { gist } from "../report/recording/Headline.ts"
+import { headline } from "../report/recording/Headline.ts"
 import { record } from "../report/recording/Recorder.ts"
 import { type Columns, pack } from "../report/recording/Recording.ts"
 import * as Run from "../drivers/simulation/Run.ts"
@@ -15,37 +15,39 @@ import type { Play } from "./Address.ts"
 import * as Flags from "./Flags.ts"
 import { applyScript } from "./Script.ts"
 
-/** A run, or what has happened in it so far. */
-export interface Shown {
+/** The result of a simulation, as the page needs it. */
+export interface RunData {
   readonly columns: Columns
-  /** When clients began, in µs since the start. The times of a script count from then. */
-  readonly begin: number
+  /** When clients started, in µs since the start of the run. The times in a script are relative to it. */
+  readonly clientStartUs: number
   /** The texts of the messages. */
   readonly texts: ReadonlyArray<string>
-  readonly gist: string
+  readonly headline: string
 }
 
-const show = (scenario: Scenario.Scenario, history: Report.BroadcastReport["history"]): Shown => {
+const toRunData = (scenario: Scenario.Scenario, history: Report.BroadcastReport["history"]): RunData => {
   const report = Report.assessBroadcast(scenario, broadcast, history)
   const recording = record(report)
-  const begin = Math.round(1000 * (history.lastRequestsAt - scenario.quiet - scenario.time_limit))
+  const clientStartUs = Math.round(1000 * (history.lastRequestsAt - scenario.quiet - scenario.time_limit))
   return {
-    // Something may yet be done until clients stop.
-    columns: pack({ ...recording, end: Math.max(recording.end, begin + 1000 * scenario.time_limit) }),
-    begin,
+    // Extend the recording until clients stop, because the user can add actions until then.
+    columns: pack({ ...recording, end: Math.max(recording.end, clientStartUs + 1000 * scenario.time_limit) }),
+    clientStartUs,
     texts: recording.messages.map(({ id }) => history.transmissions[id]?.text ?? ""),
-    gist: gist(report, recording)
+    headline: headline(report, recording)
   }
 }
 
-/** Simulates a run. Fails if it is impossible. `progress` is called with the share of it that is done. */
+/** Simulates a run, or fails if its flags or script are invalid. `progress` is called with the fraction completed. */
 export const simulate = Effect.fnUntraced(function* (
   { flags, script }: Play,
   progress: (share: number) => Effect.Effect<void>
 ) {
-  const { node, scenario: unattended } = yield* Flags.read(flags)
-  const scenario = yield* applyScript(unattended, script)
-  const length = scenario.time_limit + scenario.quiet
-  const run = yield* Run.start({ scenario, parts: parts(node), workload: broadcast }, ({ at }) => progress(at / length))
-  return show(scenario, yield* play(run, scenario))
+  const { node, scenario: unscripted } = yield* Flags.read(flags)
+  const scenario = yield* applyScript(unscripted, script)
+  const durationMs = scenario.time_limit + scenario.quiet
+  const run = yield* Run.start({ scenario, parts: parts(node), workload: broadcast }, ({ at }) =>
+    progress(at / durationMs)
+  )
+  return toRunData(scenario, yield* play(run, scenario))
 }, Effect.scoped)

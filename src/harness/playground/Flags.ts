@@ -1,6 +1,6 @@
 /**
- * What determines a run, as the flags of the command `simulate`: their names and values, both as texts. The address of the
- * playground has them in this form.
+ * Parses the flags of the `simulate` command from name-value strings, the form in which the playground's URL holds
+ * them.
  */
 import * as Effect from "effect/Effect"
 import * as Record from "effect/Record"
@@ -11,27 +11,27 @@ import * as Issue from "../../protocol/Issue.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 
-/** Flags by their names, without the dashes before them. */
+/** Flags by name, without the leading dashes. */
 export type Flags = Readonly<Record<string, string>>
 
-/** The flag of a setting. */
+/** The flag name of a setting. */
 export const flagOf = (name: string): string => name.replaceAll("_", "-")
 
 /** Scenarios have their times in ms; these flags take seconds. */
 export const msPerUnit: Readonly<Record<string, number>> = { time_limit: 1000, nemesis_interval: 1000 }
 
-const usual: Readonly<Record<string, unknown>> = {
+const defaults: Readonly<Record<string, unknown>> = {
   ...Scenario.defaults,
   ...Settings.defaults,
   publish: false,
   profile: "default",
   peers: "all"
 }
-const names = new Map(Record.keys(usual).map((name) => [flagOf(name), name]))
+const names = new Map(Record.keys(defaults).map((name) => [flagOf(name), name]))
 
-/** The value of a setting, which is of the kind of its default. */
-const valueOf = (name: string, text: string): unknown => {
-  const kind = usual[name]
+/** Parses the value of a setting, by the type of its default. */
+const parseValue = (name: string, text: string): unknown => {
+  const kind = defaults[name]
   if (typeof kind === "number") return text.trim() === "" ? NaN : Number(text) * (msPerUnit[name] ?? 1)
   if (typeof kind === "boolean") return text === "true"
   return Array.isArray(kind) ? text.split(",") : text
@@ -45,21 +45,21 @@ const Given = Schema.Struct({
 })
 const decode = Schema.decodeUnknownEffect(Given)
 
-/** A run that was asked for: its scenario, and its nodes. */
-export interface Asked {
+/** The parsed flags: a scenario and the options of its nodes. */
+export interface Parsed {
   readonly scenario: Scenario.Scenario
   readonly node: Options
 }
 
-/** Reads flags. Those that are not given have their defaults. */
+/** Parses flags. Missing ones take their defaults. */
 export const read = Effect.fnUntraced(function* (flags: Flags) {
   const given: Record<string, unknown> = { ...Scenario.defaults, profile: "default", peers: "all" }
   const settings: Record<string, unknown> = {}
   for (const [flag, text] of Record.toEntries(flags)) {
     const name = names.get(flag)
     if (name === undefined) return yield* new InvalidOptions({ message: `--${flag}: there is no such setting` })
-    if (name in Settings.defaults) settings[name] = valueOf(name, text)
-    else given[name] = valueOf(name, text)
+    if (name in Settings.defaults) settings[name] = parseValue(name, text)
+    else given[name] = parseValue(name, text)
   }
   const {
     peers,
@@ -71,6 +71,6 @@ export const read = Effect.fnUntraced(function* (flags: Flags) {
     ({ issue }) => new InvalidOptions({ message: Issue.format(issue) })
   )
   const node = { peers, profile, settings: changes, ...(scenario.publish === true && { publish: true }) }
-  const asked: Asked = { scenario: { ...scenario, faults: [] }, node }
-  return asked
+  const parsed: Parsed = { scenario: { ...scenario, faults: [] }, node }
+  return parsed
 })

@@ -1,6 +1,6 @@
 /**
- * What is done by hand to a run of the workload broadcast, as text: a line for each deed, such as `2000 cut-off n4`. That one cuts
- * n4 off from all others 2000 ms after clients begin.
+ * Scripts of manual actions for a broadcast run, one action per line. For example, `2000 cut-off n4` partitions n4 from
+ * all other nodes 2000 ms after clients start.
  */
 import * as Effect from "effect/Effect"
 import * as Record from "effect/Record"
@@ -12,7 +12,7 @@ import { list, number } from "../../text/Words.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import { Fault } from "../history/History.ts"
 
-/** What can be inflicted on a node. It lasts until the node is healed. */
+/** The faults that a script can inject. Each lasts until its node is healed. */
 const faults: Readonly<Record<string, (node: NodeId, others: ReadonlyArray<NodeId>) => Fault>> = {
   pause: (node) => Fault.Pause({ nodes: [node] }),
   crash: (node) => Fault.Crash({ nodes: [node] }),
@@ -20,62 +20,65 @@ const faults: Readonly<Record<string, (node: NodeId, others: ReadonlyArray<NodeI
   "cut-off": (node, others) => Fault.Partition({ groups: [[node], others] })
 }
 
-/** The words for all that can be done. */
-const words = ["broadcast", ...Record.keys(faults), "heal"]
+/** The verbs that a script accepts. */
+const verbs = ["broadcast", ...Record.keys(faults), "heal"]
 
-/** What is done to a node. */
-interface Deed {
-  /** In ms since clients began. */
+/** One line of a script. */
+interface Action {
+  /** In ms since clients started. */
   readonly at: number
-  readonly word: string
+  readonly verb: string
   readonly node: NodeId
-  /** What is broadcast; undefined if it is something else that is done. */
+  /** The value to broadcast; undefined for other actions. */
   readonly message: unknown
 }
 
-/** Reads a line. Fails with what is wrong with it. */
-const read = (line: string, { node_count, quiet, time_limit }: Scenario.Scenario): Result.Result<Deed, string> => {
-  const [, time = "", word = "", node = "", rest = ""] = /^(\S+)\s*(\S*)\s*(\S*)\s*(.*)$/.exec(line) ?? []
+/** Parses a line, or fails with the reason. */
+const parseLine = (
+  line: string,
+  { node_count, quiet, time_limit }: Scenario.Scenario
+): Result.Result<Action, string> => {
+  const [, time = "", verb = "", node = "", rest = ""] = /^(\S+)\s*(\S*)\s*(\S*)\s*(.*)$/.exec(line) ?? []
   const at = Number(time)
   const nodes = Scenario.nodeIds(node_count)
-  if (!/^\d+(?:\.\d+)?$/.test(time)) return Result.fail("it begins with a time in ms, as in 2000 cut-off n4")
-  if (!words.includes(word)) return Result.fail(`what can be done is ${list(words, "or")}`)
+  if (!/^\d+(?:\.\d+)?$/.test(time)) return Result.fail("it must begin with a time in ms, as in 2000 cut-off n4")
+  if (!verbs.includes(verb)) return Result.fail(`the action must be ${list(verbs, "or")}`)
   if (!nodes.includes(node)) return Result.fail(`the nodes are n0 to n${node_count - 1}`)
   if (at >= time_limit + quiet) return Result.fail(`the run ends at ${number(time_limit + quiet)} ms`)
-  if (word === "broadcast") {
+  if (verb === "broadcast") {
     const value = readValue(rest, "value", "a value is JSON, as in 2000 broadcast n4 17")
-    return Result.map(value, (message) => ({ at, word, node, message }))
+    return Result.map(value, (message) => ({ at, verb, node, message }))
   }
-  if (rest !== "") return Result.fail(`nothing follows the node, as in ${time} ${word} ${node}`)
-  if (at < time_limit) return Result.succeed({ at, word, node, message: undefined })
+  if (rest !== "") return Result.fail(`nothing may follow the node, as in ${time} ${verb} ${node}`)
+  if (at < time_limit) return Result.succeed({ at, verb, node, message: undefined })
   return Result.fail(`clients stop at ${number(time_limit)} ms, and everything is healed then`)
 }
 
-/** A scenario in which all this is done. What no line heals ends when clients stop. */
+/** Adds a script's faults and broadcasts to a scenario. A fault that no line heals ends when clients stop. */
 export const applyScript = Effect.fnUntraced(function* (scenario: Scenario.Scenario, lines: ReadonlyArray<string>) {
-  const deeds: Array<Deed> = []
-  for (const [place, line] of lines.entries()) {
+  const actions: Array<Action> = []
+  for (const [index, line] of lines.entries()) {
     if (line.trim() === "") continue
     const refuse = (reason: string) =>
-      new InvalidOptions({ message: `line ${place + 1} of the script, ${JSON.stringify(line)}: ${reason}` })
-    deeds.push(yield* Effect.mapError(Effect.fromResult(read(line.trim(), scenario)), refuse))
+      new InvalidOptions({ message: `line ${index + 1} of the script, ${JSON.stringify(line)}: ${reason}` })
+    actions.push(yield* Effect.mapError(Effect.fromResult(parseLine(line.trim(), scenario)), refuse))
   }
-  deeds.sort((a, b) => a.at - b.at)
-  const heals = deeds.filter(({ word }) => word === "heal")
+  actions.sort((a, b) => a.at - b.at)
+  const heals = actions.filter(({ verb }) => verb === "heal")
   const nodes = Scenario.nodeIds(scenario.node_count)
-  const done: Scenario.Scenario = {
+  const scripted: Scenario.Scenario = {
     ...scenario,
-    faults: deeds.flatMap(({ at: from, node, word }) => {
-      const fault = faults[word]?.(
+    faults: actions.flatMap(({ at: from, node, verb }) => {
+      const fault = faults[verb]?.(
         node,
         nodes.filter((other) => other !== node)
       )
       const to = heals.find((heal) => heal.node === node && heal.at > from)?.at ?? scenario.time_limit
       return fault === undefined ? [] : [{ fault, from, to }]
     }),
-    requests: deeds.flatMap(({ at, message, node, word }) =>
-      word === "broadcast" ? [{ at, node, request: { type: word, message } }] : []
+    requests: actions.flatMap(({ at, message, node, verb }) =>
+      verb === "broadcast" ? [{ at, node, request: { type: verb, message } }] : []
     )
   }
-  return done
+  return scripted
 })

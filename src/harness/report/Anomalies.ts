@@ -1,13 +1,13 @@
 /**
- * What breaks the rules of a workload, told to a person: each thing with the requests that prove it, a line each.
+ * Formats anomalies for the terminal, each followed by the operations that prove it.
  */
 import * as Anomaly from "../checker/Anomaly.ts"
 import * as Terminal from "./Terminal.ts"
 
-/** The lines that tell these anomalies, with an empty one before each. */
+/** Formats anomalies as lines, with an empty line before each. */
 export const format = (anomalies: ReadonlyArray<Anomaly.Anomaly>): ReadonlyArray<string> =>
   anomalies.flatMap((anomaly) => [
     "",
     ...Terminal.paragraph(`${anomaly.name}: ${anomaly.text}`),
-    ...Anomaly.requests(anomaly).flatMap((request) => Terminal.paragraph(request, "  "))
+    ...Anomaly.formatOperations(anomaly).flatMap((request) => Terminal.paragraph(request, "  "))
   ])

@@ -1,5 +1,5 @@
 /**
- * The page that the command `simulate --out` writes of a run: one HTML file, which needs no network.
+ * The HTML report of a run, which `simulate --out` writes: one self-contained file.
  *
  * @module
  * @since 0.2.0
@@ -10,7 +10,7 @@ import { page as html } from "./page/Page.ts"
 import { pageData } from "./page/PageData.ts"
 
 /**
- * The page of a run as HTML. It shows the command that repeats the run, if there is one.
+ * Renders the HTML report of a run. It shows `command` as the way to reproduce the run, unless that is empty.
  *
  * @category formatting
  * @since 0.2.0

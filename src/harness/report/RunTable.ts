@@ -1,6 +1,6 @@
 /**
- * Several runs in one table: a row for each, and below them the mean, the minimum and the maximum of each column. Figures
- * are written as in the account of a single run.
+ * The table of several runs: one row per run, then the mean, minimum and maximum of each column. Figures are formatted
+ * as in the text report of a single run.
  */
 import * as TextReport from "./TextReport.ts"
 import { type Figure, type FigurePath, type Outline, type Summary, summarise } from "./Summary.ts"
@@ -10,7 +10,7 @@ import * as Words from "../../text/Words.ts"
 
 interface Column {
   readonly name: string
-  /** Two lines. */
+  /** The two lines of its header. */
   readonly head: readonly [string, string]
   readonly path: string
   readonly text: (value: number) => string
@@ -20,8 +20,8 @@ interface Column {
 
 const ms = (value: number): string => `${Words.number(value)} ms`
 
-/** A figure of a checker; the mean of large ones needs no decimals. */
-const counted = (value: number): string => (Math.abs(value) < 100 ? Figures.format(value) : Words.number(value))
+/** Formats a checker's figure. The mean of large figures needs no decimals. */
+const formatFigure = (value: number): string => (Math.abs(value) < 100 ? Figures.format(value) : Words.number(value))
 
 const messages: Column = {
   name: "messages per request",
@@ -31,7 +31,7 @@ const messages: Column = {
   width: 11
 }
 
-const ofBroadcast: ReadonlyArray<Column> = [
+const broadcastColumns: ReadonlyArray<Column> = [
   messages,
   {
     name: "stable latency, median",
@@ -56,8 +56,8 @@ const ofBroadcast: ReadonlyArray<Column> = [
   }
 ]
 
-/** The columns of any other workload are what its checker counts. */
-const ofFigures = ({ figures }: Outline): ReadonlyArray<Column> => [
+/** For workloads other than broadcast, the columns are the checker's figures. */
+const checkerColumns = ({ figures }: Outline): ReadonlyArray<Column> => [
   messages,
   ...Object.keys(figures).map((name): Column => {
     const words = Figures.label(name).split(" ")
@@ -66,18 +66,19 @@ const ofFigures = ({ figures }: Outline): ReadonlyArray<Column> => [
       name: Figures.label(name),
       head: [words.join(" "), last],
       path: `figures.${name}`,
-      text: counted,
+      text: formatFigure,
       width: 6
     }
   })
 ]
 
-const columnsOf = (outline: Outline): ReadonlyArray<Column> => ("spread" in outline ? ofBroadcast : ofFigures(outline))
+const columnsOf = (outline: Outline): ReadonlyArray<Column> =>
+  "spread" in outline ? broadcastColumns : checkerColumns(outline)
 
 const seedWidth = 4
 const verdictWidth = "NOT VALID, NOT COMPLETE".length
 
-/** A column is as wide as its head, and as most figures. */
+/** Formats one line of the table. A column is at least as wide as its header and its `width`. */
 const formatCells = (
   name: string,
   verdict: string,
@@ -87,8 +88,8 @@ const formatCells = (
   [
     name.padStart(seedWidth),
     ` ${verdict.padEnd(verdictWidth)}`,
-    ...cells.map((cell, place) =>
-      cell.padStart(Math.max(columns[place]?.width ?? 0, ...(columns[place]?.head ?? []).map(({ length }) => length)))
+    ...cells.map((cell, index) =>
+      cell.padStart(Math.max(columns[index]?.width ?? 0, ...(columns[index]?.head ?? []).map(({ length }) => length)))
     )
   ]
     .join(" ")
@@ -102,7 +103,7 @@ const cellsOf = (summary: Summary, columns: ReadonlyArray<Column>, of: keyof Fig
     return figure === undefined ? "—" : text(figure[of])
   })
 
-/** The head of a table whose first row is this run. */
+/** The header of a table whose first row is this run. */
 export const header = (outline: Outline): ReadonlyArray<string> => {
   const columns = columnsOf(outline)
   return [
@@ -121,9 +122,7 @@ export const header = (outline: Outline): ReadonlyArray<string> => {
   ]
 }
 
-/**
- * The columns as data, for the page over several runs: the name of each, how it writes a number, and the number of each run.
- */
+/** The columns as data, for the overview page: each with its name, its formatter, and its number for each run. */
 export const columnData = (outlines: ReadonlyArray<Outline>) => {
   const [first] = outlines
   const summaries = outlines.map((outline) => summarise([outline]))
@@ -134,7 +133,7 @@ export const columnData = (outlines: ReadonlyArray<Outline>) => {
   }))
 }
 
-/** What the columns of these runs mean, as far as their names do not say it all. */
+/** Explains the columns whose names are not self-explanatory. */
 export const legend = ([first]: ReadonlyArray<Outline>): string => {
   if (first === undefined) return ""
   if ("spread" in first) {
@@ -163,7 +162,7 @@ export const row = (outline: Outline): string => {
   )
 }
 
-/** What stands below the rows. `runs` is how many were asked for; if fewer were made, somebody interrupted them. */
+/** The lines below the rows. `runs` is the number requested; if there are fewer outlines, the runs were interrupted. */
 export const footer = (outlines: ReadonlyArray<Outline>, runs: number): ReadonlyArray<string> => {
   const [first] = outlines
   if (first === undefined) return []
@@ -172,7 +171,7 @@ export const footer = (outlines: ReadonlyArray<Outline>, runs: number): Readonly
   const meanings = legend(outlines)
   const count = (isGood: (outline: Outline) => boolean) =>
     `${Words.number(outlines.filter(isGood).length)} of ${Words.number(outlines.length)}`
-  const made =
+  const total =
     outlines.length === runs
       ? `${Words.number(runs)} runs`
       : `interrupted after ${Words.number(outlines.length)} of ${Words.number(runs)} runs`
@@ -183,6 +182,6 @@ export const footer = (outlines: ReadonlyArray<Outline>, runs: number): Readonly
     formatCells("max", "", columns, cellsOf(summary, columns, "max")),
     "",
     ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
-    `${made}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`
+    `${total}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`
   ]
 }

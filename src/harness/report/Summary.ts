@@ -1,5 +1,5 @@
 /**
- * Several runs in a few figures: mean, minimum and maximum of everything that was measured.
+ * The JSON output of a run (its outline), and the summary of several runs: mean, minimum and maximum of every figure.
  */
 import * as Predicate from "effect/Predicate"
 import * as Report from "../checker/Report.ts"
@@ -20,14 +20,14 @@ const broadcastOutline = ({ forgotten, healing, scenario, spread, verdict, workl
   healing
 })
 
-/** What is printed of a run as JSON, whatever the workload was. */
+/** The fields of a run's JSON output that all workloads have. */
 export type Outline = ReturnType<typeof generalOutline>
 
-/** What is printed of a run as JSON: all of its report but the history. */
+/** The JSON output of a run: its report without the history. */
 export const outline = (report: Report.Report): Outline =>
   Report.isBroadcast(report) ? broadcastOutline(report) : generalOutline(report)
 
-/** The paths of all numbers and booleans in `A`: names joined by dots. Lists are left out. */
+/** The dotted paths of all numbers and booleans in `A`, skipping arrays. */
 type PathIn<A> = {
   [Name in keyof A & string]: NonNullable<A[Name]> extends ReadonlyArray<unknown>
     ? never
@@ -36,7 +36,7 @@ type PathIn<A> = {
       : Name
 }[keyof A & string]
 
-/** The path of a figure in what is printed of a run of the broadcast workload, as in `net.servers.msgs_per_op`. */
+/** The path of a figure in the JSON output of a broadcast run, such as `net.servers.msgs_per_op`. */
 export type FigurePath = PathIn<Omit<ReturnType<typeof broadcastOutline>, "seed" | "workload">>
 
 /** One figure over several runs. */
@@ -59,7 +59,7 @@ const numbersIn = (value: unknown, path: ReadonlyArray<string> = []): ReadonlyAr
   return Object.entries(value).flatMap(([name, member]) => numbersIn(member, [...path, name]))
 }
 
-// There may be more runs than a call of `Math.min` takes arguments.
+// `reduce`, because there may be more runs than `Math.min` accepts arguments.
 const figureOf = (numbers: ReadonlyArray<number>): Figure => ({
   mean: mean(numbers),
   min: numbers.reduce((least, number) => Math.min(least, number), Infinity),

@@ -1,14 +1,14 @@
 /**
- * Texts as lines that fit into a terminal.
+ * Word wrapping for terminal output.
  */
 
-/** How many columns a line may have, so that a terminal does not break it. */
+/** The maximum line length, so that a terminal does not wrap the output itself. */
 export const terminalWidth = 80
 
 /** Where a line may be broken: not between a number and its unit, and not before a separating `·`. */
 const betweenWords = / (?!(?:ms|s|[kMG]?B|%)(?:\W|$)|·)/
 
-/** A text as lines of at most so many characters, broken between words. A longer word has a line of its own. */
+/** Wraps a text between words into lines of at most `width` characters. A longer word gets its own line. */
 export const wrap = (text: string, width: number): ReadonlyArray<string> => {
   const lines: Array<string> = []
   for (const word of text.split(betweenWords)) {
@@ -19,10 +19,10 @@ export const wrap = (text: string, width: number): ReadonlyArray<string> => {
   return lines
 }
 
-/** A text after a label, as lines that fit into a terminal. */
+/** Wraps a text after a heading, aligning the later lines with the first. */
 export const entry = (heading: string, text: string): ReadonlyArray<string> =>
   wrap(text, terminalWidth - heading.length).map((line, at) => (at === 0 ? heading : " ".repeat(heading.length)) + line)
 
-/** A sentence as lines that fit into a terminal, the second and later ones further to the right. */
+/** Wraps a text with a hanging indent. */
 export const paragraph = (text: string, indent = ""): ReadonlyArray<string> =>
   wrap(text, terminalWidth - indent.length - 2).map((line, at) => indent + (at === 0 ? "" : "  ") + line)

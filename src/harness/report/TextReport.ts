@@ -1,5 +1,5 @@
 /**
- * A run told to a person at a terminal: which node had which value when, the faults, the figures, and the verdict.
+ * The text report of a run, for a terminal: which node had which value when, the faults, the figures, and the verdict.
  *
  * @module
  * @since 0.2.0
@@ -20,7 +20,7 @@ import * as Evidence from "./Evidence.ts"
 import * as Figures from "./Figures.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { left } from "../history/History.ts"
-import { place } from "../checker/Defects.ts"
+import { formatLocation } from "../checker/Defects.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Words from "../../text/Words.ts"
 
@@ -28,15 +28,15 @@ const { entry } = Terminal
 const { number, percent, plural, seconds } = Words
 
 /**
- * How a run is told.
+ * Options of the text report.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Options {
-  /** Whether the account names the flags of the command `simulate` that tell more. Without this it names none. */
+  /** Whether the report mentions the flags of `simulate` that show more detail. Default: false. */
   readonly flags?: boolean
-  /** Whether the account shows how the first things that went wrong came about. Left out: no. */
+  /** Whether the report includes the evidence for the first problems. Default: false. */
   readonly evidence?: boolean
 }
 
@@ -44,19 +44,19 @@ const maxRows = 10
 const maxDefects = 3
 const maxLogs = 2
 
-/** The width of a column of the table of who had what when. */
-const column = 8
+/** The column width of the propagation table. */
+const columnWidth = 8
 
-/** How many nodes fit into a line of the table, beside the value and the time of its broadcast. */
-const maxNodes = Terminal.terminalWidth / column - 2
+/** How many nodes fit into a row of the table, beside the value and the time of its broadcast. */
+const maxNodes = Terminal.terminalWidth / columnWidth - 2
 
-const row = (cells: ReadonlyArray<string>): string => cells.map((cell) => cell.padStart(column)).join("")
+const row = (cells: ReadonlyArray<string>): string => cells.map((cell) => cell.padStart(columnWidth)).join("")
 
 /**
- * When each node had each of the first values, in ms after a client's broadcast of the value reached the cluster. Values that
- * every node had at once, as most are without latency, are only counted.
+ * The propagation table: when each node learned each of the first values, in ms after the broadcast reached the
+ * cluster. Values that reached every node at once, as most do without latency, are only counted.
  */
-const whoHadItWhen = (
+const propagationTable = (
   { courses, history, scenario }: Report.BroadcastReport,
   { flags = false }: Options
 ): ReadonlyArray<string> => {
@@ -67,14 +67,14 @@ const whoHadItWhen = (
       lessons.size < history.nodes.length || [...lessons.values()].some(({ at }) => Math.round(at - start) > 0)
   )
   const atOnce = all.length - values.length
-  const hint = flags && scenario.latency === 0 && history.nodes.length > 1 ? "; --latency 50 lets them take time" : ""
+  const hint = flags && scenario.latency === 0 && history.nodes.length > 1 ? "; --latency 50 shows them spread" : ""
   if (values.length === 0) {
     return atOnce === 0 ? [] : [`every node had ${plural(atOnce, "value", "values")} at once${hint}`, ""]
   }
   const rows = values.slice(0, maxRows).map(({ lessons, start, value }) => {
     const delays = nodes.map((node) => {
-      const lesson = lessons.get(node)
-      return lesson === undefined ? "never" : `+${number(lesson.at - start)}`
+      const delivery = lessons.get(node)
+      return delivery === undefined ? "never" : `+${number(delivery.at - start)}`
     })
     return [key(value), number(start), ...delays]
   })
@@ -99,9 +99,9 @@ const missing = ({ verdict }: Report.BroadcastReport, { flags = false }: Options
   return entry(
     "missing       ",
     `${plural(incomplete_count, "value is", "values are")} missing at some nodes` +
-      `${duplicated_count === 0 ? "" : `, or shown twice (${some(duplicated)})`}; the first is ` +
+      `${duplicated_count === 0 ? "" : `, or shown twice (${formatValues(duplicated)})`}; the first is ` +
       `${key(first.value)}, at ${Words.abbreviate(first.nodes)}` +
-      (flags ? ` (--explain ${key(first.value)} tells why)` : "")
+      (flags ? ` (--explain ${key(first.value)} shows why)` : "")
   )
 }
 
@@ -112,14 +112,14 @@ const unacknowledged = ({ verdict }: Report.BroadcastReport): ReadonlyArray<stri
   return entry(
     "unanswered    ",
     `${plural(unacknowledged_count, "value was", "values were")} never acknowledged, ` +
-      `and no read shows ${values.length === 1 ? "it" : "them"}: ${some(values)}`
+      `and no read shows ${values.length === 1 ? "it" : "them"}: ${formatValues(values)}`
   )
 }
 
-const some = (values: ReadonlyArray<Value>): string => Words.shortList(values.map(key))
+const formatValues = (values: ReadonlyArray<Value>): string => Words.shortList(values.map(key))
 
-/** Which of the missing values are missing because of amnesia, and which are not. */
-const excuses = ({ forgotten, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
+/** Separates the missing values that amnesia explains from those that it does not. */
+const forgottenLines = ({ forgotten, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
   if (forgotten.length === 0) return []
   const others = Forgotten.inexcusable(verdict.set.incomplete, forgotten)
   return [
@@ -127,12 +127,12 @@ const excuses = ({ forgotten, verdict }: Report.BroadcastReport): ReadonlyArray<
     ...forgotten
       .slice(0, maxRows)
       .flatMap((one) => Terminal.paragraph(`${key(one.value)}: ${Forgotten.reason(one)}`, "  ")),
-    ...(others.length === 0 ? [] : entry("", `${number(others.length)} of them not forgotten: ${some(others)}`))
+    ...(others.length === 0 ? [] : entry("", `${number(others.length)} of them not forgotten: ${formatValues(others)}`))
   ]
 }
 
-/** How long the cluster took to recover from the slowest of its partitions. */
-const healed = ({ healing }: Report.BroadcastReport): ReadonlyArray<string> => {
+/** The longest time that the cluster took to converge after a partition. */
+const healingLines = ({ healing }: Report.BroadcastReport): ReadonlyArray<string> => {
   const [slowest] = healing.toSorted((a, b) => (b.after ?? Infinity) - (a.after ?? Infinity))
   if (slowest === undefined) return []
   const { after, at, fault, undisturbed } = slowest
@@ -144,24 +144,24 @@ const healed = ({ healing }: Report.BroadcastReport): ReadonlyArray<string> => {
   )
 }
 
-/** The first of the defects, with their stacks. */
+/** The first defects, with their stack traces. */
 const defects = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyArray<string> => {
   if (verdict.defect_count === 0) return []
   const shown = verdict.defects
     .slice(0, maxDefects)
     .flatMap((defect) => [
-      `  ${defect.node} at ${number(defect.at)} ms${defect.count === 1 ? "" : `, first of ${number(defect.count)}`}: ${place(defect)}`,
+      `  ${defect.node} at ${number(defect.at)} ms${defect.count === 1 ? "" : `, first of ${number(defect.count)}`}: ${formatLocation(defect)}`,
       ...[...defect.text.split("\n"), ...defect.stack].map((line) => `    ${line}`)
     ])
   const hidden = verdict.defects.length - maxDefects
   return [
     `${number(verdict.defect_count)} ${verdict.defect_count === 1 ? "defect" : "defects"} of the program:`,
     ...shown,
-    ...(hidden > 0 ? [`  and ${plural(hidden, "other", "others")}${flags ? " (--json tells them all)" : ""}`] : [])
+    ...(hidden > 0 ? [`  and ${plural(hidden, "other", "others")}${flags ? " (--json lists them all)" : ""}`] : [])
   ]
 }
 
-/** What nodes in trouble wrote last to their logs. */
+/** The log tails of the nodes that failed or did not reply. */
 const logs = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyArray<string> => {
   const all = Record.toEntries(verdict.logs ?? {}).filter(([, lines]) => lines.length > 0)
   const hidden = all.length - maxLogs
@@ -174,31 +174,31 @@ const logs = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyA
         ...lines.map((line) => `  ${line}`)
       ]),
     ...(hidden > 0
-      ? [`and of ${plural(hidden, "other node", "other nodes")}${flags ? " (--json tells them all)" : ""}`]
+      ? [`and of ${plural(hidden, "other node", "other nodes")}${flags ? " (--json lists them all)" : ""}`]
       : [])
   ]
 }
 
-/** How the first things that went wrong came about. */
+/** The evidence for the first problems. */
 const evidence = (report: Report.Report): ReadonlyArray<string> =>
-  Evidence.evidence(report).flatMap(({ lines, title }) => [
+  Evidence.collect(report).flatMap(({ lines, title }) => [
     "",
     ...Terminal.paragraph(title),
     ...lines.flatMap((line) => Terminal.paragraph(line, "  "))
   ])
 
-const inTime = ({ "0.5": median, "1": longest }: Quantiles): string =>
+const formatQuantiles = ({ "0.5": median, "1": longest }: Quantiles): string =>
   `${number(median)} ms (median), ${number(longest)} ms (at most)`
 
 /** How long values took to reach every node, and how many never did. */
 const spreadTime = ({ spread: { partial_count, times } }: Report.BroadcastReport): ReadonlyArray<string> => {
   if (times === null) return partial_count === 0 ? [] : ["spread time   none: no value reached every node"]
-  const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} never got so far`
-  return entry("spread time   ", `${inTime(times)} until all nodes had a value${others}`)
+  const others = partial_count === 0 ? "" : `; ${plural(partial_count, "other value", "other values")} never did`
+  return entry("spread time   ", `${formatQuantiles(times)} until all nodes had a value${others}`)
 }
 
 /** The lines that only a run of the broadcast workload has. */
-const spreading = (report: Report.BroadcastReport, options: Options): ReadonlyArray<string> => {
+const broadcastLines = (report: Report.BroadcastReport, options: Options): ReadonlyArray<string> => {
   const { spread, verdict } = report
   const { set } = verdict
   const latencies = set.stable_latencies
@@ -211,38 +211,43 @@ const spreading = (report: Report.BroadcastReport, options: Options): ReadonlyAr
       "stable        ",
       latencies === null
         ? "no value: the last reads show none"
-        : `${plural(set.stable_count, "value", "values")}; stable latency ${inTime(latencies)}: ` +
+        : `${plural(set.stable_count, "value", "values")}; stable latency ${formatQuantiles(latencies)}: ` +
             "the time from the acknowledgement to the last read without the value"
     ),
-    ...healed(report),
+    ...healingLines(report),
     ...missing(report, options),
-    ...excuses(report),
+    ...forgottenLines(report),
     ...(set.lost_count === 0
       ? []
       : entry(
           "lost          ",
           `${plural(set.lost_count, "value was", "values were")} known, but the newest reads no longer show ` +
-            `${set.lost_count === 1 ? "it" : "them"}: ${some(set.lost)}`
+            `${set.lost_count === 1 ? "it" : "them"}: ${formatValues(set.lost)}`
         )),
     ...(set.unexpected.length === 0
       ? []
       : entry(
           "unexpected    ",
-          `${plural(set.unexpected.length, "value was", "values were")} read that nobody has broadcast: ${some(set.unexpected)}`
+          `${plural(set.unexpected.length, "value was", "values were")} read that no client broadcast: ${formatValues(set.unexpected)}`
         )),
     ...unacknowledged(report),
     ...(verdict.failures === undefined
-      ? Failures.unread(Evidence.unread(report.history), report.history.operations).flatMap((one) => entry("", one))
+      ? Failures.explainFailedFinalReads(
+          Evidence.nodesWithoutFinalRead(report.history),
+          report.history.operations
+        ).flatMap((one) => entry("", one))
       : []),
     ...Verdict.troubles(report.history, report.scenario.availability).flatMap((trouble) => entry("", trouble))
   ]
 }
 
-/** What the checker of any other workload counted, and what was wrong. */
-const judged = ({ verdict: { anomalies = [], figures: counted, problems } }: Report.Report): ReadonlyArray<string> => {
-  const told = new Set(Anomaly.report(anomalies).problems)
-  const others = problems.filter((problem) => !told.has(problem))
-  // How many more there are of an anomaly comes after those that are told.
+/** The checker's figures and problems, for workloads other than broadcast. */
+const checkerLines = ({
+  verdict: { anomalies = [], figures: counted, problems }
+}: Report.Report): ReadonlyArray<string> => {
+  const anomalyProblems = new Set(Anomaly.summarize(anomalies).problems)
+  const others = problems.filter((problem) => !anomalyProblems.has(problem))
+  // The "n more" line of an anomaly goes after the anomalies that are printed.
   const isMore = (problem: string) => anomalies.some(({ name }) => problem.startsWith(`${name}: `))
   return [
     ...Object.entries(counted).flatMap(([name, figure]) => {
@@ -286,7 +291,7 @@ const faults = ({ history }: Report.Report): ReadonlyArray<string> => {
 }
 
 /**
- * The verdict in words, as in `valid, NOT COMPLETE`.
+ * Formats a verdict, as in `valid, NOT COMPLETE`.
  *
  * @category formatting
  * @since 0.2.0
@@ -295,13 +300,13 @@ export const verdictOf = (valid: boolean | "unknown", complete: boolean): string
   `${valid === true ? "valid" : valid === false ? "NOT VALID" : "validity unknown"}, ` +
   (complete ? "complete" : "NOT COMPLETE")
 
-/** Why nobody can tell whether a run was valid. */
+/** Why the validity of a run is unknown. */
 const whyUnknown = ({ scenario }: Report.Report): string =>
   scenario.time_limit === 0 ? "clients had no time" : scenario.rate === 0 ? "the rate was 0" : "no answer shows it"
 
 /**
- * The lines that the command `simulate` prints of a run. They tell any other run as well: of nodes of your own, with a workload
- * of your own.
+ * Formats the text report of a run, as the `simulate` command prints it. It works for any run, including your own nodes
+ * and workloads.
  *
  * @category formatting
  * @since 0.2.0
@@ -321,7 +326,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
         `(${number(net.servers.msg_count)} in all, ${Words.size(net.servers.bytes)}), ` +
         `${number(verdict.quiet.server_messages)} of them in the quiet time at the end`
     ),
-    ...(isBroadcast ? spreading(report, options) : judged(report))
+    ...(isBroadcast ? broadcastLines(report, options) : checkerLines(report))
   ]
   const hasBegun = verdict.ops > 0 || verdict.failures === undefined
   return [
@@ -331,7 +336,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
         `${Range.format(scenario.rate)} requests/s for ${Range.format(scenario.time_limit / 1000)} s, seed ${scenario.seed}`
     ),
     "",
-    ...(isBroadcast ? whoHadItWhen(report, options) : []),
+    ...(isBroadcast ? propagationTable(report, options) : []),
     ...faults(report),
     ...(hasBegun ? figures : verdict.problems.flatMap((problem) => entry("", problem))),
     ...defects(report, options),

@@ -1,6 +1,6 @@
 /**
- * Maelstrom's broadcast workload: half of the requests broadcast 0, 1, 2, …, and half of them read. At the end every node is
- * read. The values are judged as a set that only grows: see `judge/SetFull`.
+ * Maelstrom's broadcast workload: half of the requests broadcast 0, 1, 2, …, and half of them read. At the end every
+ * node is read. The values are checked as a grow-only set: see `judge/SetFull`.
  *
  * @module
  * @since 0.1.0
@@ -9,11 +9,12 @@ import * as SetFull from "../checker/set/SetFull.ts"
 import { Broadcast, BroadcastOk, Read } from "../../protocol/Broadcast.ts"
 import * as Message from "../../protocol/Message.ts"
 import { listIn } from "../history/Replies.ts"
-import { WholeSet } from "./WholeSet.ts"
+import { SetContents } from "./SetContents.ts"
 import * as Workload from "./Workload.ts"
 
 /**
- * Maelstrom's `broadcast`: valid if no value is lost, complete if the last read of every node shows every known value once.
+ * Maelstrom's `broadcast`: valid if no value is lost, complete if the final read of every node shows every known value
+ * once.
  *
  * @category workloads
  * @since 0.1.0
@@ -22,7 +23,7 @@ export const broadcast = Workload.make({
   name: "broadcast",
   calls: [
     Workload.update(Broadcast, BroadcastOk),
-    Workload.query(Read, Message.body("read_ok", { messages: WholeSet }))
+    Workload.query(Read, Message.body("read_ok", { messages: SetContents }))
   ],
   requests: function* (random) {
     for (let value = 0; ;) {

@@ -1,10 +1,10 @@
 /**
- * Maelstrom's counters, `g-counter` (which only grows) and `pn-counter`: clients add numbers, and at the end every node is
- * to show the sum.
+ * Maelstrom's counter workloads, `g-counter` (grow-only) and `pn-counter`: clients add numbers, and at the end every
+ * node must show the sum.
  *
- * Nobody knows whether an addition without an answer was made. Such an addition is in doubt. So a last read is right if it
- * shows the sum of all acknowledged additions, with or without each of those in doubt. Maelstrom lets nodes differ in that;
- * here a run is complete only if they all show the same.
+ * An addition without a reply is indeterminate ("in doubt"): it may or may not have taken effect. So a final read is
+ * correct if it shows the sum of all acknowledged additions plus any subset of the indeterminate ones. Maelstrom lets
+ * nodes disagree on that subset; here a run is complete only if all show the same sum.
  *
  * @module
  * @since 0.1.0
@@ -26,7 +26,7 @@ export type { Interval, Sums } from "../checker/counter/Sums.ts"
  */
 export const Add = Message.body("add", { delta: Schema.Int })
 /**
- * Says that it was added.
+ * Acknowledges an `add`.
  *
  * @category schemas
  * @since 0.1.0
@@ -34,14 +34,14 @@ export const Add = Message.body("add", { delta: Schema.Int })
 export const AddOk = Message.body("add_ok", {})
 
 /**
- * Asks for the sum.
+ * Reads the counter.
  *
  * @category schemas
  * @since 0.1.0
  */
 export const Read = Message.body("read", {})
 /**
- * The sum.
+ * The reply to a `read`: the sum.
  *
  * @category schemas
  * @since 0.1.0
@@ -49,7 +49,7 @@ export const Read = Message.body("read", {})
 export const ReadOk = Message.body("read_ok", { value: Schema.Int })
 
 /**
- * A request of a counter and its outcome.
+ * An operation of a counter workload.
  *
  * @category models
  * @since 0.1.0
@@ -59,14 +59,14 @@ export type CounterOperation =
   | Operation<typeof Read.Type, typeof ReadOk.Type>
 
 /**
- * Judges the history of a counter.
+ * Checks the history of a counter.
  *
  * @category validation
  * @since 0.1.0
  */
 export const check: (history: History<CounterOperation>) => CounterChecker.CounterJudgement = CounterChecker.check
 
-const counter = (name: string, suits: (delta: number) => boolean) =>
+const counter = (name: string, isAllowed: (delta: number) => boolean) =>
   Workload.make({
     name,
     calls: [Workload.attempt(Add, AddOk), Workload.query(Read, ReadOk)],
@@ -77,7 +77,7 @@ const counter = (name: string, suits: (delta: number) => boolean) =>
           continue
         }
         const delta = Math.floor(random.nextDoubleUnsafe() * 10) - 5
-        if (suits(delta)) yield { type: "add", delta }
+        if (isAllowed(delta)) yield { type: "add", delta }
       }
     },
     final: { type: "read" },
@@ -93,7 +93,7 @@ const counter = (name: string, suits: (delta: number) => boolean) =>
 export const pnCounter = counter("pn-counter", () => true)
 
 /**
- * Maelstrom's `g-counter`: as {@link pnCounter} without negative numbers, so that a third of the requests add 0 to 4.
+ * Maelstrom's `g-counter`: like {@link pnCounter} without negative numbers, so that a third of the requests add 0 to 4.
  *
  * @category workloads
  * @since 0.1.0

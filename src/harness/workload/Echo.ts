@@ -1,5 +1,5 @@
 /**
- * Maelstrom's echo workload: a node is to answer with what it was told.
+ * Maelstrom's echo workload: a node must reply with the payload that it was sent.
  *
  * @module
  * @since 0.1.0
@@ -10,26 +10,26 @@ import { Value } from "../../protocol/Value.ts"
 import * as Workload from "./Workload.ts"
 
 /**
- * Asks a node to repeat something.
+ * Asks a node to return a payload.
  *
  * @category schemas
  * @since 0.1.0
  */
 export const Echo = Message.body("echo", { echo: Value })
 /**
- * Repeats it.
+ * The reply to an `echo`, with the same payload.
  *
  * @category schemas
  * @since 0.1.0
  */
 export const EchoOk = Message.body("echo_ok", { echo: Value })
 
-/** How many different texts clients send. */
-const texts = 128
+/** How many distinct payloads clients send. */
+const payloadCount = 128
 
 /**
- * Maelstrom's `echo`: valid if every answer equals its question, unknown if there is no answer. An error that says that nothing was
- * done is a wrong answer too. No answer is none, and neither is an error that leaves open what was done.
+ * Maelstrom's `echo`: valid if every reply equals its request, unknown if there is no reply. A definite error counts as
+ * a wrong reply. Timeouts and indefinite errors are ignored.
  *
  * @category workloads
  * @since 0.1.0
@@ -39,7 +39,7 @@ export const echo = Workload.make({
   calls: [Workload.update(Echo, EchoOk)],
   poolSize: () => 1,
   requests: function* (random) {
-    for (;;) yield { type: "echo", echo: `Please echo ${Math.floor(random.nextDoubleUnsafe() * texts)}` }
+    for (;;) yield { type: "echo", echo: `Please echo ${Math.floor(random.nextDoubleUnsafe() * payloadCount)}` }
   },
   check: EchoChecker.check
 })

@@ -1,6 +1,6 @@
 /**
- * Maelstrom's g-set workload, a set that only grows: half of the requests add 0, 1, 2, …, and half of them read. At the end
- * every node is read. It is judged as broadcast is.
+ * Maelstrom's g-set workload, a grow-only set: half of the requests add 0, 1, 2, …, and half of them read. At the end
+ * every node is read. It has the same checker as broadcast.
  *
  * @module
  * @since 0.1.0
@@ -9,7 +9,7 @@ import * as SetFull from "../checker/set/SetFull.ts"
 import * as Message from "../../protocol/Message.ts"
 import { Value, Values } from "../../protocol/Value.ts"
 import { listIn } from "../history/Replies.ts"
-import { WholeSet } from "./WholeSet.ts"
+import { SetContents } from "./SetContents.ts"
 import * as Workload from "./Workload.ts"
 
 /**
@@ -20,7 +20,7 @@ import * as Workload from "./Workload.ts"
  */
 export const Add = Message.body("add", { element: Value })
 /**
- * Says that it was added.
+ * Acknowledges an `add`.
  *
  * @category schemas
  * @since 0.1.0
@@ -28,14 +28,14 @@ export const Add = Message.body("add", { element: Value })
 export const AddOk = Message.body("add_ok", {})
 
 /**
- * Asks for all elements.
+ * Reads the set.
  *
  * @category schemas
  * @since 0.1.0
  */
 export const Read = Message.body("read", {})
 /**
- * All elements.
+ * The reply to a `read`: all elements.
  *
  * @category schemas
  * @since 0.1.0
@@ -43,14 +43,15 @@ export const Read = Message.body("read", {})
 export const ReadOk = Message.body("read_ok", { value: Values })
 
 /**
- * Maelstrom's `g-set`: valid if no element is lost, complete if the last read of every node shows every known element once.
+ * Maelstrom's `g-set`: valid if no element is lost, complete if the final read of every node shows every known element
+ * once.
  *
  * @category workloads
  * @since 0.1.0
  */
 export const gSet = Workload.make({
   name: "g-set",
-  calls: [Workload.attempt(Add, AddOk), Workload.query(Read, Message.body("read_ok", { value: WholeSet }))],
+  calls: [Workload.attempt(Add, AddOk), Workload.query(Read, Message.body("read_ok", { value: SetContents }))],
   requests: function* (random) {
     for (let element = 0; ;) {
       yield random.nextDoubleUnsafe() >= 0.5 ? { type: "read" } : { type: "add", element: element++ }

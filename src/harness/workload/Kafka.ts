@@ -1,8 +1,10 @@
 /**
- * Maelstrom's `kafka`: logs to which clients send messages, and which they poll from where they were.
+ * Maelstrom's `kafka` workload: append-only logs, to which clients send messages and which they poll from their current
+ * offsets.
  *
- * A client reads only keys that it has assigned itself, and asks for committed offsets then. At times a client leaves, and another
- * one begins anew. At the end every client reads all logs from their beginning.
+ * A client polls only the keys that it has assigned itself, and fetches their committed offsets on assignment. Now and
+ * then a client crashes, and a new one without state replaces it. At the end every client reads all logs from the
+ * beginning.
  *
  * @module
  * @since 0.2.0
@@ -29,7 +31,7 @@ const Offsets = Schema.Record(Schema.String, Schema.Int)
  */
 export const Send = Message.body("send", { key: Schema.String, msg: Value })
 /**
- * Says at which offset it stands.
+ * The reply to a `send`: the offset of the message.
  *
  * @category schemas
  * @since 0.2.0
@@ -37,14 +39,14 @@ export const Send = Message.body("send", { key: Schema.String, msg: Value })
 export const SendOk = Message.body("send_ok", { offset: Schema.Int })
 
 /**
- * Asks for the messages of some keys, each from an offset on.
+ * Fetches the messages of some keys, each from a given offset.
  *
  * @category schemas
  * @since 0.2.0
  */
 export const Poll = Message.body("poll", { offsets: Offsets })
 /**
- * The next messages of each key, each with its offset. Keys without messages may be missing.
+ * The reply to a `poll`: the next messages of each key, with their offsets. Keys without messages may be omitted.
  *
  * @category schemas
  * @since 0.2.0
@@ -54,14 +56,14 @@ export const PollOk = Message.body("poll_ok", {
 })
 
 /**
- * Says up to which offset a client has read each key.
+ * Commits the offset up to which a client has read each key.
  *
  * @category schemas
  * @since 0.2.0
  */
 export const CommitOffsets = Message.body("commit_offsets", { offsets: Offsets })
 /**
- * Says that it was noted.
+ * Acknowledges a `commit_offsets`.
  *
  * @category schemas
  * @since 0.2.0
@@ -69,14 +71,14 @@ export const CommitOffsets = Message.body("commit_offsets", { offsets: Offsets }
 export const CommitOffsetsOk = Message.body("commit_offsets_ok", {})
 
 /**
- * Asks up to which offset clients have read these keys.
+ * Fetches the committed offsets of these keys.
  *
  * @category schemas
  * @since 0.2.0
  */
 export const ListCommittedOffsets = Message.body("list_committed_offsets", { keys: Schema.Array(Schema.String) })
 /**
- * The committed offsets. Keys without one may be missing.
+ * The reply to a `list_committed_offsets`. Keys without a committed offset may be omitted.
  *
  * @category schemas
  * @since 0.2.0
@@ -86,7 +88,7 @@ export const ListCommittedOffsetsOk = Message.body("list_committed_offsets_ok", 
 const Crash = Message.body("crash", {})
 
 /**
- * A request of a client of logs and its outcome. A client that crashes asks nothing; another one takes its place.
+ * An operation of the Kafka workload. A crash sends nothing: a new client replaces the one that crashed.
  *
  * @category models
  * @since 0.2.0
@@ -98,51 +100,51 @@ export type KafkaOperation =
   | Operation<typeof Crash.Type, never>
 
 /**
- * How requests are made. Whatever is left out is as with Maelstrom.
+ * Options of the request generator. The defaults are Maelstrom's.
  *
  * @category models
  * @since 0.2.0
  */
 export interface KafkaOptions {
-  /** How many keys are in use at a time; 10. */
+  /** How many keys are active at a time. Default: 10. */
   readonly keyCount?: number
-  /** After how many messages another key takes a key's place; 16. */
+  /** How many messages a key gets before a new key replaces it. Default: 16. */
   readonly maxWritesPerKey?: number
 }
 
 type Offsets = typeof Offsets.Type
 const isOffsets = Schema.is(Offsets)
 
-/** The highest offsets of a log that clients know: of messages that were acknowledged, and of those that were shown. */
-interface Known {
+/** The highest acknowledged offset and the highest polled offset of a log, over all clients. */
+interface HighWaterMarks {
   readonly sent: number
   readonly polled: number
 }
 
-/** What the clients know together. */
+/** The generator's state, shared by all clients. */
 interface State {
   readonly keys: Keys.Keys
-  readonly logs: HashMap.HashMap<string, Known>
-  /** From where on each client polls the keys that it reads. */
+  readonly logs: HashMap.HashMap<string, HighWaterMarks>
+  /** Each client's next offset for each of its assigned keys. */
   readonly positions: HashMap.HashMap<Message.NodeId, Offsets>
   readonly clients: number
   /** When the next client crashes; undefined before the first request. */
   readonly crashAt: number | undefined
-  /** When the client at each place began to read everything again. */
+  /** When the client in each slot began its final polls. */
   readonly finalSince: HashMap.HashMap<number, number>
 }
 
-/** How long a client lives on average before it crashes, in ms. */
-const lifetime = 30_000
+/** The mean lifetime of a client before it crashes. */
+const meanLifetimeMs = 30_000
 
-/** How long clients try to read everything at the end, in ms. */
-const finalTime = 10_000
+/** How long clients keep polling at the end before they give up. */
+const finalPollTimeoutMs = 10_000
 
 /** The share of requests that assign other keys to a client. */
 const assignShare = 1 / 64
 
 /** The highest offset of each key in the reply to a poll. */
-const highest = ({ msgs }: typeof PollOk.Type): Offsets =>
+const highestOffsets = ({ msgs }: typeof PollOk.Type): Offsets =>
   Object.fromEntries(
     Object.entries(msgs).flatMap(([key, messages]) =>
       messages.length === 0 ? [] : [[key, messages.reduce((most, [offset]) => Math.max(most, offset), 0)]]
@@ -152,13 +154,13 @@ const highest = ({ msgs }: typeof PollOk.Type): Offsets =>
 const commit = Workload.update(CommitOffsets, CommitOffsetsOk)
 
 const poll = Workload.update(Poll, PollOk, (reply) => {
-  const offsets = highest(reply)
+  const offsets = highestOffsets(reply)
   return Object.keys(offsets).length === 0 ? undefined : commit.ask({ type: "commit_offsets", offsets })
 })
 
 /**
- * Jepsen says that a client assigns itself keys where the client asks for their committed offsets, or, at the end, for nothing. What
- * a poll asks for it does not say.
+ * Converts an operation from a Jepsen history. Jepsen records `assign` where a client fetches committed offsets (or, at
+ * the end, sends nothing), and does not record the offsets that a poll requests.
  */
 const fromJepsen = (saved: Workload.Saved): Workload.Saved => {
   const { reply, request } = saved
@@ -167,8 +169,8 @@ const fromJepsen = (saved: Workload.Saved): Workload.Saved => {
     : { ...saved, request: { offsets: {}, ...request } }
 }
 
-/** The same call, which also restores what Jepsen has saved. */
-const restoring = <Op extends Operation>(call: Workload.Call<Op>): Workload.Call<Op> => ({
+/** Extends a call so that it also restores operations from Jepsen histories. */
+const withJepsenRestore = <Op extends Operation>(call: Workload.Call<Op>): Workload.Call<Op> => ({
   ...call,
   restore: (saved) => call.restore?.(fromJepsen(saved))
 })
@@ -176,10 +178,10 @@ const restoring = <Op extends Operation>(call: Workload.Call<Op>): Workload.Call
 const positionsOf = ({ positions }: State, client: Message.NodeId): Offsets =>
   Option.getOrElse(HashMap.get(positions, client), () => ({}))
 
-/** Takes in that these offsets of logs are known now. */
-const know = (logs: State["logs"], offsets: Offsets, by: keyof Known): State["logs"] =>
+/** Raises the known offsets of logs to at least these. */
+const raiseMarks = (logs: State["logs"], offsets: Offsets, by: keyof HighWaterMarks): State["logs"] =>
   Object.entries(offsets).reduce((all, [key, offset]) => {
-    const known = Option.getOrElse(HashMap.get(all, key), (): Known => ({ sent: -1, polled: -1 }))
+    const known = Option.getOrElse(HashMap.get(all, key), (): HighWaterMarks => ({ sent: -1, polled: -1 }))
     return HashMap.set(all, key, { ...known, [by]: Math.max(known[by], offset) })
   }, logs)
 
@@ -191,9 +193,9 @@ const learn = (state: State, operation: KafkaOperation): State => {
   const before = positionsOf(state, client)
   switch (operation.f) {
     case "send":
-      return { ...state, logs: know(state.logs, { [operation.request.key]: operation.reply.offset }, "sent") }
+      return { ...state, logs: raiseMarks(state.logs, { [operation.request.key]: operation.reply.offset }, "sent") }
     case "poll":
-      return { ...state, logs: know(state.logs, highest(operation.reply), "polled") }
+      return { ...state, logs: raiseMarks(state.logs, highestOffsets(operation.reply), "polled") }
     case "list_committed_offsets": {
       const { offsets } = operation.reply
       const assigned = operation.request.keys.map((key) => [key, before[key] ?? offsets[key] ?? 0])
@@ -204,7 +206,7 @@ const learn = (state: State, operation: KafkaOperation): State => {
   }
 }
 
-/** A client that commits offsets reads on behind them, even if that is refused. */
+/** Advances a client past the offsets that it commits, even if the commit fails. */
 const goOn = (state: State, { client }: Workload.Turn, { offsets }: Message.WireBody): State => {
   const before = positionsOf(state, client)
   const polled = isOffsets(offsets) ? offsets : {}
@@ -212,23 +214,23 @@ const goOn = (state: State, { client }: Workload.Turn, { offsets }: Message.Wire
   return { ...state, positions: HashMap.set(state.positions, client, { ...before, ...after }) }
 }
 
-/** Keys with messages that were sent and not polled yet. */
-const behind = ({ logs }: State): ReadonlyArray<string> =>
+/** The keys with messages that were sent but not yet polled. */
+const laggingKeys = ({ logs }: State): ReadonlyArray<string> =>
   HashMap.toEntries(logs).flatMap(([key, { polled, sent }]) => (polled < sent ? [key] : []))
 
-/** What a client asks next: half of the time to append something, half of the time for what is new. */
+/** Generates a client's next request: mostly sends and polls in equal parts, occasionally an assignment or a crash. */
 const next = (
   state: State,
   { client, now }: Workload.Turn,
   random: Random.Random,
   maxWritesPerKey: number
 ): readonly [request: KafkaOperation["request"], state: State] => {
-  const untilCrash = () => (2 * random.nextDoubleUnsafe() * lifetime) / state.clients
+  const untilCrash = () => (2 * random.nextDoubleUnsafe() * meanLifetimeMs) / state.clients
   const crashAt = state.crashAt ?? now + untilCrash()
   if (crashAt <= now) return [{ type: "crash" }, { ...state, crashAt: now + untilCrash() }]
   const [{ key, value }, keys] = Keys.draw(state.keys, maxWritesPerKey, random)
   if (random.nextDoubleUnsafe() < assignShare) {
-    const others = random.nextDoubleUnsafe() < 1 / 3 ? behind(state) : []
+    const others = random.nextDoubleUnsafe() < 1 / 3 ? laggingKeys(state) : []
     return [
       { type: "list_committed_offsets", keys: [...new Set([...others, String(key)])] },
       { ...state, crashAt }
@@ -242,20 +244,22 @@ const next = (
   ]
 }
 
-/** What a client asks at the end: everything from the beginning, until it has the last message known of each key. */
+/**
+ * Generates a client's final requests: polls every key from the beginning until it has the last known message of each.
+ */
 const last = (
   state: State,
-  { client, now, place }: Workload.Turn
+  { client, now, place: slot }: Workload.Turn
 ): readonly [request: KafkaOperation["request"] | undefined, state: State] => {
-  const since = HashMap.get(state.finalSince, place)
+  const since = HashMap.get(state.finalSince, slot)
   if (HashMap.size(state.logs) === 0) return [undefined, state]
   if (Option.isNone(since)) {
-    return [{ type: "crash" }, { ...state, finalSince: HashMap.set(state.finalSince, place, now) }]
+    return [{ type: "crash" }, { ...state, finalSince: HashMap.set(state.finalSince, slot, now) }]
   }
   const positions = positionsOf(state, client)
   const logs = HashMap.toEntries(state.logs)
   const isDone = logs.every(([key, { polled, sent }]) => (positions[key] ?? 0) > Math.max(polled, sent))
-  if (isDone || now - since.value >= finalTime) return [undefined, state]
+  if (isDone || now - since.value >= finalPollTimeoutMs) return [undefined, state]
   return [{ type: "poll", offsets: Object.fromEntries(logs.map(([key]) => [key, positions[key] ?? 0])) }, state]
 }
 
@@ -271,8 +275,8 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
     name: "kafka",
     calls: [
       Workload.update(Send, SendOk),
-      restoring(poll),
-      restoring(Workload.query(ListCommittedOffsets, ListCommittedOffsetsOk)),
+      withJepsenRestore(poll),
+      withJepsenRestore(Workload.query(ListCommittedOffsets, ListCommittedOffsetsOk)),
       Workload.leave(Crash)
     ],
     requests: {
@@ -289,5 +293,5 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
       learn,
       goOn
     },
-    check: ({ operations }) => KafkaChecker.judge(operations)
+    check: ({ operations }) => KafkaChecker.check(operations)
   })

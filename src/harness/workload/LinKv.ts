@@ -1,9 +1,9 @@
 /**
- * Maelstrom's `lin-kv`: registers that clients read, write, and compare and set.
+ * Maelstrom's `lin-kv` workload: registers with read, write and compare-and-set.
  *
- * Clients gather in groups, each of which works on one key. Half of a group only reads; where there are too few clients for that,
- * each one reads half of the time. When many have come and gone, the group goes on to a new key, because requests in doubt make a
- * key hard to judge.
+ * Clients form groups, each of which works on one key. Half of a group only reads; with too few clients for that, each
+ * one reads half of the time. After many clients have been replaced, the group moves to a new key, because
+ * indeterminate operations make the linearizability search expensive.
  *
  * @module
  * @since 0.2.0
@@ -18,14 +18,14 @@ import type { Operation } from "../history/History.ts"
 import * as Workload from "./Workload.ts"
 
 /**
- * Asks for the value of a key. A node answers with error 20 if there is none.
+ * Reads a key. A node replies with error 20 if it does not exist.
  *
  * @category schemas
  * @since 0.2.0
  */
 export const Read = Message.body("read", { key: Value })
 /**
- * The value.
+ * The reply to a `read`: the value.
  *
  * @category schemas
  * @since 0.2.0
@@ -33,14 +33,14 @@ export const Read = Message.body("read", { key: Value })
 export const ReadOk = Message.body("read_ok", { value: Value })
 
 /**
- * Gives a key a value, whatever it had before.
+ * Writes a key unconditionally.
  *
  * @category schemas
  * @since 0.2.0
  */
 export const Write = Message.body("write", { key: Value, value: Value })
 /**
- * Says that the key has it.
+ * Acknowledges a `write`.
  *
  * @category schemas
  * @since 0.2.0
@@ -48,14 +48,15 @@ export const Write = Message.body("write", { key: Value, value: Value })
 export const WriteOk = Message.body("write_ok", {})
 
 /**
- * Gives a key a value if it has a certain one. A node answers with error 20 if it has none, and with 22 if it has another.
+ * Compare-and-set: writes `to` if the key has the value `from`. A node replies with error 20 if the key does not exist,
+ * and with 22 if it has another value.
  *
  * @category schemas
  * @since 0.2.0
  */
 export const Cas = Message.body("cas", { key: Value, from: Value, to: Value })
 /**
- * Says that the key had the one and has the other.
+ * Acknowledges a successful `cas`.
  *
  * @category schemas
  * @since 0.2.0
@@ -63,7 +64,7 @@ export const Cas = Message.body("cas", { key: Value, from: Value, to: Value })
 export const CasOk = Message.body("cas_ok", {})
 
 /**
- * A request to a register and its outcome.
+ * An operation of the lin-kv workload.
  *
  * @category models
  * @since 0.2.0
@@ -73,53 +74,56 @@ export type LinKvOperation =
   | Operation<typeof Write.Type, typeof WriteOk.Type>
   | Operation<typeof Cas.Type, typeof CasOk.Type>
 
-/** How many values there are. */
-const values = 5
+/** How many distinct values clients write. */
+const valueCount = 5
 
-/** A key, and the clients that have asked for it. */
+/** A key, and the clients that have used it. */
 interface Group {
   readonly key: number
   readonly clients: ReadonlyArray<Message.NodeId>
 }
 
 interface State extends Workload.Run {
-  /** By their places among the groups. */
+  /** By group index. */
   readonly groups: HashMap.HashMap<number, Group>
   readonly nextKey: number
 }
 
-/** The place of a client's group. Each has two clients a node; those left over belong to the last one. */
-const groupOf = ({ clients, nodes }: State, place: number): number =>
-  Math.max(0, Math.min(Math.floor(place / (2 * nodes)), Math.floor(clients / (2 * nodes)) - 1))
+/**
+ * The index of the group of the client in this slot. A group has two clients per node; the remainder joins the last
+ * group.
+ */
+const groupOf = ({ clients, nodes }: State, slot: number): number =>
+  Math.max(0, Math.min(Math.floor(slot / (2 * nodes)), Math.floor(clients / (2 * nodes)) - 1))
 
 const next = (
   state: State,
-  { client, place }: Workload.Turn,
+  { client, place: slot }: Workload.Turn,
   random: Random.Random
 ): readonly [request: LinKvOperation["request"], state: State] => {
   const { clients, nextKey, nodes } = state
-  const at = groupOf(state, place)
-  const before = Option.getOrElse(HashMap.get(state.groups, at), (): Group => ({ key: nextKey, clients: [] }))
+  const groupIndex = groupOf(state, slot)
+  const before = Option.getOrElse(HashMap.get(state.groups, groupIndex), (): Group => ({ key: nextKey, clients: [] }))
   const isKnown = before.clients.includes(client)
-  // With Maelstrom it is 20, whatever the size of the group.
-  const isWorn = !isKnown && before.clients.length >= Math.max(20, 4 * nodes)
-  const group = isWorn ? { key: nextKey, clients: [] } : before
+  // Maelstrom's limit is 20 clients per key, whatever the size of the group.
+  const isExhausted = !isKnown && before.clients.length >= Math.max(20, 4 * nodes)
+  const group = isExhausted ? { key: nextKey, clients: [] } : before
   const { key } = group
   const after: State = {
     ...state,
-    groups: HashMap.set(state.groups, at, isKnown ? group : { key, clients: [...group.clients, client] }),
+    groups: HashMap.set(state.groups, groupIndex, isKnown ? group : { key, clients: [...group.clients, client] }),
     nextKey: Math.max(nextKey, key + 1)
   }
-  const draw = () => Math.floor(random.nextDoubleUnsafe() * values)
-  const isReading = clients < 2 * nodes ? random.nextDoubleUnsafe() < 0.5 : place % (2 * nodes) < nodes
+  const draw = () => Math.floor(random.nextDoubleUnsafe() * valueCount)
+  const isReading = clients < 2 * nodes ? random.nextDoubleUnsafe() < 0.5 : slot % (2 * nodes) < nodes
   if (isReading) return [{ type: "read", key }, after]
   if (random.nextDoubleUnsafe() < 1 / 3) return [{ type: "write", key, value: draw() }, after]
   return [{ type: "cas", key, from: draw(), to: draw() }, after]
 }
 
 /**
- * Maelstrom's `lin-kv`: valid if every key alone is linearizable, that is, if its requests can have happened one after the other,
- * each at a moment between the request and the reply.
+ * Maelstrom's `lin-kv`: valid if every key is linearizable, that is, if each of its operations can have taken effect at
+ * one instant between its request and its reply.
  *
  * @category workloads
  * @since 0.2.0
@@ -136,5 +140,5 @@ export const linKv = Workload.make({
     next,
     learn: (state) => state
   },
-  check: ({ operations }) => Linearizability.judge(operations)
+  check: ({ operations }) => Linearizability.check(operations)
 })

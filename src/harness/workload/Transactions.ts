@@ -1,9 +1,9 @@
 /**
- * What the workloads of transactions share: what clients ask, and how a run is judged.
+ * The generator and checker that the two transaction workloads share.
  */
 import * as Schema from "effect/Schema"
 import * as Models from "../checker/txn/Models.ts"
-import * as Judge from "../checker/txn/Transactions.ts"
+import * as TxnChecker from "../checker/txn/Transactions.ts"
 import * as Message from "../../protocol/Message.ts"
 import { Value } from "../../protocol/Value.ts"
 import * as Keys from "./Keys.ts"
@@ -18,34 +18,34 @@ import * as Workload from "./Workload.ts"
 export type ConsistencyModel = Models.Name
 
 /**
- * How transactions are made and judged. Whatever is left out is as with Maelstrom.
+ * Options of the transaction generator and checker. The defaults are Maelstrom's.
  *
  * @category models
  * @since 0.2.0
  */
 export interface TransactionsOptions {
-  /** The models that the run must keep to; strict-serializable. */
+  /** The consistency models that the run must satisfy. Default: strict-serializable. */
   readonly consistencyModels?: ReadonlyArray<ConsistencyModel>
-  /** How many keys are in use at a time; 10. */
+  /** How many keys are active at a time. Default: 10. */
   readonly keyCount?: number
-  /** How many steps a transaction has at most; 4. */
+  /** The maximum number of micro-operations in a transaction. Default: 4. */
   readonly maxTxnLength?: number
-  /** After how many writes another key takes a key's place; 16. */
+  /** How many writes a key gets before a new key replaces it. Default: 16. */
   readonly maxWritesPerKey?: number
 }
 
-/** The messages of a workload whose transactions write by this step. */
+/** The message schemas of a workload whose write micro-operation is named `write`. */
 const messages = <const Write extends string>(write: Write) => {
   const steps = Schema.Array(Schema.Tuple([Schema.Literals(["r", write]), Value, Value]))
   return { Txn: Message.body("txn", { txn: steps }), TxnOk: Message.body("txn_ok", { txn: steps }) }
 }
 
-/** Makes the workload whose transactions write by this step; `find` tells what a history says of the versions. */
+/** Makes a workload whose write micro-operation is named `write`. `analyze` infers the versions from a history. */
 export const make =
   <const Write extends string>(
     name: string,
     write: Write,
-    find: (transactions: ReadonlyArray<Judge.Transaction>) => Judge.Findings
+    analyze: (transactions: ReadonlyArray<TxnChecker.Transaction>) => TxnChecker.Analysis
   ) =>
   ({
     consistencyModels = ["strict-serializable"],
@@ -70,6 +70,6 @@ export const make =
           yield { type: "txn", txn }
         }
       },
-      check: ({ operations }) => Judge.judge(operations, find(operations), consistencyModels)
+      check: ({ operations }) => TxnChecker.check(operations, analyze(operations), consistencyModels)
     })
   }

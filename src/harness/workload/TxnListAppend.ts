@@ -10,10 +10,10 @@ import * as Transactions from "./Transactions.ts"
 export type { ConsistencyModel, TransactionsOptions } from "./Transactions.ts"
 
 /**
- * Maelstrom's `txn-list-append`: valid if the transactions can have happened in an order that the consistency models allow. It
- * finds more than `txn-rw-register`, because a list shows all appends to it in their order.
+ * Maelstrom's `txn-list-append`: valid if the transactions satisfy the consistency models. It finds more anomalies than
+ * `txn-rw-register`, because a list reveals the order of all appends to it.
  *
  * @category workloads
  * @since 0.2.0
  */
-export const txnListAppend = Transactions.make("txn-list-append", "append", ListAppend.find)
+export const txnListAppend = Transactions.make("txn-list-append", "append", ListAppend.analyze)

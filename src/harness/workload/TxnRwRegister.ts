@@ -10,10 +10,10 @@ import * as Transactions from "./Transactions.ts"
 export type { ConsistencyModel, TransactionsOptions } from "./Transactions.ts"
 
 /**
- * Maelstrom's `txn-rw-register`: valid if the transactions can have happened in an order that the consistency models allow, as
- * far as reads tell. After a write of a key that the transaction has not read, nobody can tell which value it replaced.
+ * Maelstrom's `txn-rw-register`: valid if the transactions satisfy the consistency models, as far as reads reveal. A
+ * blind write, to a key that the transaction has not read, does not reveal which version it replaced.
  *
  * @category workloads
  * @since 0.2.0
  */
-export const txnRwRegister = Transactions.make("txn-rw-register", "w", RwRegister.find)
+export const txnRwRegister = Transactions.make("txn-rw-register", "w", RwRegister.analyze)

@@ -1,5 +1,5 @@
 /**
- * Maelstrom's unique-ids workload: nodes are to make ids, no two of which are the same in the whole cluster.
+ * Maelstrom's unique-ids workload: nodes must generate ids that are unique across the cluster.
  *
  * @module
  * @since 0.1.0
@@ -19,7 +19,7 @@ export type { Duplicate, IdsJudgement } from "../checker/ids/UniqueIds.ts"
  */
 export const Generate = Message.body("generate", {})
 /**
- * The id, any JSON.
+ * The reply to a `generate`: the id, which may be any JSON.
  *
  * @category schemas
  * @since 0.1.0

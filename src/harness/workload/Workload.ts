@@ -1,9 +1,9 @@
 /**
- * A workload: what clients ask of a cluster, what the replies mean, and by which rules the run is judged.
+ * A workload: the requests that clients generate, the meaning of the replies, and the checker for the history.
  *
- * A workload is a value. It knows nothing of time and does no I/O, so the same workload runs in the simulator and on real
- * processes. Whoever runs it decides which client makes a request, and drives the clients by a {@link Session}. When requests
- * are made is the same everywhere: at intervals uniform in 0..2/rate.
+ * A workload is a value. It reads no clock and does no I/O, so the same workload runs in the simulator and on real
+ * processes. The driver decides which client sends each request, and drives the clients through a {@link Session}.
+ * Every driver spaces requests the same way: at intervals uniform in 0..2/rate.
  *
  * @module
  * @since 0.1.0
@@ -24,20 +24,20 @@ import { timedOut } from "../history/Unanswered.ts"
 export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/Session.ts"
 
 /**
- * A kind of request that clients make, with its reply. {@link update} and {@link query} make one.
+ * An RPC that clients make: a request type with its reply. {@link update} and {@link query} make one.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Call<Op extends Operation> {
-  /** The request with this body; undefined if the body is of another type. */
+  /** Prepares the request with this body; undefined if the body is of another type. */
   readonly ask: (body: Op["request"] | Message.Tagged) => Asked<Op> | undefined
-  /** An operation that was saved, or what is wrong with it; undefined if its request is of another type. */
+  /** Decodes a saved operation, or fails with the reason; undefined if its request is of another type. */
   readonly restore?: (saved: Saved) => Result.Result<Op, string> | undefined
 }
 
 /**
- * An operation as it was written to a file.
+ * An operation as stored in a history file.
  *
  * @category models
  * @since 0.2.0
@@ -61,21 +61,31 @@ export interface Workload<Op extends Operation = Operation, Judged extends Judge
   Op,
   Judged
 > {
-  /** The requests of a run, without end, by chance alone. Where they depend on replies: those of a client that gets none. */
+  /**
+   * An infinite generator of requests that depends only on `random`. If requests depend on replies, it yields those of
+   * a client that gets none.
+   */
   readonly requests: (random: Random.Random) => Iterator<Asked<Op>, never>
-  /** What every client asks after everything else; undefined if nothing, or if that depends on replies. */
+  /** The final request of every client; undefined if there is none, or if it depends on replies. */
   readonly final: Asked<Op> | undefined
-  /** Whether clients suggest neighbours to every node, by the message `topology`, before they begin. */
+  /** Whether clients send every node a `topology` message before they start. */
   readonly topology: boolean
-  /** Asks this request, whenever somebody wants to. {@link make} brings it. It throws if the request is none of the workload's. */
+  /**
+   * Prepares a given request, as for a script. {@link make} provides it. Throws if the workload has no such request.
+   */
   readonly ask?: (request: Op["request"]) => Asked<Op>
-  /** What clients ask where it depends on replies. Then it takes the place of `requests` and `final`. */
+  /**
+   * Starts a stateful generator, for requests that depend on replies. If present, it replaces `requests` and `final`.
+   */
   readonly converse?: (run: Run, random: Random.Random) => Conversation<Op>
-  /** Whether clients ask something after everything else. {@link make} brings it. */
+  /** Whether clients send final requests. {@link make} provides it. */
   readonly asksLast?: boolean
-  /** Whether a node may still answer clients that have given up. Left out: no, and nothing more is read of a node that does. */
+  /**
+   * Whether a node may reply to a client that has timed out. Default: false, and the output of a node that does is no
+   * longer read.
+   */
   readonly takesLateAnswers?: boolean
-  /** How long clients wait for a reply at this mean latency, both in ms. Left out: 5,000. A scenario may say otherwise. */
+  /** The request timeout for a given mean latency, both in ms. Default: 5,000. A scenario may override it. */
   readonly timeout?: (latency: number) => number
   /**
    * The size of Jepsen's client pools, which decides whose turn it is in runs of executables. Default: all clients are one pool.
@@ -83,7 +93,7 @@ export interface Workload<Op extends Operation = Operation, Judged extends Judge
    * @since 0.3.0
    */
   readonly poolSize?: (run: Run) => number
-  /** An operation that was saved, or what is wrong with it. */
+  /** Decodes a saved operation, or fails with the reason. */
   readonly restore?: (saved: Saved) => Result.Result<Op, string>
 }
 
@@ -95,22 +105,23 @@ export interface Workload<Op extends Operation = Operation, Judged extends Judge
  */
 export interface Run {
   readonly nodes: number
-  /** How many clients ask at the same time. */
+  /** The concurrency: how many clients are active at a time. */
   readonly clients: number
 }
 
 /**
- * Requests that depend on earlier replies. What all clients know together is one value, and these functions are pure, but for
- * what they draw from `random`: a state and a turn give a request, a state and an operation that has ended give the next state.
+ * A stateful generator, for requests that depend on earlier replies. All clients share one state. The functions are
+ * pure except for what they draw from `random`: `next` maps a state and a turn to a request, and `learn` updates the
+ * state with a completed operation.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Learning<State, Op extends Operation> {
   readonly initial: (run: Run) => State
-  /** What a client asks next. */
+  /** Generates a client's next request. */
   readonly next: (state: State, turn: Turn, random: Random.Random) => readonly [request: Op["request"], state: State]
-  /** What a client asks after everything else, again and again until that is undefined. Left out: nothing. */
+  /** Generates a client's final requests; called until it returns undefined. Default: no final requests. */
   readonly last?: (
     state: State,
     turn: Turn,
@@ -118,29 +129,32 @@ export interface Learning<State, Op extends Operation> {
   ) => readonly [request: Op["request"] | undefined, state: State]
   readonly learn: (state: State, operation: Op) => State
   /**
-   * What a client learns when it goes on to ask this within the same operation, however that ends; see {@link update}. Left out:
-   * nothing.
+   * Updates the state when a client sends a follow-up request within the same operation, whatever its outcome; see
+   * {@link update}. Default: no change.
    */
   readonly goOn?: (state: State, turn: Turn, more: Message.WireBody) => State
 }
 
-const definite: ReadonlySet<unknown> = new Set(
+const definiteCodes: ReadonlySet<unknown> = new Set(
   Object.values(Message.ErrorCode).filter((code) => Message.isDefinite[code])
 )
 
-/** What makes a kind of request: {@link update}, {@link attempt} or {@link query}. */
+/** How {@link update}, {@link attempt} and {@link query} differ in classifying errors. */
 interface Kind {
   readonly isQuery: boolean
-  /** Whether nothing was changed if the reply is an error with this code; undefined if there is no such reply. */
-  readonly isUndone: (code: unknown) => boolean
+  /**
+   * Whether an error with this code means that the request had no effect. The code is undefined if there was no error
+   * reply.
+   */
+  readonly isDefiniteFailure: (code: unknown) => boolean
 }
-const updating: Kind = { isQuery: false, isUndone: (code) => definite.has(code) }
-const attempting: Kind = { isQuery: false, isUndone: constFalse }
-const querying: Kind = { isQuery: true, isUndone: constTrue }
+const updating: Kind = { isQuery: false, isDefiniteFailure: (code) => definiteCodes.has(code) }
+const attempting: Kind = { isQuery: false, isDefiniteFailure: constFalse }
+const querying: Kind = { isQuery: true, isDefiniteFailure: constTrue }
 
 /**
- * An operation without its ending. Add that by `Object.assign`: a spread would give every operation a hidden class of its own, and
- * make every look at one slow.
+ * An operation without its outcome. Add that with `Object.assign`: a spread would give every operation its own V8
+ * hidden class, and slow down every property access.
  */
 const invocation = <Request extends Message.Tagged>(
   request: Request,
@@ -148,8 +162,8 @@ const invocation = <Request extends Message.Tagged>(
   { client, completed, final, invoked, node }: Circumstances
 ): Invocation<Request> => ({ client, node, f: request.type, request, isQuery, final, invoked, completed })
 
-/** Restores operations with requests of this schema; `end` says how they ended. */
-const restoring = <Request extends Message.Tagged, Reply extends Message.Tagged>(
+/** Builds the decoder of saved operations with this request schema; `end` decodes their outcome. */
+const makeRestore = <Request extends Message.Tagged, Reply extends Message.Tagged>(
   schema: Message.MessageSchema<Request>,
   isQuery: boolean,
   end: (saved: Saved) => Result.Result<Outcome<Reply>, string>
@@ -167,14 +181,14 @@ const restoring = <Request extends Message.Tagged, Reply extends Message.Tagged>
 const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
   requestSchema: Message.MessageSchema<Request>,
   replySchema: Message.MessageSchema<Reply>,
-  { isQuery, isUndone }: Kind,
+  { isQuery, isDefiniteFailure }: Kind,
   follow?: (reply: Reply) => Asked<Operation> | undefined
 ): Call<Operation<Request, Reply>> => {
   const type = Message.typeOf(requestSchema)
   const replyType = Message.typeOf(replySchema)
   const decode = Compiled.decode(replySchema, { onExcessProperty: "error" })
   const failed = (reason: string, code?: unknown): Outcome<Reply> => ({
-    ending: isUndone(code) ? "fail" : "info",
+    ending: isDefiniteFailure(code) ? "fail" : "info",
     reply: undefined,
     reason
   })
@@ -195,11 +209,10 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
   const ask = (request: Request): Asked<Operation<Request, Reply>> => {
     const asked = (
       body: Message.WireBody,
-      end: (reply: RawBody | undefined, circumstances: Circumstances) => Outcome<Reply>
+      end: (reply: RawBody | undefined, context: Circumstances) => Outcome<Reply>
     ): Asked<Operation<Request, Reply>> => ({
       body,
-      conclude: (circumstances, reply) =>
-        Object.assign(invocation(request, isQuery, circumstances), end(reply, circumstances))
+      conclude: (context, reply) => Object.assign(invocation(request, isQuery, context), end(reply, context))
     })
     const first = asked(Compiled.encode(requestSchema)(request), outcome)
     if (follow === undefined) return first
@@ -209,8 +222,8 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
         const begun = outcome(reply)
         const second = begun.ending === "ok" ? follow(begun.reply) : undefined
         if (second === undefined) return undefined
-        return asked(second.body, (answer, circumstances) => {
-          const { ending, reason } = second.conclude(circumstances, answer)
+        return asked(second.body, (answer, context) => {
+          const { ending, reason } = second.conclude(context, answer)
           return ending === "ok" ? begun : { ending, reply: undefined, reason }
         })
       }
@@ -218,7 +231,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
   }
   return {
     ask: (request) => (isRequest(request) ? ask(request) : undefined),
-    restore: restoring<Request, Reply>(requestSchema, isQuery, ({ ending, reason = "no answer", reply }) => {
+    restore: makeRestore<Request, Reply>(requestSchema, isQuery, ({ ending, reason = "no answer", reply }) => {
       if (ending !== "ok") return Result.succeed({ ending, reply: undefined, reason })
       const decoded = decode({ ...reply, type: replyType })
       return decoded instanceof Compiled.Misfit
@@ -229,13 +242,13 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
 }
 
 /**
- * A request that changes something. Without an answer nobody can tell whether it did.
+ * An update: a request that changes state. Without a reply its outcome is indeterminate.
  *
- * Like Maelstrom's clients, those of a workload reject a reply that has other fields than `reply` says, besides `in_reply_to`
- * and `msg_id`.
+ * Like Maelstrom's clients, a workload's clients reject a reply with fields that the `reply` schema lacks, other than
+ * `in_reply_to` and `msg_id`.
  *
- * `follow` may say what the client asks at once after a reply, as another call's `ask` makes it. That is part of the same
- * operation, which ends as it does.
+ * `follow` may return a follow-up request, made with another call's `ask`, which the client sends right after the
+ * reply. It belongs to the same operation and determines its outcome.
  *
  * @category constructors
  * @since 0.1.0
@@ -247,7 +260,7 @@ export const update = <Request extends Message.Tagged, Reply extends Message.Tag
 ): Call<Operation<Request, Reply>> => call(request, reply, updating, follow)
 
 /**
- * An {@link update} after which nobody can tell what an error means, whatever its code: the request may have been carried out.
+ * An {@link update} for which every error is indeterminate, whatever its code: the request may have taken effect.
  *
  * @category constructors
  * @since 0.2.0
@@ -258,7 +271,7 @@ export const attempt = <Request extends Message.Tagged, Reply extends Message.Ta
 ): Call<Operation<Request, Reply>> => call(request, reply, attempting)
 
 /**
- * A request that only asks. Without an answer it has failed.
+ * A query: a read-only request. Without a reply it counts as failed.
  *
  * @category constructors
  * @since 0.1.0
@@ -269,7 +282,7 @@ export const query = <Request extends Message.Tagged, Reply extends Message.Tagg
 ): Call<Operation<Request, Reply>> => call(request, reply, querying)
 
 /**
- * A client that leaves, with whatever it knew, instead of asking something. Another client takes its place.
+ * A client crash: the client sends nothing and loses its state, and a new client replaces it.
  *
  * @category constructors
  * @since 0.2.0
@@ -284,8 +297,8 @@ export const leave = <Request extends Message.Tagged>(
       isRequest(request)
         ? {
             body: Compiled.encode(schema)(request),
-            conclude: (circumstances) =>
-              Object.assign(invocation(request, true, circumstances), {
+            conclude: (context) =>
+              Object.assign(invocation(request, true, context), {
                 ending: "info",
                 reply: undefined,
                 reason: left
@@ -293,14 +306,15 @@ export const leave = <Request extends Message.Tagged>(
             leaves: true
           }
         : undefined,
-    restore: restoring<Request, never>(schema, true, () =>
+    restore: makeRestore<Request, never>(schema, true, () =>
       Result.succeed({ ending: "info", reply: undefined, reason: left })
     )
   }
 }
 
 /**
- * Makes a workload. Its requests are members of the union of the requests in `calls`; a history has each with its reply.
+ * Makes a workload. Its requests are members of the union of the requests in `calls`; its history pairs each with its
+ * reply.
  *
  * @example
  * ```ts
@@ -347,20 +361,23 @@ export const leave = <Request extends Message.Tagged>(
 export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends Judgement, State = never>(options: {
   /** Names the workload in reports. */
   readonly name: string
-  /** Every kind of request that clients make. */
+  /** Every RPC that clients make. */
   readonly calls: { readonly [Index in keyof Ops]: Call<Ops[Index]> }
   /**
-   * The requests of a run, without end. Draw from `random` alone: then one seed gives the same requests every time. Where
-   * requests depend on replies, this says how.
+   * An infinite generator of requests, or a stateful generator if requests depend on replies. Draw only from `random`,
+   * so that a seed always gives the same requests.
    */
   readonly requests: ((random: Random.Random) => Iterator<Ops[number]["request"], never>) | Learning<State, Ops[number]>
-  /** What every client asks after everything else. Left out: nothing. */
+  /** The final request of every client. Default: none. */
   readonly final?: Ops[number]["request"]
-  /** Whether clients suggest neighbours to every node, by the message `topology`, before they begin. Left out: no. */
+  /** Whether clients send every node a `topology` message before they start. Default: false. */
   readonly topology?: boolean
-  /** Whether a node may still answer clients that have given up. Left out: no, and nothing more is read of a node that does. */
+  /**
+   * Whether a node may reply to a client that has timed out. Default: false, and the output of a node that does is no
+   * longer read.
+   */
   readonly takesLateAnswers?: boolean
-  /** How long clients wait for a reply at this mean latency, both in ms. Left out: 5,000. A scenario may say otherwise. */
+  /** The request timeout for a given mean latency, both in ms. Default: 5,000. A scenario may override it. */
   readonly timeout?: (latency: number) => number
   /**
    * The size of Jepsen's client pools, which decides whose turn it is in runs of executables. Default: all clients are one pool.
@@ -368,7 +385,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
    * @since 0.3.0
    */
   readonly poolSize?: (run: Run) => number
-  /** Judges what happened. */
+  /** Checks the history. */
   readonly check: (history: History<Ops[number]>) => Judged
 }): Workload<Ops[number], Judged> => {
   const { calls, check, final, name, poolSize, requests, takesLateAnswers = false, timeout, topology = false } = options
@@ -406,14 +423,14 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
       requests: function* (random) {
         const source: Iterator<Ops[number]["request"], unknown> = requests(random)
         for (let next = source.next(); next.done !== true; next = source.next()) yield ask(next.value)
-        // The type forbids this, but not everybody checks types.
+        // The type forbids a finite generator, but JavaScript callers are not type-checked.
         throw new Error(`the workload ${name} ran out of requests: its generator must go on for ever, as for (;;) does`)
       }
     }
   }
   const converse = (run: Run, random: Random.Random): Conversation<Ops[number]> => {
     let state = requests.initial(run)
-    const asking = (request: Ops[number]["request"], turn: Turn): Asked<Ops[number]> => {
+    const withFollowUp = (request: Ops[number]["request"], turn: Turn): Asked<Ops[number]> => {
       const asked = ask(request)
       return {
         ...asked,
@@ -428,12 +445,12 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
       next: (turn) => {
         const [request, after] = requests.next(state, turn, random)
         state = after
-        return asking(request, turn)
+        return withFollowUp(request, turn)
       },
       last: (turn) => {
         const [request, after] = requests.last?.(state, turn, random) ?? [undefined, state]
         state = after
-        return request === undefined ? undefined : asking(request, turn)
+        return request === undefined ? undefined : withFollowUp(request, turn)
       },
       learn: (operation) => {
         state = requests.learn(state, operation)
@@ -451,11 +468,11 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
   }
 }
 
-/** The time from a request to the next one, in ms. */
-const interval = (random: Random.Random, rate: number): number => random.nextDoubleUnsafe() * 2 * (1000 / rate)
+/** Draws the time until the next request. */
+const drawIntervalMs = (random: Random.Random, rate: number): number => random.nextDoubleUnsafe() * 2 * (1000 / rate)
 
 /**
- * A request, due so many ms after the one before.
+ * An arrival: a request that is due `after` ms after the previous one.
  *
  * @category models
  * @since 0.1.0
@@ -466,7 +483,7 @@ export interface Arrival<Op extends Operation> {
 }
 
 /**
- * The requests of a run, without end, at intervals uniform in 0..2/rate, `rate` being requests a second.
+ * An infinite generator of arrivals, at intervals uniform in 0..2/rate. `rate` is in requests per second.
  *
  * @category running
  * @since 0.1.0
@@ -478,13 +495,14 @@ export const arrivals = function* <Op extends Operation>(
 ): Generator<Arrival<Op>, never> {
   const source = requests(random)
   for (;;) {
-    const after = interval(random, rate)
+    const after = drawIntervalMs(random, rate)
     yield { after, asked: source.next().value }
   }
 }
 
 /**
- * Begins a run of a workload, `rate` being requests a second. Requests are due at intervals uniform in 0..2/rate.
+ * Starts a session of a workload. Requests are due at intervals uniform in 0..2/rate, where `rate` is in requests per
+ * second.
  *
  * @category running
  * @since 0.2.0
@@ -496,7 +514,7 @@ export const begin = <Op extends Operation>(
   const { converse, final } = workload
   if (converse !== undefined) {
     const { last, learn, next } = converse(run, random)
-    return { arrive: () => ({ after: interval(random, rate), ask: next }), last, learn }
+    return { arrive: () => ({ after: drawIntervalMs(random, rate), ask: next }), last, learn }
   }
   const source = arrivals(workload, random, rate)
   const finished = new Set<number>()

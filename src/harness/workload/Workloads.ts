@@ -1,5 +1,5 @@
 /**
- * Maelstrom's workloads by their names. Whoever runs or judges a workload that a person names finds it here.
+ * The registry of Maelstrom's workloads by name, for the commands that run or check one.
  */
 import * as Record from "effect/Record"
 import type { Judgement } from "../checker/Verdict.ts"
@@ -16,10 +16,13 @@ import { txnRwRegister } from "./TxnRwRegister.ts"
 import { uniqueIds } from "./UniqueIds.ts"
 import type { Workload } from "./Workload.ts"
 
-/** What some workloads are made with. The others ignore it. */
+/** The options of the workloads that take any. The others ignore them. */
 export type Options = TransactionsOptions
 
-/** Does something with a workload, whatever its operations are. */
+/**
+ * A callback that is generic in a workload's operations: it hides their type, so that one record can hold all
+ * workloads.
+ */
 export type Use<A> = <Op extends Operation, Judged extends Judgement>(
   make: (options?: Options) => Workload<Op, Judged>
 ) => A
@@ -29,7 +32,7 @@ const entry =
   <A>(use: Use<A>): A =>
     use(make)
 
-/** Each workload, for whoever uses it. */
+/** Each workload by name, as a function that passes its constructor to a {@link Use}. */
 export const workloads = {
   broadcast: entry(() => broadcast),
   echo: entry(() => echo),

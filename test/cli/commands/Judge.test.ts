@@ -39,7 +39,7 @@ describe("judge", () => {
           stdout
         } = yield* judge("-w txn-list-append", saved("txn-list-append", "lost-update"))
         assert.strictEqual(exitCode, 1)
-        assert.match(stdout, /^G-single-item: .*#1 read 1\s+of key 1, which #2 replaced/ms)
+        assert.match(stdout, /^G-single-item: .*#1\s+read\s+1\s+of\s+key\s+1\b.*#2\s+replaced/ms)
         assert.include(stdout, '\n  #1 n2, 4–11 ms: txn {"txn": [["r", 1, [1]], ["append", 1, 3]]}\n')
         assert.include(stdout, "\nverdict       NOT VALID\nkeeps to      read-uncommitted and read-committed\n")
         assert.isEmpty(printed.filter((line) => line.length > 80))

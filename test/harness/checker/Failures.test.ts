@@ -41,13 +41,17 @@ describe("requests that did not succeed", () => {
       unanswered(add, "info", { node: "n2" }),
       unanswered(add, "info", { node: "n1" })
     ]
-    assertEachMentions(Failures.neverSucceeded({ operations, transmissions: [] }), ["add", "n2", "no answer in time"])
+    assertEachMentions(Failures.explainNeverSucceeded({ operations, transmissions: [] }), [
+      "add",
+      "n2",
+      "no answer in time"
+    ])
   })
 
-  it("last reads that failed for the same reason share a sentence", () => {
+  it("final reads that failed for the same reason share a sentence", () => {
     const failed = ["n0", "n1"].map((node) => unanswered({ type: "read" }, "fail", { node, final: true }))
     assertEachMentions(
-      Failures.unread(["n0", "n1", "n2"], failed),
+      Failures.explainFailedFinalReads(["n0", "n1", "n2"], failed),
       ["n0 and n1", "no answer in time"],
       ["n2", "never made"]
     )

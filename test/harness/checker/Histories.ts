@@ -1,5 +1,5 @@
 /**
- * Parts of histories of the broadcast workload written by hand, for the tests of what is read off them.
+ * Builders for handwritten histories of the broadcast workload.
  */
 import type { Fate, History, Outcome, Transmission } from "../../../src/harness/history/History.ts"
 import * as Report from "../../../src/harness/checker/Report.ts"
@@ -11,17 +11,17 @@ import * as Workload from "../../../src/harness/workload/Broadcast.ts"
 
 type Operation = Report.BroadcastOperation
 
-/** What a test may say of a request besides what it asks for. */
-type Circumstances = Partial<Pick<Operation, "completed" | "ending" | "final" | "node">>
+/** The optional fields of an operation. */
+type Options = Partial<Pick<Operation, "completed" | "ending" | "final" | "node">>
 
 const outcome = <Reply>(ending: Operation["ending"], reply: Reply): Outcome<Reply> =>
   ending === "ok" ? { ending, reply, reason: undefined } : { ending, reply: undefined, reason: "no answer in time" }
 
-/** A broadcast, acknowledged unless said otherwise. */
+/** A broadcast, acknowledged by default. */
 export const broadcast = (
   value: Value,
   [invoked, completed]: readonly [number, number],
-  { ending = "ok", node = "n0" }: Pick<Circumstances, "ending" | "node"> = {}
+  { ending = "ok", node = "n0" }: Pick<Options, "ending" | "node"> = {}
 ): Operation => ({
   client: "c0",
   node,
@@ -34,11 +34,11 @@ export const broadcast = (
   ...outcome(ending, { type: "broadcast_ok" as const })
 })
 
-/** A read, which takes no time and succeeds unless said otherwise. */
+/** A read, by default instantaneous and successful. */
 export const read = (
   values: ReadonlyArray<Value>,
   invoked: number,
-  { completed = invoked, ending = "ok", final = false, node = "n0" }: Circumstances = {}
+  { completed = invoked, ending = "ok", final = false, node = "n0" }: Options = {}
 ): Operation => ({
   client: "c0",
   node,
@@ -51,7 +51,7 @@ export const read = (
   ...outcome(ending, { type: "read_ok" as const, messages: values })
 })
 
-/** A message, delivered at once unless said otherwise. */
+/** A message, by default delivered at once. */
 export const message = (
   src: string,
   dest: string,

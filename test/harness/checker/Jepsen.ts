@@ -1,5 +1,5 @@
 /**
- * Histories that Jepsen's checkers have judged.
+ * Fixtures: histories with the verdicts of Jepsen's checkers.
  */
 import { readFileSync } from "node:fs"
 import { gunzipSync } from "node:zlib"
@@ -32,9 +32,9 @@ export const histories = (workload: string): ReadonlyArray<Judged> =>
     .split("\n")
     .map((line) => JSON.parse(line))
 
-/** The lines of a history as a file has them. */
+/** A history in the file format that `judge` reads. */
 export const lines = ({ operations }: Judged): string => operations.map((one) => `${JSON.stringify(one)}\n`).join("")
 
-/** A history as a workload judges it. */
+/** Decodes a history with a workload's schemas. */
 export const restore = <Op extends Operation>(judged: Judged, workload: Workload<Op>): History<Op> =>
   happened(Result.getOrThrow(Operations.parse(new TextEncoder().encode(lines(judged)), workload)))

@@ -1,10 +1,11 @@
 /**
- * What a verdict says of a node that answers one request, refuses the next, and answers the third too late.
+ * The verdict on a node that answers one request, fails the next, and answers the third after its timeout.
  */
 import { assert, it } from "@effect/vitest"
 import * as Verdict from "../../../src/harness/checker/Verdict.ts"
 import type { History, Operation } from "../../../src/harness/history/History.ts"
 import { timedOut } from "../../../src/harness/history/Unanswered.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const asked = {
   client: "c0",
@@ -30,12 +31,12 @@ const judge = (more: Partial<History>) =>
     0
   )
 
-it("a client has left when it gave up, not when it was refused before", () => {
+it("a late reply is reported with the time of the client's timeout, not of an earlier failure", () => {
   const { problems } = judge({ silences: [{ node: "n0", at: 6020, dest: "c0", type: "ask_ok" }] })
-  assert.include(problems[0], "who had left at 5,020 ms")
+  assertMentions(problems[0], "n0", "c0", "5,020 ms")
 })
 
-it("a verdict has the log of a node that let a client wait in vain", () => {
+it("a verdict has the log of a node that let a request time out", () => {
   assert.deepStrictEqual(judge({ logs: { n0: ["slow"] } }).logs, { n0: ["slow"] })
 })
 

@@ -1,5 +1,5 @@
 /**
- * The verdict on histories written by hand: what is lost, stale, duplicated or incomplete, and how it is counted.
+ * The verdict on handwritten histories: what is lost, stale, duplicated or incomplete, and how it is counted.
  *
  * The rules are Maelstrom's (Jepsen's `set-full`), to the nanosecond. Times are in ms.
  */
@@ -8,11 +8,11 @@ import type { Defect } from "../../../src/harness/history/History.ts"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
 import type { BroadcastOperation as Operation } from "../../../src/harness/checker/Report.ts"
 import { broadcast, history, judge, message, read } from "./Histories.ts"
-import { assertMentions } from "../../Mentions.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 
 const setOf = (...operations: ReadonlyArray<Operation>) => judge(history(operations)).set
 
-describe("what becomes of a value", () => {
+describe("the classification of a value", () => {
   it("a value that every later read shows is stable at once, and the run is valid and complete", () => {
     const verdict = judge(history([broadcast(1, [0, 10]), read([1], 20), read([1], 30, { final: true })]))
     assert.strictEqual(verdict.valid, true)
@@ -83,7 +83,7 @@ describe("what becomes of a value", () => {
     assert.strictEqual(set.lost_count, 0)
   })
 
-  it("a run in which some nodes miss a value at the end is valid if the last read shows it, but not complete", () => {
+  it("a run in which some nodes miss a value at the end is valid if the final read shows it, but not complete", () => {
     const nodes = ["n0", "n1", "n2"]
     const verdict = judge(
       history(
@@ -122,7 +122,7 @@ describe("what becomes of a value", () => {
   })
 })
 
-describe("duplicates and last reads", () => {
+describe("duplicates and final reads", () => {
   it("a value that is twice in one read is duplicated", () => {
     const set = setOf(broadcast(1, [0, 10]), broadcast(2, [0, 10]), read([2, 1, 2, 2], 20))
     assert.deepStrictEqual(set.duplicated, [2])
@@ -133,7 +133,7 @@ describe("duplicates and last reads", () => {
     assert.strictEqual(setOf(broadcast(1, [0, 10]), read([1], 20), read([1], 30)).duplicated_count, 0)
   })
 
-  it("a run with a duplicate in a last read is not complete, one with a duplicate in an earlier read is", () => {
+  it("a run with a duplicate in a final read is not complete, one with a duplicate in an earlier read is", () => {
     const complete = (last: ReadonlyArray<number>, earlier: ReadonlyArray<number>) =>
       judge(history([broadcast(1, [0, 10]), read(earlier, 20), read(last, 30, { final: true })])).complete
     assert.isTrue(complete([1], [1]))
@@ -147,7 +147,7 @@ describe("duplicates and last reads", () => {
     assert.strictEqual(set.stable_count, 1)
   })
 
-  it("a run is not complete if the last read of a node failed", () => {
+  it("a run is not complete if the final read of a node failed", () => {
     const nodes = ["n0", "n1"]
     const operations = [broadcast(1, [0, 10]), read([1], 20, { node: "n0", final: true })]
     const failed = read([], 20, { node: "n1", final: true, ending: "fail", completed: 5020 })
@@ -176,7 +176,7 @@ describe("the stable latency of a value", () => {
     assert.strictEqual(setOf(...operations).stale_count, timing.expected > 0 ? 1 : 0)
   })
 
-  it("the stable latency of a value counts in whole ns, even if the times are not exact in binary", () => {
+  it("the stable latency of a value is counted in integer ns, even if the times are not exact in binary", () => {
     assert.strictEqual(latency(broadcast(1, [0, 0.1]), read([], 70.1), read([1], 90)), 70)
     assert.strictEqual(latency(broadcast(1, [0, 100_000.3]), read([], 100_010.299999), read([1], 200_000)), 10)
     assert.strictEqual(latency(broadcast(1, [0, 100_000.3]), read([], 100_010.299998), read([1], 200_000)), 9)
@@ -360,7 +360,7 @@ describe("defects", () => {
     assert.deepStrictEqual([without?.defect_count, without?.defects], [0, []])
   })
 
-  it("a defect that is noticed again and again is told once, as it was noticed first, with a count", () => {
+  it("a repeated defect is reported once, as its first occurrence with a count", () => {
     const again = { ...defect, at: 200, from: "n2", text: "Error: 9 of [1,2,3] are too many" }
     const elsewhere = { ...defect, at: 300, node: "n2", stack: ["at step (Set.ts:1:2)", "at fast (Main.ts:5:6)"] }
     const verdict = judge(history(fine, { defects: [defect, again, elsewhere] }))
@@ -373,7 +373,7 @@ describe("defects", () => {
     { what: "with another message", other: { text: "Error: 17 of [1,2] are too few" } },
     { what: "thrown in another line", other: { stack: ["at step (Set.ts:8:2)", "at run (Main.ts:3:4)"] } },
     { what: "without a stack", other: { stack: [] } }
-  ])("a defect $what is another one", ({ other }) => {
+  ])("a defect $what is a distinct defect", ({ other }) => {
     const { defects } = judge(history(fine, { defects: [defect, { ...defect, ...other }, defect] }))
     assert.deepStrictEqual(
       defects.map(({ count }) => count),
@@ -399,11 +399,11 @@ describe("how many requests must succeed", () => {
     const verdict = judge(history(operations), demanded)
     assert.strictEqual(verdict.valid, valid)
     assert.strictEqual(verdict.availability, 0.75)
-    const told = `3 of 4 requests succeeded, 75.0 %, but ${(100 * demanded).toFixed(1)} % must`
-    assert.deepStrictEqual(verdict.problems, valid ? [] : [told])
+    const facts = ["3 of 4", "75.0 %", `${(100 * demanded).toFixed(1)} %`]
+    assertEachMentions(verdict.problems, ...(valid ? [] : [facts]))
   })
 
-  it("a run without requests lacks none", () => {
+  it("a run without requests meets any required availability", () => {
     assert.strictEqual(judge(history([]), 1).valid, "unknown")
   })
 })

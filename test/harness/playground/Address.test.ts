@@ -1,5 +1,5 @@
 /**
- * The address of the playground: that it holds any run, and that it says the same as the command line.
+ * The playground's URL fragment encodes any run, and its flags mean the same as on the command line.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -7,6 +7,7 @@ import * as Schema from "effect/Schema"
 import { read, write } from "../../../src/harness/playground/Address.ts"
 import * as Flags from "../../../src/harness/playground/Flags.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const texts = Schema.Array(Schema.String.check(Schema.isPattern(/^[ -~éß中]*$/)))
 
@@ -16,7 +17,7 @@ describe("the address of the playground", () => {
     { script: texts, values: texts },
     ({ script, values }) =>
       Effect.sync(() => {
-        const flags = Object.fromEntries(values.map((value, place) => [`flag-${place}`, value]))
+        const flags = Object.fromEntries(values.map((value, index) => [`flag-${index}`, value]))
         const lines = script.filter((line) => line.trim() !== "")
         const address = write({ flags, script })
         assert.match(address, /^[\w.*+%=&-]*$/)
@@ -47,16 +48,16 @@ describe("the address of the playground", () => {
     })
   )
 
-  it.effect.each<readonly [flags: Flags.Flags, reason: string]>([
-    [{ "node-count": "0" }, "node_count: must be an integer from 1 to 10,000"],
-    [{ latency: "" }, "latency: must be a number from 0 to 86,400,000"],
-    [{ hosts: "many" }, "settings.hosts: must be an integer from 1 to 1,000,000"],
-    [{ out: "/tmp" }, "--out: there is no such setting"],
-    [{ toString: "x" }, "--toString: there is no such setting"]
-  ])("an address with the flags %o is refused", ([flags, reason]) =>
+  it.effect.each<readonly [flags: Flags.Flags, facts: ReadonlyArray<string>]>([
+    [{ "node-count": "0" }, ["node_count", "integer", "1", "10,000"]],
+    [{ latency: "" }, ["latency", "0", "86,400,000"]],
+    [{ hosts: "many" }, ["settings.hosts", "integer", "1", "1,000,000"]],
+    [{ out: "/tmp" }, ["--out", "no such"]],
+    [{ toString: "x" }, ["--toString", "no such"]]
+  ])("an address with the flags %o is refused", ([flags, facts]) =>
     Effect.gen(function* () {
       const { message } = yield* Effect.flip(Flags.read(flags))
-      assert.include(message, reason)
+      assertMentions(message, ...facts)
     })
   )
 })

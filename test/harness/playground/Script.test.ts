@@ -1,5 +1,5 @@
 /**
- * Scripts: what their lines do to a scenario, and why some are refused.
+ * How the lines of a script change a scenario, and which lines are rejected.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -11,7 +11,7 @@ import { assertMentions } from "../../Mentions.ts"
 const scenario = { ...Scenario.defaults, node_count: 3, time_limit: 5000, quiet: 1000 }
 
 describe("a script", () => {
-  it.effect("a script inflicts faults that last until the node is healed, or else until clients stop", () =>
+  it.effect("a script injects faults that last until the node is healed, or else until clients stop", () =>
     Effect.gen(function* () {
       const { faults, requests } = yield* applyScript(scenario, [
         "4000 heal n1",
@@ -30,7 +30,7 @@ describe("a script", () => {
     })
   )
 
-  it.effect("a script broadcasts any JSON as it stands in the line", () =>
+  it.effect("a script broadcasts any JSON exactly as written", () =>
     Effect.gen(function* () {
       const { requests } = yield* applyScript(scenario, ['5500 broadcast n0 {"two  spaces": ["a  b", 1.50]}'])
       const message = { "two  spaces": ["a  b", 1.5] }

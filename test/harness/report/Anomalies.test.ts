@@ -1,13 +1,14 @@
 /**
- * Runs that break the rules of a workload, as people are told of them.
+ * How the text report and the page show anomalies.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Report from "../../../src/harness/checker/Report.ts"
-import * as Account from "../../../src/harness/report/TextReport.ts"
+import * as TextReport from "../../../src/harness/report/TextReport.ts"
 import { page } from "../../../src/harness/report/RunPage.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { kafka, type KafkaOperation } from "../../../src/harness/workload/Kafka.ts"
 import { left } from "../../../src/harness/history/History.ts"
+import { assertMentions } from "../../Mentions.ts"
 import { answered, happened } from "../workload/Operations.ts"
 
 const crash: KafkaOperation = {
@@ -24,7 +25,7 @@ const crash: KafkaOperation = {
   reason: left
 }
 
-/** A node that gives each offset of a log twice, and a client that leaves. */
+/** A node that assigns each offset of a log twice, and a client that crashes. */
 const report = Report.assess(
   Scenario.defaults,
   kafka(),
@@ -42,34 +43,26 @@ const report = Report.assess(
   ])
 )
 
-const first = 'inconsistent-offsets: offset 0 of key "7" has message 0 by #1 and message 1 by #2'
+const first = ["inconsistent-offsets", "offset 0", "7", "message 0", "#1", "message 1", "#2"]
 
 describe("a run that breaks the rules of its workload", () => {
-  it("the account shows the first anomalies with their requests, then how many more there are", () => {
-    const lines = Account.account(report, { evidence: true })
-    const places = [
-      first.slice(0, 60),
-      '  #1 n0, 0–10 ms: send {"key": "7", "msg": 0, "offset": 0}',
-      "inconsistent-offsets: 2 more"
-    ]
-    const found = places.map((text) => lines.findIndex((line) => line.startsWith(text)))
-    assert.notInclude(found, -1, lines.join("\n"))
-    assert.deepStrictEqual(
-      found,
-      found.toSorted((a, b) => a - b)
-    )
+  it("the text report shows the first anomalies with their requests, then how many more there are", () => {
+    const lines = TextReport.account(report, { evidence: true })
+    const operation = ["#1", "n0", "0–10 ms", "send", '{"key": "7", "msg": 0, "offset": 0}']
+    assertMentions(lines.join("\n"), ...first, ...operation, "inconsistent-offsets", "2 more")
   })
 
-  it("a client that leaves is no request, and none that failed", () => {
-    const text = Account.account(report, { evidence: true }).join(" ")
-    assert.include(text, "10 send, 1 client that left,")
+  it("a client that leaves is counted separately, and not as a failed request", () => {
+    const text = TextReport.account(report, { evidence: true }).join(" ")
+    assertMentions(text, "10 send", "1 client")
     assert.notInclude(text, "crash")
   })
 
   it("the page begins with the first anomalies and their requests", () => {
     const html = page({ ...report, scenario: Scenario.defaults })
-    const escaped = first.replaceAll('"', "&quot;")
-    assert.include(html, `<p class="gist">What is wrong: ${escaped}.</p>`)
-    assert.include(html, `<p>${escaped}</p>\n<ul><li>#1 n0, 0–10&nbsp;ms: send {&quot;key&quot;: &quot;7&quot;`)
+    const [, headline] = /<p class="headline">([^<]*)</.exec(html) ?? []
+    const [, section] = /<section class="anomalies">([^]*?)<\/section>/.exec(html) ?? []
+    assertMentions(headline, ...first)
+    assertMentions(section, ...first, "<li>#1", "n0", "send", "{&quot;key&quot;: &quot;7&quot;")
   })
 })

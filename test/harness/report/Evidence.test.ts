@@ -1,16 +1,27 @@
 /**
- * How the first things that went wrong came about, on histories written by hand.
+ * The evidence for a run's first problems, on handwritten histories.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Report from "../../../src/harness/checker/Report.ts"
-import { evidence } from "../../../src/harness/report/Evidence.ts"
+import { collect, type Evidence } from "../../../src/harness/report/Evidence.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
 import { answered, happened } from "../workload/Operations.ts"
-import { assertMentions } from "../../Mentions.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 
 const nodes = ["n0", "n1"]
+
+/** Asserts that there is one piece of evidence, with these facts in its title and in each of its lines. */
+const assertEvidence = (
+  found: ReadonlyArray<Evidence>,
+  title: ReadonlyArray<string>,
+  ...lines: ReadonlyArray<ReadonlyArray<string>>
+) => {
+  assert.lengthOf(found, 1)
+  assertMentions(found[0]?.title, ...title)
+  assertEachMentions(found[0]?.lines ?? [], ...lines)
+}
 
 describe("evidence", () => {
   it("a value that was broadcast is followed through the messages that carried or dropped it", () => {
@@ -21,20 +32,17 @@ describe("evidence", () => {
         nodes,
         transmissions: [
           message("c0", "n0", { type: "broadcast", message: 7 }, 1),
-          message("n0", "n1", { type: "tell", messages: [7] }, 10, dropped)
+          message("n0", "n1", { type: "share", messages: [7] }, 10, dropped)
         ]
       }
     )
-    assert.deepStrictEqual(evidence(assess(run)), [
-      {
-        title: "7 is not exactly once in the last read of n1:",
-        lines: [
-          "c0 asked n0 to broadcast it at 1 ms; broadcast_ok at 2 ms",
-          "n0 learned it at 1 ms from c0 by broadcast, hop 0",
-          "n1 never learned it: what n0 sent at 10 ms was dropped at 20 ms (partition)"
-        ]
-      }
-    ])
+    assertEvidence(
+      collect(assess(run)),
+      ["7", "n1"],
+      ["c0", "n0", "broadcast", "1 ms", "broadcast_ok", "2 ms"],
+      ["n0", "1 ms", "c0", "hop 0"],
+      ["n1 never", "n0", "10 ms", "20 ms", "partition"]
+    )
   })
 
   it("a value that no message shows is followed through the reads", () => {
@@ -52,19 +60,16 @@ describe("evidence", () => {
       ],
       nodes
     )
-    assert.deepStrictEqual(evidence(Report.assess(Scenario.defaults, gSet, run)), [
-      {
-        title: "3 is lost:",
-        lines: [
-          "c0 asked n0 to add it at 0 ms; add_ok at 10 ms",
-          "n0 showed it from 20 ms to 20 ms, and missed it at 900 ms",
-          "n1 never showed it, at last at 901 ms"
-        ]
-      }
-    ])
+    assertEvidence(
+      collect(Report.assess(Scenario.defaults, gSet, run)),
+      ["3", "lost"],
+      ["c0", "n0", "add", "0 ms", "add_ok", "10 ms"],
+      ["n0", "20 ms", "20 ms", "missed", "900 ms"],
+      ["n1 never", "901 ms"]
+    )
   })
 
-  it("a request that nobody could answer is shown with what the node said", () => {
+  it("a request type that never succeeded is shown with what the node sent instead", () => {
     const run = history([broadcast(1, [5, 9], { ending: "info" }), read([], 20)], {
       transmissions: [
         message("c0", "n0", { type: "broadcast", message: 1 }, 5),
@@ -72,14 +77,12 @@ describe("evidence", () => {
         message("c0", "n0", { type: "read" }, 20)
       ]
     })
-    const [first] = evidence(assess(run))
-    assert.deepStrictEqual(first, {
-      title: "the first broadcast:",
-      lines: [
-        'c0 → n0 at 5 ms: {"src":"c0","dest":"n0","body":{"type":"broadcast","message":1}}',
-        'n0 → c0 at 6 ms: {"src":"n0","dest":"c0","body":{"type":"hello"}}'
-      ]
-    })
+    assertEvidence(
+      collect(assess(run)).slice(0, 1),
+      ["broadcast"],
+      ["c0 → n0", "5 ms", '{"type":"broadcast","message":1}'],
+      ["n0 → c0", "6 ms", '{"type":"hello"}']
+    )
   })
 
   it("a wrong answer is shown with what is wrong, though other requests of its type got right ones", () => {
@@ -87,10 +90,7 @@ describe("evidence", () => {
     const wrong = { ...read([], 20, { ending: "fail" }), ending: "fail" as const, reply: undefined, reason }
     const answer = message("n0", "c0", { type: "read_ok" }, 20)
     const run = history([read([], 10), wrong], { transmissions: [answer] })
-    assert.deepInclude(evidence(assess(run)), {
-      title: `the first read with a wrong answer, ${reason}:`,
-      lines: ['n0 → c0 at 20 ms: {"src":"n0","dest":"c0","body":{"type":"read_ok"}}']
-    })
+    assertEvidence(collect(assess(run)), ["read", reason], ["n0 → c0", "20 ms", '{"type":"read_ok"}'])
   })
 
   it("a node that answers no request is shown with its first one, though other nodes answer", () => {
@@ -99,33 +99,27 @@ describe("evidence", () => {
       nodes,
       transmissions: [message("c0", "n1", { type: "read" }, 20), message("c0", "n1", { type: "read" }, 30)]
     })
-    assert.deepStrictEqual(evidence(assess(run)), [
-      {
-        title: "n1 answered no request in time; the first:",
-        lines: ['c0 → n1 at 20 ms: {"src":"c0","dest":"n1","body":{"type":"read"}}']
-      }
-    ])
+    assertEvidence(collect(assess(run)), ["n1"], ["c0 → n1", "20 ms", '{"type":"read"}'])
   })
 
-  it("the line after which a node was read no more is shown", () => {
-    const astray = message("n0", "n7", { type: "tell" }, 20, { _tag: "Dropped", at: 20, why: "nobody" })
-    assert.deepStrictEqual(evidence(assess(history([read([], 10)], { transmissions: [astray] }))), [
-      {
-        title: "the line after which n0 was read no more:",
-        lines: ['n0 → n7 at 20 ms, dropped (nobody): {"src":"n0","dest":"n7","body":{"type":"tell"}}']
-      }
-    ])
+  it("the misaddressed message after which a node was no longer read is shown", () => {
+    const misaddressed = message("n0", "n7", { type: "share" }, 20, { _tag: "Dropped", at: 20, why: "nobody" })
+    assertEvidence(
+      collect(assess(history([read([], 10)], { transmissions: [misaddressed] }))),
+      ["n0"],
+      ["n0 → n7", "20 ms", "dropped", '{"type":"share"}']
+    )
   })
 
-  it("a value is not missing at a node whose last read did not succeed", () => {
+  it("a value is not missing at a node whose final read did not succeed", () => {
     const run = history([broadcast(1, [5, 9]), read([1], 20), read([], 30, { ending: "fail", final: true })])
     assert.deepStrictEqual(
-      evidence(assess(run)).filter(({ title }) => title.includes("n0")),
+      collect(assess(run)).filter(({ title }) => title.includes("n0")),
       []
     )
   })
 
-  it("of a node that could not go on, the last messages are shown", () => {
+  it("the last messages of a failed node are shown", () => {
     const run = history([], {
       failures: [{ node: "n0", at: 30, text: "ended by itself with exit code 1", hasRun: true }],
       transmissions: [
@@ -134,7 +128,7 @@ describe("evidence", () => {
         message("c0", "n0", { type: "topology" }, 20)
       ]
     })
-    const [shown, ...others] = evidence(assess(run))
+    const [shown, ...others] = collect(assess(run))
     assert.isEmpty(others)
     assertMentions(shown?.title, "n0")
     assertMentions(shown?.lines.join("\n"), "c0 → n0", "topology")

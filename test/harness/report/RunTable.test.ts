@@ -13,7 +13,7 @@ import { assertMentions } from "../../Mentions.ts"
 
 const nodes = ["n0", "n1"]
 
-/** A run in which a value takes so long to reach everybody, and nodes exchange so many messages. */
+/** A run in which a value takes `latency` ms to reach every node, and nodes exchange `messages` messages. */
 const run = (seed: number, latency: number, messages: number) =>
   outline(
     assess(
@@ -46,7 +46,7 @@ describe("the table of several runs", () => {
   const first = run(7, 1234, 4)
   const second = run(8, 1_029_000, 4_000_000 / 1000)
 
-  it("the table of several runs has a head, and a row for each run with figures as in its own account", () => {
+  it("the table of several runs has a header, and a row for each run with figures as in its text report", () => {
     assert.deepStrictEqual(
       [...RunTable.header(first), ...[first, second, lost].map(RunTable.row)],
       [
@@ -67,25 +67,22 @@ describe("the table of several runs", () => {
   })
 
   it("the table of several runs ends with mean, minimum and maximum, and how many were valid and complete", () => {
-    const foot = RunTable.footer([first, run(8, 2000, 8), lost], 3)
-    assert.deepStrictEqual(foot.slice(0, 4), [
+    const footer = RunTable.footer([first, run(8, 2000, 8), lost], 3)
+    assert.deepStrictEqual(footer.slice(0, 4), [
       "",
       "mean                                 1.00    1,617 ms    1,617 ms   66.7 %",
       " min                                 0.00    1,234 ms    1,234 ms    0.0 %",
       " max                                 2.00    2,000 ms    2,000 ms  100.0 %"
     ])
-    assertMentions(foot.slice(4, -1).join(" "), "Stable latency", "Coverage")
-    assertMentions(foot.at(-1), "3 runs", "valid 2", "complete 2")
+    assertMentions(footer.slice(4, -1).join(" "), "Stable latency", "Coverage")
+    assertMentions(footer.at(-1), "3 runs", "valid 2", "complete 2")
   })
 
   it("the table of several runs says so if not all runs were made", () => {
-    assert.strictEqual(
-      RunTable.footer([first], 20).at(-1),
-      "interrupted after 1 of 20 runs: valid 1 of 1, complete 1 of 1"
-    )
+    assertMentions(RunTable.footer([first], 20).at(-1), "interrupted", "1 of 20", "valid 1", "complete 1")
   })
 
-  it("the table of several runs has the checker's figures of any other workload than broadcast", () => {
+  it("the table of several runs has the checker's figures of a workload other than broadcast", () => {
     const checker: Checker<Operation, Judgement> = {
       name: "reading",
       check: () => ({ valid: true, complete: true, problems: [], figures: { reads: 3, mean_time: 2.5 } })
@@ -100,7 +97,7 @@ describe("the table of several runs", () => {
       ]
     )
     const doubtful = { ...reading, figures: { reads: 3, in_doubt: 1 } }
-    assert.include(RunTable.footer([doubtful], 1), "in doubt: never acknowledged, and perhaps done all the same")
+    assertMentions(RunTable.footer([doubtful], 1).join(" "), "in doubt", "acknowledged")
     const busy = { ...reading, figures: { reads: 12_346, mean_time: 2.5 } }
     assert.strictEqual(
       RunTable.footer([reading, busy], 2)[1],

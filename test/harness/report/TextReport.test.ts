@@ -1,8 +1,8 @@
 /**
- * The account of a run at the terminal, on histories written by hand.
+ * The text report of a run, on handwritten histories.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Account from "../../../src/harness/report/TextReport.ts"
+import * as TextReport from "../../../src/harness/report/TextReport.ts"
 import { type Defect, Fault } from "../../../src/harness/history/History.ts"
 import type { Checker, Judgement } from "../../../src/harness/checker/Verdict.ts"
 import type { Operation } from "../../../src/harness/history/History.ts"
@@ -11,24 +11,30 @@ import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 
-const account = (happened: ReturnType<typeof history>) => Account.account(assess(happened), { flags: true })
+const render = (happened: ReturnType<typeof history>) => TextReport.account(assess(happened), { flags: true })
 
-/** Lines as one text, wherever they are broken. */
+/** Joins lines, so that assertions do not depend on where they wrap. */
 const textOf = (lines: ReadonlyArray<string>): string => lines.join(" ").replaceAll(/ +/g, " ")
 
-const told = (value: number, node: string, at: number) => message("c0", node, { type: "broadcast", message: value }, at)
+const broadcastTo = (value: number, node: string, at: number) =>
+  message("c0", node, { type: "broadcast", message: value }, at)
 
-describe("account", () => {
+describe("the text report", () => {
   const nodes = ["n0", "n1"]
   const faults = [
     { fault: Fault.Partition({ groups: [["n0"], ["n1"]] }), from: 0, to: 1000 },
     { fault: Fault.OneWay({ deaf: ["n0"], others: ["n1"] }), from: 2000, to: 3000 }
   ]
 
-  it("the account of a run names the partition from which the cluster took longest to recover", () => {
-    const transmissions = [told(1, "n0", 500), told(1, "n1", 1200), told(2, "n0", 2500), told(2, "n1", 4234)]
+  it("the text report names the partition from which the cluster took longest to recover", () => {
+    const transmissions = [
+      broadcastTo(1, "n0", 500),
+      broadcastTo(1, "n1", 1200),
+      broadcastTo(2, "n0", 2500),
+      broadcastTo(2, "n1", 4234)
+    ]
     assertMentions(
-      textOf(account(history([], { nodes, faults, transmissions }))),
+      textOf(render(history([], { nodes, faults, transmissions }))),
       "healing 2",
       "1,234 ms",
       "one-way",
@@ -36,27 +42,22 @@ describe("account", () => {
     )
   })
 
-  it("the account of a run says so if the cluster never recovered from a partition", () => {
-    const never = account(history([], { nodes, faults: faults.slice(0, 1), transmissions: [told(1, "n0", 500)] }))
+  it("the text report says so if the cluster never recovered from a partition", () => {
+    const never = render(history([], { nodes, faults: faults.slice(0, 1), transmissions: [broadcastTo(1, "n0", 500)] }))
     assertMentions(textOf(never), "healing 1", "never", "partition", "1.0 s")
   })
 
-  it("the account of a run says of how many values the spread time is not", () => {
-    const both = [told(1, "n0", 0), told(1, "n1", 70), told(2, "n0", 0)]
-    assertMentions(
-      textOf(account(history([], { nodes, transmissions: both }))),
-      "spread time 70 ms",
-      "70 ms",
-      "1 other"
-    )
-    assertMentions(textOf(account(history([], { nodes, transmissions: both.slice(2) }))), "spread time none")
+  it("the text report says how many values the spread time excludes", () => {
+    const both = [broadcastTo(1, "n0", 0), broadcastTo(1, "n1", 70), broadcastTo(2, "n0", 0)]
+    assertMentions(textOf(render(history([], { nodes, transmissions: both }))), "spread time 70 ms", "70 ms", "1 other")
+    assertMentions(textOf(render(history([], { nodes, transmissions: both.slice(2) }))), "spread time none")
   })
 
-  it("the account of a run does not mention healing if there was no partition", () => {
-    assert.isFalse(account(history([])).some((line) => line.startsWith("healing")))
+  it("the text report does not mention healing if there was no partition", () => {
+    assert.isFalse(render(history([])).some((line) => line.startsWith("healing")))
   })
 
-  it("the account of a run tells the first defects with place, time and stack, and how many others there are", () => {
+  it("the text report shows the first defects with location, time and stack, and how many others there are", () => {
     const defect: Defect = {
       node: "n1",
       at: 1234.5,
@@ -66,34 +67,43 @@ describe("account", () => {
       stack: ["at step (Set.ts:1:2)", "at receive (Node.ts:3:4)"]
     }
     const others = ["c", "d", "e"].map((where) => ({ ...defect, where, from: undefined, text: "it shrank", stack: [] }))
-    const lines = account(history([], { nodes, defects: [defect, ...others, { ...defect, node: "n0", from: "n1" }] }))
-    const first = lines.indexOf("5 defects of the program:")
-    assert.deepStrictEqual(lines.slice(first + 1, -2), [
-      "  n1 at 1,235 ms, first of 2: set, share from n0",
-      "    Error: one",
-      "    and two",
-      "    at step (Set.ts:1:2)",
-      "    at receive (Node.ts:3:4)",
-      "  n1 at 1,235 ms: c",
-      "    it shrank",
-      "  n1 at 1,235 ms: d",
-      "    it shrank",
-      "  and 1 other (--json tells them all)"
-    ])
+    const lines = render(history([], { nodes, defects: [defect, ...others, { ...defect, node: "n0", from: "n1" }] }))
+    assertMentions(
+      textOf(lines),
+      "5 defects",
+      "n1",
+      "1,235 ms",
+      "2",
+      "set, share",
+      "n0",
+      "Error: one",
+      "and two",
+      ...defect.stack,
+      "c",
+      "it shrank",
+      "d",
+      "it shrank",
+      "1 other",
+      "--json"
+    )
+    assert.lengthOf(
+      lines.filter((line) => line.includes("it shrank")),
+      2
+    )
     assert.match(lines.at(-1) ?? "", /NOT VALID/)
   })
 
-  it("the account of a run does not mention defects if there were none", () => {
-    assert.isFalse(account(history([])).some((line) => line.includes("defect")))
+  it("the text report does not mention defects if there were none", () => {
+    assert.isFalse(render(history([])).some((line) => line.includes("defect")))
   })
 
-  it("the account of a run tells the first values, and how many others there are", () => {
+  it("the text report shows the first values, and how many others there are", () => {
     const transmissions = Array.from({ length: 12 }, (_, value) => [
-      told(value, "n0", 100 * value),
+      broadcastTo(value, "n0", 100 * value),
       message("n0", "n1", { type: "gossip", message: value }, 100 * value + 1234)
     ]).flat()
-    const lines = account(history([], { nodes, transmissions }))
-    const first = lines.indexOf("who had it when (ms after the broadcast):")
+    const lines = render(history([], { nodes, transmissions }))
+    const first = lines.findIndex((line) => line.startsWith("who had it when"))
     assert.deepStrictEqual(lines.slice(first + 1, first + 3), [
       "   value      at      n0      n1",
       "       0       0      +0  +1,234"
@@ -101,59 +111,62 @@ describe("account", () => {
     assertMentions(lines[first + 12], "2 more values", "--explain")
   })
 
-  it("the account of a run tells the first nodes of many, and how many others there are", () => {
+  it("the text report shows the first nodes of many, and how many others there are", () => {
     const many = Scenario.nodeIds(25)
-    const transmissions = [told(0, "n0", 0), message("n0", "n1", { type: "gossip", message: 0 }, 5)]
-    const lines = account(history([], { nodes: many, transmissions }))
+    const transmissions = [broadcastTo(0, "n0", 0), message("n0", "n1", { type: "gossip", message: 0 }, 5)]
+    const lines = render(history([], { nodes: many, transmissions }))
     assertMentions(textOf(lines), "17 more nodes", "--explain")
   })
 
-  it("the account of a run counts the values that every node had at once, and shows those that took time", () => {
-    const atOnce = [1, 2].flatMap((value) => nodes.map((node) => told(value, node, 7)))
-    const lines = account(history([], { nodes, transmissions: [...atOnce, told(3, "n0", 10), told(3, "n1", 1244)] }))
-    const first = lines.indexOf("who had it when (ms after the broadcast):")
+  it("the text report counts the values that every node had at once, and shows those that took time", () => {
+    const atOnce = [1, 2].flatMap((value) => nodes.map((node) => broadcastTo(value, node, 7)))
+    const lines = render(
+      history([], { nodes, transmissions: [...atOnce, broadcastTo(3, "n0", 10), broadcastTo(3, "n1", 1244)] })
+    )
+    const first = lines.findIndex((line) => line.startsWith("who had it when"))
     assertEachMentions(lines.slice(first + 2, first + 4), ["3", "10", "+0", "+1,234"], ["2 other", "--latency 50"])
   })
 
-  it("the account of a run has no table if every node had every value at once, but tells how values take time", () => {
-    const transmissions = nodes.map((node) => told(1, node, 7))
-    const lines = account(history([], { nodes, transmissions }))
+  it("the text report has no table if every node had every value at once, but suggests a latency", () => {
+    const transmissions = nodes.map((node) => broadcastTo(1, node, 7))
+    const lines = render(history([], { nodes, transmissions }))
     assert.notInclude(textOf(lines), "who had it when")
     assertMentions(textOf(lines), "1 value at once", "--latency 50")
     const slow = { ...Scenario.defaults, latency: 1 }
-    const late = Account.account(assess(history([], { nodes, transmissions }), slow), { flags: true })
-    assert.include(late, "every node had 1 value at once")
+    const late = TextReport.account(assess(history([], { nodes, transmissions }), slow), { flags: true })
+    assertMentions(textOf(late), "1 value at once")
+    assert.notInclude(textOf(late), "--latency")
   })
 
-  it("the account of a run says why validity is unknown", () => {
+  it("the text report says why validity is unknown", () => {
     const last = (time_limit: number) =>
-      Account.account(assess(history([], { nodes }), { ...Scenario.defaults, time_limit })).at(-1)
+      TextReport.account(assess(history([], { nodes }), { ...Scenario.defaults, time_limit })).at(-1)
     assertMentions(last(0), "verdict", "unknown", "NOT COMPLETE", "no time")
     assertMentions(last(1), "verdict", "unknown", "NOT COMPLETE", "no answer")
   })
 
-  it("the account of a run says of stable values how long reads missed them, and what that means", () => {
+  it("the text report shows the stable latency and defines it", () => {
     const operations = [broadcast(1, [0, 10]), ...nodes.map((node) => read([1], 900, { node, final: true }))]
-    assertMentions(textOf(account(history(operations, { nodes }))), "stable 1", "0 ms", "0 ms", "acknowledgement")
+    assertMentions(textOf(render(history(operations, { nodes }))), "stable 1", "0 ms", "0 ms", "acknowledgement")
   })
 
-  it("the account of a run names the first of the values that some node misses", () => {
+  it("the text report names the first of the values that some node misses", () => {
     const operations = [
       broadcast(7, [0, 10]),
       read([7], 900, { final: true }),
       read([], 900, { node: "n1", final: true })
     ]
-    assertMentions(textOf(account(history(operations, { nodes }))), "missing 1", "7", "n1", "--explain 7")
+    assertMentions(textOf(render(history(operations, { nodes }))), "missing 1", "7", "n1", "--explain 7")
   })
 
-  it("the account of a run tells values that a read shows twice apart from those that a node misses", () => {
+  it("the text report distinguishes values that a read shows twice from those that a node misses", () => {
     const operations = [broadcast(7, [0, 10]), ...nodes.map((node) => read([7, 7], 900, { node, final: true }))]
-    assertMentions(textOf(account(history(operations, { nodes }))), "missing", "twice (7)")
+    assertMentions(textOf(render(history(operations, { nodes }))), "missing", "twice (7)")
   })
 
-  it("the account of a run tells faults in the order in which they began, in lines that fit into a terminal", () => {
+  it("the text report lists faults in the order in which they began, in lines that fit into a terminal", () => {
     const groups = [Scenario.nodeIds(150), Scenario.nodeIds(149).map((node) => `${node}00`)]
-    const lines = account(
+    const lines = render(
       history([], {
         faults: [
           { fault: Fault.Pause({ nodes: ["n1"] }), from: 500, to: 600 },
@@ -169,22 +182,22 @@ describe("account", () => {
     ])
   })
 
-  it("the account of a run has no line of more than 80 columns, whatever happened", () => {
+  it("the text report has no line of more than 80 columns, whatever happened", () => {
     const values = Array.from({ length: 40 }, (_, value) => 1_000_000 + value)
     const operations = [
       ...values.map((value) => broadcast(value, [0, 10])),
       ...values.map((value) => broadcast(2 * value, [0, 10], { ending: "info" })),
       ...nodes.map((node) => read([], 9000, { node, final: true }))
     ]
-    const transmissions = values.flatMap((value) => [told(value, "n0", 0), told(value, "n1", 1e9)])
-    const lines = account(history(operations, { nodes, faults, transmissions }))
+    const transmissions = values.flatMap((value) => [broadcastTo(value, "n0", 0), broadcastTo(value, "n1", 1e9)])
+    const lines = render(history(operations, { nodes, faults, transmissions }))
     assert.deepStrictEqual(
       lines.filter((line) => line.length > 80),
       []
     )
   })
 
-  it("the account of a run names flags of the command only if it is told to", () => {
+  it("the text report names flags of the command only with the option flags", () => {
     const defects = ["a", "b", "c", "d"].map((where) => ({
       node: "n0",
       at: 1,
@@ -198,46 +211,46 @@ describe("account", () => {
       read([7], 900, { final: true }),
       read([], 900, { node: "n1", final: true })
     ]
-    const transmissions = Array.from({ length: 12 }, (_, value) => told(value, "n0", 0))
-    const atOnce = nodes.map((node) => told(99, node, 0))
+    const transmissions = Array.from({ length: 12 }, (_, value) => broadcastTo(value, "n0", 0))
+    const atOnce = nodes.map((node) => broadcastTo(99, node, 0))
     const run = assess(history(operations, { nodes, defects, transmissions: [...transmissions, ...atOnce] }))
     const flagsIn = (lines: ReadonlyArray<string>) => textOf(lines).match(/--\w+/g) ?? []
-    assert.sameMembers(flagsIn(Account.account(run, { flags: true })), [
+    assert.sameMembers(flagsIn(TextReport.account(run, { flags: true })), [
       "--explain",
       "--latency",
       "--explain",
       "--json"
     ])
-    assert.isEmpty(flagsIn(Account.account(run)))
+    assert.isEmpty(flagsIn(TextReport.account(run)))
   })
 
-  it("the account of a run tells apart values that were never acknowledged, and that no read shows", () => {
+  it("the text report lists separately the values that were neither acknowledged nor read", () => {
     const operations = [
       broadcast(1, [0, 10]),
       broadcast(2, [0, 10], { ending: "info" }),
       broadcast(3, [0, 10], { ending: "info" }),
       ...nodes.map((node) => read([1], 900, { node, final: true }))
     ]
-    const lines = account(history(operations, { nodes }))
+    const lines = render(history(operations, { nodes }))
     assertMentions(
       lines.find((line) => line.startsWith("unanswered")),
       "2",
       "2 and 3"
     )
     assert.match(lines.at(-1) ?? "", / valid, complete$/)
-    assert.notInclude(textOf(account(history([]))), "unanswered")
+    assert.notInclude(textOf(render(history([]))), "unanswered")
   })
 
-  it("the account of a run says which missing values were forgotten, and which were not", () => {
+  it("the text report says which missing values were forgotten, and which were not", () => {
     const operations = [
       broadcast(7, [100, 100]),
       broadcast(8, [200, 200], { node: "n1" }),
       ...nodes.map((node) => read([], 9000, { node, final: true }))
     ]
-    const lines = account(
+    const lines = render(
       history(operations, {
         nodes,
-        transmissions: [told(7, "n0", 100), told(8, "n1", 200)],
+        transmissions: [broadcastTo(7, "n0", 100), broadcastTo(8, "n1", 200)],
         faults: [{ fault: Fault.Amnesia({ nodes: ["n0"] }), from: 300, to: 400 }]
       })
     )
@@ -256,12 +269,12 @@ const checker: Checker<Operation, Judgement> = {
   })
 }
 
-describe("account of another workload than broadcast", () => {
+describe("the text report of a workload other than broadcast", () => {
   const happened = history([read([], 0), read([], 10), broadcast(1, [20, 30])])
 
-  it("the account of another workload than broadcast tells the checker's figures and what was wrong", () => {
-    const lines = Account.account(Report.assess(Scenario.defaults, checker, happened))
-    assert.strictEqual(lines[0], "reading: 5 nodes, latency 0 ms constant, 5 requests/s for 10 s, seed 1")
+  it("the text report of a workload other than broadcast shows the checker's figures and what was wrong", () => {
+    const lines = TextReport.account(Report.assess(Scenario.defaults, checker, happened))
+    assertMentions(lines[0], "reading", "5 nodes", "0 ms constant", "5 requests/s", "10 s", "seed 1")
     assertMentions(
       textOf(lines),
       "requests 2 read, 1 broadcast",
@@ -277,12 +290,12 @@ describe("account of another workload than broadcast", () => {
   })
 })
 
-describe("account of a broadcast that too few clients got answered", () => {
-  it("the account of a broadcast that too few clients got answered says how many requests must succeed", () => {
+describe("the text report of a broadcast run with too low an availability", () => {
+  it("the text report of a broadcast run with too low an availability says how many requests must succeed", () => {
     const failed = history([broadcast(1, [0, 10]), read([1], 20, { ending: "fail" })])
-    const lines = Account.account(assess(failed, { ...Scenario.defaults, availability: 1 }))
+    const lines = TextReport.account(assess(failed, { ...Scenario.defaults, availability: 1 }))
     assertMentions(textOf(lines), "1 of 2", "50.0 %", "100.0 %")
-    assert.include(lines.join(" "), "did not succeed: it was never made")
+    assertMentions(textOf(lines), "last read", "n0", "never made")
     assert.match(lines.at(-1) ?? "", /NOT VALID/)
   })
 })

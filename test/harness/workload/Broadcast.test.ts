@@ -1,5 +1,5 @@
 /**
- * Maelstrom's broadcast workload: its requests. How it is judged is in `test/harness/checker/Verdict.test.ts`.
+ * Maelstrom's broadcast workload: its requests. Its checker is tested in `test/harness/checker/Verdict.test.ts`.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -23,7 +23,7 @@ describe("broadcast", () => {
     })
   )
 
-  it("the workload broadcast reads every node at the end, and suggests neighbours before it begins", () => {
+  it("the workload broadcast reads every node at the end, and sends a topology before it starts", () => {
     assert.deepStrictEqual(broadcast.final?.body, { type: "read" })
     assert.isTrue(broadcast.topology)
   })

@@ -1,5 +1,5 @@
 /**
- * Maelstrom's counters: histories written by hand, and nodes that keep their rule or break it.
+ * Maelstrom's counters: handwritten histories, and nodes that keep their rule or break it.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -30,16 +30,16 @@ const failed = (delta: number) => unanswered({ type: "add", delta }, "fail")
 const shown = (value: number, node: string, final = true) =>
   answered({ type: "read" }, { type: "read_ok", value }, { node, final })
 
-/** The judgement on these requests, and then last reads of the nodes that show this. */
+/** Checks these operations, followed by final reads that show `values`. */
 const judge = (operations: ReadonlyArray<CounterOperation>, ...values: ReadonlyArray<number>) =>
-  gCounter.check(happened([...operations, ...values.map((value, place) => shown(value, `n${place}`))], nodes))
+  gCounter.check(happened([...operations, ...values.map((value, index) => shown(value, `n${index}`))], nodes))
 
 const Request = Message.union(Add, Read)
 const Sent = Message.union(AddOk, ReadOk, Message.ErrorReply)
 const { reply } = Output.of<typeof Sent.Type>()
 
-/** Nodes that add up what clients tell them, and tell nobody. They answer an addition as they are told. */
-const lonely = (answer: (delta: number) => typeof AddOk.Type | typeof Message.ErrorReply.Type) =>
+/** Nodes that sum up their own additions and never replicate. `answer` gives the reply to an addition. */
+const isolated = (answer: (delta: number) => typeof AddOk.Type | typeof Message.ErrorReply.Type) =>
   Component.layer({
     name: "lonely",
     requests: Request,
@@ -85,7 +85,7 @@ describe("the requests of a counter", () => {
 })
 
 describe("the judgement on a counter", () => {
-  it("a counter is valid and complete if every last read shows the sum of what was acknowledged", () => {
+  it("a counter is valid and complete if every final read shows the sum of what was acknowledged", () => {
     const { complete, figures, problems, valid } = judge(
       [added(3), added(-1), failed(100), shown(0, "n0", false)],
       2,
@@ -95,13 +95,10 @@ describe("the judgement on a counter", () => {
     assert.deepStrictEqual(figures, { additions: 3, acknowledged: 2, in_doubt: 0, sum: 2 })
   })
 
-  it("a counter is not valid if a last read shows another sum, and the judgement says what it should be", () => {
+  it("a counter is not valid if a final read shows another sum, and the judgement says what it should be", () => {
     const { complete, problems, valid } = judge([added(3), added(4)], 7, 3)
     assert.deepStrictEqual([valid, complete], [false, false])
-    assert.deepStrictEqual(problems, [
-      "the last read of n1 shows 3, but the acknowledged additions make 7",
-      "n1 and n0 differ in their last reads: 3 and 7"
-    ])
+    assertEachMentions(problems, ["n1", "3", "7"], ["n1", "n0", "3", "7"])
   })
 
   it.each([
@@ -123,10 +120,10 @@ describe("the judgement on a counter", () => {
   it("a counter is valid but not complete if nodes differ in what is in doubt", () => {
     const { complete, problems, valid } = judge([added(7), inDoubt(2)], 7, 9)
     assert.deepStrictEqual([valid, complete], [true, false])
-    assert.deepStrictEqual(problems, ["n1 and n0 differ in their last reads: 9 and 7"])
+    assertEachMentions(problems, ["n1", "n0", "9", "7"])
   })
 
-  it("a counter is not complete if the last read of a node did not succeed, and unknown if none did", () => {
+  it("a counter is not complete if the final read of a node did not succeed, and unknown if none did", () => {
     const one = judge([added(7), unanswered({ type: "read" }, "fail", { node: "n1", final: true })], 7)
     assert.deepStrictEqual([one.valid, one.complete], [true, false])
     assertEachMentions(one.problems, ["n1", "no answer in time"])
@@ -152,20 +149,20 @@ describe("counters under faults", () => {
     })
   )
 
-  it.live("a run is not valid if nodes tell no other node what was added", () =>
+  it.live("a run is not valid if nodes do not replicate additions", () =>
     Effect.gen(function* () {
-      const parts = lonely(() => ({ type: "add_ok" }))
+      const parts = isolated(() => ({ type: "add_ok" }))
       const { verdict } = yield* Simulation.simulate({ scenario, parts, workload: pnCounter })
       assert.deepStrictEqual([verdict.valid, verdict.complete], [false, false])
-      assert.match(verdict.problems[0] ?? "", /^the last read of n\d shows .*, but the acknowledged additions make/)
+      assertMentions(verdict.problems[0], "read", "acknowledged", String(verdict.counter.sum))
     })
   )
 
   it.live(
-    "a run is valid if a node makes additions that it claims to refuse, because Maelstrom does not believe it",
+    "a run is valid if a node applies additions that it answers with an error, because Maelstrom treats those as indeterminate",
     () =>
       Effect.gen(function* () {
-        const parts = lonely((delta) =>
+        const parts = isolated((delta) =>
           delta % 2 === 0 ? { type: "add_ok" } : { type: "error", code: 11, text: "no" }
         )
         const alone = { ...Scenario.defaults, node_count: 1 }

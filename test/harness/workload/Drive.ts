@@ -1,5 +1,5 @@
 /**
- * The clients of a workload around one store in memory. So long histories are there in a moment.
+ * Runs the clients of a workload against one in-memory store, to generate long histories quickly.
  */
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
@@ -12,16 +12,16 @@ import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
 import { seeded } from "../../gossip/Seeded.ts"
 import { happened } from "./Operations.ts"
 
-/** What a store does with the body of a request, and what it answers, if it does. */
+/** A store: applies a request and returns its reply, if any. */
 export type Answer = (body: Wire.RawBody) => Wire.RawBody | undefined
 
-const nodes = Array.from({ length: 10 }, (_, place) => `n${place}`)
+const nodes = Array.from({ length: 10 }, (_, index) => `n${index}`)
 /** Requests a second. */
 const rate = 250
-/** How long a request and a reply take at most, in ms. */
-const delay = 20
+/** The maximum delay of a request or a reply. */
+const maxDelayMs = 20
 
-/** What happens if ten clients make so many requests, and then the last ones. */
+/** The history of ten clients that make about `requests` requests, and then their final ones. */
 export const drive = Effect.fnUntraced(function* <Op extends Operation, Judged extends Judgement>(
   workload: Workload.Workload<Op, Judged>,
   answer: Answer,
@@ -36,7 +36,7 @@ export const drive = Effect.fnUntraced(function* <Op extends Operation, Judged e
     rate,
     random: yield* seeded(`requests ${seed}`)
   })
-  const soon = (run: () => void) => time.after(random.nextDoubleUnsafe() * delay, run)
+  const soon = (run: () => void) => time.after(random.nextDoubleUnsafe() * maxDelayMs, run)
   const clients: Clients<Op> = new Clients<Op>({
     nodes,
     count: nodes.length,

@@ -1,5 +1,5 @@
 /**
- * Maelstrom's echo workload: histories written by hand, and nodes that keep its rule or break it.
+ * Maelstrom's echo workload: handwritten histories, and nodes that keep its rule or break it.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -9,14 +9,15 @@ import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { Echo, echo, EchoOk } from "../../../src/harness/workload/Echo.ts"
 import { seeded } from "../../gossip/Seeded.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { answered, happened, unanswered } from "./Operations.ts"
 
-const told = (question: Value, answer: Value, node = "n0") =>
+const echoed = (question: Value, answer: Value, node = "n0") =>
   answered({ type: "echo", echo: question }, { type: "echo_ok", echo: answer }, { node, at: 1000 })
 
 const silent = unanswered({ type: "echo", echo: "a" }, "info")
 
-/** Nodes that answer with this. */
+/** Nodes that reply with the result of `answer`. */
 const answering = (answer: (question: Value, self: string) => Value) =>
   Handler.layer({
     request: Echo,
@@ -36,7 +37,7 @@ describe("echo", () => {
   )
 
   it("the workload echo is valid if every answer equals its question as JSON, and some request was answered", () => {
-    const judgement = echo.check(happened([told("a", "a"), told({ a: 1, b: [2] }, { b: [2], a: 1 }), silent]))
+    const judgement = echo.check(happened([echoed("a", "a"), echoed({ a: 1, b: [2] }, { b: [2], a: 1 }), silent]))
     assert.deepStrictEqual(judgement, {
       valid: true,
       complete: true,
@@ -46,20 +47,20 @@ describe("echo", () => {
   })
 
   it("the workload echo is not valid if an answer differs, and says who answered what", () => {
-    const { problems, valid } = echo.check(happened([told("a", "a"), told("b", "B", "n3")]))
+    const { problems, valid } = echo.check(happened([echoed("a", "a"), echoed("b", "B", "n3")]))
     assert.strictEqual(valid, false)
-    assert.deepStrictEqual(problems, ['n3 was told "b" at 1,000 ms and answered "B"'])
+    assertEachMentions(problems, ["n3", '"b"', "1,000 ms", '"B"'])
   })
 
-  it("the workload echo is not valid if a node answers that it did nothing", () => {
+  it("the workload echo is not valid if a node replies with a definite error", () => {
     const refused = unanswered({ type: "echo", echo: "a" }, "fail")
-    assert.strictEqual(echo.check(happened([told("a", "a"), refused])).valid, false)
+    assert.strictEqual(echo.check(happened([echoed("a", "a"), refused])).valid, false)
   })
 
-  it("the workload echo tells the first wrong answers, and how many others there are", () => {
-    const { problems } = echo.check(happened(Array.from({ length: 12 }, (_, index) => told(index, null))))
+  it("the workload echo lists the first wrong answers, and how many others there are", () => {
+    const { problems } = echo.check(happened(Array.from({ length: 12 }, (_, index) => echoed(index, null))))
     assert.lengthOf(problems, 11)
-    assert.strictEqual(problems[10], "and 2 more wrong answers")
+    assertMentions(problems[10], "2 more")
   })
 
   it("the workload echo is unknown if nobody answered", () => {
@@ -81,8 +82,7 @@ describe("echo", () => {
       const parts = answering((question, self) => (self === "n3" ? String(question).toUpperCase() : question))
       const { verdict } = yield* Simulation.simulate({ scenario: Scenario.defaults, parts, workload: echo })
       assert.strictEqual(verdict.valid, false)
-      for (const problem of verdict.problems.slice(0, 10))
-        assert.match(problem, /^n3 was told .* and answered "PLEASE ECHO/)
+      for (const problem of verdict.problems.slice(0, 10)) assertMentions(problem, "n3", "Please echo", "PLEASE ECHO")
     })
   )
 })

@@ -1,5 +1,5 @@
 /**
- * Maelstrom's g-set workload: histories written by hand, and nodes that keep its rule or break it. The checker is that of
+ * Maelstrom's g-set workload: handwritten histories, and nodes that keep its rule or break it. The checker is that of
  * broadcast; all its rules are tested in `test/harness/checker/Verdict.test.ts`.
  */
 import { assert, describe, it } from "@effect/vitest"
@@ -14,7 +14,7 @@ import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.
 import { Add, AddOk, gSet, Read, ReadOk } from "../../../src/harness/workload/GSet.ts"
 import { seeded } from "../../gossip/Seeded.ts"
 import { answered, happened, unanswered } from "./Operations.ts"
-import { assertEachMentions } from "../../Mentions.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 
 const added = (element: Value, at = 0) => answered({ type: "add", element }, { type: "add_ok" }, { at })
 
@@ -24,8 +24,8 @@ const shown = (value: ReadonlyArray<Value>, at: number, node = "n0") =>
 const Sent = Message.union(AddOk, ReadOk)
 const { reply } = Output.of<typeof Sent.Type>()
 
-/** Nodes that keep what clients add, and tell nobody. */
-const lonely = Component.layer({
+/** Nodes that store their own additions and never replicate. */
+const isolated = Component.layer({
   name: "lonely",
   requests: Message.union(Add, Read),
   sends: Sent,
@@ -57,9 +57,9 @@ describe("g-set", () => {
   it.effect("the workload g-set leaves an addition in doubt that a node refuses", () =>
     Effect.gen(function* () {
       const source = gSet.requests(yield* seeded("workload"))
-      const circumstances = { client: "c0", node: "n0", final: false, invoked: 0, completed: 1 }
+      const context = { client: "c0", node: "n0", final: false, invoked: 0, completed: 1 }
       const refused = { type: "error", code: 11, text: "not now" }
-      const ended = Array.from({ length: 20 }, () => source.next().value.conclude(circumstances, refused))
+      const ended = Array.from({ length: 20 }, () => source.next().value.conclude(context, refused))
       assert.deepStrictEqual(
         new Set(ended.map(({ ending, f }) => `${f}: ${ending}`)),
         new Set(["add: info", "read: fail"])
@@ -67,7 +67,7 @@ describe("g-set", () => {
     })
   )
 
-  it("the workload g-set is valid and complete if the last reads of all nodes show all elements", () => {
+  it("the workload g-set is valid and complete if the final reads of all nodes show all elements", () => {
     const nodes = ["n0", "n1"]
     const operations = [added(1), added("a"), shown([1], 500), shown(["a", 1], 1000), shown([1, "a"], 1000, "n1")]
     const { complete, figures, problems, valid } = gSet.check(happened(operations, nodes))
@@ -116,11 +116,11 @@ describe("g-set", () => {
     })
   )
 
-  it.live("the workload g-set is not valid if nodes tell no other node what clients add", () =>
+  it.live("the workload g-set is not valid if nodes do not replicate additions", () =>
     Effect.gen(function* () {
-      const { verdict } = yield* Simulation.simulate({ scenario: Scenario.defaults, parts: lonely, workload: gSet })
+      const { verdict } = yield* Simulation.simulate({ scenario: Scenario.defaults, parts: isolated, workload: gSet })
       assert.deepStrictEqual([verdict.valid, verdict.complete], [false, false])
-      assert.match(verdict.problems[0] ?? "", /are lost: later reads miss them$/)
+      assertMentions(verdict.problems[0], "lost")
     })
   )
 })

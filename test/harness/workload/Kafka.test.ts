@@ -1,5 +1,5 @@
 /**
- * What clients of logs ask, and how the judge takes logs that keep the rules or break one.
+ * The requests of the Kafka workload, and its checker on correct logs and on logs with an injected anomaly.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -22,7 +22,7 @@ import {
 import { seeded } from "../../gossip/Seeded.ts"
 import { happened } from "./Operations.ts"
 
-/** What happens on three nodes. */
+/** Simulates three nodes. */
 const run = (given: Partial<Scenario.Scenario> = {}, parts = example, workload = kafka()) =>
   Simulation.simulate({
     scenario: { ...Scenario.defaults, node_count: 3, rate: 50, latency: 5, ...given },
@@ -31,7 +31,7 @@ const run = (given: Partial<Scenario.Scenario> = {}, parts = example, workload =
   })
 
 describe("the clients of kafka", () => {
-  it.effect("clients of kafka send, poll, assign keys and crash, and at last read every log from its beginning", () =>
+  it.effect("clients of kafka send, poll, assign keys and crash, and finally read every log from its beginning", () =>
     Effect.gen(function* () {
       const { history, verdict } = yield* run({ time_limit: 20_000 })
       assert.deepStrictEqual([verdict.valid, verdict.complete, verdict.problems], [true, true, []])
@@ -50,7 +50,7 @@ describe("the clients of kafka", () => {
     })
   )
 
-  it.effect("clients of kafka poll on from where they were, and begin a key at its committed offset", () =>
+  it.effect("clients of kafka poll from their last offset, and start a key at its committed offset", () =>
     Effect.gen(function* () {
       const workload = kafka({ keyCount: 1, maxWritesPerKey: 10_000 })
       const { history } = yield* run({ time_limit: 30_000 }, example, workload)
@@ -75,7 +75,7 @@ describe("the clients of kafka", () => {
     })
   )
 
-  it.effect("clients of kafka go on behind what they polled even if the commit is refused, which is a poll-skip", () =>
+  it.effect("clients of kafka advance past what they polled even if the commit fails, which is a poll-skip", () =>
     Effect.gen(function* () {
       const forgetful = Handler.layer({
         request: CommitOffsets,
@@ -112,7 +112,7 @@ describe("the clients of kafka", () => {
 type Sent = Extract<KafkaOperation, { readonly f: "send"; readonly ending: "ok" }>
 type Messages = (typeof PollOk.Type)["msgs"][string]
 
-/** The history, but one poll shows something else of a log, of which it showed three messages or more. */
+/** Alters what one random poll returned of a log, among the polls that returned at least three messages. */
 const inPoll =
   (change: (messages: Messages) => Messages) =>
   (operations: ReadonlyArray<KafkaOperation>, random: Random.Random): ReadonlyArray<KafkaOperation> => {
@@ -130,7 +130,7 @@ const inPoll =
     return operations.map((one) => (one === operation ? { ...operation, reply: { type: "poll_ok", msgs } } : one))
   }
 
-/** The history, but something else happened to one message that was sent and polled. */
+/** Alters the operations that concern one random acknowledged message. */
 const toMessage =
   (change: (one: KafkaOperation, send: Sent) => KafkaOperation) =>
   (operations: ReadonlyArray<KafkaOperation>, random: Random.Random): ReadonlyArray<KafkaOperation> => {
@@ -140,20 +140,20 @@ const toMessage =
     return operations.map((one) => change(one, drawn))
   }
 
-/** The same poll without a message. */
+/** Removes a message from a poll's reply. */
 const hide = (poll: KafkaOperation, { reply: { offset }, request: { key } }: Sent): KafkaOperation => {
   if (poll.f !== "poll" || poll.ending !== "ok") return poll
   const msgs = Record.map(poll.reply.msgs, (messages, log) =>
-    log === key ? messages.filter(([place]) => place !== offset) : messages
+    log === key ? messages.filter(([polledOffset]) => polledOffset !== offset) : messages
   )
   return { ...poll, reply: { ...poll.reply, msgs } }
 }
 
-/** A run of which nothing is wrong. */
-const right = Effect.runSync(Effect.cached(run()))
+/** A valid run. */
+const validRun = Effect.runSync(Effect.cached(run()))
 
-describe("the judge of logs", () => {
-  it.effect("logs that are right are valid, whatever the faults", () =>
+describe("the Kafka checker", () => {
+  it.effect("correct logs are valid, whatever the faults", () =>
     Effect.gen(function* () {
       for (let seed = 1; seed <= 5; seed++) {
         const { verdict } = yield* run({ seed, nemesis: Scenario.faults, nemesis_interval: 2000 })
@@ -174,7 +174,7 @@ describe("the judge of logs", () => {
       name: "int-nonmonotonic-poll"
     },
     {
-      what: "turns messages round",
+      what: "reverses messages",
       change: inPoll((messages) => messages.toReversed()),
       name: "int-nonmonotonic-poll"
     },
@@ -184,12 +184,12 @@ describe("the judge of logs", () => {
       name: "duplicate"
     },
     {
-      what: "shows one message in place of another",
+      what: "shows one message instead of another",
       change: inPoll(([first = [0, 0], [offset] = [0], ...rest]) => [first, [offset, first[1]], ...rest]),
       name: "inconsistent-offsets"
     },
     {
-      what: "shows a message that was refused",
+      what: "shows a message whose send failed",
       change: toMessage((one, send) =>
         one === send ? { ...send, ending: "fail", reply: undefined, reason: "refused" } : one
       ),
@@ -203,7 +203,7 @@ describe("the judge of logs", () => {
     { what: "never shows a message that it has acknowledged", change: toMessage(hide), name: "unseen" }
   ])("a log that $what is not valid: $name", ({ change, name }) =>
     Effect.gen(function* () {
-      const { history } = yield* right
+      const { history } = yield* validRun
       const random = yield* seeded(name)
       for (let round = 0; round < 20; round++) {
         const { anomalies = [], valid } = kafka().check(happened(change(history.operations, random)))

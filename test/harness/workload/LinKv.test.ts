@@ -1,5 +1,5 @@
 /**
- * What the clients of lin-kv ask.
+ * The requests that the lin-kv workload generates.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -9,17 +9,17 @@ import { seeded } from "../../gossip/Seeded.ts"
 
 type Request = LinKvOperation["request"]
 
-/** Lets the clients ask in turns, and returns what each has asked; `name` says who is in a place in a round. */
+/** Generates requests round-robin, and returns those of each slot. `name` gives the client in a slot in a round. */
 const ask = Effect.fnUntraced(function* (
   { clients, nodes }: Workload.Run,
   rounds: number,
-  name: (place: number, round: number) => string = (place) => `c${place}`
+  name: (slot: number, round: number) => string = (slot) => `c${slot}`
 ) {
   const session = Workload.begin(linKv, { nodes, clients, rate: 1, random: yield* seeded("lin-kv") })
   const asked = Array.from({ length: clients }, (): Array<Request> => [])
   for (let round = 0; round < rounds; round++) {
-    for (const [place, requests] of asked.entries()) {
-      const { conclude } = session.arrive().ask({ client: name(place, round), place, now: 0 })
+    for (const [slot, requests] of asked.entries()) {
+      const { conclude } = session.arrive().ask({ client: name(slot, round), place: slot, now: 0 })
       const operation = conclude({ client: "", node: "", final: false, invoked: 0, completed: 0 }, undefined)
       requests.push(operation.request)
     }
@@ -31,12 +31,12 @@ const share = (requests: ReadonlyArray<Request>, type: string) =>
   requests.filter((request) => request.type === type).length / requests.length
 
 describe("the clients of lin-kv", () => {
-  it.effect("clients of lin-kv share a key in groups of two a node, of which one only reads", () =>
+  it.effect("clients of lin-kv share a key in groups of two per node, half of which only read", () =>
     Effect.gen(function* () {
       const asked = yield* ask({ nodes: 5, clients: 20 }, 300)
-      for (const [place, requests] of asked.entries()) {
-        assert.deepStrictEqual([...new Set(requests.map(({ key }) => key))], [place < 10 ? 0 : 1])
-        assert.strictEqual(share(requests, "read"), place % 10 < 5 ? 1 : 0)
+      for (const [slot, requests] of asked.entries()) {
+        assert.deepStrictEqual([...new Set(requests.map(({ key }) => key))], [slot < 10 ? 0 : 1])
+        assert.strictEqual(share(requests, "read"), slot % 10 < 5 ? 1 : 0)
       }
       const changes = asked.flat().filter(({ type }) => type !== "read")
       // Three standard errors.
@@ -44,16 +44,16 @@ describe("the clients of lin-kv", () => {
     })
   )
 
-  it.effect("clients of lin-kv read half of the time if there is one a node", () =>
+  it.effect("clients of lin-kv read half of the time if there is one per node", () =>
     Effect.gen(function* () {
       const asked = yield* ask({ nodes: 5, clients: 5 }, 400)
       for (const requests of asked) assert.approximately(share(requests, "read"), 1 / 2, 3 * Math.sqrt(1 / 4 / 400))
     })
   )
 
-  it.effect("clients of lin-kv go on to another key when twenty have asked for one", () =>
+  it.effect("clients of lin-kv move to a new key once twenty have used one", () =>
     Effect.gen(function* () {
-      const asked = yield* ask({ nodes: 2, clients: 4 }, 12, (place, round) => `c${place} ${round}`)
+      const asked = yield* ask({ nodes: 2, clients: 4 }, 12, (slot, round) => `c${slot} ${round}`)
       assert.deepStrictEqual(
         asked[0]?.map(({ key }) => key),
         [0, 0, 0, 0, 0, 1, 1, 1, 1, 1, 2, 2]

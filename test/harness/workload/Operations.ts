@@ -1,11 +1,11 @@
 /**
- * Histories of any workload written by hand.
+ * Builders for handwritten histories of any workload.
  */
 import type { History, Operation } from "../../../src/harness/history/History.ts"
 import type { Tagged } from "../../../src/protocol/Message.ts"
 
-/** What a test may say of a request besides what it asks for. */
-interface Circumstances {
+/** The optional fields of an operation. */
+interface Options {
   readonly node?: string
   readonly at?: number
   readonly final?: boolean
@@ -14,16 +14,16 @@ interface Circumstances {
 const invocation = <const Request extends Tagged>(
   request: Request,
   isQuery: boolean,
-  { at = 0, final = false, node = "n0" }: Circumstances
+  { at = 0, final = false, node = "n0" }: Options
 ) => ({ client: "c0", node, f: request.type, request, isQuery, final, invoked: at, completed: at + 10 })
 
 /** A request that was answered with this. */
 export const answered = <const Request extends Tagged, const Reply extends Tagged>(
   request: Request,
   reply: Reply,
-  circumstances: Circumstances = {}
+  context: Options = {}
 ): Operation<Request, Reply> => ({
-  ...invocation(request, false, circumstances),
+  ...invocation(request, false, context),
   ending: "ok",
   reply,
   reason: undefined
@@ -33,9 +33,9 @@ export const answered = <const Request extends Tagged, const Reply extends Tagge
 export const unanswered = <const Request extends Tagged>(
   request: Request,
   ending: "fail" | "info",
-  circumstances: Circumstances = {}
+  context: Options = {}
 ): Operation<Request, never> => ({
-  ...invocation(request, false, circumstances),
+  ...invocation(request, false, context),
   ending,
   reply: undefined,
   reason: "no answer in time"

@@ -1,5 +1,5 @@
 /**
- * Stores that answer the requests of clients at once, and rightly, unless they are told otherwise.
+ * In-memory stores that reply at once, and correctly unless a fault is injected.
  */
 import type * as Random from "effect/Random"
 import { key as identity, type Value } from "../../../src/protocol/Value.ts"
@@ -59,7 +59,7 @@ export const registers = (): Answer => {
 
 type Step = readonly [f: string, key: Value, value: Value]
 
-/** Registers and lists for transactions, which happen one after the other. */
+/** Registers and lists for transactions, which run serially. */
 export const transactions = (): Answer => {
   const all = new Map<string, Value>()
   const perform = ([f, key, value]: Step): Step => {
@@ -72,7 +72,7 @@ export const transactions = (): Answer => {
   return ({ txn }): RawBody => ({ type: "txn_ok", txn: (txn as ReadonlyArray<Step>).map(perform) })
 }
 
-/** The same store, but this share of the requests gets no answer. It carries out every second of them. */
+/** Wraps a store so that `share` of the requests get no reply. Every second one of those still takes effect. */
 export const silent = (answer: Answer, share: number, random: Random.Random): Answer => {
   let count = 0
   return (body) => {

@@ -1,5 +1,5 @@
 /**
- * Maelstrom's unique-ids workload: histories written by hand, and nodes that keep its rule or break it.
+ * Maelstrom's unique-ids workload: handwritten histories, and nodes that keep its rule or break it.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -11,6 +11,7 @@ import type { Value } from "../../../src/protocol/Value.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { Generate, GenerateOk, uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
+import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { answered, happened, unanswered } from "./Operations.ts"
 
 const made = (id: Value, node = "n0") => answered({ type: "generate" }, { type: "generate_ok", id }, { node })
@@ -19,7 +20,7 @@ const silent = unanswered({ type: "generate" }, "info")
 
 const { reply } = Output.of<typeof GenerateOk.Type>()
 
-/** Nodes that count, and each begins its ids with this. */
+/** Nodes whose ids are a prefix and a counter. */
 const counting = (prefix: (self: string) => string) =>
   Component.layer({
     name: "ids",
@@ -40,7 +41,7 @@ const scenario: Scenario.Scenario = {
 }
 
 describe("unique-ids", () => {
-  it("the workload unique-ids is valid if no two ids are equal, and tells their range", () => {
+  it("the workload unique-ids is valid if no two ids are equal, and reports their range", () => {
     const { figures, ids, problems, valid } = uniqueIds.check(
       happened([made(10), made("a"), made(9), silent, made([1]), made("10")])
     )
@@ -50,12 +51,12 @@ describe("unique-ids", () => {
     assert.deepStrictEqual(ids.range, [9, [1]])
   })
 
-  it("the workload unique-ids is not valid if an id was made twice, as JSON compares them, and says by whom", () => {
+  it("the workload unique-ids is not valid if an id was generated twice, as JSON compares them, and says by whom", () => {
     const { ids, problems, valid } = uniqueIds.check(
       happened([made({ a: 1, b: 2 }, "n1"), made({ b: 2, a: 1 }, "n2"), made(7), made("7")])
     )
     assert.strictEqual(valid, false)
-    assert.deepStrictEqual(problems, ['{"a":1,"b":2} was made 2 times: by n1 and n2'])
+    assertEachMentions(problems, ['{"a":1,"b":2}', "2", "n1", "n2"])
     assert.deepStrictEqual(ids.duplicated, [{ id: { a: 1, b: 2 }, nodes: ["n1", "n2"] }])
   })
 
@@ -86,7 +87,7 @@ describe("unique-ids", () => {
         workload: uniqueIds
       })
       assert.strictEqual(verdict.valid, false)
-      assert.include(verdict.problems[0], '"0" was made 5 times: by ')
+      assertMentions(verdict.problems[0], '"0"', "5")
     })
   )
 

@@ -1,5 +1,5 @@
 /**
- * What all workloads share: when requests come, and what the replies mean.
+ * What all workloads share: when requests arrive, and how replies are classified.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -14,7 +14,7 @@ const AddOk = Message.body("add_ok", {})
 const Read = Message.body("read", {})
 const ReadOk = Message.body("read_ok", { value: Schema.Int })
 
-/** Adds 1 without end, and reads once. */
+/** Reads once, and then adds 1 forever. */
 const workload = Workload.make({
   name: "counter",
   calls: [Workload.update(Add, AddOk), Workload.query(Read, ReadOk)],
@@ -30,13 +30,13 @@ const workload = Workload.make({
   }
 })
 
-const circumstances = { client: "c1", node: "n1", final: false, invoked: 100, completed: 120 }
+const context = { client: "c1", node: "n1", final: false, invoked: 100, completed: 120 }
 
-/** How a read and an add end with this reply. */
+/** The operations that a read and an add become with this reply. */
 const ends = (reply: RawBody | undefined) =>
   Effect.map(seeded("workload"), (random) => {
     const source = workload.requests(random)
-    return [source.next().value, source.next().value].map((asked) => asked.conclude(circumstances, reply))
+    return [source.next().value, source.next().value].map((asked) => asked.conclude(context, reply))
   })
 
 const endings = (reply: RawBody | undefined) => Effect.map(ends(reply), (both) => both.map(({ ending }) => ending))
@@ -58,12 +58,12 @@ describe("arrivals", () => {
   )
 })
 
-describe("the end of a request", () => {
+describe("the outcome of a request", () => {
   it.effect("a reply to an update means that it was made", () =>
     Effect.gen(function* () {
       const [, add] = yield* ends({ type: "add_ok", in_reply_to: 1 })
       assert.deepStrictEqual(add, {
-        ...circumstances,
+        ...context,
         f: "add",
         request: { type: "add", delta: 1 },
         isQuery: false,
@@ -126,7 +126,7 @@ describe("the end of a request", () => {
   )
 })
 
-describe("a reply in other words than expected", () => {
+describe("a reply that does not match its schema", () => {
   it.effect.each([
     { fields: { value: 3, at: 5 }, reason: "read_ok: at: Unexpected field" },
     { fields: { value: 3, msg_id: null }, reason: "read_ok: msg_id: must be an integer" }
@@ -144,7 +144,7 @@ describe("an attempt", () => {
     (code) => {
       const error = { type: "error", code, text: "no" }
       const [attempt, update] = [Workload.attempt(Add, AddOk), Workload.update(Add, AddOk)].map((call) =>
-        call.ask({ type: "add", delta: 1 })?.conclude(circumstances, error)
+        call.ask({ type: "add", delta: 1 })?.conclude(context, error)
       )
       assert.deepStrictEqual([attempt?.ending, update?.ending], ["info", "fail"])
     }
@@ -175,7 +175,7 @@ describe("make", () => {
           final: { type: "read" },
           check
         }),
-      "the workload wrong makes a request read, which is not among its calls"
+      /\bwrong\b.*\bread\b.*\bcalls\b/
     )
   })
 })
@@ -188,7 +188,10 @@ const Crash = Message.body("crash", {})
 
 const commit = Workload.update(Commit, CommitOk)
 
-/** Consumers that poll on from where they were, commit that, and leave after three polls. At the end each polls from 0 until 4. */
+/**
+ * Consumers that poll from their last position, commit it, and leave after three polls. At the end each polls until
+ * position 4.
+ */
 const consumers = Workload.make({
   name: "consumers",
   calls: [Workload.update(Poll, PollOk, ({ next }) => commit.ask({ type: "commit", next })), Workload.leave(Crash)],
@@ -224,30 +227,30 @@ const session = Effect.map(seeded("workload"), (random) =>
 )
 
 describe("a session", () => {
-  it.effect("a session asks for what a client asks after what was learned", () =>
+  it.effect("a session generates each request from the replies so far", () =>
     Effect.gen(function* () {
       const { arrive, last, learn } = yield* session
       for (const from of [0, 1, 2]) {
         const asked = arrive().ask(turn)
         assert.deepStrictEqual(asked.body, { type: "poll", from })
-        learn(asked.conclude(circumstances, polled(from + 1)))
+        learn(asked.conclude(context, polled(from + 1)))
       }
       const crash = arrive().ask(turn)
       assert.isTrue(crash.leaves)
-      assert.deepInclude(crash.conclude(circumstances, undefined), { ending: "info", reason: "the client left" })
+      assert.deepInclude(crash.conclude(context, undefined), { ending: "info", reason: "the client left" })
       const final = last(turn)
       assert.deepStrictEqual(final?.body, { type: "poll", from: 3 })
-      if (final !== undefined) learn(final.conclude(circumstances, polled(4)))
+      if (final !== undefined) learn(final.conclude(context, polled(4)))
       assert.isUndefined(last(turn))
     })
   )
 
-  it.effect("a session makes one operation of a request and what follows it, which ends as that does", () =>
+  it.effect("a session makes one operation of a request and its follow-up, with the follow-up's outcome", () =>
     Effect.gen(function* () {
       const asked = (yield* session).arrive().ask(turn)
       const more = asked.more?.(polled(1))
       assert.deepStrictEqual(more?.body, { type: "commit", next: 1 })
-      const ended = (reply: RawBody | undefined) => more?.conclude(circumstances, reply)
+      const ended = (reply: RawBody | undefined) => more?.conclude(context, reply)
       assert.deepInclude(ended({ type: "commit_ok", in_reply_to: 2 }), {
         f: "poll",
         ending: "ok",
@@ -264,7 +267,7 @@ describe("a session", () => {
     })
   )
 
-  it.effect("a session makes the same requests as arrivals, at the same times, where they depend on chance alone", () =>
+  it.effect("a session makes the same requests as arrivals, at the same times, if they do not depend on replies", () =>
     Effect.gen(function* () {
       const source = Workload.arrivals(workload, yield* seeded("workload"), 10)
       const random = yield* seeded("workload")
@@ -273,8 +276,8 @@ describe("a session", () => {
         const [expected, { after, ask }] = [source.next().value, arrive()]
         assert.deepStrictEqual([after, ask(turn).body], [expected.after, expected.asked.body])
       }
-      const places = [0, 1, 0, 1].map((place) => last({ ...turn, place })?.body.type)
-      assert.deepStrictEqual(places, ["read", "read", undefined, undefined])
+      const finals = [0, 1, 0, 1].map((place) => last({ ...turn, place })?.body.type)
+      assert.deepStrictEqual(finals, ["read", "read", undefined, undefined])
     })
   )
 })

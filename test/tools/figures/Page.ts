@@ -29,7 +29,7 @@ const main = Effect.gen(function* () {
   yield* Effect.promise(async () => {
     await page.goto(`file://${folder}/index.html`)
     await page.locator("#cluster svg").waitFor()
-    // As far as the way of one value, which says what was the matter.
+    // As far as the trace of one value, which shows what went wrong.
     const { y: height = 0 } = (await page.locator("section:has(#cluster)").boundingBox()) ?? {}
     await page.screenshot({
       path: "docs/page.png",

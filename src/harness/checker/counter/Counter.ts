@@ -13,7 +13,7 @@ type CounterOperation =
   | Operation<{ readonly type: "read" }, { readonly type: "read_ok"; readonly value: number }>
 
 /**
- * What the last read of a node shows.
+ * The result of a node's final read.
  *
  * @category models
  * @since 0.1.0
@@ -24,8 +24,8 @@ export interface LastRead {
 }
 
 /**
- * What the checker says: valid if every last read shows a possible sum, unknown if none succeeded; complete if the last read
- * of every node succeeded and all of them show the same.
+ * The counter checker's result: valid if every final read shows a possible sum, unknown if none succeeded; complete if
+ * the final read of every node succeeded and all agree.
  *
  * @category models
  * @since 0.1.0
@@ -34,7 +34,7 @@ export interface CounterJudgement extends Judgement {
   readonly counter: {
     readonly attempt_count: number
     readonly acknowledged_count: number
-    /** How many additions are in doubt. */
+    /** How many additions are indeterminate: they may or may not have taken effect. */
     readonly doubtful_count: number
     /** The sum of the acknowledged additions. */
     readonly sum: number
@@ -44,7 +44,7 @@ export interface CounterJudgement extends Judgement {
   }
 }
 
-const bounds = ({ exact, intervals }: Sums.Sums): string =>
+const formatSums = ({ exact, intervals }: Sums.Sums): string =>
   Words.shortList(
     intervals.map(([first, last]) =>
       first === last ? Words.number(first) : `${Words.number(first)} to ${Words.number(last)}`
@@ -57,22 +57,22 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
   const additions = operations.filter((operation) => operation.f === "add")
   const deltas = (ending: Operation["ending"]) =>
     additions.filter((addition) => addition.ending === ending).map(({ request }) => request.delta)
-  const [acknowledged, doubtful] = [deltas("ok"), deltas("info")]
+  const [acknowledged, indeterminate] = [deltas("ok"), deltas("info")]
   const sum = acknowledged.reduce((total, delta) => total + delta, 0)
-  const possible = Sums.of(sum, doubtful)
-  const lastReads = operations
+  const possible = Sums.of(sum, indeterminate)
+  const finalReads = operations
     .filter((operation) => operation.f === "read" && operation.ending === "ok")
     .flatMap(({ final, node, reply }): ReadonlyArray<LastRead> => (final ? [{ node, value: reply.value }] : []))
-  const verdicts = lastReads.map((read) => ({ read, isPossible: Sums.has(possible, read.value) }))
+  const verdicts = finalReads.map((read) => ({ read, isPossible: Sums.has(possible, read.value) }))
   const wrong = verdicts.filter(({ isPossible }) => isPossible === false)
   const isUnknown = verdicts.every(({ isPossible }) => isPossible === "unknown")
-  const unread = nodes.filter((node) => lastReads.every((read) => read.node !== node))
-  const [first] = lastReads
-  const others = lastReads.filter(({ value }) => value !== first?.value)
+  const unread = nodes.filter((node) => finalReads.every((read) => read.node !== node))
+  const [first] = finalReads
+  const others = finalReads.filter(({ value }) => value !== first?.value)
   const inDoubt =
-    doubtful.length === 0
+    indeterminate.length === 0
       ? ""
-      : `, and with ${Words.number(doubtful.length)} in doubt the sum may be ${bounds(possible)}`
+      : `, and with ${Words.number(indeterminate.length)} in doubt the sum may be ${formatSums(possible)}`
   return {
     valid: wrong.length > 0 ? false : isUnknown ? "unknown" : true,
     complete: unread.length === 0 && others.length === 0,
@@ -92,21 +92,21 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
         ),
         "nodes that differ"
       ),
-      ...Failures.unread(unread, operations)
+      ...Failures.explainFailedFinalReads(unread, operations)
     ],
     figures: {
       additions: additions.length,
       acknowledged: acknowledged.length,
-      in_doubt: doubtful.length,
+      in_doubt: indeterminate.length,
       sum
     },
     counter: {
       attempt_count: additions.length,
       acknowledged_count: acknowledged.length,
-      doubtful_count: doubtful.length,
+      doubtful_count: indeterminate.length,
       sum,
       possible,
-      last_reads: lastReads
+      last_reads: finalReads
     }
   }
 }

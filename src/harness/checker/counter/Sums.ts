@@ -1,10 +1,10 @@
 /**
- * The sums that some numbers can have if any of them may be left out. They are kept as intervals of integers, because the
- * sums of small numbers soon lie side by side.
+ * Subset sums: the values that a counter can have if each indeterminate addition may or may not have happened. They are
+ * stored as integer intervals, because the sums of small numbers soon become contiguous.
  */
 
 /**
- * The integers from the first to the last, both included.
+ * An inclusive interval of integers.
  *
  * @category models
  * @since 0.1.0
@@ -12,7 +12,7 @@
 export type Interval = readonly [first: number, last: number]
 
 /**
- * Which sums are possible.
+ * The set of possible sums.
  *
  * @category models
  * @since 0.1.0
@@ -20,11 +20,14 @@ export type Interval = readonly [first: number, last: number]
 export interface Sums {
   /** Disjoint, in ascending order. */
   readonly intervals: ReadonlyArray<Interval>
-  /** Whether every integer in the intervals is a possible sum. If not, all possible sums are in there, and others as well. */
+  /**
+   * Whether every integer in the intervals is a possible sum. If false, the intervals are a superset of the possible
+   * sums.
+   */
   readonly exact: boolean
 }
 
-/** Two ascending lists of intervals as one; those that overlap or touch are joined. */
+/** Merges two sorted lists of intervals, joining those that overlap or touch. */
 const union = (one: ReadonlyArray<Interval>, other: ReadonlyArray<Interval>): ReadonlyArray<Interval> => {
   const joined: Array<Interval> = []
   for (const [first, last] of [...one, ...other].toSorted((a, b) => a[0] - b[0])) {
@@ -39,7 +42,7 @@ const union = (one: ReadonlyArray<Interval>, other: ReadonlyArray<Interval>): Re
 // Each number may double the intervals. Beyond this, checking would take too long.
 const maxIntervals = 10_000
 
-/** The sums of `base` and any of these integers. */
+/** Computes `base` plus the sum of each subset of `optional`. */
 export const of = (base: number, optional: ReadonlyArray<number>): Sums => {
   let intervals: ReadonlyArray<Interval> = [[base, base]]
   for (const number of optional) {
@@ -55,6 +58,6 @@ export const of = (base: number, optional: ReadonlyArray<number>): Sums => {
   return { intervals, exact: true }
 }
 
-/** Whether a sum is possible; unknown if that would take too long to find out. */
+/** Whether a sum is possible; unknown if it lies within an inexact set. */
 export const has = ({ exact, intervals }: Sums, sum: number): boolean | "unknown" =>
   intervals.some(([first, last]) => first <= sum && sum <= last) && (exact || "unknown")

@@ -23,7 +23,7 @@ export const check = ({ operations }: History<EchoOperation>): Judgement => {
     problems: Words.truncateLines(
       wrong.map(
         ({ invoked, node, reason, reply, request }) =>
-          `${node} was told ${key(request.echo)} at ${Words.number(invoked)} ms and answered ` +
+          `${node} was sent ${key(request.echo)} at ${Words.number(invoked)} ms and answered ` +
           (reply === undefined ? `with an error: ${reason}` : key(reply.echo))
       ),
       "wrong answers"

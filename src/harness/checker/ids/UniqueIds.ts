@@ -12,19 +12,19 @@ import type { Judgement } from "../Verdict.ts"
 type GenerateOperation = Operation<{ readonly type: "generate" }, { readonly type: "generate_ok"; readonly id: Value }>
 
 /**
- * An id that was made more than once.
+ * An id that was generated more than once.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Duplicate {
   readonly id: Value
-  /** The nodes that made it, one entry for each time. */
+  /** The nodes that generated it, one entry per occurrence. */
   readonly nodes: ReadonlyArray<Message.NodeId>
 }
 
 /**
- * What the checker says: valid if no two ids are equal, unknown if there are none.
+ * The uniqueness checker's result: valid if no two ids are equal, unknown if there are none.
  *
  * @category models
  * @since 0.1.0
@@ -36,7 +36,8 @@ export interface IdsJudgement extends Judgement {
     readonly duplicated_count: number
     readonly duplicated: ReadonlyArray<Duplicate>
     /**
-     * The lowest id and the highest. Numbers are compared by size. All other ids come after them, and are compared as text.
+     * The lowest and the highest id. Numbers compare numerically and sort before all other ids, which compare as JSON
+     * text.
      */
     readonly range: readonly [lowest: Value, highest: Value] | null
   }
@@ -50,33 +51,33 @@ const isBelow = (a: Value, b: Value): boolean => {
 
 /** Checks the history of a unique-ids workload. */
 export const check = ({ operations }: History<GenerateOperation>): IdsJudgement => {
-  const made = operations.flatMap((operation) =>
+  const generated = operations.flatMap((operation) =>
     operation.ending === "ok" ? [{ id: operation.reply.id, node: operation.node }] : []
   )
-  const same = Record.values(Arr.groupBy(made, ({ id }) => key(id)))
-  const duplicated = same
+  const groups = Record.values(Arr.groupBy(generated, ({ id }) => key(id)))
+  const duplicated = groups
     .filter(({ length }) => length > 1)
-    .map((ones): Duplicate => ({ id: ones[0].id, nodes: ones.map(({ node }) => node) }))
-  const [first] = made
+    .map((group): Duplicate => ({ id: group[0].id, nodes: group.map(({ node }) => node) }))
+  const [first] = generated
   return {
-    valid: duplicated.length > 0 ? false : made.length === 0 ? "unknown" : true,
+    valid: duplicated.length > 0 ? false : generated.length === 0 ? "unknown" : true,
     complete: true,
     problems: Words.truncateLines(
       duplicated.map(
-        ({ id, nodes }) => `${key(id)} was made ${Words.number(nodes.length)} times: by ${Words.shortList(nodes)}`
+        ({ id, nodes }) => `${key(id)} was generated ${Words.number(nodes.length)} times: by ${Words.shortList(nodes)}`
       ),
-      "ids that were made more than once"
+      "ids that were generated more than once"
     ),
-    figures: { ids: made.length, duplicated: duplicated.length },
+    figures: { ids: generated.length, duplicated: duplicated.length },
     ids: {
       attempt_count: operations.length,
-      acknowledged_count: made.length,
+      acknowledged_count: generated.length,
       duplicated_count: duplicated.length,
       duplicated,
       range:
         first === undefined
           ? null
-          : made.reduce<readonly [Value, Value]>(
+          : generated.reduce<readonly [Value, Value]>(
               ([lowest, highest], { id }) => [isBelow(id, lowest) ? id : lowest, isBelow(highest, id) ? id : highest],
               [first.id, first.id]
             )

@@ -1,37 +1,37 @@
 /**
- * The judge of logs, after Jepsen's checker of Kafka. Consumers must be shown every message of a log, in the order of the log, each
- * once and none left out.
+ * The Kafka checker, after Jepsen's. Consumers must observe every message of a log in offset order, without duplicates
+ * or gaps.
  */
-import { key as identity } from "../../../protocol/Value.ts"
+import { key as canonical } from "../../../protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Words from "../../../text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
-import { type Log, type LogOperation, type Message, nameOf, read } from "./LogOrder.ts"
+import { type Log, type LogOperation, type Message, formatMessage, inferLog } from "./LogOrder.ts"
 import type { Judgement } from "../Verdict.ts"
 
-/** Which request said first where a message stands. */
-const teller = ({ offsets }: Message): ReadonlyArray<Operation> => [...offsets.values()].slice(0, 1)
+/** The first operation that reported an offset for a message. */
+const offsetWitness = ({ offsets }: Message): ReadonlyArray<Operation> => [...offsets.values()].slice(0, 1)
 
-/** Messages that nobody has sent. */
-const fromNowhere = ({ messages, name }: Log): ReadonlyArray<Anomaly.Anomaly> =>
+/** Finds messages that were polled but never sent. */
+const findUnsent = ({ messages, name }: Log): ReadonlyArray<Anomaly.Anomaly> =>
   [...messages.values()].flatMap((message) => {
     if (message.poll === undefined || message.sends.length > 0) return []
-    const text = `#1 polled ${nameOf(message)} of ${name}, which nobody sent`
+    const text = `#1 polled ${formatMessage(message)} of ${name}, which nobody sent`
     return [{ name: "no-writer-of-value", text, requests: [message.poll] }]
   })
 
-/** Places of a log that hold several messages. */
-const wrongPlaces = ({ name, order }: Log): ReadonlyArray<Anomaly.Anomaly> =>
+/** Finds offsets that hold more than one message. */
+const findInconsistentOffsets = ({ name, order }: Log): ReadonlyArray<Anomaly.Anomaly> =>
   order.flatMap(({ messages, offset }) => {
     if (messages.length === 1) return []
-    const told = messages.map((message, place) => `${nameOf(message)} by #${place + 1}`)
+    const claims = messages.map((message, index) => `${formatMessage(message)} by #${index + 1}`)
     const requests = messages.flatMap(({ offsets }) => offsets.get(offset) ?? [])
     return [
-      { name: "inconsistent-offsets", text: `offset ${offset} of ${name} has ${Words.shortList(told)}`, requests }
+      { name: "inconsistent-offsets", text: `offset ${offset} of ${name} has ${Words.shortList(claims)}`, requests }
     ]
   })
 
-/** The message that stands furthest in a log, of those that were polled. */
+/** The polled message that is furthest along in the log. */
 const furthestPolled = ({ messages }: Log): Message | undefined => {
   let furthest: Message | undefined
   for (const message of messages.values()) {
@@ -40,8 +40,11 @@ const furthestPolled = ({ messages }: Log): Message | undefined => {
   return furthest
 }
 
-/** What is wrong with single messages of a log. */
-const wrongMessages = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
+/**
+ * Finds anomalies of single messages: duplicates, unseen and lost writes, aborted reads (G1a), and polls that precede
+ * the send.
+ */
+const findMessageAnomalies = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
   const anomalies: Array<Anomaly.Anomaly> = []
   const furthest = furthestPolled(log)
   for (const message of log.messages.values()) {
@@ -49,11 +52,11 @@ const wrongMessages = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
     const add = (name: string, text: string, ...requests: ReadonlyArray<Operation>) => {
       anomalies.push({ name, text, requests })
     }
-    const what = () => `${nameOf(message)} of ${log.name}`
+    const what = () => `${formatMessage(message)} of ${log.name}`
     if (offsets.size > 1) {
       add(
         "duplicate",
-        `${what()} stands at the offsets ${Words.shortList([...offsets.keys()].map(String))}`,
+        `${what()} is at the offsets ${Words.shortList([...offsets.keys()].map(String))}`,
         ...offsets.values()
       )
     }
@@ -61,13 +64,13 @@ const wrongMessages = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
     if (poll === undefined && acknowledged !== undefined) {
       add("unseen", `#1 sent ${what()}, but no poll ever showed it`, acknowledged)
       if (furthest?.poll !== undefined && message.last <= furthest.first) {
-        const text = `#1 sent ${what()}, but polls left it out, though #2 went on to ${nameOf(furthest)}`
+        const text = `#1 sent ${what()}, but polls skipped it, though #2 went on to ${formatMessage(furthest)}`
         add("lost-write", text, acknowledged, furthest.poll)
       }
     }
     if (poll === undefined) continue
-    const refused = sends.find(({ ending }) => ending === "fail")
-    if (refused !== undefined) add("G1a", `#1 polled ${what()}, though #2, which sent it, was refused`, poll, refused)
+    const failed = sends.find(({ ending }) => ending === "fail")
+    if (failed !== undefined) add("G1a", `#1 polled ${what()}, though #2, which sent it, failed`, poll, failed)
     const [first] = sends
     if (first !== undefined && poll.completed < first.invoked) {
       add("G1c-realtime", `#1 polled ${what()} before #2 sent it`, poll, first)
@@ -76,46 +79,52 @@ const wrongMessages = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
   return anomalies
 }
 
-/** How many places lie between two messages, taken for neighbours if that is not known. */
+/** The difference between the log indices of two messages; 1 (adjacent) if either is unknown. */
 const distance = (from: Message, to: Message): number => (from.last < 0 || to.last < 0 ? 1 : to.last - from.last)
 
-/** A message of a log and the request by which a client polled or sent it. */
+/** A client's position in a log: a message, and the operation that polled or sent it. */
 interface Position {
   readonly by: Operation
   readonly message: Message
 }
 
-/** What is wrong if a client polled these messages one after the other, which are no neighbours: `int-` if in one request. */
-const wrongPoll = (log: Log, from: Position, to: Position): ReadonlyArray<Anomaly.Anomaly> => {
+/**
+ * Classifies two consecutively polled messages that are not adjacent in the log: a nonmonotonic poll or a poll skip,
+ * prefixed with `int-` if one poll returned both.
+ */
+const classifyPoll = (log: Log, from: Position, to: Position): ReadonlyArray<Anomaly.Anomaly> => {
   const isWithin = from.by === to.by
   const [prefix, then] = isWithin ? ["int-", "and then"] : ["", "and then #2 polled"]
-  const what = `#1 polled ${nameOf(from.message)} of ${log.name} ${then} ${nameOf(to.message)}`
+  const what = `#1 polled ${formatMessage(from.message)} of ${log.name} ${then} ${formatMessage(to.message)}`
   const requests = isWithin ? [from.by] : [from.by, to.by]
   const steps = distance(from.message, to.message)
   if (steps < 1) {
-    const why = steps === 0 ? "again" : "which stands before it"
+    const why = steps === 0 ? "again" : "which comes before it in the log"
     return [{ name: `${prefix}nonmonotonic-poll`, text: `${what}, ${why}`, requests }]
   }
   const [skipped] = log.order[from.message.last + 1]?.messages ?? []
   if (skipped === undefined) return []
-  const text = `${what}, though ${nameOf(skipped)} stands between them, as #${requests.length + 1} shows`
-  return [{ name: `${prefix}poll-skip`, text, requests: [...requests, ...teller(skipped)] }]
+  const text = `${what}, though ${formatMessage(skipped)} lies between them, as #${requests.length + 1} shows`
+  return [{ name: `${prefix}poll-skip`, text, requests: [...requests, ...offsetWitness(skipped)] }]
 }
 
-/** What is wrong if a client sent these messages one after the other, which are no neighbours. */
-const wrongSend = (log: Log, from: Position, to: Position): ReadonlyArray<Anomaly.Anomaly> => {
+/**
+ * Classifies two consecutively sent messages that are not adjacent in the log: a nonmonotonic send, unless the second
+ * is later.
+ */
+const classifySend = (log: Log, from: Position, to: Position): ReadonlyArray<Anomaly.Anomaly> => {
   if (distance(from.message, to.message) > 1) return []
-  const text = `#1 sent ${nameOf(from.message)} to ${log.name} and then #2 sent ${nameOf(to.message)}, which stands before it`
-  const requests = [...new Set([from.by, to.by, ...teller(from.message), ...teller(to.message)])]
+  const text = `#1 sent ${formatMessage(from.message)} to ${log.name} and then #2 sent ${formatMessage(to.message)}, which comes before it in the log`
+  const requests = [...new Set([from.by, to.by, ...offsetWitness(from.message), ...offsetWitness(to.message)])]
   return [{ name: "nonmonotonic-send", text, requests }]
 }
 
-/** What is wrong with the order in which single clients polled and sent messages of a log. */
-const wrongOrders = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
+/** Checks the order in which each client polled and sent the messages of a log. */
+const findOrderAnomalies = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
   const anomalies: Array<Anomaly.Anomaly> = []
   const polled = new Map<string, Position>()
   const sent = new Map<string, Position>()
-  for (const { by, messages } of log.told) {
+  for (const { by, messages } of log.observations) {
     const { client, ending, f } = by
     if (ending === "fail") continue
     if (f === "list_committed_offsets") {
@@ -123,14 +132,14 @@ const wrongOrders = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
       sent.delete(client)
       continue
     }
-    const [positions, wrong] = f === "send" ? [sent, wrongSend] : [polled, wrongPoll]
+    const [positions, classify] = f === "send" ? [sent, classifySend] : [polled, classifyPoll]
     let last = positions.get(client)
     for (const message of messages) {
       const next = { by, message }
-      if (last !== undefined && distance(last.message, message) !== 1) anomalies.push(...wrong(log, last, next))
+      if (last !== undefined && distance(last.message, message) !== 1) anomalies.push(...classify(log, last, next))
       last = next
     }
-    // A poll may say that a log has no message. After that, Jepsen no longer knows where the client is.
+    // A poll may return no messages for a key. After that, Jepsen no longer tracks the client's position.
     if (last === undefined || messages.length === 0) positions.delete(client)
     else positions.set(client, last)
   }
@@ -138,10 +147,10 @@ const wrongOrders = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
 }
 
 /**
- * The requests that tell of each log, by its key. With them are those by which a client that knew the log began to read others
- * instead.
+ * Groups operations by the key of their log. A group includes the assignments by which a client that had used the log
+ * unsubscribed from it.
  */
-const byLog = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string, ReadonlyArray<LogOperation>> => {
+const groupByLog = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string, ReadonlyArray<LogOperation>> => {
   const logs = new Map<string, Array<LogOperation>>()
   const known = new Map<string, Set<string>>()
   const add = (key: string, operation: LogOperation) => {
@@ -152,12 +161,12 @@ const byLog = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string, Rea
   for (const operation of operations) {
     const keys = known.get(operation.client) ?? new Set()
     known.set(operation.client, keys)
-    const learn = (key: string) => {
+    const track = (key: string) => {
       keys.add(key)
       add(key, operation)
     }
-    if (operation.f === "send") learn(operation.request.key)
-    if (operation.f === "poll" && operation.ending === "ok") Object.keys(operation.reply.msgs).forEach(learn)
+    if (operation.f === "send") track(operation.request.key)
+    if (operation.f === "poll" && operation.ending === "ok") Object.keys(operation.reply.msgs).forEach(track)
     if (operation.f !== "list_committed_offsets" || operation.ending === "fail") continue
     const assigned = new Set(operation.request.keys)
     for (const key of keys) {
@@ -169,25 +178,30 @@ const byLog = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string, Rea
   return logs
 }
 
-/** What a log shows. */
-const judgeLog = (key: string, requests: ReadonlyArray<LogOperation>) => {
-  const log = read(key, requests)
+/** Checks one log and counts its messages. */
+const checkLog = (key: string, requests: ReadonlyArray<LogOperation>) => {
+  const log = inferLog(key, requests)
   const messages = [...log.messages.values()]
   return {
     messages: messages.length,
     acknowledged: messages.filter(({ sends }) => sends.some(({ ending }) => ending === "ok")).length,
     polled: messages.filter(({ poll }) => poll !== undefined).length,
-    anomalies: [...fromNowhere(log), ...wrongPlaces(log), ...wrongMessages(log), ...wrongOrders(log)]
+    anomalies: [
+      ...findUnsent(log),
+      ...findInconsistentOffsets(log),
+      ...findMessageAnomalies(log),
+      ...findOrderAnomalies(log)
+    ]
   }
 }
 
-const isAnswered = ({ ending, f }: LogOperation): boolean => ending === "ok" && (f === "send" || f === "poll")
+const isOkSendOrPoll = ({ ending, f }: LogOperation): boolean => ending === "ok" && (f === "send" || f === "poll")
 
 /**
- * Messages that only the last request of all has shown. If nothing had told of their log before, Jepsen takes them for unseen. It does
- * not happen in runs that end with several polls of everything.
+ * Finds logs that only the very last operation mentions. Jepsen reports their messages as unseen. This does not happen
+ * in runs that end with several polls of all keys.
  */
-const tooLate = (
+const findUnseenInLastPoll = (
   answered: ReadonlyArray<LogOperation>,
   logs: ReadonlyMap<string, ReadonlyArray<LogOperation>>
 ): ReadonlyArray<Anomaly.Anomaly> => {
@@ -197,14 +211,17 @@ const tooLate = (
   )
   if (last?.f !== "poll" || last.ending !== "ok") return []
   return Object.entries(last.reply.msgs).flatMap(([key, shown]) => {
-    if (shown.length === 0 || logs.get(key)?.some((one) => one !== last && isAnswered(one)) === true) return []
-    const text = `#1, the last request, was the first to tell of key ${identity(key)}, too late for Jepsen`
+    if (shown.length === 0 || logs.get(key)?.some((one) => one !== last && isOkSendOrPoll(one)) === true) return []
+    const text = `#1, the last request, was the first to mention key ${canonical(key)}, too late for Jepsen`
     return [{ name: "unseen", text, requests: [last] }]
   })
 }
 
-/** Jepsen wants to see two requests of which one came before the other: in time, or because one polled what the other had sent. */
-const tooLittle = (
+/**
+ * Reports an empty dependency graph. Jepsen requires at least two ordered operations: in real time, or because one
+ * polled what the other sent.
+ */
+const findEmptyGraph = (
   operations: ReadonlyArray<LogOperation>,
   answered: ReadonlyArray<LogOperation>
 ): ReadonlyArray<Anomaly.Anomaly> => {
@@ -221,17 +238,17 @@ const tooLittle = (
 }
 
 /**
- * Judges logs, each by itself: valid if every message that was acknowledged is shown in the order of its log; unknown if a poll shows
- * what nobody has sent; complete if no message is unseen.
+ * Checks each log independently: valid if every acknowledged message is polled in log order; unknown if a poll returns
+ * a message that was never sent; complete if no message is unseen.
  */
-export const judge = (operations: ReadonlyArray<LogOperation>): Judgement => {
-  const logs = byLog(operations)
-  const found = Array.from(logs, ([key, requests]) => judgeLog(key, requests))
-  const answered = operations.filter(isAnswered)
+export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
+  const logs = groupByLog(operations)
+  const found = Array.from(logs, ([key, requests]) => checkLog(key, requests))
+  const answered = operations.filter(isOkSendOrPoll)
   const anomalies = [
     ...found.flatMap((one) => one.anomalies),
-    ...tooLate(answered, logs),
-    ...tooLittle(operations, answered)
+    ...findUnseenInLastPoll(answered, logs),
+    ...findEmptyGraph(operations, answered)
   ]
   const has = (name: string) => anomalies.some((anomaly) => anomaly.name === name)
   const sum = (figure: "messages" | "acknowledged" | "polled") => found.reduce((all, one) => all + one[figure], 0)
@@ -244,6 +261,6 @@ export const judge = (operations: ReadonlyArray<LogOperation>): Judgement => {
       polled: sum("polled"),
       anomalies: anomalies.length
     },
-    ...Anomaly.report(anomalies)
+    ...Anomaly.summarize(anomalies)
   }
 }

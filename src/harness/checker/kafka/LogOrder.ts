@@ -1,20 +1,20 @@
 /**
- * What the requests of clients tell of a log: which messages there are, and in which order they stand.
+ * Infers a log's messages and their order from the operations of clients.
  *
- * Replies say which message stands at which offset. All of them together give the order; offsets without a message do not count.
+ * Each reply maps messages to offsets, and all replies together give the order. Offsets without a message are skipped.
  */
 import * as Predicate from "effect/Predicate"
 import type { Operation } from "../../history/History.ts"
 import type { Tagged } from "../../../protocol/Message.ts"
-import { key as identity, type Value } from "../../../protocol/Value.ts"
+import { key as canonical, type Value } from "../../../protocol/Value.ts"
 
-/** A message that a client appended to the log of a key. */
+/** An operation that appends a message to the log of a key. */
 export type Send = Operation<
   { readonly type: "send"; readonly key: string; readonly msg: Value },
   { readonly type: "send_ok"; readonly offset: number }
 >
 
-/** The next messages of the keys that a client reads. */
+/** An operation that fetches the next messages of a client's assigned keys. */
 export type Poll = Operation<
   { readonly type: "poll" },
   {
@@ -23,27 +23,27 @@ export type Poll = Operation<
   }
 >
 
-/** A client begins to read these keys, and no others. */
+/** An operation that replaces the set of keys assigned to a client. */
 export type Assign = Operation<{ readonly type: "list_committed_offsets"; readonly keys: ReadonlyArray<string> }>
 
-/** Whatever clients do with logs. A crash takes a client's place in all keys along. */
+/** Any operation of the Kafka workload. A crash discards the client's position in every key. */
 export type LogOperation = Send | Poll | Assign | Operation<{ readonly type: "crash" }, Tagged>
 
 /** A message of a log, and what is known of it. */
 export interface Message {
   readonly msg: Value
   readonly sends: Array<Send>
-  /** Where it stands, each time with the first request that said so. */
+  /** Its offsets, each with the first operation that reported it. */
   readonly offsets: Map<number, Send | Poll>
-  /** The first poll that ended and had shown it. */
+  /** The earliest-completing poll that returned it. */
   poll: Poll | undefined
-  /** The first and the last of its places in the log, counted without holes; −1 if it is not known to stand there. */
+  /** Its first and last index in {@link Log.order}, which has no holes; −1 if it has no known offset. */
   first: number
   last: number
 }
 
-/** A place in a log that holds a message. */
-export interface Place {
+/** An occupied offset of a log. */
+export interface Slot {
   readonly offset: number
   readonly messages: Array<Message>
 }
@@ -51,31 +51,31 @@ export interface Place {
 /** The log of a key. */
 export interface Log {
   readonly name: string
-  /** Numbers stand for themselves here, and other messages by their {@link identity}. */
+  /** Keyed by the message itself if it is a number, otherwise by its canonical JSON. */
   readonly messages: ReadonlyMap<number | string, Message>
-  /** What stands at each place: several messages if requests contradict each other. */
-  readonly order: ReadonlyArray<Place>
-  /** The requests, in the order in which they were made. */
-  readonly told: ReadonlyArray<Told>
+  /** The occupied offsets in ascending order. One holds several messages if replies contradict each other. */
+  readonly order: ReadonlyArray<Slot>
+  /** The operations on this log, in invocation order. */
+  readonly observations: ReadonlyArray<Observation>
 }
 
-/** A request, and the messages of a log that it sent or was shown. */
-export interface Told {
+/** An operation, and the messages of one log that it sent or polled. */
+export interface Observation {
   readonly by: LogOperation
   readonly messages: ReadonlyArray<Message>
 }
 
-/** What people are told of a message. */
-export const nameOf = ({ msg }: Message): string => `message ${identity(msg)}`
+/** Formats a message for the text of an anomaly. */
+export const formatMessage = ({ msg }: Message): string => `message ${canonical(msg)}`
 
-/** Takes in that a message stands at an offset. Logs begin at 0; Jepsen passes over what is said to stand before that. */
-const place = ({ offsets }: Message, offset: number, by: Send | Poll): void => {
+/** Records a message's offset. Logs start at 0, and Jepsen ignores negative offsets. */
+const recordOffset = ({ offsets }: Message, offset: number, by: Send | Poll): void => {
   if (offset >= 0 && !offsets.has(offset)) offsets.set(offset, by)
 }
 
-/** Puts the messages of a log in order. */
-const arrange = (messages: Iterable<Message>): ReadonlyArray<Place> => {
-  const order: Array<Place> = []
+/** Sorts the messages of a log by offset, and sets their `first` and `last` indices. */
+const sortByOffset = (messages: Iterable<Message>): ReadonlyArray<Slot> => {
+  const order: Array<Slot> = []
   const all = Array.from(messages, (message) =>
     Array.from(message.offsets.keys(), (offset) => ({ offset, message }))
   ).flat()
@@ -89,32 +89,32 @@ const arrange = (messages: Iterable<Message>): ReadonlyArray<Place> => {
   return order
 }
 
-/** What requests tell of the log of a key. */
-export const read = (key: string, requests: ReadonlyArray<LogOperation>): Log => {
+/** Infers the log of a key from its operations. */
+export const inferLog = (key: string, requests: ReadonlyArray<LogOperation>): Log => {
   const messages = new Map<number | string, Message>()
   const messageOf = (msg: Value): Message => {
-    const name = Predicate.isNumber(msg) ? msg : identity(msg)
+    const name = Predicate.isNumber(msg) ? msg : canonical(msg)
     const found = messages.get(name)
     if (found !== undefined) return found
     const message: Message = { msg, sends: [], offsets: new Map(), poll: undefined, first: -1, last: -1 }
     messages.set(name, message)
     return message
   }
-  const told = requests.map((by): Told => {
+  const observations = requests.map((by): Observation => {
     if (by.f === "send") {
       const message = messageOf(by.request.msg)
       message.sends.push(by)
-      if (by.ending === "ok") place(message, by.reply.offset, by)
+      if (by.ending === "ok") recordOffset(message, by.reply.offset, by)
       return { by, messages: [message] }
     }
     if (by.f !== "poll" || by.ending !== "ok") return { by, messages: [] }
     const shown = (by.reply.msgs[key] ?? []).map(([offset, msg]) => {
       const message = messageOf(msg)
       if (message.poll === undefined || by.completed < message.poll.completed) message.poll = by
-      place(message, offset, by)
+      recordOffset(message, offset, by)
       return message
     })
     return { by, messages: shown }
   })
-  return { name: `key ${identity(key)}`, messages, order: arrange(messages.values()), told }
+  return { name: `key ${canonical(key)}`, messages, order: sortByOffset(messages.values()), observations }
 }

@@ -1,62 +1,66 @@
 /**
- * Whether what was done to a register has an order that explains every reply and keeps to time: what had ended comes before what
- * began later.
+ * The Wing-Gong/Lowe linearizability search for one register: is there an order of the steps that explains every reply
+ * and respects real time, so that a step that ended precedes every step that began later?
  *
- * The search follows time (Lowe 2017, just-in-time linearization). A step has its effect only when it, or another that had to come
- * after it, ends. {@link exists} tries one way after the other, and mostly finds an order at once, however many steps are in
- * doubt. {@link contradiction} follows all ways together, until none is left.
+ * The search walks through the history in time order (Lowe 2017, just-in-time linearization). It linearizes a step only
+ * when that step, or one that must follow it, ends. {@link findsLinearization} searches depth-first and usually
+ * succeeds at once, however many steps are indeterminate. {@link findNonlinearizable} searches breadth-first, advancing
+ * all states together until none is left.
  */
 import * as Arr from "effect/Array"
 import * as Order from "effect/Order"
 
-/** What a request does to a register. */
+/** An operation on a register, modelled as a compare-and-set. */
 export interface Step {
-  /** The value that the register must have; undefined if any will do. */
+  /** The value that the register must have; undefined for an unconditional write. */
   readonly from: string | undefined
   /** The value that the register has after it. */
   readonly to: string
   readonly begin: number
-  /** When it had its effect at the latest; infinite if it may still have one at any time. */
+  /** The latest time at which it can take effect; infinite if it is indeterminate and may do so at any time. */
   readonly end: number
-  /** Whether it certainly had its effect. */
-  readonly isSure: boolean
+  /** Whether it definitely took effect. Otherwise the search may skip it. */
+  readonly isDefinite: boolean
 }
 
 const isWrite = ({ from }: Step): boolean => from === undefined
 
-/** Whether a step only reads, or does what comes to the same. */
+/** Whether a step is a read, or a compare-and-set that leaves the value unchanged. */
 export const isRead = ({ from, to }: Step): boolean => from === to
 
-/** Whether a step can have its effect without being noticed while the register has this value. */
-const isIdle = ({ from = "", to }: Step, value: string): boolean => to === value && (from === "" || from === value)
+/** Whether a step can be linearized without changing a register that has this value. */
+const isNoOp = ({ from = "", to }: Step, value: string): boolean => to === value && (from === "" || from === value)
 
-/** A step while it may have its effect, with its two bits in a {@link State}. */
-interface Open {
+/** A pending step, which has begun and not ended, with the masks of its two bits in a {@link State}. */
+interface Pending {
   readonly step: Step
-  /** Set while nothing explains when a step had its effect that must have one. */
+  /** Set while a definite step still needs a linearization point. */
   readonly owed: bigint
-  /** Set when the step has changed the register, and cannot do so again. */
-  readonly spent: bigint
+  /** Set once the step has changed the register, so that it cannot do so again. */
+  readonly applied: bigint
 }
 
-/** A state in which the register may be. Of two with the same value, the one whose bits are all set in the other is as good. */
+/**
+ * A search state: the register's value and the bits of the pending steps. Of two states with the same value, the one
+ * whose bits are a subset of the other's dominates it.
+ */
 interface State {
   readonly value: string
   readonly bits: bigint
 }
 
-/** How much may still be tried, in steps that are followed and states that are compared. It bounds time and memory. */
-export interface Effort {
+/** The remaining search budget, counted in steps followed and states compared. It bounds time and memory. */
+export interface Budget {
   left: number
 }
 
-/** States, without those that are no better than another. */
-class States {
+/** A set of states that drops the dominated ones. */
+class StateSet {
   readonly #bits = new Map<string, ReadonlyArray<bigint>>()
-  readonly #effort: Effort
+  readonly #budget: Budget
 
-  constructor(effort: Effort, states: Iterable<State> = []) {
-    this.#effort = effort
+  constructor(budget: Budget, states: Iterable<State> = []) {
+    this.#budget = budget
     for (const state of states) this.add(state)
   }
 
@@ -64,142 +68,146 @@ class States {
     return [...this.#bits].flatMap(([value, all]) => all.map((bits) => ({ value, bits })))
   }
 
-  /** Adds a state and returns true, unless one that is there is as good. */
+  /** Adds a state and returns true, unless a state in the set dominates it. */
   add({ bits, value }: State): boolean {
     const all = this.#bits.get(value) ?? []
-    this.#effort.left -= 1 + all.length
+    this.#budget.left -= 1 + all.length
     if (all.some((other) => (other & ~bits) === 0n)) return false
     this.#bits.set(value, [...all.filter((other) => (bits & ~other) !== 0n), bits])
     return true
   }
 }
 
-/** Says which states can come after a state, if one of the open steps changes the register. */
-const changing = (open: Iterable<Open>): ((state: State) => ReadonlyArray<State>) => {
-  const kinds = new Map<string, Array<Open>>()
-  // Steps that nobody notices if the register gets this value. Before a write, all other writes can have happened, too.
-  const idle = new Map<string, bigint>()
+/** Builds the successor function: the states reached when one of the pending steps changes the register. */
+const makeSuccessors = (pending: Iterable<Pending>): ((state: State) => ReadonlyArray<State>) => {
+  const kinds = new Map<string, Array<Pending>>()
+  // For each value, the pending steps that are no-ops once the register has it. A write also linearizes every other
+  // pending write, as overwritten just before it.
+  const noOps = new Map<string, bigint>()
   let writes = 0n
-  for (const one of Arr.sortWith(open, ({ step }) => step.end, Order.Number)) {
-    const { owed, step } = one
+  for (const entry of Arr.sortWith(pending, ({ step }) => step.end, Order.Number)) {
+    const { owed, step } = entry
     const { from, to } = step
     if (isWrite(step)) writes |= owed
-    if (isIdle(step, to)) idle.set(to, (idle.get(to) ?? 0n) | owed)
+    if (isNoOp(step, to)) noOps.set(to, (noOps.get(to) ?? 0n) | owed)
     if (isRead(step)) continue
-    // A step that may be left out must not stand in for one that ends later and may not.
-    const kind = `${from} ${to} ${!step.isSure && step.end < Infinity}`
+    // An optional step must not substitute for a definite one that ends later.
+    const kind = `${from} ${to} ${!step.isDefinite && step.end < Infinity}`
     const same = kinds.get(kind)
-    if (same === undefined) kinds.set(kind, [one])
-    else same.push(one)
+    if (same === undefined) kinds.set(kind, [entry])
+    else same.push(entry)
   }
   return ({ bits, value }) =>
     Array.from(kinds.values(), (same): ReadonlyArray<State> => {
-      // Of steps that do the same, whichever must have its effect first comes first.
-      const next = same.find(({ spent }) => (bits & spent) === 0n)
+      // Among equivalent steps, linearize the one with the earliest deadline first.
+      const next = same.find(({ applied }) => (bits & applied) === 0n)
       if (next === undefined || (next.step.from !== undefined && next.step.from !== value)) return []
       const { to } = next.step
-      const explained = (idle.get(to) ?? 0n) | (isWrite(next.step) ? writes : 0n)
-      return [{ value: to, bits: (bits | next.spent) & ~(explained | next.owed) }]
+      const linearized = (noOps.get(to) ?? 0n) | (isWrite(next.step) ? writes : 0n)
+      return [{ value: to, bits: (bits | next.applied) & ~(linearized | next.owed) }]
     }).flat()
 }
 
-/** A step begins or ends. */
+/** The invocation or completion of a step. */
 interface Event {
   readonly isEnd: boolean
-  readonly one: Open
+  readonly entry: Pending
 }
 
-/** When steps begin and end, and which are open in between. */
-class Course {
+/** The events of a history in time order, with a cursor that tracks the pending steps. */
+class Timeline {
   readonly events: ReadonlyArray<Event>
-  readonly #open = new Set<Open>()
-  #place = 0
+  readonly #pending = new Set<Pending>()
+  #cursor = 0
   #anyOwed = 0n
 
   constructor(steps: ReadonlyArray<Step>) {
     const free: Array<bigint> = []
-    const open = new Map<Step, Open>()
+    const pending = new Map<Step, Pending>()
     const begin = (step: Step): Event => {
-      const owed = free.pop() ?? 1n << BigInt(2 * open.size)
-      const one = { step, owed, spent: owed << 1n }
+      const owed = free.pop() ?? 1n << BigInt(2 * pending.size)
+      const entry = { step, owed, applied: owed << 1n }
       this.#anyOwed |= owed
-      open.set(step, one)
-      return { isEnd: false, one }
+      pending.set(step, entry)
+      return { isEnd: false, entry }
     }
     this.events = steps
       .flatMap((step) => [
         { at: step.begin, isEnd: false, step },
         ...(step.end === Infinity ? [] : [{ at: step.end, isEnd: true, step }])
       ])
-      // What begins and ends at the same time is concurrent.
+      // Invocations sort first, so steps that touch at one instant count as concurrent.
       .toSorted((a, b) => a.at - b.at || Number(a.isEnd) - Number(b.isEnd))
       .map(({ step }) => {
-        const one = open.get(step)
-        if (one === undefined) return begin(step)
-        open.delete(step)
-        free.push(one.owed)
-        return { isEnd: true, one }
+        const entry = pending.get(step)
+        if (entry === undefined) return begin(step)
+        pending.delete(step)
+        free.push(entry.owed)
+        return { isEnd: true, entry }
       })
   }
 
-  /** The steps that are open before the event at this place. */
-  #openAt(place: number): ReadonlySet<Open> {
-    const pass = (event: Event | undefined, isForward: boolean) => {
+  /** Moves the cursor to just before the event at `index`, and returns the steps pending there. */
+  #pendingAt(index: number): ReadonlySet<Pending> {
+    const moveOver = (event: Event | undefined, isForward: boolean) => {
       if (event === undefined) return
-      if (event.isEnd === isForward) this.#open.delete(event.one)
-      else this.#open.add(event.one)
+      if (event.isEnd === isForward) this.#pending.delete(event.entry)
+      else this.#pending.add(event.entry)
     }
-    while (this.#place < place) pass(this.events[this.#place++], true)
-    while (this.#place > place) pass(this.events[--this.#place], false)
-    return this.#open
+    while (this.#cursor < index) moveOver(this.events[this.#cursor++], true)
+    while (this.#cursor > index) moveOver(this.events[--this.#cursor], false)
+    return this.#pending
   }
 
-  /** The states in which a register may be after the event at this place, given those before. */
-  after(place: number, states: ReadonlyArray<State>, effort: Effort): ReadonlyArray<State> {
-    effort.left -= states.length
-    const event = this.events[place]
+  /** Advances the possible states past the event at `index`. */
+  after(index: number, states: ReadonlyArray<State>, budget: Budget): ReadonlyArray<State> {
+    budget.left -= states.length
+    const event = this.events[index]
     if (event === undefined) return states
-    const { owed, spent, step } = event.one
+    const { owed, applied, step } = event.entry
     if (!event.isEnd) {
-      if (!step.isSure) return states
-      return states.map((state) => (isIdle(step, state.value) ? state : { ...state, bits: state.bits | owed }))
+      if (!step.isDefinite) return states
+      return states.map((state) => (isNoOp(step, state.value) ? state : { ...state, bits: state.bits | owed }))
     }
     if (isRead(step) && states.every(({ bits }) => (bits & owed) === 0n)) return states
-    const after = new States(effort)
-    const seen = new States(effort, states)
-    const line = [...states]
-    let change: ReturnType<typeof changing> | undefined
-    for (const state of line) {
+    const after = new StateSet(budget)
+    const seen = new StateSet(budget, states)
+    const queue = [...states]
+    let successors: ReturnType<typeof makeSuccessors> | undefined
+    for (const state of queue) {
       const isOwed = (state.bits & owed) !== 0n
-      if (!isOwed) after.add({ ...state, bits: state.bits & ~spent })
-      if (isRead(step) ? !isOwed : (state.bits & spent) !== 0n) continue
-      if (effort.left < 0) break
-      change ??= changing(this.#openAt(place))
-      const reached = change(state)
-      // If the step alone explains everything, nothing is won by others before it.
-      const alone = reached.find(({ bits }) => (bits & spent) !== 0n && (bits & this.#anyOwed) === 0n)
-      for (const next of alone === undefined ? reached : [alone]) if (seen.add(next)) line.push(next)
+      if (!isOwed) after.add({ ...state, bits: state.bits & ~applied })
+      if (isRead(step) ? !isOwed : (state.bits & applied) !== 0n) continue
+      if (budget.left < 0) break
+      successors ??= makeSuccessors(this.#pendingAt(index))
+      const reached = successors(state)
+      // If linearizing this step alone leaves no other step owing, linearizing others before it gains nothing.
+      const alone = reached.find(({ bits }) => (bits & applied) !== 0n && (bits & this.#anyOwed) === 0n)
+      for (const next of alone === undefined ? reached : [alone]) if (seen.add(next)) queue.push(next)
     }
     return after.all
   }
 }
 
-/** Whether an order is found if the register had this value at first. False if there is none, or if that would take more than this effort. */
-export const exists = (steps: ReadonlyArray<Step>, value: string, effort: Effort): boolean => {
-  const course = new Course(steps)
-  const tried = new Map<number, States>()
-  const left = [{ place: 0, state: { value, bits: 0n } }]
-  for (let next = left.pop(); next !== undefined && effort.left >= 0; next = left.pop()) {
-    let { place, state }: { place: number; state: State } = next
+/**
+ * Searches depth-first for a linearization from this initial value. Returns false if there is none, or if the budget
+ * runs out.
+ */
+export const findsLinearization = (steps: ReadonlyArray<Step>, value: string, budget: Budget): boolean => {
+  const timeline = new Timeline(steps)
+  const visited = new Map<number, StateSet>()
+  const stack = [{ index: 0, state: { value, bits: 0n } }]
+  for (let next = stack.pop(); next !== undefined && budget.left >= 0; next = stack.pop()) {
+    let { index, state }: { index: number; state: State } = next
     for (;;) {
-      if (place === course.events.length) return true
-      const [first, ...others] = course.after(place++, [state], effort)
+      if (index === timeline.events.length) return true
+      const [first, ...others] = timeline.after(index++, [state], budget)
       if (first === undefined) break
       state = first
       if (others.length === 0) continue
-      const before = tried.get(place) ?? new States(effort)
-      tried.set(place, before)
-      for (const other of others.toReversed()) if (before.add(other)) left.push({ place, state: other })
+      const before = visited.get(index) ?? new StateSet(budget)
+      visited.set(index, before)
+      for (const other of others.toReversed()) if (before.add(other)) stack.push({ index, state: other })
       if (!before.add(first)) break
     }
   }
@@ -207,22 +215,22 @@ export const exists = (steps: ReadonlyArray<Step>, value: string, effort: Effort
 }
 
 /**
- * The first step that cannot have had its effect in time if the register had one of these values at first; undefined if there is
- * none, and unknown if that would take more than this effort.
+ * Searches breadth-first from all these initial values, and returns the first step that cannot be linearized; undefined
+ * if there is none, and unknown if the budget runs out.
  */
-export const contradiction = <One extends Step>(
+export const findNonlinearizable = <One extends Step>(
   steps: ReadonlyArray<One>,
   values: Iterable<string>,
-  effort: Effort
+  budget: Budget
 ): One | "unknown" | undefined => {
-  effort.left -= steps.length
-  if (effort.left < 0) return "unknown"
-  const course = new Course(steps)
+  budget.left -= steps.length
+  if (budget.left < 0) return "unknown"
+  const timeline = new Timeline(steps)
   let states: ReadonlyArray<State> = Array.from(values, (value) => ({ value, bits: 0n }))
-  for (const [place, { one }] of course.events.entries()) {
-    states = course.after(place, states, effort)
-    if (effort.left < 0) return "unknown"
-    if (states.length === 0) return steps.find((step) => step === one.step)
+  for (const [index, { entry }] of timeline.events.entries()) {
+    states = timeline.after(index, states, budget)
+    if (budget.left < 0) return "unknown"
+    if (states.length === 0) return steps.find((step) => step === entry.step)
   }
   return undefined
 }

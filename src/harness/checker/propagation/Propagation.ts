@@ -1,8 +1,10 @@
 /**
- * The course of every value through the cluster: who learned it, when, from whom and over how many hops.
+ * Propagation: how each value spread through the cluster. Which node learned it, when, from whom and over how many
+ * hops.
  *
- * Courses are read off the messages alone. A message between nodes carries the values in its `messages` or `message`,
- * whatever its type, so this also works for programs with other messages. A node that a client told has hop 0.
+ * It is derived from the messages alone. A message between nodes carries the values in its `messages` or `message`
+ * field, whatever its type, so this also works for programs with other protocols. A node that got the value from a
+ * client has hop 0.
  *
  * @module
  * @since 0.1.0
@@ -15,14 +17,14 @@ import * as Wire from "../../../protocol/Wire.ts"
 import type { History, Transmission } from "../../history/History.ts"
 
 /**
- * How a node first learned a value.
+ * The first delivery of a value to a node.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Lesson {
   readonly node: NodeId
-  /** Who sent it: a node or a client. */
+  /** The sender: a node or a client. */
   readonly from: NodeId
   /** In ms since the start. */
   readonly at: number
@@ -33,7 +35,7 @@ export interface Lesson {
 }
 
 /**
- * The course of one value.
+ * The propagation of one value.
  *
  * @category models
  * @since 0.1.0
@@ -42,14 +44,14 @@ export interface Course {
   readonly value: Value
   /** When a node first had it, in ms since the start; infinite if no node ever had it. */
   readonly start: number
-  /** In the order in which the nodes learned it. */
+  /** The first delivery to each node, in time order. */
   readonly lessons: ReadonlyMap<NodeId, Lesson>
   /** How many messages between nodes carried it, delivered or not. */
   readonly carried: number
 }
 
 /**
- * The courses of all values of a run.
+ * The propagation of all values of a run.
  *
  * @category models
  * @since 0.1.0
@@ -62,7 +64,7 @@ export interface Courses {
 }
 
 /**
- * A message that carries values to a node.
+ * A carrying message: one that brings values to a node.
  *
  * @category models
  * @since 0.1.0
@@ -92,19 +94,22 @@ export const valuesOf = ({ text }: Transmission): ReadonlyArray<Value> => {
   return areValues(all) ? all : []
 }
 
-const link = (src: NodeId, dest: NodeId): string => `${src} ${dest}`
+const linkKey = (src: NodeId, dest: NodeId): string => `${src} ${dest}`
 
-/** The messages that were answered with an error, as by a node before its `init`: nothing was learned from them. */
-const refused = (transmissions: ReadonlyArray<Transmission>): ReadonlySet<Transmission> => {
+/**
+ * Finds the messages that were answered with an error, for example by a node before its `init`. They delivered no
+ * values.
+ */
+const findRefused = (transmissions: ReadonlyArray<Transmission>): ReadonlySet<Transmission> => {
   const errors = transmissions.filter(({ type }) => type === "error")
   if (errors.length === 0) return new Set()
-  const byLink = Arr.groupBy(transmissions, ({ dest, src }) => link(src, dest))
+  const byLink = Arr.groupBy(transmissions, ({ dest, src }) => linkKey(src, dest))
   return new Set(
     errors.flatMap((error) => {
       const id = bodyOf(error.text)["in_reply_to"]
       if (id === undefined) return []
-      // A node with amnesia uses the same ids again, so the latest message with this id is the one that was answered.
-      const answered = byLink[link(error.dest, error.src)]?.findLast(
+      // A node reuses ids after amnesia, so the error answers the latest message with this id.
+      const answered = byLink[linkKey(error.dest, error.src)]?.findLast(
         (other) => other.fate._tag === "Delivered" && other.fate.at <= error.sent && bodyOf(other.text)["msg_id"] === id
       )
       return answered === undefined ? [] : [answered]
@@ -120,7 +125,7 @@ const refused = (transmissions: ReadonlyArray<Transmission>): ReadonlySet<Transm
  */
 export const carriages = ({ nodes, transmissions }: History): ReadonlyArray<Carriage> => {
   const isNode = new Set(nodes)
-  const isRefused = refused(transmissions)
+  const isRefused = findRefused(transmissions)
   return transmissions.flatMap((transmission): ReadonlyArray<Carriage> => {
     const fromClient = !isNode.has(transmission.src)
     if (!isNode.has(transmission.dest) || (fromClient && transmission.type !== "broadcast")) return []
@@ -131,15 +136,15 @@ export const carriages = ({ nodes, transmissions }: History): ReadonlyArray<Carr
   })
 }
 
-interface Mutable {
+interface MutableCourse {
   readonly value: Value
   start: number
   readonly lessons: Map<NodeId, Lesson>
   carried: number
 }
 
-const follow = (carried: ReadonlyArray<Carriage>): ReadonlyMap<string, Course> => {
-  const found = new Map<string, Mutable>()
+const traceValues = (carried: ReadonlyArray<Carriage>): ReadonlyMap<string, Course> => {
+  const found = new Map<string, MutableCourse>()
   for (const { fromClient, values } of carried) {
     for (const { id, value } of values) {
       const course = found.get(id) ?? { value, start: Infinity, lessons: new Map(), carried: 0 }
@@ -147,15 +152,15 @@ const follow = (carried: ReadonlyArray<Carriage>): ReadonlyMap<string, Course> =
       if (!fromClient) course.carried++
     }
   }
-  const delivered = carried.filter((carriage) => carriage.arrived < Infinity)
-  for (const carriage of delivered.toSorted((a, b) => a.arrived - b.arrived)) {
-    const { dest: node, src: from, type: how } = carriage.transmission
-    const at = carriage.arrived
-    for (const { id } of carriage.values) {
+  const delivered = carried.filter((message) => message.arrived < Infinity)
+  for (const message of delivered.toSorted((a, b) => a.arrived - b.arrived)) {
+    const { dest: node, src: from, type: how } = message.transmission
+    const at = message.arrived
+    for (const { id } of message.values) {
       const course = found.get(id)
       if (course === undefined || course.lessons.has(node)) continue
       course.start = Math.min(course.start, at)
-      const hop = carriage.fromClient ? 0 : (course.lessons.get(from)?.hop ?? 0) + 1
+      const hop = message.fromClient ? 0 : (course.lessons.get(from)?.hop ?? 0) + 1
       course.lessons.set(node, { node, from, at, how, hop })
     }
   }
@@ -163,18 +168,18 @@ const follow = (carried: ReadonlyArray<Carriage>): ReadonlyMap<string, Course> =
 }
 
 /**
- * Reads the course of every value off the messages of a run.
+ * Traces the propagation of every value from the messages of a run.
  *
  * @category constructors
  * @since 0.1.0
  */
 export const courses = (history: History): Courses => {
   const messages = carriages(history)
-  return { byKey: follow(messages), carriers: messages.filter(({ fromClient }) => !fromClient).length }
+  return { byKey: traceValues(messages), carriers: messages.filter(({ fromClient }) => !fromClient).length }
 }
 
 /**
- * The courses of the values that some node had at some time.
+ * The propagation of each value that reached at least one node.
  *
  * @category filtering
  * @since 0.1.0

@@ -1,8 +1,9 @@
 /**
- * How fast, how far and at what cost values spread, and how soon the cluster recovers from a partition.
+ * Propagation metrics: how fast, how far and at what cost values spread, and how soon the cluster converges after a
+ * partition.
  *
- * All figures are computed from the courses of the values. Relative message redundancy and last delivery hop are those of
- * Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees" (2007).
+ * All are computed from the propagation of the values (`judge/Courses`). Relative message redundancy and last delivery
+ * hop are defined in Leitão, Pereira and Rodrigues, "Epidemic Broadcast Trees" (2007).
  *
  * @module
  * @since 0.1.0
@@ -13,7 +14,7 @@ import { type Quantiles, quantiles } from "../Quantiles.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 
 /**
- * Figures on the spread of all values. Times in ms.
+ * Propagation metrics over all values. Times in ms.
  *
  * @category models
  * @since 0.1.0
@@ -21,20 +22,23 @@ import { descriptorOf } from "../../faults/Fault.ts"
 export interface Spread {
   /** The time from the first node to the last, over the values that reached every node; null if there are none. */
   readonly times: Quantiles | null
-  /** How many values some node never learned. They have no time. */
+  /** How many values never reached every node. They are not included in `times`. */
   readonly partial_count: number
   /** The mean share of nodes that ever learned a value. */
   readonly coverage: number
-  /** The mean share of nodes that know a value so many ms after its start, until the slowest value has spread. */
+  /**
+   * The mean share of nodes that know a value `after` ms from its first delivery, sampled until the slowest value has
+   * spread.
+   */
   readonly coverage_over_time: ReadonlyArray<{ readonly after: number; readonly coverage: number }>
   /**
-   * Relative message redundancy: how many copies of a value a node is sent beyond the first. It is m/(n−1) − 1 for a value
-   * that m messages carry and n nodes learn, in the mean over the values that two nodes or more learned.
+   * Relative message redundancy: how many copies of a value a node is sent beyond the first. It is m/(n−1) − 1 for a
+   * value that m messages carry and n nodes learn, averaged over the values that at least two nodes learned.
    */
   readonly rmr: number
-  /** Last delivery hop: the largest hop at which a node learned a value, in the mean over the values. */
+  /** Last delivery hop: the largest hop at which a node learned a value, averaged over the values. */
   readonly ldh: number
-  /** How many values a message carries, in the mean over the messages that carry any. */
+  /** The mean number of values per message, over the messages that carry any. */
   readonly values_per_message: number
 }
 
@@ -48,10 +52,10 @@ export const mean = (numbers: ReadonlyArray<number>): number =>
   numbers.length === 0 ? 0 : numbers.reduce((sum, number) => sum + number, 0) / numbers.length
 
 /** When the last node to learn a value did so, in ms since the start. */
-const endOf = ({ lessons }: Course): number => [...lessons.values()].at(-1)?.at ?? -Infinity
+const lastDeliveryAt = ({ lessons }: Course): number => [...lessons.values()].at(-1)?.at ?? -Infinity
 
 /**
- * The mean share of nodes that know a value so many ms after its start, as a function of that time.
+ * Coverage over time: the mean share of nodes that know a value, as a function of the ms since its first delivery.
  *
  * @category measuring
  * @since 0.1.0
@@ -75,11 +79,11 @@ export const coverageOf = (courses: Courses, nodeCount: number): ((after: number
 
 const redundancy = ({ carried, lessons }: Course): number => carried / (lessons.size - 1) - 1
 
-/** The number of equal steps into which coverage over time is cut. */
+/** The number of equal intervals at which coverage over time is sampled. */
 const coverageSteps = 20
 
 /**
- * Figures on the spread of all values of a run.
+ * Computes the propagation metrics of a run.
  *
  * @category measuring
  * @since 0.1.0
@@ -87,15 +91,15 @@ const coverageSteps = 20
 export const measure = (courses: Courses, { nodes }: History): Spread => {
   const known = started(courses)
   const everywhere = known.filter(({ lessons }) => lessons.size === nodes.length)
-  const longest = known.reduce((most, course) => Math.max(most, endOf(course) - course.start), 0)
-  const moments = Array.from({ length: coverageSteps + 1 }, (_, step) => (step * longest) / coverageSteps)
+  const longest = known.reduce((most, course) => Math.max(most, lastDeliveryAt(course) - course.start), 0)
+  const sampleTimes = Array.from({ length: coverageSteps + 1 }, (_, step) => (step * longest) / coverageSteps)
   const coverageAfter = coverageOf(courses, nodes.length)
   const carried = known.reduce((sum, course) => sum + course.carried, 0)
   return {
-    times: quantiles(everywhere.map((course) => endOf(course) - course.start)),
+    times: quantiles(everywhere.map((course) => lastDeliveryAt(course) - course.start)),
     partial_count: known.length - everywhere.length,
     coverage: mean(known.map(({ lessons }) => lessons.size / nodes.length)),
-    coverage_over_time: moments.map((after) => ({ after, coverage: coverageAfter(after) })),
+    coverage_over_time: sampleTimes.map((after) => ({ after, coverage: coverageAfter(after) })),
     rmr: mean(known.filter(({ lessons }) => lessons.size > 1).map(redundancy)),
     ldh: mean(known.map(({ lessons }) => Math.max(...[...lessons.values()].map(({ hop }) => hop)))),
     values_per_message: courses.carriers === 0 ? 0 : carried / courses.carriers
@@ -103,7 +107,7 @@ export const measure = (courses: Courses, { nodes }: History): Spread => {
 }
 
 /**
- * How the cluster recovered from a partition. Times in ms.
+ * Convergence after a partition. Times in ms.
  *
  * @category models
  * @since 0.1.0
@@ -113,17 +117,21 @@ export interface Healing {
   readonly fault: string
   /** When it ended, since the start of the run. */
   readonly at: number
-  /** How much later every node had every value that any node had at the end of the partition; null if some never did. */
+  /**
+   * How long it then took until every node had every value that any node had when the partition ended; null if some
+   * node never did.
+   */
   readonly after: number | null
-  /** Whether no other fault was on in that time. */
+  /** Whether no other fault was active during that time. */
   readonly undisturbed: boolean
 }
 
-const isPartition = ({ fault: done }: FaultPeriod): boolean =>
-  done._tag === "Partition" ? done.groups.length > 1 : done._tag === "MajoritiesRing" || done._tag === "OneWay"
+const isPartition = ({ fault }: FaultPeriod): boolean =>
+  fault._tag === "Partition" ? fault.groups.length > 1 : fault._tag === "MajoritiesRing" || fault._tag === "OneWay"
 
 /**
- * The recovery from every partition that cut somebody off, in the order in which the partitions ended.
+ * Measures convergence after every partition that actually split the cluster, in the order in which the partitions
+ * ended.
  *
  * @category measuring
  * @since 0.1.0
@@ -131,18 +139,18 @@ const isPartition = ({ fault: done }: FaultPeriod): boolean =>
 export const healings = (courses: Courses, { faults, nodes }: History): ReadonlyArray<Healing> => {
   const spread = started(courses).map((course) => ({
     start: course.start,
-    end: course.lessons.size < nodes.length ? Infinity : endOf(course)
+    end: course.lessons.size < nodes.length ? Infinity : lastDeliveryAt(course)
   }))
   return faults
     .filter(isPartition)
     .map((period): Healing => {
       const { to } = period
-      const whole = spread.reduce((latest, { end, start }) => (start <= to ? Math.max(latest, end) : latest), to)
-      const undisturbed = faults.every((other) => other === period || other.to <= to || other.from >= whole)
+      const convergedAt = spread.reduce((latest, { end, start }) => (start <= to ? Math.max(latest, end) : latest), to)
+      const undisturbed = faults.every((other) => other === period || other.to <= to || other.from >= convergedAt)
       return {
         fault: descriptorOf(period.fault).name,
         at: to,
-        after: whole === Infinity ? null : whole - to,
+        after: convergedAt === Infinity ? null : convergedAt - to,
         undisturbed
       }
     })

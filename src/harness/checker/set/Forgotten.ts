@@ -1,9 +1,9 @@
 /**
- * Values that no program could have saved: they are missing at the end because every node that had them lost its memory
- * before any other node learned them.
+ * Values lost to amnesia, which no program could have saved: every node that had them lost its state before any other
+ * node learned them.
  *
- * This is read off the messages and the faults alone. A node that restarts with nothing has forgotten all that it was told
- * before.
+ * They are derived from the messages and the faults alone. A node that restarts with empty state has lost every value
+ * that it received before.
  *
  * @module
  * @since 0.1.0
@@ -18,21 +18,21 @@ import type { Incomplete } from "./SetFull.ts"
 import { list, number } from "../../../text/Words.ts"
 
 /**
- * A node that had a value for a while. Times in ms since the start.
+ * A node that held a value until it lost its state. Times in ms since the start.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Holder {
   readonly node: NodeId
-  /** When it was first told the value. */
+  /** When it first received the value. */
   readonly learned: number
   /** When it crashed and forgot the value for good. */
   readonly forgot: number
 }
 
 /**
- * A value that no node has any more.
+ * A value lost to amnesia.
  *
  * @category models
  * @since 0.1.0
@@ -43,19 +43,19 @@ export interface Forgotten {
   readonly by: ReadonlyArray<Holder>
 }
 
-/** When each node lost its memory, in ms since the start. */
-const lapses = ({ faults }: History): Readonly<Record<NodeId, ReadonlyArray<number>>> => {
-  const struck = faults.flatMap(({ fault, from }) =>
+/** When each node lost its state, in ms since the start. */
+const amnesiaTimes = ({ faults }: History): Readonly<Record<NodeId, ReadonlyArray<number>>> => {
+  const wipes = faults.flatMap(({ fault, from }) =>
     fault._tag === "Amnesia" ? fault.nodes.map((node) => ({ node, from })) : []
   )
   return Record.map(
-    Arr.groupBy(struck, ({ node }) => node),
+    Arr.groupBy(wipes, ({ node }) => node),
     (ofNode) => ofNode.map(({ from }) => from)
   )
 }
 
-/** When each node was told each of the wanted values: by the key of the value, then by node, in ms since the start. */
-const tellings = (
+/** When each node received each of the wanted values, in ms since the start: by the value's key, then by node. */
+const deliveryTimes = (
   history: History,
   wanted: ReadonlySet<string>
 ): ReadonlyMap<string, ReadonlyMap<NodeId, ReadonlyArray<number>>> => {
@@ -74,7 +74,7 @@ const tellings = (
 }
 
 /**
- * Those of the incomplete values that are missing everywhere because every node that had them forgot them.
+ * Finds the incomplete values that are missing on every node because all their holders lost their state.
  *
  * @category searching
  * @since 0.1.0
@@ -82,16 +82,16 @@ const tellings = (
 export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): ReadonlyArray<Forgotten> => {
   const missing = incomplete.filter(({ nodes }) => nodes.length === history.nodes.length)
   if (missing.length === 0) return []
-  const byNode = lapses(history)
-  const told = tellings(history, new Set(missing.map(({ value }) => key(value))))
-  /** When a node forgot what it was told at this time; infinite if it never did. */
-  const forgetting = (node: NodeId, at: number): number =>
-    Math.min(...(byNode[node] ?? []).filter((lapse) => at <= lapse))
+  const byNode = amnesiaTimes(history)
+  const deliveries = deliveryTimes(history, new Set(missing.map(({ value }) => key(value))))
+  /** When a node lost what it had received at time `at`; infinite if it never did. */
+  const forgottenAt = (node: NodeId, at: number): number =>
+    Math.min(...(byNode[node] ?? []).filter((wipedAt) => at <= wipedAt))
   return missing.flatMap(({ value }): ReadonlyArray<Forgotten> => {
-    const by = [...(told.get(key(value)) ?? [])].map(([node, times]): Holder => ({
+    const by = [...(deliveries.get(key(value)) ?? [])].map(([node, times]): Holder => ({
       node,
       learned: Math.min(...times),
-      forgot: Math.max(...times.map((at) => forgetting(node, at)))
+      forgot: Math.max(...times.map((at) => forgottenAt(node, at)))
     }))
     const isForgotten = by.length > 0 && by.every(({ forgot }) => forgot < Infinity)
     return isForgotten ? [{ value, by: by.toSorted((a, b) => a.learned - b.learned) }] : []
@@ -99,7 +99,7 @@ export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): R
 }
 
 /**
- * The incomplete values that were not forgotten: a correct program would have saved them.
+ * The incomplete values that amnesia does not explain: a correct program would have kept them.
  *
  * @category filtering
  * @since 0.1.0
@@ -113,7 +113,7 @@ export const inexcusable = (
 }
 
 /**
- * Why no node has a value, for people.
+ * Formats which nodes held a forgotten value and when they lost it.
  *
  * @category formatting
  * @since 0.1.0

@@ -1,13 +1,13 @@
 /**
- * The checker of grow-only sets, by the rules of Jepsen's `set-full`, and by stricter ones where those are lenient.
+ * The grow-only set checker: Jepsen's `set-full`, plus stricter rules where that is lenient.
  *
- * A value is known from the moment its addition is acknowledged or the first read that shows it completes, whichever is
- * earlier. Of all successful reads, compare the last one that shows the value with the last one that misses it, by the time
- * of their invocation. If the last one that shows it came later, the value is stable. If the last one that misses it came
- * later, and after the value was known, the value is lost. Otherwise it was never read.
+ * A value is known once its addition is acknowledged or a read that shows it completes, whichever is earlier. Among the
+ * successful reads, compare the invocation times of the last one that shows the value and the last one that misses it.
+ * If the one that shows it is later, the value is stable. If the one that misses it is later, and began after the value
+ * was known, the value is lost. Otherwise it was never read.
  *
- * Maelstrom calls a run valid if no value is lost, even if some nodes miss values. Here a run is also complete if the last
- * read of every node shows every known value exactly once.
+ * Maelstrom calls a run valid if no value is lost, even if some nodes lack values. Here a run is also complete if the
+ * final read of every node shows every known value exactly once.
  *
  * @module
  * @since 0.1.0
@@ -22,19 +22,19 @@ import type { Judgement } from "../Verdict.ts"
 import * as Words from "../../../text/Words.ts"
 
 /**
- * A known value that is not exactly once in the last read of every node.
+ * A known value that does not appear exactly once in the final read of every node.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Incomplete {
   readonly value: Value
-  /** The nodes whose last read misses it, shows it more than once, or did not succeed. */
+  /** The nodes whose final read misses it, shows it more than once, or did not succeed. */
   readonly nodes: ReadonlyArray<string>
 }
 
 /**
- * What became of the values of a set. Times in ms.
+ * The set checker's statistics, as in Jepsen's `set-full`. Times in ms.
  *
  * @category models
  * @since 0.1.0
@@ -57,13 +57,16 @@ export interface SetFigures {
   readonly incomplete: ReadonlyArray<Incomplete>
   /** Values that some read shows although no client added them. */
   readonly unexpected: ReadonlyArray<Value>
-  /** From the moment a value was known to the last read that missed it, in whole ms; null if no value is stable. */
+  /**
+   * Stable latencies: from when a value was known to the last read that missed it, rounded down to ms; null if no value
+   * is stable.
+   */
   readonly stable_latencies: Quantiles | null
 }
 
 /**
- * What the checker says: valid if no value is lost, unknown if no value is stable either; complete if the last read of every
- * node succeeded and shows every known value exactly once.
+ * The set checker's result: valid if no value is lost, unknown if no value is stable either; complete if the final read
+ * of every node succeeded and shows every known value exactly once.
  *
  * @category models
  * @since 0.1.0
@@ -73,7 +76,7 @@ export interface SetJudgement extends Judgement {
 }
 
 /**
- * How the operations of a workload add to a set and read it. Each is undefined for all other operations.
+ * Adapts a workload's operations to set additions and reads. Each function returns undefined for other operations.
  *
  * @category models
  * @since 0.1.0
@@ -85,7 +88,7 @@ export interface SetOperations<Op extends Operation> {
   readonly shown: (operation: Op) => ReadonlyArray<Value> | ListView<Value> | undefined
 }
 
-/** A value that was added or that reads show, and what is known of it. Times in ms since the start. */
+/** The checker's state for one value that was added or read. Times in ms since the start. */
 interface Element {
   readonly value: Value
   /** Whether a client added it. */
@@ -97,19 +100,21 @@ interface Element {
   shown: number
   /** When the last read that misses it was invoked; −∞ if there is none. */
   missed: number
-  /** The place of the latest list that has it, while lists are gone through in order; −1 before the first. */
-  lister: number
+  /** The index of the latest list that contains it, during the scan of the lists; −1 before the first. */
+  lastList: number
 }
 
-/** Equal for two values that are equal as JSON. A number stands for itself, because making a text of it takes longer. */
-const identity = (value: Value): number | string => (typeof value === "number" ? value : key(value))
+/**
+ * A map key that is equal for values that are equal as JSON. A number is its own key, because serializing it is slower.
+ */
+const mapKey = (value: Value): number | string => (typeof value === "number" ? value : key(value))
 
 /** A successful read. */
 interface Read extends Pick<Operation, "node" | "invoked" | "completed"> {
   readonly shown: ListView<Value>
 }
 
-interface Gathered {
+interface Scan {
   readonly attempts: number
   /** The values that were added. */
   readonly added: ReadonlyArray<Element>
@@ -117,15 +122,15 @@ interface Gathered {
   readonly unexpected: ReadonlyArray<Element>
   /** The values that some read lists more than once. */
   readonly duplicated: ReadonlySet<Element>
-  /** What the last read of each node lists. */
-  readonly lastReads: ReadonlyMap<NodeId, ReadonlyArray<Element>>
+  /** The contents of each node's final read. */
+  readonly finalReads: ReadonlyMap<NodeId, ReadonlyArray<Element>>
 }
 
-/** When the last of some reads was invoked that are in this order. */
-const lastOf = (reads: ReadonlyArray<Read>): number => reads.at(-1)?.invoked ?? -Infinity
+/** The invocation time of the last of these reads, which are sorted by invocation. */
+const lastInvoked = (reads: ReadonlyArray<Read>): number => reads.at(-1)?.invoked ?? -Infinity
 
-/** For each of these reads: when the first of it and those behind it completed, and when the last was invoked. */
-const together = (reads: ReadonlyArray<Read>) => {
+/** For each suffix of `reads`: the earliest completion (`known`) and the latest invocation (`shown`). */
+const suffixBounds = (reads: ReadonlyArray<Read>) => {
   let [known, shown] = [Infinity, -Infinity]
   return reads
     .toReversed()
@@ -137,16 +142,17 @@ const together = (reads: ReadonlyArray<Read>) => {
     .toReversed()
 }
 
-const gather = <Op extends Operation>(
+/** Scans the history once, and computes for every value when it was known, last shown and last missed. */
+const scanHistory = <Op extends Operation>(
   operations: ReadonlyArray<Op>,
   { added: addedBy, shown: shownBy }: SetOperations<Op>
-): Gathered => {
+): Scan => {
   const elements = new Map<number | string, Element>()
   const elementOf = (value: Value, isAdded: boolean): Element => {
-    const id = identity(value)
-    const before = elements.get(id)
-    if (before !== undefined) return before
-    const nothing = { acknowledged: false, known: Infinity, shown: -Infinity, missed: -Infinity, lister: -1 }
+    const id = mapKey(value)
+    const previousInvoked = elements.get(id)
+    if (previousInvoked !== undefined) return previousInvoked
+    const nothing = { acknowledged: false, known: Infinity, shown: -Infinity, missed: -Infinity, lastList: -1 }
     const element: Element = { value, isAdded, ...nothing }
     elements.set(id, element)
     return element
@@ -162,8 +168,9 @@ const gather = <Op extends Operation>(
     element.acknowledged = true
     element.known = Math.min(element.known, operation.completed)
   }
-  // A plain list may have been made for this call alone. To keep all of them would take the square of a run's memory.
-  const again = (operation: Op) => (): ReadonlyArray<Value> => {
+  // A plain array may have been allocated for this call. Keeping them all would take memory quadratic in the run's
+  // length, so fetch each one again when it is needed.
+  const refetch = (operation: Op) => (): ReadonlyArray<Value> => {
     const values = shownBy(operation) ?? []
     return "source" in values ? values.get() : values
   }
@@ -172,7 +179,7 @@ const gather = <Op extends Operation>(
   for (const operation of operations.toSorted((a, b) => a.invoked - b.invoked)) {
     const values = shownBy(operation)
     if (values === undefined) continue
-    const shown = "source" in values ? values : { source: operation, length: values.length, get: again(operation) }
+    const shown = "source" in values ? values : { source: operation, length: values.length, get: refetch(operation) }
     const { completed, final, invoked, node } = operation
     const read = { node, invoked, completed, shown }
     const same = lists.get(shown.source)
@@ -180,17 +187,17 @@ const gather = <Op extends Operation>(
     else same.push(read)
     if (final) finals.set(node, read)
   }
-  // A long run has many reads, and each may list everything. So nothing here has what all of them list at once, and reads that show the
-  // beginnings of one list are gone through together.
-  const lastReads = new Map<NodeId, ReadonlyArray<Element>>()
+  // A long run has many reads, and each may list every value. So only one list is held at a time, and reads that show
+  // prefixes of the same list are scanned together.
+  const finalReads = new Map<NodeId, ReadonlyArray<Element>>()
   const duplicated = new Set<Element>()
-  let place = -1
-  let before = -Infinity
-  for (const reads of [...lists.values()].toSorted((a, b) => lastOf(a) - lastOf(b))) {
-    place++
-    const growing = reads.toSorted((a, b) => a.shown.length - b.shown.length)
-    const listed = (growing.at(-1)?.shown.get() ?? []).map((value) => elementOf(value, false))
-    const since = together(growing)
+  let listIndex = -1
+  let previousInvoked = -Infinity
+  for (const reads of [...lists.values()].toSorted((a, b) => lastInvoked(a) - lastInvoked(b))) {
+    listIndex++
+    const byLength = reads.toSorted((a, b) => a.shown.length - b.shown.length)
+    const listed = (byLength.at(-1)?.shown.get() ?? []).map((value) => elementOf(value, false))
+    const bounds = suffixBounds(byLength)
     let from = 0
     let missed = -Infinity
     for (const [
@@ -199,15 +206,19 @@ const gather = <Op extends Operation>(
         invoked,
         shown: { length }
       }
-    ] of growing.entries()) {
-      const { known = Infinity, shown = -Infinity } = since[index] ?? {}
+    ] of byLength.entries()) {
+      const { known = Infinity, shown = -Infinity } = bounds[index] ?? {}
       for (const element of listed.slice(from, length)) {
-        if (element.lister === place) {
+        if (element.lastList === listIndex) {
           duplicated.add(element)
           continue
         }
-        element.missed = Math.max(element.missed, missed, element.lister === place - 1 ? -Infinity : before)
-        element.lister = place
+        element.missed = Math.max(
+          element.missed,
+          missed,
+          element.lastList === listIndex - 1 ? -Infinity : previousInvoked
+        )
+        element.lastList = listIndex
         element.shown = Math.max(element.shown, shown)
         element.known = Math.min(element.known, known)
       }
@@ -215,24 +226,26 @@ const gather = <Op extends Operation>(
       missed = Math.max(missed, invoked)
     }
     for (const read of reads) {
-      if (finals.get(read.node) === read) lastReads.set(read.node, listed.slice(0, read.shown.length))
+      if (finals.get(read.node) === read) finalReads.set(read.node, listed.slice(0, read.shown.length))
     }
-    before = lastOf(reads)
+    previousInvoked = lastInvoked(reads)
   }
   const all = [...elements.values()]
-  for (const element of all) if (element.lister !== place) element.missed = Math.max(element.missed, before)
+  for (const element of all)
+    if (element.lastList !== listIndex) element.missed = Math.max(element.missed, previousInvoked)
   const added = all.filter(({ isAdded }) => isAdded)
-  return { attempts, added, unexpected: all.filter(({ isAdded }) => !isAdded), duplicated, lastReads }
+  return { attempts, added, unexpected: all.filter(({ isAdded }) => !isAdded), duplicated, finalReads }
 }
 
 const isStable = ({ missed, shown }: Element): boolean => shown > missed
 const isLost = ({ known, missed, shown }: Element): boolean => known < Infinity && missed > shown && missed > known
 
-// As Maelstrom does: the value was missing up to and including the moment of that read, counted in ns, rounded down to ms.
-const staleness = ({ known, missed }: Element): number =>
+// As in Maelstrom: the value was missing up to and including the instant of that read, counted in ns and rounded down
+// to ms.
+const stableLatencyMs = ({ known, missed }: Element): number =>
   missed === -Infinity ? 0 : Math.floor(Math.max(0, Math.round((missed - known) * 1e6) + 1) / 1e6)
 
-/** Those that are listed exactly once. */
+/** The elements that occur exactly once in a list. */
 const listedOnce = (listed: ReadonlyArray<Element>): ReadonlySet<Element> => {
   const once = new Set(listed)
   if (once.size === listed.length) return once
@@ -246,8 +259,8 @@ const listedOnce = (listed: ReadonlyArray<Element>): ReadonlySet<Element> => {
 
 const valueOf = ({ value }: Element): Value => value
 
-/** What is wrong with a set, in sentences. `unread` are those about last reads that did not succeed. */
-const problems = (set: SetFigures, unread: ReadonlyArray<string>): ReadonlyArray<string> => {
+/** Formats the problems of a set. `unread` holds the problems about final reads that did not succeed. */
+const formatProblems = (set: SetFigures, unread: ReadonlyArray<string>): ReadonlyArray<string> => {
   const about = (values: ReadonlyArray<Value>, one: string, several: string): ReadonlyArray<string> =>
     values.length === 0 ? [] : [`${Words.shortList(values.map(key))} ${values.length === 1 ? one : several}`]
   return [
@@ -269,7 +282,7 @@ const problems = (set: SetFigures, unread: ReadonlyArray<string>): ReadonlyArray
 }
 
 /**
- * Judges a history whose operations add to a set and read it.
+ * Checks a history whose operations add to a set and read it.
  *
  * @category validation
  * @since 0.1.0
@@ -278,20 +291,20 @@ export const check = <Op extends Operation>(
   { nodes, operations }: History<Op>,
   set: SetOperations<Op>
 ): SetJudgement => {
-  const { added, attempts, duplicated, lastReads, unexpected } = gather(operations, set)
+  const { added, attempts, duplicated, finalReads, unexpected } = scanHistory(operations, set)
   const stable = added.filter(isStable)
   const lost = added.filter(isLost)
   const neverRead = added.filter((element) => !isStable(element) && !isLost(element))
   const unacknowledged = neverRead.filter(({ known }) => known === Infinity)
-  const latencies = stable.map(staleness)
+  const latencies = stable.map(stableLatencyMs)
 
-  const shownLast = new Map([...lastReads].map(([node, listed]) => [node, listedOnce(listed)]))
+  const shownLast = new Map([...finalReads].map(([node, listed]) => [node, listedOnce(listed)]))
   const incomplete = added.flatMap((element): ReadonlyArray<Incomplete> => {
     if (element.known === Infinity) return []
     const without = nodes.filter((node) => shownLast.get(node)?.has(element) !== true)
     return without.length === 0 ? [] : [{ value: element.value, nodes: without }]
   })
-  const unread = nodes.filter((node) => !lastReads.has(node))
+  const unread = nodes.filter((node) => !finalReads.has(node))
 
   const figures: SetFigures = {
     attempt_count: attempts,
@@ -314,7 +327,7 @@ export const check = <Op extends Operation>(
   return {
     valid: lost.length > 0 ? false : stable.length === 0 ? "unknown" : true,
     complete: incomplete.length === 0 && unread.length === 0,
-    problems: problems(figures, Failures.unread(unread, operations)),
+    problems: formatProblems(figures, Failures.explainFailedFinalReads(unread, operations)),
     figures: {
       added: figures.attempt_count,
       acknowledged: figures.acknowledged_count,

@@ -1,24 +1,24 @@
 /**
- * How transactions read and write keys, whatever the values are.
+ * Which keys transactions read and write: the analysis that the register and list-append checkers share.
  */
-import { key as identity, type Value } from "../../../protocol/Value.ts"
+import { key as canonical, type Value } from "../../../protocol/Value.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import { steps, type Transaction } from "./Transactions.ts"
 
-/** What one transaction did with one key. */
+/** A transaction's external read and final write of one key. */
 export interface Access {
   readonly key: Value
-  /** What it read before it wrote; undefined if it did not, null if the key was missing. */
+  /** Its external read, before any write of its own; undefined if there is none, null if the key was missing. */
   read: Value | undefined
-  /** What it wrote last; undefined if nothing. */
+  /** Its final write; undefined if there is none. */
   written: Value | undefined
 }
 
-/** What a transaction did with each key. */
+/** Computes a transaction's external read and final write of each key. */
 export const accesses = (transaction: Transaction): ReadonlyArray<Access> => {
   const byKey = new Map<string, Access>()
   for (const [f, key, value] of steps(transaction)) {
-    const name = identity(key)
+    const name = canonical(key)
     const access: Access = byKey.get(name) ?? { key, read: undefined, written: undefined }
     byKey.set(name, access)
     if (f !== "r") access.written = value
@@ -30,13 +30,13 @@ export const accesses = (transaction: Transaction): ReadonlyArray<Access> => {
 /** A value that was written, or an element that was appended. */
 export interface Written {
   readonly transaction: Transaction
-  /** Whether the same transaction wrote another one after it. */
-  isReplaced: boolean
+  /** Whether it is an intermediate write: the same transaction wrote the key again later. */
+  isIntermediate: boolean
 }
 
-/** Who wrote what. */
-export class Writes {
-  /** Values that were written to one key twice, so that nobody can tell which of the two a read shows. */
+/** An index from key and value to the transaction that wrote it. */
+export class WriteIndex {
+  /** Values written to the same key twice, so that a read does not identify its writer. */
   readonly repeated: Array<Anomaly> = []
   readonly #byKey = new Map<string, Map<string, Written>>()
 
@@ -45,42 +45,45 @@ export class Writes {
       const last = new Map<string, Written>()
       for (const [f, key, value] of steps(transaction)) {
         if (f === "r") continue
-        const name = identity(key)
+        const name = canonical(key)
         const values = this.#byKey.get(name) ?? new Map<string, Written>()
         this.#byKey.set(name, values)
-        const before = values.get(identity(value))
-        const isRefused = transaction.ending === "fail"
-        // What was refused left nothing behind, so a read shows the other one.
-        if (before !== undefined && before.transaction.ending !== "fail" && !isRefused) {
+        const before = values.get(canonical(value))
+        const isFailed = transaction.ending === "fail"
+        // A failed transaction has no effect, so a read of this value saw the other write.
+        if (before !== undefined && before.transaction.ending !== "fail" && !isFailed) {
           this.repeated.push({
             name: "duplicate-writes",
-            text: `${identity(value)} was written to key ${name} twice, so no read tells which it shows`,
+            text: `${canonical(value)} was written to key ${name} twice, so a read does not identify its writer`,
             requests: [before.transaction, transaction]
           })
         }
         const replaced = last.get(name)
-        if (replaced !== undefined) replaced.isReplaced = true
-        const written: Written = { transaction, isReplaced: false }
-        if (before === undefined || !isRefused) values.set(identity(value), written)
+        if (replaced !== undefined) replaced.isIntermediate = true
+        const written: Written = { transaction, isIntermediate: false }
+        if (before === undefined || !isFailed) values.set(canonical(value), written)
         last.set(name, written)
       }
     }
   }
 
-  /** Who wrote this value to this key. */
+  /** Finds the write of this value to this key. */
   find(key: Value, value: Value): Written | undefined {
-    return this.#byKey.get(identity(key))?.get(identity(value))
+    return this.#byKey.get(canonical(key))?.get(canonical(value))
   }
 }
 
-/** Transactions that read the same version of a key and wrote the key, so that one did not see what the other did. */
-export const lostUpdates = (transactions: ReadonlyArray<Transaction>): ReadonlyArray<Anomaly> => {
+/**
+ * Finds lost updates: transactions that read the same version of a key and then wrote it, so that one missed the
+ * other's write.
+ */
+export const findLostUpdates = (transactions: ReadonlyArray<Transaction>): ReadonlyArray<Anomaly> => {
   const updates = new Map<string, Array<Transaction>>()
   for (const transaction of transactions) {
     if (transaction.ending !== "ok") continue
     for (const { key, read, written } of accesses(transaction)) {
       if (read === undefined || written === undefined) continue
-      const name = `key ${identity(key)}, where each had read ${identity(read)}`
+      const name = `key ${canonical(key)}, where each had read ${canonical(read)}`
       const same = updates.get(name)
       if (same === undefined) updates.set(name, [transaction])
       else same.push(transaction)

@@ -1,35 +1,37 @@
 /**
- * Circles in a graph that says which requests come before which. Requests in a circle have no order.
+ * Cycle search in a transaction dependency graph. The transactions of a cycle have no serial order.
  *
- * The search is linear in the size of the graph (Tarjan 1972). To keep the graph small, an edge may lead to its end by way of
- * other nodes, which stand for no request: see {@link Edge}.
+ * Tarjan's algorithm (1972) finds the strongly connected components in time linear in the size of the graph. A
+ * breadth-first search then finds a short cycle in each. To keep the graph small, an edge may pass through auxiliary
+ * vertices, which represent no transaction: see {@link Edge}.
  */
 
 /**
- * Why one transaction comes before another: the later one overwrites the value of the earlier one (`ww`), reads it (`wr`), or
- * overwrites what the earlier one has read (`rw`); or the earlier one had ended before the later one began (`time`).
+ * The kind of a dependency, in Adya's terms. The later transaction overwrites the earlier one's write (`ww`), reads it
+ * (`wr`), or overwrites what the earlier one read (`rw`, an anti-dependency); or it began after the earlier one ended
+ * (`time`).
  */
 export type Kind = "ww" | "wr" | "rw" | "time"
 
-/** An edge, kept with the node where it begins. */
+/** An edge in the adjacency list of its source vertex. */
 export interface Edge<Why> {
   readonly to: number
-  /** Undefined if this is the rest of the edge that led here. Only nodes that stand for no request have such edges. */
+  /** Undefined if this continues the edge that led here. Only auxiliary vertices have such edges. */
   readonly kind: Kind | undefined
   readonly why: Why | undefined
 }
 
-/** The edges of each node. */
+/** A graph as adjacency lists, indexed by vertex. */
 export type Graph<Why> = ReadonlyArray<ReadonlyArray<Edge<Why>>>
 
-/** Which circles count. */
+/** Which cycles to search for. */
 export interface Rule {
   readonly kinds: ReadonlyArray<Kind>
-  /** Whether a circle may have two `rw` in a row. */
-  readonly adjacent: boolean
+  /** Whether a cycle may have two consecutive `rw` edges. */
+  readonly allowsAdjacentRw: boolean
 }
 
-/** A part of a circle. */
+/** An edge of a cycle, from one transaction to the next. */
 export interface Link<Why> {
   readonly from: number
   readonly to: number
@@ -37,126 +39,126 @@ export interface Link<Why> {
   readonly why: Why | undefined
 }
 
-/** A place in a walk: a node, and whether an `rw` led there that none may follow. */
-type Place = number
+/** A search state: 2 × vertex, plus 1 if an `rw` edge led there and the rule forbids another one next. */
+type State = number
 
-/** Where an edge leads from a place; undefined if the rule excludes it. */
-const follower =
-  ({ adjacent, kinds }: Rule) =>
-  (from: Place, { kind, to }: Edge<unknown>): Place | undefined => {
+/**
+ * Builds the transition function of a rule: the state that an edge leads to, or undefined if the rule excludes the
+ * edge.
+ */
+const makeTransition =
+  ({ allowsAdjacentRw, kinds }: Rule) =>
+  (from: State, { kind, to }: Edge<unknown>): State | undefined => {
     if (kind === undefined) return 2 * to + (from % 2)
     if (!kinds.includes(kind) || (kind === "rw" && from % 2 === 1)) return undefined
-    return 2 * to + (kind === "rw" && !adjacent ? 1 : 0)
+    return 2 * to + (kind === "rw" && !allowsAdjacentRw ? 1 : 0)
   }
 
 interface Visit {
-  readonly place: Place
+  readonly state: State
   readonly edges: ReadonlyArray<Edge<unknown>>
   /** How many edges have been followed. */
   followed: number
-  readonly order: number
-  /** The lowest order of any place that can be reached from here and is still open. */
-  lowest: number
-  /** Whether it is not known yet which places can be reached from each other here. */
-  isOpen: boolean
+  readonly index: number
+  /** Tarjan's lowlink: the lowest index of any state on the stack that is reachable from here. */
+  lowlink: number
+  /** Whether the state is still on Tarjan's stack, not yet assigned to a component. */
+  isOnStack: boolean
 }
 
-/** The places that can be reached from each other, group by group; those that are alone are left out. */
-const knots = (graph: Graph<unknown>, rule: Rule): ReadonlyArray<ReadonlyArray<Place>> => {
-  const follow = follower(rule)
+/** Strongly connected components with more than one state (iterative Tarjan). */
+const stronglyConnectedComponents = (graph: Graph<unknown>, rule: Rule): ReadonlyArray<ReadonlyArray<State>> => {
+  const follow = makeTransition(rule)
   const visits: Array<Visit | undefined> = Array.from({ length: 2 * graph.length })
   let count = 0
   const path: Array<Visit> = []
-  const open: Array<Visit> = []
-  const found: Array<ReadonlyArray<Place>> = []
-  const visit = (place: Place) => {
-    const order = count++
-    const edges = graph[place >> 1] ?? []
-    const made: Visit = { place, edges, followed: 0, order, lowest: order, isOpen: true }
-    visits[place] = made
-    path.push(made)
-    open.push(made)
+  const stack: Array<Visit> = []
+  const found: Array<ReadonlyArray<State>> = []
+  const visit = (state: State) => {
+    const index = count++
+    const edges = graph[state >> 1] ?? []
+    const entry: Visit = { state, edges, followed: 0, index, lowlink: index, isOnStack: true }
+    visits[state] = entry
+    path.push(entry)
+    stack.push(entry)
   }
-  for (let node = 0; node < graph.length; node++) {
-    if (visits[2 * node] === undefined) visit(2 * node)
+  for (let vertex = 0; vertex < graph.length; vertex++) {
+    if (visits[2 * vertex] === undefined) visit(2 * vertex)
     for (let last = path.at(-1); last !== undefined; last = path.at(-1)) {
       const edge = last.edges[last.followed++]
       if (edge !== undefined) {
-        const to = follow(last.place, edge)
+        const to = follow(last.state, edge)
         if (to === undefined) continue
         const seen = visits[to]
         if (seen === undefined) visit(to)
-        else if (seen.isOpen) last.lowest = Math.min(last.lowest, seen.order)
+        else if (seen.isOnStack) last.lowlink = Math.min(last.lowlink, seen.index)
         continue
       }
       path.pop()
-      const before = path.at(-1)
-      if (before !== undefined) before.lowest = Math.min(before.lowest, last.lowest)
-      if (last.lowest < last.order) continue
-      const group = open.splice(open.lastIndexOf(last))
-      for (const member of group) member.isOpen = false
-      if (group.length > 1) found.push(group.map(({ place }) => place))
+      const parent = path.at(-1)
+      if (parent !== undefined) parent.lowlink = Math.min(parent.lowlink, last.lowlink)
+      if (last.lowlink < last.index) continue
+      const component = stack.splice(stack.lastIndexOf(last))
+      for (const member of component) member.isOnStack = false
+      if (component.length > 1) found.push(component.map(({ state }) => state))
     }
   }
   return found
 }
 
-/** From how many places of a knot a short circle is sought. */
-const starts = 20
+/** From how many states of a component the search for a short cycle starts. */
+const maxStarts = 20
 
-/** The shortest walk from a place back to it that stays among the members of its knot. */
-const shortest = <Why>(
+/** Finds the shortest cycle through `start` within its component, by breadth-first search. */
+const shortestCycle = <Why>(
   graph: Graph<Why>,
   rule: Rule,
-  start: Place,
-  members: ReadonlySet<Place>
+  start: State,
+  members: ReadonlySet<State>
 ): ReadonlyArray<Link<Why>> => {
-  const follow = follower(rule)
-  const cameBy = new Map<Place, { readonly from: Place; readonly edge: Edge<Why> }>()
-  const line = [start]
-  for (const from of line) {
+  const follow = makeTransition(rule)
+  const predecessors = new Map<State, { readonly from: State; readonly edge: Edge<Why> }>()
+  const queue = [start]
+  for (const from of queue) {
     for (const edge of graph[from >> 1] ?? []) {
       const to = follow(from, edge)
-      if (to === undefined || !members.has(to) || cameBy.has(to)) continue
-      cameBy.set(to, { from, edge })
-      line.push(to)
+      if (to === undefined || !members.has(to) || predecessors.has(to)) continue
+      predecessors.set(to, { from, edge })
+      queue.push(to)
     }
-    if (cameBy.has(start)) break
+    if (predecessors.has(start)) break
   }
   const links: Array<Link<Why>> = []
-  let place = start
+  let state = start
   let end = start >> 1
   do {
-    const step = cameBy.get(place)
+    const step = predecessors.get(state)
     if (step === undefined) return []
     const { edge, from } = step
     if (edge.kind !== undefined) {
       links.unshift({ from: from >> 1, to: end, kind: edge.kind, why: edge.why })
       end = from >> 1
     }
-    place = from
-  } while (place !== start)
+    state = from
+  } while (state !== start)
   return links
 }
 
-/**
- * A short circle out of each knot, that is, of each group of nodes that can be reached from each other. `isRequest` tells nodes
- * that stand for requests from the others.
- */
-export const find = <Why>(
+/** Finds one short cycle in each strongly connected component. `isTransaction` is false for auxiliary vertices. */
+export const findCycles = <Why>(
   graph: Graph<Why>,
   rule: Rule,
-  isRequest: (node: number) => boolean
+  isTransaction: (vertex: number) => boolean
 ): ReadonlyArray<ReadonlyArray<Link<Why>>> =>
-  knots(graph, rule).map((knot) => {
-    const members = new Set(knot)
-    return knot
-      .filter((place) => isRequest(place >> 1))
-      .slice(0, starts)
-      .map((start) => shortest(graph, rule, start, members))
-      .reduce((best, circle) => (circle.length < best.length ? circle : best))
+  stronglyConnectedComponents(graph, rule).map((component) => {
+    const members = new Set(component)
+    return component
+      .filter((state) => isTransaction(state >> 1))
+      .slice(0, maxStarts)
+      .map((start) => shortestCycle(graph, rule, start, members))
+      .reduce((best, cycle) => (cycle.length < best.length ? cycle : best))
   })
 
-/** The nodes that are in a knot. */
-export const tied = (graph: Graph<unknown>, rule: Rule): ReadonlyArray<number> =>
-  knots(graph, rule).flatMap((knot) => knot.map((place) => place >> 1))
+/** The vertices that lie on some cycle. */
+export const verticesOnCycles = (graph: Graph<unknown>, rule: Rule): ReadonlyArray<number> =>
+  stronglyConnectedComponents(graph, rule).flatMap((component) => component.map((state) => state >> 1))

@@ -1,35 +1,42 @@
 /**
- * Consistency models of transactions, by what they forbid.
+ * Consistency models for transactions, defined by the anomalies that they forbid (Adya 1999).
  *
- * A model forbids circles of dependencies, and some things that show without a circle. All are named as Jepsen names them.
+ * A model forbids some dependency cycles, and some anomalies that need no cycle. All have Jepsen's names.
  */
 import * as Record from "effect/Record"
 import type { Rule } from "./Cycles.ts"
 
 /** A consistency model. */
 export interface Model {
-  /** Which circles are forbidden. */
+  /** Which cycles are forbidden. */
   readonly rule: Rule
   /** Which other anomalies are forbidden. */
   readonly forbids: ReadonlyArray<string>
-  /** Whose order in time counts: that of all transactions, of each client's own, or none. */
+  /**
+   * Which time edges the graph has: real-time order among all transactions, process order within each client, or none.
+   */
   readonly time: "all" | "client" | undefined
 }
 
-const dirty = ["G1a", "G1b", "incompatible-order", "dirty-update", "future-read"]
+const dirtyAnomalies = ["G1a", "G1b", "incompatible-order", "dirty-update", "future-read"]
 
-const model = (kinds: Rule["kinds"], adjacent: boolean, forbids: ReadonlyArray<string>): Model => ({
-  rule: { kinds, adjacent },
+const model = (kinds: Rule["kinds"], allowsAdjacentRw: boolean, forbids: ReadonlyArray<string>): Model => ({
+  rule: { kinds, allowsAdjacentRw },
   forbids: ["cyclic-versions", "duplicate-elements", ...forbids],
   time: undefined
 })
 
 const readUncommitted = model(["ww"], true, [])
-const readCommitted = model(["ww", "wr"], true, dirty)
-const snapshotIsolation = model(["ww", "wr", "rw"], false, [...dirty, "lost-update", "internal"])
-const serializable = model(["ww", "wr", "rw"], true, [...dirty, "lost-update", "internal", "no-writer-of-value"])
+const readCommitted = model(["ww", "wr"], true, dirtyAnomalies)
+const snapshotIsolation = model(["ww", "wr", "rw"], false, [...dirtyAnomalies, "lost-update", "internal"])
+const serializable = model(["ww", "wr", "rw"], true, [
+  ...dirtyAnomalies,
+  "lost-update",
+  "internal",
+  "no-writer-of-value"
+])
 
-/** The model with the order in time added. */
+/** Adds real-time or process order to a model. */
 const strong = ({ forbids, rule }: Model, time: "all" | "client"): Model => ({
   rule: { ...rule, kinds: [...rule.kinds, "time"] },
   forbids,
@@ -41,9 +48,9 @@ export const models = {
   "read-uncommitted": readUncommitted,
   "read-committed": readCommitted,
   "monotonic-atomic-view": readCommitted,
-  "read-atomic": model(["ww", "wr"], true, [...dirty, "internal"]),
-  "cursor-stability": model(["ww", "wr"], true, [...dirty, "lost-update"]),
-  "repeatable-read": model(["ww", "wr", "rw"], true, [...dirty, "lost-update"]),
+  "read-atomic": model(["ww", "wr"], true, [...dirtyAnomalies, "internal"]),
+  "cursor-stability": model(["ww", "wr"], true, [...dirtyAnomalies, "lost-update"]),
+  "repeatable-read": model(["ww", "wr", "rw"], true, [...dirtyAnomalies, "lost-update"]),
   "snapshot-isolation": snapshotIsolation,
   serializable,
   "strong-session-read-uncommitted": strong(readUncommitted, "client"),

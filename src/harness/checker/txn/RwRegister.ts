@@ -1,29 +1,32 @@
 /**
- * What is known of the versions of registers: values that transactions read and write as a whole.
+ * The rw-register checker: infers the version order of registers, as Elle does.
  *
- * A read shows who wrote the value, but not what was there before. So the order of versions is known only where a transaction
- * read one and wrote another, and every version comes after the missing one. Elle looks no further either: after writes
- * without a read, stale and fractured reads pass.
+ * A read identifies the writer of a value, but not the version before it. So the order is known only where a
+ * transaction read one version and wrote another, and the initial (missing) version precedes all others. Elle infers no
+ * more either: after blind writes, stale and fractured reads go undetected.
  */
-import { key as identity, type Value } from "../../../protocol/Value.ts"
-import { accesses, lostUpdates, Writes } from "./Access.ts"
+import { key as canonical, type Value } from "../../../protocol/Value.ts"
+import { accesses, findLostUpdates, WriteIndex } from "./Access.ts"
 import type { Anomaly } from "../Anomaly.ts"
-import { type Findings, steps, type Transaction, type Version } from "./Transactions.ts"
+import { type Analysis, steps, type Transaction, type Version } from "./Transactions.ts"
 
-/** Reads that contradict what the same transaction read or wrote before, or show what was never committed. */
-const wrongReads = (transaction: Transaction, writes: Writes): ReadonlyArray<Anomaly> => {
+/**
+ * Finds reads that contradict their own transaction (`internal`), or see a value that was never written, aborted (G1a)
+ * or intermediate (G1b).
+ */
+const findReadAnomalies = (transaction: Transaction, writes: WriteIndex): ReadonlyArray<Anomaly> => {
   const anomalies: Array<Anomaly> = []
   const last = new Map<string, Value>()
   let isConsistent = true
   for (const [f, key, value] of steps(transaction)) {
-    const name = identity(key)
-    const shown = identity(value)
+    const name = canonical(key)
+    const shown = canonical(value)
     const expected = last.get(name) ?? null
     last.set(name, value)
     if (f !== "r") continue
-    if (isConsistent && expected !== null && identity(expected) !== shown) {
+    if (isConsistent && expected !== null && canonical(expected) !== shown) {
       isConsistent = false
-      const text = `#1 read ${shown} of key ${name}, although it had read or written ${identity(expected)} before`
+      const text = `#1 read ${shown} of key ${name}, although it had read or written ${canonical(expected)} before`
       anomalies.push({ name: "internal", text, requests: [transaction] })
     }
     const written = writes.find(key, value)
@@ -36,11 +39,11 @@ const wrongReads = (transaction: Transaction, writes: Writes): ReadonlyArray<Ano
     if (written.transaction.ending === "fail") {
       anomalies.push({
         name: "G1a",
-        text: `#1 read ${shown} of key ${name}, though #2, which wrote it, was refused`,
+        text: `#1 read ${shown} of key ${name}, though #2, which wrote it, failed`,
         requests
       })
     }
-    if (written.isReplaced) {
+    if (written.isIntermediate) {
       anomalies.push({
         name: "G1b",
         text: `#1 read ${shown} of key ${name}, which #2 wrote and replaced itself`,
@@ -51,22 +54,22 @@ const wrongReads = (transaction: Transaction, writes: Writes): ReadonlyArray<Ano
   return anomalies
 }
 
-/** What the transactions had to do with one version of a key. */
-interface Seen extends Version {
+/** A version of a key while it is being built. */
+interface MutableVersion extends Version {
   writer: number | undefined
   readonly readers: Array<number>
   readonly overwriters: Array<number>
   /** The version that the writer had read. */
-  before: Seen | undefined
+  previous: MutableVersion | undefined
 }
 
-/** The versions that come before themselves, if there is such a circle. Each version comes after at most one other. */
-const findCircle = (versions: Iterable<Seen>): ReadonlyArray<Seen> => {
-  const checked = new Set<Seen>()
+/** Finds a cycle in the version order, or returns none. Each version has at most one predecessor. */
+const findVersionCycle = (versions: Iterable<MutableVersion>): ReadonlyArray<MutableVersion> => {
+  const checked = new Set<MutableVersion>()
   for (const start of versions) {
-    const path: Array<Seen> = []
-    let version: Seen | undefined = start
-    for (; version !== undefined && !checked.has(version); version = version.before) {
+    const path: Array<MutableVersion> = []
+    let version: MutableVersion | undefined = start
+    for (; version !== undefined && !checked.has(version); version = version.previous) {
       checked.add(version)
       path.push(version)
     }
@@ -76,55 +79,59 @@ const findCircle = (versions: Iterable<Seen>): ReadonlyArray<Seen> => {
   return []
 }
 
-/** What the history of transactions on registers tells. */
-export const find = (transactions: ReadonlyArray<Transaction>): Findings => {
-  const writes = new Writes(transactions)
-  const counted = transactions.filter(({ ending }) => ending === "ok")
-  const versions = new Map<string, Seen>()
-  const at = (key: Value, value: Value): Seen => {
-    const name = `${identity(key)} ${identity(value)}`
+/** Infers the versions in an rw-register history, and finds the anomalies that need no dependency graph. */
+export const analyze = (transactions: ReadonlyArray<Transaction>): Analysis => {
+  const writes = new WriteIndex(transactions)
+  const included = transactions.filter(({ ending }) => ending === "ok")
+  const versions = new Map<string, MutableVersion>()
+  const getVersion = (key: Value, value: Value): MutableVersion => {
+    const name = `${canonical(key)} ${canonical(value)}`
     const found = versions.get(name)
     if (found !== undefined) return found
-    const made: Seen = { key, value, writer: undefined, readers: [], overwriters: [], before: undefined }
-    versions.set(name, made)
-    return made
+    const created: MutableVersion = { key, value, writer: undefined, readers: [], overwriters: [], previous: undefined }
+    versions.set(name, created)
+    return created
   }
-  for (const [node, transaction] of counted.entries()) {
+  for (const [vertex, transaction] of included.entries()) {
     for (const { key, read, written } of accesses(transaction)) {
-      const seen = read === undefined ? undefined : at(key, read)
-      seen?.readers.push(node)
+      const seen = read === undefined ? undefined : getVersion(key, read)
+      seen?.readers.push(vertex)
       if (written === undefined) continue
-      const version = at(key, written)
-      version.writer = node
-      // Whoever writes null leaves the key as if it were missing.
-      if (written !== null) at(key, null).overwriters.push(node)
+      const version = getVersion(key, written)
+      version.writer = vertex
+      // Writing null leaves the key as if it were missing.
+      if (written !== null) getVersion(key, null).overwriters.push(vertex)
       if (seen === undefined || seen.value === null) continue
-      seen.overwriters.push(node)
-      version.before = seen
+      seen.overwriters.push(vertex)
+      version.previous = seen
     }
   }
-  const circle = findCircle(versions.values())
-  const [first] = circle
+  const cycle = findVersionCycle(versions.values())
+  const [first] = cycle
   const cyclic: ReadonlyArray<Anomaly> =
     first === undefined
       ? []
       : [
           {
             name: "cyclic-versions",
-            text: `each of these replaced a value of key ${identity(first.key)} that another one wrote after it`,
-            requests: circle.flatMap(({ writer = -1 }) => counted[writer] ?? [])
+            text: `each of these replaced a value of key ${canonical(first.key)} that another one wrote after it`,
+            requests: cycle.flatMap(({ writer = -1 }) => included[writer] ?? [])
           }
         ]
   return {
-    counted,
+    included,
     versions:
       first === undefined
         ? [...versions.values()]
         : [...versions.values()].map((version) => (version.value === null ? version : { ...version, overwriters: [] })),
-    early: [...versions.values()].flatMap(({ readers, writer }) =>
+    futureReaders: [...versions.values()].flatMap(({ readers, writer }) =>
       writer !== undefined && readers.includes(writer) ? [writer] : []
     ),
-    anomalies: [...counted.flatMap((one) => wrongReads(one, writes)), ...lostUpdates(transactions), ...cyclic],
+    anomalies: [
+      ...included.flatMap((one) => findReadAnomalies(one, writes)),
+      ...findLostUpdates(transactions),
+      ...cyclic
+    ],
     unknown: writes.repeated[0]
   }
 }

@@ -1,14 +1,15 @@
 /**
- * The judge of transactions, after Elle (Kingsbury and Alvaro 2020).
+ * The transaction checker, after Elle (Kingsbury and Alvaro 2020): builds the dependency graph and searches it for
+ * Adya's anomalies.
  *
- * Reads show which version of a value they saw. So it is often known which transaction must come before which. If these
- * dependencies form a circle, there is no order in which the transactions can have happened. What may not be in a circle is
- * the difference between consistency models.
+ * A read identifies the version that it saw, which often shows that one transaction must precede another. If these
+ * dependencies form a cycle, the transactions have no serial order. Consistency models differ in which cycles they
+ * forbid.
  *
- * What is known of the versions depends on the type of the values: see `Registers` and `Lists`.
+ * How versions are inferred depends on the data type: see `RwRegister.ts` and `ListAppend.ts`.
  */
 import * as Arr from "effect/Array"
-import { key as identity, type Value } from "../../../protocol/Value.ts"
+import { key as canonical, type Value } from "../../../protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Cycles from "./Cycles.ts"
@@ -16,7 +17,7 @@ import * as Models from "./Models.ts"
 import type { Judgement } from "../Verdict.ts"
 
 /**
- * A step of a transaction: `["r", key, what was read]`, `["w", key, value]` or `["append", key, element]`.
+ * A micro-operation of a transaction: `["r", key, value read]`, `["w", key, value]` or `["append", key, element]`.
  *
  * @category models
  * @since 0.2.0
@@ -24,7 +25,8 @@ import type { Judgement } from "../Verdict.ts"
 export type Step = readonly [f: string, key: Value, value: Value]
 
 /**
- * A transaction and its outcome. The steps of the reply count, with what was read; those of the request where there is none.
+ * A transaction and its outcome. Its steps are those of the reply, which include the values read, or of the request if
+ * there is no reply.
  *
  * @category models
  * @since 0.2.0
@@ -38,138 +40,142 @@ export type Transaction = Operation<
 export const steps = (transaction: Transaction): ReadonlyArray<Step> =>
   transaction.ending === "ok" ? transaction.reply.txn : transaction.request.txn
 
-/** A version of a value, and what the transactions had to do with it. They are named by their places among those that count. */
+/** A version of a key and the transactions that touched it, as indices into {@link Analysis.included}. */
 export interface Version {
   readonly key: Value
   /** What was written or appended last; null if the key is missing. */
   readonly value: Value
   readonly writer: number | undefined
   readonly readers: ReadonlyArray<number>
-  /** Those that made a version after this one. */
+  /** The transactions that wrote a later version. */
   readonly overwriters: ReadonlyArray<number>
 }
 
-/** What is known of the versions in a history. */
-export interface Findings {
-  /** The transactions that took effect or may have. */
-  readonly counted: ReadonlyArray<Transaction>
+/** The versions inferred from a history, and the anomalies found on the way. */
+export interface Analysis {
+  /** The transactions that committed or may have. Their indices are their vertices in the graph. */
+  readonly included: ReadonlyArray<Transaction>
   readonly versions: ReadonlyArray<Version>
-  /** The transactions that read what they wrote only later. */
-  readonly early: ReadonlyArray<number>
-  /** What is wrong without any circle. */
+  /** The transactions that read a value that they wrote only later. */
+  readonly futureReaders: ReadonlyArray<number>
+  /** The anomalies that need no cycle search. */
   readonly anomalies: ReadonlyArray<Anomaly.Anomaly>
-  /** What makes the order of versions unknowable; undefined if nothing. */
+  /** The anomaly that makes the version order impossible to infer, if any. */
   readonly unknown: Anomaly.Anomaly | undefined
 }
 
 type Edge = Cycles.Edge<Version>
 
-/** A graph under construction. */
-class Dependencies {
+/** Builds the dependency graph. */
+class GraphBuilder {
   readonly edges: Array<Array<Edge>>
 
   constructor(transactions: number) {
     this.edges = Array.from({ length: transactions }, () => [])
   }
 
-  link(from: number, to: number, kind: Cycles.Kind, why?: Version): void {
+  addEdge(from: number, to: number, kind: Cycles.Kind, why?: Version): void {
     this.edges[from]?.push({ to, kind, why })
   }
 
-  /** A node that stands for no transaction, and leads on to these. */
-  by(...to: ReadonlyArray<number>): number {
+  /** Adds an auxiliary vertex, which represents no transaction and leads on to these vertices. */
+  addAuxiliary(...to: ReadonlyArray<number>): number {
     return this.edges.push(to.map((one): Edge => ({ to: one, kind: undefined, why: undefined }))) - 1
   }
 
   add(version: Version): void {
     const { overwriters, readers, writer } = version
     if (writer !== undefined) {
-      for (const reader of readers) if (reader !== writer) this.link(writer, reader, "wr", version)
-      for (const overwriter of overwriters) if (overwriter !== writer) this.link(writer, overwriter, "ww", version)
+      for (const reader of readers) if (reader !== writer) this.addEdge(writer, reader, "wr", version)
+      for (const overwriter of overwriters) if (overwriter !== writer) this.addEdge(writer, overwriter, "ww", version)
     }
     if (readers.length === 0 || overwriters.length === 0) return
-    // Each reader comes before all overwriters but itself. With an edge for each pair there could be a million times a million.
-    const places = new Map(overwriters.map((overwriter, place) => [overwriter, place]))
-    const upTo = (all: ReadonlyArray<number>) => {
-      const ways: Array<number> = []
-      for (const one of all) ways.push(ways.length === 0 ? one : this.by(one, ways.at(-1) ?? one))
-      return ways
+    // Each reader precedes every overwriter but itself. An edge per pair could mean a million squared edges, so chains
+    // of auxiliary vertices stand for the prefixes and suffixes of the overwriters.
+    const indices = new Map(overwriters.map((overwriter, index) => [overwriter, index]))
+    const chain = (all: ReadonlyArray<number>) => {
+      const targets: Array<number> = []
+      for (const one of all) targets.push(targets.length === 0 ? one : this.addAuxiliary(one, targets.at(-1) ?? one))
+      return targets
     }
-    const before = readers.some((reader) => (places.get(reader) ?? 0) > 0) ? upTo(overwriters) : []
-    const after = upTo(overwriters.toReversed()).toReversed()
+    const before = readers.some((reader) => (indices.get(reader) ?? 0) > 0) ? chain(overwriters) : []
+    const after = chain(overwriters.toReversed()).toReversed()
     for (const reader of readers) {
-      const place = places.get(reader)
-      const ways = place === undefined ? [after[0]] : [before[place - 1], after[place + 1]]
-      for (const way of ways) if (way !== undefined) this.link(reader, way, "rw", version)
+      const index = indices.get(reader)
+      const targets = index === undefined ? [after[0]] : [before[index - 1], after[index + 1]]
+      for (const target of targets) if (target !== undefined) this.addEdge(reader, target, "rw", version)
     }
   }
 
-  /** Adds that what had ended came before what began later. */
-  addTime(transactions: ReadonlyArray<Counted>): void {
-    const events = transactions.flatMap(({ node, transaction: { completed, ending, invoked } }) => {
-      const begin = { at: invoked, node, isEnd: false }
-      return ending === "ok" ? [begin, { at: completed, node, isEnd: true }] : [begin]
+  /** Adds time edges: a transaction that completed precedes every transaction invoked later. */
+  addTimeEdges(transactions: ReadonlyArray<Vertex>): void {
+    const events = transactions.flatMap(({ vertex, transaction: { completed, ending, invoked } }) => {
+      const begin = { at: invoked, vertex, isEnd: false }
+      return ending === "ok" ? [begin, { at: completed, vertex, isEnd: true }] : [begin]
     })
     let ended: Array<Edge> | undefined
-    // What ends and begins at the same time is concurrent.
-    for (const { isEnd, node } of events.toSorted((a, b) => a.at - b.at || Number(a.isEnd) - Number(b.isEnd))) {
-      const to = isEnd ? this.by() : node
+    // Invocations sort first, so transactions that touch at one instant count as concurrent.
+    for (const { isEnd, vertex } of events.toSorted((a, b) => a.at - b.at || Number(a.isEnd) - Number(b.isEnd))) {
+      const to = isEnd ? this.addAuxiliary() : vertex
       ended?.push({ to, kind: undefined, why: undefined })
       if (!isEnd) continue
-      this.link(node, to, "time")
+      this.addEdge(vertex, to, "time")
       ended = this.edges[to]
     }
   }
 }
 
-/** A transaction and its node in the graph. */
-interface Counted {
-  readonly node: number
+/** A transaction and its vertex in the graph. */
+interface Vertex {
+  readonly vertex: number
   readonly transaction: Transaction
 }
 
-const dependencies = ({ counted, versions }: Findings, time: Models.Model["time"]): Cycles.Graph<Version> => {
-  const graph = new Dependencies(counted.length)
+const buildGraph = ({ included, versions }: Analysis, time: Models.Model["time"]): Cycles.Graph<Version> => {
+  const graph = new GraphBuilder(included.length)
   for (const version of versions) graph.add(version)
-  const all = counted.map((transaction, node): Counted => ({ node, transaction }))
-  if (time === "all") graph.addTime(all)
+  const all = included.map((transaction, vertex): Vertex => ({ vertex, transaction }))
+  if (time === "all") graph.addTimeEdges(all)
   if (time === "client") {
-    for (const own of Object.values(Arr.groupBy(all, ({ transaction }) => transaction.client))) graph.addTime(own)
+    for (const own of Object.values(Arr.groupBy(all, ({ transaction }) => transaction.client))) graph.addTimeEdges(own)
   }
   return graph.edges
 }
 
 const kinds = ["ww", "wr", "rw"] as const
 
-/** The rules that are no stricter than this one, beginning with the circles that are worst. */
-const milder = (rule: Cycles.Rule): ReadonlyArray<Cycles.Rule> => {
+/**
+ * The rules whose cycles this rule also forbids, most severe first: G0, G1c, nonadjacent `rw`, any `rw`; then the same
+ * with time edges.
+ */
+const subRules = (rule: Cycles.Rule): ReadonlyArray<Cycles.Rule> => {
   const data = [
-    { kinds: kinds.slice(0, 1), adjacent: true },
-    { kinds: kinds.slice(0, 2), adjacent: true },
-    { kinds, adjacent: false },
-    { kinds, adjacent: true }
+    { kinds: kinds.slice(0, 1), allowsAdjacentRw: true },
+    { kinds: kinds.slice(0, 2), allowsAdjacentRw: true },
+    { kinds, allowsAdjacentRw: false },
+    { kinds, allowsAdjacentRw: true }
   ]
   const timed = data.map((one): Cycles.Rule => ({ ...one, kinds: [...one.kinds, "time"] }))
   return [...data, ...timed].filter(
     (one) =>
       one.kinds.every((kind) => rule.kinds.includes(kind)) &&
-      (rule.adjacent || !one.adjacent || !one.kinds.includes("rw"))
+      (rule.allowsAdjacentRw || !one.allowsAdjacentRw || !one.kinds.includes("rw"))
   )
 }
 
 type Link = Cycles.Link<Version>
 
-/** What Jepsen calls a circle. */
-const nameOf = (circle: ReadonlyArray<Link>, time: Models.Model["time"]): string => {
-  const has = (kind: Cycles.Kind) => circle.some((link) => link.kind === kind)
-  const reads = circle.filter(({ kind }) => kind === "rw").length
-  const areAdjacent = circle.some(({ kind }, place) => kind === "rw" && circle.at(place - 1)?.kind === "rw")
+/** Classifies a cycle by Adya's anomalies, with Jepsen's names. */
+const classifyCycle = (cycle: ReadonlyArray<Link>, time: Models.Model["time"]): string => {
+  const has = (kind: Cycles.Kind) => cycle.some((link) => link.kind === kind)
+  const rwCount = cycle.filter(({ kind }) => kind === "rw").length
+  const areAdjacent = cycle.some(({ kind }, index) => kind === "rw" && cycle.at(index - 1)?.kind === "rw")
   const name =
-    reads === 0
+    rwCount === 0
       ? has("wr")
         ? "G1c"
         : "G0"
-      : reads === 1
+      : rwCount === 1
         ? "G-single-item"
         : areAdjacent
           ? "G2-item"
@@ -177,10 +183,10 @@ const nameOf = (circle: ReadonlyArray<Link>, time: Models.Model["time"]): string
   return has("time") ? `${name}-${time === "all" ? "realtime" : "process"}` : name
 }
 
-/** Why the first transaction of a link came before the second. */
-const because = ({ kind, why }: Link, from: string, to: string): string => {
+/** Explains one edge of a cycle. */
+const explainEdge = ({ kind, why }: Link, from: string, to: string): string => {
   if (why === undefined) return `${from} had ended before ${to} began`
-  const [name, value] = [identity(why.key), identity(why.value)]
+  const [name, value] = [canonical(why.key), canonical(why.value)]
   if (kind === "wr") return `${to} read ${value} of key ${name}, which ${from} wrote`
   if (kind === "ww") return `${to} wrote key ${name} after the ${value} of ${from}`
   return why.value === null
@@ -188,82 +194,86 @@ const because = ({ kind, why }: Link, from: string, to: string): string => {
     : `${from} read ${value} of key ${name}, which ${to} replaced`
 }
 
-/** Circles of several transactions, those that are worst first. */
-const longer = (
-  findings: Findings,
+/** Finds the forbidden dependency cycles, most severe first. Each transaction is reported in at most one. */
+const findCycleAnomalies = (
+  analysis: Analysis,
   graph: Cycles.Graph<Version>,
   rule: Cycles.Rule,
   time: Models.Model["time"]
 ): ReadonlyArray<Anomaly.Anomaly> => {
-  const isRequest = (node: number) => node < findings.counted.length
-  const told = new Set<number>()
-  // Nearly always there is none, and that shows by the strictest rule alone.
-  if (Cycles.find(graph, rule, isRequest).length === 0) return []
-  return milder(rule).flatMap((one) =>
-    Cycles.find(graph, one, isRequest).flatMap((circle): ReadonlyArray<Anomaly.Anomaly> => {
-      if (circle.some(({ from }) => told.has(from))) return []
-      for (const { from } of circle) told.add(from)
-      const reasons = circle.map((link, place) =>
-        because(link, `#${place + 1}`, `#${((place + 1) % circle.length) + 1}`)
+  const isTransaction = (vertex: number) => vertex < analysis.included.length
+  const reported = new Set<number>()
+  // Almost every history has no cycle, which one search with the full rule shows.
+  if (Cycles.findCycles(graph, rule, isTransaction).length === 0) return []
+  return subRules(rule).flatMap((one) =>
+    Cycles.findCycles(graph, one, isTransaction).flatMap((cycle): ReadonlyArray<Anomaly.Anomaly> => {
+      if (cycle.some(({ from }) => reported.has(from))) return []
+      for (const { from } of cycle) reported.add(from)
+      const reasons = cycle.map((link, index) =>
+        explainEdge(link, `#${index + 1}`, `#${((index + 1) % cycle.length) + 1}`)
       )
       return [
         {
-          name: nameOf(circle, time),
-          text: `there is no order in which these can have happened: ${reasons.join("; ")}`,
-          requests: circle.flatMap(({ from }) => findings.counted[from] ?? [])
+          name: classifyCycle(cycle, time),
+          text: `these form a dependency cycle: ${reasons.join("; ")}`,
+          requests: cycle.flatMap(({ from }) => analysis.included[from] ?? [])
         }
       ]
     })
   )
 }
 
-/** Every way to depend on another transaction. */
-const anyRule: Cycles.Rule = { kinds: [...kinds, "time"], adjacent: true }
+/** A rule that follows every kind of dependency. */
+const anyRule: Cycles.Rule = { kinds: [...kinds, "time"], allowsAdjacentRw: true }
 
 /**
- * Transactions that read what they wrote only later. Elle, which cannot always tell, minds this only where others depend on such
- * a transaction and it on them.
+ * Finds transactions that read their own later write. Elle cannot always detect this, and reports it only if the
+ * transaction lies on a dependency cycle.
  */
-const early = (findings: Findings, graph: Cycles.Graph<Version>): ReadonlyArray<Anomaly.Anomaly> => {
-  if (findings.early.length === 0) return []
-  const tied = new Set(Cycles.tied(graph, anyRule))
-  return findings.early.flatMap((node) =>
-    tied.has(node)
+const findFutureReads = (analysis: Analysis, graph: Cycles.Graph<Version>): ReadonlyArray<Anomaly.Anomaly> => {
+  if (analysis.futureReaders.length === 0) return []
+  const onCycles = new Set(Cycles.verticesOnCycles(graph, anyRule))
+  return analysis.futureReaders.flatMap((vertex) =>
+    onCycles.has(vertex)
       ? [
           {
             name: "G1c",
             text: "#1 read a value that it wrote only later",
-            requests: findings.counted.slice(node, node + 1)
+            requests: analysis.included.slice(vertex, vertex + 1)
           }
         ]
       : []
   )
 }
 
-const circles = (findings: Findings, { rule, time }: Models.Model): ReadonlyArray<Anomaly.Anomaly> => {
-  const graph = dependencies(findings, time)
-  return [...(rule.kinds.includes("wr") ? early(findings, graph) : []), ...longer(findings, graph, rule, time)]
+const findGraphAnomalies = (analysis: Analysis, { rule, time }: Models.Model): ReadonlyArray<Anomaly.Anomaly> => {
+  const graph = buildGraph(analysis, time)
+  return [
+    ...(rule.kinds.includes("wr") ? findFutureReads(analysis, graph) : []),
+    ...findCycleAnomalies(analysis, graph, rule, time)
+  ]
 }
+
 /**
- * Judges transactions by what is known of their versions: valid if none of these models is broken, unknown if a list shows what
- * nobody appended; complete if some transaction succeeded.
+ * Checks transactions against consistency models: valid if none is violated, unknown if the version order cannot be
+ * inferred; complete if some transaction committed.
  */
-export const judge = (
+export const check = (
   transactions: ReadonlyArray<Transaction>,
-  findings: Findings,
+  analysis: Analysis,
   models: ReadonlyArray<Models.Name>
 ): Judgement => {
-  const { anomalies: others, unknown } = findings
+  const { anomalies: others, unknown } = analysis
   const succeeded = transactions.filter(({ ending }) => ending === "ok").length
-  const broken = models.flatMap((name) => {
+  const violations = models.flatMap((name) => {
     const model = Models.models[name]
-    return [...others.filter((anomaly) => model.forbids.includes(anomaly.name)), ...circles(findings, model)]
+    return [...others.filter((anomaly) => model.forbids.includes(anomaly.name)), ...findGraphAnomalies(analysis, model)]
   })
-  const anomalies = [...(unknown === undefined ? [] : [unknown]), ...new Set(broken)]
+  const anomalies = [...(unknown === undefined ? [] : [unknown]), ...new Set(violations)]
   return {
-    valid: unknown === undefined ? broken.length === 0 : "unknown",
+    valid: unknown === undefined ? violations.length === 0 : "unknown",
     complete: succeeded > 0,
     figures: { transactions: transactions.length, succeeded, anomalies: anomalies.length },
-    ...Anomaly.report(anomalies)
+    ...Anomaly.summarize(anomalies)
   }
 }

@@ -1,13 +1,13 @@
 /**
- * The program of the playground's page. The address says what is simulated; whatever somebody does changes the address, so the way
- * back undoes it.
+ * The playground's main script. The URL determines what is simulated. Every action changes the URL, so the browser's
+ * Back button undoes it.
  */
 import { html } from "../../report/viewer/Svg.ts"
 import { mount } from "../../report/viewer/Viewer.ts"
 import { type Play, read, write } from "../Address.ts"
 import { quote } from "../../../text/Shell.ts"
-import type { Shown } from "../Engine.ts"
-import type { Question, Reply } from "./Worker.ts"
+import type { RunData } from "../Engine.ts"
+import type { SimulateRequest, Reply } from "./Worker.ts"
 
 const element = <Found extends HTMLElement>(id: string, kind: new () => Found): Found => {
   const found = document.getElementById(id)
@@ -16,46 +16,46 @@ const element = <Found extends HTMLElement>(id: string, kind: new () => Found): 
 }
 
 const links = [...document.querySelectorAll<HTMLAnchorElement>("#scenes a")]
-const gist = element("gist", HTMLElement)
+const headline = element("headline", HTMLElement)
 const form = element("settings", HTMLFormElement)
 const lines = element("script", HTMLElement)
 const command = element("command", HTMLElement)
 
-const start = (): Worker => {
+const startWorker = (): Worker => {
   const program = new Blob([element("engine", HTMLElement).textContent])
   return new Worker(URL.createObjectURL(program))
 }
-const engine = start()
+const engine = startWorker()
 
-/** What is simulated; or what is shown, if that was refused. */
+/** The requested run; reset to the displayed run if the request was rejected. */
 let play: Play = { flags: {}, script: [] }
 let shown = play
-/** The number of the latest question. Replies to older ones come too late. */
-let latest = 0
-/** The texts of the messages of the run that is shown. */
+/** The id of the latest request to the worker. Replies to older ones are ignored. */
+let latestId = 0
+/** The message texts of the displayed run. */
 let texts: ReadonlyArray<string> = []
-/** Whether the run that is shown is the one that is simulated, but for the latest deeds. */
+/** Whether the displayed run and the requested run differ only in their latest actions. */
 let isSame = false
-/** When clients began in the run that is shown, in µs. Everything that is done by hand has its time since then, in ms. */
-let begin = 0
-/** From which time on to watch what is simulated if it is the same run. */
-let next = 0
+/** When clients started in the displayed run. Actions are timed relative to it, in ms. */
+let clientStartUs = 0
+/** The script time at which playback resumes once the same run has been simulated again. */
+let resumeAtMs = 0
 
-// What can be done by hand.
+// Manual actions.
 
 const node = html("select", { "aria-label": "Node" })
 const value = html("input", { "aria-label": "Value", size: 8, value: "news" })
-const deeds = [
-  ["Broadcast", "broadcast", "A client gives it this value"],
-  ["Pause it", "pause", "It does nothing until it is healed, and then goes on"],
-  ["Crash it", "crash", "It is down until it is healed, and comes back with what it knew"],
-  ["Wipe it", "wipe", "It is down until it is healed, and comes back knowing nothing"],
+const actions = [
+  ["Broadcast", "broadcast", "A client sends it this value"],
+  ["Pause it", "pause", "It is frozen until it is healed, and then resumes"],
+  ["Crash it", "crash", "It is down until it is healed, and restarts with its state"],
+  ["Wipe it", "wipe", "It is down until it is healed, and restarts with empty state"],
   ["Cut it off", "cut-off", "No message reaches it or leaves it until it is healed"],
-  ["Heal it", "heal", "It runs again, and hears all others"]
+  ["Heal it", "heal", "It runs again, and is reconnected to all others"]
 ] as const
 
-/** The text of a value. What is no JSON is taken for a string. */
-const valueOf = (text: string): string => {
+/** Converts input to JSON text. Anything that is not JSON becomes a string. */
+const toJson = (text: string): string => {
   try {
     JSON.parse(text)
     return text
@@ -66,16 +66,16 @@ const valueOf = (text: string): string => {
 
 const timeOf = (line: string): number => Number.parseFloat(line)
 
-/** The time that is shown. */
-const now = (): number => Math.max(0, (viewer.moment() - begin) / 1000)
+/** The displayed time, in ms since clients started. */
+const nowMs = (): number => Math.max(0, (viewer.moment() - clientStartUs) / 1000)
 
-/** Does something to the node that is chosen, at the moment that is shown. */
-const perform = (word: string): void => {
-  // Two things at one time have no order, so the second comes 1 ms later.
-  let at = Math.ceil(now())
+/** Applies an action to the selected node at the displayed time. */
+const perform = (verb: string): void => {
+  // Two actions at the same time would have no defined order, so the second comes 1 ms later.
+  let at = Math.ceil(nowMs())
   while (play.script.some((line) => timeOf(line) === at)) at++
-  const line = [at, word, node.value, ...(word === "broadcast" ? [valueOf(value.value)] : [])].join(" ")
-  go({ ...play, script: [...play.script, line].toSorted((a, b) => timeOf(a) - timeOf(b)) }, at)
+  const line = [at, verb, node.value, ...(verb === "broadcast" ? [toJson(value.value)] : [])].join(" ")
+  navigate({ ...play, script: [...play.script, line].toSorted((a, b) => timeOf(a) - timeOf(b)) }, at)
 }
 
 const tools = html(
@@ -83,10 +83,10 @@ const tools = html(
   { class: "controls tools", role: "group", "aria-label": "Do something at this moment" },
   "Now, at ",
   node,
-  ...deeds.flatMap(([name, word, title]) => {
+  ...actions.flatMap(([name, verb, title]) => {
     const button = html("button", { type: "button", title }, name)
-    button.addEventListener("click", () => perform(word))
-    return word === "broadcast" ? [value, button] : [button]
+    button.addEventListener("click", () => perform(verb))
+    return verb === "broadcast" ? [value, button] : [button]
   })
 )
 
@@ -97,30 +97,30 @@ const viewer = mount(element("viewer", HTMLElement), (message) => Promise.resolv
   pick: (name) => (node.value = name)
 })
 
-// What is simulated.
+// The settings form, the script and the simulation.
 
 type Field = HTMLInputElement | HTMLSelectElement
 
 const fields: ReadonlyArray<Field> = [...form.elements].filter(
   (field) => field instanceof HTMLInputElement || field instanceof HTMLSelectElement
 )
-const isBox = (field: Field): field is HTMLInputElement => field.type === "checkbox"
-const usualOf = (field: Field): string =>
+const isCheckbox = (field: Field): field is HTMLInputElement => field.type === "checkbox"
+const defaultOf = (field: Field): string =>
   (field instanceof HTMLInputElement ? field.defaultValue : field.options[0]?.value) ?? ""
 
-/** Shows flags in the form. */
-const fill = ({ nemesis = "", ...flags }: Play["flags"]): void => {
+/** Fills the form from flags. */
+const fillForm = ({ nemesis = "", ...flags }: Play["flags"]): void => {
   for (const field of fields) {
-    if (isBox(field)) field.checked = nemesis.split(",").includes(field.value)
-    else field.value = flags[field.name] ?? usualOf(field)
+    if (isCheckbox(field)) field.checked = nemesis.split(",").includes(field.value)
+    else field.value = flags[field.name] ?? defaultOf(field)
   }
 }
 
-/** What the form says, without what has its default. Flags that the form does not have stay as they are. */
-const filled = (): Play["flags"] => {
+/** Reads the flags from the form, omitting defaults. Flags that have no field in the form are kept. */
+const readForm = (): Play["flags"] => {
   const names = new Set(fields.map(({ name }) => name))
-  const faults = fields.flatMap((field) => (isBox(field) && field.checked ? [field.value] : []))
-  const changed = fields.filter((field) => !isBox(field) && field.value !== usualOf(field))
+  const faults = fields.flatMap((field) => (isCheckbox(field) && field.checked ? [field.value] : []))
+  const changed = fields.filter((field) => !isCheckbox(field) && field.value !== defaultOf(field))
   return Object.fromEntries([
     ...Object.entries(play.flags).filter(([name]) => !names.has(name)),
     ...changed.map((field) => [field.name, field.value]),
@@ -128,22 +128,22 @@ const filled = (): Play["flags"] => {
   ])
 }
 
-/** Proposes a value that no line has: to broadcast the same again is no news. */
-const propose = (script: ReadonlyArray<string>): void => {
-  const isTold = (text: string): boolean => script.some((line) => line.endsWith(` ${valueOf(text)}`))
-  for (let more = 2; isTold(value.value); more++) value.value = `news ${more}`
+/** Suggests a value that the script does not have yet, because broadcasting a known value does nothing. */
+const suggestValue = (script: ReadonlyArray<string>): void => {
+  const isUsed = (text: string): boolean => script.some((line) => line.endsWith(` ${toJson(text)}`))
+  for (let more = 2; isUsed(value.value); more++) value.value = `news ${more}`
 }
 
-/** Shows the script, and the command that repeats the run. */
-const tell = ({ flags, script }: Play): void => {
-  propose(script)
+/** Renders the script and the command that reproduces the run. */
+const renderScript = ({ flags, script }: Play): void => {
+  suggestValue(script)
   lines.replaceChildren(
-    ...script.map((line, place) => {
+    ...script.map((line, index) => {
       const remove = html("button", { type: "button", "aria-label": `Undo ${line}` }, "Undo")
       remove.addEventListener("click", ({ detail }) => {
-        go({ flags, script: script.toSpliced(place, 1) }, now())
-        // Who came here by keys stays here.
-        if (detail === 0) lines.querySelectorAll("button")[Math.min(place, script.length - 2)]?.focus()
+        navigate({ flags, script: script.toSpliced(index, 1) }, nowMs())
+        // Keep the focus in the list for keyboard users.
+        if (detail === 0) lines.querySelectorAll("button")[Math.min(index, script.length - 2)]?.focus()
       })
       return html("li", {}, html("code", {}, line), " ", remove)
     })
@@ -153,70 +153,73 @@ const tell = ({ flags, script }: Play): void => {
   command.textContent = all.map(quote).join(" ")
 }
 
-const say = (text: string, isBad = false): void => {
-  gist.textContent = text
-  gist.classList.toggle("struck", isBad)
+const setHeadline = (text: string, isBad = false): void => {
+  headline.textContent = text
+  headline.classList.toggle("alert", isBad)
 }
 
-const show = ({ begin: from, columns, gist: text, texts: all }: Shown): void => {
+const show = ({ clientStartUs: startUs, columns, headline: text, texts: all }: RunData): void => {
   const chosen = node.value
   node.replaceChildren(...columns.names.slice(0, columns.nodeCount).map((name) => html("option", {}, name)))
   node.value = columns.names.includes(chosen) ? chosen : (columns.names[0] ?? "")
   texts = all
-  begin = from
+  clientStartUs = startUs
   shown = play
   viewer.draw(columns, isSame)
-  if (isSame) viewer.watch(begin + 1000 * next)
+  if (isSame) viewer.watch(clientStartUs + 1000 * resumeAtMs)
   isSame = true
   tools.inert = false
-  say(text)
+  setHeadline(text)
 }
 
 engine.addEventListener("message", ({ data }: MessageEvent<Reply>) => {
-  if (data.id !== latest) return
+  if (data.id !== latestId) return
   if (data._tag === "Shown") show(data.run)
   else if (data._tag === "Refused") {
-    say(data.message, true)
-    gist.scrollIntoView({ block: "nearest" })
-    // Otherwise whatever is done next would be refused as well.
+    setHeadline(data.message, true)
+    headline.scrollIntoView({ block: "nearest" })
+    // Drop the rejected action, or every later action would be rejected too.
     if (isSame) play = shown
-  } else say(`Simulating: ${Math.round(100 * data.share)} %`)
+  } else setHeadline(`Simulating: ${Math.round(100 * data.share)} %`)
 })
 
-/** What tells one cluster from another, whatever is done to it. */
-const clusterOf = ({ flags }: Play): string => Object.entries(flags).toSorted().join("&")
+/** Identifies a cluster by its flags, ignoring the script. */
+const clusterKey = ({ flags }: Play): string => Object.entries(flags).toSorted().join("&")
 
-/** Simulates what the address says, or else the first scene. An address that ends with `#` says that all is as usual. */
+/**
+ * Simulates the run in the URL, or the first scene if the URL has no fragment. An empty fragment (a trailing `#`)
+ * selects the defaults.
+ */
 const simulate = (from?: number): void => {
   isSame &&= from !== undefined
-  next = from ?? 0
-  // What is done now would be done to a run that nobody sees.
+  resumeAtMs = from ?? 0
+  // Until the new run is displayed, an action would apply to a run that the user cannot see.
   tools.inert = !isSame
   const address = location.href.includes("#") ? location.hash : (links[0]?.hash ?? "")
   play = read(address.slice(1))
-  for (const link of links) link.ariaCurrent = String(clusterOf(read(link.hash.slice(1))) === clusterOf(play))
-  fill(play.flags)
-  tell(play)
-  const question: Question = { id: ++latest, ...play }
+  for (const link of links) link.ariaCurrent = String(clusterKey(read(link.hash.slice(1))) === clusterKey(play))
+  fillForm(play.flags)
+  renderScript(play)
+  const request: SimulateRequest = { id: ++latestId, ...play }
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a Worker has no origins
-  engine.postMessage(question)
+  engine.postMessage(request)
 }
 
-/** Simulates something else; if it is the same run with another script, from this time on. */
-const go = (to: Play, from?: number): void => {
+/** Navigates to another run. If only its script differs, playback resumes at `from`. */
+const navigate = (to: Play, from?: number): void => {
   history.pushState(undefined, "", `#${write(to)}`)
   simulate(from)
 }
 
 form.addEventListener("submit", (event) => {
   event.preventDefault()
-  go({ flags: filled(), script: play.script })
-  // The form is far below what it changes.
-  gist.scrollIntoView()
+  navigate({ flags: readForm(), script: play.script })
+  // The form is far below the diagrams that it changes.
+  headline.scrollIntoView()
 })
 addEventListener("hashchange", () => simulate())
 for (const link of links) {
-  // A scene begins again if it is chosen again, though the address stays.
+  // Clicking the current scene restarts it, although the URL does not change.
   link.addEventListener("click", () => link.hash === location.hash && simulate())
 }
 simulate()

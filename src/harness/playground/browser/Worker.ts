@@ -1,30 +1,30 @@
 /**
- * The program of the playground's Worker: simulates the runs that the page asks for, one at a time.
+ * The playground's Web Worker: simulates the runs that the page requests, one at a time.
  */
 import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import type { Play } from "../Address.ts"
-import { type Shown, simulate } from "../Engine.ts"
+import { type RunData, simulate } from "../Engine.ts"
 
-/** What the page asks for. Replies have the same number. */
-export interface Question extends Play {
+/** A request to simulate a run. Replies carry the same id. */
+export interface SimulateRequest extends Play {
   readonly id: number
 }
 
-/** How far a run is; or the run; or why there is none. */
+/** A progress update, the finished run, or the reason why it was rejected. */
 export type Reply = { readonly id: number } & (
   | { readonly _tag: "Progress"; readonly share: number }
-  | { readonly _tag: "Shown"; readonly run: Shown }
+  | { readonly _tag: "Shown"; readonly run: RunData }
   | { readonly _tag: "Refused"; readonly message: string }
 )
 
 const reply = (message: Reply) => Effect.sync(() => postMessage(message))
 
-/** Ends the run that is being simulated. */
-let end = (): void => undefined
+/** Interrupts the simulation in progress. */
+let cancel = (): void => undefined
 
-addEventListener("message", ({ data: { id, ...play } }: MessageEvent<Question>) => {
-  end()
+addEventListener("message", ({ data: { id, ...play } }: MessageEvent<SimulateRequest>) => {
+  cancel()
   const fiber = simulate(play, (share) => reply({ id, _tag: "Progress", share })).pipe(
     Effect.matchCauseEffect({
       onSuccess: (run) => reply({ id, _tag: "Shown", run }),
@@ -35,5 +35,5 @@ addEventListener("message", ({ data: { id, ...play } }: MessageEvent<Question>) 
     }),
     Effect.runFork
   )
-  end = () => fiber.interruptUnsafe()
+  cancel = () => fiber.interruptUnsafe()
 })

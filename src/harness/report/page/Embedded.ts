@@ -1,32 +1,32 @@
 /**
- * Data in a page: compressed JSON, written in base 64, in which nothing can end the element that holds it.
+ * Embeds data in a page as gzipped JSON in base64, which cannot close the element that holds it.
  */
 import * as Zlib from "node:zlib"
 
-/** A value as compressed JSON. */
+/** Encodes a value as gzipped JSON in base64. */
 export const zip = (value: unknown): string => Zlib.gzipSync(JSON.stringify(value)).toString("base64")
 
-/** Some texts of a long list, compressed: the place of the first of them, and the list. */
-export type Part = readonly [first: number, texts: string]
+/** A chunk of a long list of texts: the index of its first text, and its texts compressed. */
+export type Chunk = readonly [first: number, texts: string]
 
-/** How long the texts of a part are together, in characters. To show one of them, a browser unpacks its part. */
-const partLength = 500_000
+/** The total length of a chunk's texts, in characters. To show one text, the browser decompresses its chunk. */
+const chunkChars = 500_000
 
 /**
- * A long list of texts in parts, as far as they take no more than so many bytes. Texts beyond that are not compressed at all, so a
- * long run costs no more than one that is just too long.
+ * Splits texts into compressed chunks, up to `maxBytes` in total. The rest is dropped without being compressed, so a
+ * very long run costs no more than one just over the limit.
  */
-export const parts = (texts: ReadonlyArray<string>, maxBytes: number): ReadonlyArray<Part> => {
-  const found: Array<Part> = []
+export const toChunks = (texts: ReadonlyArray<string>, maxBytes: number): ReadonlyArray<Chunk> => {
+  const chunks: Array<Chunk> = []
   let [first, length, bytes] = [0, 0, 0]
-  for (const [place, text] of texts.entries()) {
+  for (const [index, text] of texts.entries()) {
     length += text.length
-    if (length < partLength && place < texts.length - 1) continue
-    const part = zip(texts.slice(first, place + 1))
-    bytes += (part.length * 3) / 4
-    if (bytes > maxBytes) return found
-    found.push([first, part])
-    ;[first, length] = [place + 1, 0]
+    if (length < chunkChars && index < texts.length - 1) continue
+    const chunk = zip(texts.slice(first, index + 1))
+    bytes += (chunk.length * 3) / 4
+    if (bytes > maxBytes) return chunks
+    chunks.push([first, chunk])
+    ;[first, length] = [index + 1, 0]
   }
-  return found
+  return chunks
 }

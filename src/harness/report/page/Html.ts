@@ -1,50 +1,50 @@
 /**
- * What the pages have in common: a document that needs no network, and its tables.
+ * HTML helpers that the pages share: a self-contained document, and tables.
  *
- * Whatever comes from a run is escaped, because values are any JSON. Text is escaped as HTML. In data for scripts, "<" is
- * written as a JavaScript escape, so that nothing in it can end the script element. Should anything slip through all the same,
- * it is never run: the browser is told the hashes of the programs and of the style, and refuses whatever is not one of them.
+ * Everything from a run is escaped, because values are arbitrary JSON. Text is HTML-escaped. In data for scripts, "<"
+ * becomes a JavaScript escape, so that it cannot close the script element. If anything slips through, it still does not
+ * run: the Content Security Policy allows only the page's own scripts and style, by their hashes.
  */
 import * as Crypto from "node:crypto"
-import usual from "../../../../build/page/Style.css.txt"
+import defaultStyle from "../../../../build/page/Style.css.txt"
 import { number } from "../../../text/Words.ts"
 
 const entities: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" }
 
-/** Text as HTML. */
+/** Escapes text for HTML. */
 export const escape = (text: string): string =>
   text.replaceAll(/[&<>"]/g, (character) => entities[character] ?? character)
 
-/** A text as HTML that no browser breaks between a number and its unit. */
+/** Escapes text, and joins each number to its unit with a non-breaking space. */
 export const sentence = (text: string): string =>
   escape(text).replaceAll(/(?<=\d) (?=(?:ms|s|kB|%)(?:\W|$))/g, "&nbsp;")
 
-/** A value as data for a script; numbers with six digits. */
+/** Serializes a value for a script element, with numbers rounded to six significant digits. */
 export const json = (value: unknown): string =>
   JSON.stringify(value, (_, member: unknown) =>
     typeof member === "number" ? Number(member.toPrecision(6)) : member
   ).replaceAll("<", "\\u003c")
 
-/** A word in green or in red. */
+/** A green or red badge. */
 export const badge = (isGood: boolean, text: string): string =>
   `<span class="${isGood ? "good" : "bad"}">${text}</span>`
 
 const hash = (text: string): string => `'sha256-${Crypto.createHash("sha256").update(text).digest("base64")}'`
 
-/** A page, apart from its title and the HTML of its body. */
+/** The scripts, style and policy of a page. */
 export interface Parts {
-  /** The programs that run once the body is there. */
+  /** The scripts that run once the body is parsed. */
   readonly programs: ReadonlyArray<string>
   readonly style?: string
-  /** What else the browser may load, as in `worker-src blob:`. */
+  /** Additional Content Security Policy directives, such as `; worker-src blob:`. */
   readonly policy?: string
 }
 
-/** A page. */
+/** Renders a complete HTML document. */
 export const document = (
   title: string,
   body: string,
-  { policy = "", programs, style = usual }: Parts
+  { policy = "", programs, style = defaultStyle }: Parts
 ): string => `<!doctype html>
 <html lang="en">
 <head>
@@ -62,17 +62,17 @@ ${programs.map((program) => `<script>${program}</script>`).join("\n")}
 </html>
 `
 
-/** What stands in a cell of a table. */
+/** The content of a table cell. */
 export type Cell = string | number
 
 const cell = (content: Cell): string =>
   typeof content === "number" ? `<td class="number">${number(content)}</td>` : `<td>${escape(content)}</td>`
 
-/** How many rows of a table are shown at once, and how many the page contains. */
-const rowsAtOnce = 25
+/** How many rows of a table are visible at first, and how many the page contains. */
+const visibleRows = 25
 const maxRows = 1000
 
-/** A section with a table; `none` is what it says if there are no rows. */
+/** Renders a section with a table, or with the text `none` if there are no rows. */
 export const table = (
   title: string,
   columns: ReadonlyArray<string>,
@@ -84,9 +84,9 @@ export const table = (
   const head = columns.map((column) => `<th>${column}</th>`).join("")
   const part = (some: ReadonlyArray<ReadonlyArray<Cell>>) =>
     `<div class="rows"><table><thead><tr>${head}</tr></thead><tbody>\n${some.map((row) => `<tr>${row.map(cell).join("")}</tr>`).join("\n")}\n</tbody></table></div>`
-  const others = rows.slice(rowsAtOnce, maxRows)
+  const others = rows.slice(visibleRows, maxRows)
   const more =
     others.length === 0 ? "" : `<details><summary>${number(others.length)} more</summary>${part(others)}</details>`
   const omitted = rows.length > maxRows ? `<p>and ${number(rows.length - maxRows)} that are not shown</p>` : ""
-  return `<section>${heading}${part(rows.slice(0, rowsAtOnce))}${more}${omitted}</section>`
+  return `<section>${heading}${part(rows.slice(0, visibleRows))}${more}${omitted}</section>`
 }

@@ -1,23 +1,23 @@
 /**
- * The page over several runs: a row for each seed with a link to its page, and how each figure is distributed.
+ * The overview page of several runs: a row for each seed with a link to its page, and a histogram of each figure.
  *
- * A click on the head of a column sorts the rows by it. Without scripts the rows are in the order of the seeds.
+ * Clicking a column header sorts the rows. Without JavaScript they are in seed order.
  */
 import program from "../../../../build/page/Sorting.js.txt"
 import { number } from "../../../text/Words.ts"
 import { badge, document, escape, sentence } from "./Html.ts"
 
-/** A figure of each run. Some runs may lack it. */
+/** A column: one figure of every run. Some runs may lack it. */
 export interface Column {
   readonly name: string
-  /** A number of this column as text, with its unit. */
+  /** Formats a number of this column, with its unit. */
   readonly text: (value: number) => string
 }
 
 /** One run. */
 export interface Row {
   readonly seed: number
-  /** The address of the run's page, relative to this one. */
+  /** The relative URL of the run's page. */
   readonly page: string
   readonly isValid: boolean | "unknown"
   readonly isComplete: boolean
@@ -27,9 +27,9 @@ export interface Row {
 
 /** What the page shows. */
 export interface OverviewData {
-  /** What was simulated, in a line. */
+  /** A one-line description of the scenario. */
   readonly scenario: string
-  /** The command that repeats all runs. */
+  /** The command that reproduces all runs. */
   readonly command: string
   readonly columns: ReadonlyArray<Column>
   /** What the columns mean. */
@@ -42,10 +42,7 @@ const bars = 24
 const barWidth = 10
 const height = 60
 
-/**
- * How many of the numbers each bar of their histogram stands for. The bars divide the range from the least number to the
- * greatest.
- */
+/** Counts the numbers in each bar of a histogram. The bars divide the range from the minimum to the maximum equally. */
 export const histogram = (numbers: ReadonlyArray<number>): ReadonlyArray<number> => {
   const least = numbers.reduce((one, other) => Math.min(one, other), Infinity)
   const most = numbers.reduce((one, other) => Math.max(one, other), -Infinity)
@@ -76,7 +73,7 @@ const distribution = (column: Column, numbers: ReadonlyArray<number>): string =>
 <svg class="histogram" viewBox="0 0 ${bars * barWidth} ${height}" role="img" aria-label="${escape(label)}">${drawn.join("")}</svg></div>`
 }
 
-// Sorting compares the number behind a cell. What is missing comes last.
+// Sorting uses `data-value`. Missing figures sort last.
 const cell = (content: string, value: number | undefined): string =>
   `<td class="number" data-value="${value ?? "Infinity"}">${content}</td>`
 
@@ -111,7 +108,7 @@ ${columns
   )
   .join("\n")}
 </dl>
-<section><h2>Runs</h2><p>A click on the head of a column sorts by it. A seed links to the page of its run. ${escape(legend)}</p>
+<section><h2>Runs</h2><p>Click a column header to sort by it. A seed links to the page of its run. ${escape(legend)}</p>
 <div class="rows"><table id="runs"><thead><tr>${heads.map((head) => `<th><button>${escape(head)}</button></th>`).join("")}</tr></thead><tbody>
 ${rows.map((one) => row(one, columns)).join("\n")}
 </tbody></table></div></section>`,

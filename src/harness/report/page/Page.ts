@@ -1,5 +1,5 @@
 /**
- * The page of a run: one HTML file that needs no network, since the program, the style and the data of its charts are in it.
+ * Renders the page of a run: one self-contained HTML file with its scripts, style and data inline.
  */
 import charting from "../../../../build/page/Charts.js.txt"
 import licences from "../../../../build/page/Licences.txt"
@@ -7,7 +7,7 @@ import viewing from "../../../../build/page/View.js.txt"
 import * as Figures from "../Figures.ts"
 import * as Words from "../../../text/Words.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
-import { place } from "../../checker/Defects.ts"
+import { formatLocation } from "../../checker/Defects.ts"
 import * as Range from "../../../text/Range.ts"
 import { key } from "../../../protocol/Value.ts"
 import { meaning } from "../recording/Terms.ts"
@@ -18,7 +18,7 @@ import type { Told } from "../../drivers/Scenario.ts"
 
 const { number, percent, seconds } = Words
 
-/** What was simulated, in a line. */
+/** Describes a scenario in one line. */
 export const describeScenario = (scenario: Told): string =>
   [
     Words.plural(scenario.node_count, "node", "nodes"),
@@ -41,7 +41,7 @@ const verdictLine = ({ verdict: { complete, valid } }: PageData): string =>
 const figure = (label: string, value: string, hint: string): string =>
   `<div><dt>${label}</dt><dd>${value}</dd><small>${sentence(hint)}</small></div>`
 
-/** The figures of the values of a broadcast. */
+/** The figures that only a broadcast run has. */
 const valueFigures = ({ set, spread }: NonNullable<PageData["values"]>): ReadonlyArray<string> => {
   const latencies = set.stable_latencies
   return [
@@ -58,7 +58,7 @@ const valueFigures = ({ set, spread }: NonNullable<PageData["values"]>): Readonl
       spread.times === null
         ? "no value reached every node"
         : `until all nodes have a value; at most ${number(spread.times["1"])} ms` +
-            (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} never got so far`)
+            (spread.partial_count === 0 ? "" : `; ${number(spread.partial_count)} never did`)
     ),
     figure("Coverage", percent(spread.coverage), "of the nodes learned a value"),
     figure("RMR", number(spread.rmr, 2), "copies of a value per node beyond the first"),
@@ -66,8 +66,8 @@ const valueFigures = ({ set, spread }: NonNullable<PageData["values"]>): Readonl
   ]
 }
 
-/** The figures that the checker of any other workload has counted. */
-const counted = ({ figures: found }: PageData["verdict"]): ReadonlyArray<string> =>
+/** The checker's figures, for workloads other than broadcast. */
+const checkerFigures = ({ figures: found }: PageData["verdict"]): ReadonlyArray<string> =>
   Object.entries(found).map(([name, value]) =>
     figure(
       escape(Words.capitalize(Figures.label(name))),
@@ -86,7 +86,7 @@ const figures = ({ values, verdict }: PageData): string => {
       `${number(servers.msg_count)} between nodes, ${Words.size(servers.bytes)}`
     ),
     figure("Availability", percent(availability), `of ${number(ops)} requests succeeded`),
-    ...(values === undefined ? counted(verdict) : valueFigures(values)),
+    ...(values === undefined ? checkerFigures(verdict) : valueFigures(values)),
     figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")
   ].join("\n")
 }
@@ -146,35 +146,35 @@ const problems = ({ troubles, values, verdict }: PageData): string => {
   ].join("\n")
 }
 
-/** What breaks the rules, with the requests that prove it. */
+/** The anomalies, with the operations that prove them. */
 const anomalies = ({ verdict }: PageData): string => {
   const { anomalies: found = [] } = verdict
   if (found.length === 0) return ""
-  const told = found.map((one) => {
-    const requests = Anomaly.requests(one).map((request) => `<li>${sentence(request)}</li>`)
+  const items = found.map((one) => {
+    const requests = Anomaly.formatOperations(one).map((request) => `<li>${sentence(request)}</li>`)
     return `<p>${sentence(`${one.name}: ${one.text}`)}</p>\n<ul>${requests.join("\n")}</ul>`
   })
-  return `<section class="anomalies"><h2>What is wrong</h2>\n${told.join("\n")}</section>`
+  return `<section class="anomalies"><h2>What is wrong</h2>\n${items.join("\n")}</section>`
 }
 
-/** What the words of the verdict mean. */
+/** Explains the terms of the verdict. */
 const terms = ({ values }: PageData): string =>
   values === undefined
-    ? "Valid: the rules of the workload were kept. Complete: every last answer is there."
+    ? "Valid: the rules of the workload were kept. Complete: every final request was answered in full."
     : "Valid: no value was lost. Complete: at the end every node has every value."
 
-/** How much the texts of messages may take in a page, in bytes. */
-const maxTexts = 2_000_000
+/** The page's budget for compressed message texts. */
+const maxTextBytes = 2_000_000
 
-/** The pictures, and the data that a script draws them from. */
-const viewer = ({ pictures }: PageData): string =>
-  pictures === undefined
-    ? "<section><p>This run has too many messages for pictures. A shorter one, by <code>--time-limit</code>, has them.</p></section>"
+/** The viewer's container, and the data from which it draws. */
+const viewer = ({ diagrams }: PageData): string =>
+  diagrams === undefined
+    ? "<section><p>This run has too many messages for diagrams. A shorter one, by <code>--time-limit</code>, has them.</p></section>"
     : `<div id="viewer"></div>
-<script type="text/plain" id="recording">${Embedded.zip(pictures.columns)}</script>
-<script type="application/json" id="texts">${JSON.stringify(Embedded.parts(pictures.texts, maxTexts))}</script>`
+<script type="text/plain" id="recording">${Embedded.zip(diagrams.columns)}</script>
+<script type="application/json" id="texts">${JSON.stringify(Embedded.toChunks(diagrams.texts, maxTextBytes))}</script>`
 
-/** What nodes in trouble wrote last to standard error, if nodes write there. */
+/** The stderr tails of the nodes that failed or did not reply, if the run captured stderr. */
 const logs = ({ verdict }: PageData): string =>
   verdict.logs === undefined
     ? ""
@@ -185,15 +185,15 @@ const logs = ({ verdict }: PageData): string =>
         "None."
       )
 
-/** The charts and tables. */
+/** The charts and tables in the collapsed section. */
 const more = (data: PageData): string => {
   const { charts, types, verdict } = data
   const isGossip = types.some(({ type }) => meaning(type) !== undefined)
   return `${charts.curves === undefined ? "" : valueCharts}
-${chart("traffic", `Messages between nodes, per ${number(charts.traffic.bucket)} ms`, "How many messages of each type were sent, and how many of all were dropped. Shaded: a fault was on.")}
+${chart("traffic", `Messages between nodes, per ${number(charts.traffic.bucket)} ms`, "How many messages of each type were sent, and how many of all were dropped. Shaded: a fault was active.")}
 ${table(
   "Messages",
-  ["type", "between nodes", "with clients", "dropped", ...(isGossip ? ["what it says"] : [])],
+  ["type", "between nodes", "with clients", "dropped", ...(isGossip ? ["meaning"] : [])],
   types.map(({ betweenNodes, dropped, type, withClients }) => [
     type,
     betweenNodes,
@@ -216,7 +216,7 @@ ${table(
     defect.node,
     seconds(defect.at),
     defect.count,
-    place(defect),
+    formatLocation(defect),
     [defect.text, ...defect.stack].join("\n")
   ]),
   "None."
@@ -227,12 +227,12 @@ ${logs(data)}`
 
 /** The page as HTML. */
 export const page = (data: PageData): string => {
-  const { charts, command, gist, pictures, scenario, workload } = data
+  const { charts, command, headline, diagrams, scenario, workload } = data
   return document(
     `maelstrom-gossip, seed ${scenario.seed}`,
     `<header>
 <h1>A run of ${escape(workload)} <span class="verdict">${verdictLine(data)}</span></h1>
-<p class="gist">${sentence(gist)}</p>
+<p class="headline">${sentence(headline)}</p>
 <p>${sentence(describeScenario(scenario))} · seed ${scenario.seed}</p>
 <p>${terms(data)}</p>
 </header>
@@ -243,14 +243,14 @@ ${figures(data)}
 </dl>
 <details id="more"><summary>More: charts and tables</summary>
 ${more(data)}
-<p>Drag over a chart to enlarge a part of it, double-click to see all again.</p>
+<p>Drag over a chart to zoom in, double-click to zoom out.</p>
 </details>
 <footer>
-${command === "" ? "" : `<p>This command runs it again:</p>\n<pre>${escape(command)}</pre>`}
+${command === "" ? "" : `<p>This command reproduces the run:</p>\n<pre>${escape(command)}</pre>`}
 <p>Charts by uPlot, © Leon Sorokin.</p>
 <details><summary>Licence</summary><pre>${escape(licences)}</pre></details>
 </footer>
 <script type="application/json" id="data">${json(charts)}</script>`,
-    { programs: pictures === undefined ? [charting] : [viewing, charting] }
+    { programs: diagrams === undefined ? [charting] : [viewing, charting] }
   )
 }

@@ -1,8 +1,8 @@
 /**
- * What the page of a run shows: its pictures, the curves of its charts and the rows of its tables, taken from the report.
+ * Computes the data of a run's page from its report: the recording for the viewer, the chart series and the table rows.
  *
- * A curve has a few hundred points at most. What the pictures are drawn from grows with the run, and is left out of a page that
- * would be too large for a browser.
+ * A curve has at most a few hundred points. The recording grows with the run, and is omitted if it would make the page
+ * too large for a browser.
  */
 import { type Courses, started } from "../../checker/propagation/Propagation.ts"
 import { betweenServers, type History } from "../../history/History.ts"
@@ -13,24 +13,24 @@ import { troubles, type Verdict } from "../../checker/Verdict.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { key, type Value } from "../../../protocol/Value.ts"
 import type { Told } from "../../drivers/Scenario.ts"
-import { gist } from "../recording/Headline.ts"
+import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
 import * as Recording from "../recording/Recording.ts"
 
-/** How values spread over the time since their broadcasts. Each list has one entry for each moment. */
+/** Coverage over the time since the broadcast. Each array has one entry per sample time. */
 export interface Curves {
-  /** The moments, in ms since the broadcast. */
+  /** The sample times, in ms since the broadcast. */
   readonly after: ReadonlyArray<number>
   /** The mean share of nodes that know a value. */
   readonly mean: ReadonlyArray<number>
-  /** The share of nodes that know one value: for 5 % of the values it is below `low`, for 5 % above `high`. */
+  /** The 5th and 95th percentiles, over the values, of the share of nodes that know a value. */
   readonly low: ReadonlyArray<number>
   readonly high: ReadonlyArray<number>
   /** The share of values that have reached every node. */
   readonly everywhere: ReadonlyArray<number>
 }
 
-/** How many messages nodes sent to one another over the time since the start. Each list has one entry for each bucket. */
+/** Messages between nodes over time. Each array has one entry per bucket. */
 export interface Traffic {
   /** The length of a bucket in ms. */
   readonly bucket: number
@@ -38,11 +38,11 @@ export interface Traffic {
   readonly from: ReadonlyArray<number>
   /** How many messages of each type were sent; the most frequent type comes first. */
   readonly types: ReadonlyArray<{ readonly type: string; readonly counts: ReadonlyArray<number> }>
-  /** How many of the messages sent in each bucket were dropped, then or later. */
+  /** How many of the messages sent in each bucket were dropped, at once or later. */
   readonly dropped: ReadonlyArray<number>
 }
 
-/** A time during which a fault was on, in words. Times in ms since the start. */
+/** One period of a fault, as a table row. Times in ms since the start. */
 export interface FaultRow {
   readonly fault: string
   /** What exactly the fault did. */
@@ -51,7 +51,7 @@ export interface FaultRow {
   readonly to: number
 }
 
-/** What the page draws. */
+/** The data of the charts. */
 export interface Charts {
   /** Undefined if there are no values that spread. */
   readonly curves?: Curves | undefined
@@ -60,7 +60,7 @@ export interface Charts {
   readonly faults: ReadonlyArray<FaultRow>
 }
 
-/** The numbers of messages of one type. */
+/** The message counts of one type. */
 export interface TypeCount {
   readonly type: string
   readonly betweenNodes: number
@@ -75,8 +75,8 @@ export interface Problem {
   readonly nodes: ReadonlyArray<string>
 }
 
-/** What the pictures of the run are drawn from. */
-export interface Pictures {
+/** The data from which the viewer draws its diagrams. */
+export interface Diagrams {
   readonly columns: Recording.Columns
   /** The texts of the messages. */
   readonly texts: ReadonlyArray<string>
@@ -85,19 +85,19 @@ export interface Pictures {
 /** What the page shows. */
 export interface PageData {
   readonly scenario: Told
-  /** The command that repeats the run; empty if there is none. */
+  /** The command that reproduces the run; empty if there is none. */
   readonly command: string
   readonly workload: string
   readonly verdict: Verdict
   /** The run in a sentence or two. */
-  readonly gist: string
-  /** What was wrong whatever the workload is. */
+  readonly headline: string
+  /** The workload-independent problems. */
   readonly troubles: ReadonlyArray<string>
-  /** What the pictures are drawn from; undefined if that is too much for a page. */
-  readonly pictures: Pictures | undefined
+  /** The viewer's data; undefined if it is too large for a page. */
+  readonly diagrams: Diagrams | undefined
   readonly charts: Charts
   readonly types: ReadonlyArray<TypeCount>
-  /** What became of the values of a broadcast; undefined in other workloads. */
+  /** The results for the values of a broadcast run; undefined for other workloads. */
   readonly values:
     | { readonly spread: Spread; readonly set: SetFigures; readonly problems: ReadonlyArray<Problem> }
     | undefined
@@ -107,14 +107,14 @@ const maxPoints = 200
 
 const ascending = (numbers: Iterable<number>): ReadonlyArray<number> => [...new Set(numbers)].toSorted((a, b) => a - b)
 
-/** The shortest time that a curve covers, in ms. Without latency it rises at once, and a single point could not be seen. */
-const shortest = 1
+/** The shortest time that a curve covers. Without latency it rises at once, and a single point would be invisible. */
+const minCurveMs = 1
 
 /**
- * The moments at which to draw a curve that rises at these. If there are too many, half are spread evenly over the list of
- * them, and half evenly over time.
+ * Chooses the sample times for a curve that rises at the times `rises`. If there are too many, half of the samples are
+ * spaced evenly by rank, and half evenly in time.
  */
-const moments = (rises: ReadonlyArray<number>): ReadonlyArray<number> => {
+const sampleTimes = (rises: ReadonlyArray<number>): ReadonlyArray<number> => {
   const all = ascending([0, ...rises])
   if (all.length <= 2 * maxPoints) return all
   const last = all.length - 1
@@ -122,11 +122,11 @@ const moments = (rises: ReadonlyArray<number>): ReadonlyArray<number> => {
   return ascending([0, ...steps.flatMap((step) => [all[Math.round(last * step)] ?? 0, (all[last] ?? 0) * step])])
 }
 
-/** For each of these moments, how many of the sorted times are at or before it. */
+/** For each sample time in `at`, how many of the sorted `times` are at or before it. */
 const counts = (times: ReadonlyArray<number>, at: ReadonlyArray<number>): ReadonlyArray<number> => {
   let count = 0
-  return at.map((moment) => {
-    while ((times[count] ?? Infinity) <= moment) count++
+  return at.map((time) => {
+    while ((times[count] ?? Infinity) <= time) count++
     return count
   })
 }
@@ -137,7 +137,7 @@ const curves = (courses: Courses, { nodes }: History): Curves | undefined => {
   )
   if (delays.length === 0) return undefined
   const rises = delays.flat()
-  const after = moments(rises.some((delay) => delay > 0) ? rises : [shortest])
+  const after = sampleTimes(rises.some((delay) => delay > 0) ? rises : [minCurveMs])
   const known = delays.map((times) => counts(times, after))
   const shares = after.map((_, index) =>
     known.map((count) => (count[index] ?? 0) / nodes.length).toSorted((a, b) => a - b)
@@ -214,25 +214,25 @@ const problems = (set: SetFigures): ReadonlyArray<Problem> => {
     ["shown twice by a read", set.duplicated],
     ["read, but never broadcast", set.unexpected]
   ]
-  const whats = new Map<string, ReadonlyArray<string>>()
+  const descriptions = new Map<string, ReadonlyArray<string>>()
   for (const [what, values] of found) {
-    for (const id of values.map(key)) whats.set(id, [...(whats.get(id) ?? []), what])
+    for (const id of values.map(key)) descriptions.set(id, [...(descriptions.get(id) ?? []), what])
   }
   const nodesOf = new Map(set.incomplete.map(({ nodes, value }) => [key(value), nodes]))
-  return [...whats].map(([value, what]) => ({ value, what: what.join(", "), nodes: nodesOf.get(value) ?? [] }))
+  return [...descriptions].map(([value, what]) => ({ value, what: what.join(", "), nodes: nodesOf.get(value) ?? [] }))
 }
 
-/** How many messages, each with its values, a page has room for: of some 20 MB before they are compressed. */
+/** The limit on messages plus carried values in a page: about 20 MB before compression. */
 const maxEntries = 5_000_000
 
-const pictures = (recording: Recording.Recording, { transmissions }: History): Pictures | undefined => {
+const diagrams = (recording: Recording.Recording, { transmissions }: History): Diagrams | undefined => {
   const { messages } = recording
   const entries = messages.reduce((sum, { carried }) => sum + 1 + carried.length, 0)
   if (entries > maxEntries) return undefined
   return { columns: Recording.pack(recording), texts: messages.map(({ id }) => transmissions[id]?.text ?? "") }
 }
 
-/** What the page of a run shows; `command` is the command that repeats the run, if there is one. */
+/** Computes the data of a run's page. `command` reproduces the run, or is empty. */
 export const pageData = (report: Report.Report<Told>, command: string): PageData => {
   const { history, scenario, verdict, workload } = report
   const charts = { traffic: traffic(history), faults: faultRows(history) }
@@ -242,9 +242,9 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     command,
     workload,
     verdict,
-    gist: gist(report, recording),
+    headline: headline(report, recording),
     troubles: troubles(history, scenario.availability),
-    pictures: pictures(recording, history),
+    diagrams: diagrams(recording, history),
     types: typeCounts(history)
   }
   if (!Report.isBroadcast(report)) return { ...general, charts, values: undefined }

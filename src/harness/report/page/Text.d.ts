@@ -1,5 +1,5 @@
 /**
- * Text files, which the bundler puts into the program as strings.
+ * The bundler inlines imported text files as strings.
  */
 declare module "*.txt" {
   const text: string

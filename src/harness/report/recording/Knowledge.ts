@@ -1,40 +1,40 @@
 /**
- * Which nodes know which values when, as the messages of a run tell it.
+ * Derives from a recording's messages which nodes know which values at which times. Times in µs.
  */
 import type { FaultSpan, Recording } from "./Recording.ts"
 
-/** A time in the run of a node. It is infinite at its end if it lasts until the end of the run. */
+/** A time interval on one node. `to` is infinite if it lasts until the end of the run. */
 export interface Span {
   readonly node: number
   readonly from: number
   readonly to: number
 }
 
-/** When nodes knew a value. A node that lost its memory may be there more than once. */
+/** The intervals during which nodes held a value. A node that lost its state may have several. */
 export const holdings = ({ faults, messages, values }: Recording, value: number): ReadonlyArray<Span> => {
-  const lapses = faults.filter(({ isAmnesia }) => isAmnesia)
+  const amnesias = faults.filter(({ isAmnesia }) => isAmnesia)
   const forgets =
     (node: number, since: number) =>
     ({ from, nodes }: FaultSpan): boolean =>
       from >= since && nodes.includes(node)
-  return (values[value]?.lessons ?? []).flatMap((lesson) => {
-    const message = messages[lesson]
+  return (values[value]?.deliveries ?? []).flatMap((delivery) => {
+    const message = messages[delivery]
     if (message === undefined) return []
     const { ended: from, to: node } = message
-    return [{ node, from, to: lapses.find(forgets(node, from))?.from ?? Infinity }]
+    return [{ node, from, to: amnesias.find(forgets(node, from))?.from ?? Infinity }]
   })
 }
 
-/** When nodes lacked a value that some node had learned. */
+/** The intervals during which nodes lacked a value that some node had learned. */
 const gaps = (recording: Recording, value: number): ReadonlyArray<Span> => {
   const held = holdings(recording, value)
   const start = held[0]?.from
   if (start === undefined) return []
   const since = Array.from({ length: recording.nodeCount }, () => start)
-  // What a node still lacks at the end ends with this.
-  const never = Array.from(since.keys(), (place): Span => ({ node: place, from: Infinity, to: Infinity }))
+  // A sentinel per node, which closes the gap of a node that still lacks the value at the end.
+  const sentinels = Array.from(since.keys(), (index): Span => ({ node: index, from: Infinity, to: Infinity }))
   const found: Array<Span> = []
-  for (const { from, node, to } of [...held, ...never]) {
+  for (const { from, node, to } of [...held, ...sentinels]) {
     const lacking = since[node] ?? start
     if (lacking < from) found.push({ node, from: lacking, to: from })
     since[node] = to
@@ -42,7 +42,7 @@ const gaps = (recording: Recording, value: number): ReadonlyArray<Span> => {
   return found
 }
 
-/** How a value spread. */
+/** When a value's propagation started and finished. */
 export interface Spread {
   /** When the first node learned it. */
   readonly start: number
@@ -50,13 +50,13 @@ export interface Spread {
   readonly everywhere: number
 }
 
-/** How a value spread; undefined if no node ever learned it. */
+/** Computes when a value's propagation started and finished; undefined if no node ever learned it. */
 export const spread = ({ messages, nodeCount, values }: Recording, value: number): Spread | undefined => {
-  const { lessons = [], missing = [] } = values[value] ?? {}
+  const { deliveries = [], missing = [] } = values[value] ?? {}
   const had = new Set<number>()
   let [start, everywhere] = [Infinity, Infinity]
-  for (const lesson of lessons) {
-    const { ended = 0, to = 0 } = messages[lesson] ?? {}
+  for (const delivery of deliveries) {
+    const { ended = 0, to = 0 } = messages[delivery] ?? {}
     start = Math.min(start, ended)
     had.add(to)
     if (had.size === nodeCount && missing.length === 0) everywhere = Math.min(everywhere, ended)
@@ -65,40 +65,40 @@ export const spread = ({ messages, nodeCount, values }: Recording, value: number
 }
 
 /**
- * From a moment on, when every node first had all values that any node had by then. Values that never were at every node do not
- * count.
+ * The first time at or after `moment` when every node had all the values that any node had at `moment`. Values that
+ * never reached every node are ignored.
  */
-export const wholeFrom = (recording: Recording, moment: number): number => {
+export const convergedAt = (recording: Recording, moment: number): number => {
   const lacking = [...recording.values.keys()].flatMap((value) => {
     const { everywhere = Infinity, start = Infinity } = spread(recording, value) ?? {}
     return start > moment || everywhere === Infinity ? [] : gaps(recording, value)
   })
   return lacking
     .toSorted((a, b) => a.from - b.from)
-    .reduce((whole, { from, to }) => (from <= whole ? Math.max(whole, to) : whole), moment)
+    .reduce((converged, { from, to }) => (from <= converged ? Math.max(converged, to) : converged), moment)
 }
 
-/** How many values a node has lacked for over a second, during some time. */
-export interface Lack {
+/** A node's lag during an interval: how many values it has lacked for over a second. */
+export interface Lag {
   readonly from: number
   readonly to: number
   readonly count: number
 }
 
-const second = 1_000_000
+const lagThresholdUs = 1_000_000
 
-/** For each node, how many values it has lacked for over a second, over time; only where it lacks any. */
-export const lacks = (recording: Recording): ReadonlyArray<ReadonlyArray<Lack>> => {
+/** Each node's lag over time, as intervals in which it is not zero. */
+export const lags = (recording: Recording): ReadonlyArray<ReadonlyArray<Lag>> => {
   const { end, nodeCount, values } = recording
   const changes = Array.from({ length: nodeCount }, (): Array<readonly [at: number, by: number]> => [])
   for (const value of values.keys()) {
     for (const { from, node, to } of gaps(recording, value)) {
-      const [since, until] = [from + second, Math.min(to, end)]
+      const [since, until] = [from + lagThresholdUs, Math.min(to, end)]
       if (since < until) changes[node]?.push([since, 1], [until, -1])
     }
   }
   return changes.map((ofNode) => {
-    const found: Array<Lack> = []
+    const found: Array<Lag> = []
     let [count, from] = [0, 0]
     for (const [at, by] of ofNode.toSorted(([a], [b]) => a - b)) {
       if (count > 0 && at > from) found.push({ from, to: at, count })

@@ -1,5 +1,5 @@
 /**
- * Makes the recording of a run, from which its pictures are drawn, out of its report.
+ * Builds the recording of a run, from which the viewer draws, out of its report.
  */
 import { key } from "../../../protocol/Value.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
@@ -7,27 +7,27 @@ import { type Carriage, carriages } from "../../checker/propagation/Propagation.
 import { reason } from "../../checker/set/Forgotten.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type Operation, type Transmission } from "../../history/History.ts"
-import { Fate, type FaultSpan, follow, type Message, type Recording, shortened } from "./Recording.ts"
+import { Fate, type FaultSpan, withDeliveries, type Message, type Recording, truncate } from "./Recording.ts"
 import * as Report from "../../checker/Report.ts"
 
 const micros = (ms: number): number => Math.round(1000 * ms)
 
-/** The longest reason for the failure of a request, in characters. Nodes may write any. */
-const longestReason = 200
+/** The maximum length of a failure reason, in characters. Nodes may send arbitrary text. */
+const maxReasonChars = 200
 
-/** Texts and their places, in the order in which they are first asked for. */
-const table = (known: ReadonlyArray<string> = []) => {
+/** A string table: interns texts, and numbers them in order of first use. */
+const stringTable = (known: ReadonlyArray<string> = []) => {
   const texts = [...known]
-  const places = new Map(known.map((text, place) => [text, place]))
-  const place = (text: string): number => {
-    const found = places.get(text) ?? texts.length
+  const indices = new Map(known.map((text, index) => [text, index]))
+  const intern = (text: string): number => {
+    const found = indices.get(text) ?? texts.length
     if (found === texts.length) {
-      places.set(text, found)
+      indices.set(text, found)
       texts.push(text)
     }
     return found
   }
-  return { texts, place }
+  return { texts, intern }
 }
 
 const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
@@ -41,64 +41,64 @@ const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
   }
 }
 
-/** When a message was read or dropped; undefined if it is still under way. */
+/** When a message was read or dropped; undefined if it is still in flight. */
 const endOf = ({ fate }: Transmission): number | undefined => {
   if (fate._tag === "InFlight") return undefined
   return fate._tag === "Delivered" ? (fate.read ?? fate.at) : fate.at
 }
 
-/** What the last read of every node shows: its node, and the keys of the values. */
-const lastReads = ({ history: { nodes, operations } }: Report.BroadcastReport) =>
+/** Each node's final read: the index of the node, and the keys of the values shown. */
+const finalReads = ({ history: { nodes, operations } }: Report.BroadcastReport) =>
   operations.flatMap((one) =>
     one.f === "read" && one.ending === "ok" && one.final
       ? [{ node: nodes.indexOf(one.node), shown: new Set(one.reply.messages.map(key)) }]
       : []
   )
 
-/** Whether messages explain every value that the last reads show: each of them told the node of the read. */
-const areTaught = ({ messages, values }: Recording, reads: ReturnType<typeof lastReads>): boolean =>
-  values.every(({ lessons, text }) => {
-    const taught = new Set(lessons.map((message) => messages[message]?.to))
-    return reads.every(({ node, shown }) => taught.has(node) || !shown.has(text))
+/** Whether the messages explain the final reads: every value that a node shows was delivered to it by some message. */
+const explainsReads = ({ messages, values }: Recording, reads: ReturnType<typeof finalReads>): boolean =>
+  values.every(({ deliveries, text }) => {
+    const reached = new Set(deliveries.map((message) => messages[message]?.to))
+    return reads.every(({ node, shown }) => reached.has(node) || !shown.has(text))
   })
 
-/** A fault that harmed somebody, as a picture shows it. */
-const spanOf = ({ fault, from, to }: FaultPeriod, placeOf: (name: string) => number): ReadonlyArray<FaultSpan> => {
+/** Converts a fault period for the recording, unless it had no impact. */
+const spanOf = ({ fault, from, to }: FaultPeriod, indexOf: (name: string) => number): ReadonlyArray<FaultSpan> => {
   const found = descriptorOf(fault).impact
   if (found === undefined) return []
   const label = `${found.subject} ${found.condition}`
-  const nodes = found.nodes.map(placeOf)
+  const nodes = found.nodes.map(indexOf)
   return [{ from: micros(from), to: micros(to), label, nodes, isAmnesia: fault._tag === "Amnesia" }]
 }
 
-/** The recording of a run. */
+/** Builds the recording of a run. */
 export const record = (report: Report.Report): Recording => {
   const { history } = report
   const { lastRequestsAt, nodes, transmissions } = history
   const isBroadcast = Report.isBroadcast(report)
-  const [names, types, keys, reasons] = [table(nodes), table(), table(), table()]
+  const [names, types, keys, reasons] = [stringTable(nodes), stringTable(), stringTable(), stringTable()]
 
-  const carriage = new Map<Transmission, Carriage>(
+  const carriers = new Map<Transmission, Carriage>(
     (isBroadcast ? carriages(history) : []).map((one) => [one.transmission, one])
   )
   const isBetweenServers = betweenServers(history)
   const messages = transmissions
-    .filter((one) => isBetweenServers(one) || carriage.has(one))
+    .filter((one) => isBetweenServers(one) || carriers.has(one))
     .map((one): Message => {
-      const { arrived, values = [] } = carriage.get(one) ?? {}
+      const { arrived, values = [] } = carriers.get(one) ?? {}
       return {
         id: one.id,
-        from: names.place(one.src),
-        to: names.place(one.dest),
-        type: types.place(one.type),
+        from: names.intern(one.src),
+        to: names.intern(one.dest),
+        type: types.intern(one.type),
         sent: micros(one.sent),
         ended: micros(endOf(one) ?? Math.max(one.sent, lastRequestsAt)),
         fate: fateOf(one, arrived === Infinity),
-        carried: values.map(({ id }) => keys.place(id))
+        carried: values.map(({ id }) => keys.intern(id))
       }
     })
 
-  const reads = isBroadcast ? lastReads(report) : []
+  const reads = isBroadcast ? finalReads(report) : []
   const gone = new Map((isBroadcast ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
   const values = keys.texts.map((text) => {
     const why = gone.get(text)
@@ -109,17 +109,17 @@ export const record = (report: Report.Report): Recording => {
     }
   })
 
-  const faults = history.faults.flatMap((period) => spanOf(period, names.place)).toSorted((a, b) => a.from - b.from)
+  const faults = history.faults.flatMap((period) => spanOf(period, names.intern)).toSorted((a, b) => a.from - b.from)
   const asked = history.operations.filter(({ final }) => !final)
   const operationOf = (one: Operation) => ({
-    type: types.place(one.f),
-    node: names.place(one.node),
+    type: types.intern(one.f),
+    node: names.intern(one.node),
     from: micros(one.invoked),
     to: micros(one.completed),
-    reason: one.reason === undefined ? -1 : reasons.place(shortened(one.reason, longestReason)),
-    content: Anomaly.content(one)
+    reason: one.reason === undefined ? -1 : reasons.intern(truncate(one.reason, maxReasonChars)),
+    content: Anomaly.formatContent(one)
   })
-  const recording = follow({
+  const recording = withDeliveries({
     names: names.texts,
     nodeCount: nodes.length,
     types: types.texts,
@@ -132,14 +132,14 @@ export const record = (report: Report.Report): Recording => {
     end: faults.reduce((latest, { to }) => Math.max(latest, to), 0)
   })
   const ends = [
-    ...recording.values.map(({ lessons }) => messages[lessons.at(-1) ?? -1]?.ended ?? 0),
+    ...recording.values.map(({ deliveries }) => messages[deliveries.at(-1) ?? -1]?.ended ?? 0),
     ...asked.map(({ completed }) => micros(completed))
   ]
-  const isReadable = isBroadcast && areTaught(recording, reads)
+  const isReadable = isBroadcast && explainsReads(recording, reads)
   return {
     ...recording,
     isReadable,
-    // Where values tell the run, nobody looks at requests.
+    // The viewer shows operations only if it cannot trace values.
     operations: isReadable ? [] : asked.map(operationOf),
     end: ends.reduce((latest, at) => Math.max(latest, at), recording.end)
   }

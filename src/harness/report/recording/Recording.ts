@@ -1,71 +1,71 @@
 /**
- * What the pictures of a run are drawn from, and its form in a page: integers in columns.
+ * The recording of a run, from which the viewer draws, and its columnar encoding for a page.
  *
- * Names, types and values are written once, and everything else refers to them by their places. Times are whole µs since the
- * start, so what is computed from them is the same to the ms as what the terminal prints. As columns a recording is small, and
- * compressed it is smaller still. This module needs nothing but itself, because browsers run it too.
+ * Names, types and values are stored once and referred to by index. Times are integer µs since the start, so figures
+ * computed from them match the terminal's to the ms. Columns of integers are small and compress well. This module has
+ * no imports, because browsers run it too.
  */
 
-/** What became of a message. */
+/** The outcome of a message. */
 export const Fate = { Delivered: 0, Refused: 1, Partition: 2, Loss: 3, Crash: 4, InFlight: 5, Nobody: 6 } as const
 
-/** A message among nodes and services, or one by which a client told a node a value. */
+/** A message among nodes and services, or a client's broadcast of a value to a node. */
 export interface Message {
-  /** Its number in the history. */
+  /** Its id in the history. */
   readonly id: number
-  /** Who sent it, and to whom, as places in the names. */
+  /** Sender and receiver, as indices into `names`. */
   readonly from: number
   readonly to: number
   readonly type: number
   readonly sent: number
-  /** When it arrived or was dropped. If it was still on its way, when the run ended. */
+  /** When it arrived or was dropped; the end of the run if it was still in flight. */
   readonly ended: number
   /** One of {@link Fate}. */
   readonly fate: number
-  /** The values that it carried, as places in the values. */
+  /** The values that it carried, as indices into `values`. */
   readonly carried: ReadonlyArray<number>
 }
 
-/** A request of a client. */
+/** A client's operation. */
 export interface Operation {
   readonly type: number
   readonly node: number
   readonly from: number
   readonly to: number
-  /** Why it failed, as a place in the reasons; −1 if it succeeded. */
+  /** Why it failed, as an index into `reasons`; −1 if it succeeded. */
   readonly reason: number
-  /** What it asked for and what was answered, as JSON, shortened. */
+  /** The fields of its request and reply, as shortened JSON. */
   readonly content: string
 }
 
-/** A value that a client broadcast, and what became of it in the end. */
+/** A broadcast value and its final state. */
 interface Outcome {
   /** The value as JSON. */
   readonly text: string
-  /** The nodes whose last read misses it. */
+  /** The nodes whose final read misses it. */
   readonly missing: ReadonlyArray<number>
-  /** Why no node has it at the end, if every node that had it forgot it. */
+  /** Why no node has it at the end, if it was lost to amnesia. */
   readonly gone?: string
 }
 
-/** A value that a client broadcast. */
+/** A broadcast value and its propagation. */
 export interface Value extends Outcome {
   /**
-   * The messages that taught it to a node which did not have it, in the order of their arrival. A node that has lost its memory
-   * may learn a value again.
+   * The indices of the messages that delivered it to a node that lacked it, in order of arrival. A node that lost its
+   * state may learn a value again.
    */
-  readonly lessons: ReadonlyArray<number>
+  readonly deliveries: ReadonlyArray<number>
 }
 
-/** A time during which a fault was on. */
+/** A period during which a fault was active. */
 export interface FaultSpan {
   readonly from: number
   readonly to: number
-  /** What was the matter, as in "n4 cut off". */
+  /** A short description, such as "n4 cut off". */
   readonly label: string
-  /** The nodes that were struck; none if it was the network. */
+  /** The affected nodes; none for a fault of the network. */
   readonly nodes: ReadonlyArray<number>
-  /** Whether they lost their memory when it began. */
+  /** Whether they lost their state when it began. */
   readonly isAmnesia: boolean
 }
 
@@ -77,69 +77,69 @@ interface Common {
   readonly types: ReadonlyArray<string>
   /** Why requests failed. */
   readonly reasons: ReadonlyArray<string>
-  /** Whether messages show which values they carry. Otherwise nobody can tell how nodes learned them. */
+  /** Whether values can be traced: the messages reveal which values they carry, and so how nodes learned them. */
   readonly isReadable: boolean
   /** In the order in which they began. */
   readonly faults: ReadonlyArray<FaultSpan>
-  /** When the last of all this happened. */
+  /** The time of the last recorded event. */
   readonly end: number
 }
 
-/** What the pictures of a run are drawn from. */
+/** The data from which the viewer draws a run. */
 export interface Recording extends Common {
   /** In the order in which they were sent. */
   readonly messages: ReadonlyArray<Message>
   /** What clients broadcast; empty in other workloads. */
   readonly values: ReadonlyArray<Value>
-  /** In the order in which they were made. */
+  /** In invocation order. */
   readonly operations: ReadonlyArray<Operation>
 }
 
-/** What a recording is made of. The rest follows from it. */
-export type Facts = Omit<Recording, "values"> & { readonly values: ReadonlyArray<Outcome> }
+/** A recording without the deliveries, which are derived from the rest. */
+export type RawRecording = Omit<Recording, "values"> & { readonly values: ReadonlyArray<Outcome> }
 
-/** For each value the messages that taught it to a node which did not have it, in the order of their arrival. */
-const lessonsOf = ({ faults, messages, values }: Facts): ReadonlyArray<ReadonlyArray<number>> => {
-  const lapses = faults.filter(({ isAmnesia }) => isAmnesia)
+/** For each value, finds the messages that delivered it to a node that lacked it, in order of arrival. */
+const findDeliveries = ({ faults, messages, values }: RawRecording): ReadonlyArray<ReadonlyArray<number>> => {
+  const amnesias = faults.filter(({ isAmnesia }) => isAmnesia)
   const hasForgotten = (node: number, learned: number, now: number): boolean =>
-    lapses.some(({ from, nodes }) => learned <= from && from < now && nodes.includes(node))
+    amnesias.some(({ from, nodes }) => learned <= from && from < now && nodes.includes(node))
   const found = values.map((): { readonly by: Array<number>; readonly at: Map<number, number> } => ({
     by: [],
     at: new Map()
   }))
-  const delivered = messages.flatMap(({ carried, ended, fate, to }, place) =>
-    fate === Fate.Delivered && carried.length > 0 ? [{ carried, ended, place, to }] : []
+  const delivered = messages.flatMap(({ carried, ended, fate, to }, index) =>
+    fate === Fate.Delivered && carried.length > 0 ? [{ carried, ended, index, to }] : []
   )
-  for (const { carried, ended, place, to } of delivered.toSorted((a, b) => a.ended - b.ended)) {
+  for (const { carried, ended, index, to } of delivered.toSorted((a, b) => a.ended - b.ended)) {
     for (const value of carried) {
       const known = found[value]
       const learned = known?.at.get(to)
       if (learned !== undefined && !hasForgotten(to, learned, ended)) continue
       known?.at.set(to, ended)
-      known?.by.push(place)
+      known?.by.push(index)
     }
   }
   return found.map(({ by }) => by)
 }
 
-/** Reads off the messages who was taught what by whom. */
-export const follow = (facts: Facts): Recording => {
-  const lessons = lessonsOf(facts)
-  return { ...facts, values: facts.values.map((value, place) => ({ ...value, lessons: lessons[place] ?? [] })) }
+/** Completes a recording by deriving the deliveries of each value from the messages. */
+export const withDeliveries = (raw: RawRecording): Recording => {
+  const deliveries = findDeliveries(raw)
+  return { ...raw, values: raw.values.map((value, index) => ({ ...value, deliveries: deliveries[index] ?? [] })) }
 }
 
 type Column = ReadonlyArray<number>
 
-/** A recording in columns. */
+/** A recording in columnar form. */
 export interface Columns extends Common {
   readonly values: ReadonlyArray<Outcome>
   readonly messages: {
-    /** By how much each number is greater than the one before. */
+    /** Delta-encoded: the difference from the previous id. */
     readonly id: Column
     readonly from: Column
     readonly to: Column
     readonly type: Column
-    /** How much later each was sent than the one before. */
+    /** Delta-encoded: the time since the previous message was sent. */
     readonly sent: Column
     readonly took: Column
     readonly fate: Column
@@ -155,37 +155,37 @@ export interface Columns extends Common {
   }
 }
 
-/** The longest text of a value in a picture, in characters. Values are any JSON, and a label has little room. */
-const longest = 60
+/** The maximum length of a value's label, in characters. Values are arbitrary JSON, and a label has little room. */
+const maxLabelChars = 60
 
-/** The text of a value, or another one, shortened if it is long. */
-export const shortened = (text: string, most = longest): string => {
-  // A character has up to two units.
-  const start = Array.from(text.slice(0, 2 * most + 1))
-  return start.length > most ? `${start.slice(0, most).join("")}…` : text
+/** Truncates a text to `limit` code points, and adds an ellipsis if it was longer. */
+export const truncate = (text: string, limit = maxLabelChars): string => {
+  // A code point has up to two UTF-16 units.
+  const start = Array.from(text.slice(0, 2 * limit + 1))
+  return start.length > limit ? `${start.slice(0, limit).join("")}…` : text
 }
 
-const differences = (all: Column): Column => all.map((one, place) => one - (all[place - 1] ?? 0))
+const deltaEncode = (all: Column): Column => all.map((one, index) => one - (all[index - 1] ?? 0))
 
-const sums = (all: Column): Column => {
+const deltaDecode = (all: Column): Column => {
   let sum = 0
   return all.map((one) => (sum += one))
 }
 
-/** Writes a recording in columns. */
+/** Encodes a recording as columns. */
 export const pack = ({ messages, operations, values, ...common }: Recording): Columns => ({
   ...common,
   values: values.map(({ gone, missing, text }) => ({
-    text: shortened(text),
+    text: truncate(text),
     missing,
     ...(gone === undefined ? {} : { gone })
   })),
   messages: {
-    id: differences(messages.map(({ id }) => id)),
+    id: deltaEncode(messages.map(({ id }) => id)),
     from: messages.map(({ from }) => from),
     to: messages.map(({ to }) => to),
     type: messages.map(({ type }) => type),
-    sent: differences(messages.map(({ sent }) => sent)),
+    sent: deltaEncode(messages.map(({ sent }) => sent)),
     took: messages.map(({ ended, sent }) => ended - sent),
     fate: messages.map(({ fate }) => fate),
     carried: messages.map(({ carried }) => carried)
@@ -193,19 +193,19 @@ export const pack = ({ messages, operations, values, ...common }: Recording): Co
   operations: {
     type: operations.map(({ type }) => type),
     node: operations.map(({ node }) => node),
-    from: differences(operations.map(({ from }) => from)),
+    from: deltaEncode(operations.map(({ from }) => from)),
     took: operations.map(({ from, to }) => to - from),
     reason: operations.map(({ reason }) => reason),
     content: operations.map(({ content }) => content)
   }
 })
 
-/** Reads a recording from its columns, which are of the same length. */
+/** Decodes a recording from its columns, which must have equal lengths. */
 export const unpack = ({ messages, operations, ...common }: Columns): Recording => {
-  const [sent, from] = [sums(messages.sent), sums(operations.from)]
-  return follow({
+  const [sent, from] = [deltaDecode(messages.sent), deltaDecode(operations.from)]
+  return withDeliveries({
     ...common,
-    messages: sums(messages.id).map((id, row) => ({
+    messages: deltaDecode(messages.id).map((id, row) => ({
       id,
       from: messages.from[row] ?? 0,
       to: messages.to[row] ?? 0,

@@ -1,51 +1,58 @@
 /**
- * The course of one value, told node by node. Nodes with the same story share a line, so that those that differ stand out.
+ * The value trace: how one value propagated, node by node. Nodes with the same trace share a line, so that those that
+ * differ stand out.
  *
- * The terminal and the page of a run tell the same, since both ask here.
+ * The terminal and the page both use this module, so they print the same trace.
  */
 import { Fate, type Message, type Recording, type Value } from "./Recording.ts"
 import { number, abbreviate } from "../../../text/Words.ts"
 
 const ms = (time: number): string => `${number(time / 1000)} ms`
 
-/** Cuts a list into runs of neighbours that are alike. */
-const runsOf = <A>(list: ReadonlyArray<A>, likeness: (one: A) => string): ReadonlyArray<readonly [A, ...Array<A>]> => {
+/** Groups consecutive elements that have the same key. */
+const groupConsecutive = <A>(
+  list: ReadonlyArray<A>,
+  keyOf: (one: A) => string
+): ReadonlyArray<readonly [A, ...Array<A>]> => {
   const runs: Array<[A, ...Array<A>]> = []
   for (const one of list) {
     const last = runs.at(-1)
-    if (last !== undefined && likeness(last[0]) === likeness(one)) last.push(one)
+    if (last !== undefined && keyOf(last[0]) === keyOf(one)) last.push(one)
     else runs.push([one])
   }
   return runs
 }
 
-/** Why messages were dropped, by their fate. */
-export const reasons: Readonly<Record<number, string>> = {
+/** The reason for a drop, by the message's fate. */
+export const dropReasons: Readonly<Record<number, string>> = {
   [Fate.Partition]: "partition",
   [Fate.Loss]: "loss",
   [Fate.Crash]: "crash",
-  [Fate.Nobody]: "nobody has that name"
+  [Fate.Nobody]: "unknown destination"
 }
 
-/** What became of a message from which nothing was learned. */
-const fateOf = ({ ended, fate }: Message): string => {
-  if (fate === Fate.InFlight) return "was still on its way at the end"
-  const reason = reasons[fate]
+/** Describes the outcome of a message that delivered nothing. */
+const describeFate = ({ ended, fate }: Message): string => {
+  if (fate === Fate.InFlight) return "was still in flight at the end"
+  const reason = dropReasons[fate]
   return reason === undefined ? `was refused at ${ms(ended)}` : `was dropped at ${ms(ended)} (${reason})`
 }
 
-/** How a node first learned the value. */
-interface Lesson {
+/** The first delivery of a value to a node. */
+interface FirstDelivery {
   readonly message: Message
-  /** 0 if a client told it, otherwise one more than that of the node that did. */
+  /** 0 if a client sent it, otherwise the sender's hop plus one. */
   readonly hop: number
 }
 
-/** The first lesson of every node that had one, in the order in which they learned the value. */
-export const firstLessons = ({ messages, nodeCount }: Recording, { lessons }: Value): ReadonlyArray<Lesson> => {
-  const found = new Map<number, Lesson>()
-  for (const place of lessons) {
-    const message = messages[place]
+/** The first delivery of a value to each node that got it, in time order. */
+export const firstDeliveries = (
+  { messages, nodeCount }: Recording,
+  { deliveries }: Value
+): ReadonlyArray<FirstDelivery> => {
+  const found = new Map<number, FirstDelivery>()
+  for (const index of deliveries) {
+    const message = messages[index]
     if (message === undefined || found.has(message.to)) continue
     const hop = message.from < nodeCount ? (found.get(message.from)?.hop ?? 0) + 1 : 0
     found.set(message.to, { message, hop })
@@ -54,19 +61,19 @@ export const firstLessons = ({ messages, nodeCount }: Recording, { lessons }: Va
 }
 
 /**
- * The course of a value in sentences: first the nodes that learned it, in the order in which they did; then those that did
- * not. If every node that had it forgot it, the last sentence says so.
+ * Traces the value at `index`, in sentences: first the nodes that learned it, in the order in which they did; then
+ * those that did not. If the value was lost to amnesia, the last sentence says so.
  */
-export const tell = (recording: Recording, place: number): ReadonlyArray<string> => {
+export const formatTrace = (recording: Recording, index: number): ReadonlyArray<string> => {
   const { messages, names, nodeCount, types, values } = recording
-  const value = values[place]
+  const value = values[index]
   if (value === undefined) return []
   const nameOf = (node: number): string => names[node] ?? ""
   const missing = new Set(value.missing)
-  const lessons = firstLessons(recording, value)
-  const attempts = messages.filter(({ carried }) => carried.includes(place))
+  const firsts = firstDeliveries(recording, value)
+  const attempts = messages.filter(({ carried }) => carried.includes(index))
 
-  const learned = ([first, ...others]: readonly [Lesson, ...ReadonlyArray<Lesson>]): string => {
+  const learned = ([first, ...others]: readonly [FirstDelivery, ...ReadonlyArray<FirstDelivery>]): string => {
     const { ended, from, to, type } = first.message
     const [since, until] = [ms(ended), ms(others.at(-1)?.message.ended ?? ended)]
     return (
@@ -79,25 +86,26 @@ export const tell = (recording: Recording, place: number): ReadonlyArray<string>
   const whyNot = (node: number): string => {
     const towards = attempts.filter(({ to }) => to === node)
     if (towards.length === 0) return "nobody sent it there"
-    return runsOf(towards, ({ fate, from }) => `${from} ${fate}`)
+    return groupConsecutive(towards, ({ fate, from }) => `${from} ${fate}`)
       .map(([first, ...others]) => {
         const last = others.at(-1)
-        const more = last === undefined ? "" : `, and so ${number(others.length)} more times until ${ms(last.sent)}`
-        return `what ${nameOf(first.from)} sent at ${ms(first.sent)} ${fateOf(first)}${more}`
+        const more =
+          last === undefined ? "" : `, and likewise ${number(others.length)} more times until ${ms(last.sent)}`
+        return `what ${nameOf(first.from)} sent at ${ms(first.sent)} ${describeFate(first)}${more}`
       })
       .join("; ")
   }
 
-  const had = new Set(lessons.map(({ message }) => message.to))
+  const had = new Set(firsts.map(({ message }) => message.to))
   const never = Array.from({ length: nodeCount }, (_, node) => node)
     .filter((node) => !had.has(node))
     .map((node) => ({ node, why: whyNot(node) }))
   return [
-    ...runsOf(lessons, ({ hop, message: { from, to, type } }) => [from, hop, type, missing.has(to)].join(" ")).map(
-      learned
-    ),
-    ...runsOf(never, ({ why }) => why).map(
-      (alike) => `${abbreviate(alike.map(({ node }) => nameOf(node)))} never learned it: ${alike[0].why}`
+    ...groupConsecutive(firsts, ({ hop, message: { from, to, type } }) =>
+      [from, hop, type, missing.has(to)].join(" ")
+    ).map(learned),
+    ...groupConsecutive(never, ({ why }) => why).map(
+      (group) => `${abbreviate(group.map(({ node }) => nameOf(node)))} never learned it: ${group[0].why}`
     ),
     ...(value.gone === undefined ? [] : [value.gone])
   ]

@@ -1,23 +1,23 @@
 /**
- * The words around the pictures.
+ * The captions and titles of the viewer's diagrams.
  */
 import { number } from "../../../text/Words.ts"
 import { Fate, type Recording } from "../recording/Recording.ts"
-import { firstLessons, reasons } from "../recording/ValueTrace.ts"
+import { firstDeliveries, dropReasons } from "../recording/ValueTrace.ts"
 import { meaning } from "../recording/Terms.ts"
-import type { Choice } from "./Choice.ts"
-import type { RunPicture } from "./Run.ts"
+import type { ViewState } from "./ViewState.ts"
+import type { TimelineDiagram } from "./Timeline.ts"
 import { ms, seconds } from "./Time.ts"
-import { maxRows } from "./Way.ts"
+import { maxRows } from "./SpaceTime.ts"
 
-/** What the dots and bars of the run mean. */
-export const run = (
+/** The legend of the timeline. */
+export const timeline = (
   { isReadable, operations, values }: Recording,
-  { bars, isAnyLate, lacking }: RunPicture
+  { bars, isAnyLate, lacking }: TimelineDiagram
 ): string => {
-  const drag = "drag over a time to see all its messages."
+  const drag = "drag over a time range to see all its messages."
   if ((isReadable ? values : operations).length === 0) {
-    return `No client ${isReadable ? "broadcast a value" : "asked for anything"}. You can ${drag}`
+    return `No client ${isReadable ? "broadcast a value" : "sent a request"}. You can ${drag}`
   }
   return [
     isReadable
@@ -30,76 +30,77 @@ export const run = (
   ].join(" ")
 }
 
-/** A request of a client, and what became of it. */
-const request = ({ names, operations, reasons: whys, types }: Recording, dot: number): string => {
+/** Describes an operation and its outcome. */
+const request = ({ names, operations, reasons: failureReasons, types }: Recording, dot: number): string => {
   const found = operations[dot]
   if (found === undefined) return "nothing"
   const { from, node, reason, to, type } = found
-  const became = reason === -1 ? `answered ${ms(to - from)} later` : `failed after ${ms(to - from)}: ${whys[reason]}`
-  return `${types[type]} at ${names[node]}, ${seconds(from, 10_000)}: ${became}`
+  const outcome =
+    reason === -1 ? `answered ${ms(to - from)} later` : `failed after ${ms(to - from)}: ${failureReasons[reason]}`
+  return `${types[type]} at ${names[node]}, ${seconds(from, 10_000)}: ${outcome}`
 }
 
-/** What is chosen. */
-export const title = (recording: Recording, { dot, range }: Choice): string =>
+/** The title of the selection. */
+export const title = (recording: Recording, { dot, range }: ViewState): string =>
   range !== undefined
     ? `All messages from ${range.map((time) => seconds(time, Math.min(100_000, range[1] - range[0]))).join(" to ")}`
     : recording.isReadable && dot in recording.values
-      ? `The way of value ${recording.values[dot]?.text}`
+      ? `Trace of value ${recording.values[dot]?.text}`
       : request(recording, dot)
 
-/** What the names and words in the story of a value mean. */
-export const terms = (recording: Recording, place: number): string => {
+/** Explains the clients, message types and hops that a value's trace mentions. */
+export const terms = (recording: Recording, index: number): string => {
   const { names, nodeCount, types, values } = recording
-  const value = values[place]
-  const lessons = value === undefined ? [] : firstLessons(recording, value)
-  const told = (all: ReadonlyArray<string>): ReadonlyArray<string> => [...new Set(all)]
+  const value = values[index]
+  const deliveries = value === undefined ? [] : firstDeliveries(recording, value)
+  const unique = (all: ReadonlyArray<string>): ReadonlyArray<string> => [...new Set(all)]
   return [
-    ...told(lessons.flatMap(({ message: { from } }) => (from < nodeCount ? [] : [`${names[from]} is a client.`]))),
-    ...told(
-      lessons.flatMap(({ message: { type } }) => {
+    ...unique(deliveries.flatMap(({ message: { from } }) => (from < nodeCount ? [] : [`${names[from]} is a client.`]))),
+    ...unique(
+      deliveries.flatMap(({ message: { type } }) => {
         const known = meaning(types[type] ?? "")
         return known === undefined ? [] : [`${types[type]}: ${known}.`]
       })
     ),
-    ...(lessons.some(({ hop }) => hop > 1) ? ["Hop 2: two steps from node to node."] : [])
+    ...(deliveries.some(({ hop }) => hop > 1) ? ["Hop 2: two steps from node to node."] : [])
   ].join(" ")
 }
 
-/** What the lines between nodes mean. */
-export const way = ({ nodeCount }: Recording, { range }: Choice): string =>
-  `Blue arrows ${range === undefined ? "taught a node the value" : "carried values"}. ` +
+/** The legend of the space-time diagram. */
+export const spaceTime = ({ nodeCount }: Recording, { range }: ViewState): string =>
+  `Blue arrows ${range === undefined ? "delivered the value to a node that lacked it" : "carried values"}. ` +
   "Red ones were dropped. Other messages are faint. Click one to read it." +
   (nodeCount > maxRows ? ` There is room for ${maxRows} of the ${number(nodeCount)} nodes.` : "")
 
-/** What the circles mean. */
-export const cluster = ({ faults, isReadable, values }: Recording, { dot, range }: Choice): string =>
+/** The legend of the cluster diagram. */
+export const cluster = ({ faults, isReadable, values }: Recording, { dot, range }: ViewState): string =>
   [
     ...(isReadable && range === undefined && dot in values ? [`Filled: knows value ${values[dot]?.text}.`] : []),
-    ...(faults.some(({ nodes }) => nodes.length > 0) ? ["Dashed: struck by a fault."] : []),
-    "Small dots are messages on their way."
+    ...(faults.some(({ nodes }) => nodes.length > 0) ? ["Dashed: affected by a fault."] : []),
+    "Small dots are messages in flight."
   ].join(" ")
 
-/** What is the matter at the moment. */
-export const faults = (recording: Recording, { moment }: Choice): string =>
+/** The faults that are active at the displayed time. */
+export const faults = (recording: Recording, { moment }: ViewState): string =>
   recording.faults
     .filter(({ from, to }) => from <= moment && moment < to)
     .map(({ label }) => label)
     .join(" · ")
 
-/** From whom to whom a message went, and what became of it. */
-export const message = ({ messages, names, types }: Recording, place: number): string => {
-  const found = messages[place]
+/** Describes a message: its sender, its receiver and its outcome. */
+export const message = ({ messages, names, types }: Recording, index: number): string => {
+  const found = messages[index]
   if (found === undefined) return ""
   const { ended, fate, from, sent, to } = found
   const type = types[found.type] ?? ""
   const known = meaning(type)
-  const became =
+  const outcome =
     fate === Fate.InFlight
-      ? "still on its way at the end"
+      ? "still in flight at the end"
       : fate === Fate.Delivered
         ? `delivered ${ms(ended - sent)} later`
         : fate === Fate.Refused
           ? "refused"
-          : `dropped (${reasons[fate]})`
-  return `${names[from]} → ${names[to]}: ${type}${known === undefined ? "" : ` (${known})`}, sent at ${ms(sent)}, ${became}`
+          : `dropped (${dropReasons[fate]})`
+  return `${names[from]} → ${names[to]}: ${type}${known === undefined ? "" : ` (${known})`}, sent at ${ms(sent)}, ${outcome}`
 }

@@ -1,30 +1,30 @@
 /**
- * The picture of the cluster at one moment: nodes on a circle, and messages on their way between them.
+ * The cluster diagram at one instant: nodes on a circle, and the messages in flight between them.
  */
 import type { Recording } from "../recording/Recording.ts"
-import type { Choice } from "./Choice.ts"
+import type { ViewState } from "./ViewState.ts"
 import { holdings } from "../recording/Knowledge.ts"
-import { named, widest } from "./Names.ts"
-import { isDropped, type Shown } from "./Scene.ts"
+import { nameLabel, widest } from "./Names.ts"
+import { isDropped, type SceneMessage } from "./Scene.ts"
 import { dot, segment, svg } from "./Svg.ts"
 
-/** The picture. */
-export interface ClusterPicture {
-  readonly picture: SVGSVGElement
-  readonly show: (choice: Choice) => void
-  /** The node at this place, if there is one. */
+/** The diagram, with its update function and hit test. */
+export interface ClusterDiagram {
+  readonly diagram: SVGSVGElement
+  readonly show: (state: ViewState) => void
+  /** The node at these coordinates, if any. */
   readonly nodeAt: (x: number, y: number) => number | undefined
 }
 
-const roles = ["other", "taught", "lost"] as const
+const roles = ["other", "delivery", "lost"] as const
 
-/** How far names are apart at least, so that each can be read. */
+/** The minimum distance between labels that keeps them legible, in pixels. */
 const nameHeight = 10
 
 /** Draws the cluster. */
-export const draw = (recording: Recording, choice: Choice, width: number): ClusterPicture => {
+export const draw = (recording: Recording, state: ViewState, width: number): ClusterDiagram => {
   const { faults, messages, names, nodeCount } = recording
-  // The nodes, and the services that they ask.
+  // The nodes, and the services that they call.
   const members = [
     ...new Set([...Array.from({ length: nodeCount }, (_, node) => node), ...messages.map(({ to }) => to)])
   ]
@@ -33,23 +33,24 @@ export const draw = (recording: Recording, choice: Choice, width: number): Clust
   const radius = members.length === 1 ? 0 : Math.min(width, height) / 2 - 34
   const size = Math.max(3, Math.min(16, (2.6 * radius) / members.length || 16))
   const isLarge = size > 11
-  // Names that are too long for the circles are below them.
+  // Labels that do not fit inside the circles go below them.
   const below = isLarge && widest(members.map((member) => names[member] ?? "")) > 2 * size - 4 ? size + 14 : 4
-  const places = new Map(
-    members.map((member, place) => {
-      const angle = (2 * Math.PI * place) / members.length - Math.PI / 2
+  const positions = new Map(
+    members.map((member, index) => {
+      const angle = (2 * Math.PI * index) / members.length - Math.PI / 2
       return [member, { x: middle + radius * Math.cos(angle), y: centre + radius * Math.sin(angle), angle }]
     })
   )
-  // Where there is no room for all names, every second node has one, or every third, and so on.
-  const each = isLarge ? 1 : Math.ceil((nameHeight * members.length) / (2 * Math.PI * radius))
-  const nodes = [...places].map(([member, { angle, x, y }], place) => {
+  // If not all labels fit, only every second node gets one, or every third, and so on.
+  const labelStride = isLarge ? 1 : Math.ceil((nameHeight * members.length) / (2 * Math.PI * radius))
+  const nodes = [...positions].map(([member, { angle, x, y }], index) => {
     const circle = svg("circle", { class: "member", cx: x, cy: y, r: size })
-    if (place % each > 0) return { member, circle, group: svg("g", {}, circle, svg("title", {}, names[member] ?? "")) }
+    if (index % labelStride > 0)
+      return { member, circle, group: svg("g", {}, circle, svg("title", {}, names[member] ?? "")) }
     const turned = (180 * angle) / Math.PI
     const isLeft = Math.cos(angle) < -0.001
     const name = isLarge
-      ? named(names[member] ?? "", below === 4 ? 2 * size : 76, x, y + below, below === 4 ? "inside" : "tick")
+      ? nameLabel(names[member] ?? "", below === 4 ? 2 * size : 76, x, y + below, below === 4 ? "inside" : "tick")
       : svg(
           "text",
           {
@@ -64,50 +65,50 @@ export const draw = (recording: Recording, choice: Choice, width: number): Clust
   })
   const paths = roles.map((role) => ({
     role,
-    ways: svg("path", { class: `way ${role}` }),
+    trails: svg("path", { class: `trail ${role}` }),
     dots: svg("path", { class: `flying ${role}` })
   }))
-  const held = choice.range === undefined && recording.isReadable ? holdings(recording, choice.dot) : []
+  const held = state.range === undefined && recording.isReadable ? holdings(recording, state.dot) : []
 
-  const flying = (now: number, message: Shown): readonly [way: string, dot: string] => {
+  const flying = (now: number, message: SceneMessage): readonly [trail: string, dot: string] => {
     const { from, sent, to, until } = message
-    const [start, goal] = [places.get(from), places.get(to)]
+    const [start, goal] = [positions.get(from), positions.get(to)]
     if (start === undefined || goal === undefined) return ["", ""]
-    // What was dropped does not arrive.
-    const whole = isDropped(message) ? 0.8 : 1
-    const share = until === sent ? whole : (whole * (now - sent)) / (until - sent)
+    // A dropped message stops short of its receiver.
+    const reach = isDropped(message) ? 0.8 : 1
+    const share = until === sent ? reach : (reach * (now - sent)) / (until - sent)
     const [x, y] = [start.x + share * (goal.x - start.x), start.y + share * (goal.y - start.y)]
     return [segment([start.x, start.y, x, y]), dot(x, y)]
   }
 
   return {
-    picture: svg(
+    diagram: svg(
       "svg",
       { width, height, viewBox: `0 0 ${width} ${height}` },
-      ...paths.map(({ ways }) => ways),
+      ...paths.map(({ trails }) => trails),
       ...paths.map(({ dots }) => dots),
       ...nodes.map(({ group }) => group)
     ),
     show: ({ moment: now, scene }) => {
       const knowing = new Set(held.flatMap(({ from, node, to }) => (from <= now && now < to ? [node] : [])))
-      const on = faults.filter(({ from, to }) => from <= now && now < to)
-      const struck = new Set(on.flatMap((fault) => fault.nodes))
+      const active = faults.filter(({ from, to }) => from <= now && now < to)
+      const affected = new Set(active.flatMap((fault) => fault.nodes))
       for (const { circle, group, member } of nodes) {
         group.classList.toggle("knows", knowing.has(member))
-        circle.classList.toggle("box", struck.has(member))
+        circle.classList.toggle("box", affected.has(member))
       }
-      const under = scene.messages.filter(({ sent, until }) => sent <= now && now <= until)
-      for (const { dots, role, ways } of paths) {
-        const drawn = under.filter((message) => message.role === role).map((message) => flying(now, message))
-        ways.setAttribute("d", drawn.map(([way]) => way).join(""))
+      const inFlight = scene.messages.filter(({ sent, until }) => sent <= now && now <= until)
+      for (const { dots, role, trails } of paths) {
+        const drawn = inFlight.filter((message) => message.role === role).map((message) => flying(now, message))
+        trails.setAttribute("d", drawn.map(([trail]) => trail).join(""))
         dots.setAttribute("d", drawn.map(([, one]) => one).join(""))
       }
     },
     nodeAt: (px, py) => {
-      const near = [...places]
-        .map(([member, { x, y }]) => ({ member, away: Math.hypot(x - px, y - py) }))
-        .filter(({ away, member }) => member < nodeCount && away <= size + 4)
-      return near.toSorted((a, b) => a.away - b.away)[0]?.member
+      const near = [...positions]
+        .map(([member, { x, y }]) => ({ member, distance: Math.hypot(x - px, y - py) }))
+        .filter(({ distance, member }) => member < nodeCount && distance <= size + 4)
+      return near.toSorted((a, b) => a.distance - b.distance)[0]?.member
     }
   }
 }

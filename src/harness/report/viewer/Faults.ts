@@ -1,5 +1,5 @@
 /**
- * Faults in a picture: bars with their names, one below the other where they overlap.
+ * Draws faults as labelled bars, stacked in lanes where they overlap.
  */
 import type { FaultSpan } from "../recording/Recording.ts"
 import { label, svg, widthOf } from "./Svg.ts"
@@ -7,20 +7,20 @@ import { seconds } from "./Time.ts"
 
 const height = 18
 
-/** More lanes than this would leave no room for the picture. */
+/** More lanes than this would leave no room for the diagram. */
 const maxLanes = 5
 
-/** A fault in a picture. Its name may be longer than its bar. */
+/** The bar of a fault. Its label may be wider than the bar. */
 interface Bar {
   readonly fault: FaultSpan
   readonly left: number
   readonly right: number
-  /** Where its name begins and ends. */
+  /** The horizontal extent of its label. */
   readonly name: readonly [from: number, to: number]
 }
 
-/** Puts bars into lanes, one below the other where they overlap. `areaOf` is what a bar takes up. */
-const lanesOf = (
+/** Assigns each bar to the first lane in which it overlaps no other. `areaOf` gives the extent of a bar. */
+const assignLanes = (
   bars: ReadonlyArray<Bar>,
   areaOf: (bar: Bar) => readonly [from: number, to: number]
 ): ReadonlyArray<ReadonlyArray<Bar>> => {
@@ -37,7 +37,7 @@ const lanesOf = (
   return found.map((lane) => lane.bars)
 }
 
-/** Draws bars below `top`. `x` is where a time is, and `edge` the right one of the picture. */
+/** Draws the bars below `top`. `x` maps a time to a position, and `edge` is the diagram's right edge. */
 export const draw = (faults: ReadonlyArray<FaultSpan>, x: (time: number) => number, top: number, edge: number) => {
   const bars = faults.map((fault): Bar => {
     const left = x(fault.from)
@@ -45,25 +45,25 @@ export const draw = (faults: ReadonlyArray<FaultSpan>, x: (time: number) => numb
     const from = Math.min(left, edge - width)
     return { fault, left, right: Math.max(left + 2, x(fault.to)), name: [from, from + width] }
   })
-  // If there is no room for all names, the bars come first.
-  const named = lanesOf(bars, ({ left, name: [from, to], right }) => [Math.min(left, from), Math.max(right, to)])
+  // If the labels need too many lanes, lay out the bars alone and label those that have room.
+  const named = assignLanes(bars, ({ left, name: [from, to], right }) => [Math.min(left, from), Math.max(right, to)])
   const areNamed = named.length <= maxLanes
-  const lanes = areNamed ? named : lanesOf(bars, ({ left, right }) => [left, right]).slice(0, maxLanes)
-  const elements = lanes.flatMap((lane, place) =>
+  const lanes = areNamed ? named : assignLanes(bars, ({ left, right }) => [left, right]).slice(0, maxLanes)
+  const elements = lanes.flatMap((lane, laneIndex) =>
     lane.flatMap(({ fault: { from, label: text, to }, left, name, right }, at) => {
-      const y = top + height * place
+      const y = top + height * laneIndex
       const hint = svg("title", {}, `${text}, ${seconds(from)} to ${seconds(to)}`)
       const isRoom = areNamed || (name[0] === left && name[1] <= (lane[at + 1]?.left ?? edge))
       return [
         svg("rect", { class: "fault", x: left, y, width: right - left, height: height - 2 }, hint),
-        ...(isRoom ? [label(text, name[0] + 4, y + 12, "struck")] : [])
+        ...(isRoom ? [label(text, name[0] + 4, y + 12, "alert")] : [])
       ]
     })
   )
   return { elements, height: height * lanes.length }
 }
 
-/** Marks the nodes that were struck, each on its line, which is `size` high around `y`. */
+/** Outlines each fault on the rows of the affected nodes. A row is `size` high and centred on `y`. */
 export const boxes = (
   faults: ReadonlyArray<FaultSpan>,
   x: (time: number) => number,

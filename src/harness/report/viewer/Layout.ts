@@ -1,44 +1,44 @@
 /**
- * The elements of the viewer: a section for each picture, with its words and its controls.
+ * The viewer's DOM: a section for each diagram, with its captions and controls.
  */
 import { html } from "./Svg.ts"
 
-/** How fast time can go, as multiples of the usual speed. */
+/** The playback speeds. */
 const speeds = [0.25, 0.5, 1, 2, 4]
 
 const button = (text: string, hint: string): HTMLButtonElement => html("button", { type: "button", title: hint }, text)
 
-/** A picture in which keys choose. To whom cannot see it, it is a slider that says what is chosen. */
+/** A diagram in which the arrow keys select. Screen readers get it as a slider that announces the selection. */
 const slider = (id: string, name: string): HTMLDivElement =>
-  html("div", { id, class: "picture", tabindex: 0, role: "slider", "aria-label": name, "aria-valuemin": 0 })
+  html("div", { id, class: "diagram", tabindex: 0, role: "slider", "aria-label": name, "aria-valuemin": 0 })
 
-/** Makes the elements. Where there are tools, the cluster comes first, and the tools are below it. */
+/** Creates the elements. With `tools`, the cluster diagram comes first and has the tools below it. */
 export const layout = (tools?: HTMLElement) => {
-  const run = {
+  const timeline = {
     caption: html("p"),
-    picture: slider("run", "Chosen in the run"),
-    /** The request that is chosen. A value has a picture of its own. */
+    diagram: slider("timeline", "Selection in the run"),
+    /** The selected operation. A selected value gets the space-time diagram instead. */
     request: html("p", { class: "words" }),
-    /** What it asked for, and what was answered. */
+    /** The fields of its request and reply. */
     content: html("pre")
   }
-  const way = {
+  const trace = {
     title: html("h2"),
     previous: button("←", "Previous (left arrow key)"),
     next: button("→", "Next (right arrow key)"),
     words: html("div", { class: "words", "aria-live": "polite" }),
     terms: html("p"),
-    picture: slider("way", "Chosen message"),
+    diagram: slider("trace", "Selected message"),
     legend: html("p"),
     message: html("div", { class: "message", "aria-live": "polite" })
   }
   const cluster = {
     caption: html("p"),
     time: html("strong"),
-    faults: html("span", { class: "struck" }),
-    picture: html("div", { id: "cluster", class: "picture", role: "img" }),
+    faults: html("span", { class: "alert" }),
+    diagram: html("div", { id: "cluster", class: "diagram", role: "img" }),
     play: html("button", { type: "button", class: "play", title: "Space key" }, "Play"),
-    next: button("Next event", "The next moment in which something happens"),
+    next: button("Next event", "Jump to the next event"),
     scrubber: html("input", { type: "range", min: 0, step: "any", "aria-label": "Moment" }),
     speed: html(
       "select",
@@ -48,21 +48,38 @@ export const layout = (tools?: HTMLElement) => {
       )
     )
   }
-  const wayHeading = html("div", { class: "heading" }, way.title, way.previous, way.next)
+  const traceHeading = html("div", { class: "heading" }, trace.title, trace.previous, trace.next)
   const controls = html("div", { class: "controls" }, cluster.play, cluster.next, cluster.scrubber, cluster.speed)
   const now = html("div", { class: "now" }, cluster.time, " ", cluster.faults)
-  const waySection = html("section", {}, wayHeading, way.words, way.terms, way.picture, way.message, way.legend)
+  const traceSection = html(
+    "section",
+    {},
+    traceHeading,
+    trace.words,
+    trace.terms,
+    trace.diagram,
+    trace.message,
+    trace.legend
+  )
   const keys = html(
     "p",
     { class: "keys" },
-    "Keys: ← → choose a dot, space plays, ⇧ ← → takes all messages of a time, Esc goes back. ↑ ↓ read messages while the picture of a way has the focus."
+    "Keys: ← → select a dot, space plays, ⇧ ← → selects a time range, Esc goes back. ↑ ↓ step through messages while the trace has the focus."
   )
-  const story = [
-    html("section", {}, html("h2", {}, "The run"), run.caption, run.picture, run.request, run.content),
-    waySection
+  const details = [
+    html(
+      "section",
+      {},
+      html("h2", {}, "The run"),
+      timeline.caption,
+      timeline.diagram,
+      timeline.request,
+      timeline.content
+    ),
+    traceSection
   ]
   const title = html("h2", {}, "The cluster at one moment")
-  const clusterSection = html("section", {}, title, cluster.caption, now, cluster.picture, controls, tools ?? "", keys)
-  const sections = tools === undefined ? [...story, clusterSection] : [clusterSection, ...story]
-  return { run, way: { ...way, section: waySection }, cluster, sections }
+  const clusterSection = html("section", {}, title, cluster.caption, now, cluster.diagram, controls, tools ?? "", keys)
+  const sections = tools === undefined ? [...details, clusterSection] : [clusterSection, ...details]
+  return { timeline, trace: { ...trace, section: traceSection }, cluster, sections }
 }

@@ -1,27 +1,27 @@
 /**
- * The names of nodes in pictures. They are of any length; what does not fit is left out, and shown to whoever points at the name.
+ * Node labels in diagrams. A name can be arbitrarily long, so it is truncated to fit and shown in full as a tooltip.
  */
 import type { Recording } from "../recording/Recording.ts"
 import { label, svg, widthOf } from "./Svg.ts"
 
-/** How wide the longest of the names is. */
+/** The width of the longest name, in pixels. */
 export const widest = (names: ReadonlyArray<string>): number =>
   widthOf(names.reduce((one, other) => (other.length > one.length ? other : one), ""))
 
-/** How much room the names have left of a picture of this width. */
-export const column = ({ names, nodeCount }: Recording, width: number): number =>
+/** The width of the label column at the left of a diagram that is `width` wide. */
+export const labelColumnWidth = ({ names, nodeCount }: Recording, width: number): number =>
   Math.max(44, Math.min(widest(names.slice(0, nodeCount)), width / 4) + 14)
 
-const shortened = (name: string, room: number): string => {
+const truncateToWidth = (name: string, room: number): string => {
   const letters = [...name]
   while (letters.length > 1 && widthOf(`${letters.join("")}…`) > room) letters.pop()
   return `${letters.join("")}…`
 }
 
-/** A name, as much of it as there is room for. */
-export const named = (name: string, room: number, x: number, y: number, of: string): SVGTextElement => {
-  if (widthOf(name) <= room) return label(name, x, y, of)
-  const text = label(shortened(name, room), x, y, of)
+/** A label with as much of a name as fits into `room` pixels. */
+export const nameLabel = (name: string, room: number, x: number, y: number, className: string): SVGTextElement => {
+  if (widthOf(name) <= room) return label(name, x, y, className)
+  const text = label(truncateToWidth(name, room), x, y, className)
   text.append(svg("title", {}, name))
   return text
 }

@@ -1,5 +1,5 @@
 /**
- * Elements for pictures. Whatever comes from a run becomes text, never markup.
+ * Helpers that create SVG and HTML elements. Data from a run always becomes text nodes, never markup.
  */
 type Attributes = Readonly<Record<string, string | number>>
 
@@ -9,7 +9,7 @@ const fill = <E extends Element>(element: E, attributes: Attributes, children: R
   return element
 }
 
-/** An element of a picture. */
+/** Creates an SVG element. */
 export const svg = <Name extends keyof SVGElementTagNameMap>(
   name: Name,
   attributes: Attributes = {},
@@ -17,38 +17,38 @@ export const svg = <Name extends keyof SVGElementTagNameMap>(
 ): SVGElementTagNameMap[Name] =>
   fill(document.createElementNS("http://www.w3.org/2000/svg", name), attributes, children)
 
-/** An element of the page. */
+/** Creates an HTML element. */
 export const html = <Name extends keyof HTMLElementTagNameMap>(
   name: Name,
   attributes: Attributes = {},
   ...children: ReadonlyArray<Node | string>
 ): HTMLElementTagNameMap[Name] => fill(document.createElement(name), attributes, children)
 
-/** A text in a picture. */
-export const label = (text: string, x: number, y: number, of = ""): SVGTextElement =>
-  svg("text", { x, y, class: of }, text)
+/** Creates an SVG text label. */
+export const label = (text: string, x: number, y: number, className = ""): SVGTextElement =>
+  svg("text", { x, y, class: className }, text)
 
 const measure = document.createElement("canvas").getContext("2d")
 
-/** How wide a text is in a picture, in pixels; `size` is that of its letters. */
+/** The rendered width of a text at font size `size`, in pixels. */
 export const widthOf = (text: string, size = 12): number => {
   if (measure === null) return 0
   measure.font = `${size}px system-ui, sans-serif`
   return measure.measureText(text).width
 }
 
-/** A coordinate with the precision that can be seen. */
+/** Rounds a coordinate to a tenth of a pixel. */
 const round = (value: number): number => Math.round(10 * value) / 10
 
-/** A line from one place to another. */
+/** A line between two points. */
 export type Line = readonly [x1: number, y1: number, x2: number, y2: number]
 
-/** A line as a part of a path. */
+/** A line as path data. */
 export const segment = ([x1, y1, x2, y2]: Line): string => `M${round(x1)} ${round(y1)}L${round(x2)} ${round(y2)}`
 
-/** Lines of one kind as one element, however many there are. */
-export const lines = (of: string, all: ReadonlyArray<Line>): SVGPathElement =>
-  svg("path", { class: of, d: all.map(segment).join("") })
+/** Draws any number of lines of one class as a single path element. */
+export const lines = (className: string, all: ReadonlyArray<Line>): SVGPathElement =>
+  svg("path", { class: className, d: all.map(segment).join("") })
 
-/** A round dot as a part of a path: a line without length. */
+/** A dot as path data: a zero-length line, which a round line cap makes visible. */
 export const dot = (x: number, y: number): string => `M${round(x)} ${round(y)}h0`

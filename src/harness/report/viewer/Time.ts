@@ -1,14 +1,14 @@
 /**
- * Times, which recordings have in µs, as people read them.
+ * Formats the times of a recording, which are in µs.
  */
 import { number } from "../../../text/Words.ts"
 
-/** A time in ms. */
+/** Formats a time in ms. */
 export const ms = (time: number): string => `${number(time / 1000)} ms`
 
-/** A time in s, with as many decimals as tell it from another one that is so far away. */
+/** Formats a time in s, with enough decimals to distinguish times that are `apart` µs from each other. */
 export const seconds = (time: number, apart = 100_000): string =>
   `${number(time / 1e6, Math.min(6, Math.max(0, 6 - Math.floor(Math.log10(apart)))))} s`
 
-/** How long something takes. */
+/** Formats a duration: in ms below one second, otherwise in s. */
 export const duration = (time: number): string => (time < 1e6 ? ms(time) : seconds(time))

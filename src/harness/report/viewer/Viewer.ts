@@ -1,51 +1,51 @@
 /**
- * The viewer of a run: three pictures, one below the other, and what clicks and keys do to them.
+ * The viewer of a run: three diagrams (timeline, space-time diagram, cluster) and their mouse and keyboard handlers.
  *
- * It draws from columns that are handed to it, as often as there are new ones, and does not know where they come from.
+ * It redraws whenever it is given new columns, and does not know where they come from.
  */
 import { type Columns, type Recording, unpack } from "../recording/Recording.ts"
-import { tell } from "../recording/ValueTrace.ts"
-import { placeOf, timeAt } from "./Axis.ts"
+import { formatTrace } from "../recording/ValueTrace.ts"
+import { positionOf, timeAt } from "./Axis.ts"
 import * as Captions from "./Captions.ts"
-import * as Choice from "./Choice.ts"
+import * as ViewState from "./ViewState.ts"
 import * as Cluster from "./Cluster.ts"
 import { layout } from "./Layout.ts"
-import * as Run from "./Run.ts"
+import * as Timeline from "./Timeline.ts"
 import { html } from "./Svg.ts"
 import { seconds } from "./Time.ts"
-import * as Way from "./Way.ts"
+import * as SpaceTime from "./SpaceTime.ts"
 
-/** The text of a message, by its place in the columns; or where to find it. */
+/** Fetches the text of a message by its index in the columns, or a note on where to find it. */
 export type TextOf = (message: number) => Promise<string>
 
-/** What is added to the picture of the cluster, by which somebody does something to it. */
+/** Controls that the playground adds to the cluster diagram, to act on nodes. */
 export interface Tools {
   readonly element: HTMLElement
-  /** Is called with the name of a node that was clicked. */
+  /** Called with the name of a node that was clicked. */
   readonly pick: (node: string) => void
 }
 
-/** A viewer in a page. */
+/** A mounted viewer. */
 export interface Viewer {
-  /** Draws a run. What was chosen stays so if this is the same run, somewhat changed. */
+  /** Draws a run. With `isSame`, it is a modified version of the displayed run, and the selection is kept. */
   readonly draw: (columns: Columns, isSame?: boolean) => void
-  /** The moment that it shows, in µs. */
+  /** The displayed time, in µs. */
   readonly moment: () => number
-  /** Lets time go on from this moment, and chooses the value that a client broadcast then, if there is one. Times in µs. */
+  /** Starts playback at a time in µs, and selects the value that a client broadcast then, if any. */
   readonly watch: (moment: number) => void
 }
 
-/** So many sentences on the way of a value are shown at once. */
+/** How many sentences of a value's trace are visible before the rest is collapsed. */
 const maxSentences = 5
 
-/** The longest text of a message that is shown, in characters. */
-const maxText = 10_000
+/** How much of a message's text is shown. */
+const maxTextChars = 10_000
 
-/** The longest time between two frames that counts, in s. */
-const longestFrame = 0.1
+/** The most that playback advances between two frames. */
+const maxFrameSeconds = 0.1
 
-/** How far a pointer moves at least when it drags, in pixels. */
-const dragFrom = 6
+/** How far the pointer must move for a click to become a drag. */
+const dragThresholdPx = 6
 
 const list = (sentences: ReadonlyArray<string>): HTMLElement =>
   html("ul", {}, ...sentences.map((sentence) => html("li", {}, sentence)))
@@ -58,184 +58,194 @@ const sentences = (all: ReadonlyArray<string>): ReadonlyArray<HTMLElement> =>
         html("details", {}, html("summary", {}, `${all.length - maxSentences} more`), list(all.slice(maxSentences)))
       ]
 
-/** Where a pointer is in an element, from the left and from the top. */
-const within = ({ clientX, clientY }: MouseEvent, element: Element): readonly [x: number, y: number] => {
+/** The pointer's coordinates relative to an element. */
+const pointerPosition = ({ clientX, clientY }: MouseEvent, element: Element): readonly [x: number, y: number] => {
   const { left, top } = element.getBoundingClientRect()
   return [clientX - left, clientY - top]
 }
 
-/** What is drawn: a run, what is chosen of it, and its pictures. */
+/** Everything on display: the recording, the state and the diagrams. */
 interface View {
   readonly recording: Recording
-  readonly choice: Choice.Choice
-  readonly run: Run.RunPicture
-  /** Undefined where there is nothing whose way could be seen. */
-  readonly way: Way.WayPicture | undefined
-  readonly cluster: Cluster.ClusterPicture
+  readonly state: ViewState.ViewState
+  readonly timeline: Timeline.TimelineDiagram
+  /** Undefined if the selection has no messages to trace. */
+  readonly trace: SpaceTime.SpaceTimeDiagram | undefined
+  readonly cluster: Cluster.ClusterDiagram
 }
 
-/** Puts a viewer into an element. */
-export const mount = (place: HTMLElement, textOf: TextOf, tools?: Tools): Viewer => {
+/** Mounts a viewer in an element. */
+export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Viewer => {
   const parts = layout(tools?.element)
-  const { cluster, run, way } = parts
-  place.replaceChildren(...parts.sections)
-  const isStill = matchMedia("(prefers-reduced-motion: reduce)")
+  const { cluster, timeline, trace } = parts
+  container.replaceChildren(...parts.sections)
+  const reducedMotion = matchMedia("(prefers-reduced-motion: reduce)")
   let view: View | undefined
-  /** The width of a picture. To ask for it again after each change would take longer than the change. */
+  /**
+   * The cached width of a diagram. Reading it from the DOM after each change would force a layout that takes longer
+   * than the change.
+   */
   let width = 0
 
-  /** Moves what moves with time, and marks what is chosen. */
-  const move = ({ choice, recording, ...pictures }: View): void => {
-    pictures.run.show(choice)
-    pictures.way?.show(choice)
-    pictures.cluster.show(choice)
-    cluster.play.textContent = choice.isPlaying ? "Pause" : "Play"
-    cluster.scrubber.value = String(placeOf(Choice.pace(choice.scene), choice.moment))
-    cluster.scrubber.setAttribute("aria-valuetext", seconds(choice.moment, 10_000))
-    cluster.time.textContent = seconds(choice.moment, 10_000)
-    cluster.faults.textContent = Captions.faults(recording, choice)
+  /** Updates the parts that depend on the displayed time, and highlights the selection. */
+  const move = ({ state, recording, ...diagrams }: View): void => {
+    diagrams.timeline.show(state)
+    diagrams.trace?.show(state)
+    diagrams.cluster.show(state)
+    cluster.play.textContent = state.isPlaying ? "Pause" : "Play"
+    cluster.scrubber.value = String(positionOf(ViewState.playbackAxis(state.scene), state.moment))
+    cluster.scrubber.setAttribute("aria-valuetext", seconds(state.moment, 10_000))
+    cluster.time.textContent = seconds(state.moment, 10_000)
+    cluster.faults.textContent = Captions.faults(recording, state)
   }
 
-  /** Says which message is chosen. */
-  const point = (recording: Recording, choice: Choice.Choice): void => {
-    const { message } = choice
-    const all = Choice.readable(choice)
-    way.picture.setAttribute("aria-valuemax", String(all.length))
-    way.picture.setAttribute("aria-valuenow", String(message === undefined ? 0 : all.indexOf(message) + 1))
-    way.picture.setAttribute("aria-valuetext", message === undefined ? "none" : Captions.message(recording, message))
+  /** Announces the selected message to screen readers. */
+  const announceMessage = (recording: Recording, state: ViewState.ViewState): void => {
+    const { message } = state
+    const all = ViewState.selectableMessages(state)
+    trace.diagram.setAttribute("aria-valuemax", String(all.length))
+    trace.diagram.setAttribute("aria-valuenow", String(message === undefined ? 0 : all.indexOf(message) + 1))
+    trace.diagram.setAttribute("aria-valuetext", message === undefined ? "none" : Captions.message(recording, message))
   }
 
   /** Draws everything that depends on the scene. */
-  const draw = (recording: Recording, choice: Choice.Choice, drawn: Run.RunPicture | undefined): void => {
-    const hasWay = choice.range !== undefined || (recording.isReadable && choice.dot in recording.values)
-    way.section.hidden = !hasWay
-    const whole = drawn ?? Run.draw(recording, width)
+  const draw = (
+    recording: Recording,
+    state: ViewState.ViewState,
+    drawn: Timeline.TimelineDiagram | undefined
+  ): void => {
+    const hasTrace = state.range !== undefined || (recording.isReadable && state.dot in recording.values)
+    trace.section.hidden = !hasTrace
+    const timelineDiagram = drawn ?? Timeline.draw(recording, width)
     view = {
       recording,
-      choice,
-      run: whole,
-      way: hasWay ? Way.draw(recording, choice, width) : undefined,
-      cluster: Cluster.draw(recording, choice, width)
+      state,
+      timeline: timelineDiagram,
+      trace: hasTrace ? SpaceTime.draw(recording, state, width) : undefined,
+      cluster: Cluster.draw(recording, state, width)
     }
-    run.picture.replaceChildren(whole.picture)
-    way.picture.replaceChildren(...(view.way === undefined ? [] : [view.way.picture]))
-    cluster.picture.replaceChildren(view.cluster.picture)
+    timeline.diagram.replaceChildren(timelineDiagram.diagram)
+    trace.diagram.replaceChildren(...(view.trace === undefined ? [] : [view.trace.diagram]))
+    cluster.diagram.replaceChildren(view.cluster.diagram)
 
-    run.caption.textContent = Captions.run(recording, whole)
-    run.request.hidden = hasWay || !(choice.dot in recording.operations)
-    run.request.textContent = Captions.title(recording, choice)
-    run.content.hidden = run.request.hidden
-    run.content.textContent = recording.operations[choice.dot]?.content ?? ""
-    way.title.textContent = Captions.title(recording, choice)
-    way.words.replaceChildren(...(choice.range === undefined ? sentences(tell(recording, choice.dot)) : []))
-    way.terms.textContent = choice.range === undefined ? Captions.terms(recording, choice.dot) : ""
-    way.legend.textContent = Captions.way(recording, choice)
-    cluster.caption.textContent = Captions.cluster(recording, choice)
-    cluster.picture.setAttribute("aria-label", Captions.cluster(recording, choice))
-    cluster.scrubber.max = String(Choice.pace(choice.scene).at(-1)?.right ?? 0)
-    run.picture.setAttribute("aria-valuenow", String(choice.dot))
-    run.picture.setAttribute("aria-valuetext", Captions.title(recording, choice))
-    point(recording, choice)
+    timeline.caption.textContent = Captions.timeline(recording, timelineDiagram)
+    timeline.request.hidden = hasTrace || !(state.dot in recording.operations)
+    timeline.request.textContent = Captions.title(recording, state)
+    timeline.content.hidden = timeline.request.hidden
+    timeline.content.textContent = recording.operations[state.dot]?.content ?? ""
+    trace.title.textContent = Captions.title(recording, state)
+    trace.words.replaceChildren(...(state.range === undefined ? sentences(formatTrace(recording, state.dot)) : []))
+    trace.terms.textContent = state.range === undefined ? Captions.terms(recording, state.dot) : ""
+    trace.legend.textContent = Captions.spaceTime(recording, state)
+    cluster.caption.textContent = Captions.cluster(recording, state)
+    cluster.diagram.setAttribute("aria-label", Captions.cluster(recording, state))
+    cluster.scrubber.max = String(ViewState.playbackAxis(state.scene).at(-1)?.right ?? 0)
+    timeline.diagram.setAttribute("aria-valuenow", String(state.dot))
+    timeline.diagram.setAttribute("aria-valuetext", Captions.title(recording, state))
+    announceMessage(recording, state)
     move(view)
   }
 
   let frame = 0
-  /** Lets time go on from frame to frame. */
+  /** Runs playback, one animation frame at a time. */
   const play = (before: number | undefined): void => {
     cancelAnimationFrame(frame)
     frame = requestAnimationFrame((now) => {
-      // A page that was hidden has no frames, and goes on where it was.
-      const passed = Math.min(longestFrame, (now - (before ?? now)) / 1000)
-      change((_, choice) => Choice.elapse(choice, passed))
-      if (view?.choice.isPlaying === true) play(now)
+      // A hidden page gets no frames. The cap makes it resume where it was.
+      const passed = Math.min(maxFrameSeconds, (now - (before ?? now)) / 1000)
+      change((_, state) => ViewState.advance(state, passed))
+      if (view?.state.isPlaying === true) play(now)
     })
   }
 
-  /** Does what a click or a key asks for. */
-  const change = (act: (recording: Recording, choice: Choice.Choice) => Choice.Choice): void => {
+  /** Applies a state transition, and redraws what it changed. */
+  const change = (act: (recording: Recording, state: ViewState.ViewState) => ViewState.ViewState): void => {
     if (view === undefined) return
-    const { choice: before, recording } = view
-    const choice = act(recording, before)
-    if (choice.scene === before.scene) move((view = { ...view, choice }))
-    else draw(recording, choice, view.run)
-    if (choice.message !== before.message) {
-      point(recording, choice)
-      void read(recording, choice.message)
+    const { state: before, recording } = view
+    const state = act(recording, before)
+    if (state.scene === before.scene) move((view = { ...view, state }))
+    else draw(recording, state, view.timeline)
+    if (state.message !== before.message) {
+      announceMessage(recording, state)
+      void showMessageText(recording, state.message)
     }
-    if (choice.isPlaying && !before.isPlaying) play(undefined)
+    if (state.isPlaying && !before.isPlaying) play(undefined)
   }
 
-  const read = async (recording: Recording, message: number | undefined): Promise<void> => {
-    way.message.replaceChildren()
+  const showMessageText = async (recording: Recording, message: number | undefined): Promise<void> => {
+    trace.message.replaceChildren()
     if (message === undefined) return
     const about = Captions.message(recording, message)
     const text = await textOf(message)
-    if (view?.choice.message !== message) return
-    const shown = text.length > maxText ? `${text.slice(0, maxText)}… (${text.length} characters)` : text
-    way.message.replaceChildren(html("p", {}, about), html("pre", {}, shown))
+    if (view?.state.message !== message) return
+    const shown = text.length > maxTextChars ? `${text.slice(0, maxTextChars)}… (${text.length} characters)` : text
+    trace.message.replaceChildren(html("p", {}, about), html("pre", {}, shown))
   }
 
-  const step = (by: 1 | -1) => change((recording, choice) => Choice.step(recording, choice, by))
-  const next = () => change((_, choice) => Choice.next(choice))
-  const toggle = () => (isStill.matches ? next() : change((_, choice) => Choice.toggle(choice)))
+  const step = (by: 1 | -1) => change((recording, state) => ViewState.stepDot(recording, state, by))
+  const next = () => change((_, state) => ViewState.nextEvent(state))
+  const toggle = () => (reducedMotion.matches ? next() : change((_, state) => ViewState.togglePlayback(state)))
 
-  way.previous.addEventListener("click", () => step(-1))
-  way.next.addEventListener("click", () => step(1))
+  trace.previous.addEventListener("click", () => step(-1))
+  trace.next.addEventListener("click", () => step(1))
   cluster.play.addEventListener("click", toggle)
   cluster.next.addEventListener("click", next)
   cluster.speed.addEventListener("change", () =>
-    change((_, choice) => ({ ...choice, speed: Number(cluster.speed.value) }))
+    change((_, state) => ({ ...state, speed: Number(cluster.speed.value) }))
   )
   cluster.scrubber.addEventListener("input", () =>
-    change((_, choice) => Choice.seek(choice, timeAt(Choice.pace(choice.scene), Number(cluster.scrubber.value))))
+    change((_, state) =>
+      ViewState.seek(state, timeAt(ViewState.playbackAxis(state.scene), Number(cluster.scrubber.value)))
+    )
   )
 
-  let dragged: number | undefined
-  run.picture.addEventListener("pointerdown", (event) => {
-    ;[dragged] = within(event, run.picture)
-    run.picture.setPointerCapture(event.pointerId)
+  let dragStartX: number | undefined
+  timeline.diagram.addEventListener("pointerdown", (event) => {
+    ;[dragStartX] = pointerPosition(event, timeline.diagram)
+    timeline.diagram.setPointerCapture(event.pointerId)
   })
-  run.picture.addEventListener("pointermove", (event) => {
-    const [x] = within(event, run.picture)
-    if (dragged !== undefined && Math.abs(x - dragged) >= dragFrom) view?.run.mark(dragged, x)
+  timeline.diagram.addEventListener("pointermove", (event) => {
+    const [x] = pointerPosition(event, timeline.diagram)
+    if (dragStartX !== undefined && Math.abs(x - dragStartX) >= dragThresholdPx) view?.timeline.mark(dragStartX, x)
   })
-  run.picture.addEventListener("pointercancel", () => (dragged = undefined))
-  run.picture.addEventListener("pointerup", (event) => {
-    const from = dragged
-    dragged = undefined
+  timeline.diagram.addEventListener("pointercancel", () => (dragStartX = undefined))
+  timeline.diagram.addEventListener("pointerup", (event) => {
+    const from = dragStartX
+    dragStartX = undefined
     if (from === undefined || view === undefined) return
-    const [x, y] = within(event, run.picture)
-    const [first = 0, last = 0] = [from, x].toSorted((a, b) => a - b).map(view.run.timeAt)
-    const dot = view.run.dotAt(x, y)
-    if (Math.abs(x - from) >= dragFrom) {
-      // There is no time beside the picture.
-      change((recording, choice) => (first < last ? Choice.over(recording, choice, first, last) : choice))
-    } else if (dot !== undefined) change((recording, choice) => Choice.choose(recording, choice, dot))
+    const [x, y] = pointerPosition(event, timeline.diagram)
+    const [first = 0, last = 0] = [from, x].toSorted((a, b) => a - b).map(view.timeline.timeAt)
+    const dot = view.timeline.dotAt(x, y)
+    if (Math.abs(x - from) >= dragThresholdPx) {
+      // A drag that stays outside the axis selects an empty range, which is ignored.
+      change((recording, state) => (first < last ? ViewState.selectRange(recording, state, first, last) : state))
+    } else if (dot !== undefined) change((recording, state) => ViewState.selectDot(recording, state, dot))
   })
-  way.picture.addEventListener("click", (event) =>
-    change((_, choice) => ({ ...choice, message: view?.way?.messageAt(...within(event, way.picture)) }))
+  trace.diagram.addEventListener("click", (event) =>
+    change((_, state) => ({ ...state, message: view?.trace?.messageAt(...pointerPosition(event, trace.diagram)) }))
   )
 
-  cluster.picture.addEventListener("click", (event) => {
-    const node = view?.cluster.nodeAt(...within(event, cluster.picture))
+  cluster.diagram.addEventListener("click", (event) => {
+    const node = view?.cluster.nodeAt(...pointerPosition(event, cluster.diagram))
     if (node !== undefined) tools?.pick(view?.recording.names[node] ?? "")
   })
 
-  // Keys mean the same wherever one is in the viewer, or if one is nowhere, unless an element has a use of its own for them.
+  // Shortcuts apply when the focus is in the viewer or on the body, unless the focused element uses the key itself.
   document.addEventListener("keydown", (event) => {
     const { altKey, ctrlKey, key, metaKey, shiftKey, target } = event
     const isIn = (selector: string): boolean => target instanceof Element && target.closest(selector) !== null
-    const isHere = target === document.body || (target instanceof Node && place.contains(target))
+    const isHere = target === document.body || (target instanceof Node && container.contains(target))
     if (!isHere || altKey || ctrlKey || metaKey) return
     // The scrubber has no use for the space key.
     if (isIn("input, select") && !(key === " " && isIn("[type=range]"))) return
     const act = {
-      ArrowLeft: () => (shiftKey ? change((recording, choice) => Choice.widen(recording, choice, -1)) : step(-1)),
-      ArrowRight: () => (shiftKey ? change((recording, choice) => Choice.widen(recording, choice, 1)) : step(1)),
-      Escape: () => change((recording, choice) => Choice.choose(recording, choice, choice.dot)),
+      ArrowLeft: () =>
+        shiftKey ? change((recording, state) => ViewState.resizeRange(recording, state, -1)) : step(-1),
+      ArrowRight: () => (shiftKey ? change((recording, state) => ViewState.resizeRange(recording, state, 1)) : step(1)),
+      Escape: () => change((recording, state) => ViewState.selectDot(recording, state, state.dot)),
       " ": isIn("a, button, summary") ? undefined : toggle,
-      ArrowUp: isIn("#way") ? () => change((_, choice) => Choice.readNext(choice, -1)) : undefined,
-      ArrowDown: isIn("#way") ? () => change((_, choice) => Choice.readNext(choice, 1)) : undefined
+      ArrowUp: isIn("#trace") ? () => change((_, state) => ViewState.stepMessage(state, -1)) : undefined,
+      ArrowDown: isIn("#trace") ? () => change((_, state) => ViewState.stepMessage(state, 1)) : undefined
     }[key]
     if (act === undefined) return
     event.preventDefault()
@@ -243,34 +253,38 @@ export const mount = (place: HTMLElement, textOf: TextOf, tools?: Tools): Viewer
   })
 
   new ResizeObserver(() => {
-    // What is hidden has no width.
-    if (view === undefined || run.picture.clientWidth === 0 || run.picture.clientWidth === width) return
-    width = run.picture.clientWidth
-    draw(view.recording, view.choice, undefined)
-  }).observe(place)
+    // A hidden element has no width.
+    if (view === undefined || timeline.diagram.clientWidth === 0 || timeline.diagram.clientWidth === width) return
+    width = timeline.diagram.clientWidth
+    draw(view.recording, view.state, undefined)
+  }).observe(container)
 
   return {
     draw: (columns, isSame = false) => {
       const recording = unpack(columns)
-      run.picture.setAttribute("aria-valuemax", String(Choice.dots(recording).length - 1))
-      width = run.picture.clientWidth
-      const first = { ...Choice.first(recording), speed: Number(cluster.speed.value) }
-      // Who can do something begins where something can still be done.
-      const begun = tools === undefined ? first : Choice.seek(first, first.scene.span[0])
-      way.message.replaceChildren()
+      timeline.diagram.setAttribute("aria-valuemax", String(ViewState.dots(recording).length - 1))
+      width = timeline.diagram.clientWidth
+      const first = { ...ViewState.initial(recording), speed: Number(cluster.speed.value) }
+      // With tools, start at the beginning of the scene, where an action can still affect it.
+      const begun = tools === undefined ? first : ViewState.seek(first, first.scene.span[0])
+      trace.message.replaceChildren()
       const kept = isSame ? view : undefined
-      draw(recording, kept === undefined ? begun : Choice.renew(recording, kept.choice, kept.recording), undefined)
+      draw(
+        recording,
+        kept === undefined ? begun : ViewState.carryOver(recording, kept.state, kept.recording),
+        undefined
+      )
     },
-    moment: () => view?.choice.moment ?? 0,
+    moment: () => view?.state.moment ?? 0,
     watch: (moment) => {
-      change((recording, choice) => {
+      change((recording, state) => {
         const { messages, nodeCount } = recording
         const dot = messages.find(({ from, sent }) => sent === moment && from >= nodeCount)?.carried[0]
         return dot === undefined
-          ? Choice.resume(recording, choice, moment)
-          : Choice.seek(Choice.choose(recording, choice, dot), moment)
+          ? ViewState.resume(recording, state, moment)
+          : ViewState.seek(ViewState.selectDot(recording, state, dot), moment)
       })
-      if (!isStill.matches) change((_, choice) => Choice.toggle(choice))
+      if (!reducedMotion.matches) change((_, state) => ViewState.togglePlayback(state))
     }
   }
 }

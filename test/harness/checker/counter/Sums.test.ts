@@ -1,12 +1,12 @@
 /**
- * The sums of some numbers any of which may be left out, compared with trying all of them.
+ * Subset sums, compared with brute force.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Sums from "../../../../src/harness/checker/counter/Sums.ts"
 import { seeded } from "../../../gossip/Seeded.ts"
 
-/** All sums, by trying all subsets. */
+/** All subset sums, by brute force. */
 const all = (base: number, numbers: ReadonlyArray<number>): ReadonlySet<number> => {
   const sums = new Set([base])
   for (const number of numbers) for (const more of Array.from(sums, (sum) => sum + number)) sums.add(more)
@@ -18,7 +18,7 @@ describe("Sums", () => {
     assert.deepStrictEqual(Sums.of(7, []), { intervals: [[7, 7]], exact: true })
   })
 
-  it("possible sums that lie side by side make one interval", () => {
+  it("possible sums that are contiguous form one interval", () => {
     assert.deepStrictEqual(Sums.of(10, [1, -2, 3]).intervals, [[8, 14]])
     assert.deepStrictEqual(Sums.of(0, [5, 5]).intervals, [
       [0, 0],
@@ -45,7 +45,7 @@ describe("Sums", () => {
     })
   )
 
-  it("the possible sums of many far apart are bounded: what lies between the lowest and the highest is unknown", () => {
+  it("too many scattered sums are approximated by one interval, inside which membership is unknown", () => {
     const powers = Array.from({ length: 40 }, (_, power) => 3 ** (power % 30) * 10)
     const sums = Sums.of(0, powers)
     assert.isFalse(sums.exact)

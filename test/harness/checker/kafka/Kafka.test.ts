@@ -1,11 +1,11 @@
 /**
- * Logs are judged as Jepsen judges Kafka.
+ * The Kafka checker agrees with Jepsen's.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { kafka } from "../../../../src/harness/workload/Kafka.ts"
 import { histories, restore } from "../Jepsen.ts"
 
-describe("the judge of logs", () => {
+describe("the Kafka checker", () => {
   it.each(histories("kafka"))("the kafka history $name gets Jepsen's verdict: $about", (judged) => {
     const { anomalies = [], valid } = kafka().check(restore(judged, kafka()))
     assert.strictEqual(

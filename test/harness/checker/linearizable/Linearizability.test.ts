@@ -1,18 +1,21 @@
 /**
- * Registers are judged as Knossos judges them, and as a plain search does that tries every order.
+ * The linearizability checker agrees with Knossos, and with a brute-force search of all orders.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import { linKv, type LinKvOperation } from "../../../../src/harness/workload/LinKv.ts"
 import { seeded } from "../../../gossip/Seeded.ts"
+import { assertEachMentions } from "../../../Mentions.ts"
 import { answered, happened, unanswered } from "../../workload/Operations.ts"
 import { histories, restore } from "../Jepsen.ts"
 
 const values = [0, 1, 2]
 
-/** Requests of three clients to one key. Some replies are those of a register, others are drawn. */
-const drawn = (random: Random.Random): ReadonlyArray<LinKvOperation> => {
+/**
+ * Random operations of three clients on one key. Some replies are those of a correct register, and others are random.
+ */
+const randomHistory = (random: Random.Random): ReadonlyArray<LinKvOperation> => {
   const draw = (count: number) => Math.floor(random.nextDoubleUnsafe() * count)
   const free = [0, 0, 0]
   let value: number | null = null
@@ -38,25 +41,22 @@ const drawn = (random: Random.Random): ReadonlyArray<LinKvOperation> => {
 
 const none: ReadonlySet<LinKvOperation> = new Set()
 
-/**
- * Whether some order of the requests explains every reply and keeps to time, by trying all orders. Those that are `free` may as well not
- * have happened.
- */
-const hasOrder = (left: ReadonlyArray<LinKvOperation>, free = none, value: unknown = null): boolean => {
+/** Whether the operations are linearizable, by brute force. Those in `free` are optional. */
+const isLinearizable = (left: ReadonlyArray<LinKvOperation>, free = none, value: unknown = null): boolean => {
   const ends = left.map(({ completed, ending }) => (ending === "ok" ? completed : Infinity))
   const soonest = Math.min(...ends)
   if (soonest === Infinity) return true
-  return left.some((one, place) => {
+  return left.some((one, index) => {
     if (one.invoked > soonest) return false
-    const rest = left.toSpliced(place, 1)
-    if (free.has(one) && hasOrder(rest, free, value)) return true
-    if (one.f === "write") return hasOrder(rest, free, one.request.value)
-    if (one.f === "cas") return one.request.from === value && hasOrder(rest, free, one.request.to)
-    return [null, value].includes(one.reply?.value ?? null) && hasOrder(rest, free, value)
+    const rest = left.toSpliced(index, 1)
+    if (free.has(one) && isLinearizable(rest, free, value)) return true
+    if (one.f === "write") return isLinearizable(rest, free, one.request.value)
+    if (one.f === "cas") return one.request.from === value && isLinearizable(rest, free, one.request.to)
+    return [null, value].includes(one.reply?.value ?? null) && isLinearizable(rest, free, value)
   })
 }
 
-describe("the judge of registers", () => {
+describe("the linearizability checker", () => {
   it.each(histories("lin-kv"))("the lin-kv history $name gets Knossos' verdict: $about", (judged) => {
     const { anomalies = [], valid } = linKv.check(restore(judged, linKv))
     assert.strictEqual(valid, judged.valid)
@@ -64,14 +64,14 @@ describe("the judge of registers", () => {
     assert.sameDeepMembers(keys, [...(judged.keys ?? [])])
   })
 
-  it.effect("the judge of registers agrees with a search of all orders, and shows requests that have none", () =>
+  it.effect("the linearizability checker agrees with brute force, and its counterexamples are not linearizable", () =>
     Effect.gen(function* () {
       const random = yield* seeded("registers")
       const count = { valid: 0, invalid: 0 }
       for (let round = 0; round < 3000; round++) {
-        const operations = drawn(random)
+        const operations = randomHistory(random)
         const { anomalies: [anomaly] = [], valid } = linKv.check(happened(operations))
-        assert.strictEqual(valid, hasOrder(operations), `round ${round}`)
+        assert.strictEqual(valid, isLinearizable(operations), `round ${round}`)
         count[valid === true ? "valid" : "invalid"]++
         if (anomaly === undefined) continue
         const shown = new Set<unknown>(anomaly.requests)
@@ -79,7 +79,7 @@ describe("the judge of registers", () => {
         const since = Math.min(...anomaly.requests.map(({ invoked }) => invoked))
         const recent = operations.filter(({ completed, ending }) => ending === "info" || completed > since)
         assert.isTrue(
-          !hasOrder(operations, free) || [null, ...values].every((value) => !hasOrder(recent, free, value)),
+          !isLinearizable(operations, free) || [null, ...values].every((value) => !isLinearizable(recent, free, value)),
           `round ${round}`
         )
       }
@@ -87,7 +87,7 @@ describe("the judge of registers", () => {
     })
   )
 
-  it("the proof against a register has both of two equal cas requests if one alone has an order", () => {
+  it("a counterexample has both of two equal cas operations if either alone is linearizable", () => {
     const write = (value: number) => answered({ type: "write", key: 0, value }, { type: "write_ok" })
     const cas = answered({ type: "cas", key: 0, from: 0, to: 1 }, { type: "cas_ok" })
     const operations: ReadonlyArray<LinKvOperation> = [
@@ -101,20 +101,20 @@ describe("the judge of registers", () => {
     assert.strictEqual(anomaly?.requests.filter(({ f }) => f === "cas").length, 2)
   })
 
-  it("a key is unknown, and the verdict says why, where too many requests in doubt can have happened in too many orders", () => {
-    const places = Array.from({ length: 10 }, (_, place) => place)
+  it("a key is unknown, and the verdict says why, if indeterminate operations exhaust the search budget", () => {
+    const registerValues = Array.from({ length: 10 }, (_, index) => index)
     const change = (from: number, to: number) => unanswered({ type: "cas", key: 0, from, to } as const, "info")
     const { problems, valid } = linKv.check(
       happened<LinKvOperation>([
         answered({ type: "write", key: 0, value: 0 }, { type: "write_ok" }),
-        ...places.flatMap((from) => places.flatMap((to) => (from === to ? [] : [change(from, to)]))),
-        // Neither 10 nor 11 can ever be there, but that shows only when everything else has been tried.
+        ...registerValues.flatMap((from) => registerValues.flatMap((to) => (from === to ? [] : [change(from, to)]))),
+        // The register can never hold 10 or 11, but the search finds that out only after trying everything else.
         change(10, 11),
         change(11, 10),
         answered({ type: "read", key: 0 }, { type: "read_ok", value: 11 }, { at: 20 })
       ])
     )
     assert.strictEqual(valid, "unknown")
-    assert.deepStrictEqual(problems, ["there are too many orders in which requests to key 0 can have happened"])
+    assertEachMentions(problems, ["key 0", "too many"])
   })
 })

@@ -1,5 +1,5 @@
 /**
- * The laws of epidemics in whole runs.
+ * Simulated runs obey the laws of epidemics.
  *
  * In a large cluster, infect-and-die gossip with fanout K reaches the share z of the nodes that solves z = 1 − e^(−Kz). The
  * values of a run are nearly independent, so a mean over V of them is within three standard errors, 3 · s/√V, of the law,

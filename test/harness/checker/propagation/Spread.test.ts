@@ -1,8 +1,8 @@
 /**
- * How values spread: figures on histories written by hand.
+ * Propagation metrics on handwritten histories.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Courses from "../../../../src/harness/checker/propagation/Propagation.ts"
+import * as Propagation from "../../../../src/harness/checker/propagation/Propagation.ts"
 import { Fault, type FaultPeriod, type Transmission } from "../../../../src/harness/history/History.ts"
 import * as Spread from "../../../../src/harness/checker/propagation/Spread.ts"
 import { history, message } from "../Histories.ts"
@@ -22,8 +22,8 @@ describe("measure", () => {
     message("c0", "n4", { type: "broadcast", message: 2 }, 300),
     message("n4", "n0", { type: "gossip", messages: [2] }, 300, { _tag: "Dropped", at: 300, why: "partition" })
   ]
-  const course = history([], { nodes, transmissions })
-  const spread = Spread.measure(Courses.courses(course), course)
+  const run = history([], { nodes, transmissions })
+  const spread = Spread.measure(Propagation.courses(run), run)
 
   it("spread times are those of the values that reached every node", () => {
     assert.deepStrictEqual(spread.times, { "0": 160, "0.5": 160, "0.95": 160, "0.99": 160, "1": 160 })
@@ -47,7 +47,7 @@ describe("measure", () => {
   })
 
   it("coverage over time grows with every delivery", () => {
-    const courses = Courses.courses(history([], { nodes, transmissions: transmissions.slice(0, 8) }))
+    const courses = Propagation.courses(history([], { nodes, transmissions: transmissions.slice(0, 8) }))
     const shares = [0, 39, 40, 50, 100, 159, 160].map(Spread.coverageOf(courses, nodes.length))
     assert.deepStrictEqual(shares, [0.2, 0.2, 0.4, 0.6, 0.8, 0.8, 1])
   })
@@ -72,14 +72,15 @@ const period = (fault: Fault, from: number, to: number): FaultPeriod => ({ fault
 
 const healing = (faults: ReadonlyArray<FaultPeriod>, transmissions: ReadonlyArray<Transmission>) => {
   const happened = history([], { nodes: three, faults, transmissions })
-  return Spread.healings(Courses.courses(happened), happened)
+  return Spread.healings(Propagation.courses(happened), happened)
 }
 
-const told = (value: number, node: string, at: number) => message("n0", node, { type: "gossip", message: value }, at)
+const delivery = (value: number, node: string, at: number) =>
+  message("n0", node, { type: "gossip", message: value }, at)
 
 /** A value that reached all three nodes at these times. */
 const spread = (value: number, ...times: readonly [number, number, number]) =>
-  three.map((node, place) => told(value, node, times[place] ?? 0))
+  three.map((node, index) => delivery(value, node, times[index] ?? 0))
 
 const partition = period(split, 1000, 2000)
 
@@ -113,12 +114,12 @@ describe("the healing of a partition", () => {
   })
 
   it("the healing of a partition never ends if some node never gets a value", () => {
-    assert.deepStrictEqual(healing([partition], [told(1, "n1", 500)]), [
+    assert.deepStrictEqual(healing([partition], [delivery(1, "n1", 500)]), [
       { fault: "partition", at: 2000, after: null, undisturbed: true }
     ])
   })
 
-  it("the healing of a partition is disturbed by other faults that are on before it is done, and by no others", () => {
+  it("the healing of a partition is disturbed by other faults that are active before it is done, and by no others", () => {
     const values = spread(1, 500, 600, 2300)
     const disturbed = (other: FaultPeriod) => healing([partition, other], values)[0]?.undisturbed
     assert.isFalse(disturbed(period(loss, 1500, 2100)))
@@ -127,7 +128,7 @@ describe("the healing of a partition", () => {
     assert.isTrue(disturbed(period(pause, 2300, 5000)))
   })
 
-  it("the healing of each partition that cuts somebody off is measured, and that of no other fault", () => {
+  it("the healing of each partition that splits the cluster is measured, and that of no other fault", () => {
     const idle = Fault.Partition({ groups: [three] })
     const faults = [period(deafness, 0, 3000), period(loss, 0, 100), period(idle, 0, 500), period(split, 0, 1000)]
     assert.deepStrictEqual(

@@ -1,5 +1,5 @@
 /**
- * Which missing values amnesia excuses, on histories written by hand and in whole runs.
+ * Which missing values amnesia explains, on handwritten histories and in simulated runs.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -19,26 +19,26 @@ import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 
 const nodes = ["n0", "n1", "n2"]
 
-const struck = (fault: Fault, from: number, to: number): FaultPeriod => ({ fault, from, to })
+const period = (fault: Fault, from: number, to: number): FaultPeriod => ({ fault, from, to })
 
 const gossip = (src: string, dest: string, sent: number, fate: Fate) =>
   message(src, dest, { type: "gossip", messages: [7] }, sent, fate)
 const arrives = (at: number): Fate => ({ _tag: "Delivered", at })
 
-/** A run in which a client tells n0 the value 7 at 100 ms; only these nodes have it at the end. */
+/** A run in which a client broadcasts 7 to n0 at 100 ms. Only the nodes in `atEnd` have it at the end. */
 const assess = (
   faults: ReadonlyArray<FaultPeriod>,
   transmissions: ReadonlyArray<Transmission>,
   atEnd: ReadonlyArray<string> = []
 ) => {
-  const told = message("c0", "n0", { type: "broadcast", message: 7 }, 100)
-  const lastReads = nodes.map((node) => read(atEnd.includes(node) ? [7] : [], 9000, { node, final: true }))
+  const sent = message("c0", "n0", { type: "broadcast", message: 7 }, 100)
+  const finalReads = nodes.map((node) => read(atEnd.includes(node) ? [7] : [], 9000, { node, final: true }))
   return Histories.assess(
-    history([broadcast(7, [100, 100]), ...lastReads], { nodes, faults, transmissions: [told, ...transmissions] })
+    history([broadcast(7, [100, 100]), ...finalReads], { nodes, faults, transmissions: [sent, ...transmissions] })
   )
 }
 
-const amnesia = struck(Fault.Amnesia({ nodes: ["n2", "n0"] }), 5231.4, 6000)
+const amnesia = period(Fault.Amnesia({ nodes: ["n2", "n0"] }), 5231.4, 6000)
 
 describe("a missing value", () => {
   it("a missing value is excused if the only node that had it forgot it", () => {
@@ -64,35 +64,35 @@ describe("a missing value", () => {
   })
 
   it("a missing value is excused with the names of all nodes that had it and when they forgot it", () => {
-    const by = ["n0", "n1", "n2"].map((node, place) => ({ node, learned: place, forgot: 1000 * (2 + (place % 2)) }))
+    const by = ["n0", "n1", "n2"].map((node, index) => ({ node, learned: index, forgot: 1000 * (2 + (index % 2)) }))
     assertMentions(Forgotten.reason({ value: 7, by }), "n0, n1 and n2", "2,000 ms", "3,000 ms")
   })
 
   it.each([
-    { why: "a node that had it did not forget", faults: [amnesia], told: [gossip("n0", "n1", 5000, arrives(5100))] },
+    { why: "a node that had it did not forget", faults: [amnesia], sent: [gossip("n0", "n1", 5000, arrives(5100))] },
     {
       why: "a message with it arrived after all had forgotten it",
       faults: [amnesia],
-      told: [gossip("n0", "n2", 5200, arrives(6100))]
+      sent: [gossip("n0", "n2", 5200, arrives(6100))]
     },
     {
       why: "a node that had forgotten it learned it again",
       faults: [amnesia],
-      told: [gossip("n0", "n2", 200, arrives(300)), gossip("n2", "n0", 5200, arrives(6100))]
+      sent: [gossip("n0", "n2", 200, arrives(300)), gossip("n2", "n0", 5200, arrives(6100))]
     },
     {
       why: "other nodes forgot, not those that had it",
-      faults: [struck(Fault.Amnesia({ nodes: ["n1", "n2"] }), 500, 600)],
-      told: []
+      faults: [period(Fault.Amnesia({ nodes: ["n1", "n2"] }), 500, 600)],
+      sent: []
     },
     {
       why: "those that had it crashed, but remembered it",
-      faults: [struck(Fault.Crash({ nodes: ["n0"] }), 500, 600)],
-      told: []
+      faults: [period(Fault.Crash({ nodes: ["n0"] }), 500, 600)],
+      sent: []
     },
-    { why: "no node lost its memory", faults: [], told: [] }
-  ])("a missing value is not excused if $why", ({ faults, told }) => {
-    const { forgotten, verdict } = assess(faults, told)
+    { why: "no node lost its memory", faults: [], sent: [] }
+  ])("a missing value is not excused if $why", ({ faults, sent }) => {
+    const { forgotten, verdict } = assess(faults, sent)
     assert.deepStrictEqual(forgotten, [])
     assert.deepStrictEqual(Forgotten.inexcusable(verdict.set.incomplete, forgotten), [7])
   })
@@ -102,8 +102,8 @@ describe("a missing value", () => {
   })
 
   it("a missing value is not excused if no node ever learned it", () => {
-    const lastReads = nodes.map((node) => read([], 9000, { node, final: true }))
-    const happened = history([broadcast(7, [100, 100]), ...lastReads], { nodes, faults: [amnesia] })
+    const finalReads = nodes.map((node) => read([], 9000, { node, final: true }))
+    const happened = history([broadcast(7, [100, 100]), ...finalReads], { nodes, faults: [amnesia] })
     assert.deepStrictEqual(Histories.assess(happened).forgotten, [])
   })
 })
@@ -117,11 +117,11 @@ const forgetting: Scenario.Scenario = {
   nemesis_interval: 1000
 }
 
-/** Nodes that collect new values for a while before they send them. */
-const patient = Gossip.layerNoDeps.pipe(Layer.provide([Peers.layer, Settings.layer({}, "frugal")]))
+/** Nodes that batch new values for a while before they send them. */
+const batching = Gossip.layerNoDeps.pipe(Layer.provide([Peers.layer, Settings.layer({}, "frugal")]))
 
-/** The same nodes, with a mistake: their reads show no value that ends in 0. */
-const secretive = Handler.layer({
+/** The same nodes with a bug: their reads omit every value that ends in 0. */
+const omitting = Handler.layer({
   request: Read,
   sends: [ReadOk],
   override: true,
@@ -129,7 +129,7 @@ const secretive = Handler.layer({
     const known = yield* Gossip.use((service) => service.known)
     return [reply({ type: "read_ok", messages: known.filter((value) => Number(value) % 10 !== 0) })]
   })
-}).pipe(Layer.provideMerge(patient))
+}).pipe(Layer.provideMerge(batching))
 
 describe("a run with amnesia", () => {
   it.live("a run with amnesia misses only values that every node that had them forgot, if the program is correct", () =>
@@ -140,16 +140,16 @@ describe("a run with amnesia", () => {
         verdict
       } = yield* Simulation.simulate({
         scenario: forgetting,
-        parts: patient
+        parts: batching
       })
       assert.isNotEmpty(forgotten)
       assert.isFalse(verdict.complete)
       assert.deepStrictEqual(Forgotten.inexcusable(verdict.set.incomplete, forgotten), [])
       for (const { by } of forgotten) {
         for (const { forgot, node } of by) {
-          const isStruck = ({ fault, from }: FaultPeriod) =>
+          const isWiped = ({ fault, from }: FaultPeriod) =>
             from === forgot && fault._tag === "Amnesia" && fault.nodes.includes(node)
-          assert.isTrue(happened.faults.some(isStruck))
+          assert.isTrue(happened.faults.some(isWiped))
         }
       }
     })
@@ -157,7 +157,7 @@ describe("a run with amnesia", () => {
 
   it.live("a run with amnesia has no excuse for values that a wrong program hides", () =>
     Effect.gen(function* () {
-      const { forgotten, verdict } = yield* Simulation.simulate({ scenario: forgetting, parts: secretive })
+      const { forgotten, verdict } = yield* Simulation.simulate({ scenario: forgetting, parts: omitting })
       const values = Forgotten.inexcusable(verdict.set.incomplete, forgotten)
       assert.isAbove(values.length, 10)
       for (const value of values) assert.strictEqual(Number(value) % 10, 0)

@@ -1,5 +1,5 @@
 /**
- * Reads are judged by what they show, however the history keeps that.
+ * The set checker's result does not depend on whether the history stores reads as prefixes of shared lists.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
@@ -9,24 +9,24 @@ import type { BroadcastOperation } from "../../../../src/harness/checker/Report.
 import type { Value } from "../../../../src/protocol/Value.ts"
 import { broadcast, history, read } from "../Histories.ts"
 
-const place = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))
+const upTo = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))
 
 /** The lists that nodes know in the end. Some have values twice, or values that nobody has broadcast. */
 const lists: ReadonlyArray<ReadonlyArray<number>> = [[1, 2, 3, 4, 5], [3, 1, 5, 2, 9, 4], [2, 2, 1, 4, 1], [5]]
 
 /** A read of the first values of one of these lists. */
 const Read = Schema.Struct({
-  list: place(3),
-  length: place(6),
-  invoked: place(30),
-  took: place(9),
+  list: upTo(3),
+  length: upTo(6),
+  invoked: upTo(30),
+  took: upTo(9),
   final: Schema.Boolean
 })
 
 describe("SetFull", () => {
   it.prop(
-    "reads that show the beginnings of one list are judged like reads whose lists have nothing to do with each other",
-    { reads: Schema.Array(Read), broadcasts: Schema.Array(Schema.Struct({ invoked: place(30), took: place(9) })) },
+    "reads that show prefixes of one list get the same result as reads with independent lists",
+    { reads: Schema.Array(Read), broadcasts: Schema.Array(Schema.Struct({ invoked: upTo(30), took: upTo(9) })) },
     ({ broadcasts, reads }) => {
       const shown = new Map<BroadcastOperation, ListView<Value>>()
       const operations = reads.map(({ final, invoked, length, list, took }) => {

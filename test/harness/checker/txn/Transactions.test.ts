@@ -1,5 +1,5 @@
 /**
- * Transactions are judged as Elle judges them.
+ * The transaction checker agrees with Elle.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Models from "../../../../src/harness/checker/txn/Models.ts"
@@ -13,18 +13,18 @@ import { histories, restore } from "../Jepsen.ts"
 
 const models = Models.names.filter((name) => name in (histories("txn-list-append")[0]?.models ?? {}))
 
-const judges = <Op extends Operation>(make: (options?: TransactionsOptions) => Workload<Op>) => {
+const testAgainstElle = <Op extends Operation>(make: (options?: TransactionsOptions) => Workload<Op>) => {
   const { name } = make()
   it.each(histories(name))(`the ${name} history $name gets Elle's verdict under each model: $about`, (judged) => {
     const history = restore(judged, make())
     for (const model of models) {
       const { anomalies = [], valid } = make({ consistencyModels: [model] }).check(history)
       if (anomalies.some((one) => one.name === "no-writer-of-value")) {
-        // Elle passes over values that nobody wrote.
+        // Elle ignores values that no transaction wrote.
         assert.deepStrictEqual([valid, judged.exact?.["serializable"]], [false, false])
         continue
       }
-      // Where Elle finds nothing to depend on, it gives up. All of these transactions can have happened.
+      // Elle gives up on a graph without dependencies. All such histories are valid.
       const expected = judged.anomalies.join() === "empty-transaction-graph" ? true : judged.models?.[model]
       assert.strictEqual(valid, expected, `${model}: ${anomalies.map((anomaly) => anomaly.name).join()}`)
       assert.strictEqual(anomalies.length > 0, valid !== true)
@@ -33,27 +33,27 @@ const judges = <Op extends Operation>(make: (options?: TransactionsOptions) => W
   })
 }
 
-describe("the judge of transactions", () => {
-  judges(txnRwRegister)
-  judges(txnListAppend)
+describe("the transaction checker", () => {
+  testAgainstElle(txnRwRegister)
+  testAgainstElle(txnListAppend)
 
-  /** Transactions one after the other. */
+  /** Checks a serial history of single-step transactions. */
   const verdict = (
     ...all: ReadonlyArray<readonly [step: readonly ["r" | "w", number, number], ending: "ok" | "fail"]>
   ) =>
     txnRwRegister().check(
       happened(
-        all.map(([step, ending], place) => {
-          const circumstances = { at: 20 * place }
+        all.map(([step, ending], index) => {
+          const context = { at: 20 * index }
           const txn = [step]
           return ending === "ok"
-            ? answered({ type: "txn", txn } as const, { type: "txn_ok", txn } as const, circumstances)
-            : unanswered({ type: "txn", txn } as const, ending, circumstances)
+            ? answered({ type: "txn", txn } as const, { type: "txn_ok", txn } as const, context)
+            : unanswered({ type: "txn", txn } as const, ending, context)
         })
       )
     )
 
-  it("a value that a refused transaction wrote, too, is that of the other one, where Elle sees an aborted read", () => {
+  it("a value that both a failed and a committed transaction wrote is attributed to the committed one, where Elle sees an aborted read", () => {
     const write = ["w", 1, 5] as const
     const read = [["r", 1, 5], "ok"] as const
     assert.isTrue(verdict([write, "fail"], [write, "ok"], read).valid)
@@ -62,7 +62,7 @@ describe("the judge of transactions", () => {
     assert.strictEqual(verdict([write, "ok"], [write, "ok"], read).valid, "unknown")
   })
 
-  it("a register with a value that nobody wrote is not valid, though Elle passes over it", () => {
+  it("a register with a value that nobody wrote is not valid, though Elle ignores it", () => {
     const { anomalies = [], valid } = verdict([["w", 1, 5], "ok"], [["r", 1, 7], "ok"])
     assert.isFalse(valid)
     assert.deepStrictEqual(

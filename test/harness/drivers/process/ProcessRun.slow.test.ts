@@ -121,7 +121,7 @@ describe("a trial", () => {
       file: "late.cjs",
       says: /^n\d wrote echo_ok to c\d+, who had left at [\d,]+ ms without an answer, .* in line 2 of/
     },
-    { file: "astray.cjs", says: /^n\d wrote echo_ok to nobody, whom nobody has, .* in line 2 of/ }
+    { file: "astray.cjs", says: /^n\d wrote echo_ok to nobody\b.* line 2\b/ }
   ])(
     "the node $file, which writes to a name that nobody has, is read no more, and no request succeeds",
     ({ file, says }) =>

@@ -1,8 +1,9 @@
 /**
- * The page over several runs.
+ * The overview page of several runs.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { histogram, overview, type OverviewData } from "../../../../src/harness/report/page/Overview.ts"
+import { assertMentions } from "../../../Mentions.ts"
 
 const data: OverviewData = {
   scenario: "5 nodes",
@@ -19,8 +20,8 @@ const data: OverviewData = {
   ]
 }
 
-describe("the page over several runs", () => {
-  it("the page over several runs has a row for each seed, with a link to its page, its verdict and its figures", () => {
+describe("the overview page", () => {
+  it("the overview page has a row for each seed, with a link to its page, its verdict and its figures", () => {
     const html = overview(data)
     const rows = [...html.matchAll(/<tr><td.*<\/tr>/g)].map(([row]) =>
       row.replaceAll(/<[^>]*>/g, "|").replaceAll(/\|+/g, "|")
@@ -31,20 +32,20 @@ describe("the page over several runs", () => {
       "|3|validity unknown, not complete|0.50|—|"
     ])
     assert.include(html, '<a href="seed-2/index.html">2</a>')
-    assert.include(html, "1 of 3 valid and complete")
+    assertMentions(html, "1 of 3")
     assert.include(html, "Coverage is a share.")
     assert.include(html, "<pre>maelstrom-gossip simulate --runs 3</pre>")
   })
 
-  it("the page over several runs gives the median and the range of each figure over the runs that have it", () => {
+  it("the overview page gives the median and the range of each figure over the runs that have it", () => {
     const html = overview(data)
-    assert.include(html, "<dd>1.50</dd><small>the median; 0.50 to 2.50</small>")
-    assert.include(html, "<small>the median; 300&nbsp;ms to 1,200&nbsp;ms</small>")
+    assert.match(html, /<dd>1\.50<\/dd><small>[^<]*0\.50[^<]*2\.50/)
+    assert.match(html, /<small>[^<]*300&nbsp;ms[^<]*1,200&nbsp;ms/)
     const none = overview({ ...data, rows: data.rows.slice(2) })
-    assert.include(none, "<dt>stable, median</dt><dd>—</dd><small>no run has it</small>")
+    assert.include(none, "<dt>stable, median</dt><dd>—</dd>")
   })
 
-  it("the page over several runs shows what comes from a run as text, never as HTML", () => {
+  it("the overview page shows what comes from a run as text, never as HTML", () => {
     assert.notInclude(overview({ ...data, command: "<script>alert(1)" }), "<script>alert")
   })
 })

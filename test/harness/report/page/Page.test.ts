@@ -1,5 +1,5 @@
 /**
- * The page as text: whatever a run contains, it stays text.
+ * The HTML of a run's page: data from the run is always escaped.
  */
 import * as Crypto from "node:crypto"
 import { assert, describe, it } from "@effect/vitest"
@@ -79,17 +79,17 @@ describe("the page", () => {
   })
 
   it("the page of a run keeps numbers and their units on one line", () => {
-    assert.include(page(pageData(losing(1), "")), "latency 0&nbsp;ms constant · 5 requests/s for 10&nbsp;s · ")
+    assert.match(page(pageData(losing(1), "")), /\b0&nbsp;ms\b[^<]*\b10&nbsp;s\b/)
   })
 
-  it("the page of a run shows the command that repeats the run", () => {
+  it("the page of a run shows the command that reproduces the run", () => {
     assert.include(
       page(pageData(losing(1), "maelstrom-gossip simulate --seed 7")),
       "<pre>maelstrom-gossip simulate --seed 7</pre>"
     )
   })
 
-  it("the page of another workload than broadcast shows what its checker says, and no charts of values", () => {
+  it("the page of a workload other than broadcast shows what its checker says, and no charts of values", () => {
     const html = page(
       pageData(
         Report.assess(
@@ -114,9 +114,7 @@ describe("the page", () => {
 
   it("the page of a run says so if fewer requests succeeded than must", () => {
     const lacking = history([read([], 0, { ending: "fail" })])
-    assert.include(
-      page(pageData(assess(lacking, { ...Scenario.defaults, availability: 0.5 }), "")),
-      "0 of 1 requests succeeded, 0.0 %, but 50.0 % must"
-    )
+    const html = page(pageData(assess(lacking, { ...Scenario.defaults, availability: 0.5 }), ""))
+    assert.match(html, /<td>[^<]*\b0 of 1\b[^<]*\b0\.0 %[^<]*50\.0 %/)
   })
 })

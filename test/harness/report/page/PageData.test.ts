@@ -11,8 +11,8 @@ import { happened, losing, message, simulated } from "./Runs.ts"
 
 const chartsOf = (history: Parameters<typeof happened>[0]) => pageData(happened(history), "").charts
 
-describe("the data of the page", () => {
-  it("the data of the page has a coverage curve that rises when a node learns a value", () => {
+describe("the page data", () => {
+  it("the page data has a coverage curve that rises when a node learns a value", () => {
     const { curves } = chartsOf({
       transmissions: [
         message(0, ["c0", "n0"], "broadcast", 1),
@@ -29,18 +29,18 @@ describe("the data of the page", () => {
     })
   })
 
-  it("the data of the page has a coverage curve that can be seen if every node learned every value at once", () => {
+  it("the page data has a coverage curve that can be seen if every node learned every value at once", () => {
     const { curves } = chartsOf({
       transmissions: [message(7, ["c0", "n0"], "broadcast", 1), message(7, ["n0", "n1"], "gossip", 1)]
     })
     assert.deepStrictEqual(curves, { after: [0, 1], mean: [1, 1], low: [1, 1], high: [1, 1], everywhere: [1, 1] })
   })
 
-  it("the data of the page has no coverage curve if there was no value", () => {
+  it("the page data has no coverage curve if there was no value", () => {
     assert.isUndefined(chartsOf({ transmissions: [] }).curves)
   })
 
-  it.effect("the data of the page has the measured coverage in a bounded number of points, however long the run", () =>
+  it.effect("the page data has the measured coverage in a bounded number of points, however long the run", () =>
     Effect.gen(function* () {
       const result = yield* simulated({
         node_count: 9,
@@ -67,7 +67,7 @@ describe("the data of the page", () => {
     })
   )
 
-  it("the data of the page counts messages between nodes by type and time, and the dropped ones apart", () => {
+  it("the page data counts messages between nodes by type and time, and the dropped ones apart", () => {
     const { traffic } = chartsOf({
       transmissions: [
         message(0, ["c0", "n0"], "broadcast", 1),
@@ -88,7 +88,7 @@ describe("the data of the page", () => {
     })
   })
 
-  it("the data of the page has longer buckets for a longer run, up to the end of the last fault", () => {
+  it("the page data has longer buckets for a longer run, up to the end of the last fault", () => {
     const { traffic } = chartsOf({
       transmissions: [message(0, ["n0", "n1"], "gossip", 1)],
       faults: [{ fault: Fault.Loss({ share: 0.3 }), from: 0, to: 3_600_000 }]
@@ -97,7 +97,7 @@ describe("the data of the page", () => {
     assert.strictEqual(traffic.from.at(-1), 3_600_000)
   })
 
-  it("the data of the page has a row for each type of message, whoever sent it", () => {
+  it("the page data has a row for each type of message, from nodes and from clients", () => {
     const { types } = pageData(
       happened({
         transmissions: [
@@ -114,13 +114,13 @@ describe("the data of the page", () => {
     ])
   })
 
-  it("the data of the page has a row for each value with problems, with the nodes that miss it", () => {
+  it("the page data has a row for each value with problems, with the nodes that miss it", () => {
     assert.deepStrictEqual(pageData(losing({ b: 1, a: 2 }), "").values?.problems, [
       { value: '{"a":2,"b":1}', what: "lost, not exactly once at the end", nodes: ["n0", "n1"] }
     ])
   })
 
-  it("the data of the page lists no problem for a value that was never acknowledged and that no read shows", () => {
+  it("the page data lists no problem for a value that was never acknowledged and that no read shows", () => {
     const operations = [
       broadcast(1, [0, 10]),
       broadcast(2, [0, 10], { ending: "info" }),
@@ -131,7 +131,7 @@ describe("the data of the page", () => {
     assert.deepStrictEqual(values?.set.unacknowledged, [2])
   })
 
-  it("the data of the page has the faults in the order in which they began", () => {
+  it("the page data has the faults in the order in which they began", () => {
     const { faults } = chartsOf({
       faults: [
         { fault: Fault.Loss({ share: 0.3 }), from: 500, to: 600 },

@@ -1,5 +1,6 @@
 /**
- * How much the pages add to what people keep and send. Who makes a program larger than this decides so, and does not just notice.
+ * Size budgets for the scripts in the pages, which users store and share. Raising a limit should be a deliberate
+ * decision.
  */
 import { readFileSync } from "node:fs"
 import { gzipSync } from "node:zlib"

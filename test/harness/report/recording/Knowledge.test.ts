@@ -1,14 +1,14 @@
 /**
- * Which nodes know which values when, on histories written by hand. Times are in µs there, as in recordings.
+ * Which nodes know which values when, on handwritten histories. Recordings have their times in µs.
  */
 import { assert, describe, it } from "@effect/vitest"
-import { holdings, lacks, spread, wholeFrom } from "../../../../src/harness/report/recording/Knowledge.ts"
+import { holdings, lags, spread, convergedAt } from "../../../../src/harness/report/recording/Knowledge.ts"
 import { record } from "../../../../src/harness/report/recording/Recorder.ts"
 import { Fault } from "../../../../src/harness/history/History.ts"
 import { read } from "../../checker/Histories.ts"
 import { happened, message } from "../page/Runs.ts"
 
-/** n0 hears value 1 at 10 ms, n1 at 3 s. From 5 to 6 s n1 is down, and forgets. It learns the value again at 8 s. */
+/** n0 learns value 1 at 10 ms, n1 at 3 s. From 5 to 6 s n1 is down, and forgets. It learns the value again at 8 s. */
 const forgetful = record(
   happened({
     transmissions: [
@@ -30,7 +30,7 @@ describe("what nodes know", () => {
     ])
   })
 
-  it("a paused node knows a value from when it resumes, in pictures and in figures", () => {
+  it("a paused node knows a value from when it resumes, in diagrams and in figures", () => {
     const run = happened({
       transmissions: [
         message(0, ["c0", "n0"], "broadcast", 1),
@@ -41,8 +41,8 @@ describe("what nodes know", () => {
     assert.strictEqual(run.courses.byKey.get("1")?.lessons.get("n1")?.at, 5000)
   })
 
-  it("a node lacks a value once another node has known it for over a second", () => {
-    assert.deepStrictEqual(lacks(forgetful), [
+  it("a node lags once it lacks a value that another node has known for over a second", () => {
+    assert.deepStrictEqual(lags(forgetful), [
       [],
       [
         { from: 1_010_000, to: 3_000_000, count: 1 },
@@ -51,13 +51,13 @@ describe("what nodes know", () => {
     ])
   })
 
-  it("the cluster is whole from the moment when nobody lacks a value that another node had before", () => {
-    assert.strictEqual(wholeFrom(forgetful, 1_000_000), 3_000_000)
-    assert.strictEqual(wholeFrom(forgetful, 4_000_000), 4_000_000)
-    assert.strictEqual(wholeFrom(forgetful, 6_000_000), 8_000_000)
+  it("the cluster has converged once no node lacks a value that another node had before", () => {
+    assert.strictEqual(convergedAt(forgetful, 1_000_000), 3_000_000)
+    assert.strictEqual(convergedAt(forgetful, 4_000_000), 4_000_000)
+    assert.strictEqual(convergedAt(forgetful, 6_000_000), 8_000_000)
   })
 
-  it("a value is everywhere once every node has had it, and never if a last read misses it", () => {
+  it("a value is everywhere once every node has had it, and never if a final read misses it", () => {
     assert.deepStrictEqual(spread(forgetful, 0), { start: 10_000, everywhere: 3_000_000 })
     const missing = record(
       happened({

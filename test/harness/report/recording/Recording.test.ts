@@ -1,12 +1,12 @@
 /**
- * The recording of a run: that columns lose nothing, and that it says the same as the judge.
+ * The recording of a run: the columnar encoding is lossless, and the deliveries agree with the checker's.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { key } from "../../../../src/protocol/Value.ts"
 import { record } from "../../../../src/harness/report/recording/Recorder.ts"
-import { type Columns, pack, shortened, unpack } from "../../../../src/harness/report/recording/Recording.ts"
-import { firstLessons } from "../../../../src/harness/report/recording/ValueTrace.ts"
+import { type Columns, pack, truncate, unpack } from "../../../../src/harness/report/recording/Recording.ts"
+import { firstDeliveries } from "../../../../src/harness/report/recording/ValueTrace.ts"
 import { broadcast, read } from "../../checker/Histories.ts"
 import { happened, message, simulated } from "../page/Runs.ts"
 
@@ -23,13 +23,13 @@ const faulty = simulated({
 const printed = (columns: Columns): Columns => JSON.parse(JSON.stringify(columns))
 
 describe("the recording of a run", () => {
-  it("a text is shortened by whole characters, and only if it is too long", () => {
-    assert.strictEqual(shortened("🐘".repeat(5), 5), "🐘".repeat(5))
-    assert.strictEqual(shortened("🐘".repeat(6), 5), `${"🐘".repeat(5)}…`)
-    assert.strictEqual(shortened(`a${"🐘".repeat(5)}`, 5), `a${"🐘".repeat(4)}…`)
+  it("a text is truncated between code points, and only if it is too long", () => {
+    assert.strictEqual(truncate("🐘".repeat(5), 5), "🐘".repeat(5))
+    assert.strictEqual(truncate("🐘".repeat(6), 5), `${"🐘".repeat(5)}…`)
+    assert.strictEqual(truncate(`a${"🐘".repeat(5)}`, 5), `a${"🐘".repeat(4)}…`)
   })
 
-  it.effect("a recording is the same after it was written in columns, printed, parsed and read", () =>
+  it.effect("a recording is the same after a round trip through columns and JSON", () =>
     Effect.gen(function* () {
       const recording = record(yield* faulty)
       assert.isNotEmpty(recording.messages)
@@ -38,14 +38,14 @@ describe("the recording of a run", () => {
     })
   )
 
-  it.effect("a recording says of each value who learned it when, from whom and how, as the judge does", () =>
+  it.effect("a recording says of each value who learned it when, from whom and how, as the checker does", () =>
     Effect.gen(function* () {
       const result = yield* faulty
       const recording = record(result)
       const { messages, names, types, values } = unpack(printed(pack(recording)))
       assert.strictEqual(values.length, result.courses.byKey.size)
       for (const value of values) {
-        const told = firstLessons(recording, value).map(({ hop, message: { ended, from, to, type } }) => ({
+        const recorded = firstDeliveries(recording, value).map(({ hop, message: { ended, from, to, type } }) => ({
           node: names[to],
           from: names[from],
           at: ended,
@@ -54,15 +54,16 @@ describe("the recording of a run", () => {
         }))
         const lessons = [...(result.courses.byKey.get(value.text)?.lessons.values() ?? [])]
         assert.deepStrictEqual(
-          told,
-          lessons.map((lesson) => ({ ...lesson, at: Math.round(1000 * lesson.at) }))
+          recorded,
+          lessons.map((delivery) => ({ ...delivery, at: Math.round(1000 * delivery.at) }))
         )
-        for (const lesson of value.lessons) assert.include(messages[lesson]?.carried ?? [], values.indexOf(value))
+        for (const delivery of value.deliveries)
+          assert.include(messages[delivery]?.carried ?? [], values.indexOf(value))
       }
     })
   )
 
-  it("a recording shows long values shortened, between whole characters", () => {
+  it("a recording shows long values truncated between code points", () => {
     const long = "👋".repeat(100)
     const { values } = pack(record(happened({ transmissions: [message(0, ["c0", "n0"], "broadcast", long)] })))
     assert.strictEqual(values[0]?.text, `"${"👋".repeat(59)}…`)
@@ -84,7 +85,7 @@ describe("the recording of a run", () => {
         { carried: [0], id: 10 }
       ]
     )
-    assert.deepStrictEqual(values, [{ text: key("a"), missing: [], lessons: [0, 1] }])
+    assert.deepStrictEqual(values, [{ text: key("a"), missing: [], deliveries: [0, 1] }])
   })
 
   it("a recording has the requests of clients if messages do not explain what reads show", () => {
@@ -93,14 +94,14 @@ describe("the recording of a run", () => {
       read([1], 100, { final: true }),
       read([1], 100, { node: "n1", final: true })
     ]
-    const told = message(0, ["c0", "n0"], "broadcast", 1)
+    const request = message(0, ["c0", "n0"], "broadcast", 1)
     const hidden = {
       ...message(10, ["n0", "n1"], "mystery", 1),
       text: '{"src":"n0","dest":"n1","body":{"type":"mystery"}}'
     }
-    const explained = record(happened({ operations, transmissions: [told, message(10, ["n0", "n1"], "gossip", 1)] }))
+    const explained = record(happened({ operations, transmissions: [request, message(10, ["n0", "n1"], "gossip", 1)] }))
     assert.isTrue(explained.isReadable)
-    const mysterious = record(happened({ operations, transmissions: [told, hidden] }))
+    const mysterious = record(happened({ operations, transmissions: [request, hidden] }))
     assert.isFalse(mysterious.isReadable)
     assert.deepStrictEqual(mysterious.operations, [
       {

@@ -1,8 +1,7 @@
 /**
- * The program in the page: draws the charts from the data in the page.
+ * The browser script that draws the charts of a run's page from its embedded data.
  *
- * It runs in the browser. It draws all charts when their part of the page is opened, and again when the window is
- * resized or the colour scheme changes.
+ * It draws all charts when their section is opened, and again when the window is resized or the colour scheme changes.
  */
 import uPlot from "uplot"
 import type { Charts, Curves, Traffic } from "../PageData.ts"
@@ -38,15 +37,13 @@ const isLongTailed = (after: ReadonlyArray<number>, share: ReadonlyArray<number>
   return half > 0 && (after.at(-1) ?? 0) > 20 * half
 }
 
-/**
- * What the legend shows of a series: the value under the cursor, or a figure for the whole series while there is no cursor.
- */
+/** Builds a series' legend value: the value under the cursor, or a summary of the series while there is no cursor. */
 const legend =
-  (format: (value: number) => string, atRest: (values: uPlot.AlignedData[number]) => string): uPlot.Series.Value =>
+  (format: (value: number) => string, summarize: (values: uPlot.AlignedData[number]) => string): uPlot.Series.Value =>
   (chart, value, series, index) =>
-    index === null || value === null ? atRest(chart.data[series] ?? []) : format(value)
+    index === null || value === null ? summarize(chart.data[series] ?? []) : format(value)
 
-/** The last value of a series, which is what a curve reaches. */
+/** Formats the final value of a curve. */
 const reached = (values: uPlot.AlignedData[number]): string => percent(values.at(-1) ?? 0)
 
 const share = (label: string, stroke: string, more: uPlot.Series = {}): uPlot.Series => ({
@@ -59,22 +56,25 @@ const share = (label: string, stroke: string, more: uPlot.Series = {}): uPlot.Se
   ...more
 })
 
-/** The marks of a logarithmic axis, up to a day in ms. uPlot's own go on below 0, and have no labels on a narrow screen. */
-const marks = [
+/**
+ * The ticks of a logarithmic axis, up to a day in ms. uPlot's own ticks continue below 0, and have no labels on a
+ * narrow screen.
+ */
+const ticks = [
   0,
   ...Array.from({ length: 8 }, (_, power) =>
     [1, 2, 3, 4, 5, 6, 7, 8, 9].map((digit) => digit * 10 ** (power + 1))
   ).flat()
 ]
 
-/** A logarithmic axis. Its labels are the powers of ten, and some numbers between them where it has been enlarged. */
+/** A logarithmic axis. It labels the powers of ten, and some ticks between them when zoomed in. */
 const logarithmic = (label: string): uPlot.Axis => ({
   ...axis(label),
-  splits: (_, __, min, max) => marks.filter((mark) => mark >= min && mark <= max),
+  splits: (_, __, min, max) => ticks.filter((tick) => tick >= min && tick <= max),
   filter: ({ scales }, splits) => {
     const { max = 0, min = 0 } = scales["x"] ?? {}
     const labelled = max < 100 * min ? /^[125]/ : /^[01]/
-    return splits.map((mark) => (labelled.test(String(mark)) ? mark : null))
+    return splits.map((tick) => (labelled.test(String(tick)) ? tick : null))
   }
 })
 
@@ -92,7 +92,7 @@ const shares = (
   return [
     {
       scales: {
-        // As far as there are data: uPlot would go on to the next power of ten, and to −10 on the other side.
+        // Limit the range to the data: uPlot would extend it to the next power of ten, and to −10 on the left.
         x: { time: false, range: [0, after.at(-1) ?? 0], ...(isLogarithmic ? { distr: 4, asinh: 10 } : {}) },
         y: { range: [0, 1.02] }
       },
@@ -135,7 +135,7 @@ const total = (counts: uPlot.AlignedData[number]): number => {
 
 const lineHeight = 16
 
-/** Shades the times during which faults were on, and writes their names, each kind of fault on a line of its own. */
+/** Shades the periods of faults and labels them, with one line per kind of fault. */
 const shade =
   (faults: Charts["faults"]) =>
   ({ bbox, ctx, valToPos }: uPlot): void => {
@@ -151,7 +151,7 @@ const shade =
       ctx.fillStyle = colour("--dropped")
       ctx.font = `${12 * devicePixelRatio}px system-ui, sans-serif`
       ctx.textBaseline = "top"
-      // A name that does not fit is only in the table.
+      // A label that does not fit is skipped; the table of faults has it.
       if (ctx.measureText(fault).width + 8 * devicePixelRatio > right - left) continue
       const top = bbox.top + (4 + lineHeight * kinds.indexOf(fault)) * devicePixelRatio
       ctx.fillText(fault, left + 4 * devicePixelRatio, top)
@@ -197,16 +197,16 @@ const traffic = ({ dropped, from, types }: Traffic, faults: Charts["faults"]): C
 const charts: Charts = JSON.parse(document.getElementById("data")?.textContent ?? "")
 
 const draw = (id: string, [options, data]: Chart): void => {
-  const place = document.getElementById(id)
-  if (place === null) return
-  place.replaceChildren()
+  const container = document.getElementById(id)
+  if (container === null) return
+  container.replaceChildren()
   // oxlint-disable-next-line no-new -- it adds itself to the page
-  new uPlot({ ...options, width: place.clientWidth, height: chartHeight }, data, place)
+  new uPlot({ ...options, width: container.clientWidth, height: chartHeight }, data, container)
 }
 
 const more = document.querySelector<HTMLDetailsElement>("#more")
 
-/** Draws the charts, unless they are hidden: then they have no width. */
+/** Draws the charts, unless their section is closed: then they have no width. */
 const drawAll = (): void => {
   if (more?.open !== true) return
   if (charts.curves !== undefined) {

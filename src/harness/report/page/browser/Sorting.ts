@@ -1,6 +1,6 @@
 /**
- * The program in the page over several runs: sorts the rows of the table by the column whose head is clicked, upwards first
- * and downwards the next time.
+ * The browser script of the overview page: sorts the table by the column whose header is clicked, ascending first and
+ * descending on the next click.
  */
 const table = document.getElementById("runs")
 const body = table?.querySelector("tbody")
@@ -11,12 +11,12 @@ const valueOf = (row: Element, column: number): number =>
 const heads = [...(table?.querySelectorAll("th") ?? [])]
 
 const sortBy = (column: number): void => {
-  const isUpwards = heads[column]?.getAttribute("aria-sort") !== "ascending"
+  const isAscending = heads[column]?.getAttribute("aria-sort") !== "ascending"
   for (const head of heads) head.removeAttribute("aria-sort")
-  heads[column]?.setAttribute("aria-sort", isUpwards ? "ascending" : "descending")
-  const sign = isUpwards ? 1 : -1
+  heads[column]?.setAttribute("aria-sort", isAscending ? "ascending" : "descending")
+  const sign = isAscending ? 1 : -1
   const rows = [...(body?.children ?? [])]
-  // This does not subtract, because the difference of two infinities is not a number.
+  // No subtraction, because Infinity − Infinity is NaN.
   const compare = (a: number, b: number) => (a === b ? 0 : a < b ? -sign : sign)
   rows.sort((a, b) => compare(valueOf(a, column), valueOf(b, column)))
   body?.append(...rows)

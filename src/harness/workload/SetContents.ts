@@ -1,11 +1,14 @@
 /**
- * All values of a set, as a client reads them.
+ * The schema of a set's contents in the reply to a read.
  */
 import * as Schema from "effect/Schema"
 import { areValues, maxDepth, type Value } from "../../protocol/Value.ts"
 
-/** Takes what `Values` takes, but makes no copy. Every read of a long run lists everything, and the history shares those lists. */
-export const WholeSet = Schema.Unknown.pipe(
+/**
+ * Accepts the same input as `Values`, but without copying it. Every read of a long run lists all values, and the
+ * history shares those lists.
+ */
+export const SetContents = Schema.Unknown.pipe(
   Schema.refine((u): u is ReadonlyArray<Value> => Array.isArray(u) && areValues(u), {
     expected: `a list of JSON, each value nested at most ${maxDepth} levels deep`
   })

@@ -1,0 +1,109 @@
+/**
+ * The viewer's state transitions, without a browser.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import { record } from "../../../../src/harness/report/recording/Recorder.ts"
+import * as ViewState from "../../../../src/harness/report/viewer/ViewState.ts"
+import { Fault } from "../../../../src/harness/history/History.ts"
+import { happened, message } from "../page/Runs.ts"
+
+/** The values 0, 1 and 2, which take 20, 4020 and 30 ms until both nodes have them; value 3 reaches n0 alone. */
+const transmissions = [
+  message(0, ["c0", "n0"], "broadcast", 0),
+  message(20, ["n0", "n1"], "gossip", 0),
+  message(1000, ["c0", "n0"], "broadcast", 1),
+  message(1010, ["n0", "n1"], "gossip", 1, { _tag: "Dropped", at: 1010, why: "partition" }),
+  message(5020, ["n0", "n1"], "gossip", 1),
+  message(6000, ["c0", "n0"], "broadcast", 2),
+  message(6030, ["n0", "n1"], "gossip", 2)
+]
+const faults = [{ fault: Fault.Partition({ groups: [["n0"], ["n1"]] }), from: 900, to: 5000 }]
+const recording = record(happened({ transmissions, faults }))
+
+describe("the viewer's state", () => {
+  it("the slowest value is selected at first, or without faults the median one", () => {
+    assert.strictEqual(ViewState.initial(recording).dot, 1)
+    assert.strictEqual(ViewState.initial(record(happened({ transmissions }))).dot, 2)
+  })
+
+  it("a value that some node never had is selected before any other", () => {
+    const never = [...transmissions, message(7000, ["c0", "n0"], "broadcast", 3)]
+    assert.strictEqual(ViewState.initial(record(happened({ transmissions: never }))).dot, 3)
+  })
+
+  it("a step selects the next value, and the same one at either end", () => {
+    const at = (dot: number, by: 1 | -1) =>
+      ViewState.stepDot(recording, ViewState.selectDot(recording, { speed: 1 }, dot), by).dot
+    assert.deepStrictEqual([at(1, 1), at(1, -1), at(2, 1), at(0, -1)], [2, 0, 2, 0])
+  })
+
+  it("a selected value comes with the messages that delivered it, and those that were lost with it", () => {
+    const { scene } = ViewState.selectDot(recording, { speed: 1 }, 1)
+    assert.deepStrictEqual(
+      scene.messages.map(({ index, role }) => [index, role]),
+      [
+        [2, "delivery"],
+        [3, "lost"],
+        [4, "delivery"]
+      ]
+    )
+  })
+
+  it("the moment moves from event to event, the end of a fault among them, and from the last one to the first", () => {
+    let state = ViewState.seek(ViewState.selectDot(recording, { speed: 1 }, 1), 0)
+    const moments = Array.from({ length: 6 }, () => (state = ViewState.nextEvent(state)).moment)
+    assert.deepStrictEqual(moments, [1_010_000, 1_020_000, 5_000_000, 5_020_000, 5_030_000, 1_010_000])
+  })
+
+  it("playback stops at the end, and restarts from the beginning", () => {
+    const start = ViewState.togglePlayback(ViewState.seek(ViewState.selectDot(recording, { speed: 1 }, 1), 1_010_000))
+    const later = ViewState.advance(start, 1)
+    assert.isTrue(later.isPlaying)
+    assert.isAbove(later.moment, start.moment)
+    const over = ViewState.advance(later, 1e6)
+    assert.isFalse(over.isPlaying)
+    assert.strictEqual(ViewState.advance(over, 1), over)
+    assert.isBelow(ViewState.togglePlayback(over).moment, start.moment)
+  })
+
+  it("a value stays selected when an earlier one is undone, and the selection resets if it is undone itself", () => {
+    const selected = ViewState.selectDot(recording, { speed: 2 }, 2)
+    const [withoutFirst, withoutLast] = [transmissions.slice(2), transmissions.slice(0, 5)].map((all) =>
+      record(happened({ transmissions: all }))
+    )
+    const renewed = ViewState.carryOver(withoutFirst ?? recording, { ...selected, message: 5 }, recording)
+    assert.deepStrictEqual([renewed.dot, renewed.speed, renewed.message], [1, 2, undefined])
+    assert.strictEqual(ViewState.carryOver(withoutLast ?? recording, selected, recording).dot, 0)
+  })
+
+  it("a range that keys resize stays within the run, and is never empty", () => {
+    for (const run of [recording, record(happened({ transmissions: [] }))]) {
+      for (const by of [1, -1] as const) {
+        let state = ViewState.initial(run)
+        for (let presses = 0; presses < 50; presses++) state = ViewState.resizeRange(run, state, by)
+        const [from = NaN, to = NaN] = state.range ?? []
+        assert.isBelow(from, to)
+        assert.isAtMost(to, ViewState.lengthOf(run))
+      }
+    }
+  })
+
+  it("playback resumes within a value's trace, or else in the time range that follows", () => {
+    const selected = ViewState.selectDot(recording, { speed: 1 }, 1)
+    const during = ViewState.resume(recording, selected, 3_000_000)
+    assert.deepStrictEqual([during.moment, during.range], [3_000_000, undefined])
+    const after = ViewState.resume(recording, selected, 5_500_000)
+    assert.deepStrictEqual([after.moment, after.range], [5_500_000, [5_040_000, 6_040_000]])
+    assert.isAbove(ViewState.advance(ViewState.togglePlayback(after), 0.1).moment, 5_500_000)
+    assert.deepStrictEqual(ViewState.resume(recording, selected, 0).range, [0, 1_000_000])
+  })
+
+  it("a drag over a time range selects all its messages", () => {
+    const { range, scene } = ViewState.selectRange(recording, ViewState.initial(recording), 0, 1_005_000)
+    assert.deepStrictEqual(range, [0, 1_005_000])
+    assert.deepStrictEqual(
+      scene.messages.map(({ index }) => index),
+      [0, 1, 2]
+    )
+  })
+})
