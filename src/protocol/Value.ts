@@ -43,6 +43,8 @@ export type Composite = Schema.JsonArray | Schema.JsonObject
  */
 export const isComposite = (value: Value): value is Composite => typeof value === "object" && value !== null
 
+const isArray = (value: Composite): value is Schema.JsonArray => Array.isArray(value)
+
 const isJson = Schema.is(Schema.Json)
 
 const isValue = (u: unknown): u is Value => {
@@ -100,7 +102,9 @@ export const Values = Schema.Array(Schema.Unknown).pipe(
 export const key = (value: Value): string => {
   if (typeof value === "number") return String(value)
   if (!isComposite(value)) return JSON.stringify(value)
-  if (Array.isArray(value)) return `[${value.map(key).join()}]`
-  const entries = Object.entries(value).toSorted(([a], [b]) => (a < b ? -1 : 1))
-  return `{${entries.map(([name, member]) => `${JSON.stringify(name)}:${key(member)}`).join()}}`
+  if (isArray(value)) return `[${value.map(key).join()}]`
+  // A loop, because every node does this for every value.
+  let text = ""
+  for (const name of Object.keys(value).toSorted()) text += `,${JSON.stringify(name)}:${key(value[name] ?? null)}`
+  return `{${text.slice(1)}}`
 }
