@@ -10,7 +10,7 @@ import * as Metric from "effect/Metric"
 import * as Predicate from "effect/Predicate"
 import * as Ref from "effect/Ref"
 import * as References from "effect/References"
-import { duplicatesReceived } from "../gossip/transitions/Ingest.ts"
+import { duplicatesReceived, repairsSent } from "../gossip/transitions/Ingest.ts"
 import { PeerMessage } from "../gossip/Messages.ts"
 import * as Monitoring from "../gossip/Monitoring.ts"
 import * as Metrics from "../node/Metrics.ts"
@@ -33,7 +33,7 @@ const types = { in: [...amongPeers, "broadcast", "read"], out: [...amongPeers, "
 /** Counters that nothing may touch for a while. They are 0 from the start, so that nobody takes one for missing. */
 const untouched = [
   Monitoring.meetings,
-  Monitoring.repairs,
+  repairsSent,
   duplicatesReceived,
   Metrics.messagesDropped,
   Metrics.linesSkipped,

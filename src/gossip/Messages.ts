@@ -285,6 +285,9 @@ export const GossipPage = Message.body("gossip_page", {
   confirmed: Schema.optionalKey(Confirmed)
 })
 
+/** A page as it is sent. Its values are stored as text, and go out without being parsed. */
+const PrintedPage = Schema.Struct({ ...GossipPage.fields, messages: Schema.instanceOf(Printed) })
+
 /** Invites the receiver to pull: the sender has values that it may lack. */
 export const GossipOffer = Message.body("gossip_offer", {
   /** The time as of which their digests differed. */
@@ -348,15 +351,15 @@ export const ReadOk = Message.body("read_ok", {
   next: Schema.optionalKey(Schema.Int)
 })
 
-const amongPeers = [Gossip, GossipSketch, GossipRepair, GossipPull, GossipPage, GossipOffer, GossipAck] as const
+const amongPeers = [Gossip, GossipSketch, GossipRepair, GossipPull, GossipOffer, GossipAck] as const
 
 /** The messages that nodes exchange among themselves. */
-export const PeerMessage = Message.union(...amongPeers)
+export const PeerMessage = Message.union(...amongPeers, GossipPage)
 /** A message from one node to another. */
 export type PeerMessage = typeof PeerMessage.Type
 
 /** Every message that a gossiping node handles. */
-export const Request = Message.union(Topology, Broadcast, Read, GossipStats, Configure, ...amongPeers)
+export const Request = Message.union(Topology, Broadcast, Read, GossipStats, Configure, ...amongPeers, GossipPage)
 /** A message that a gossiping node handles. */
 export type Request = typeof Request.Type
 
@@ -368,7 +371,8 @@ export const Sent = Message.union(
   GossipStatsOk,
   ConfigureOk,
   Message.ErrorReply,
-  ...amongPeers
+  ...amongPeers,
+  PrintedPage
 )
 /** A body that a gossiping node sends. */
 export type Sent = typeof Sent.Type

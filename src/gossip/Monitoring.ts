@@ -15,6 +15,7 @@ import { Self } from "../node/Self.ts"
 import { NodeState, type State as Node } from "../node/State.ts"
 import { neverHosted, type State } from "./State.ts"
 import { stateIn } from "./Status.ts"
+import { repairsSent } from "./transitions/Ingest.ts"
 import * as Protocol from "./transitions/Protocol.ts"
 
 /** Reads a metric. `nowMs` is the node's monotonic time. */
@@ -50,12 +51,6 @@ export const meetings = Metric.counter("gossip_meetings_hosted", {
   incremental: true
 })
 
-/** Messages that sent a peer values that it had missed. */
-export const repairs = Metric.counter("gossip_repairs", {
-  description: "Messages that sent a peer values that it had missed",
-  incremental: true
-})
-
 /** How late the guests of meetings were. */
 export const lateness = Metric.histogram("gossip_meeting_lateness_seconds", {
   description: "How long after the beginning of a meeting its guests came to this node",
@@ -78,8 +73,8 @@ export const observe =
       }
     }
     for (const { body } of messages) {
-      const isRepair = body.type === "gossip_repair" || body.type === "gossip_page"
-      if (isRepair && Array.isArray(body["messages"]) && body["messages"].length > 0) repairs.updateUnsafe(1, context)
+      const isRepair = body.type === "gossip_repair" && Array.isArray(body["messages"]) && body["messages"].length > 0
+      if (isRepair) repairsSent.updateUnsafe(1, context)
     }
   }
 

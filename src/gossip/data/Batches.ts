@@ -31,11 +31,8 @@ export const roomBytes = ({ message_bytes }: Pick<Bounds, "message_bytes">): num
 /** How many bytes a value takes in a batch. */
 export const bytesOf = (value: Value): number => byteLength(print(value)) + separatorBytes
 
-/** No value takes fewer bytes in a batch. */
-export const minBytes = 1 + separatorBytes
-
 /** An upper bound of {@link bytesOf}, for which scalars need not be printed. */
-export const maxBytesOf = (value: Value): number => {
+const maxBytesOf = (value: Value): number => {
   switch (typeof value) {
     case "number":
     case "boolean":

@@ -159,12 +159,12 @@ export class GSet implements Replica {
     return HashTrie.hashesIn(this.#ownLog().trie, bucket)
   }
 
-  select(hashes: ReadonlyArray<number>): ReadonlyArray<Value> {
+  select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed.Packed> {
     const { trie, values } = this.#log
     return [...new Set(hashes)]
       .flatMap((hash) => HashTrie.get(trie, hash).filter((index) => index < this.size))
       .toSorted((a, b) => a - b)
-      .map((index) => Packed.unpack(values[index] ?? null))
+      .map((index) => values[index] ?? null)
   }
 
   iblt(cellCount: number): Iblt.Cells {

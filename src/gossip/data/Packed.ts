@@ -4,6 +4,7 @@
  * Text takes half the memory of a parsed object, and how much is known exactly, whatever shape a client gives its values. And
  * every reader gets a copy of its own.
  */
+import { print } from "../../protocol/JsonText.ts"
 import { key, type Value } from "../../protocol/Value.ts"
 
 /** A stored value. */
@@ -12,8 +13,14 @@ export type Packed = string | number | boolean | null
 /** Packs a value. −0 becomes 0, as in JSON. */
 export const pack = (value: Value): Packed => {
   if (typeof value === "number") return value === 0 ? 0 : value
-  return typeof value === "boolean" || value === null ? value : JSON.stringify(value)
+  if (typeof value === "boolean" || value === null) return value
+  const text = JSON.stringify(value)
+  // The text may be sent as it is, and peers refuse an integer beyond 2^53 unless it has an exponent.
+  return /\d{16}/.test(text) ? print(value) : text
 }
+
+/** A value as JSON. */
+export const textOf = (packed: Packed): string => (typeof packed === "string" ? packed : print(packed))
 
 /** A new copy of the value. */
 export const unpack = (packed: Packed): Value => (typeof packed === "string" ? JSON.parse(packed) : packed)

@@ -5,10 +5,11 @@
  * The puller sends its digests of some buckets. For each that differs, the peer sends the facts that the puller lacks if it can tell
  * which, and otherwise its digests of the 16 sub-buckets. The puller goes on with those that differ. The peer keeps no state.
  */
-import type { Value } from "../../protocol/Value.ts"
+import { byteLength } from "../../protocol/JsonText.ts"
 import * as Batches from "./Batches.ts"
 import * as Digest from "./Digest.ts"
 import * as HashTrie from "./HashTrie.ts"
+import { type Packed, textOf } from "./Packed.ts"
 import type { Replica } from "./Replica.ts"
 
 /** A bucket, and the count and the sum of its digest. */
@@ -21,7 +22,7 @@ export type Split = ReadonlyArray<number>
 export interface Page {
   /** How many of the buckets it covers, from the first on. The puller asks again for the others. */
   readonly covered: number
-  readonly values: ReadonlyArray<Value>
+  readonly facts: ReadonlyArray<Packed>
   readonly splits: ReadonlyArray<Split>
 }
 
@@ -67,36 +68,52 @@ interface Answer {
   readonly hashes: ReadonlyArray<number>
   readonly split?: Split
   readonly bytes: number
+  /** The bytes of facts that were measured, but are not sent. */
+  readonly wastedBytes: number
 }
 
-const nothing: Answer = { hashes: [], bytes: 0 }
+/** From this many facts on, their mean size predicts that of their bucket. */
+const sampleSize = 16
 
-/** The facts with these hashes. Undefined if they take more than `maxBytes`, which is found without unpacking them all. */
-const measure = (replica: Replica, hashes: ReadonlyArray<number>, maxBytes: number): Answer | undefined => {
+/** Measures facts, and stops early if they are likely to take more than `maxBytes`. */
+const measure = (
+  replica: Replica,
+  hashes: ReadonlyArray<number>,
+  maxBytes: number
+): { bytes: number; fits: boolean } => {
   let bytes = 0
-  for (const hash of hashes) {
-    for (const value of replica.select([hash])) bytes += Batches.bytesOf(value)
-    if (bytes > maxBytes) return undefined
+  for (const [index, hash] of hashes.entries()) {
+    for (const packed of replica.select([hash])) bytes += byteLength(textOf(packed)) + 1
+    const expectedBytes = index + 1 < sampleSize ? bytes : (bytes / (index + 1)) * hashes.length
+    if (expectedBytes > maxBytes) return { bytes, fits: false }
   }
-  return { hashes, bytes }
+  return { bytes, fits: true }
 }
 
-const answerBucket = (replica: Replica, [bucket, count, sum]: BucketDigest, bounds: Batches.Bounds): Answer => {
+const answerBucket = (
+  replica: Replica,
+  [bucket, count, sum]: BucketDigest,
+  bounds: Batches.Bounds,
+  maxFactBytes: number
+): Answer => {
   const ours = replica.digestOf(bucket)
-  if (ours.count === 0 || Digest.equals(ours, { count, sum })) return nothing
+  if (ours.count === 0 || Digest.equals(ours, { count, sum })) return { hashes: [], bytes: 0, wastedBytes: 0 }
   const surplus = soleSurplus(replica, ours, { count, sum })
   const children = HashTrie.split(bucket)
   if (surplus !== undefined || ours.count === 1 || children.length === 0) {
     // A single fact may be larger than a page.
     const hashes = surplus === undefined ? replica.hashesIn(bucket) : [surplus]
-    return measure(replica, hashes, Infinity) ?? nothing
+    const { bytes, fits } = measure(replica, hashes, maxFactBytes)
+    return fits ? { hashes, bytes, wastedBytes: 0 } : { hashes: [], bytes: 0, wastedBytes: bytes }
   }
   const maxBytes = count <= maxRedundancy * ours.count ? Batches.roomBytes(bounds) : splitBytes
-  const mayFit = ours.count <= Math.min(bounds.message_values, maxBytes / Batches.minBytes)
-  const whole = mayFit ? measure(replica, replica.hashesIn(bucket), maxBytes) : undefined
-  if (whole !== undefined) return whole
+  const mayFit = ours.count <= Math.min(bounds.message_values, maxBytes / 2)
+  const hashes = mayFit ? replica.hashesIn(bucket) : []
+  const { bytes, fits } = measure(replica, hashes, maxBytes)
+  if (mayFit && fits) return { hashes, bytes, wastedBytes: 0 }
   const digests = children.map((child) => replica.digestOf(child))
-  return { hashes: [], split: [bucket, ...digests.flatMap((digest) => [digest.count, digest.sum])], bytes: splitBytes }
+  const split = [bucket, ...digests.flatMap((digest) => [digest.count, digest.sum])]
+  return { hashes: [], split, bytes: splitBytes, wastedBytes: bytes }
 }
 
 /** The peer's answer to a request. A fact of more than `maxFactBytes`, which the transport does not carry any more, is left out. */
@@ -106,22 +123,23 @@ export const answer = (
   bounds: Batches.Bounds,
   maxFactBytes: number
 ): Page => {
+  const roomBytes = Batches.roomBytes(bounds)
   const hashes: Array<number> = []
   const splits: Array<Split> = []
-  let bytes = 0
-  let covered = 0
+  let [covered, bytes, wastedBytes] = [0, 0, 0]
   for (const bucket of buckets) {
-    const found = answerBucket(replica, bucket, bounds)
-    const next = found.bytes > maxFactBytes ? nothing : found
-    const fits =
-      bytes + next.bytes <= Batches.roomBytes(bounds) && hashes.length + next.hashes.length <= bounds.message_values
+    const next = answerBucket(replica, bucket, bounds, maxFactBytes)
+    const fits = bytes + next.bytes <= roomBytes && hashes.length + next.hashes.length <= bounds.message_values
     if (!fits && bytes > 0) break
     hashes.push(...next.hashes)
     if (next.split !== undefined) splits.push(next.split)
-    bytes += next.bytes
     covered++
+    bytes += next.bytes
+    wastedBytes += next.wastedBytes
+    // The work of a step is bounded, not only its result.
+    if (wastedBytes > roomBytes) break
   }
-  return { covered, values: replica.select(hashes), splits }
+  return { covered, facts: replica.select(hashes), splits }
 }
 
 /** The sub-buckets in which the peer may have a fact that this replica lacks. */

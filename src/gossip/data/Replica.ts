@@ -48,7 +48,7 @@ export interface Replica {
   /** The hashes of these facts. */
   hashesIn(bucket: Bucket): ReadonlyArray<number>
   /** Those of these facts that have these hashes, in the order in which a peer should merge them. */
-  select(hashes: ReadonlyArray<number>): ReadonlyArray<Value>
+  select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed>
   /** An IBLT of all hashes. Only a replica that never drops a fact has one; the others repair by pull alone. */
   iblt?(cellCount: number): Cells
 }

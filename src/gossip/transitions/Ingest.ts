@@ -93,3 +93,9 @@ export const duplicatesReceived = Metric.counter("gossip_duplicates_received", {
 /** Counts the duplicates of a merge. */
 export const countDuplicates = ({ known }: Merged): ReadonlyArray<Output.Count> =>
   known.length === 0 ? [] : [Output.count(duplicatesReceived, known.length)]
+
+/** Messages that sent a peer values that it had missed. */
+export const repairsSent = Metric.counter("gossip_repairs", {
+  description: "Messages that sent a peer values that it had missed",
+  incremental: true
+})

@@ -10,11 +10,13 @@
 import type { Env } from "../../node/Component.ts"
 import type { Link } from "../../node/Link.ts"
 import * as Output from "../../node/Output.ts"
+import { Printed } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Batches from "../data/Batches.ts"
 import * as Confirmed from "../data/Confirmed.ts"
 import * as Digest from "../data/Digest.ts"
 import * as HashTrie from "../data/HashTrie.ts"
+import { textOf } from "../data/Packed.ts"
 import * as Pages from "../data/Pages.ts"
 import { type GossipPage, type GossipPull, send } from "../Messages.ts"
 import {
@@ -73,20 +75,20 @@ export const onRequest = (
   env: Env
 ): Step => {
   const maxFactBytes = Batches.roomBytes({ message_bytes: maxMessageBytes(state) })
-  const { covered, splits, values } = Pages.answer(state.store, buckets, Pages.boundsOf(boundsOf(state)), maxFactBytes)
+  const { covered, facts, splits } = Pages.answer(state.store, buckets, Pages.boundsOf(boundsOf(state)), maxFactBytes)
   const confirmed = up_to === undefined ? undefined : digestAsOf(state, up_to)
   const page = send(peer, {
     type: "gossip_page",
     id,
     covered,
-    messages: values,
+    messages: new Printed(() => `[${facts.map(textOf).join()}]`),
     splits,
     digest: state.store.digest,
     current: whyNotCurrent(state) === undefined,
     ...(confirmed === undefined ? {} : { confirmed })
   })
-  const next = values.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
-  return [countSent(next, Math.min(1, values.length)), [page]]
+  const next = facts.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
+  return facts.length === 0 ? [next, [page]] : [countSent(next, 1), [page, Output.count(Ingest.repairsSent, 1)]]
 }
 
 const sendRequest = (state: State, pull: Pull, env: Env): Step => {

@@ -11,6 +11,7 @@ import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"
 import * as Batches from "../data/Batches.ts"
 import * as Digest from "../data/Digest.ts"
+import { unpack } from "../data/Packed.ts"
 import * as Pages from "../data/Pages.ts"
 import * as Reconciliation from "../data/Reconciliation.ts"
 import type { Fact } from "../data/Replica.ts"
@@ -81,7 +82,7 @@ const repairPeer = (
 ): Step => {
   const bounds = boundsOf(state)
   const isPaged = hashes.length > maxValuesPerStep
-  const values = isPaged ? [] : state.store.select(hashes)
+  const values = isPaged ? [] : state.store.select(hashes).map(unpack)
   const batches = values.length === 0 ? [] : Batches.chunk(values, bounds)
   const wants = want.length === 0 ? [] : Batches.chunk(want, { ...bounds, message_values: Infinity })
   const shared = Batches.fitTogether(batches.at(-1), wants[0], bounds) ? wants[0] : undefined
@@ -104,7 +105,7 @@ export const onTick = (state: State, env: Env): Step => {
   const values: Array<Value> = []
   let { sent } = push
   for (let bytes = 0; sent < push.hashes.length && bytes < bounds.message_bytes; sent++) {
-    for (const value of state.store.select(push.hashes.slice(sent, sent + 1))) {
+    for (const value of state.store.select(push.hashes.slice(sent, sent + 1)).map(unpack)) {
       bytes += Batches.bytesOf(value)
       values.push(value)
     }

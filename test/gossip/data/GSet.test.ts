@@ -6,6 +6,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import * as Digest from "../../../src/gossip/data/Digest.ts"
 import { asGSet, GSet } from "../../../src/gossip/data/GSet.ts"
+import { unpack } from "../../../src/gossip/data/Packed.ts"
 import * as Iblt from "../../../src/gossip/data/Iblt.ts"
 import { print, type Printed } from "../../../src/protocol/JsonText.ts"
 import { key, type Value } from "../../../src/protocol/Value.ts"
@@ -193,7 +194,7 @@ describe("membership in a set", () => {
 
   it("values are selected by their hashes, oldest first", () => {
     const set = storeOf(5, "x", { a: [1] }, 7)
-    assert.deepStrictEqual(set.select([{ a: [1] }, 99, 5].map(Digest.hash)), [5, { a: [1] }])
+    assert.deepStrictEqual(set.select([{ a: [1] }, 99, 5].map(Digest.hash)).map(unpack), [5, { a: [1] }])
     assert.deepStrictEqual(set.select([]), [])
   })
 

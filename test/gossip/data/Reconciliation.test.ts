@@ -7,6 +7,7 @@ import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import * as Reconciliation from "../../../src/gossip/data/Reconciliation.ts"
+import { unpack } from "../../../src/gossip/data/Packed.ts"
 import * as Iblt from "../../../src/gossip/data/Iblt.ts"
 import { GSet } from "../../../src/gossip/data/GSet.ts"
 import { print } from "../../../src/protocol/JsonText.ts"
@@ -50,8 +51,8 @@ const converse = (first: Side, second: Side, about: number) => {
       const finer = Reconciliation.refine(sides[to], summary, (to === 1 ? second : first).messageBytes)
       pending.push(...finer.map((answer) => [from, answer] as const))
     } else {
-      gifts[from].push(...sides[to].replica.select(found.ours))
-      gifts[to].push(...sides[from].replica.select(found.theirs))
+      gifts[from].push(...sides[to].replica.select(found.ours).map(unpack))
+      gifts[to].push(...sides[from].replica.select(found.theirs).map(unpack))
     }
   }
   return {

@@ -6,6 +6,7 @@ import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import * as Settings from "../../../src/gossip/Settings.ts"
 import { print } from "../../../src/protocol/JsonText.ts"
+import { findFlaw } from "../../../src/protocol/Literals.ts"
 import type { Value } from "../../../src/protocol/Value.ts"
 import { gather, type Options } from "../Gathering.ts"
 import {
@@ -118,6 +119,13 @@ describe("a pull", () => {
         passUntil(cluster, () => isCurrent(cluster, "n2"))
         assert.strictEqual(cluster.state("n2").store.size, 53)
       })
+  )
+
+  it.effect("a pull carries large numbers in a form that the peer takes", () =>
+    Effect.gen(function* () {
+      const { cluster } = yield* repair("link", [1.798e18, { ns: 1.798e18 }, "1798000000000000000"], [])
+      for (const { body } of cluster.sent) assert.isUndefined(findFlaw(print({ body }), {}))
+    })
   )
 
   it.effect("a node without room for its peers' values drops them, and says that it is not current", () =>
