@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""A node that answers echo. For another challenge, write a function for each type of message and name it in `handlers`."""
+"""A node that answers echo. For another challenge, write a function for each type of message and add it to `handlers`."""
 
 import json
 import sys
@@ -17,7 +17,7 @@ def init(body):
 
 
 def echo(body):
-    print("asked for", body["echo"], file=sys.stderr)  # The log: standard output is for messages alone.
+    print("asked for", body["echo"], file=sys.stderr)  # Log to stderr: stdout is only for messages.
     return {"type": "echo_ok", "echo": body["echo"]}
 
 
@@ -26,5 +26,5 @@ for line in sys.stdin:
     message = json.loads(line)
     request, kind = message["body"], message["body"]["type"]
     reply = handlers[kind](request) if kind in handlers else {"type": "error", "code": 10, "text": f"unknown type {kind}"}
-    if "msg_id" in request:  # Who sends none wants no answer.
+    if "msg_id" in request:  # A message without msg_id gets no reply.
         send(message["src"], {**reply, "in_reply_to": request["msg_id"]})

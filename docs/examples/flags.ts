@@ -1,14 +1,15 @@
 /**
- * Feature flags: any node sets them, every node knows them, and the last write wins.
+ * Feature flags as last-write-wins registers: any node can set them, and every node can read them.
  *
- * Gossip spreads a set of values that only grows. So a write does not replace another one. Both are in the set, and whoever reads
- * picks the later one. All nodes pick the same, because they all have the same set in the end, in whatever order it came.
+ * Gossip replicates a grow-only set, so a write does not replace an earlier one. Both stay in the set, and a read picks
+ * the later one. All nodes agree, because they converge on the same set regardless of delivery order.
  *
- * A write is later than all that its node knows, even if its clock is behind. Of two at the same time on both sides of a
- * partition, a random number decides.
+ * A write's timestamp exceeds every one that its node knows for the flag, even if its clock is behind. A random number
+ * breaks ties, such as between the two sides of a partition.
  *
- * Survives partitions, loss, duplication, reordering, pauses and crashes. Its limits: a clock that is ahead wins for as long as it is
- * ahead. Every write stays in memory. That is nothing for flags, and too much for what changes every second.
+ * Survives partitions, loss, duplication, reordering, pauses and crashes. Limits: a clock that is ahead wins for as
+ * long as it is ahead. Every write stays in memory, which is fine for flags, but not for data that changes every
+ * second.
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
@@ -20,7 +21,7 @@ import * as Handler from "maelstrom-gossip/node/Handler"
 import * as Message from "maelstrom-gossip/protocol/Message"
 import { Value } from "maelstrom-gossip/protocol/Value"
 
-/** A write, as it is spread. */
+/** A write, as gossip carries it. */
 const Write = Schema.Struct({ flag: Schema.String, value: Value, at: Schema.Int, random: Schema.Int })
 type Write = typeof Write.Type
 const isWrite = Schema.is(Write)

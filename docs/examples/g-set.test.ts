@@ -1,7 +1,7 @@
 /**
- * How to test a node of your own. With `TestCluster`, the test controls every step. A simulation is for many requests
- * under faults: a workload makes the requests and judges the replies. With `nemesis` in the scenario, faults are
- * random. Time is virtual in both, and one seed gives one run.
+ * How to test your own node. With `TestCluster`, the test controls every step. A simulation runs many requests under
+ * faults: a workload generates the requests and checks the history. With `nemesis` in the scenario, faults are random.
+ * Both use virtual time, and one seed gives one run.
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"

@@ -1,13 +1,13 @@
 /**
- * A linearizable key-value store on Maelstrom's service `lin-kv`: every node passes each request on to it.
+ * A linearizable key-value store that proxies every request to Maelstrom's `lin-kv` service.
  *
- * That is a proxy, and yet the errors are what matters. The service refuses a `cas` that finds another value, and its error 22
- * goes to the client as it is: the request surely had no effect. If the service does not answer in time, the client gets error 0:
- * nobody can tell. Whoever said 11 there, "try again", would be lying.
+ * Even in a proxy, the errors matter. A failed `cas` returns the service's error 22, which is definite: the request had
+ * no effect. If the service times out, the client gets error 0, which is indefinite. Replying with the definite error
+ * 11 (temporarily unavailable) would be wrong there.
  *
- * Survives every fault of the nodes and between them, because they remember nothing. Only if messages to the service arrive twice
- * (`simulate --service-faults`), a `cas` may succeed and then be refused. Clients in Maelstrom wait for a second here, hence the
- * 800 ms.
+ * Survives every fault of the nodes and between them, because they are stateless. Only if messages to the service are
+ * duplicated (`simulate --service-faults`) can a `cas` succeed and then be reported as failed. In this workload
+ * Maelstrom's clients time out after a second, hence the deadline of 800 ms.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -46,6 +46,6 @@ const Cas = Handler.layer({
   })
 })
 
-const inTime = Layer.succeed(Node.LatestReply, "800 millis")
+const replyDeadline = Layer.succeed(Node.LatestReply, "800 millis")
 
-export const parts = Layer.mergeAll(Read, Write, Cas, inTime).pipe(Layer.provide(LinKv.layer))
+export const parts = Layer.mergeAll(Read, Write, Cas, replyDeadline).pipe(Layer.provide(LinKv.layer))

@@ -1,20 +1,20 @@
 /**
- * Puts into the library in `dist/lib` what its imports would not find at a user's, because the compiler leaves them as they are: the
- * texts that the page of a run consists of, and files as Node has them.
+ * Inlines into `dist/lib` the imports that would not resolve in a user's installation, because the compiler leaves them
+ * as they are: the text assets of the report page, and the Node file system.
  */
 import { resolve } from "node:path"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as Effect from "effect/Effect"
 import * as esbuild from "esbuild"
 
-/** Finds the texts in `build/`, from wherever they are imported. */
+/** Resolves the text assets in `build/`, regardless of the importer's depth. */
 const texts: esbuild.Plugin = {
   name: "texts",
   setup: ({ onResolve }) =>
     onResolve({ filter: /\.txt$/ }, ({ path }) => ({ path: resolve(path.replace(/^(?:\.\.\/)+/, "")) }))
 }
 
-/** What the library needs of `@effect/platform-node`, on which it does not depend. */
+/** Bundles what the library needs of `@effect/platform-node`, which is not one of its dependencies. */
 const files = Effect.promise(() =>
   esbuild.build({
     entryPoints: ["dist/lib/journal/NodeFiles.js"],

@@ -1,8 +1,8 @@
 /**
- * The licence texts of the packages that a bundle contains. Whoever passes the bundle on has to pass them on too.
+ * Collects the licence texts of the packages in a bundle, which must be redistributed with it.
  *
- * No option of the bundler collects them, but its metafile names every file that went in. A package's text is in its
- * folder; notices on code that a package took over from elsewhere are comments in its files.
+ * esbuild has no option for this, but its metafile lists every input file. A package's licence is a file in its folder;
+ * notices for code that it copied from elsewhere are comments in its sources.
  */
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
@@ -10,12 +10,12 @@ import * as FileSystem from "effect/FileSystem"
 import * as Schema from "effect/Schema"
 import type { Metafile } from "esbuild"
 
-/** A package is in the bundle, and its folder has no licence text. */
+/** A bundled package has no licence file. */
 export class LicenceMissing extends Data.TaggedError("LicenceMissing")<{ readonly message: string }> {}
 
 const Manifest = Schema.fromJsonString(Schema.Struct({ name: Schema.String, version: Schema.String }))
 
-/** The files of packages in a bundle, by the folder of their package. */
+/** The bundled files, grouped by package folder. */
 const packagesOf = ({ outputs }: Metafile): ReadonlyMap<string, ReadonlyArray<string>> => {
   const files = Object.values(outputs).flatMap(({ inputs }) =>
     Object.entries(inputs).flatMap(([file, { bytesInOutput }]) => (bytesInOutput > 0 ? [file] : []))
@@ -30,7 +30,7 @@ const packagesOf = ({ outputs }: Metafile): ReadonlyMap<string, ReadonlyArray<st
 
 const comment = /\/\*.*?\*\/|(?:^[ \t]*\/\/[^\n]*\n)+/gms
 
-/** The comments of a file that say whose code it is and how it may be used. */
+/** The copyright and licence comments of a source file. */
 const notices = (source: string): ReadonlyArray<string> =>
   (source.match(comment) ?? []).filter((text) => /copyright|\blicen[cs]e\b/i.test(text))
 

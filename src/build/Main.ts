@@ -1,6 +1,6 @@
 /**
- * Builds the executable in `dist/`. First it builds the programs and the style of the pages that the executable writes. Each
- * comes with the licence texts of what it contains.
+ * Builds the executable in `dist/`, after the scripts and styles of the HTML pages that it embeds. Each bundle comes
+ * with the licence texts of its contents.
  */
 import { setFlagsFromString } from "node:v8"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
@@ -13,10 +13,10 @@ import * as Bytecode from "../cli/Bytecode.ts"
 import * as Licences from "./Licences.ts"
 
 const bundle = (options: esbuild.BuildOptions) =>
-  // esbuild has printed what is wrong; there is nothing to add.
+  // esbuild prints its own errors, so there is nothing to add.
   Effect.promise(() => esbuild.build({ bundle: true, minify: true, metafile: true, logLevel: "warning", ...options }))
 
-/** The parts of the pages, as text files that `src/harness/report/page` imports. */
+/** The scripts and styles of the report pages, as text files that `src/harness/report/page` imports. */
 const page = bundle({
   entryPoints: [
     "src/harness/report/page/browser/Charts.ts",
@@ -31,30 +31,30 @@ const page = bundle({
 })
 
 /**
- * Leaves out the compiler of schemas, which needs `new Function`: pages forbid that. Effect interprets schemas where nothing
- * compiles them.
+ * Stubs out the schema JIT compiler, which needs `new Function`: the pages' content security policy forbids that.
+ * Effect then falls back to interpreting schemas.
  */
-const interpreted: esbuild.Plugin = {
+const withoutSchemaJit: esbuild.Plugin = {
   name: "interpreted",
   setup: ({ onLoad }) =>
     onLoad({ filter: /SchemaJITCompiler\.js$/ }, () => ({ contents: "export const enable = () => undefined" }))
 }
 
-/** The programs and the style of the playground. */
+/** The scripts and styles of the playground. */
 const playground = bundle({
   entryPoints: [
     "src/harness/playground/browser/Play.ts",
     "src/harness/playground/browser/Worker.ts",
     "src/harness/playground/browser/Playground.css"
   ],
-  plugins: [interpreted],
+  plugins: [withoutSchemaJit],
   format: "iife",
   target: "es2022",
   outdir: "build/page",
   outExtension: { ".js": ".js.txt", ".css": ".css.txt" }
 })
 
-/** The program that writes the page of the playground, with all that is in it. */
+/** The program that renders the playground as one self-contained page. */
 const writer = bundle({
   entryPoints: ["src/harness/playground/Page.ts"],
   format: "esm",
@@ -75,14 +75,14 @@ const writePlayground = Effect.gen(function* () {
   yield* fs.writeFileString("dist/playground.html", html())
 })
 
-/** What the executable loads only when it is asked for it. Each is a bundle of its own. */
+/** The modules that the executable loads on demand, each as a separate bundle. */
 const lazy: Readonly<Record<string, string>> = {
   "./Client.ts": "./Nats.cjs",
   "./Exporters.ts": "./Exporters.cjs"
 }
 
-/** Leaves what is loaded later to bundles of their own. */
-const apart: esbuild.Plugin = {
+/** Marks the lazily imported modules as external. */
+const externalizeLazy: esbuild.Plugin = {
   name: "apart",
   setup: ({ onResolve }) => {
     onResolve({ filter: /^\.\// }, ({ kind, path }) => {
@@ -92,7 +92,7 @@ const apart: esbuild.Plugin = {
   }
 }
 
-/** The executable, the two bundles that it chooses from, the one that threads of the command `simulate` run, and the lazy ones. */
+/** The entry point, the two bundles that it dispatches to, the worker thread of `simulate`, and the lazy bundles. */
 const executable = bundle({
   entryPoints: {
     "maelstrom-gossip": "src/bin.ts",
@@ -102,8 +102,8 @@ const executable = bundle({
     "cli/Nats": "src/transport/nats/Client.ts",
     "cli/Exporters": "src/cli/Exporters.ts"
   },
-  plugins: [apart],
-  // What runs from bytecode has `require`, but no `import`.
+  plugins: [externalizeLazy],
+  // Code that runs from cached bytecode has `require`, but no `import`.
   supported: { "dynamic-import": false },
   format: "cjs",
   platform: "node",
@@ -112,7 +112,10 @@ const executable = bundle({
   outExtension: { ".js": ".cjs" }
 })
 
-/** Compiles all functions of a bundle. V8 takes bytecode only if the flags were the same as its own when that was saved. */
+/**
+ * Compiles all functions of a bundle eagerly. V8 accepts cached bytecode only if its flags match, so they are reset
+ * first.
+ */
 const compile = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem
   const source = Buffer.from(yield* fs.readFile(file))
@@ -124,9 +127,9 @@ const compile = Effect.fnUntraced(function* (file: string) {
 
 const main = Effect.gen(function* () {
   const fs = yield* FileSystem.FileSystem
-  // Nothing that an older build made stays, except the library, which the compiler builds.
-  const made = (yield* fs.exists("dist")) ? yield* fs.readDirectory("dist") : []
-  const old = ["build", ...made.filter((name) => name !== "lib").map((name) => `dist/${name}`)]
+  // Remove the output of earlier builds, except the library, which `tsc` builds.
+  const existing = (yield* fs.exists("dist")) ? yield* fs.readDirectory("dist") : []
+  const old = ["build", ...existing.filter((name) => name !== "lib").map((name) => `dist/${name}`)]
   yield* Effect.forEach(old, (path) => fs.remove(path, { recursive: true, force: true }))
   const { metafile: inPage } = yield* page
   yield* fs.writeFileString("build/page/Licences.txt", yield* Licences.collect(inPage))

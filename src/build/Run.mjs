@@ -1,7 +1,7 @@
 /**
- * Runs a program of this project that is written in TypeScript, which Node 20 cannot do: `node src/build/Run.mjs FILE.ts`.
- *
- * Further files are programs that the first one starts, and end up beside it. What follows the files are its arguments.
+ * Bundles and runs a TypeScript program of this project, because Node 20 cannot run TypeScript:
+ * `node src/build/Run.mjs FILE.ts`. Further `.ts` files are programs that the first one spawns, and are bundled beside
+ * it. The remaining arguments are passed on.
  */
 import { basename, dirname, resolve } from "node:path"
 import process from "node:process"

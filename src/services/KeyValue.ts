@@ -1,8 +1,8 @@
 /**
- * What Maelstrom's three key-value services have in common: their messages, and what a request does to the value of a key.
+ * What Maelstrom's three key-value services share: their messages, and the effect of a request on a key.
  *
- * Keys and values are any JSON. They are compared as JSON, so the order of an object's keys does not matter. The
- * services differ in which state of the store a request sees.
+ * Keys and values are any JSON. They are compared structurally, so the order of an object's members does not matter.
+ * The services differ only in which state of the store a request sees.
  */
 import * as Effect from "effect/Effect"
 import * as HashMap from "effect/HashMap"
@@ -11,22 +11,22 @@ import * as Schema from "effect/Schema"
 import { body, ErrorCode, ErrorReply, union } from "../protocol/Message.ts"
 import { key as textOf, Value } from "../protocol/Value.ts"
 
-/** A key or a value in a request. As in Maelstrom, one that is missing counts as null. */
+/** A key or a value in a request. As in Maelstrom, a missing one counts as null. */
 const Field = Value.pipe(Schema.withDecodingDefaultKey(Effect.succeed(null)))
 
-/** Asks for the value of a key. Error 20 if the key does not exist. */
+/** Reads a key. Error 20 if the key does not exist. */
 export const Read = body("read", { key: Field })
 /** The value of the key. */
 export const ReadOk = body("read_ok", { value: Value })
 
 /** Sets a key to a value, whether it exists or not. */
 export const Write = body("write", { key: Field, value: Field })
-/** Says that the value is written. */
+/** Acknowledges a write. */
 export const WriteOk = body("write_ok", {})
 
 /**
- * Sets a key to the value `to` if its value is `from`. Error 22 if it has another value. If the key does not exist, it is
- * created with the value `to` where `create_if_not_exists` is anything but false and null; otherwise that is error 20.
+ * Compare-and-set: sets a key to `to` if its value is `from`. Error 22 if it has another value. A missing key is error
+ * 20, unless `create_if_not_exists` is anything but false or null: then it is created with the value `to`.
  */
 export const Cas = body("cas", {
   key: Field,
@@ -34,21 +34,21 @@ export const Cas = body("cas", {
   to: Field,
   create_if_not_exists: Schema.optionalKey(Value)
 })
-/** Says that the value was `from`, or that the key did not exist, and that the value is `to` now. */
+/** Acknowledges a successful compare-and-set. */
 export const CasOk = body("cas_ok", {})
 
-/** What a key-value service can be asked. */
+/** The requests of a key-value service. */
 export const Requests = union(Read, Write, Cas)
-/** What a key-value service can be asked. */
+/** A request to a key-value service. */
 export type Request = typeof Requests.Type
 
-/** What a key-value service answers. */
+/** A reply of a key-value service. */
 export type Reply = typeof ReadOk.Type | typeof WriteOk.Type | typeof CasOk.Type | typeof ErrorReply.Type
 
-/** What comes of a request. */
+/** The result of a request. */
 export interface Outcome {
   readonly reply: Reply
-  /** The value that the key gets; undefined if the request writes nothing. */
+  /** The new value of the key; undefined if the request writes nothing. */
   readonly written: Value | undefined
 }
 
@@ -61,7 +61,7 @@ const refuse = (code: number, text: string): Outcome => ({
 
 const missing = (key: Value): Outcome => refuse(ErrorCode.keyDoesNotExist, `there is no key ${textOf(key)}`)
 
-/** What comes of a request when its key has this value; undefined if the key does not exist. */
+/** Evaluates a request against the current value of its key, which is undefined if the key does not exist. */
 export const respond = (current: Value | undefined, request: Request): Outcome =>
   Requests.match(request, {
     read: ({ key }): Outcome =>
@@ -77,13 +77,13 @@ export const respond = (current: Value | undefined, request: Request): Outcome =
     }
   })
 
-/** Values by the texts of their keys. */
+/** Values by the canonical JSON of their keys. */
 export type Store = HashMap.HashMap<string, Value>
 
-/** A store without keys. */
+/** An empty store. */
 export const empty: Store = HashMap.empty()
 
-/** Carries out a request. If that changes no value, the same store is returned. */
+/** Applies a request. If no value changes, it returns the same store object. */
 export const step = (store: Store, request: Request): readonly [store: Store, reply: Reply] => {
   const text = textOf(request.key)
   const current = Option.getOrUndefined(HashMap.get(store, text))

@@ -1,8 +1,8 @@
 /**
- * What nodes do with a key-value service. `SeqKv`, `LinKv` and `LwwKv` are three services of this one kind.
+ * The client interface of a key-value service, shared by `SeqKv`, `LinKv` and `LwwKv`.
  *
- * Each operation is one call, but for {@link Kv.update}, which is a read and a `cas`. An operation that gets no reply
- * is not tried again. If doing it twice does no harm, add `Effect.retry`.
+ * Each operation is one call, except {@link Kv.update}, which is a read and a `cas`. An operation that times out is not
+ * retried. If it is idempotent, add `Effect.retry`.
  *
  * @module
  * @since 0.1.0
@@ -19,23 +19,23 @@ import type { Value } from "../protocol/Value.ts"
 import * as KeyValue from "./KeyValue.ts"
 
 /**
- * A key-value service with keys `K` and values `V`. Operations wait for each reply as long as `Rpc.CallTimeout` says.
+ * A key-value client with keys `K` and values `V`. Each call times out after `Rpc.CallTimeout`.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Kv<K, V> {
-  /** The name that messages to the service are addressed to. */
+  /** The service's address: the `dest` of messages to it. */
   readonly name: NodeId
-  /** The value of a key. Fails with `KeyDoesNotExist` if there is none. */
+  /** Reads a key. Fails with `KeyDoesNotExist` if it does not exist. */
   readonly read: (key: K) => Effect.Effect<V, CallError>
-  /** The value of a key; none if the key does not exist. */
+  /** Reads a key; none if it does not exist. */
   readonly readOption: (key: K) => Effect.Effect<Option.Option<V>, Exclude<CallError, KeyDoesNotExist>>
   /** Sets a key to a value, whether it exists or not. */
   readonly write: (key: K, value: V) => Effect.Effect<void, CallError>
   /**
-   * Sets a key to `to` if its value is `from`. Fails with `PreconditionFailed` if it has another value. If the key does not
-   * exist, it is created where `createIfNotExists` is true; otherwise this fails with `KeyDoesNotExist`.
+   * Compare-and-set: sets a key to `to` if its value is `from`. Fails with `PreconditionFailed` if it has another
+   * value. A missing key fails with `KeyDoesNotExist`, unless `createIfNotExists` is true: then it is created.
    */
   readonly cas: (
     key: K,
@@ -44,42 +44,46 @@ export interface Kv<K, V> {
     options?: { readonly createIfNotExists?: boolean }
   ) => Effect.Effect<void, CallError>
   /**
-   * Sets a key to `f` of its value and returns that. It reads the value, then sets the key by `cas`, and begins anew each
-   * time that somebody else was faster or the read was stale. A key that does not exist counts as `initial` and is created;
-   * without `initial` this fails with `KeyDoesNotExist`.
+   * Read-modify-write: sets a key to `f` of its value, and returns the new value. It reads and then calls `cas`, and
+   * retries after a concurrent write or a stale read. A missing key counts as `initial` and is created; without
+   * `initial`, it fails with `KeyDoesNotExist`.
    *
-   * `f` may return an Effect. If that fails, so does `update`, and nothing has changed. It runs anew in every attempt.
+   * `f` runs again in every attempt, and may return an Effect. If that fails, so does `update`, and nothing has
+   * changed.
    *
-   * Reads of `seq-kv` may be stale. That costs further attempts, but loses no update.
-   * Only if `f` changes nothing or fails can it have seen a stale value.
+   * Stale reads of `seq-kv` cost extra attempts, but lose no update. The result can be based on a stale value only if
+   * `f` changes nothing or fails.
    */
-  // A method, so that a store of your own fits whose `update` takes no Effect.
+  // Declared as a method (bivariant), so that a custom store whose `update` takes no Effect is still assignable.
   update<E = never, R = never>(
     key: K,
     f: (value: V) => V | Effect.Effect<V, E, R>,
     options?: { readonly initial?: V }
   ): Effect.Effect<V, Exclude<CallError, PreconditionFailed> | E, R>
-  /** Creates a key with this value unless the key exists. Returns whether it was created: true for one caller alone. */
+  /**
+   * Creates a key with this value unless the key exists. Returns whether it was created, which is true for only one
+   * caller.
+   */
   readonly createIfAbsent: (key: K, value: V) => Effect.Effect<boolean, Exclude<CallError, PreconditionFailed>>
 }
 
-/** How keys and values become JSON and back. */
+/** Converts keys or values to and from JSON. */
 interface Codec<A> {
   readonly encode: (value: A) => Effect.Effect<Value>
   readonly decode: (json: Value) => Effect.Effect<A, BadReply>
 }
 
 /**
- * `createIfAbsent` is a `cas` from this value. No key should ever have it, so the `cas` fails for every key that
- * exists.
+ * The `from` of the `cas` that implements `createIfAbsent`. No key should ever have this value, so the `cas` fails for
+ * every existing key.
  */
 const neverStored: Value = "the value of a key that does not exist (maelstrom-gossip)"
 
-/** The operations that are one call each, and the name of the service. */
+/** The primitive operations, one call each, and the name of the service. */
 type Calls = Pick<Kv<Value, Value>, "cas" | "name" | "read" | "write">
 
-/** The operations with keys and values that these codecs turn into JSON. */
-const through = <K, V>({ cas, name, read, write }: Calls, key: Codec<K>, value: Codec<V>): Kv<K, V> => ({
+/** Builds the full client from the primitives, encoding keys and values with these codecs. */
+const withCodecs = <K, V>({ cas, name, read, write }: Calls, key: Codec<K>, value: Codec<V>): Kv<K, V> => ({
   name,
   read: (k) => key.encode(k).pipe(Effect.flatMap(read), Effect.flatMap(value.decode)),
   readOption: Effect.fnUntraced(function* (k) {
@@ -96,11 +100,11 @@ const through = <K, V>({ cas, name, read, write }: Calls, key: Codec<K>, value: 
     yield* cas(yield* key.encode(k), yield* value.encode(from), yield* value.encode(to), options)
   }),
   update: <E, R>(k: K, f: (v: V) => V | Effect.Effect<V, E, R>, { initial }: { readonly initial?: V } = {}) => {
-    // What `f` fails with is part of the result, so that it is not taken for an error of the service.
+    // A failure of `f` is returned as a `Result`, so that it cannot be mistaken for an error of the service.
     type Attempt = Effect.Effect<Result.Result<V, E>, Exclude<CallError, PreconditionFailed>, R>
     const attempt: Attempt = Effect.gen(function* () {
       const json = yield* key.encode(k)
-      // What was read goes into `cas` as it is. Decoded and encoded again it might be another value.
+      // Pass the raw JSON to `cas`: decoding and re-encoding it might give a different value.
       const from = yield* initial === undefined
         ? read(json)
         : Effect.catchTag(read(json), "KeyDoesNotExist", () => value.encode(initial))
@@ -120,10 +124,10 @@ const through = <K, V>({ cas, name, read, write }: Calls, key: Codec<K>, value: 
     }).pipe(Effect.catchTag("PreconditionFailed", () => Effect.succeed(false)))
 })
 
-const asItIs: Codec<Value> = { encode: Effect.succeed, decode: Effect.succeed }
+const identityCodec: Codec<Value> = { encode: Effect.succeed, decode: Effect.succeed }
 
 /**
- * The key-value service of this name, reached by calls. Keys and values are any JSON.
+ * A client of the key-value service with this name. Keys and values are any JSON.
  *
  * @category constructors
  * @since 0.1.0
@@ -148,21 +152,26 @@ export const make = (dest: NodeId): Effect.Effect<Kv<Value, Value>, never, Rpc.R
           { sends: Cas, reply: CasOk }
         ).pipe(Effect.asVoid, withRpc)
     }
-    return through(calls, asItIs, asItIs)
+    return withCodecs(calls, identityCodec, identityCodec)
   })
 
-/** What a program stores fits its schema, or that is a defect. What others have stored may not fit. */
+/**
+ * Failing to encode is this program's bug, so it is a defect. Failing to decode is an error: others may store anything.
+ */
 const codec = <A>(name: NodeId, schema: Schema.Codec<A, unknown>): Codec<A> => {
   const json = Schema.toCodecJson(schema)
   const [encode, decode] = [Schema.encodeEffect(json), Schema.decodeUnknownEffect(json)]
-  const misfit = ({ issue }: Schema.SchemaError) =>
+  const toBadReply = ({ issue }: Schema.SchemaError) =>
     new BadReply({ dest: name, request: "read", text: `the value does not fit its schema: ${Issue.format(issue)}` })
-  return { encode: (value) => Effect.orDie(encode(value)), decode: (value) => Effect.mapError(decode(value), misfit) }
+  return {
+    encode: (value) => Effect.orDie(encode(value)),
+    decode: (value) => Effect.mapError(decode(value), toBadReply)
+  }
 }
 
 /**
- * A key-value service whose keys and values have these schemas. A schema may map JSON to anything, such as dates. To read a
- * value that does not fit fails with `BadReply`; to write one is a defect.
+ * A typed client whose keys and values have these schemas. A schema may map JSON to anything, such as dates. Reading a
+ * value that does not match fails with `BadReply`; writing one is a defect.
  *
  * @example
  * ```ts
@@ -186,4 +195,4 @@ const codec = <A>(name: NodeId, schema: Schema.Codec<A, unknown>): Codec<A> => {
 export const schema = <K, V>(
   kv: Kv<Value, Value>,
   schemas: { readonly key: Schema.Codec<K, unknown>; readonly value: Schema.Codec<V, unknown> }
-): Kv<K, V> => through(kv, codec(kv.name, schemas.key), codec(kv.name, schemas.value))
+): Kv<K, V> => withCodecs(kv, codec(kv.name, schemas.key), codec(kv.name, schemas.value))

@@ -1,7 +1,7 @@
 /**
  * Maelstrom's `lin-kv`: a linearizable key-value store.
  *
- * There is one copy of the store, and every request works on it. So each one sees all that was done before it.
+ * There is a single copy of the store, so every request sees all earlier ones.
  *
  * @module
  * @since 0.1.0
@@ -14,7 +14,7 @@ import * as Kv from "./Kv.ts"
 import * as Service from "./Service.ts"
 
 /**
- * The service. Its state is the store.
+ * The server side. Its state is the store.
  *
  * @category instances
  * @since 0.1.0
@@ -27,17 +27,17 @@ export const service = Service.make({
 })
 
 /**
- * `lin-kv` as nodes use it. Keys and values are any JSON; `Kv.schema` gives them types.
+ * The client of `lin-kv`. Keys and values are any JSON; `Kv.schema` gives them types.
  *
  * @category services
  * @since 0.1.0
  */
 export class LinKv extends Context.Service<LinKv, Kv.Kv<Value, Value>>()("maelstrom-gossip/services/LinKv") {
-  /** Reaches the service by messages. */
+  /** Calls the service over the network. */
   static readonly layer = Layer.effect(LinKv, Kv.make(service.name))
   /**
-   * A service in memory, for tests of one node or of none. It starts empty. `TestCluster` and the simulator have one
-   * service for all nodes: use `layer` there.
+   * A private in-memory service, initially empty, for tests of at most one node. `TestCluster` and the simulator share
+   * one service among all nodes: use `layer` there.
    */
   static readonly layerMemory = Layer.provide(LinKv.layer, Service.layerRpc(service))
 }

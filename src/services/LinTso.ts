@@ -14,14 +14,14 @@ import { body, union } from "../protocol/Message.ts"
 import * as Service from "./Service.ts"
 
 /**
- * Asks for a timestamp.
+ * Requests a timestamp.
  *
  * @category schemas
  * @since 0.1.0
  */
 export const Ts = body("ts", {})
 /**
- * A timestamp that nobody else got, and greater than all before it.
+ * A unique timestamp, greater than all earlier ones.
  *
  * @category schemas
  * @since 0.1.0
@@ -29,7 +29,7 @@ export const Ts = body("ts", {})
 export const TsOk = body("ts_ok", { ts: Schema.Int })
 
 /**
- * The service. Its state is the next timestamp.
+ * The server side. Its state is the next timestamp.
  *
  * @category instances
  * @since 0.1.0
@@ -42,7 +42,7 @@ export const service = Service.make({
 })
 
 /**
- * `lin-tso` as nodes use it.
+ * The client of `lin-tso`.
  *
  * @category services
  * @since 0.1.0
@@ -50,11 +50,11 @@ export const service = Service.make({
 export class LinTso extends Context.Service<
   LinTso,
   {
-    /** A timestamp: greater than every one that was handed out before this was asked for. */
+    /** A timestamp that is greater than every one issued before this call. */
     readonly next: Effect.Effect<number, CallError>
   }
 >()("maelstrom-gossip/services/LinTso") {
-  /** Reaches the service by messages. */
+  /** Calls the service over the network. */
   static readonly layer = Layer.effect(
     LinTso,
     Effect.map(Rpc.Rpc, (rpc) => ({
@@ -65,8 +65,8 @@ export class LinTso extends Context.Service<
     }))
   )
   /**
-   * A service in memory, for tests of one node or of none. Its first timestamp is 0. `TestCluster` and the simulator
-   * have one service for all nodes: use `layer` there.
+   * A private in-memory service, starting at 0, for tests of at most one node. `TestCluster` and the simulator share
+   * one service among all nodes: use `layer` there.
    */
   static readonly layerMemory = Layer.provide(LinTso.layer, Service.layerRpc(service))
 }

@@ -1,13 +1,12 @@
 /**
- * Maelstrom's `lww-kv`: a key-value store in which the last write wins, and which may lose the others.
+ * Maelstrom's `lww-kv`: a last-write-wins key-value store, which may lose writes.
  *
- * It consists of two replicas, each with a Lamport clock. Before every request a random replica is merged into a random one,
- * perhaps itself: of each key, the value with the higher timestamp wins. Then the request is carried out on a random
- * replica. So a read may be stale, may see an older value than the read before it, and `cas` guards against nothing that
- * happens at the other replica. As in Maelstrom, `create_if_not_exists` is ignored: a `cas` of a key that does not exist is
- * error 20.
+ * It has two replicas, each with a Lamport clock. Before every request, a random replica is merged into a random
+ * replica, possibly itself: for each key, the higher timestamp wins. Then the request is applied to a random replica.
+ * So reads may be stale and non-monotonic, and `cas` does not guard against writes at the other replica. As in
+ * Maelstrom, `create_if_not_exists` is ignored: a `cas` of a missing key is error 20.
  *
- * Maelstrom itself discards the merges, and so does `serviceUnmerged`, which the command `test` runs.
+ * Maelstrom's implementation discards the merges. So does `serviceUnmerged`, which the command `test` runs.
  *
  * @module
  * @since 0.1.0
@@ -23,7 +22,7 @@ import * as Kv from "./Kv.ts"
 import * as Service from "./Service.ts"
 
 /**
- * A value and when it was written, by the clock of the replica.
+ * A value and the Lamport timestamp of its write.
  *
  * @category models
  * @since 0.1.0
@@ -40,14 +39,14 @@ export interface Entry {
  * @since 0.1.0
  */
 export interface Replica {
-  /** The timestamp of the next write; Lamport's. */
+  /** The Lamport timestamp of the next write. */
   readonly clock: number
-  /** Entries by the texts of their keys. */
+  /** Entries by the canonical JSON of their keys. */
   readonly entries: HashMap.HashMap<string, Entry>
 }
 
 /**
- * Both copies.
+ * Both replicas.
  *
  * @category models
  * @since 0.1.0
@@ -57,7 +56,7 @@ export type State = readonly [Replica, Replica]
 const empty: Replica = { clock: 0, entries: HashMap.empty() }
 
 /**
- * What two replicas know together. Of two values with one timestamp, that of the first replica wins.
+ * Merges two replicas by last write wins. On equal timestamps, the first replica wins.
  *
  * @category merging
  * @since 0.1.0
@@ -82,23 +81,23 @@ const apply = (replica: Replica, request: KeyValue.Request): readonly [Replica, 
   return [{ clock: clock + 1, entries: HashMap.set(entries, text, { value: written, at: clock }) }, reply]
 }
 
-const draw = (random: Random.Random): 0 | 1 => (random.nextDoubleUnsafe() < 0.5 ? 0 : 1)
+const randomReplica = (random: Random.Random): 0 | 1 => (random.nextDoubleUnsafe() < 0.5 ? 0 : 1)
 
-const withReplica = (replicas: State, place: 0 | 1, replica: Replica): State =>
-  place === 0 ? [replica, replicas[1]] : [replicas[0], replica]
+const withReplica = (replicas: State, index: 0 | 1, replica: Replica): State =>
+  index === 0 ? [replica, replicas[1]] : [replicas[0], replica]
 
-const applyAnywhere = (
+const applyToRandomReplica = (
   state: State,
   request: KeyValue.Request,
   random: Random.Random
 ): readonly [State, KeyValue.Reply] => {
-  const place = draw(random)
-  const [replica, reply] = apply(state[place], request)
-  return [withReplica(state, place, replica), reply]
+  const index = randomReplica(random)
+  const [replica, reply] = apply(state[index], request)
+  return [withReplica(state, index, replica), reply]
 }
 
 /**
- * The service as Maelstrom describes it.
+ * The server side, as Maelstrom documents it.
  *
  * @category instances
  * @since 0.1.0
@@ -108,14 +107,14 @@ export const service = Service.make({
   requests: KeyValue.Requests,
   initial: [empty, empty],
   step: (state: State, { body }, random): readonly [State, KeyValue.Reply] => {
-    const source = draw(random)
-    const target = draw(random)
-    return applyAnywhere(withReplica(state, target, merge(state[source], state[target])), body, random)
+    const source = randomReplica(random)
+    const target = randomReplica(random)
+    return applyToRandomReplica(withReplica(state, target, merge(state[source], state[target])), body, random)
   }
 })
 
 /**
- * The service as Maelstrom runs it: Maelstrom discards each merge, so a write stays on one replica for good.
+ * The server side, as Maelstrom implements it: merges are discarded, so a write never leaves its replica.
  *
  * @category instances
  * @since 0.2.0
@@ -124,24 +123,24 @@ export const serviceUnmerged = Service.make({
   name: "lww-kv",
   requests: KeyValue.Requests,
   initial: [empty, empty],
-  step: (state: State, { body }, random) => applyAnywhere(state, body, random)
+  step: (state: State, { body }, random) => applyToRandomReplica(state, body, random)
 })
 
 /**
- * `lww-kv` as nodes use it. Keys and values are any JSON; `Kv.schema` gives them types.
+ * The client of `lww-kv`. Keys and values are any JSON; `Kv.schema` gives them types.
  *
- * Its `cas` creates no key. So `createIfAbsent` and `update` fail with `KeyDoesNotExist` if the key does not exist:
- * `write` it first.
+ * Its `cas` never creates a key. So `createIfAbsent` and `update` fail with `KeyDoesNotExist` on a missing key: `write`
+ * it first.
  *
  * @category services
  * @since 0.1.0
  */
 export class LwwKv extends Context.Service<LwwKv, Kv.Kv<Value, Value>>()("maelstrom-gossip/services/LwwKv") {
-  /** Reaches the service by messages. */
+  /** Calls the service over the network. */
   static readonly layer = Layer.effect(LwwKv, Kv.make(service.name))
   /**
-   * A service in memory, for tests of one node or of none. It starts empty, and its randomness comes from `Random`.
-   * `TestCluster` and the simulator have one service for all nodes: use `layer` there.
+   * A private in-memory service, initially empty, for tests of at most one node. It draws from `Random`. `TestCluster`
+   * and the simulator share one service among all nodes: use `layer` there.
    */
   static readonly layerMemory = Layer.provide(LwwKv.layer, Service.layerRpc(service))
 }

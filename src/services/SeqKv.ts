@@ -1,14 +1,13 @@
 /**
  * Maelstrom's `seq-kv`: a sequentially consistent key-value store, whose reads may be stale.
  *
- * The store keeps its last 32 states. A request is first tried on a random state between the one that its sender saw last
- * and the newest, both included. If it changes nothing there, that is its answer, even if it is a `cas` that failed or a
- * `write` of the value that the key had then. If it changes something, it is carried out on the newest state.
+ * The store keeps its last 32 states. A request is first tried on a random state between the last one that its sender
+ * saw and the newest, inclusive. If it changes nothing there, that result is the reply, even for a failed `cas` or a
+ * `write` of the value that the key had then. Otherwise the request is applied to the newest state.
  *
- * So a read may be stale, but nobody misses a change of their own. Nor does anybody see time run backwards, unless there are
- * 32 or more states since the one that they saw last: as in Maelstrom, a read may then show an older state than the read
- * before it. For a read that is not stale, first change something: write a value to a key of your own that was never written
- * to it before.
+ * So clients read their own writes. Reads are also monotonic, unless the client is 32 or more states behind: as in
+ * Maelstrom, a read may then return an older state than the previous one. To force a fresh read, first write a value to
+ * a key of your own that this key has never had.
  *
  * @module
  * @since 0.1.0
@@ -32,22 +31,22 @@ import * as Service from "./Service.ts"
 export const maxStates = 32
 
 /**
- * States are numbered from 0 in the order in which they came about.
+ * The state of the service. Versions of the store are numbered from 0 in order of creation.
  *
  * @category models
  * @since 0.1.0
  */
 export interface State {
-  /** The last states, at most {@link maxStates}, the newest last. */
+  /** The most recent versions, at most {@link maxStates}, oldest first. */
   readonly states: ReadonlyArray<KeyValue.Store>
-  /** The number of the newest state. */
+  /** The number of the newest version. */
   readonly newest: number
-  /** The number of the state that was drawn last for each sender. */
+  /** The number of the version that each sender saw last. */
   readonly seen: HashMap.HashMap<NodeId, number>
 }
 
 /**
- * The service.
+ * The server side.
  *
  * @category instances
  * @since 0.1.0
@@ -59,7 +58,7 @@ export const service = Service.make({
   step: ({ newest, seen, states }: State, { body, from }, random): readonly [State, KeyValue.Reply] => {
     const earliest = Option.getOrElse(HashMap.get(seen, from), () => 0)
     const age = Math.floor(random.nextDoubleUnsafe() * (newest - earliest + 1))
-    // Maelstrom keeps the states in a ring. One that it has no longer stands for the state that took its place.
+    // Maelstrom keeps the versions in a ring buffer, so an evicted one resolves to the version that overwrote it.
     const drawn = states.at(-1 - (age % states.length)) ?? KeyValue.empty
     const [tried, reply] = KeyValue.step(drawn, body)
     if (tried === drawn) return [{ states, newest, seen: HashMap.set(seen, from, newest - age) }, reply]
@@ -76,9 +75,9 @@ export const service = Service.make({
 })
 
 /**
- * `seq-kv` as nodes use it. Keys and values are any JSON; `Kv.schema` gives them types.
+ * The client of `seq-kv`. Keys and values are any JSON; `Kv.schema` gives them types.
  *
- * Mind that reads are stale: `readOption` may not find a key that exists.
+ * Reads may be stale: `readOption` may miss a key that exists.
  *
  * @example
  * ```ts
@@ -101,11 +100,11 @@ export const service = Service.make({
  * @since 0.1.0
  */
 export class SeqKv extends Context.Service<SeqKv, Kv.Kv<Value, Value>>()("maelstrom-gossip/services/SeqKv") {
-  /** Reaches the service by messages. */
+  /** Calls the service over the network. */
   static readonly layer = Layer.effect(SeqKv, Kv.make(service.name))
   /**
-   * A service in memory, for tests of one node or of none. It starts empty, and its randomness comes from `Random`.
-   * `TestCluster` and the simulator have one service for all nodes: use `layer` there.
+   * A private in-memory service, initially empty, for tests of at most one node. It draws from `Random`. `TestCluster`
+   * and the simulator share one service among all nodes: use `layer` there.
    */
   static readonly layerMemory = Layer.provide(SeqKv.layer, Service.layerRpc(service))
 }

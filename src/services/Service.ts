@@ -1,8 +1,8 @@
 /**
- * A service, such as Maelstrom's `seq-kv`: it answers requests of nodes and clients, but is no node itself.
+ * The server side of a service such as Maelstrom's `seq-kv`. It answers nodes and clients, but is not a node itself.
  *
- * A service is a value with a pure step, (state, request, random) → (state, reply). {@link start} keeps its state, in the
- * simulated world as well as in the layers that stand in for a service in tests.
+ * A service is a pure state machine: (state, request, random) → (state, reply). {@link start} holds its state, both in
+ * the simulated world and in the in-memory layers for tests.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -14,36 +14,36 @@ import * as Rpc from "../node/Rpc.ts"
 import { type Bodies, ErrorReply, type NodeId, type Tagged, type WireBody } from "../protocol/Message.ts"
 import type { RawBody } from "../protocol/Wire.ts"
 
-/** A request and who sent it. */
+/** A request and its sender. */
 export interface Request<Body> {
   readonly from: NodeId
   readonly body: Body
 }
 
-/** What a service is made of. */
+/** The definition of a service. */
 export interface Definition<State, Body extends Tagged, Reply extends WireBody> {
-  /** The name that messages to it are addressed to. */
+  /** The service's address: the `dest` of messages to it. */
   readonly name: NodeId
-  /** What it can be asked: `Message.union(…)`. */
+  /** The requests that it accepts: `Message.union(…)`. */
   readonly requests: Bodies<Body>
   readonly initial: State
-  /** Answers a request. Its randomness comes from `random`, and it changes nothing else that anybody can observe. */
+  /** Answers a request. It must be pure, apart from drawing from `random`. */
   readonly step: (state: State, request: Request<Body>, random: Random.Random) => readonly [state: State, reply: Reply]
 }
 
-/** A service, whatever it can be asked. */
+/** A service, with its request type erased. */
 export interface Service<State> {
   readonly name: NodeId
   readonly initial: State
-  /** Handles any body. As in Maelstrom, one that is no request of the service gets no reply: it is undefined. */
+  /** Handles any body. As in Maelstrom, an invalid request gets no reply, so the reply is undefined. */
   readonly handle: (
     state: State,
     request: Request<RawBody>,
     random: Random.Random
   ) => readonly [state: State, reply: WireBody | undefined]
   /**
-   * `handle`, typed for a caller who knows that the body is a request of the service. For any other body the reply is
-   * undefined here too, although the type does not say so.
+   * `handle`, typed for a caller that knows the request to be valid. For an invalid request the reply is undefined here
+   * too, despite the type.
    */
   readonly answer: (
     state: State,
@@ -69,10 +69,10 @@ export const make = <State, Body extends Tagged, Reply extends WireBody>(
   return { name, initial, handle, answer: handle as Service<State>["answer"] }
 }
 
-/** Answers requests, one after another; undefined if there is no reply. */
+/** A running service. It returns the reply, or undefined if there is none. */
 export type Answer = (from: NodeId, body: RawBody) => WireBody | undefined
 
-/** Starts a service in its first state. */
+/** Starts a service in its initial state. */
 export const start = <State>({ handle, initial }: Service<State>, random: Random.Random): Answer => {
   let state = initial
   return (from, body) => {
@@ -82,9 +82,7 @@ export const start = <State>({ handle, initial }: Service<State>, random: Random
   }
 }
 
-/**
- * Calls that this service answers, in memory and at once, whatever name is called. Its randomness comes from `Random`.
- */
+/** An `Rpc` layer that routes every call to this service, in memory and without delay. It draws from `Random`. */
 export const layerRpc = <State>(service: Service<State>): Layer.Layer<Rpc.Rpc> =>
   Layer.unwrap(
     Effect.map(Random.Random, (random) => {

@@ -1,5 +1,5 @@
 /**
- * All of Maelstrom's services, as the simulator, the test cluster and trials start them.
+ * All of Maelstrom's services, for the simulator, the test cluster and runs of executables.
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../protocol/Message.ts"
@@ -9,7 +9,7 @@ import * as LwwKv from "./LwwKv.ts"
 import * as SeqKv from "./SeqKv.ts"
 import * as Service from "./Service.ts"
 
-/** A service that has not started yet, whatever its state is. */
+/** A service that has not started yet, with its state type erased. */
 export interface Startable {
   readonly name: NodeId
   readonly start: (random: Random.Random) => Service.Answer
@@ -20,18 +20,18 @@ const startable = <State>(service: Service.Service<State>): Startable => ({
   start: (random) => Service.start(service, random)
 })
 
-const including = (lwwKv: Service.Service<LwwKv.State>): ReadonlyArray<Startable> => [
+const withLwwKv = (lwwKv: Service.Service<LwwKv.State>): ReadonlyArray<Startable> => [
   startable(SeqKv.service),
   startable(LinKv.service),
   startable(lwwKv),
   startable(LinTso.service)
 ]
 
-/** The services as Maelstrom describes them. */
-export const all = including(LwwKv.service)
+/** The services as Maelstrom documents them. */
+export const all = withLwwKv(LwwKv.service)
 
-/** The services as Maelstrom runs them, for runs of real processes. */
-export const asRun = including(LwwKv.serviceUnmerged)
+/** The services as Maelstrom implements them, for runs of real processes. */
+export const asImplemented = withLwwKv(LwwKv.serviceUnmerged)
 
-/** Their names. */
+/** The names of the services. */
 export const names: ReadonlyArray<NodeId> = all.map(({ name }) => name)

@@ -1,7 +1,7 @@
 /**
- * Commands that somebody can copy into a shell.
+ * Quoting for commands that users can paste into a shell.
  */
 
-/** A word as a shell takes it. */
+/** Quotes a word for a POSIX shell, if it needs quoting. */
 export const quote = (word: string): string =>
   /^[\w./:@%+=,-]+$/.test(word) ? word : `'${word.replaceAll("'", `'\\''`)}'`

@@ -1,5 +1,5 @@
 /**
- * Nothing is bundled without its licence text.
+ * Every bundled package comes with its licence text.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -20,7 +20,7 @@ const metafile = (...files: ReadonlyArray<readonly [path: string, bytesInOutput:
   }
 })
 
-/** A folder with the package `some` in its `node_modules`, which has these files. */
+/** A temporary `node_modules/some` package with these files. */
 const withPackage = Effect.fnUntraced(function* (files: Readonly<Record<string, string>>) {
   const fs = yield* FileSystem.FileSystem
   const folder = `${yield* fs.makeTempDirectoryScoped()}/node_modules/some`
@@ -31,7 +31,7 @@ const withPackage = Effect.fnUntraced(function* (files: Readonly<Record<string, 
 })
 
 describe("the licence texts of a bundle", () => {
-  it.effect("the licence texts of a bundle are those of its packages, with the notices in files that are used", () =>
+  it.effect("a bundle's licence texts are those of its packages, plus the notices in the files that it uses", () =>
     Effect.gen(function* () {
       const folder = yield* withPackage({
         LICENSE: "Do as you like.\n",
@@ -49,7 +49,7 @@ describe("the licence texts of a bundle", () => {
     }).pipe(Effect.scoped, Effect.provide(NodeServices.layer))
   )
 
-  it.effect("the licence texts of a bundle are an error if a package has none", () =>
+  it.effect("collecting licence texts fails if a package has none", () =>
     Effect.gen(function* () {
       const folder = yield* withPackage({ "used.js": "let a = 1\n" })
       const error = yield* Effect.flip(Licences.collect(metafile([`${folder}/used.js`, 10])))

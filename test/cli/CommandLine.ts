@@ -27,7 +27,7 @@ const inPlace = Layer.effect(
   Job.Simulator,
   Effect.gen(function* () {
     const files = yield* Effect.context<FileSystem.FileSystem | Path.Path>()
-    const simulate = (job: Job.Job, watch: Job.Watch) =>
+    const simulate = (job: Job.Job, watch: Job.OnProgress) =>
       Job.perform(job, watch).pipe(
         Effect.catchIf((error) => error._tag !== "NotWritten", Effect.die),
         Effect.provideContext(files)

@@ -1,8 +1,8 @@
 /**
- * The README shows what its commands print.
+ * The documented commands work, and the README shows their real output.
  *
- * A block of output follows a block with one command, or a sentence about the command that was given last. `…` on a line of
- * its own stands for lines that are left out.
+ * An output block follows a block with one command, or a sentence about the previous command. `…` on a line of its own
+ * stands for omitted lines.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -19,14 +19,14 @@ interface Shown {
   readonly output: string
 }
 
-/** The arguments of the executable in a command; undefined if the command is another program's. */
+/** The arguments of a `simulate` command; undefined for any other command. */
 const argumentsOf = (command: string): ReadonlyArray<string> | undefined => {
   const written = command.trim() === "npm start" ? manifest.scripts.start.replace("node ", "") : command.trim()
   const [program, ...args] = written.split(" ")
   return program === "dist/maelstrom-gossip.cjs" && args[0] === "simulate" ? args : undefined
 }
 
-/** Each block of output with the arguments of the command that prints it. */
+/** Each output block, with the arguments of the command that prints it. */
 const shown = (page: string): ReadonlyArray<Shown> => {
   const blocks = [...page.matchAll(/^```(?<kind>\w*)\n(?<content>.*?)^```$/gms)].map(({ groups }) => ({
     kind: groups?.["kind"] ?? "",
@@ -35,37 +35,33 @@ const shown = (page: string): ReadonlyArray<Shown> => {
   const found: Array<Shown> = []
   let last: ReadonlyArray<string> | undefined
   for (const { content, kind } of blocks) {
-    // `npm ci && npm test` says what to do, not what is shown.
+    // `npm ci && npm test` is an instruction without an output block.
     if (kind === "sh" && !content.startsWith("npm ci")) last = argumentsOf(content)
     if (kind === "" && last !== undefined) found.push({ args: last, output: content })
   }
   return found
 }
 
-/** What the lock file says of a package. */
+/** A package's entry in the lock file. */
 interface Locked {
   readonly version: string
   readonly peerDependencies?: Readonly<Record<string, string>>
 }
 
-describe("the manual of the library", () => {
-  it.live(
-    "the manual of the library installs the versions that the tests run with, and all that need this effect",
-    () =>
-      Effect.gen(function* () {
-        const manual = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/LIBRARY.md`))
-        const installed = [...manual.matchAll(/ (?<name>@?[\w/-]+)@(?<version>\d\S*)/g)].map(({ groups }) => groups)
-        const packages: Readonly<Record<string, Locked>> = lock.packages
-        for (const one of installed) {
-          assert.strictEqual(one?.["version"], packages[`node_modules/${one?.["name"]}`]?.version, one?.["name"])
-        }
-        // Of those that are not named, npm installs the newest, which needs a newer `effect`.
-        const names = installed.map((one) => `node_modules/${one?.["name"]}`)
-        const needing = Object.keys(packages).filter(
-          (path) => packages[path]?.peerDependencies?.["effect"] !== undefined
-        )
-        assert.includeMembers(names, ["node_modules/effect", ...needing.filter((path) => path !== "")])
-      }).pipe(Effect.provide(NodeServices.layer))
+describe("the library manual", () => {
+  it.live("the library manual installs the tested versions, and pins every package that peer-depends on effect", () =>
+    Effect.gen(function* () {
+      const manual = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/LIBRARY.md`))
+      const installed = [...manual.matchAll(/ (?<name>@?[\w/-]+)@(?<version>\d\S*)/g)].map(({ groups }) => groups)
+      const packages: Readonly<Record<string, Locked>> = lock.packages
+      for (const one of installed) {
+        assert.strictEqual(one?.["version"], packages[`node_modules/${one?.["name"]}`]?.version, one?.["name"])
+      }
+      // npm would install the newest version of an unpinned package, which needs a newer `effect`.
+      const names = installed.map((one) => `node_modules/${one?.["name"]}`)
+      const needing = Object.keys(packages).filter((path) => packages[path]?.peerDependencies?.["effect"] !== undefined)
+      assert.includeMembers(names, ["node_modules/effect", ...needing.filter((path) => path !== "")])
+    }).pipe(Effect.provide(NodeServices.layer))
   )
 })
 
@@ -92,7 +88,7 @@ describe("the README", () => {
         const [home, prefix] = [yield* emptyFolder, yield* emptyFolder]
         const shell = yield* ChildProcess.make(
           "sh",
-          // Whoever runs the tests has done the first line. It would take away the packages that they need.
+          // Skip `npm ci`: it has already run, and would delete the packages that the other tests are using.
           ["-ec", `npm() { [ "$1" = ci ] || command npm "$@" >&2; }\n${lines}cd /\nmaelstrom-gossip --version`],
           {
             cwd: root,
@@ -100,7 +96,7 @@ describe("the README", () => {
               HOME: home,
               PATH: `${prefix}/bin:${process.env["PATH"]}`,
               npm_config_prefix: prefix,
-              // The network is not needed, nor another build beside tests that use the present one.
+              // Stay offline, and do not rebuild while other tests use the current build.
               npm_config_offline: "true",
               npm_config_audit: "false",
               npm_config_ignore_scripts: "true"
@@ -115,7 +111,7 @@ describe("the README", () => {
 })
 
 describe("the page on Gossip Glomers", () => {
-  it.live("each command of the page on Gossip Glomers is understood, and asks for a node", () =>
+  it.live("each command on the Gossip Glomers page parses, and tries to start the node", () =>
     live(
       Effect.gen(function* () {
         const page = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/docs/GLOMERS.md`))

@@ -11,7 +11,7 @@ import * as Markdown from "../tools/tables/Markdown.ts"
 
 const decode = Schema.decodeSync(Schema.fromJsonString(Schema.Record(Schema.String, Schema.Json)))
 
-/** The names of the fields of some objects. */
+/** The field names of these JSON objects. */
 const fieldsOf = (texts: ReadonlyArray<string>) => [...new Set(texts.flatMap((text) => Object.keys(decode(text))))]
 
 describe("the page on the simulator", () => {
@@ -25,7 +25,7 @@ describe("the page on the simulator", () => {
           return Markdown.rows(`| field${cells}`).flatMap(([names = ""]) => names.replaceAll("`", "").split(", "))
         }
         const folder = yield* emptyFolder
-        // Some requests fail, and then a reason stands in the place of the reply.
+        // Make some requests fail, so that `reason` appears instead of `reply`.
         yield* simulate(`--latency 50 --nemesis crash --nemesis-interval 0.5 --time-limit 5 --out ${folder}`)
         const lines = (text: string) => text.trimEnd().split("\n")
         const written = {

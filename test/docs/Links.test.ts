@@ -1,5 +1,5 @@
 /**
- * The documentation links to what there is, and its pictures are part of the package.
+ * The documentation's links resolve, and its images are part of the package.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -17,13 +17,13 @@ const documents = Effect.gen(function* () {
 
 const withoutCode = (text: string) => text.replaceAll(/^```.*?^```$/gms, "").replaceAll(/`[^`\n]*`/g, "code")
 
-/** The targets of links and pictures to files of the project. */
+/** The targets of relative links and images. */
 const targets = (text: string) =>
   [...withoutCode(text).matchAll(/(?<mark>!?)\[[^\]]*\]\((?<target>[^)\s]+)\)/g)]
     .map(({ groups }) => ({ isPicture: groups?.["mark"] === "!", target: groups?.["target"] ?? "" }))
     .filter(({ target }) => !/^https?:/.test(target))
 
-/** The anchors that GitHub gives to the headings of a document, numbered where titles are the same, and those in tables. */
+/** The anchors of a document: GitHub's for headings, numbered if titles repeat, and explicit ones in tables. */
 const anchors = (text: string) => {
   const written = text.replaceAll(/^```.*?^```$/gms, "")
   const titles = [...written.matchAll(/^#+ (?<title>.*)$/gm)].map(({ groups }) =>
@@ -60,7 +60,7 @@ describe("the documentation", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("the documentation shows pictures that are part of the package", () =>
+  it.effect("the documentation's images are part of the package", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const path = yield* Path.Path
@@ -81,7 +81,7 @@ describe("the documentation", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("the documentation has no page that the README does not link to", () =>
+  it.effect("the README links to every page of the documentation", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const readme = yield* fs.readFileString(`${root}/README.md`)

@@ -1,7 +1,7 @@
 /**
- * The documentation quotes code as it stands in its files.
+ * Code quoted in the documentation matches its source file.
  *
- * A quotation begins with a comment that names its file. Comments with `…` stand for lines that are left out.
+ * A quotation begins with a comment that names its file. Comments with `…` stand for omitted lines.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -9,7 +9,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { root } from "../process/Executable.ts"
 
-// The formatter takes the comma away from what is last in a quotation.
+// The formatter removes the trailing comma at the end of a quotation.
 const withoutCommas = (code: string) => code.replaceAll(",\n", "\n")
 
 const quotations = (text: string) =>
@@ -19,7 +19,7 @@ const quotations = (text: string) =>
   }))
 
 describe("the documentation", () => {
-  it.effect.each(["README.md", "docs/ARCHITECTURE.md"])("%s quotes code as it stands in its file", (document) =>
+  it.effect.each(["README.md", "docs/ARCHITECTURE.md"])("%s quotes code that matches its source file", (document) =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const found = quotations(yield* fs.readFileString(`${root}/${document}`))

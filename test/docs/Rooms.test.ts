@@ -1,5 +1,5 @@
 /**
- * The documentation shows every room of the code.
+ * The architecture page covers every top-level source folder.
  */
 import { readdirSync, readFileSync } from "node:fs"
 import { basename } from "node:path"
@@ -11,20 +11,20 @@ const foldersIn = (folder: string) =>
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => `${folder}/${name}`)
 
-const rooms = foldersIn("src").flatMap((folder) => (folder === "src/harness" ? foldersIn(folder) : [folder]))
+const folders = foldersIn("src").flatMap((folder) => (folder === "src/harness" ? foldersIn(folder) : [folder]))
 
 const captures = (file: string, pattern: RegExp) =>
   [...readFileSync(`${root}/${file}`, "utf8").matchAll(pattern)].map(([, captured]) => captured)
 
 describe("the page on the architecture", () => {
-  it("the page on the architecture lists every room of src", () => {
-    assert.sameMembers(captures("docs/ARCHITECTURE.md", /\[`(src\/[\w/]+)`\]/g), rooms)
+  it("the architecture page lists every top-level folder of src and of the harness", () => {
+    assert.sameMembers(captures("docs/ARCHITECTURE.md", /\[`(src\/[\w/]+)`\]/g), folders)
   })
 
-  it("the page on the architecture has a picture of all rooms but the one that only builds", () => {
+  it("the architecture diagram shows all of these folders except src/build", () => {
     assert.sameMembers(
       captures("docs/architecture.svg", /class="room"[^>]*>(\w+)</g),
-      rooms.filter((room) => room !== "src/build").map((room) => basename(room))
+      folders.filter((folder) => folder !== "src/build").map((folder) => basename(folder))
     )
   })
 })

@@ -1,5 +1,5 @@
 /**
- * The documentation says of each flag what the program says.
+ * The documentation's flag tables match the program's flag descriptions.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -14,7 +14,7 @@ describe("the documentation", () => {
       const fs = yield* FileSystem.FileSystem
       const text = yield* fs.readFileString(`${root}/${document}`)
       assert.match(text, /<!-- \w+: npm run tables -->/)
-      assert.strictEqual(text, Tables.renew(text))
+      assert.strictEqual(text, Tables.update(text))
     }).pipe(Effect.provide(NodeServices.layer))
   )
 })

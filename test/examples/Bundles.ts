@@ -1,5 +1,5 @@
 /**
- * The examples as executable files, made by the very commands that their README gives.
+ * The examples as executables, built with the exact commands from their README.
  */
 import { assert } from "@effect/vitest"
 import * as Context from "effect/Context"
@@ -11,10 +11,10 @@ import { root } from "../process/Executable.ts"
 
 const readme = Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(`${root}/docs/examples/README.md`))
 
-/** Runs a tool of this project, which takes a fifth of the time that npx takes to do the same. */
+/** A shell function that replaces `npx` with the local binary, which takes a fifth of the time. */
 export const npx = `npx() { "${root}/node_modules/.bin/$@"; }\n`
 
-/** The folder with the bundles, until the scope ends. */
+/** A temporary folder with the bundles, removed when the scope closes. */
 export class Bundles extends Context.Service<Bundles, string>()("maelstrom-gossip/test/Bundles") {
   static readonly layer = Layer.effect(
     Bundles,

@@ -22,7 +22,7 @@ const cluster = Effect.gen(function* () {
 const everywhere = (flags: object) => nodes.map(() => flags)
 
 describe("feature flags", () => {
-  it.effect("the last write wins at every node, also of two at the same time", () =>
+  it.effect("the last write wins at every node, even for two writes at the same clock time", () =>
     Effect.gen(function* () {
       const { flags, set } = yield* cluster
       yield* set("n0", "dark-mode", true)
@@ -49,7 +49,7 @@ describe("feature flags", () => {
       yield* heal
       yield* TestClock.adjust("5 seconds")
       assert.deepStrictEqual(yield* flags, everywhere({ "dark-mode": "later" }))
-      // Two writes at the same time: nobody can say which is the later one, but all say the same.
+      // Concurrent writes: either may win, but all nodes must agree.
       yield* partition([["n0"], ["n1", "n2"]])
       yield* set("n0", "side", "left")
       yield* set("n1", "side", "right")

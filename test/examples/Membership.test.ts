@@ -6,7 +6,7 @@ import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
 
 const cluster = TestCluster.layer(parts, { nodes: 4, seed: 1, latency: "20 millis" })
 
-/** Whom a node takes to be up. */
+/** The nodes that this node considers up. */
 const members = Effect.fnUntraced(function* (node: string) {
   const { ask } = yield* TestCluster
   const { up } = yield* ask(node, { type: "members" })
@@ -15,7 +15,7 @@ const members = Effect.fnUntraced(function* (node: string) {
 
 const all = ["n0", "n1", "n2", "n3"]
 
-it.effect("a node that crashes is soon known to be down, and once it is back, to be up", () =>
+it.effect("a crashed node is soon considered down, and up again after its restart", () =>
   Effect.gen(function* () {
     const { ask, crash, restart } = yield* TestCluster
     yield* Effect.forEach(all, members)
@@ -27,7 +27,7 @@ it.effect("a node that crashes is soon known to be down, and once it is back, to
     yield* restart("n3")
     yield* TestClock.adjust("10 seconds")
     for (const node of all) assert.deepStrictEqual(yield* members(node), all)
-    // However many pings there were, two values say all this.
+    // The pings store nothing: the two status changes are the only values.
     assert.deepInclude(yield* ask("n0", { type: "read" }), {
       messages: [
         ["n3", 1],
@@ -37,7 +37,7 @@ it.effect("a node that crashes is soon known to be down, and once it is back, to
   }).pipe(Effect.provide(cluster))
 )
 
-it.effect("each side of a partition takes the other for down until it heals", () =>
+it.effect("each side of a partition considers the other down until it heals", () =>
   Effect.gen(function* () {
     const { heal, partition } = yield* TestCluster
     yield* Effect.forEach(all, members)

@@ -15,7 +15,7 @@ import * as Socket from "effect/socket/Socket"
 import { decode, init, request, start } from "../process/Executable.ts"
 import { Bundles } from "./Bundles.ts"
 
-/** What one node answers to these requests, made one after the other. */
+/** The replies of one node to these sequential requests. */
 const answers = Effect.fnUntraced(function* (example: string, ...requests: ReadonlyArray<Schema.JsonObject>) {
   const node = yield* start({ folder: yield* Bundles, file: "serve.cjs", args: [example] })
   const next = Effect.flatMap(node.next, decode)
@@ -33,7 +33,7 @@ const answers = Effect.fnUntraced(function* (example: string, ...requests: Reado
   return bodies
 })
 
-/** Ports that are free, all different. */
+/** Distinct free ports. */
 const freePorts = (count: number) =>
   Effect.forEach(Array.from({ length: count }), () => NodeSocketServer.make({ host: "127.0.0.1", port: 0 })).pipe(
     Effect.map((servers) =>
@@ -42,19 +42,19 @@ const freePorts = (count: number) =>
     Effect.scoped
   )
 
-/** Asks a node over a connection of its own; tries again while the node does not listen yet. */
+/** Sends a request over a new connection, and retries while the node is not listening yet. */
 const ask = (port: number, node: string, body: Schema.JsonObject) =>
   Effect.gen(function* () {
     const socket = yield* NodeSocket.makeNet({ host: "127.0.0.1", port })
     const lines = yield* Stream.toQueue(Stream.splitLines(Stream.decodeText(Socket.toStream(socket))), { capacity: 10 })
     const { write } = yield* socket.writer
-    // It waits until the connection is there, which may be never.
+    // Fork the write, because it waits for a connection that may never open.
     yield* Effect.forkScoped(write(`${request("c1", node, { ...body, msg_id: 1 })}\n`))
     return (yield* Effect.flatMap(Queue.take(lines), decode)).body
   }).pipe(Effect.scoped, Effect.retry(Schedule.spaced("50 millis")))
 
-/** Asks until the node knows so many values. */
-const knows = (port: number, node: string, count: number) =>
+/** Polls until the node has `count` values. */
+const awaitValues = (port: number, node: string, count: number) =>
   ask(port, node, { type: "read" }).pipe(
     Effect.repeat({
       until: ({ messages }) => Array.isArray(messages) && messages.length === count,
@@ -107,7 +107,7 @@ layer(Layer.provideMerge(Bundles.layer, NodeServices.layer), { concurrent: true,
       })
     )
 
-    it.effect("the bundled example lin-kv passes requests on to lin-kv, and errors back", () =>
+    it.effect("the bundled example lin-kv forwards requests to lin-kv, and passes errors back", () =>
       Effect.gen(function* () {
         const node = yield* start({ folder: yield* Bundles, file: "serve.cjs", args: ["lin-kv"] })
         const next = Effect.flatMap(node.next, decode)
@@ -139,7 +139,7 @@ layer(Layer.provideMerge(Bundles.layer, NodeServices.layer), { concurrent: true,
       })
     )
 
-    it.effect("the bundled example kv-counter asks seq-kv", () =>
+    it.effect("the bundled example kv-counter calls seq-kv", () =>
       Effect.gen(function* () {
         const node = yield* start({ folder: yield* Bundles, file: "serve.cjs", args: ["kv-counter"] })
         const next = Effect.flatMap(node.next, decode)
@@ -163,23 +163,25 @@ layer(Layer.provideMerge(Bundles.layer, NodeServices.layer), { concurrent: true,
       })
     )
 
-    it.effect("the bundled example tcp brings a value to all nodes, also to one that was killed meanwhile", () =>
-      Effect.gen(function* () {
-        const folder = yield* Bundles
-        const [one = 0, two = 0] = yield* freePorts(2)
-        const addresses = [`n1=127.0.0.1:${one}`, `n2=127.0.0.1:${two}`]
-        const run = (name: string) => start({ folder, file: "tcp.cjs", args: [name, ...addresses] })
-        yield* run("n1")
-        const killed = yield* run("n2")
-        assert.deepInclude(yield* ask(one, "n1", { type: "broadcast", message: 1 }), { type: "broadcast_ok" })
-        yield* knows(two, "n2", 1)
+    it.effect(
+      "the bundled example tcp delivers a value to all nodes, including one that was killed and restarted",
+      () =>
+        Effect.gen(function* () {
+          const folder = yield* Bundles
+          const [one = 0, two = 0] = yield* freePorts(2)
+          const addresses = [`n1=127.0.0.1:${one}`, `n2=127.0.0.1:${two}`]
+          const run = (name: string) => start({ folder, file: "tcp.cjs", args: [name, ...addresses] })
+          yield* run("n1")
+          const killed = yield* run("n2")
+          assert.deepInclude(yield* ask(one, "n1", { type: "broadcast", message: 1 }), { type: "broadcast_ok" })
+          yield* awaitValues(two, "n2", 1)
 
-        yield* killed.signal("SIGKILL")
-        yield* Effect.exit(killed.exitCode)
-        yield* ask(one, "n1", { type: "broadcast", message: 2 })
-        yield* run("n2")
-        yield* knows(two, "n2", 2)
-      })
+          yield* killed.signal("SIGKILL")
+          yield* Effect.exit(killed.exitCode)
+          yield* ask(one, "n1", { type: "broadcast", message: 2 })
+          yield* run("n2")
+          yield* awaitValues(two, "n2", 2)
+        })
     )
   }
 )

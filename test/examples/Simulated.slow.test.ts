@@ -1,5 +1,5 @@
 /**
- * The examples under simulation: each survives the faults that it says it survives.
+ * The examples under simulation: each survives the faults that it claims to survive.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -37,7 +37,7 @@ import * as Workload from "../../src/harness/workload/Workload.ts"
 const Members = Message.body("members", {})
 const MembersOk = Message.body("members_ok", { up: Schema.Array(Schema.String) })
 
-/** Clients ask who is up. At the end everybody must be. */
+/** Clients ask which nodes are up. In the end, all must be. */
 const membership = Workload.make({
   name: "membership",
   calls: [Workload.query(Members, MembersOk)],
@@ -52,7 +52,7 @@ const membership = Workload.make({
     return {
       valid: wrong.length === 0,
       complete: true,
-      problems: wrong.map(({ node }) => `${node} takes some nodes for down`),
+      problems: wrong.map(({ node }) => `${node} considers some nodes down`),
       figures: {}
     }
   }
@@ -83,7 +83,7 @@ const simulate = <A, E, Op extends Operation>(
     workload
   })
 
-/** Runs a cluster under these faults, with two seeds, and asserts that each run is right. */
+/** Runs a cluster under these faults with two seeds, and asserts that each run is valid and complete. */
 const survives = <A, E, Op extends Operation>(
   parts: Layer.Layer<A, E, Provided>,
   workload: Workload.Workload<Op>,
@@ -96,7 +96,7 @@ const survives = <A, E, Op extends Operation>(
       assert.deepStrictEqual([verdict.defects, verdict.problems], [[], []])
       assert.isTrue(verdict.valid)
       assert.isTrue(verdict.complete)
-      // A ring of majorities is one of the kinds of partition.
+      // A majorities ring is one of the kinds of partition.
       const kinds = history.faults.map(({ fault }) => (fault._tag === "MajoritiesRing" ? "Partition" : fault._tag))
       assert.strictEqual(new Set(kinds).size, nemesis.length)
     }),

@@ -168,8 +168,8 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
   const network: Network = new Network({
     time,
     servers: new Map(everybody.map((name) => [name, name])),
-    post: (carrier) => new Ideal(carrier),
-    copies: ({ text }) => {
+    queue: (carrier) => new Ideal(carrier),
+    latencies: ({ text }) => {
       const crossing = said.get(text)
       return crossing === undefined ? [] : carry(crossing, random)
     },

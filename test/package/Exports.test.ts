@@ -1,5 +1,5 @@
 /**
- * What is public: `package.json` lists it, the index has all of it, and every export of it is documented.
+ * The public API: `package.json` lists it, the index re-exports all of it, and every export is documented.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
@@ -12,7 +12,7 @@ import { documentation, examples, formerPaths, publicModules, sources } from "./
 const read = (file: string) => Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(`${root}/${file}`))
 
 describe("the exports of the package", () => {
-  it("the exports of the package are every public module at its path, and at the one that it once had", () => {
+  it("the package exports every public module at its path, and at its former path", () => {
     assert.strictEqual(manifest.exports["."], "./dist/lib/index.js")
     assert.strictEqual(manifest.exports["./package.json"], "./package.json")
     assert.deepStrictEqual(formerPaths, {
@@ -31,7 +31,7 @@ describe("the exports of the package", () => {
     assert.includeMembers([...publicModules], Object.values(formerPaths))
   })
 
-  it.effect("the exports of the package are in the index, each module under a name of its own", () =>
+  it.effect("the index re-exports every public module under a distinct name", () =>
     Effect.gen(function* () {
       const lines = [
         ...(yield* read("src/index.ts")).matchAll(/^export \* as (?<name>\w+) from "\.\/(?<module>.+)\.ts"$/gm)
@@ -43,7 +43,7 @@ describe("the exports of the package", () => {
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("the exports of the package are all that the examples import", () =>
+  it.effect("the examples import only public modules", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const files = (yield* fs.readDirectory(`${root}/docs/examples`)).filter((name) => name.endsWith(".ts"))
@@ -58,19 +58,19 @@ describe("the exports of the package", () => {
 })
 
 describe("the doc comments of public modules", () => {
-  it.effect("the doc comments of public modules say of each export what it is, since when, and of which category", () =>
+  it.effect("every public export has a description, a @since and a @category", () =>
     Effect.gen(function* () {
       const all = yield* documentation
       assert.isAbove(all.length, 5 * publicModules.length)
-      const place = ({ module, name }: (typeof all)[number]) => `${module}: ${name ?? "the module"}`
-      const lacks = (pattern: RegExp) => all.filter(({ comment }) => !pattern.test(comment)).map(place)
+      const locationOf = ({ module, name }: (typeof all)[number]) => `${module}: ${name ?? "the module"}`
+      const lacks = (pattern: RegExp) => all.filter(({ comment }) => !pattern.test(comment)).map(locationOf)
       assert.deepStrictEqual(lacks(/^[^@\s]/), [], "a description")
       assert.deepStrictEqual(lacks(/^@since \d+\.\d+\.\d+$/m), [], "@since")
       assert.deepStrictEqual(lacks(/^@(category [a-z ]+|module)$/m), [], "@category, or @module")
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
-  it.effect("the doc comments of public modules have programs for examples, which the tests of the package run", () =>
+  it.effect("every @example is a program that the package tests run", () =>
     Effect.gen(function* () {
       const all = yield* documentation
       const written = all.flatMap(({ comment }) => comment.match(/^@example/gm) ?? [])

@@ -1,7 +1,7 @@
 /**
- * The package as a user gets it: packed, installed in a project that has `effect`, and used as its documentation says.
+ * The package as a user gets it: packed, installed into a project that has `effect`, and used as documented.
  *
- * `effect` and the tools are linked from this project's folder, so that the test needs no network.
+ * `effect` and the tools are linked from this project, so that the test needs no network.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
@@ -15,7 +15,7 @@ import { decode, dist, emptyFolder, init, request, root, text, writes } from "..
 import { npx } from "../examples/Bundles.ts"
 import { documentation, examples as examplesOf, publicModules } from "./Reference.ts"
 
-/** Runs a command to its end, on a machine where nobody has worked yet. */
+/** Runs a command to completion in a clean environment. */
 const run = Effect.fnUntraced(function* (
   cwd: string,
   [command, ...args]: readonly [string, ...ReadonlyArray<string>],
@@ -23,8 +23,7 @@ const run = Effect.fnUntraced(function* (
 ) {
   const child = yield* ChildProcess.make(command, args, {
     cwd,
-    // Not the variables of the test runner and of npm, which would reach the tools that are run here. In a home of its own npm
-    // finds no packages that were fetched before.
+    // Do not inherit the variables of the test runner and of npm. With an empty home, npm also has no cached packages.
     env: { PATH: process.env["PATH"], HOME: yield* emptyFolder, npm_config_update_notifier: "false" },
     stdin: writes(input),
     forceKillAfter: "1 second"
@@ -49,7 +48,7 @@ const succeed = Effect.fnUntraced(function* (
 /** What the examples need besides the package and `effect`, and the tools for them. */
 const linked = ["@effect/platform-node", "@effect/vitest", "@types/node", ".bin/esbuild", "typescript", "vitest"]
 
-/** The TypeScript blocks of the documentation, by the file names in their first lines. A file may have several. */
+/** The TypeScript blocks of the documentation, by the file name in their first line. A file may span several blocks. */
 const examples = (page: string): ReadonlyMap<string, string> => {
   const blocks = [...page.matchAll(/^```ts\n(?<code>.*?)^```$/gms)].map(({ groups }) => groups?.["code"] ?? "")
   const files = new Map<string, string>()
@@ -66,7 +65,9 @@ const examples = (page: string): ReadonlyMap<string, string> => {
   return files
 }
 
-/** A user's project: the package is installed, and each example of the documentation and of a doc comment is a file. */
+/**
+ * A user's project with the package installed, and one file per example from the documentation and the doc comments.
+ */
 class Project extends Context.Service<
   Project,
   {
@@ -75,7 +76,7 @@ class Project extends Context.Service<
     readonly examples: ReadonlyArray<string>
     /** The files with the examples in doc comments. */
     readonly inComments: ReadonlyArray<string>
-    /** What npm said while it installed the package. */
+    /** The output of `npm install`. */
     readonly installation: string
   }
 >()("maelstrom-gossip/test/Project") {
@@ -94,7 +95,8 @@ class Project extends Context.Service<
       })
       yield* write("package.json", JSON.stringify({ name: "project", type: "module", private: true }))
       yield* link("effect")
-      // npm packs the folder, and installs what it has packed. It would run `prepare`, though not for a package from a registry.
+      // npm packs the folder and installs the tarball. Skip `prepare`, which would not run for a package from a
+      // registry.
       const options = ["--install-links", "--offline", "--no-audit", "--no-fund", "--ignore-scripts"]
       const installed = yield* succeed(folder, ["npm", "install", ...options, root])
       yield* Effect.forEach(linked, link, { discard: true })
@@ -128,7 +130,10 @@ class Project extends Context.Service<
   )
 }
 
-/** A test that runs these programs on a machine so slow that it is half a second later whenever one looks at the clock. */
+/**
+ * A test that runs these programs on a simulated slow machine, where every clock read advances the time by half a
+ * second.
+ */
 const imports = (files: ReadonlyArray<string>) => `
 import { it, vi } from "vitest"
 
@@ -138,7 +143,7 @@ vi.spyOn(Date, "now").mockImplementation(() => (now += 500))
 it.each(${JSON.stringify(files)})("%s", (file) => import(\`./\${file}.ts\`))
 `
 
-/** A test of what nodes of the guide answer. */
+/** A test of the replies of the guide's nodes. */
 const answers = `
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -185,7 +190,7 @@ it.effect("counter", () =>
 )
 `
 
-/** What the compiler must reject. Where it accepts one of these, it complains that it expected an error. */
+/** Code that the compiler must reject. If it accepts a line, the unused `@ts-expect-error` fails the type check. */
 const rejected = `
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
@@ -234,12 +239,12 @@ Component.layer({
 Effect.runPromise(Node.run(Counter))
 `
 
-/** That a run of a counter was told as the command `simulate` tells it: by what it prints, and by a page with its charts. */
-const assertTold = (account: string, page: string) => {
-  assert.match(account, /^g-counter: 5 nodes, latency 50 ms constant, /)
-  assert.match(account, /^faults:\n  \S+ s partition: /m)
-  assert.match(account, /^verdict +valid, complete\n$/m)
-  assert.notInclude(account, " --")
+/** Asserts that a counter run has the same reports as from `simulate`: the text report, and a page with charts. */
+const assertReports = (report: string, page: string) => {
+  assert.match(report, /^g-counter: 5 nodes, latency 50 ms constant, /)
+  assert.match(report, /^faults:\n  \S+ s partition: /m)
+  assert.match(report, /^verdict +valid, complete\n$/m)
+  assert.notInclude(report, " --")
   assert.match(page, /<h1>A run of g-counter <span class="verdict"><span class="good">valid</)
   assert.include(page, "Copyright (c) 2022 Leon Sorokin")
   assert.include(page, "uplot")
@@ -251,7 +256,7 @@ const echo = request("c1", "n1", { type: "echo", msg_id: 2, echo: { a: [1] } })
 const project = Layer.provideMerge(Project.layer, NodeServices.layer)
 
 layer(project, { concurrent: true, excludeTestServices: true })("the package", (it) => {
-  it.effect("the package holds what is built, the documentation and the licences, and nothing else", () =>
+  it.effect("the package contains the build, the documentation and the licences, and nothing else", () =>
     Effect.gen(function* () {
       const { packed } = yield* Project
       assert.includeMembers(
@@ -284,34 +289,43 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
     })
   )
 
-  it.effect("the package is installed beside one `effect`, without a warning and without packages of its own", () =>
+  it.effect("the package installs beside one `effect`, without warnings or dependencies of its own", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const { folder, installation } = yield* Project
-      // Not another `effect`.
+      // No second copy of `effect`.
       assert.match(installation, /^\s*added 1 package in \d+m?s\s*$/)
       assert.isFalse(yield* fs.exists(`${folder}/node_modules/maelstrom-gossip/node_modules`))
     })
   )
 
-  it.effect("the package brings the licence texts of all that its executable and the page of a run contain", () =>
-    Effect.gen(function* () {
-      const fs = yield* FileSystem.FileSystem
-      const { folder } = yield* Project
-      const own = `${folder}/node_modules/maelstrom-gossip/dist`
-      const texts = yield* fs.readFileString(`${own}/LICENSES.txt`)
-      for (const name of ["effect", "@effect/platform-node", "@effect/platform-node-shared", "uplot"]) {
-        assert.match(texts, new RegExp(`^${name} \\d+\\.\\d+\\.\\d+\n\n.*?\n\nPermission is hereby granted`, "ms"))
-      }
-      assert.include(texts, "Yves-Marie K. Rinquin")
-      yield* succeed(folder, [`${own}/maelstrom-gossip.cjs`, "simulate", "--time-limit", "1", "--out", `${folder}/run`])
-      const page = yield* fs.readFileString(`${folder}/run/index.html`)
-      assert.include(page, "Copyright (c) 2022 Leon Sorokin")
-      assert.include(page, "Permission is hereby granted")
-    })
+  it.effect(
+    "the package includes the licence texts of everything bundled into its executable and its report page",
+    () =>
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const { folder } = yield* Project
+        const own = `${folder}/node_modules/maelstrom-gossip/dist`
+        const texts = yield* fs.readFileString(`${own}/LICENSES.txt`)
+        for (const name of ["effect", "@effect/platform-node", "@effect/platform-node-shared", "uplot"]) {
+          assert.match(texts, new RegExp(`^${name} \\d+\\.\\d+\\.\\d+\n\n.*?\n\nPermission is hereby granted`, "ms"))
+        }
+        assert.include(texts, "Yves-Marie K. Rinquin")
+        yield* succeed(folder, [
+          `${own}/maelstrom-gossip.cjs`,
+          "simulate",
+          "--time-limit",
+          "1",
+          "--out",
+          `${folder}/run`
+        ])
+        const page = yield* fs.readFileString(`${folder}/run/index.html`)
+        assert.include(page, "Copyright (c) 2022 Leon Sorokin")
+        assert.include(page, "Permission is hereby granted")
+      })
   )
 
-  it.effect("the package runs by its name", () =>
+  it.effect("the executable runs by its package name", () =>
     Effect.gen(function* () {
       const { folder } = yield* Project
       const { stdout } = yield* succeed(folder, ["node_modules/.bin/maelstrom-gossip", "--version"])
@@ -369,9 +383,9 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
           ]
         )
         const strictest = ["--exactOptionalPropertyTypes", "--noUncheckedIndexedAccess"]
-        // Several threads would check much of it several times.
+        // Several threads would repeat much of the type checking.
         yield* succeed(folder, ["node_modules/typescript/bin/tsc", "-p", ".", "--singleThreaded", ...strictest])
-        // A line that is skipped is logged, which must leave standard output to the messages.
+        // A skipped line is logged, and the log must not go to stdout.
         const input = `${init("n1")}\nno message\n${echo}\n`
         const { stdout } = yield* succeed(folder, [process.execPath, "out/echo.js"], input)
         const messages = yield* Effect.forEach(stdout.split("\n").slice(1, -1), (line) => decode(line))
@@ -379,8 +393,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
           messages.map(({ body }) => body),
           [{ type: "echo_ok", echo: { a: [1] }, in_reply_to: 2, msg_id: 1 }]
         )
-        const { stdout: account } = yield* succeed(folder, [process.execPath, "out/report.js"])
-        assertTold(account, yield* fs.readFileString(`${folder}/run.html`))
+        const { stdout: report } = yield* succeed(folder, [process.execPath, "out/report.js"])
+        assertReports(report, yield* fs.readFileString(`${folder}/run.html`))
       })
   )
 
@@ -405,7 +419,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
     })
   )
 
-  it.effect("the package makes a simulation and an executable by the commands of docs/examples/README.md", () =>
+  it.effect("the commands of docs/examples/README.md build a simulation and an executable from the package", () =>
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const alone = yield* fs.makeTempDirectoryScoped()
@@ -413,8 +427,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
       const guide = yield* fs.readFileString(`${folder}/examples/README.md`)
       const follow = (command: RegExp) =>
         succeed(`${folder}/examples`, ["sh", "-ec", npx + (command.exec(guide)?.[0] ?? "exit 1")])
-      const { stdout: account } = yield* follow(/^npx esbuild simulate\.ts .*$/m)
-      assertTold(account, yield* fs.readFileString(`${folder}/examples/run.html`))
+      const { stdout: report } = yield* follow(/^npx esbuild simulate\.ts .*$/m)
+      assertReports(report, yield* fs.readFileString(`${folder}/examples/run.html`))
       yield* follow(/^npx esbuild main\.ts .*$/m)
       yield* fs.rename(`${folder}/examples/node.cjs`, `${alone}/node.cjs`)
       const { stdout } = yield* succeed(alone, ["./node.cjs"], `${init("n1")}\n${echo}\n`)

@@ -6,31 +6,31 @@ import * as FileSystem from "effect/FileSystem"
 import manifest from "../../package.json" with { type: "json" }
 import { root } from "../process/Executable.ts"
 
-/** The paths under which modules can be imported, as in `maelstrom-gossip/node/Rpc` without the name of the package, each with its file. */
+/** The import paths without the package name, such as `node/Rpc`, each with its file. */
 const paths = Object.entries(manifest.exports)
   .filter(([path]) => path !== "." && path !== "./package.json")
   .map(([path, file]) => [path.slice(2), /^\.\/dist\/lib\/(?<module>.+)\.js$/.exec(file)?.groups?.["module"]] as const)
 
-/** The first path of a file is its own; later ones are aliases. */
-const ownPath = (file: string | undefined): string | undefined => paths.find(([, other]) => other === file)?.[0]
+/** The first path of a file is canonical; later ones are aliases. */
+const canonicalPath = (file: string | undefined): string | undefined => paths.find(([, other]) => other === file)?.[0]
 
 /** The file of each public module, without `src/` and `.ts`, by the path that users import. */
 export const sources: ReadonlyMap<string, string> = new Map(
-  paths.flatMap(([path, file]) => (file !== undefined && ownPath(file) === path ? [[path, file] as const] : []))
+  paths.flatMap(([path, file]) => (file !== undefined && canonicalPath(file) === path ? [[path, file] as const] : []))
 )
 
-/** The public modules, by their own paths. */
+/** The public modules, by their canonical paths. */
 export const publicModules: ReadonlyArray<string> = [...sources.keys()]
 
-/** The aliases that released programs import, each with the module's own path. */
+/** The aliases that released programs import, each with the canonical path. */
 export const formerPaths: Readonly<Record<string, string | undefined>> = Object.fromEntries(
-  paths.filter(([path]) => !sources.has(path)).map(([path, file]) => [path, ownPath(file)])
+  paths.filter(([path]) => !sources.has(path)).map(([path, file]) => [path, canonicalPath(file)])
 )
 
 /** An export of a public module, or the module itself, with the comment before it. */
 export interface Documented {
   readonly module: string
-  /** As it stands in the code, such as `const call`; undefined for the module itself. */
+  /** The declaration as written, such as `const call`; undefined for the module itself. */
   readonly name: string | undefined
   /** The text of the comment, without asterisks; empty if there is none. */
   readonly comment: string
@@ -42,7 +42,7 @@ const exported =
 
 const textOf = (comment: string | undefined): string => (comment ?? "").replaceAll(/^ *\* ?/gm, "").trim()
 
-/** All that a public module exports, and the module itself. Of a function with several signatures, those that callers see. */
+/** The module and all its exports. For an overloaded function, only the signatures that callers see. */
 const documented = Effect.fnUntraced(function* (module: string) {
   const fs = yield* FileSystem.FileSystem
   const text = yield* fs.readFileString(`${root}/src/${sources.get(module)}.ts`)
@@ -62,10 +62,10 @@ const documented = Effect.fnUntraced(function* (module: string) {
   ] satisfies ReadonlyArray<Documented>
 })
 
-/** All that the package exports. */
+/** Every export of the package, with its doc comment. */
 export const documentation = Effect.map(Effect.forEach(publicModules, documented), (all) => all.flat())
 
-/** The programs in the examples of these comments, by the names of files for them. */
+/** The `@example` programs of these comments, by generated file name. */
 export const examples = (all: ReadonlyArray<Documented>): ReadonlyMap<string, string> => {
   const programs = all.flatMap(({ comment, module }) =>
     [...comment.matchAll(/^@example\n```ts\n(?<code>.*?)^```$/gms)].map(

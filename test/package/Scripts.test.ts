@@ -6,9 +6,12 @@ import { root } from "../process/Executable.ts"
 
 const programs = new Set(["node", "npm", "npx", ...readdirSync(`${root}/node_modules/.bin`)])
 
-it.each(Object.entries(manifest.scripts))("npm run %s needs no shell but one that starts programs: %s", (_, script) => {
-  const commands = script.split(" && ")
-  assert.isEmpty(commands.filter((command) => !programs.has(command.split(" ")[0] ?? "")))
-  // Windows' own shell knows no other quotes than these, no patterns, and no variables by this sign.
-  for (const command of commands) assert.notMatch(command.replaceAll(/"[^"]*"/g, ""), /['*?$;<>|&]/)
-})
+it.each(Object.entries(manifest.scripts))(
+  "npm run %s uses no shell features beyond starting programs: %s",
+  (_, script) => {
+    const commands = script.split(" && ")
+    assert.isEmpty(commands.filter((command) => !programs.has(command.split(" ")[0] ?? "")))
+    // Windows' cmd.exe has no single quotes, no globs and no `$` variables.
+    for (const command of commands) assert.notMatch(command.replaceAll(/"[^"]*"/g, ""), /['*?$;<>|&]/)
+  }
+)

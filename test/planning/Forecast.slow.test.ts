@@ -115,7 +115,7 @@ const assertClose = (predicted: number, measured: number, share: number, ms: num
 it("a forecast assumes the simulator's default timer lateness, scatter and quiet period", () => {
   assert.strictEqual(Waits.timerLatenessMs, Scenario.defaults.timer_lateness)
   assert.strictEqual(Waits.scatterMs, Scenario.defaults.scatter)
-  assert.strictEqual(Waits.maxQueuedWriters, Scatter.most)
+  assert.strictEqual(Waits.maxQueuedWriters, Scatter.maxSlices)
   assert.strictEqual(Forecast.quietMs, Scenario.defaults.quiet)
 })
 

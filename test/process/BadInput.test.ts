@@ -1,5 +1,5 @@
 /**
- * Whatever comes on standard input, the built executable answers what can be answered, logs the rest and goes on.
+ * Whatever arrives on stdin, the built executable answers what it can, logs the rest, and keeps running.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -11,8 +11,8 @@ const initOk = '{"src": "n1", "dest": "c0", "body": {"type": "init_ok", "in_repl
 const broadcast = (id: number, message: Schema.Json) => request("c1", "n1", { type: "broadcast", msg_id: id, message })
 const read = (id: number) => request("c1", "n1", { type: "read", msg_id: id })
 
-/** What a node by itself answers to these lines after its `init`, and what it logs. */
-const converse = Effect.fnUntraced(function* (...lines: ReadonlyArray<string>) {
+/** The replies and the log of a single node that gets these lines after its `init`. */
+const exchange = Effect.fnUntraced(function* (...lines: ReadonlyArray<string>) {
   const { exitCode, lines: answers, stderr } = yield* run([init("n1"), ...lines].map((line) => `${line}\n`).join(""))
   assert.strictEqual(exitCode, 0)
   assert.strictEqual(answers[0], initOk)
@@ -23,34 +23,32 @@ const converse = Effect.fnUntraced(function* (...lines: ReadonlyArray<string>) {
 const bodies = (lines: ReadonlyArray<string>) =>
   Effect.forEach(lines, (line) => Effect.map(decode(line), ({ body }) => body))
 
-describe.concurrent("lines that are no messages", () => {
-  it.live(
-    "lines that are no messages to a node are logged with their numbers and reasons, and the next one is answered",
-    () =>
-      live(
-        Effect.gen(function* () {
-          const reasons = [
-            ["{ broken", /^not JSON: /],
-            ["42", /^not an envelope/],
-            ["null", /^not an envelope/],
-            ['{"src":"c1","dest":"n1"}', /\bbody\b/],
-            ['{"src":"c1","dest":"n1","body":[]}', /\bbody\b/],
-            ['{"dest":"n1","body":{"type":"read","msg_id":1}}', /\bsrc\b/],
-            [request("c1", "n2", { type: "read", msg_id: 1 }), /^it is for n2, and this is n1/]
-          ] as const
-          const { answers, stderr } = yield* converse(...reasons.map(([line]) => line), read(2))
-          const skipped = [...stderr.matchAll(/line (\d+) skipped: (.*)/g)]
-          assert.deepStrictEqual(
-            skipped.map(([, number]) => Number(number)),
-            reasons.map((_, index) => index + 2)
-          )
-          for (const [index, [line, reason]] of reasons.entries()) assert.match(skipped[index]?.[2] ?? "", reason, line)
-          assert.deepStrictEqual(yield* bodies(answers), [{ type: "read_ok", messages: [], in_reply_to: 2, msg_id: 1 }])
-        })
-      )
+describe.concurrent("invalid lines", () => {
+  it.live("invalid lines are logged with their numbers and reasons, and the next line is answered", () =>
+    live(
+      Effect.gen(function* () {
+        const reasons = [
+          ["{ broken", /^not JSON: /],
+          ["42", /^not an envelope/],
+          ["null", /^not an envelope/],
+          ['{"src":"c1","dest":"n1"}', /\bbody\b/],
+          ['{"src":"c1","dest":"n1","body":[]}', /\bbody\b/],
+          ['{"dest":"n1","body":{"type":"read","msg_id":1}}', /\bsrc\b/],
+          [request("c1", "n2", { type: "read", msg_id: 1 }), /^it is for n2, and this is n1/]
+        ] as const
+        const { answers, stderr } = yield* exchange(...reasons.map(([line]) => line), read(2))
+        const skipped = [...stderr.matchAll(/line (\d+) skipped: (.*)/g)]
+        assert.deepStrictEqual(
+          skipped.map(([, number]) => Number(number)),
+          reasons.map((_, index) => index + 2)
+        )
+        for (const [index, [line, reason]] of reasons.entries()) assert.match(skipped[index]?.[2] ?? "", reason, line)
+        assert.deepStrictEqual(yield* bodies(answers), [{ type: "read_ok", messages: [], in_reply_to: 2, msg_id: 1 }])
+      })
+    )
   )
 
-  it.live("a flood of 100,000 broken lines is summed up on standard error, and the node still answers", () =>
+  it.live("a flood of 100,000 invalid lines is summarized on stderr, and the node still answers", () =>
     live(
       Effect.gen(function* () {
         const flood = Stream.range(1, 1000).pipe(
@@ -63,9 +61,9 @@ describe.concurrent("lines that are no messages", () => {
         assert.strictEqual(exitCode, 0)
         assert.lengthOf(lines, 2)
         const log = stderr.split("\n").slice(0, -1)
-        const told = log.filter((line) => line.includes("skipped: not JSON"))
+        const logged = log.filter((line) => line.includes("skipped: not JSON"))
         const summed = log.map((line) => Number(/(\d+) more lines were skipped/.exec(line)?.[1] ?? 0))
-        assert.strictEqual(told.length + summed.reduce((sum, count) => sum + count, 0), 100_000)
+        assert.strictEqual(logged.length + summed.reduce((sum, count) => sum + count, 0), 100_000)
         assert.isBelow(log.length, 1000)
         assert.include(stderr, "node_lines_skipped=100000")
       })
@@ -74,7 +72,7 @@ describe.concurrent("lines that are no messages", () => {
 })
 
 describe.concurrent("unusual lines", () => {
-  it.live("CRLF, empty lines and a last line without a line feed are no mistakes", () =>
+  it.live("CRLF, empty lines and a last line without a line feed are accepted", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, lines, stderr } = yield* run(
@@ -90,7 +88,7 @@ describe.concurrent("unusual lines", () => {
     )
   )
 
-  it.live("a file that begins with a byte order mark is answered as if it did not", () =>
+  it.live("a byte order mark is ignored", () =>
     live(
       Effect.gen(function* () {
         const { lines, stderr } = yield* run(`\uFEFF${init("n1")}\n${read(2)}\n`)
@@ -103,7 +101,7 @@ describe.concurrent("unusual lines", () => {
     )
   )
 
-  it.live("a file in UTF-16 is named as such, once", () =>
+  it.live("UTF-16 input is reported as such, once", () =>
     live(
       Effect.gen(function* () {
         const input = new Uint8Array(Buffer.from(`\uFEFF${init("n1")}\r\n${read(2)}\r\n${read(3)}\r\n`, "utf16le"))
@@ -115,7 +113,7 @@ describe.concurrent("unusual lines", () => {
     )
   )
 
-  it.live("UTF-8 cut anywhere between two writes arrives whole, and is not escaped on its way out", () =>
+  it.live("UTF-8 that is split between writes arrives intact, and is not escaped in the output", () =>
     live(
       Effect.gen(function* () {
         const input = new TextEncoder().encode(`${init("n1")}\n${broadcast(2, "é😀\u2028")}\n${read(3)}\n`)
@@ -147,23 +145,23 @@ describe.concurrent("unusual lines", () => {
     )
   )
 
-  it.live("a line of 32 MiB is answered, and its value comes back whole", () =>
+  it.live("a line of 32 MiB is answered, and its value comes back intact", () =>
     live(
       Effect.gen(function* () {
         const value = "0123456789abcdef".repeat(2 * 1024 * 1024)
-        const { answers } = yield* converse(broadcast(2, value), read(3))
+        const { answers } = yield* exchange(broadcast(2, value), read(3))
         assert.lengthOf(answers, 2)
         const expected = `{"src": "n1", "dest": "c1", "body": {"type": "read_ok", "messages": ["${value}"], "in_reply_to": 3, "msg_id": 2}}`
-        assert.isTrue(answers[1] === expected, "the answer is the value, whole")
+        assert.isTrue(answers[1] === expected, "the reply has the entire value")
       })
     )
   )
 
-  it.live("a value nested 100,000 deep is refused with error 12, and the node goes on", () =>
+  it.live("a value nested 100,000 deep is rejected with error 12, and the node keeps running", () =>
     live(
       Effect.gen(function* () {
         const deep = broadcast(2, 0).replace(/0(?=\}\}$)/, "[".repeat(100_000) + "]".repeat(100_000))
-        const { answers } = yield* converse(deep, read(3))
+        const { answers } = yield* exchange(deep, read(3))
         const [refusal, known] = yield* bodies(answers)
         assert.deepInclude(refusal, { type: "error", code: 12, in_reply_to: 2 })
         assert.match(String(refusal?.["text"]), /message: .*1000/)
@@ -176,13 +174,13 @@ describe.concurrent("unusual lines", () => {
     live(
       Effect.gen(function* () {
         const value = '{"__proto__": {"a": 1}, "constructor": 2, "x": {"__proto__": null}}'
-        const { answers } = yield* converse(broadcast(2, 0).replace(/0(?=\}\}$)/, value), read(3))
+        const { answers } = yield* exchange(broadcast(2, 0).replace(/0(?=\}\}$)/, value), read(3))
         assert.include(answers[1], `"messages": [${value}]`)
       })
     )
   )
 
-  it.live("an unknown type is answered with error 10, an early request with error 11 in its receiver's name", () =>
+  it.live("an unknown type gets error 10, and a request before init gets error 11 from its dest", () =>
     live(
       Effect.gen(function* () {
         const { lines } = yield* run(`${read(1)}\n${init("n1")}\n${request("c1", "n1", { type: "what", msg_id: 2 })}\n`)

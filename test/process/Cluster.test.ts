@@ -1,7 +1,7 @@
 /**
- * Several real processes and a router that hands every line to its receiver.
+ * Several real processes, and a router that delivers every line to its destination.
  *
- * The router records what it hands over, so a test can compare a node's answer with what that node had been told before.
+ * The router records its deliveries, so a test can compare a node's reply with what that node has received.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
@@ -22,36 +22,36 @@ const cluster = Effect.fnUntraced(function* (size: number, args: ReadonlyArray<s
   const names = Array.from({ length: size }, (_, index) => `n${index + 1}`)
   const nodes = new Map<string, Node>()
   for (const name of names) nodes.set(name, yield* start({ args }))
-  /** What has been handed to each node, in order. */
-  const told = new Map<string, ReadonlyArray<Schema.Json>>()
+  /** The values delivered to each node, in order. */
+  const delivered = new Map<string, ReadonlyArray<Schema.Json>>()
   const replies = new Map<string, Deferred.Deferred<Message>>()
   let asked = 0
 
-  const hand = (line: string, message: Message) => {
+  const deliver = (line: string, message: Message) => {
     const { dest } = message
     const node = nodes.get(dest)
     assert.isDefined(node, `${dest} is no node`)
     const values = valuesOf(message)
-    if (values.length > 0) told.set(dest, [...(told.get(dest) ?? []), ...values])
+    if (values.length > 0) delivered.set(dest, [...(delivered.get(dest) ?? []), ...values])
     return node.send(line)
   }
   const route = Effect.fnUntraced(function* (line: string) {
     const message = yield* decode(line)
     const waiting = replies.get(`${message.dest} of ${message.src}`)
-    yield* waiting === undefined ? hand(line, message) : Deferred.succeed(waiting, message)
+    yield* waiting === undefined ? deliver(line, message) : Deferred.succeed(waiting, message)
   })
-  /** Sends a request from a client of its own; waits for the reply. */
+  /** Sends a request from a fresh client, and waits for the reply. */
   const ask = Effect.fnUntraced(function* (dest: string, body: Schema.JsonObject) {
     const client = `c${asked++}`
     const reply = yield* Deferred.make<Message>()
     replies.set(`${client} of ${dest}`, reply)
     const line = request(client, dest, { ...body, msg_id: 1 })
-    yield* hand(line, yield* decode(line))
+    yield* deliver(line, yield* decode(line))
     return yield* Deferred.await(reply)
   })
-  /** Reads a node, and asserts that it knows all that it had been told before. */
+  /** Reads a node. Returns its values, and those that were delivered to it before. */
   const read = Effect.fnUntraced(function* (dest: string) {
-    const expected = new Set(told.get(dest))
+    const expected = new Set(delivered.get(dest))
     return { expected, known: valuesOf(yield* ask(dest, { type: "read" })) }
   })
 
@@ -59,17 +59,21 @@ const cluster = Effect.fnUntraced(function* (size: number, args: ReadonlyArray<s
   yield* Effect.forEach(names, (name) => ask(name, { type: "init", node_id: name, node_ids: names }), {
     concurrency: "unbounded"
   })
-  return { names, ask, read, told, nodes }
+  return { names, ask, read, delivered, nodes }
 })
 
-/** Repeats a read until the node knows so many values; a test's time limit bounds it. */
+/** Repeats a read until the node has `count` values. The test's timeout bounds it. */
 const readUntil = <E, R>(read: Effect.Effect<{ readonly known: ReadonlyArray<Schema.Json> }, E, R>, count: number) =>
   Effect.repeat(Effect.delay(read, "25 millis"), { until: ({ known }) => known.length >= count })
 
 const broadcasts = [42, "x", { a: [1, null] }] as const
 
-/** Every node comes to know all that was broadcast, each value once, and ends when its input does. */
-const allKnowAndEnd = Effect.fnUntraced(function* ({ names, nodes, read }: Effect.Success<ReturnType<typeof cluster>>) {
+/** Asserts that every node converges on the broadcast values, without duplicates, and exits when its input ends. */
+const assertConvergesAndExits = Effect.fnUntraced(function* ({
+  names,
+  nodes,
+  read
+}: Effect.Success<ReturnType<typeof cluster>>) {
   for (const name of names) {
     const { known } = yield* readUntil(read(name), broadcasts.length)
     assert.sameDeepMembers([...known], [...broadcasts])
@@ -87,29 +91,31 @@ describe.concurrent("a cluster of processes", () => {
     { size: 3, options: "--profile fast" },
     { size: 3, options: "--profile frugal" },
     { size: 5, options: "--fanout 1 --meeting-ms 0 --repair-interval-ms 100" }
-  ])("every value reaches all $size nodes with $options once, whoever got it first", ({ options, size }) =>
-    live(
-      Effect.gen(function* () {
-        const started = yield* cluster(size, options.startsWith("--") ? options.split(" ") : [])
-        const { ask, names } = started
-        for (const [index, message] of broadcasts.entries()) {
-          const { body } = yield* ask(names[index % size] ?? "", { type: "broadcast", message })
-          assert.strictEqual(body["type"], "broadcast_ok")
-        }
-        yield* allKnowAndEnd(started)
-      })
-    )
+  ])(
+    "every value reaches all $size nodes with $options exactly once, whichever node got it first",
+    ({ options, size }) =>
+      live(
+        Effect.gen(function* () {
+          const started = yield* cluster(size, options.startsWith("--") ? options.split(" ") : [])
+          const { ask, names } = started
+          for (const [index, message] of broadcasts.entries()) {
+            const { body } = yield* ask(names[index % size] ?? "", { type: "broadcast", message })
+            assert.strictEqual(body["type"], "broadcast_ok")
+          }
+          yield* assertConvergesAndExits(started)
+        })
+      )
   )
 
-  it.live("a cluster of 5 processes brings a value to two direct peers at once, and then to everybody", () =>
+  it.live("in a cluster of 5 processes, a value reaches two peers at once, and then all nodes", () =>
     live(
       Effect.gen(function* () {
         const started = yield* cluster(5, [])
-        const { ask, names, read, told } = started
+        const { ask, names, read, delivered } = started
         const [first, ...others] = broadcasts
         yield* ask("n1", { type: "broadcast", message: first })
-        // The forwards left before the acknowledgement came.
-        const direct = [...told.keys()]
+        // The value was forwarded before it was acknowledged.
+        const direct = [...delivered.keys()]
         assert.isAtLeast(direct.length, 2)
         assert.notInclude(direct, "n1")
         for (const name of direct) {
@@ -121,7 +127,7 @@ describe.concurrent("a cluster of processes", () => {
           assert.deepStrictEqual(known, [...expected])
         }
         for (const message of others) yield* ask("n1", { type: "broadcast", message })
-        yield* allKnowAndEnd(started)
+        yield* assertConvergesAndExits(started)
       })
     )
   )

@@ -1,7 +1,7 @@
 /**
- * How the built executable is started: its samples, its flags and variables, and the messages about wrong ones.
+ * Starting the built executable: the samples, its flags and variables, and errors about invalid ones.
  *
- * Nothing but protocol lines is ever written on standard output, unless help or the version was asked for.
+ * Stdout carries only protocol lines, unless help or the version was requested.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -21,7 +21,7 @@ import {
   sample
 } from "./Executable.ts"
 
-/** To whom a node of four with these options sends a new value. */
+/** The peers to which one node of four, started with these options, forwards a new value. */
 const receivers = Effect.fnUntraced(function* (options: Options, neighbours: ReadonlyArray<string> = []) {
   const { lines, stderr } = yield* run(
     [
@@ -99,7 +99,7 @@ describe("flags and variables", () => {
     )
   )
 
-  it.live("--help tells that a subcommand is optional, and every flag with its variable, range and default", () =>
+  it.live("--help shows that a subcommand is optional, and every flag with its variable, range and default", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stdout } = yield* run("", { args: ["--help"] })
@@ -128,7 +128,7 @@ describe("flags and variables", () => {
       )
   )
 
-  it.live("of a flag that is given several times the last one counts", () =>
+  it.live("the last of repeated flags counts", () =>
     live(
       Effect.gen(function* () {
         assert.lengthOf(yield* receivers({ args: ["--fanout", "3", "--fanout", "1"] }), 1)
@@ -155,7 +155,7 @@ describe("flags and variables", () => {
     )
   )
 
-  it.live("a flag wins over its variable, even over a wrong one", () =>
+  it.live("a flag overrides its variable, even an invalid one", () =>
     live(
       Effect.gen(function* () {
         const args = ["--fanout", "3"]
@@ -165,7 +165,7 @@ describe("flags and variables", () => {
     )
   )
 
-  it.live("an empty variable counts as one that is not set", () =>
+  it.live("an empty variable counts as unset", () =>
     live(
       Effect.map(receivers({ env: { MAELSTROM_GOSSIP_FANOUT: "", MAELSTROM_GOSSIP_PEERS: "" } }), (peers) =>
         assert.lengthOf(peers, 2)
@@ -195,22 +195,22 @@ describe("flags and variables", () => {
   )
 })
 
-describe("a wrong start", () => {
+describe("invalid options", () => {
   const range = "must be an integer from 0 to 1,000,000"
 
   it.live.each([
-    { start: "--fanout many", says: [`--fanout: ${range}`] },
-    { start: "MAELSTROM_GOSSIP_FANOUT=-1", says: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] },
-    { start: "MAELSTROM_GOSSIP_FANOUT=many", says: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] },
+    { start: "--fanout many", expected: [`--fanout: ${range}`] },
+    { start: "MAELSTROM_GOSSIP_FANOUT=-1", expected: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] },
+    { start: "MAELSTROM_GOSSIP_FANOUT=many", expected: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] },
     {
       start: "MAELSTROM_GOSSIP_MEETING_MS=-1",
-      says: ["MAELSTROM_GOSSIP_MEETING_MS: must be an integer from 0 to 3,600,000"]
+      expected: ["MAELSTROM_GOSSIP_MEETING_MS: must be an integer from 0 to 3,600,000"]
     },
-    { start: "MAELSTROM_GOSSIP_PEERS=some", says: ["MAELSTROM_GOSSIP_PEERS", '"all" | "topology"'] }
-  ])("$start is told in one line on standard error, exit code 2", ({ says, start }) =>
+    { start: "MAELSTROM_GOSSIP_PEERS=some", expected: ["MAELSTROM_GOSSIP_PEERS", '"all" | "topology"'] }
+  ])("$start is reported in one line on stderr, exit code 2", ({ expected, start }) =>
     live(
       Effect.gen(function* () {
-        assertRefused(yield* run("", parseStart(start)), ...says)
+        assertRefused(yield* run("", parseStart(start)), ...expected)
       })
     )
   )

@@ -1,5 +1,5 @@
 /**
- * A node that keeps what it learns on disk: the built executable, killed at any moment.
+ * Durability with `--data`: the built executable, killed at arbitrary moments.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -28,13 +28,13 @@ import {
 const broadcast = (id: number, message: Schema.Json) => request("c1", "n1", { type: "broadcast", msg_id: id, message })
 const read = (id: number) => request("c1", "n1", { type: "read", msg_id: id })
 
-/** What a node says that starts with this folder, is asked for its values, and ends. */
+/** Starts a node on this folder, sends it a read, and returns its output. */
 const ask = (folder: string, ...args: ReadonlyArray<string>) =>
   run(`${init("n1")}\n${read(2)}\n`, { args: ["--data", folder, ...args] })
 
 const Messages = Schema.Struct({ messages: Schema.Array(Schema.Json) })
 
-/** The values that such a node knows. */
+/** The values of a node that starts on this folder. */
 const known = Effect.fnUntraced(function* (folder: string) {
   const { lines } = yield* ask(folder)
   const { body } = yield* decode(lines[1] ?? "")
@@ -54,7 +54,7 @@ const second = 'a1241a1e {"set":"gossip","kind":"add","at":1797720000001,"values
 
 describe.concurrent("a node with --data", () => {
   it.live.each(["disk", "process"])(
-    "a node with --data that is killed at work has all that it acknowledged, and uses no message id again: --durability %s",
+    "a node that is killed under load keeps every acknowledged value, and reuses no message id: --durability %s",
     (durability) =>
       live(
         Effect.gen(function* () {
@@ -66,7 +66,7 @@ describe.concurrent("a node with --data", () => {
             yield* node.send(init("n1"))
             yield* node.next
             const numbers = Array.from({ length: 2000 }, (_, index) => 2000 * round + index + 1)
-            // In many writes, so that it is killed between any two.
+            // Use many separate writes, so that the kill can land between any two.
             yield* Effect.forkChild(Effect.forEach(numbers, (number) => node.send(broadcast(number, number))))
             for (let count = 0; count < 300 * round + 1; count++) {
               const { body } = yield* decode(yield* node.next)
@@ -94,13 +94,13 @@ describe.concurrent("a node with --data", () => {
         yield* write(folder, yield* sample("journal-1.txt"))
         const values = [1, 2.5, -3e300, "grüß 東京 🦊", null, { a: 1, b: [true, { a: "\0\ud800" }] }, []]
         assert.deepStrictEqual(yield* known(folder), values)
-        // What belongs to others is still there.
+        // Records of other components are preserved.
         assert.include(yield* file(`${folder}/n1`, "journal"), '"set":"flags"')
       })
     )
   )
 
-  it.live("the torn end of a journal is cut off, copied, and logged", () =>
+  it.live("a torn write at the end of a journal is truncated, saved to a copy, and logged", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
@@ -124,7 +124,7 @@ describe.concurrent("a node with --data", () => {
       `${header}\n${'31a1fec8 {"set":"gossip","kind":"remove","at":1797720000000,"values":["first"]}\n'}`,
       'a record of kind "remove" in the set "gossip"'
     ]
-  ])("a journal that %s is refused, and stays as it is", ([, content = "", reason = ""]) =>
+  ])("a journal that %s is rejected and left unchanged", ([, content = "", reason = ""]) =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
@@ -136,7 +136,7 @@ describe.concurrent("a node with --data", () => {
     )
   )
 
-  it.live("a second process on the folder of a node is refused, and the first goes on", () =>
+  it.live("a second process on a node's folder is refused, and the first keeps running", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
@@ -153,7 +153,7 @@ describe.concurrent("a node with --data", () => {
     )
   )
 
-  it.live("a replay needs no heap for the records that it has passed", () =>
+  it.live("replay does not keep past records on the heap", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
@@ -166,12 +166,12 @@ describe.concurrent("a node with --data", () => {
     )
   )
 
-  it.live("a node whose disk is full ends with an error, and nothing that it acknowledged is lost", () =>
+  it.live("a node whose disk is full exits with an error, and loses no acknowledged value", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
         const input = yield* Queue.unbounded<string>()
-        // Files may have 8 blocks of 512 bytes.
+        // Limit files to 8 blocks of 512 bytes.
         const limited = `trap '' XFSZ; ulimit -f 8; exec "$0" "$1" --data "$2"`
         const node = yield* ChildProcess.make(
           "sh",
@@ -192,7 +192,7 @@ describe.concurrent("a node with --data", () => {
     )
   )
 
-  it.live("a folder that cannot be made is named", () =>
+  it.live("the error names a folder that cannot be created", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder

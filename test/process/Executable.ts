@@ -1,7 +1,7 @@
 /**
- * The built executable as a process of its own, and what a test wants to know of it.
+ * Helpers that run the built executable as a child process.
  *
- * Everything is bounded: a process that outlives its test is killed when the test's scope closes.
+ * A process that outlives its test is killed when the test's scope closes.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert } from "@effect/vitest"
@@ -16,7 +16,7 @@ import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as ChildProcess from "effect/process/ChildProcess"
 
-/** Where the project is. */
+/** The root folder of the project. */
 export const root = new URL("../..", import.meta.url).pathname
 
 const fileName = "maelstrom-gossip.cjs"
@@ -48,14 +48,14 @@ export const sample = Effect.fnUntraced(function* (name: string) {
 
 type Bytes = Stream.Stream<Uint8Array, PlatformError.PlatformError>
 
-/** How an executable is started. */
+/** Options for starting an executable. */
 export interface Options {
   readonly args?: ReadonlyArray<string>
   readonly env?: Record<string, string>
   readonly cwd?: string
-  /** The folder of the executable, if it is not the project's. */
+  /** The folder of the executable. Default: the project's `dist`. */
   readonly folder?: string
-  /** The name of its file, if it is another one. */
+  /** The file name of the executable. Default: `maelstrom-gossip.cjs`. */
   readonly file?: string
 }
 
@@ -69,13 +69,13 @@ export const parseStart = (line: string): Required<Pick<Options, "args" | "env">
   }
 }
 
-/** That a start was refused with exit code 2, in one line that says all of this. */
+/** Asserts that the process exited with code 2 and a one-line error that contains all these parts. */
 export const assertRefused = (
   { exitCode, stderr, stdout }: Record<"stderr" | "stdout", string> & { readonly exitCode: number },
-  ...says: ReadonlyArray<string>
+  ...parts: ReadonlyArray<string>
 ) => {
   assert.match(stderr, /^maelstrom-gossip: [^\n]+\n$/)
-  for (const part of says) assert.include(stderr, part)
+  for (const part of parts) assert.include(stderr, part)
   assert.strictEqual(stdout, "")
   assert.strictEqual(exitCode, 2)
 }
@@ -97,20 +97,20 @@ export const spawn = Effect.fnUntraced(function* (input: Bytes, options: Options
   )
 })
 
-/** A stream of bytes as one text. */
+/** Collects a stream of bytes as text. */
 export const text = (bytes: Bytes) => Stream.mkString(Stream.decodeText(bytes))
 
-/** Texts as a stream of bytes, each of them one write. */
+/** Texts as a stream of bytes, one write each. */
 export const writes = (...texts: ReadonlyArray<string>): Bytes => Stream.encodeText(Stream.fromIterable(texts))
 
-/** Runs the executable on this input until it ends. */
+/** Runs the executable on this input until it exits. */
 export const run = Effect.fnUntraced(function* (input: Bytes | string, options: Options = {}) {
   const { exitCode, stderr, stdout } = yield* spawn(typeof input === "string" ? writes(input) : input, options)
   const [out, err, code] = yield* Effect.all([text(stdout), text(stderr), exitCode], { concurrency: "unbounded" })
   return { stdout: out, stderr: err, exitCode: Number(code), lines: out.split("\n").slice(0, -1) }
 }, Effect.scoped)
 
-/** Starts the executable and converses with it: its standard input stays open until `end`. */
+/** Starts the executable interactively: its stdin stays open until `end`. */
 export const start = Effect.fnUntraced(function* (options: Options = {}) {
   const input = yield* Queue.unbounded<string, Cause.Done>()
   const child = yield* spawn(Stream.encodeText(Stream.fromQueue(input)), options)
@@ -126,23 +126,23 @@ export const start = Effect.fnUntraced(function* (options: Options = {}) {
     next: Queue.take(lines),
     /** Waits for the next line on standard error. */
     nextLog: Queue.take(log),
-    /** Waits for standard output and standard error to end; returns what was not taken of them. */
+    /** Waits for stdout and stderr to end, and returns their unread lines. */
     rest: Effect.all({ lines: takeRest(lines), log: takeRest(log) }),
     exitCode: Effect.map(child.exitCode, Number)
   }
 })
 
-/** The lines of a stream, read as they come. */
+/** The lines of a stream, as a queue that fills as they arrive. */
 export const linesOf = (stream: Bytes) =>
   Stream.toQueue(Stream.splitLines(Stream.decodeText(stream)), { capacity: "unbounded" })
 
 const takeRest = <E>(lines: Queue.Dequeue<string, E | Cause.Done>) => Stream.runCollect(Stream.fromQueue(lines))
 
-/** Runs an effect that needs files and processes, and ends what it started. */
+/** Runs an effect with the real file system and child processes, and cleans up afterwards. */
 export const live = <A, E>(effect: Effect.Effect<A, E, NodeServices.NodeServices | Scope.Scope>) =>
   Effect.provide(Effect.scoped(effect), NodeServices.layer)
 
-/** The `init` of a cluster of these nodes, as the first of them gets it. */
+/** The `init` that the first of these nodes receives. */
 export const init = (...nodes: readonly [string, ...ReadonlyArray<string>]) =>
   request("c0", nodes[0], { type: "init", msg_id: 1, node_id: nodes[0], node_ids: nodes })
 
@@ -151,5 +151,5 @@ export const request = (src: string, dest: string, body: Schema.JsonObject) => J
 
 const Line = Schema.fromJsonString(Schema.Struct({ src: Schema.String, dest: Schema.String, body: Schema.JsonObject }))
 
-/** What a line says. */
+/** Decodes a line as a message. */
 export const decode = Schema.decodeEffect(Line)

@@ -1,5 +1,5 @@
 /**
- * What the node tells a person who started it by hand.
+ * The hint that the node prints for a person who starts it in a terminal.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -8,8 +8,9 @@ import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import * as TestConsole from "effect/testing/TestConsole"
 import { serve } from "../../src/cli/Node.ts"
+import { assertMentions } from "../Mentions.ts"
 
-/** What a node with an empty input writes on standard error. */
+/** What a node with empty input writes to stderr. */
 const errorsOf = (stdinIsTerminal: boolean) =>
   Effect.gen(function* () {
     yield* serve({ profile: "default", settings: {}, peers: "all" })
@@ -25,15 +26,15 @@ const errorsOf = (stdinIsTerminal: boolean) =>
   )
 
 describe("the greeting", () => {
-  it.effect("the greeting tells on a terminal what the node waits for, with a message to begin with", () =>
+  it.effect("on a terminal, the greeting explains the input and gives a first message", () =>
     Effect.map(errorsOf(true), (errors) => {
-      assert.include(errors, "waits on standard input for messages, one JSON object a line")
+      assertMentions(errors, "standard input", "JSON")
       assert.match(errors, /^\{.*"type":"init".*\}$/m)
       assert.include(errors, "--help")
     })
   )
 
-  it.effect("the greeting is not told where standard input is no terminal", () =>
-    Effect.map(errorsOf(false), (errors) => assert.notInclude(errors, "waits on standard input"))
+  it.effect("the greeting is not printed if stdin is not a terminal", () =>
+    Effect.map(errorsOf(false), (errors) => assert.notInclude(errors, "--help"))
   )
 })

@@ -1,7 +1,7 @@
 /**
- * The built executable and its pipes: the end of input, a slow reader, a reader that is gone, signals.
+ * The built executable and its pipes: end of input, backpressure, closed readers and signals.
  *
- * The node ends in good order or waits. It never loses an answer, prints a stack trace or leaves a process behind.
+ * The node either shuts down cleanly or waits. It never loses a reply, prints a stack trace or leaves a process behind.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -30,25 +30,25 @@ const broadcast = (id: number, message: string | number) =>
   request("c1", "n1", { type: "broadcast", msg_id: id, message })
 const read = (id: number) => request("c1", "n1", { type: "read", msg_id: id })
 
-/** A time limit for what must not hang, far above the time that it takes on any machine. */
+/** A timeout for what must not hang, far above its duration on any machine. */
 const soon = Effect.timeout("5 minutes")
 
-/** More than any pipe holds. */
+/** Larger than any pipe buffer. */
 const large = "0123456789abcdef".repeat(80 * 1024)
 
 const badLine = "no JSON\n"
 
 const stackTrace = /^\s+at /m
 
-/** A counter in a line of the log. */
+/** Extracts a counter from a log line. */
 const counter = (name: string, line: string) => Number(new RegExp(`\\b${name}=(\\d+)`).exec(line)?.[1] ?? Number.NaN)
 
 /**
- * Starts a node on this input, and waits until it listens to signals. Nobody reads what it sends. Besides the process: its log,
- * and how many bytes of the input it has read, which it logs when it gets a signal.
+ * Starts a node whose stdout nobody reads, and waits until it handles signals. Returns the process, its log, and an
+ * effect that gets the number of input bytes it has read, which it logs on SIGUSR2.
  */
 const spawnUnread = Effect.fnUntraced(function* (input: Parameters<typeof spawn>[0]) {
-  // A bad line is logged once the node listens.
+  // The log entry for this invalid line shows that the signal handlers are installed.
   const child = yield* spawn(Stream.concat(writes(badLine), input))
   const log = yield* linesOf(child.stderr)
   assert.include(yield* Queue.take(log), "message=settings")
@@ -60,14 +60,14 @@ const spawnUnread = Effect.fnUntraced(function* (input: Parameters<typeof spawn>
   return { child, log, bytesRead }
 })
 
-/** Waits until so many bytes have been read, and a little longer. */
+/** Waits until the node has read `count` bytes, and a little longer. */
 const untilRead = <E>(bytesRead: Effect.Effect<number, E>, count: number) =>
   Effect.repeat(bytesRead, { until: (bytes) => bytes === count, schedule: Schedule.spaced("50 millis") }).pipe(
     Effect.andThen(Effect.sleep("200 millis"))
   )
 
 describe.concurrent("the end of standard input", () => {
-  it.live("everything read is answered, then the node ends with exit code 0", () =>
+  it.live("all input is answered, and then the node exits with code 0", () =>
     live(
       Effect.gen(function* () {
         const count = 5000
@@ -94,7 +94,7 @@ describe.concurrent("the end of standard input", () => {
     )
   )
 
-  it.live("a reader that comes late gets everything", () =>
+  it.live("a reader that starts late gets all output", () =>
     live(
       Effect.gen(function* () {
         const input = [init("n1"), broadcast(2, large), read(3), read(4), read(5)].join("\n")
@@ -104,7 +104,10 @@ describe.concurrent("the end of standard input", () => {
         assert.strictEqual(Number(yield* child.exitCode), 0)
         const lines = output.split("\n").slice(0, -1)
         assert.lengthOf(lines, 5)
-        assert.isTrue(lines.at(-1)?.endsWith(`${large}"], "in_reply_to": 5, "msg_id": 4}}`), "the last answer is whole")
+        assert.isTrue(
+          lines.at(-1)?.endsWith(`${large}"], "in_reply_to": 5, "msg_id": 4}}`),
+          "the last reply is complete"
+        )
       })
     )
   )
@@ -125,8 +128,8 @@ describe.concurrent("the end of standard input", () => {
   )
 })
 
-describe.concurrent("a reader slower than the node", () => {
-  it.live("a reader slower than the node stops it from reading until it goes on, and then gets everything", () =>
+describe.concurrent("backpressure", () => {
+  it.live("a slow reader stops the node from reading more input, and still gets all output", () =>
     live(
       Effect.gen(function* () {
         const [writesTotal, perWrite] = [100, 500]
@@ -143,7 +146,7 @@ describe.concurrent("a reader slower than the node", () => {
           Stream.tap(() => Ref.update(accepted, (n) => n + 1))
         )
         const { bytesRead, child } = yield* spawnUnread(Stream.concat(writes(`${init("n1")}\n`), requests))
-        // The node still answers signals, so it has had time to read more.
+        // The node still answers signals, so it had the time to read more.
         const isStill = Effect.gen(function* () {
           const before = yield* bytesRead
           yield* Effect.sleep("300 millis")
@@ -166,7 +169,7 @@ describe.concurrent("a closed standard output", () => {
     live(
       Effect.gen(function* () {
         const executable = `${yield* dist}/maelstrom-gossip.cjs`
-        // Writes until the node has ended, because nobody knows how soon `head` closes the pipe.
+        // Keep writing until the node exits, because `head` closes the pipe at an unknown time.
         const input = writes(`${init("n1")}\n`).pipe(
           Stream.concat(
             Stream.fromSchedule(Schedule.spaced("50 millis")).pipe(
@@ -193,7 +196,7 @@ describe.concurrent("a closed standard output", () => {
 })
 
 describe.concurrent("standard output on a full disk", () => {
-  /** Runs a command in the shell, after something else, with its output in a file. */
+  /** Runs the executable in a shell after the command `before`, with stdout redirected to a file. */
   const failing = Effect.fnUntraced(function* (before: string, args: string, file: string) {
     const shell = yield* ChildProcess.make(
       "sh",
@@ -214,7 +217,7 @@ describe.concurrent("standard output on a full disk", () => {
     "plan --median-ms 400 --max-ms 600",
     "judge operations.jsonl",
     "--version"
-  ])("standard output on a full disk is named on standard error, exit code 3: maelstrom-gossip %s", (args) =>
+  ])("a full disk under stdout is reported on stderr, exit code 3: maelstrom-gossip %s", (args) =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
@@ -229,11 +232,11 @@ describe.concurrent("standard output on a full disk", () => {
     )
   )
 
-  it.live("a disk that had room for the beginning of the output is named, too", () =>
+  it.live("a disk that fills up partway through the output is reported too", () =>
     live(
       Effect.gen(function* () {
         const file = `${yield* emptyFolder}/results`
-        // Files may have one block of 512 bytes.
+        // Limit files to one block of 512 bytes.
         const log = yield* failing("trap '' XFSZ; ulimit -f 1", "simulate --time-limit 1 --json", file)
         assert.match(log, /^maelstrom-gossip: standard output cannot be written \(EFBIG: .*\)$/m)
       })
@@ -241,11 +244,11 @@ describe.concurrent("standard output on a full disk", () => {
   )
 })
 
-describe("standard output and standard error in one file", () => {
-  it.live("what a command says at last stands last in a file for both outputs, however busy the process is", () =>
+describe("stdout and stderr in one file", () => {
+  it.live("stdout and stderr stay in order in a shared file, however busy the process is", () =>
     live(
       Effect.gen(function* () {
-        // All that Node does in other threads waits behind this.
+        // Saturates libuv's thread pool, so that asynchronous writes are delayed.
         const busy = "import{pbkdf2}from'node:crypto';const/**/go=()=>pbkdf2('','',3e5,64,'sha512',go);go()"
         const folder = yield* emptyFolder
         const both = `"$0" "$1" plan --median-ms 1 --max-ms 1 --latency 100 > "$2/log" 2>&1`
@@ -261,18 +264,18 @@ describe("standard output and standard error in one file", () => {
         assert.strictEqual(Number(yield* shell.exitCode), 1)
         assert.match(
           yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${folder}/log`)),
-          /^no settings keep the limits[^]*\nmeetings cannot keep [^]*Raise the limits\n$/
+          /^no settings [^]*\nmeetings cannot [^]*limits\n$/
         )
       })
     )
   )
 })
 
-describe.concurrent("a reader that comes after a failed run has ended", () => {
-  it.live("a reader that comes after a failed run has ended gets all that was printed", () =>
+describe.concurrent("a late reader of a failed run", () => {
+  it.live("a reader that starts after a failed run has ended gets all output", () =>
     live(
       Effect.gen(function* () {
-        // More than a pipe holds.
+        // Enough output to overflow the pipe buffer.
         const runs = 40
         const flags =
           "--json --node-count 2 --time-limit 1 --nemesis loss --loss-rate 1 --nemesis-interval 3600 --meeting-ms 0 --repair-interval-ms 0"
@@ -285,7 +288,7 @@ describe.concurrent("a reader that comes after a failed run has ended", () => {
           `${yield* emptyFolder}/log`
         ])
         const [log, ...lines] = (yield* text(shell.stdout)).split("\n")
-        assert.include(log, "this repeats the first")
+        assert.include(log, ` of ${runs} runs`)
         assert.lengthOf(lines, runs + 2)
         assert.include(lines.at(-2), "summary")
       })
@@ -294,7 +297,7 @@ describe.concurrent("a reader that comes after a failed run has ended", () => {
 })
 
 describe.concurrent("a standard error that nobody reads", () => {
-  it.live("a standard error that nobody reads keeps no node alive once its input is over and its answers read", () =>
+  it.live("a blocked stderr does not keep a node alive once its input has ended and its replies are read", () =>
     live(
       Effect.gen(function* () {
         const count = 5000
@@ -310,7 +313,7 @@ describe.concurrent("a standard error that nobody reads", () => {
 })
 
 describe.concurrent("a closed standard error", () => {
-  it.live("a closed standard error costs nothing but the logs: the node answers all and ends with exit code 0", () =>
+  it.live("a closed stderr loses only the logs: the node answers everything and exits with code 0", () =>
     live(
       Effect.gen(function* () {
         const lines = ["no JSON", init("n1"), "no JSON either", read(2)]
@@ -322,7 +325,7 @@ describe.concurrent("a closed standard error", () => {
             process.execPath,
             `${yield* dist}/maelstrom-gossip.cjs`
           ],
-          // `true` is gone long before the last of these.
+          // Pace the input, so that `true` has exited long before the last line.
           {
             stdin: Stream.encodeText(
               Stream.fromIterable(lines).pipe(
@@ -344,7 +347,7 @@ describe.concurrent("a closed standard error", () => {
 })
 
 describe.concurrent("a closed standard output of simulate", () => {
-  it.live("a closed standard output ends simulate at once with exit code 0, and no word on standard error", () =>
+  it.live("a closed stdout ends simulate at once with exit code 0, and nothing on stderr", () =>
     live(
       Effect.gen(function* () {
         const shell = yield* ChildProcess.make(

@@ -1,5 +1,5 @@
 /**
- * The built executable with its profiles: what they change, and what is left to send when the input ends.
+ * The profiles of the built executable: what they change, and what is flushed when the input ends.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -9,8 +9,8 @@ const broadcast = (id: number, message: number) => request("c1", "n1", { type: "
 
 const names = ["n1", "n2", "n3", "n4"] as const
 
-/** The messages that a node of four with these options says before it acknowledges a value, and after its input has ended. */
-const said = Effect.fnUntraced(function* (options: Options) {
+/** The messages that one node of four sends before it acknowledges a value, and after its input has ended. */
+const sentBy = Effect.fnUntraced(function* (options: Options) {
   const node = yield* start(options)
   yield* node.send(init(...names))
   yield* node.next
@@ -38,10 +38,10 @@ describe("a profile", () => {
     { start: "MAELSTROM_GOSSIP_PROFILE=frugal --profile default --fanout 3", atOnce: 3 },
     { start: "--profile frugal --fanout 1", atOnce: 1 },
     { start: "MAELSTROM_GOSSIP_FANOUT=0", atOnce: 0 }
-  ])("$start: a new value goes to $atOnce before it is acknowledged", ({ atOnce, start: line }) =>
+  ])("$start: a new value goes to $atOnce peers before it is acknowledged", ({ atOnce, start: line }) =>
     live(
       Effect.gen(function* () {
-        const { first } = yield* said(parseStart(line))
+        const { first } = yield* sentBy(parseStart(line))
         assert.deepStrictEqual(
           typesOf(first),
           Array.from({ length: atOnce }, () => "gossip")
@@ -51,17 +51,17 @@ describe("a profile", () => {
   )
 })
 
-/** All values that these messages of gossip carry, each once, in their order. */
+/** The distinct values in these gossip messages, in order. */
 const valuesOf = (messages: ReadonlyArray<Effect.Success<ReturnType<typeof decode>>>) => [
   ...new Set(messages.flatMap(({ body: { messages: values } }) => (Array.isArray(values) ? values : [])))
 ]
 
 describe("the end of standard input", () => {
-  // The next meeting is up to an hour away, and nobody compares however slow the machine is.
+  // The next meeting is up to an hour away, and anti-entropy is off, so nothing is sent however slow the machine is.
   const rare = ["--profile", "frugal", "--meeting-ms", "3600000", "--repair-interval-ms", "0"]
 
   it.live(
-    "what waits for a meeting goes to its hosts, or to everybody from a host, and the node ends without waiting",
+    "values that wait for a meeting are flushed to its hosts, or by a host to all nodes, and the node exits at once",
     () =>
       live(
         Effect.gen(function* () {
@@ -77,7 +77,7 @@ describe("the end of standard input", () => {
           yield* node.end
           const { lines: rest } = yield* node.rest
           const messages = yield* Effect.forEach(rest, (line) => decode(line))
-          // This node hosts one meeting of four.
+          // This node hosts one meeting in four.
           assert.include([1, 3], messages.length)
           for (const { body } of messages)
             assert.deepStrictEqual([body["type"], body["messages"]], ["gossip", [1, 2, 3]])
@@ -90,7 +90,7 @@ describe("the end of standard input", () => {
   it.live("values that were already sent to peers are not sent again", () =>
     live(
       Effect.gen(function* () {
-        const { first, last } = yield* said({
+        const { first, last } = yield* sentBy({
           args: ["--profile", "default", "--meeting-ms", "3600000", "--repair-interval-ms", "0"]
         })
         assert.lengthOf(first, 2)

@@ -1,5 +1,5 @@
 /**
- * One seed gives one trace, byte for byte, whatever else the machine does.
+ * One seed gives one trace, byte for byte, regardless of the environment and the load.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -12,7 +12,7 @@ const faulty =
   "--node-count 7 --rate 60 --time-limit 4 --latency 30 --latency-dist exponential --nemesis-interval 0.7 " +
   "--nemesis partition,one-way,loss,duplicate,reorder,pause,crash,amnesia,clock --seed 3"
 
-describe("the surroundings of a run", () => {
+describe("the environment of a run", () => {
   it.live("time zones and a busy machine change nothing in a run", () =>
     live(
       Effect.gen(function* () {
@@ -20,7 +20,7 @@ describe("the surroundings of a run", () => {
         yield* simulateHere(`${faulty} --out ${folder}`)
         const expected = yield* file(folder, "messages.jsonl")
         assert.isAbove(expected.split("\n").length, 1000)
-        // Each keeps the machine busy for the others.
+        // The concurrent runs keep the machine busy for each other.
         const others = yield* Effect.forEach(
           [{ TZ: "Pacific/Kiritimati", LANG: "ar_EG.UTF-8" }, { TZ: "America/St_Johns" }, { TZ: "Asia/Kathmandu" }],
           Effect.fnUntraced(function* (env) {
@@ -35,12 +35,12 @@ describe("the surroundings of a run", () => {
     )
   )
 
-  it.live("a process that is stopped midway and continued goes on as if nothing had happened", () =>
+  it.live("SIGSTOP and SIGCONT in the middle of a run do not change its results", () =>
     live(
       Effect.gen(function* () {
         const flags = `${faulty} --json --runs 3`
         const stopped = yield* start({ args: simulation(flags) })
-        // Each line comes when the next run has begun.
+        // Each line is printed once the next run has begun.
         const begun = yield* Effect.forEach([1, 2], () =>
           Effect.gen(function* () {
             const line = yield* stopped.next

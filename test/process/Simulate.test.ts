@@ -1,6 +1,6 @@
 /**
- * `simulate` as a process: its threads, and signals to it. What it prints and writes is tested without a
- * process, beside the command line.
+ * `simulate` as a process: its worker threads and signal handling. Its output and files are tested in-process, in
+ * `test/cli`.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -13,8 +13,8 @@ import { dist, emptyFolder, file, live, type Options, root, run, start, text } f
 
 const simulate = (flags: string, options: Options = {}) => run("", { ...options, args: simulation(flags) })
 
-/** Waits until there is such a file or folder. */
-const appearance = (name: string) =>
+/** Waits until this file or folder exists. */
+const awaitPath = (name: string) =>
   Effect.flatMap(FileSystem.FileSystem, (fs) =>
     Effect.repeat(fs.exists(name), { until: (isThere) => isThere, schedule: Schedule.spaced(5) })
   )
@@ -25,8 +25,8 @@ const decodeSummary = Schema.decodeEffect(
   Schema.fromJsonString(Schema.Struct({ summary: Schema.Struct({ ops: Schema.Struct({ max: Schema.Int }) }) }))
 )
 
-describe("what is printed", () => {
-  it.live("a run that is valid and complete is told to a person, exit code 0", () =>
+describe("output", () => {
+  it.live("a valid and complete run prints a text report, exit code 0", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* simulate(healthy)
@@ -39,7 +39,7 @@ describe("what is printed", () => {
     )
   )
 
-  it.live("--jobs simulates side by side and prints the same in the same order", () =>
+  it.live("--jobs simulates in parallel, and prints the same output in the same order", () =>
     live(
       Effect.gen(function* () {
         const alone = yield* simulateHere(`${healthy} --json --runs 4`)
@@ -52,8 +52,8 @@ describe("what is printed", () => {
 
   it.live.each([
     { what: "Ctrl-C", name: "SIGINT" as const },
-    { what: "the end of its terminal", name: "SIGHUP" as const }
-  ])("$what ends several runs with the summary of those that were told, exit code 130", ({ name }) =>
+    { what: "SIGHUP", name: "SIGHUP" as const }
+  ])("$what ends several runs with a summary of the finished ones, exit code 130", ({ name }) =>
     live(
       Effect.gen(function* () {
         const { exitCode, next, rest, signal } = yield* start({
@@ -77,7 +77,7 @@ describe("what is printed", () => {
         const folder = `${yield* emptyFolder}/out`
         const args = ["simulate", "--time-limit", "86400", "--out", folder]
         const { exitCode, rest, signal } = yield* start({ args })
-        yield* appearance(folder)
+        yield* awaitPath(folder)
         const fs = yield* FileSystem.FileSystem
         yield* fs.writeFileString(`${folder}/operations.jsonl`, "of somebody else")
         yield* signal("SIGINT")
@@ -90,7 +90,7 @@ describe("what is printed", () => {
 })
 
 describe("a failed run", () => {
-  it.live("a failed run prints a command on standard error that repeats it exactly, exit code 1", () =>
+  it.live("a failed run prints a command on stderr that reproduces it exactly, exit code 1", () =>
     live(
       Effect.gen(function* () {
         const [first, second] = [yield* emptyFolder, yield* emptyFolder]
@@ -123,7 +123,7 @@ describe("--out", () => {
         const folder = yield* emptyFolder
         const flags = `--node-count 120 --topology total --rate 5 --time-limit 1 --runs 2 --out ${folder}`
         const { exitCode, signal } = yield* start({ args: simulation(flags) })
-        yield* appearance(`${folder}/seed-1/operations.jsonl`)
+        yield* awaitPath(`${folder}/seed-1/operations.jsonl`)
         yield* signal("SIGINT")
         assert.strictEqual(yield* exitCode, 130)
         assert.deepStrictEqual(yield* fs.readDirectory(folder), [])
@@ -134,7 +134,7 @@ describe("--out", () => {
 
 describe.concurrent("--out on a full disk", () => {
   it.live.each(["operations.jsonl", "messages.jsonl", "results.json"])(
-    "a full disk is named on standard error, exit code 3, and nothing of the run is left: %s",
+    "a full disk is reported on stderr, exit code 3, and no file of the run is left: %s",
     (name) =>
       live(
         Effect.gen(function* () {

@@ -1,5 +1,5 @@
 /**
- * `test` with a node that answers later than clients wait. These tests take that time.
+ * `test` with a node that replies after the client timeout. These tests wait that long in real time.
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -7,11 +7,11 @@ import { live, root, run } from "./Executable.ts"
 
 const nodes = `${root}/test/harness/drivers/process/nodes`
 
-/** Tests a node of that folder, with these flags. */
+/** Runs `test` on a node from that folder, with these flags. */
 const test = (program: string, flags: string) =>
   run("", { args: ["test", "--bin", `${nodes}/${program}`, ...flags.split(" ")] })
 
-it.live("a node that answers after six seconds answers nobody, exit code 1", () =>
+it.live("a node that replies after six seconds is silenced, exit code 1", () =>
   live(
     Effect.gen(function* () {
       const { exitCode, stdout } = yield* test("late.cjs", "-w echo --node-count 1 --rate 20 --time-limit 7 -- 6000")
@@ -24,7 +24,7 @@ it.live("a node that answers after six seconds answers nobody, exit code 1", () 
   )
 )
 
-it.live("an answer after six seconds is named with its line also where clients stay for it", () =>
+it.live("a reply after six seconds is reported with its line even if the workload accepts late replies", () =>
   live(
     Effect.gen(function* () {
       const { stdout } = yield* test("late.cjs", "-w unique-ids --node-count 1 --rate 20 --time-limit 7 -- 6000")

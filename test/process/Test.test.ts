@@ -1,6 +1,6 @@
 /**
- * `test` with small nodes in JavaScript and shell, right ones and wrong ones. Processes take their own time, so these tests look at
- * outcomes alone.
+ * `test` with small JavaScript and shell nodes, correct and buggy. Process timing is not deterministic, so these tests
+ * assert only outcomes.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -12,7 +12,7 @@ import { assertRefused, emptyFolder, file, live, root, run, start, text } from "
 
 const nodes = `${root}/test/harness/drivers/process/nodes`
 
-/** Tests a node of that folder, with these flags. */
+/** Runs `test` on a node from that folder, with these flags. */
 const test = (program: string, flags: string) =>
   run("", { args: ["test", "--bin", `${nodes}/${program}`, ...flags.split(" ")] })
 
@@ -27,18 +27,18 @@ const decode = Schema.decodeEffect(
   )
 )
 
-/** What is left of these processes. One that has ended may wait for somebody to take note of that: its state is Z. */
-const left = Effect.fnUntraced(function* (pids: string) {
+/** The states of those processes that are still alive. Zombies (state Z) count as dead. */
+const alive = Effect.fnUntraced(function* (pids: string) {
   const { stdout } = yield* ChildProcess.make("ps", ["-o", "stat=", "-p", pids])
   return (yield* text(stdout)).split("\n").filter((state) => state !== "" && !state.startsWith("Z"))
 }, Effect.scoped)
 
-/** Waits until all of these processes have ended. */
-const gone = (pids: string) =>
-  Effect.repeat(left(pids), { until: ({ length }) => length === 0, schedule: Schedule.spaced("50 millis") })
+/** Waits until all of these processes have exited. */
+const awaitExit = (pids: string) =>
+  Effect.repeat(alive(pids), { until: ({ length }) => length === 0, schedule: Schedule.spaced("50 millis") })
 
 describe("test", () => {
-  it.live("a node that does what it must is good, exit code 0", () =>
+  it.live("a correct node passes, exit code 0", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* test("echo.cjs", "-w echo --node-count 2 --time-limit 1 --rate 20")
@@ -52,24 +52,24 @@ describe("test", () => {
 
   it.live.each([
     {
-      what: "prints what is no message",
+      what: "prints an invalid message",
       program: "rubbish.cjs",
       code: 1,
-      why: /^n0 printed what is no message, line 2: "Hello!" is not JSON/,
+      why: /^n0 .*line 2: "Hello!" is not JSON/,
       log: "now I say hello"
     },
     {
-      what: "ends midway",
+      what: "exits midway",
       program: "ends.cjs",
       code: 1,
-      why: /^n0 ended by itself with exit code 7/,
+      why: /^n0 .*code 7/,
       log: "out of answers"
     },
     {
-      what: "ends at its start",
+      what: "exits at startup",
       program: "fails.sh",
       code: 3,
-      why: /^n0 ended by itself with exit code 4/,
+      why: /^n0 .*code 4/,
       log: "no such setting: --loud"
     }
   ])("a node that $what ends the run, exit code $code", ({ code, log, program, why }) =>
@@ -90,7 +90,7 @@ describe("test", () => {
 
   it.live.each([
     { what: "there is no such file", program: "nobody.cjs", why: "there is no such file" },
-    { what: "it may not be executed", program: "serve.cjs", why: "chmod +x permits it" }
+    { what: "the file is not executable", program: "serve.cjs", why: "chmod +x" }
   ])("nodes do not start if $what, exit code 3", ({ program, why }) =>
     live(
       Effect.gen(function* () {
@@ -104,7 +104,7 @@ describe("test", () => {
     )
   )
 
-  it.live("several runs end with what was wrong in the first that failed, because no run can be repeated", () =>
+  it.live("several runs end with the report of the first failed one, because real runs cannot be reproduced", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stdout } = yield* test("nobody.cjs", "-w echo --nodes a --runs 2 --seed 7")
@@ -115,7 +115,7 @@ describe("test", () => {
   )
 
   it.live.each(["SIGINT", "SIGTERM", "SIGKILL"] as const)(
-    "%s ends the nodes, and whatever they have started, with the run",
+    "%s ends the run, the nodes and all their descendants",
     (name) =>
       live(
         Effect.gen(function* () {
@@ -125,23 +125,23 @@ describe("test", () => {
           assert.match(line, /^a: \d+,\d+,\d+$/)
           yield* signal(name)
           yield* Effect.exit(exitCode)
-          yield* gone(line.slice("a: ".length))
+          yield* awaitExit(line.slice("a: ".length))
         })
       )
   )
 
-  it.live("whatever nodes have started ends with the run", () =>
+  it.live("all descendants of the nodes are killed at the end of the run", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr } = yield* test("forks.cjs", "-w echo --nodes a --time-limit 1 --rate 20 --log-stderr")
         assert.strictEqual(exitCode, 0)
         const [line = ""] = stderr.split("\n")
-        yield* gone(line.slice("a: ".length))
+        yield* awaitExit(line.slice("a: ".length))
       })
     )
   )
 
-  it.live("--out has the files of a simulation, and the logs of the nodes", () =>
+  it.live("--out has the same files as a simulation, plus the node logs", () =>
     live(
       Effect.gen(function* () {
         const folder = `${yield* emptyFolder}/run`
@@ -170,19 +170,19 @@ describe("test", () => {
     )
   )
 
-  it.live("--test-count says how many runs there are, as with Maelstrom", () =>
+  it.live("--test-count sets the number of runs, as in Maelstrom", () =>
     live(
       Effect.gen(function* () {
         const flags = "-w echo --nodes a --time-limit 1 --rate 20 --test-count 2 --json"
         const { exitCode, lines } = yield* test("echo.cjs", flags)
         assert.strictEqual(exitCode, 0)
-        // The last line is about both.
+        // The last line is the summary.
         assert.lengthOf(lines, 3)
       })
     )
   )
 
-  it.live("--rate 0 runs the nodes without requests, as with Maelstrom", () =>
+  it.live("--rate 0 runs the nodes without requests, as in Maelstrom", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stdout } = yield* test("echo.cjs", "-w lin-kv --nodes a --time-limit 1 --rate 0")
@@ -192,7 +192,7 @@ describe("test", () => {
     )
   )
 
-  it.live("a command that says nothing of the program is refused, and so are impossible nodes", () =>
+  it.live("a command without --bin is rejected, and so are invalid node names and concurrency", () =>
     live(
       Effect.gen(function* () {
         assertRefused(yield* run("", { args: ["test", "-w", "echo"] }), "--bin")

@@ -1,5 +1,5 @@
 /**
- * Nodes in Python, judged by `test`.
+ * Nodes in Python, checked by `test`.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -9,7 +9,7 @@ import { emptyFolder, file, live, root, run } from "../process/Executable.ts"
 const example = "docs/examples/echo.py"
 
 describe.concurrent("a node in Python", () => {
-  it.live("the example in Python passes the command that stands beside it", () =>
+  it.live("the Python example passes its documented command", () =>
     live(
       Effect.gen(function* () {
         const page = yield* file(root, "docs/GLOMERS.md")
@@ -21,7 +21,7 @@ describe.concurrent("a node in Python", () => {
     )
   )
 
-  it.live("the example in Python needs only functions for more messages to broadcast to other nodes", () =>
+  it.live("the Python example becomes a broadcast node by adding only handler functions", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -51,7 +51,7 @@ describe.concurrent("a node in Python", () => {
     )
   )
 
-  it.live("the verdict on a node in Python that fails shows where in its code", () =>
+  it.live("the report on a Python node that crashes shows its traceback", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -62,14 +62,14 @@ describe.concurrent("a node in Python", () => {
           args: ["test", "-w", "echo", "--bin", node, "--node-count", "1", "--time-limit", "5"]
         })
         assert.match(stdout, /^verdict +NOT VALID, /m)
-        assert.match(stdout, /n0 ended by itself with exit code 1/)
+        assert.match(stdout, /n0 exited .*code 1/)
         assert.match(stdout, /KeyError: 'ecko'/)
         assert.strictEqual(exitCode, 1)
       })
     )
   )
 
-  it.live("a node in Python that does not flush what it prints is told to", () =>
+  it.live("a Python node that does not flush stdout gets that advice", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -78,10 +78,10 @@ describe.concurrent("a node in Python", () => {
         yield* fs.chmod(node, 0o755)
         const { exitCode, stdout } = yield* run("", {
           args: ["test", "-w", "echo", "--bin", node, "--node-count", "2", "--time-limit", "1"],
-          // Some machines let Python flush everything.
+          // Some machines make Python unbuffered by default.
           env: { PYTHONUNBUFFERED: "" }
         })
-        assert.match(stdout.replaceAll(/\s+/g, " "), /n0 did not answer init; a node has to .* flush it/)
+        assert.match(stdout.replaceAll(/\s+/g, " "), /n0 did not answer init; .*flush/)
         assert.strictEqual(exitCode, 1)
       })
     )

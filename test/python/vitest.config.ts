@@ -1,5 +1,5 @@
 /**
- * The tests that need `python3`: `npm run test:python`, apart from all others.
+ * The tests that need `python3`. They run separately: `npm run test:python`.
  */
 import { defineConfig } from "vitest/config"
 import base from "../../vitest.config.ts"

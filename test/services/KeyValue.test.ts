@@ -1,5 +1,5 @@
 /**
- * What requests do to a key-value store.
+ * The effect of requests on a key-value store.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
@@ -7,12 +7,12 @@ import { key as textOf, type Value } from "../../src/protocol/Value.ts"
 import * as KeyValue from "../../src/services/KeyValue.ts"
 import * as LinKv from "../../src/services/LinKv.ts"
 import * as Effect from "effect/Effect"
-import { cas, read, start, write } from "./Asking.ts"
+import { cas, read, start, write } from "./Client.ts"
 
 const Keys = Schema.Literals(["a", "b"])
 const Numbers = Schema.Literals([0, 1, 2])
 
-/** Requests for few keys and values, so that they meet. */
+/** Requests over few keys and values, so that they collide. */
 const Requests = Schema.Array(
   Schema.Union([
     Schema.Struct({ type: Schema.tag("read"), key: Keys }),
@@ -29,7 +29,7 @@ const Requests = Schema.Array(
 
 const property = { arbitrary: { runs: 300, seed: 1 } }
 
-/** A store as simple as can be. */
+/** The reference model: a plain map. */
 const model = (values: Map<string, Value>, request: KeyValue.Request): unknown => {
   const current = values.get(textOf(request.key))
   const set = (value: Value) => void values.set(textOf(request.key), value)
@@ -47,12 +47,12 @@ const model = (values: Map<string, Value>, request: KeyValue.Request): unknown =
   }
 }
 
-const told = (reply: KeyValue.Reply): unknown =>
+const resultOf = (reply: KeyValue.Reply): unknown =>
   reply.type === "error" ? reply.code : reply.type === "read_ok" ? reply.value : reply.type
 
 describe("a key-value store", () => {
   it.prop(
-    "a key-value store does what a map would do, and no request changes an earlier state",
+    "a key-value store behaves like a map, and no request mutates an earlier state",
     { requests: Requests },
     ({ requests }) => {
       const values = new Map<string, Value>()
@@ -60,12 +60,12 @@ describe("a key-value store", () => {
       const kept: Array<readonly [before: KeyValue.Store, request: KeyValue.Request, answer: unknown]> = []
       for (const request of requests) {
         const [next, reply] = KeyValue.step(store, request)
-        assert.deepStrictEqual(told(reply), model(values, request))
-        kept.push([store, request, told(reply)])
+        assert.deepStrictEqual(resultOf(reply), model(values, request))
+        kept.push([store, request, resultOf(reply)])
         store = next
       }
       for (const [before, request, answer] of kept) {
-        assert.deepStrictEqual(told(KeyValue.step(before, request)[1]), answer)
+        assert.deepStrictEqual(resultOf(KeyValue.step(before, request)[1]), answer)
       }
     },
     property
@@ -85,7 +85,7 @@ describe("a key-value store", () => {
 })
 
 describe("lin-kv", () => {
-  it.effect("lin-kv reads what was written last, whoever wrote it", () =>
+  it.effect("lin-kv reads the latest write of any node", () =>
     Effect.gen(function* () {
       const ask = yield* start(LinKv.service, 1)
       for (let value = 0; value < 100; value++) {
@@ -95,7 +95,7 @@ describe("lin-kv", () => {
     })
   )
 
-  it.effect("lin-kv takes any JSON for a key, equal as JSON, and tells null from a key that does not exist", () =>
+  it.effect("lin-kv accepts any JSON as a key, compares structurally, and distinguishes null from a missing key", () =>
     Effect.gen(function* () {
       const ask = yield* start(LinKv.service, 1)
       ask("n1", write({ a: 1, b: [null] }, null))

@@ -1,5 +1,5 @@
 /**
- * What nodes do with the key-value services and the timestamp oracle, in memory and by messages.
+ * The clients of the key-value services and the timestamp oracle, in memory and over the network.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as DateTime from "effect/DateTime"
@@ -24,13 +24,13 @@ import { SeqKv } from "../../src/services/SeqKv.ts"
 import * as SeqKvModule from "../../src/services/SeqKv.ts"
 import type * as Service from "../../src/services/Service.ts"
 import { init, message } from "../node/Cluster.ts"
-import { start } from "./Asking.ts"
+import { start } from "./Client.ts"
 
 const memory = Layer.mergeAll(SeqKv.layerMemory, LinKv.layerMemory, LwwKv.layerMemory, LinTso.layerMemory).pipe(
   Layer.provide(layerRandom(1))
 )
 
-/** A service that tells which requests it got, and lets another node write between any two of them. */
+/** A service that records its requests, and lets another node write between any two of them. */
 const watched = <State>(service: Service.Service<State>, seed: number) =>
   Effect.gen(function* () {
     const asked = yield* Ref.make<ReadonlyArray<WireBody>>([])
@@ -49,7 +49,7 @@ const watched = <State>(service: Service.Service<State>, seed: number) =>
   })
 
 describe("a client of a key-value service", () => {
-  it.effect("a client of a key-value service reads what was written, and finds no key that was not", () =>
+  it.effect("a key-value client reads what was written, and fails on a missing key", () =>
     Effect.gen(function* () {
       const kv = yield* LinKv
       assert.deepStrictEqual(yield* kv.readOption("x"), Option.none())
@@ -62,7 +62,7 @@ describe("a client of a key-value service", () => {
     }).pipe(Effect.provide(memory))
   )
 
-  it.effect("a client of a key-value service sets a key by cas only if it has the value expected", () =>
+  it.effect("a key-value client's cas succeeds only if the key has the expected value", () =>
     Effect.gen(function* () {
       const kv = yield* LinKv
       assert.instanceOf(yield* Effect.flip(kv.cas("x", 0, 1)), CallError.KeyDoesNotExist)
@@ -73,7 +73,7 @@ describe("a client of a key-value service", () => {
     }).pipe(Effect.provide(memory))
   )
 
-  it.effect("a client of a key-value service creates a key once, whatever its value is", () =>
+  it.effect("a key-value client creates a key only once, whatever its value", () =>
     Effect.gen(function* () {
       for (const kv of [yield* LinKv, yield* SeqKv]) {
         for (const value of [null, 1, "x"] satisfies ReadonlyArray<Value>) {
@@ -86,7 +86,7 @@ describe("a client of a key-value service", () => {
     }).pipe(Effect.provide(memory))
   )
 
-  it.effect("a client of a key-value service updates a key by a function of its value, or creates it", () =>
+  it.effect("a key-value client updates a key with a function of its value, or creates it", () =>
     Effect.gen(function* () {
       const increment = (value: Value) => Number(value) + 1
       for (const kv of [yield* LinKv, yield* SeqKv]) {
@@ -99,7 +99,7 @@ describe("a client of a key-value service", () => {
     }).pipe(Effect.provide(memory))
   )
 
-  it.effect("a client of a key-value service changes nothing if the function by which it updates a key refuses", () =>
+  it.effect("a key-value client changes nothing if the update function fails", () =>
     Effect.gen(function* () {
       const kv = yield* LinKv
       yield* kv.write("balance", 10)
@@ -110,26 +110,26 @@ describe("a client of a key-value service", () => {
             : Effect.succeed(Number(balance) - amount)
         )
       assert.strictEqual(yield* withdraw(7), 3)
-      // An error of the function's own, though the service has one of the same name.
+      // The function's own error must not be retried, although the service has one of the same type.
       assert.strictEqual((yield* Effect.flip(withdraw(7))).text, "too much")
       assert.strictEqual(yield* kv.read("balance"), 3)
     }).pipe(Effect.provide(memory))
   )
 
-  it.effect("a client of lww-kv can update a key, but cannot create one other than by write", () =>
+  it.effect("a client of lww-kv can update a key, but can create one only by write", () =>
     Effect.gen(function* () {
       const kv = yield* LwwKv
       const increment = (value: Value) => Number(value) + 1
       assert.instanceOf(yield* Effect.flip(kv.update("x", increment, { initial: 0 })), CallError.KeyDoesNotExist)
       assert.instanceOf(yield* Effect.flip(kv.createIfAbsent("x", 0)), CallError.KeyDoesNotExist)
       yield* kv.write("x", 0)
-      // Until both replicas have the key, either may be asked.
+      // Until both replicas have the key, a request may hit the one without it.
       const created = yield* Effect.eventually(kv.update("x", increment))
       assert.strictEqual(created, 1)
     }).pipe(Effect.provide(memory))
   )
 
-  it.effect("a client of a key-value service tries again if another one changes the key during an update", () =>
+  it.effect("a key-value client retries an update after a concurrent write", () =>
     Effect.gen(function* () {
       const { asked, kv, others } = yield* watched(LinKvModule.service, 1)
       others({ type: "write", key: "x", value: 10 })
@@ -143,7 +143,7 @@ describe("a client of a key-value service", () => {
     })
   )
 
-  it.effect("a client of seq-kv completes an update in spite of stale reads, however far behind its node is", () =>
+  it.effect("a client of seq-kv completes an update despite stale reads, however far behind it is", () =>
     Effect.gen(function* () {
       for (let seed = 0; seed < 100; seed++) {
         const { asked, kv, others } = yield* watched(SeqKvModule.service, seed)
@@ -155,7 +155,7 @@ describe("a client of a key-value service", () => {
     })
   )
 
-  it.effect("a client of a key-value service has typed keys and values if it is given their schemas", () =>
+  it.effect("a key-value client has typed keys and values if it is given their schemas", () =>
     Effect.gen(function* () {
       const raw = yield* LinKv
       const kv = Kv.schema(raw, {
@@ -173,7 +173,7 @@ describe("a client of a key-value service", () => {
     }).pipe(Effect.provide(memory))
   )
 
-  it.effect("a client of a key-value service says where the value of another misfits its schema, and leaves it", () =>
+  it.effect("a key-value client reports a stored value that does not match its schema, and leaves it unchanged", () =>
     Effect.gen(function* () {
       const raw = yield* LinKv
       const kv = Kv.schema(raw, { key: Schema.String, value: Schema.Int })
@@ -190,7 +190,7 @@ describe("a client of a key-value service", () => {
     }).pipe(Effect.provide(memory))
   )
 
-  it.effect("a client of a key-value service updates a value that has more fields than its schema", () =>
+  it.effect("a key-value client updates a value that has more fields than its schema", () =>
     Effect.gen(function* () {
       const raw = yield* LinKv
       const kv = Kv.schema(raw, { key: Schema.String, value: Schema.Struct({ count: Schema.Int }) })
@@ -214,7 +214,7 @@ const visits = Handler.layer({
 })
 
 describe("a handler that uses seq-kv", () => {
-  it.effect("a handler sends what Maelstrom's seq-kv understands, and waits a second for each answer", () =>
+  it.effect("a handler sends requests in the format of Maelstrom's seq-kv, with a timeout of one second", () =>
     Effect.gen(function* () {
       const node = yield* TestNode
       const [, read = ""] = yield* node.lines(init(1), message({ type: "visit", msg_id: 1 }))
@@ -235,7 +235,7 @@ describe("a handler that uses seq-kv", () => {
     }).pipe(Effect.provide(TestNode.layer(Layer.provide(visits, SeqKv.layer), { seed: 1 })))
   )
 
-  it.effect("a handler that uses seq-kv waits for each answer as long as `Rpc.CallTimeout` says", () =>
+  it.effect("a handler's calls to seq-kv time out after `Rpc.CallTimeout`", () =>
     Effect.gen(function* () {
       const node = yield* TestNode
       yield* node.send(init(1), message({ type: "visit", msg_id: 1 }))
@@ -250,7 +250,7 @@ describe("a handler that uses seq-kv", () => {
     )
   )
 
-  it.effect("a handler that uses seq-kv runs on a service in memory as well", () =>
+  it.effect("a handler that uses seq-kv also runs on the in-memory service", () =>
     Effect.gen(function* () {
       const node = yield* TestNode
       yield* node.send(init(1))

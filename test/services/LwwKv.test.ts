@@ -1,12 +1,12 @@
 /**
- * Which writes of lww-kv win, and what it loses.
+ * Which writes win in lww-kv, and which are lost.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as HashMap from "effect/HashMap"
 import * as Schema from "effect/Schema"
 import * as LwwKv from "../../src/services/LwwKv.ts"
-import { cas, read, start, write } from "./Asking.ts"
+import { cas, read, start, write } from "./Client.ts"
 
 const Replica = Schema.Struct({
   clock: Schema.Literals([3, 4]),
@@ -21,14 +21,14 @@ const toReplica = ({ clock, entries }: typeof Replica.Type): LwwKv.Replica => ({
   entries: HashMap.fromIterable(Object.entries(entries))
 })
 
-const told = ({ clock, entries }: LwwKv.Replica) => ({
+const toPlain = ({ clock, entries }: LwwKv.Replica) => ({
   clock,
   entries: Object.fromEntries(HashMap.toEntries(entries).toSorted(([a], [b]) => (a < b ? -1 : 1)))
 })
 
 describe("replicas of lww-kv", () => {
   it.prop(
-    "replicas of lww-kv are the same, with the latest writes, once one is merged into the other and back",
+    "two replicas of lww-kv converge on the latest writes after merging in both directions",
     { one: Replica, other: Replica },
     ({ one, other }) => {
       const [a, b] = [toReplica(one), toReplica(other)]
@@ -36,17 +36,17 @@ describe("replicas of lww-kv", () => {
       assert.strictEqual(merged.clock, Math.max(a.clock, b.clock))
       for (const key of ["a", "b", "c"] as const) {
         const latest = Math.max(one.entries[key]?.at ?? -1, other.entries[key]?.at ?? -1)
-        assert.strictEqual(told(merged).entries[key]?.at ?? -1, latest)
+        assert.strictEqual(toPlain(merged).entries[key]?.at ?? -1, latest)
       }
-      assert.deepStrictEqual(told(LwwKv.merge(merged, a)), told(merged))
-      assert.deepStrictEqual(told(LwwKv.merge(merged, b)), told(merged))
+      assert.deepStrictEqual(toPlain(LwwKv.merge(merged, a)), toPlain(merged))
+      assert.deepStrictEqual(toPlain(LwwKv.merge(merged, b)), toPlain(merged))
     },
     { arbitrary: { runs: 300, seed: 1 } }
   )
 })
 
 describe("lww-kv", () => {
-  it.effect("lww-kv shows a value of the past now and then, and in the end one value for ever", () =>
+  it.effect("lww-kv sometimes returns a stale value, and eventually converges", () =>
     Effect.gen(function* () {
       let stale = 0
       for (let seed = 0; seed < 50; seed++) {

@@ -1,26 +1,26 @@
 /**
- * What seq-kv shows of its past, and what it never does.
+ * Which stale reads seq-kv allows, and which it does not.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import * as SeqKv from "../../src/services/SeqKv.ts"
-import { cas, read, start, write } from "./Asking.ts"
+import { cas, read, start, write } from "./Client.ts"
 
-/** Which node writes the next integer to the key, or reads it. */
+/** A schedule: which node writes the next integer to the key, or reads it. */
 const Turns = Schema.Array(
   Schema.Struct({ node: Schema.Literals(["n1", "n2", "n3"]), f: Schema.Literals(["read", "write"]) })
 ).check(Schema.isMaxLength(SeqKv.maxStates - 1))
 
 const property = { arbitrary: { runs: 300, seed: 1 } }
 
-/** What a read shows of a key that gets the integers from 1 up; 0 if the key does not exist. */
+/** The value in a read reply, for a key that counts up from 1; 0 if the key does not exist. */
 const shown = (reply: { readonly [name: string]: unknown }): number =>
   reply["type"] === "read_ok" ? Number(reply["value"]) : 0
 
 describe("seq-kv", () => {
   it.effect.prop(
-    "nobody misses what it wrote to seq-kv or sees time run backwards if there are fewer than 32 changes",
+    "seq-kv gives read-your-writes and monotonic reads if there are fewer than 32 changes",
     { turns: Turns, seed: Schema.Int },
     Effect.fnUntraced(function* ({ seed, turns }) {
       const ask = yield* start(SeqKv.service, seed)
@@ -40,19 +40,19 @@ describe("seq-kv", () => {
     property
   )
 
-  it.effect("seq-kv shows every state of the last 32 to those who only read, the newest included", () =>
+  it.effect("seq-kv returns each of the last 32 states to read-only clients, including the newest", () =>
     Effect.gen(function* () {
       const ask = yield* start(SeqKv.service, 1)
       for (let value = 1; value <= 100; value++) ask("n1", write("x", value))
       const values = new Set(Array.from({ length: 2000 }, (_, reader) => shown(ask(`c${reader}`, read("x")))))
       assert.deepStrictEqual(
         [...values].toSorted((a, b) => a - b),
-        Array.from({ length: 32 }, (_, place) => 69 + place)
+        Array.from({ length: 32 }, (_, index) => 69 + index)
       )
     })
   )
 
-  it.effect("seq-kv shows the newest state sooner or later to a node that only reads, and then nothing older", () =>
+  it.effect("seq-kv eventually returns the newest state to a read-only node, and nothing older after that", () =>
     Effect.gen(function* () {
       const ask = yield* start(SeqKv.service, 1)
       for (let value = 1; value <= 20; value++) ask("n1", write("x", value))
@@ -62,7 +62,7 @@ describe("seq-kv", () => {
     })
   )
 
-  it.effect("seq-kv shows a node its own change, and what came later, however often others change something", () =>
+  it.effect("seq-kv never returns a state older than a node's own write, however often others write", () =>
     Effect.gen(function* () {
       const ask = yield* start(SeqKv.service, 1)
       for (let value = 1; value <= 300; value++) {
@@ -77,12 +77,12 @@ describe("seq-kv", () => {
       const ask = yield* start(SeqKv.service, 1)
       for (let value = 1; value <= 1000; value++) ask("n1", write("x", value))
       const values = Array.from({ length: 10 }, () => shown(ask("n2", read("x"))))
-      assert.isTrue(values.some((value, place) => value < (values[place - 1] ?? 0)))
+      assert.isTrue(values.some((value, index) => value < (values[index - 1] ?? 0)))
       for (const value of values) assert.isAtLeast(value, 1001 - SeqKv.maxStates)
     })
   )
 
-  it.effect("seq-kv may put a write that changes nothing into the past", () =>
+  it.effect("seq-kv may order a write that changes nothing into the past", () =>
     Effect.gen(function* () {
       // The history that Maelstrom's documentation gives as an example of a legal one.
       const ask = yield* start(SeqKv.service, 1)

@@ -1,5 +1,5 @@
 /**
- * What a service makes of any message.
+ * How a service handles arbitrary messages.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -14,7 +14,7 @@ import * as LwwKv from "../../src/services/LwwKv.ts"
 import * as SeqKv from "../../src/services/SeqKv.ts"
 import * as Service from "../../src/services/Service.ts"
 import { seeded } from "../gossip/Seeded.ts"
-import { cas, read, start, write } from "./Asking.ts"
+import { cas, read, start, write } from "./Client.ts"
 
 const stores = Effect.all([start(LinKv.service, 1), start(SeqKv.service, 1), start(LwwKv.service, 1)])
 
@@ -25,7 +25,7 @@ describe("a service", () => {
     { type: "toString" },
     { type: 1 },
     { key: "x" }
-  ])("a service does not answer %j, which it does not know, and goes on", (body) =>
+  ])("a service ignores the unknown request %j, and keeps running", (body) =>
     Effect.gen(function* () {
       const answer = Service.start(LinKv.service, yield* seeded(1))
       answer("n1", write("x", 1))
@@ -34,7 +34,7 @@ describe("a service", () => {
     })
   )
 
-  it.effect("a service fails a call that it does not answer with a timeout, if it is in memory", () =>
+  it.effect("a call that an in-memory service does not answer times out", () =>
     Effect.gen(function* () {
       const call = Rpc.call("lin-tso", { type: "now" }, { sends: Message.body("now", {}), reply: LinTso.TsOk })
       const calling = yield* Effect.forkChild(Effect.flip(call))
@@ -43,7 +43,7 @@ describe("a service", () => {
     }).pipe(Effect.provide(Service.layerRpc(LinTso.service)))
   )
 
-  it.effect("a service takes a key or a value that is missing for null", () =>
+  it.effect("a service treats a missing key or value as null", () =>
     Effect.gen(function* () {
       for (const ask of yield* stores) {
         assert.deepStrictEqual(ask("n1", { type: "write", value: 1 }), { type: "write_ok" })
@@ -83,7 +83,7 @@ describe("the public `answer` of a service", () => {
     })
   )
 
-  it.effect("a program recognises a body that is no request by comparing the reply with undefined", () =>
+  it.effect("a program detects an invalid request by comparing the reply with undefined", () =>
     Effect.gen(function* () {
       const { answer, initial } = LinKv.service
       const [state, reply] = answer(initial, { from: "n1", body: { type: "delete" } }, yield* seeded(1))

@@ -1,5 +1,5 @@
 /**
- * The table of the soak keeps what other soaks have found.
+ * The soak table keeps the rows of earlier soak runs.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Row from "../tools/soak/Row.ts"
@@ -9,12 +9,12 @@ const row = (profile: string, faults: string, runs: string) => [
   profile,
   faults,
   runs,
-  ...Row.head.slice(3).map(() => "0")
+  ...Row.header.slice(3).map(() => "0")
 ]
 
 const rowsAfter = (...rows: ReadonlyArray<Row.Cells>) =>
   rows
-    .reduce(Table.renew, "before\n\n<!-- soak: npm run soak -->\n<!-- /soak -->\n\nafter\n")
+    .reduce(Table.update, "before\n\n<!-- soak: npm run soak -->\n<!-- /soak -->\n\nafter\n")
     .split("\n")
     .filter((line) => line.startsWith("| "))
     .slice(2)
@@ -25,13 +25,13 @@ const rowsAfter = (...rows: ReadonlyArray<Row.Cells>) =>
         .join()
     )
 
-describe("the table of the soak", () => {
-  it("the table of the soak has its rows in the order of the trials, whichever was done first", () => {
+describe("the soak table", () => {
+  it("the soak table is in the order of the configurations, whichever finished first", () => {
     const rows = [row("fast", "all", "20"), row("frugal", "loss", "20"), row("default", "loss", "20")]
     assert.deepStrictEqual(rowsAfter(...rows), ["default,loss,20", "frugal,loss,20", "fast,all,20"])
   })
 
-  it("the table of the soak has the last row of each trial, but none of fewer runs", () => {
+  it("a new row replaces the old one of its configuration, unless it has fewer runs", () => {
     const rows = [row("fast", "all", "20"), row("fast", "all", "1,000"), row("fast", "all", "200")]
     assert.deepStrictEqual(rowsAfter(...rows), ["fast,all,1,000"])
   })

@@ -1,5 +1,5 @@
 /**
- * Numbers and faults as people read them.
+ * The formatting of numbers, text and faults.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { ClockError, Fault } from "../../src/harness/history/History.ts"
@@ -9,7 +9,7 @@ import * as Words from "../../src/text/Words.ts"
 import { nodeIds } from "../../src/harness/drivers/Scenario.ts"
 
 describe("numbers", () => {
-  it("numbers have their thousands separated and as many decimals as wanted", () => {
+  it("numbers have thousands separators and the requested decimals", () => {
     assert.deepStrictEqual([Words.number(1234.5678), Words.number(1234.5678, 2)], ["1,235", "1,234.57"])
     assert.strictEqual(Words.percent(0.12345), "12.3 %")
     assert.strictEqual(Words.seconds(61_250), "61.3")
@@ -17,18 +17,18 @@ describe("numbers", () => {
 })
 
 describe("a text", () => {
-  it("a text is broken between words into lines of at most the given length", () => {
+  it("a text is wrapped between words to the given width", () => {
     assert.deepStrictEqual(Terminal.wrap("one two three four", 8), ["one two", "three", "four"])
   })
 
-  it("a text after a label fits into 80 columns, with its other lines below the first", () => {
+  it("a labelled text fits into 80 columns, with continuation lines aligned under the text", () => {
     assert.deepStrictEqual(Terminal.entry("label ", `${"a".repeat(70)} b cc dd`), [
       `label ${"a".repeat(70)} b`,
       "      cc dd"
     ])
   })
 
-  it("a text as a paragraph fits into 80 columns, with its other lines further to the right", () => {
+  it("a paragraph fits into 80 columns, with a hanging indent", () => {
     assert.deepStrictEqual(Terminal.paragraph(`${"a".repeat(70)} b cc dd`, "  "), [
       `  ${"a".repeat(70)} b cc`,
       "    dd"
@@ -40,7 +40,7 @@ describe("a text", () => {
     assert.deepStrictEqual(Terminal.wrap("one · two", 4), ["one ·", "two"])
   })
 
-  it("a text keeps a word whole that is longer than a line", () => {
+  it("a word longer than a line is not broken", () => {
     assert.deepStrictEqual(Terminal.wrap("a longest b", 3), ["a", "longest", "b"])
   })
 })
@@ -51,15 +51,15 @@ describe("a list", () => {
     { words: ["a"], text: "a" },
     { words: ["a", "b"], text: "a and b" },
     { words: ["a", "b", "c"], text: "a, b and c" }
-  ])("a list of $words.length is told as “$text”", ({ text, words }) => {
+  ])("a list of $words.length is formatted as “$text”", ({ text, words }) => {
     assert.strictEqual(Words.list(words), text)
   })
 })
 
 describe("a fault", () => {
   it.each([
-    { fault: Fault.Partition({ groups: [["n0"], ["n10", "n2", "n1"]] }), told: "partition: n0 | n1,n2,n10" },
-    { fault: Fault.Partition({ groups: [["n0", "n1", "n2"]] }), told: "partition: cuts nobody off" },
+    { fault: Fault.Partition({ groups: [["n0"], ["n10", "n2", "n1"]] }), expected: "partition: n0 | n1,n2,n10" },
+    { fault: Fault.Partition({ groups: [["n0", "n1", "n2"]] }), expected: "partition: cuts nobody off" },
     {
       fault: Fault.MajoritiesRing({
         heard: [
@@ -68,32 +68,32 @@ describe("a fault", () => {
           ["n2", ["n1"]]
         ]
       }),
-      told: "partition: ring of majorities, n1 hears n0,n2; n0 hears n1; n2 hears n1"
+      expected: "partition: ring of majorities, n1 hears n0,n2; n0 hears n1; n2 hears n1"
     },
     {
       fault: Fault.MajoritiesRing({ heard: [3, 4, 3, 3, 3, 3].map((count, at) => [`n${at}`, nodeIds(count)]) }),
-      told: "partition: ring of majorities, each node hears 3 to 4 of the 5 others"
+      expected: "partition: ring of majorities, each node hears 3 to 4 of the 5 others"
     },
     {
       fault: Fault.MajoritiesRing({ heard: nodeIds(8).map((node) => [node, nodeIds(4)]) }),
-      told: "partition: ring of majorities, each node hears 4 of the 7 others"
+      expected: "partition: ring of majorities, each node hears 4 of the 7 others"
     },
-    { fault: Fault.OneWay({ deaf: ["n0"], others: ["n1", "n2"] }), told: "one-way: nothing from n1,n2 reaches n0" },
+    { fault: Fault.OneWay({ deaf: ["n0"], others: ["n1", "n2"] }), expected: "one-way: nothing from n1,n2 reaches n0" },
     {
       fault: Fault.Partition({ groups: [["n0"], nodeIds(6)] }),
-      told: "partition: n0 | n0,n1,n2 and 3 more"
+      expected: "partition: n0 | n0,n1,n2 and 3 more"
     },
-    { fault: Fault.Crash({ nodes: nodeIds(300) }), told: "crash: n0,n1,n2 and 297 more" },
+    { fault: Fault.Crash({ nodes: nodeIds(300) }), expected: "crash: n0,n1,n2 and 297 more" },
     {
       fault: Fault.Clock({ errors: nodeIds(9).map((node) => [node, ClockError.Drift({ rate: 0.1 })]) }),
-      told: "clock: n0 10.0 % too fast; n1 10.0 % too fast; n2 10.0 % too fast and 6 more"
+      expected: "clock: n0 10.0 % too fast; n1 10.0 % too fast; n2 10.0 % too fast and 6 more"
     },
-    { fault: Fault.Loss({ share: 0.07 }), told: "loss: 7.0 % lost" },
-    { fault: Fault.Duplicate({ share: 0.3 }), told: "duplicate: 30.0 % twice" },
-    { fault: Fault.Reorder({ jitter: 1200 }), told: "reorder: up to 1,200 ms late" },
-    { fault: Fault.Pause({ nodes: ["n0", "n1"] }), told: "pause: n0,n1" },
-    { fault: Fault.Crash({ nodes: ["n0"] }), told: "crash: n0" },
-    { fault: Fault.Amnesia({ nodes: ["n0"] }), told: "amnesia: n0" },
+    { fault: Fault.Loss({ share: 0.07 }), expected: "loss: 7.0 % lost" },
+    { fault: Fault.Duplicate({ share: 0.3 }), expected: "duplicate: 30.0 % twice" },
+    { fault: Fault.Reorder({ jitter: 1200 }), expected: "reorder: up to 1,200 ms late" },
+    { fault: Fault.Pause({ nodes: ["n0", "n1"] }), expected: "pause: n0,n1" },
+    { fault: Fault.Crash({ nodes: ["n0"] }), expected: "crash: n0" },
+    { fault: Fault.Amnesia({ nodes: ["n0"] }), expected: "amnesia: n0" },
     {
       fault: Fault.Clock({
         errors: [
@@ -104,12 +104,12 @@ describe("a fault", () => {
           ["n4", ClockError.Jumps({ offsets: [-40, 500], every: 1000 })]
         ]
       }),
-      told:
+      expected:
         "clock: n0 off by +1,235 ms; n1 off by −7 ms; n2 5.0 % too fast; n3 12.3 % too slow; " +
         "n4 jumping between −40 ms and +500 ms"
     }
-  ])("a fault is told by its name and what exactly it did: $told", ({ fault, told }) => {
+  ])("a fault is formatted with its name and parameters: $expected", ({ fault, expected }) => {
     const { detail, name } = descriptorOf(fault)
-    assert.strictEqual(`${name}: ${detail}`, told)
+    assert.strictEqual(`${name}: ${detail}`, expected)
   })
 })

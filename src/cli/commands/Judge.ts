@@ -1,5 +1,5 @@
 /**
- * `judge`: the verdict on a run that was saved, by the rules of its workload.
+ * `judge`: runs a workload's checker on a saved history.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -23,8 +23,8 @@ import * as Process from "../Process.ts"
 import { RunFailed } from "../runs/Runs.ts"
 import * as ScenarioFlags from "../input/ScenarioFlags.ts"
 
-/** Reads operations from a file, and judges them by the workload that some consistency models give. */
-const judging =
+/** Reads a history from a file, and returns a function that checks it against given consistency models. */
+const loadChecker =
   (path: string) =>
   <Op extends Operation>(make: (options: Workloads.Options) => Workload<Op>) =>
     Effect.map(Operations.read(path, make({})), (operations) => {
@@ -36,25 +36,31 @@ const judging =
 
 const defaultModel = "strict-serializable"
 
-/** The models that are told besides, so that a node's author sees how far it is; the weakest first. */
-const ladder = ["read-uncommitted", "read-committed", "snapshot-isolation", "serializable", defaultModel] as const
+/** The models that are also checked, weakest first, to show the author which ones the node already satisfies. */
+const comparedModels = [
+  "read-uncommitted",
+  "read-committed",
+  "snapshot-isolation",
+  "serializable",
+  defaultModel
+] as const
 
 const flags = {
   workload: Flags.last(Flag.Literals("workload", Workloads.names)).pipe(
     Flag.withAlias("w"),
     Flag.withDefault("broadcast"),
-    Flag.withDescription("The workload whose rules count (broadcast)")
+    Flag.withDescription("The workload whose checker to run (broadcast)")
   ),
   consistencyModels: ScenarioFlags.consistencyModels.pipe(
     Flag.optional,
-    Flag.withDescription(`What transactions must keep to, separated by commas (${defaultModel})`)
+    Flag.withDescription(`The models that transactions must satisfy, separated by commas (${defaultModel})`)
   ),
   json: Flags.last(Flag.Boolean("json")).pipe(
     Flag.withDefault(false),
     Flag.withDescription("Prints the verdict as one JSON object")
   ),
   file: Argument.String("file").pipe(
-    Argument.withDescription("The operations.jsonl of a run, or a history in the format of Jepsen's; perhaps gzipped")
+    Argument.withDescription("The operations.jsonl of a run, or a Jepsen history as JSON lines; may be gzipped")
   )
 }
 
@@ -64,8 +70,8 @@ const verdicts = new Map<Judgement["valid"], string>([
   ["unknown", "validity unknown"]
 ])
 
-/** What a person reads: figures, what is wrong and which requests prove it, and the verdict. */
-const account = ({ anomalies, figures, problems, valid }: Judgement): ReadonlyArray<string> => [
+/** The text report: statistics, anomalies with the operations that prove them, and the verdict. */
+const formatReport = ({ anomalies, figures, problems, valid }: Judgement): ReadonlyArray<string> => [
   ...Record.toEntries(figures).flatMap(([name, figure]) =>
     Terminal.entry(`${Figures.label(name).padEnd(14)}`, Figures.format(figure))
   ),
@@ -86,27 +92,27 @@ export const judge = Command.make(
       const message = `--consistency-models: works only with transactions, not with ${workload}`
       return yield* new Process.UsageError({ message })
     }
-    const by = yield* Workloads.workloads[workload](judging(file))
-    const judgement = by(Option.getOrElse(consistencyModels, () => [defaultModel]))
+    const check = yield* Workloads.workloads[workload](loadChecker(file))
+    const judgement = check(Option.getOrElse(consistencyModels, () => [defaultModel]))
     if (json) yield* Console.log(JSON.stringify({ workload, ...judgement }))
     else {
-      const kept = isTransactional ? ladder.filter((model) => by([model]).valid === true) : []
+      const satisfied = isTransactional ? comparedModels.filter((model) => check([model]).valid === true) : []
       const models = isTransactional
-        ? Terminal.entry("keeps to      ", kept.length === 0 ? "no model" : Words.list(kept))
+        ? Terminal.entry("satisfies     ", satisfied.length === 0 ? "no model" : Words.list(satisfied))
         : []
-      yield* Console.log([...account(judgement), ...models].join("\n"))
+      yield* Console.log([...formatReport(judgement), ...models].join("\n"))
     }
     if (judgement.valid !== true) return yield* new RunFailed({ message: "the history is not valid" })
   })
 ).pipe(
   Command.withDescription(
-    "Judges a saved run again, by the rules of its workload, and shows the requests that prove what is wrong. " +
+    "Checks a saved history with its workload's checker, and shows the operations that prove each anomaly. " +
       "Exit code 0 if it is valid, 1 if not, 2 if the file cannot be read."
   ),
   Command.withExamples([
     {
       command: `${Process.called()} judge -w g-set run/operations.jsonl`,
-      description: "The run that simulate --out run has written"
+      description: "The history that simulate --out run wrote"
     },
     {
       command: `${Process.called()} judge -w txn-list-append --consistency-models read-committed history.jsonl`,

@@ -1,5 +1,6 @@
 /**
- * `plan`: the settings that keep limits on latency with the fewest messages, what they cost, and whether a simulation agrees.
+ * `plan`: finds the settings that meet latency limits with the fewest messages, predicts their cost, and optionally
+ * verifies them by simulation.
  */
 import * as Console from "effect/Console"
 import * as Data from "effect/Data"
@@ -22,19 +23,19 @@ import * as Process from "../Process.ts"
 import * as Runs from "../runs/Runs.ts"
 import * as Simulate from "./Simulate.ts"
 
-/** No settings keep the limits, or a simulation of those that should has exceeded them. */
+/** No settings meet the limits, or the planned ones exceeded them in simulation. */
 export class PlanFailed extends Data.TaggedError("PlanFailed")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 1
-  /** It has been told already. */
+  /** The message has already been printed. */
   override readonly [Runtime.errorReported] = false
 }
 
 const { number } = Words
 
-/** How many seeds a check takes. */
-const runs = 3
+/** The number of seeds that `--check` simulates. */
+const checkedSeeds = 3
 
-const limit = (name: string, meaning: string): Flags.Described<number> => {
+const limitFlag = (name: string, meaning: string): Flags.Described<number> => {
   const range = Range.number(1, Settings.descriptions.meeting_ms.range.maximum)
   const takes = Range.describe(range)
   const parser = Flags.number(name, range).pipe(Flag.withDescription(`${meaning}. ${takes}`))
@@ -45,17 +46,23 @@ const { latency, latency_dist, rate, seed } = Simulate.described
 
 /** The flags of the command. */
 export const described = {
-  node_count: Flags.counted("node-count", "How many nodes", { ...Scenario.ranges.node_count, minimum: 2 }, 25),
+  node_count: Flags.counted("node-count", "The number of nodes", { ...Scenario.ranges.node_count, minimum: 2 }, 25),
   rate,
   latency,
   latency_dist,
-  time_limit: Flags.counted("time-limit", "For how many seconds clients work", Range.number(1, 86_400), 20, 1000),
-  median: limit("median-ms", "The highest median of the stable latencies that you allow, in ms"),
-  maximum: limit("max-ms", "The longest stable latency that you allow, in ms"),
+  time_limit: Flags.counted(
+    "time-limit",
+    "The duration of the workload, in seconds",
+    Range.number(1, 86_400),
+    20,
+    1000
+  ),
+  median: limitFlag("median-ms", "The limit on the median stable latency, in ms"),
+  maximum: limitFlag("max-ms", "The limit on the maximum stable latency, in ms"),
   down: Flags.counted("down", "How many nodes may be down at once", Range.integer(0, 9999), 0),
   check: Flags.toggle(
     "check",
-    `Simulates the plan with ${runs} seeds, and prints what was measured beside what was predicted`
+    `Simulates the plan with ${checkedSeeds} seeds, and prints the measurements beside the forecast`
   ),
   seed
 }
@@ -65,19 +72,19 @@ const flagsOf = (settings: Plan.Plan["settings"]): string =>
     .map(([name, value]) => `--${name.replaceAll("_", "-")} ${value}`)
     .join(" ")
 
-/** What a run costs and how long values take, in ms. */
+/** Messages per request, and stable latencies in ms. */
 type Figures = Pick<Plan.Plan["forecast"], "messages" | "median" | "maximum">
 
-/** The means over some simulated runs. */
+/** Simulates the plan with several seeds, and returns the means. */
 const measure = Effect.fnUntraced(function* (scenario: Scenario.Scenario, settings: Plan.Plan["settings"]) {
   const node: Node.Options = { profile: "default", settings, peers: "all" }
-  const seeds = Array.from({ length: runs }, (_, index) => scenario.seed + index)
+  const seeds = Array.from({ length: checkedSeeds }, (_, index) => scenario.seed + index)
   const verdicts = yield* Effect.forEach(seeds, (each) =>
     Effect.gen(function* () {
       const run = { ...scenario, seed: each }
       const { verdict } = yield* Simulation.simulate({ scenario: run, parts: Node.parts(node) })
       if (verdict.valid === true && verdict.complete) return verdict
-      const command = Simulate.repeat(run, node, "broadcast", yield* Simulate.nodeHere)
+      const command = Simulate.reproCommand(run, node, "broadcast", yield* Simulate.nodeDefaults)
       const message = `a run is not valid and complete; this repeats it:\n  ${command}`
       yield* Console.error(message)
       return yield* new Runs.RunFailed({ message })
@@ -94,7 +101,7 @@ const measure = Effect.fnUntraced(function* (scenario: Scenario.Scenario, settin
 const row = (label: string, cells: ReadonlyArray<string>): string =>
   `${label.padEnd(22)}${cells.map((cell) => cell.padStart(12)).join("")}`
 
-/** The figures side by side with the limits. */
+/** A table of the limits beside the predicted and measured figures. */
 const table = (limits: Plan.Limits, predicted: Figures, measured: Figures | undefined): ReadonlyArray<string> => {
   const columns = measured === undefined ? [predicted] : [predicted, measured]
   const cells = (decimals: number, name: keyof Figures) => columns.map((figures) => number(figures[name], decimals))
@@ -106,19 +113,19 @@ const table = (limits: Plan.Limits, predicted: Figures, measured: Figures | unde
   ]
 }
 
-/** What the plan is, by the forecast alone or by what was measured. */
-const titleOf = (keeps: boolean, isWithin: boolean): string => {
-  if (keeps) {
+/** The heading, which depends on whether the forecast and the measurement meet the limits. */
+const titleOf = (meetsLimits: boolean, isWithin: boolean): string => {
+  if (meetsLimits) {
     return isWithin
       ? "the fewest messages within the limits:"
       : "the fewest messages within the limits by the forecast; a simulation exceeds them:"
   }
   return isWithin
     ? "the nearest to the limits by the forecast; a simulation is within them:"
-    : "no settings keep the limits; the nearest are:"
+    : "no settings meet the limits; the nearest are:"
 }
 
-/** What a meeting is like, what its hosts do, and what happens if they are down. */
+/** Explains the plan: the timing of a meeting, the load on its hosts, and the delay if they are down. */
 const explanation = (nodes: number, { forecast, settings }: Plan.Plan): ReadonlyArray<string> => {
   const { delayIfDown, guests, wait } = forecast
   const { hosts, meeting_ms } = settings
@@ -127,11 +134,11 @@ const explanation = (nodes: number, { forecast, settings }: Plan.Plan): Readonly
   return [
     ...Terminal.entry(
       "meeting     ",
-      `every ${number(meeting_ms)} ms; ${each} ${number(wait)} ms for ${number(guests, 1)} nodes in the mean`
+      `every ${number(meeting_ms)} ms; ${each} ${number(wait)} ms for ${number(guests, 1)} nodes on average`
     ),
     ...Terminal.entry(
       "host        ",
-      `receives ${number(guests, 1)} and sends ${number(nodes - 1)} messages a meeting; ` +
+      `receives ${number(guests, 1)} and sends ${number(nodes - 1)} messages per meeting; ` +
         `each node is a host in ${number(hosts)} of ${number(nodes)} meetings, ${busy} of the time`
     ),
     ...Terminal.entry(
@@ -156,7 +163,7 @@ export const plan = Command.make(
     const found = Plan.make(given, limits)
     const { forecast, meetsLimits, settings } = found
     const scenario = { ...Scenario.defaults, ...given }
-    if (check) yield* Memory.suffices(scenario, Settings.change(Settings.defaults, settings))
+    if (check) yield* Memory.ensureEnough(scenario, Settings.change(Settings.defaults, settings))
     const measured = check ? yield* measure(scenario, settings) : undefined
     const isWithin = measured === undefined ? meetsLimits : measured.median <= median && measured.maximum <= maximum
     yield* Console.log(
@@ -173,16 +180,16 @@ export const plan = Command.make(
     if (isWithin) return
     const asked = `a median of ${number(median)} ms and a maximum of ${number(maximum)} ms`
     const message = meetsLimits
-      ? `${runs} simulated runs exceed ${asked}, though the forecast keeps them. Plan for lower limits: that leaves room`
-      : `meetings cannot keep ${asked}: a value waits for the next meeting, and then ${number(forecast.wait)} ms for the ` +
+      ? `${checkedSeeds} simulated runs exceed ${asked}, though the forecast meets them. Plan for lower limits to leave a margin`
+      : `meetings cannot achieve ${asked}: a value waits for the next meeting, and then ${number(forecast.wait)} ms for the ` +
         "host. Raise the limits"
     yield* Console.error(Terminal.paragraph(message).join("\n"))
     return yield* new PlanFailed({ message })
   })
 ).pipe(
   Command.withDescription(
-    "Finds the settings that keep limits on latency with the fewest messages, and says what they cost. " +
-      "Exit code 0 if the limits are kept, by what --check measures if it is given; 1 if not."
+    "Finds the settings that meet latency limits with the fewest messages, and predicts their cost. " +
+      "Exit code 0 if the limits are met (as measured, with --check), 1 if not."
   ),
   Command.withExamples([
     {

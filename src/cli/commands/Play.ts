@@ -1,5 +1,5 @@
 /**
- * `play`: the playground, a page that simulates clusters in the browser.
+ * `play`: opens the playground, a page that simulates clusters in the browser.
  */
 import { resolve } from "node:path"
 import { pathToFileURL } from "node:url"
@@ -10,15 +10,15 @@ import * as Stdio from "effect/Stdio"
 import * as Command from "effect/cli/Command"
 import * as ChildProcess from "effect/process/ChildProcess"
 
-/** The commands that open a page in the browser of whoever is there. */
+/** The commands that open a URL in the default browser, by platform. */
 const openers: Readonly<Record<string, readonly [command: string, ...args: ReadonlyArray<string>]>> = {
   darwin: ["open"],
   win32: ["cmd", "/c", "start", ""]
 }
 
-/** The command for this machine; undefined if it has no display. Without one, `xdg-open` would look for a browser in text. */
+/** The command for this machine; undefined without a display, where `xdg-open` would start a text-mode browser. */
 const opener = Effect.gen(function* () {
-  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for the name of the system
+  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for the platform name
   const known = openers[process.platform]
   if (known !== undefined) return known
   const displays = yield* Effect.forEach(["DISPLAY", "WAYLAND_DISPLAY"], (name) =>
@@ -27,7 +27,7 @@ const opener = Effect.gen(function* () {
   return displays.join("") === "" ? undefined : (["xdg-open"] as const)
 })
 
-/** Opens a page, if that is possible here. The browser goes on by itself, however long that takes. */
+/** Opens a URL if this machine can. The browser is detached, so this process does not wait for it. */
 const open = Effect.fnUntraced(function* (address: string) {
   const [command, ...args] = (yield* opener) ?? []
   if (command === undefined) return
@@ -45,15 +45,15 @@ export const play = Command.make(
   "play",
   {},
   Effect.fnUntraced(function* () {
-    // The bundle of this module is in a folder beside the page.
+    // This module's bundle is in `dist/cli`, and the page in `dist`.
     const address = pathToFileURL(resolve(__dirname, "../playground.html")).href
     yield* Console.log(address)
     const { stdoutIsTerminal } = yield* Stdio.Stdio
-    // Where a program reads the address, it is for that program to open it. Where nothing opens it, the address has to do.
+    // If stdout is piped, the reader decides whether to open the URL. If opening fails, the printed URL is enough.
     if (yield* stdoutIsTerminal) yield* Effect.ignore(open(address))
   })
 ).pipe(
   Command.withDescription(
-    "Opens the playground, or prints where it is: a page that simulates clusters in the browser, in which you break things by hand."
+    "Opens the playground, or prints its URL: a page that simulates clusters in the browser and lets you inject faults by hand."
   )
 )

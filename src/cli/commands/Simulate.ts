@@ -1,5 +1,5 @@
 /**
- * `simulate`: a cluster of nodes under a scenario, and the verdict on it.
+ * `simulate`: simulates a cluster under a scenario, and checks the history.
  */
 import * as Config from "effect/Config"
 import * as Console from "effect/Console"
@@ -32,68 +32,60 @@ const { shared } = ScenarioFlags
 
 const decodeJsonText = Schema.decodeUnknownEffect(Schema.fromJsonString(Value))
 
-/** The flags besides those of the nodes. */
+/** The flags, apart from the node's own. */
 export const described = {
   workload: ScenarioFlags.workload(Programs.workloads, "broadcast"),
-  node_count: ScenarioFlags.numeric("node_count", "How many nodes"),
+  node_count: ScenarioFlags.numeric("node_count", "The number of nodes"),
   rate: shared.rate,
   time_limit: ScenarioFlags.numeric(
     "time_limit",
-    `For how many seconds clients work; ${defaults.quiet / 1000} s of quiet and a last read on every node follow`
+    `The duration of the workload, in seconds; ${defaults.quiet / 1000} s of quiet and a final read on every node follow`
   ),
   latency: shared.latency,
   latency_dist: shared.latency_dist,
   scatter: ScenarioFlags.numeric(
     "scatter",
-    "How long the turn of a node takes in which it writes, in ms in the mean; all nodes share one machine, unless the network is ideal"
+    "The mean CPU time that a node needs to send, in ms; nodes wait for each other on one machine, unless the network is ideal"
   ),
   topology: shared.topology,
   network: ScenarioFlags.choice(
     "network",
     Scenario.networks,
     defaults.network,
-    "How messages arrive: in one inbox a node, where a message holds up those behind it, or each on its own"
+    "The network model: one inbox per node with head-of-line blocking, or independent messages"
   ),
   service_faults: Flags.toggle(
     "service-faults",
-    "Lets the network's faults affect seq-kv, lin-kv, lww-kv and lin-tso too; each shares the connection of a random node"
+    "Applies network faults to seq-kv, lin-kv, lww-kv and lin-tso too; each is colocated with a random node"
   ),
   publish: Flags.toggle(
     "publish",
-    "Spreads values as serve does over NATS: each is published once to all, and a fault may keep a publish from some nodes only"
+    "Spreads values as serve does over NATS: each is published once to all, and under faults may reach only some nodes"
   ),
   nemesis: ScenarioFlags.nemesis(Scenario.faults),
   nemesis_interval: shared.nemesis_interval,
   loss_rate: shared.loss_rate,
   duplicate_rate: shared.duplicate_rate,
-  clock_offset: ScenarioFlags.numeric(
-    "clock_offset",
-    "The most that the fault clock makes a clock fast or slow, in ms"
-  ),
+  clock_offset: ScenarioFlags.numeric("clock_offset", "The maximum offset that the fault clock injects, in ms"),
   sync_time: ScenarioFlags.numeric(
     "sync_time",
-    "The most that a disk takes to sync, in ms; how long is drawn anew each time, and nodes have disks if they may crash"
+    "The maximum duration of an fsync, in ms; drawn for each fsync. Nodes have disks if they can crash"
   ),
   timer_lateness: ScenarioFlags.numeric(
     "timer_lateness",
-    "The most that a timer of a node is late, in ms; how late is drawn anew each time"
+    "The maximum lateness of a node's timers, in ms; drawn for each timer"
   ),
   clock_skew: ScenarioFlags.numeric(
     "clock_skew",
-    "The most that a node's clock is fast or slow, in ms; drawn once for each node"
+    "The maximum skew of a node's clock, in ms; drawn once for each node"
   ),
   availability: shared.availability,
   seed: shared.seed,
   runs: shared.runs,
-  jobs: Flags.counted(
-    "jobs",
-    "How many of the runs are simulated side by side, each on a core",
-    Range.integer(1, 256),
-    1
-  ),
+  jobs: Flags.counted("jobs", "How many runs are simulated in parallel, one per core", Range.integer(1, 256), 1),
   explain: Flags.free(
     "--explain VALUE",
-    "Tells from whom, when and how each node learned this value of a broadcast, or why it did not",
+    "Traces a broadcast value: when, how and from whom each node learned it, or why it did not",
     Flags.last(Flag.String("explain")).pipe(
       Flag.withMetavar("value"),
       Flag.mapEffect((text) =>
@@ -106,55 +98,56 @@ export const described = {
   ),
   script: Flags.free(
     "--script FILE",
-    "Does by hand what this file says to a run of the workload broadcast, a line for each deed, such as 2000 cut-off n4",
+    "Applies the actions in this file to a broadcast run, one per line, such as 2000 cut-off n4",
     Flags.last(Flag.String("script")).pipe(Flag.withMetavar("file"), Flag.optional)
   ),
-  out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB) and a page for the browser"),
+  out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB) and an HTML report"),
   force: shared.force,
   json: shared.json
 }
 
 const flags = { node: Flags.node, ...Flags.parsers(described) }
 
-/** What nodes have without flags and variables. */
-const usualNode: Readonly<Record<string, unknown>> = { profile: "default", peers: "all" }
+/** The node options without any flag or environment variable. */
+const builtInNodeDefaults: Readonly<Record<string, unknown>> = { profile: "default", peers: "all" }
 
-/** What nodes have without flags here, where variables may say something else. */
-export const nodeHere = Config.all({ profile: Node.config.profile, peers: Node.config.peers }).pipe(
-  Effect.orElseSucceed((): typeof usualNode => ({}))
+/** The node options without flags in this environment, whose variables may override the defaults. */
+export const nodeDefaults = Config.all({ profile: Node.config.profile, peers: Node.config.peers }).pipe(
+  Effect.orElseSucceed((): typeof builtInNodeDefaults => ({}))
 )
 
-/**
- * The flags of a run of a workload under this scenario on nodes with these options. It leaves out defaults, unless a variable
- * takes their place here.
- */
+/** The flags that reproduce a run. Defaults are omitted, unless an environment variable overrides them here. */
 const flagsOf = (
   { faults: _faults, requests: _requests, ...scenario }: Scenario.Scenario,
   { peers, profile, settings }: Node.Options,
-  ofWorkload: Programs.WorkloadName,
-  here: typeof usualNode
-): ScenarioFlags.Words => {
-  const given = { workload: ofWorkload, ...scenario, nemesis: scenario.nemesis.join() }
-  const usual: Record<string, unknown> = { workload: "broadcast", ...defaults, nemesis: "" }
-  const words = ScenarioFlags.unusual(given, usual).filter(([name]) => name !== "seed")
+  workload: Programs.WorkloadName,
+  localDefaults: typeof builtInNodeDefaults
+): ScenarioFlags.FlagValues => {
+  const given = { workload, ...scenario, nemesis: scenario.nemesis.join() }
+  const scenarioDefaults: Record<string, unknown> = { workload: "broadcast", ...defaults, nemesis: "" }
+  const words = ScenarioFlags.nonDefault(given, scenarioDefaults).filter(([name]) => name !== "seed")
   const nodeWords = Object.entries({ profile, ...settings, peers }).filter(
-    ([name, value]) => value !== undefined && !(value === usualNode[name] && value === here[name])
+    ([name, value]) => value !== undefined && !(value === builtInNodeDefaults[name] && value === localDefaults[name])
   )
   return [...words, ...nodeWords, ["seed", scenario.seed]]
 }
 
-/** The command that repeats a run; see {@link flagsOf}. */
-export const repeat = (
+/** The command that reproduces a run; see {@link flagsOf}. */
+export const reproCommand = (
   scenario: Scenario.Scenario,
   node: Node.Options,
-  ofWorkload: Programs.WorkloadName = "broadcast",
-  here = usualNode,
-  more: ScenarioFlags.Words = []
-): string => ScenarioFlags.line(`${Process.called()} simulate`, [...flagsOf(scenario, node, ofWorkload, here), ...more])
+  workload: Programs.WorkloadName = "broadcast",
+  localDefaults = builtInNodeDefaults,
+  extraFlags: ScenarioFlags.FlagValues = []
+): string =>
+  ScenarioFlags.formatCommand(`${Process.called()} simulate`, [
+    ...flagsOf(scenario, node, workload, localDefaults),
+    ...extraFlags
+  ])
 
-/** The part of the playground's address after `#` that shows a run of the workload broadcast. */
-const addressOf = (scenario: Scenario.Scenario, node: Node.Options, script: ReadonlyArray<string>): string => {
-  const words = flagsOf(scenario, node, "broadcast", usualNode).filter(
+/** The URL fragment that opens this broadcast run in the playground. */
+const fragmentOf = (scenario: Scenario.Scenario, node: Node.Options, script: ReadonlyArray<string>): string => {
+  const words = flagsOf(scenario, node, "broadcast", builtInNodeDefaults).filter(
     ([name, value]) => name !== "seed" || value !== defaults.seed
   )
   return Address.write({
@@ -178,7 +171,7 @@ export const simulate = Command.make(
         return yield* new Process.UsageError({ message })
       }
       const { quiet, request_timeout } = defaults
-      const unattended: Scenario.Scenario = {
+      const base: Scenario.Scenario = {
         ...given,
         ...(publish && { publish }),
         request_timeout,
@@ -186,24 +179,24 @@ export const simulate = Command.make(
         faults: []
       }
       const lines = Option.isSome(script) ? yield* ScriptFile.read(script.value) : []
-      const attended = yield* Effect.mapError(
-        applyScript(unattended, lines),
+      const scripted = yield* Effect.mapError(
+        applyScript(base, lines),
         ({ message }) => new Process.UsageError({ message: `--script: ${message}` })
       )
       const settings = Settings.change(Settings.profiles[node.profile], node.settings)
-      yield* Memory.suffices(unattended, name === "broadcast" ? settings : undefined)
+      yield* Memory.ensureEnough(base, name === "broadcast" ? settings : undefined)
       const folder = Option.getOrUndefined(out)
-      const here = yield* nodeHere
-      const more = Option.toArray(script).map((path) => ["script", path] as const)
-      const job = (place: number): Job => {
-        const scenario = { ...attended, seed: given.seed + place }
+      const localDefaults = yield* nodeDefaults
+      const extraFlags = Option.toArray(script).map((path) => ["script", path] as const)
+      const job = (index: number): Job => {
+        const scenario = { ...scripted, seed: given.seed + index }
         return {
           workload: name,
           scenario,
           node: publish ? { ...node, publish } : node,
-          command: repeat(scenario, node, name, here, more),
+          command: reproCommand(scenario, node, name, localDefaults, extraFlags),
           explain: Option.toArray(explain),
-          folder: folder === undefined ? undefined : Folder.place(folder, runs === 1, scenario.seed)
+          folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, scenario.seed)
         }
       }
       if (folder !== undefined) yield* Folder.prepare(folder, force)
@@ -215,7 +208,7 @@ export const simulate = Command.make(
         threads: jobs,
         time: "virtual",
         note: Option.isSome(script)
-          ? [`In the playground: #${addressOf(attended, node, lines)}`, ""]
+          ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
           : Programs.note(name),
         isJson: json,
         folder,
@@ -226,13 +219,13 @@ export const simulate = Command.make(
   )
 ).pipe(
   Command.withDescription(
-    "Runs a cluster of nodes in one process on virtual time and judges it as Maelstrom does. " +
+    "Runs a cluster of nodes in one process in virtual time and checks it as Maelstrom does. " +
       "Exit code 0 if every run is valid and complete, 1 if not, 3 if files cannot be written."
   ),
   Command.withExamples([
     {
       command: `${Process.called()} simulate --latency 50 --nemesis crash --out run`,
-      description: "A run in which nodes crash, and a page about it in the folder run"
+      description: "A run in which nodes crash, with an HTML report in the folder run"
     },
     {
       command: `${Process.called()} simulate --latency 50 --runs 20 --jobs 4`,

@@ -1,6 +1,6 @@
 /**
- * `test`: executables in any language as the nodes of a cluster, and the verdict on them. Its flags are Maelstrom's, by their names,
- * their forms and their defaults.
+ * `test`: runs executables in any language as a cluster, and checks the history. The names, syntax and defaults of its
+ * flags are Maelstrom's.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -38,13 +38,13 @@ import * as ScenarioFlags from "../input/ScenarioFlags.ts"
 const { defaults } = Scenario
 const { shared } = ScenarioFlags
 
-const usualWorkload = "lin-kv"
-const usualNodes = "n1,n2,n3,n4,n5"
-const usualTime = 60_000
-const usualModel = "strict-serializable"
+const defaultWorkload = "lin-kv"
+const defaultNodes = "n1,n2,n3,n4,n5"
+const defaultTimeLimitMs = 60_000
+const defaultModel = "strict-serializable"
 
 const concurrency = (): Flags.Described<string> => {
-  const meaning = "How many clients ask at the same time; 2n is twice the number of nodes"
+  const meaning = "The number of concurrent clients; 2n is twice the number of nodes"
   const usual = "1n"
   return {
     flag: "--concurrency",
@@ -63,12 +63,12 @@ const concurrency = (): Flags.Described<string> => {
   }
 }
 
-/** How many clients that is for so many nodes. */
+/** Resolves a `--concurrency` value, such as `2n`, to a number of clients. */
 const clientsOf = (text: string, nodes: number): number => Number.parseInt(text, 10) * (text.endsWith("n") ? nodes : 1)
 
 const nodeCount = (): Flags.Described<Option.Option<number>> => {
   const range = Scenario.ranges.node_count
-  const meaning = "How many nodes, named n0, n1 and so on; it overrides --nodes"
+  const meaning = "The number of nodes, named n0, n1 and so on; it overrides --nodes"
   const takes = Range.describe(range)
   const parser = Flags.number("node-count", range).pipe(Flag.optional, Flag.withDescription(`${meaning}. ${takes}`))
   return { flag: "--node-count", meaning, takes, usual: "", parser }
@@ -78,26 +78,26 @@ const nodeNames = (): Flags.Described<string> => {
   const meaning = "The names of the nodes, separated by commas"
   const parser = Flags.last(Flag.String("nodes")).pipe(
     Flag.withMetavar("names"),
-    Flag.withDefault(usualNodes),
-    Flag.withDescription(`${meaning} (${usualNodes})`)
+    Flag.withDefault(defaultNodes),
+    Flag.withDescription(`${meaning} (${defaultNodes})`)
   )
-  return { flag: "--nodes NAMES", meaning, takes: "", usual: Flags.code(usualNodes), parser }
+  return { flag: "--nodes NAMES", meaning, takes: "", usual: Flags.code(defaultNodes), parser }
 }
 
 const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
-  const meaning = "What transactions must keep to, separated by commas"
+  const meaning = "The models that transactions must satisfy, separated by commas"
   const parser = ScenarioFlags.consistencyModels.pipe(
-    Flag.withDefault([usualModel]),
-    Flag.withDescription(`${meaning} (${usualModel})`)
+    Flag.withDefault([defaultModel]),
+    Flag.withDescription(`${meaning} (${defaultModel})`)
   )
-  return { flag: "--consistency-models", meaning, takes: "Jepsen's names", usual: Flags.code(usualModel), parser }
+  return { flag: "--consistency-models", meaning, takes: "Jepsen's names", usual: Flags.code(defaultModel), parser }
 }
 
 const positive = Range.integer(1, 1_000_000)
 
 /** The flags, as the documentation shows them. */
 export const described = {
-  workload: ScenarioFlags.workload(Workloads.names, usualWorkload),
+  workload: ScenarioFlags.workload(Workloads.names, defaultWorkload),
   bin: Flags.free(
     "--bin FILE",
     "The program that each node runs",
@@ -105,8 +105,8 @@ export const described = {
   ),
   node_count: nodeCount(),
   nodes: nodeNames(),
-  time_limit: ScenarioFlags.numeric("time_limit", "For how many seconds clients work", usualTime),
-  // Maelstrom's chapter on Raft watches elections at rate 0.
+  time_limit: ScenarioFlags.numeric("time_limit", "The duration of the workload, in seconds", defaultTimeLimitMs),
+  // Rate 0 is allowed, because Maelstrom's chapter on Raft uses it to watch elections.
   rate: Flags.counted("rate", shared.rate.meaning, { ...Scenario.ranges.rate, minimum: 0 }, defaults.rate),
   concurrency: concurrency(),
   latency: shared.latency,
@@ -119,27 +119,27 @@ export const described = {
   availability: shared.availability,
   consistency_models: consistencyModels(),
   key_count: Flags.counted("key-count", "How many keys are in use at a time", positive, 10),
-  max_txn_length: Flags.counted("max-txn-length", "How many steps a transaction has at most", positive, 4),
+  max_txn_length: Flags.counted(
+    "max-txn-length",
+    "The maximum number of micro-operations in a transaction",
+    positive,
+    4
+  ),
   max_writes_per_key: Flags.counted(
     "max-writes-per-key",
-    "After how many writes another key takes the place of a key",
+    "The number of writes after which a key is retired for a new one",
     positive,
     16
   ),
   seed: shared.seed,
-  // The second name is Maelstrom's.
+  // `--test-count` is Maelstrom's name.
   runs: {
     ...shared.runs,
     flag: "--runs, --test-count",
     parser: Flag.withAlias(shared.runs.parser, "test-count")
   },
-  log_stderr: Flags.toggle(
-    "log-stderr",
-    "Shows what nodes write to standard error, each line with the name of its node"
-  ),
-  out: ScenarioFlags.out(
-    "results, operations, messages (compressed above 10 MB), the logs of the nodes and a page for the browser"
-  ),
+  log_stderr: Flags.toggle("log-stderr", "Shows the nodes' standard error, each line prefixed with its node"),
+  out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB), node logs and an HTML report"),
   force: shared.force,
   json: shared.json
 }
@@ -152,22 +152,22 @@ const flags = {
   )
 }
 
-/** A run of executables. */
-interface Trial extends Job.Plan, Pick<ProcessRun.Options<never>, "args" | "clients" | "file" | "nodes"> {
+/** The specification of one run of executables. */
+interface ProcessJob extends Job.Spec, Pick<ProcessRun.Options<never>, "args" | "clients" | "file" | "nodes"> {
   readonly scenario: Driver.Scenario
   readonly isLogShown: boolean
   readonly workload: Workloads.Name
-  /** What the workload is made with. */
+  /** The options of the workload. */
   readonly options: Workloads.Options
 }
 
-/** What a trial is made of, besides what its run is. */
-type Surroundings = Pick<ProcessRun.Options<never>, "folder" | "log" | "progress">
+/** The resources of a run: working directory, log sink and progress callback. */
+type Resources = Pick<ProcessRun.Options<never>, "folder" | "log" | "progress">
 
-/** Runs the executables, and judges them by the rules of their workload. */
-const judged = ({ options, workload: name, ...plan }: Trial, surroundings: Surroundings) => {
+/** Runs the executables, and checks the history. */
+const runAndCheck = ({ options, workload: name, ...plan }: ProcessJob, resources: Resources) => {
   const { nodes, scenario } = plan
-  const run = <Op extends Operation>(workload: Workload<Op>) => ProcessRun.run({ ...plan, ...surroundings, workload })
+  const run = <Op extends Operation>(workload: Workload<Op>) => ProcessRun.run({ ...plan, ...resources, workload })
   if (name !== "broadcast") {
     return Workloads.workloads[name]((make) => {
       const workload = make(options)
@@ -178,23 +178,23 @@ const judged = ({ options, workload: name, ...plan }: Trial, surroundings: Surro
   }
   return Effect.map(run(broadcast), (history): Report.Report<Driver.Scenario> => {
     const report = Report.assessBroadcast(scenario, broadcast, history)
-    // Nodes may carry values in fields of their own. Then messages do not tell who knew what.
+    // Nodes may gossip values in their own message formats. Propagation cannot be traced then, so report without it.
     return nodes.length === 1 || record(report).isReadable ? report : Report.assess(scenario, broadcast, history)
   })
 }
 
-/** Makes a run. Its nodes share a folder, which is gone afterwards. */
-const perform = Effect.fnUntraced(function* (trial: Trial, progress: Job.Watch) {
-  const { folder: out, isLogShown, nodes } = trial
-  const refused = Effect.mapError((error: PlatformError.PlatformError) => Folder.refusal(out ?? "", error))
+/** Performs one run. Its nodes share a temporary working directory. */
+const perform = Effect.fnUntraced(function* (job: ProcessJob, progress: Job.OnProgress) {
+  const { folder: out, isLogShown, nodes } = job
+  const toNotWritten = Effect.mapError((error: PlatformError.PlatformError) => Folder.notWritten(out ?? "", error))
   const folder = yield* FileSystem.FileSystem.use((fs) => fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
-  const logs = yield* refused(NodeLogs.make(out, nodes, isLogShown))
-  const report = yield* judged(trial, { folder, log: logs.log, progress })
-  const done = yield* Job.finish(report, trial, { evidence: true })
-  return { ...done, files: [...done.files, ...(yield* refused(logs.written))] }
+  const logs = yield* toNotWritten(NodeLogs.make(out, nodes, isLogShown))
+  const report = yield* runAndCheck(job, { folder, log: logs.log, progress })
+  const done = yield* Job.finish(report, job, { evidence: true })
+  return { ...done, files: [...done.files, ...(yield* toNotWritten(logs.written))] }
 }, Effect.scoped)
 
-/** The names of the nodes. */
+/** The node names, from `--node-count` or `--nodes`. */
 const namesOf = Effect.fnUntraced(function* (count: Option.Option<number>, list: string) {
   const names: ReadonlyArray<NodeId> = Option.match(count, {
     onNone: () => list.split(",").map((name) => name.trim()),
@@ -207,15 +207,15 @@ const namesOf = Effect.fnUntraced(function* (count: Option.Option<number>, list:
   return names
 })
 
-/** What flags stand for by themselves, by the names that a command has for them. */
-const usual = {
+/** The defaults of the flags, which the command that reproduces a run omits. */
+const flagDefaults = {
   ...defaults,
-  workload: usualWorkload,
-  nodes: usualNodes,
-  time_limit: usualTime,
+  workload: defaultWorkload,
+  nodes: defaultNodes,
+  time_limit: defaultTimeLimitMs,
   concurrency: "1n",
   nemesis: "",
-  consistency_models: usualModel,
+  consistency_models: defaultModel,
   key_count: 10,
   max_txn_length: 4,
   max_writes_per_key: 16
@@ -237,30 +237,30 @@ export const test = Command.make(
         onNone: () => ({ nodes: given.nodes }),
         onSome: (node_count) => ({ node_count })
       })
-      const command = (seed: number, more: ScenarioFlags.Words = []) => {
+      const command = (seed: number, extraFlags: ScenarioFlags.FlagValues = []) => {
         const { node_count: _count, nodes: _nodes, seed: _seed, ...rest } = given
-        const words = ScenarioFlags.unusual(
+        const words = ScenarioFlags.nonDefault(
           { ...rest, nemesis: nemesis.join(), consistency_models: consistency_models.join() },
-          usual
+          flagDefaults
         )
-        const named = ScenarioFlags.unusual(cluster, { nodes: usualNodes })
-        const line = ScenarioFlags.line(`${Process.called()} test`, [
+        const named = ScenarioFlags.nonDefault(cluster, { nodes: defaultNodes })
+        const line = ScenarioFlags.formatCommand(`${Process.called()} test`, [
           ["bin", bin],
           ...words,
           ...named,
           ["seed", seed],
-          ...more
+          ...extraFlags
         ])
         return args.length === 0 ? line : `${line} -- ${args.map(quote).join(" ")}`
       }
-      const trial = (place: number): Trial => {
-        const seed = given.seed + place
+      const job = (index: number): ProcessJob => {
+        const seed = given.seed + index
         return {
           args,
           clients: clientsOf(clients, nodes.length),
           command: command(seed),
           file,
-          folder: folder === undefined ? undefined : Folder.place(folder, runs === 1, seed),
+          folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, seed),
           isLogShown: log_stderr,
           nodes,
           options: {
@@ -289,7 +289,7 @@ export const test = Command.make(
         }
       }
       if (folder !== undefined) yield* Folder.prepare(folder, force)
-      return yield* Runs.execute(trial, {
+      return yield* Runs.execute(job, {
         command: command(given.seed, [["runs", runs]]),
         folder,
         isJson: json,
@@ -304,18 +304,18 @@ export const test = Command.make(
   )
 ).pipe(
   Command.withDescription(
-    "Runs executables as the nodes of a cluster and judges them as Maelstrom does. " +
+    "Runs executables as the nodes of a cluster and checks them as Maelstrom does. " +
       "Exit code 0 if every run is valid and complete, 1 if not, 3 if the nodes cannot be run or files cannot be written. " +
-      "Chance is seeded, but processes take their own time: a second run is like the first one, not the same."
+      "Randomness is seeded, but process timing is not: two runs with one seed are similar, not identical."
   ),
   Command.withExamples([
     {
       command: `${Process.called()} test -w echo --bin ./node.py --time-limit 5`,
-      description: "Five nodes of your own, whatever they are written in"
+      description: "Five nodes of your own, in any language"
     },
     {
       command: `${Process.called()} test -w g-set --bin ./node -- --loud`,
-      description: "What follows -- goes to the nodes"
+      description: "Arguments after -- go to the nodes"
     }
   ])
 )

@@ -1,6 +1,6 @@
 /**
- * Reads the requests of a run from a file: the `operations.jsonl` that `simulate --out` writes, or one that Jepsen's checkers
- * judged, where a client is called `process`. Either may be compressed with gzip.
+ * Reads a history from a file: the `operations.jsonl` that `simulate --out` writes, or a history from Jepsen, where a
+ * client is called `process`. Either may be gzipped.
  */
 import * as Zlib from "node:zlib"
 import * as Effect from "effect/Effect"
@@ -32,7 +32,7 @@ const Line = Schema.Struct({
 
 const decodeLine = Schema.decodeUnknownResult(Line)
 
-const saved = ({
+const toSaved = ({
   client,
   completed,
   ending,
@@ -59,7 +59,7 @@ const saved = ({
   }
 }
 
-/** An operation of a workload, or what is wrong with the line. */
+/** Parses a line as an operation of the workload, or returns why it is invalid. */
 const restore = <Op extends Operation>(
   line: Lines.Line,
   workload: Pick<Workload<Op>, "restore">
@@ -68,48 +68,48 @@ const restore = <Op extends Operation>(
   const parsed = Result.try({ try: (): unknown => JSON.parse(line), catch: (error) => `not JSON (${String(error)})` })
   return parsed.pipe(
     Result.flatMap((value) => Result.mapError(decodeLine(value), ({ issue }) => Issue.format(issue))),
-    Result.flatMap((decoded) => workload.restore?.(saved(decoded)) ?? Result.fail("this workload restores nothing"))
+    Result.flatMap((decoded) => workload.restore?.(toSaved(decoded)) ?? Result.fail("this workload restores nothing"))
   )
 }
 
 const unreadable = (path: string, reason: string) => new Process.UsageError({ message: `${path}: ${reason}` })
 
-const isZipped = ([first, second]: Uint8Array): boolean => first === 0x1f && second === 0x8b
+const isGzipped = ([first, second]: Uint8Array): boolean => first === 0x1f && second === 0x8b
 
-const contents = Effect.fnUntraced(function* (path: string) {
+const readBytes = Effect.fnUntraced(function* (path: string) {
   const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(path)).pipe(
     Effect.mapError(({ reason }) =>
       unreadable(path, Predicate.isError(reason.cause) ? reason.cause.message : reason.message)
     )
   )
-  if (!isZipped(bytes)) return bytes
+  if (!isGzipped(bytes)) return bytes
   return yield* Effect.try({
     try: () => Zlib.gunzipSync(bytes),
     catch: (error) => unreadable(path, `cannot be decompressed (${String(error)})`)
   })
 })
 
-/** The operations of a workload in the bytes of a file, in the order in which they were invoked; or what is wrong and where. */
+/** Parses the operations in a file's bytes, sorted by invocation time. An error names the invalid line. */
 export const parse = <Op extends Operation>(
   bytes: Uint8Array,
   workload: Pick<Workload<Op>, "restore">
 ): Result.Result<ReadonlyArray<Op>, string> => {
   const operations: Array<Op> = []
-  for (const [place, line] of Lines.all(bytes).entries()) {
+  for (const [index, line] of Lines.all(bytes).entries()) {
     if (Predicate.isString(line) && line.trim() === "") continue
     const restored = restore(line, workload)
-    if (Result.isFailure(restored)) return Result.fail(`line ${place + 1}: ${restored.failure}`)
+    if (Result.isFailure(restored)) return Result.fail(`line ${index + 1}: ${restored.failure}`)
     operations.push(restored.success)
   }
   if (operations.length === 0) return Result.fail("holds no operations")
   return Result.succeed(operations.toSorted((a, b) => a.invoked - b.invoked))
 }
 
-/** The operations of a workload in a file. */
+/** Reads the operations of a workload from a file. */
 export const read = Effect.fnUntraced(function* <Op extends Operation>(
   path: string,
   workload: Pick<Workload<Op>, "restore">
 ) {
-  const parsed = parse(yield* contents(path), workload)
+  const parsed = parse(yield* readBytes(path), workload)
   return yield* Effect.mapError(Effect.fromResult(parsed), (reason) => unreadable(path, reason))
 })

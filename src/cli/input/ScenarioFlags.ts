@@ -1,5 +1,5 @@
 /**
- * Flags whose values are those of a scenario, for every command that runs one.
+ * The flags for the settings of a scenario, shared by every command that runs one.
  */
 import * as Effect from "effect/Effect"
 import type * as Option from "effect/Option"
@@ -16,11 +16,11 @@ import * as Flags from "../Flags.ts"
 
 const { defaults, ranges } = Scenario
 
-/** The flag of a number in a scenario. */
+/** The flag for a numeric setting of a scenario. */
 export const numeric = (
   name: keyof typeof ranges,
   meaning: string,
-  usual: number = defaults[name]
+  defaultValue: number = defaults[name]
 ): Flags.Described<number> => {
   const { isInteger, maximum, minimum } = ranges[name]
   const unit = msPerUnit[name] ?? 1
@@ -28,37 +28,37 @@ export const numeric = (
     flagOf(name),
     meaning,
     { minimum: minimum / unit, maximum: maximum / unit, isInteger },
-    usual / unit,
+    defaultValue / unit,
     unit
   )
 }
 
-/** The flag of a choice in a scenario. */
+/** The flag for a setting with a fixed set of values. */
 export const choice = <const Names extends ReadonlyArray<string>>(
   name: string,
   names: Names,
-  usual: Names[number],
+  defaultValue: Names[number],
   meaning: string
 ): Flags.Described<Names[number]> => ({
   flag: `--${flagOf(name)}`,
   meaning,
   takes: Flags.codes(names),
-  usual: Flags.code(usual),
+  usual: Flags.code(defaultValue),
   parser: Flags.last(Flag.Literals(flagOf(name), names)).pipe(
-    Flag.withDefault(usual),
-    Flag.withDescription(`${meaning} (${usual})`)
+    Flag.withDefault(defaultValue),
+    Flag.withDescription(`${meaning} (${defaultValue})`)
   )
 })
 
 const none = "none"
 const splitFaults = (text: string) => (text === none ? [] : text.split(",").flatMap((fault) => fault.trim() || []))
 
-/** The flag that names some of these kinds of faults. */
+/** `--nemesis`, accepting these kinds of fault. */
 export const nemesis = <const Kind extends string>(
   kinds: ReadonlyArray<Kind>
 ): Flags.Described<ReadonlyArray<Kind>> => {
   const decode = Schema.decodeUnknownEffect(Schema.Array(Schema.Literals(kinds)))
-  const meaning = "Faults to switch on and off, separated by commas"
+  const meaning = "Faults to inject at random, separated by commas"
   return {
     flag: "--nemesis FAULTS",
     meaning,
@@ -77,11 +77,11 @@ export const nemesis = <const Kind extends string>(
   }
 }
 
-const decodeShare = Schema.decodeEffect(Range.fromText(ranges.availability))
+const decodeFraction = Schema.decodeEffect(Range.fromText(ranges.availability))
 
-/** The flag that says how many requests must succeed. */
+/** `--availability`: the fraction of requests that must succeed. */
 export const availability = (): Flags.Described<number> => {
-  const meaning = "The share of requests that must succeed for the run to be valid; total is 1"
+  const meaning = "The fraction of requests that must succeed for the run to be valid; total is 1"
   const takes = Range.describe(ranges.availability)
   return {
     flag: "--availability",
@@ -89,12 +89,12 @@ export const availability = (): Flags.Described<number> => {
     takes: `${takes}, ${Flags.code("total")}`,
     usual: Range.format(defaults.availability),
     parser: Flags.last(Flag.String("availability")).pipe(
-      Flag.withMetavar("share"),
+      Flag.withMetavar("ratio"),
       Flag.withDefault(String(defaults.availability)),
       Flag.mapEffect((text) =>
         text === "total"
           ? Effect.succeed(1)
-          : Effect.mapError(decodeShare(text), () =>
+          : Effect.mapError(decodeFraction(text), () =>
               Flags.invalid("availability", "must be total or a number from 0 to 1")
             )
       ),
@@ -105,7 +105,7 @@ export const availability = (): Flags.Described<number> => {
 
 const decodeModels = Schema.decodeUnknownEffect(Schema.NonEmptyArray(Schema.Literals(Models.names)))
 
-/** Takes the names of consistency models. */
+/** `--consistency-models`: a comma-separated list of model names. */
 export const consistencyModels = Flags.last(Flag.String("consistency-models")).pipe(
   Flag.withMetavar("models"),
   Flag.mapEffect((text) =>
@@ -115,31 +115,31 @@ export const consistencyModels = Flags.last(Flag.String("consistency-models")).p
   )
 )
 
-/** Flags that every command that runs a scenario has. */
+/** The flags that `simulate` and `test` share. */
 export const shared = {
-  rate: numeric("rate", "Client requests a second in all; with the workload broadcast, half of them are reads"),
+  rate: numeric("rate", "Client requests per second, in total; in the broadcast workload, half of them are reads"),
   latency: numeric("latency", "The mean latency between nodes in ms"),
   latency_dist: choice(
     "latency_dist",
     Scenario.latencyDistributions,
     defaults.latency_dist,
-    "How latencies are distributed; uniform is from 0 to twice the mean, and all but constant are whole ms"
+    "The latency distribution; uniform is from 0 to twice the mean, and all but constant give integer ms"
   ),
-  topology: choice("topology", Scenario.topologies, defaults.topology, "The neighbours that clients suggest"),
-  nemesis_interval: numeric("nemesis_interval", "The mean time for which a fault is on, and then off, in seconds"),
-  loss_rate: numeric("loss_rate", "The share of messages that the fault loss loses"),
-  duplicate_rate: numeric("duplicate_rate", "The share of messages that the fault duplicate delivers twice"),
+  topology: choice("topology", Scenario.topologies, defaults.topology, "The topology that is suggested to the nodes"),
+  nemesis_interval: numeric("nemesis_interval", "The mean duration of a fault, and of the gap after it, in seconds"),
+  loss_rate: numeric("loss_rate", "The fraction of messages that the fault loss drops"),
+  duplicate_rate: numeric("duplicate_rate", "The fraction of messages that the fault duplicate delivers twice"),
   availability: availability(),
-  seed: numeric("seed", "The seed of all chance"),
-  runs: Flags.counted("runs", "How many runs, each with the next seed", Range.integer(1, 1_000_000), 1),
-  force: Flags.toggle("force", "Replaces the run, or the runs, that the folder holds already"),
+  seed: numeric("seed", "The random seed"),
+  runs: Flags.counted("runs", "The number of runs, with consecutive seeds", Range.integer(1, 1_000_000), 1),
+  force: Flags.toggle("force", "Overwrites earlier runs in the output folder"),
   json: Flags.toggle(
     "json",
-    "Prints one JSON object a run, and a last one with the mean, minimum and maximum of each figure"
+    "Prints one JSON object per run, and a last one with the mean, minimum and maximum of each figure"
   )
 }
 
-/** The flag that names a folder for these files. */
+/** `--out`. `files` describes its contents for the help. */
 export const out = (files: string): Flags.Described<Option.Option<string>> =>
   Flags.free(
     "--out DIR",
@@ -147,29 +147,32 @@ export const out = (files: string): Flags.Described<Option.Option<string>> =>
     Flags.last(Flag.String("out")).pipe(Flag.withMetavar("directory"), Flag.optional)
   )
 
-/** The flag that names a workload. */
+/** `--workload`, accepting these names. */
 export const workload = <const Names extends ReadonlyArray<string>>(
   names: Names,
-  usual: Names[number]
+  defaultValue: Names[number]
 ): Flags.Described<Names[number]> => {
   const described = choice(
     "workload",
     names,
-    usual,
-    "Maelstrom's workload of this name: what clients ask for, and the rules by which the run is judged"
+    defaultValue,
+    "The Maelstrom workload, which determines the requests and the checker"
   )
   return { ...described, flag: "-w, --workload", parser: Flag.withAlias(described.parser, "w") }
 }
 
-/** The names of flags with their values. */
-export type Words = ReadonlyArray<readonly [name: string, value: unknown]>
+/** Flag names with their values. */
+export type FlagValues = ReadonlyArray<readonly [name: string, value: unknown]>
 
-/** The values that are not the usual ones, each with its name, as flags take them. */
-export const unusual = (given: Readonly<Record<string, unknown>>, usual: Readonly<Record<string, unknown>>): Words =>
+/** The settings that differ from their defaults, converted to the units of their flags. */
+export const nonDefault = (
+  given: Readonly<Record<string, unknown>>,
+  defaultValue: Readonly<Record<string, unknown>>
+): FlagValues =>
   Record.toEntries(given)
-    .filter(([name, value]) => usual[name] !== value)
+    .filter(([name, value]) => defaultValue[name] !== value)
     .map(([name, value]) => [name, Predicate.isNumber(value) ? value / (msPerUnit[name] ?? 1) : value])
 
-/** A command with these flags. */
-export const line = (command: string, flags: Words): string =>
+/** Formats a shell command with these flags. */
+export const formatCommand = (command: string, flags: FlagValues): string =>
   flags.reduce((text, [name, value]) => `${text} --${flagOf(name)} ${quote(String(value))}`, command)

@@ -1,5 +1,5 @@
 /**
- * A file that says what is done by hand to a simulated run, a line for each deed.
+ * Reads the file of `--script`: actions to apply to a simulated run, one per line.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -8,16 +8,16 @@ import * as Lines from "../../protocol/Lines.ts"
 import { number } from "../../text/Words.ts"
 import * as Process from "../Process.ts"
 
-/** The longest script, in bytes. It has to fit into the address of a page. */
-const longest = 100_000
+/** A script must fit into the URL of the playground. */
+const maxBytes = 100_000
 
-/** The lines of a script. */
+/** Reads the lines of a script. */
 export const read = Effect.fnUntraced(function* (path: string) {
   const fs = yield* FileSystem.FileSystem
   const refuse = (reason: string) => new Process.UsageError({ message: `--script: ${path} ${reason}` })
   const bytes = yield* Effect.mapError(fs.readFile(path), () => refuse("cannot be read"))
-  if (bytes.length > longest) return yield* refuse(`is longer than ${number(longest)} bytes`)
-  return yield* Effect.forEach(Lines.all(bytes), (line, place) =>
-    Predicate.isString(line) ? Effect.succeed(line) : refuse(`cannot be read: line ${place + 1}: ${line.reason}`)
+  if (bytes.length > maxBytes) return yield* refuse(`is longer than ${number(maxBytes)} bytes`)
+  return yield* Effect.forEach(Lines.all(bytes), (line, index) =>
+    Predicate.isString(line) ? Effect.succeed(line) : refuse(`cannot be read: line ${index + 1}: ${line.reason}`)
   )
 })

@@ -1,5 +1,5 @@
 /**
- * What nodes write to standard error: kept in a file for each node, shown at the terminal, or both.
+ * The stderr of nodes: saved to one file per node, shown on the terminal, or both.
  */
 import type * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
@@ -12,10 +12,10 @@ import * as Stream from "effect/Stream"
 import * as Lines from "../../protocol/Lines.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 
-/** The folder for the files, in that of the run. */
+/** The subfolder for the logs, within the folder of the run. */
 const name = "node-logs"
 
-/** How much a file takes, in bytes. A node that floods its log must not fill the disk. */
+/** The size limit of each file. A node that floods its log must not fill the disk. */
 const maxBytes = 100_000_000
 
 /** Removes the logs of an earlier run and nothing else. */
@@ -33,13 +33,13 @@ const open = Effect.fnUntraced(function* (path: string) {
   const fs = yield* FileSystem.FileSystem
   const queue = yield* Queue.unbounded<Uint8Array, Cause.Done>()
   const fiber = yield* Effect.forkScoped(Stream.run(Stream.fromQueue(queue), fs.sink(path)))
-  let left = maxBytes
+  let remainingBytes = maxBytes
   return {
     add: (bytes: Uint8Array): void => {
-      if (left > 0) Queue.offerUnsafe(queue, bytes.subarray(0, left))
-      left -= bytes.length
+      if (remainingBytes > 0) Queue.offerUnsafe(queue, bytes.subarray(0, remainingBytes))
+      remainingBytes -= bytes.length
     },
-    /** Waits until everything is written, and returns the size of the file. */
+    /** Flushes and closes the file, and returns its size. */
     close: Queue.end(queue).pipe(
       Effect.andThen(Fiber.join(fiber)),
       Effect.andThen(fs.stat(path)),
@@ -48,20 +48,20 @@ const open = Effect.fnUntraced(function* (path: string) {
   }
 })
 
-/** Shows what nodes write, a line at a time. */
-const show = () => {
+/** Prints the nodes' stderr line by line, prefixed with the node's name. */
+const makePrinter = () => {
   const rests = new Map<NodeId, Lines.Rest>()
   return (node: NodeId, bytes: Uint8Array): void => {
     const [rest, lines] = Lines.push(rests.get(node) ?? Lines.start, bytes)
     rests.set(node, rest)
     for (const line of lines) {
-      // oxlint-disable-next-line no-console -- no Effect runs where a process is heard
+      // oxlint-disable-next-line no-console -- this runs in a child process's data callback, outside any Effect
       console.error(`${node}: ${Predicate.isString(line) ? line : `(${line.reason})`}`)
     }
   }
 }
 
-/** Takes the logs of these nodes. `folder` is that of the run; undefined if no files are wanted. */
+/** Makes the log sink for these nodes. `folder` is the folder of the run; undefined if no files are wanted. */
 export const make = Effect.fnUntraced(function* (
   folder: string | undefined,
   nodes: ReadonlyArray<NodeId>,
@@ -76,13 +76,13 @@ export const make = Effect.fnUntraced(function* (
       files.set(node, yield* open(path.join(folder, name, `${encodeURIComponent(node)}.log`)))
     }
   }
-  const shown = isShown ? show() : undefined
+  const print = isShown ? makePrinter() : undefined
   return {
     log: (node: NodeId, bytes: Uint8Array): void => {
       files.get(node)?.add(bytes)
-      shown?.(node, bytes)
+      print?.(node, bytes)
     },
-    /** Waits until the files are written, and returns what they take together. */
+    /** Flushes and closes the files, and returns one entry with their total size. */
     written: Effect.map(
       Effect.forEach([...files.values()], ({ close }) => close),
       (sizes) => (sizes.length === 0 ? [] : [{ name, size: sizes.reduce((sum, size) => sum + size, 0n) }])

@@ -1,5 +1,5 @@
 /**
- * The files of a run: results as JSON, operations and messages as JSON lines, and a page for the browser.
+ * The output files of a run: results as JSON, operations and messages as JSON lines, and an HTML report.
  */
 import * as Zlib from "node:zlib"
 import * as NodeStream from "@effect/platform-node/NodeStream"
@@ -17,32 +17,32 @@ import type { Report } from "../../harness/checker/Report.ts"
 import { type Outline, outline } from "../../harness/report/Summary.ts"
 import type { Told } from "../../harness/drivers/Scenario.ts"
 
-/** How many lines are made and written at a time. All lines of a long run would be longer than a string can be. */
-const linesAtOnce = 100
+/** Lines are serialized in chunks, because all lines of a long run would exceed the maximum string length. */
+const linesPerChunk = 100
 
 const lines = (values: ReadonlyArray<unknown>): Stream.Stream<Uint8Array> =>
-  Stream.fromIterable(values, { chunkSize: linesAtOnce }).pipe(
-    Stream.mapArray((some) => [some.map((value) => `${JSON.stringify(value)}\n`).join("")]),
+  Stream.fromIterable(values, { chunkSize: linesPerChunk }).pipe(
+    Stream.mapArray((chunk) => [chunk.map((value) => `${JSON.stringify(value)}\n`).join("")]),
     Stream.encodeText
   )
 
-/** From this size on, in bytes, messages are compressed. They are nearly all of what is written of a long run. */
-const compressedFrom = 10_000_000
+/** Messages are gzipped from this size on. They make up nearly all of a long run's output. */
+const gzipThresholdBytes = 10_000_000
 
-/** Whether these values, written as lines, are long enough to be compressed. It stops as soon as that is certain. */
-const isLong = (values: ReadonlyArray<unknown>): boolean => {
+/** Whether these values, as JSON lines, reach the gzip threshold. It stops counting as soon as they do. */
+const shouldCompress = (values: ReadonlyArray<unknown>): boolean => {
   let size = 0
-  return values.some((value) => (size += byteLength(JSON.stringify(value)) + 1) >= compressedFrom)
+  return values.some((value) => (size += byteLength(JSON.stringify(value)) + 1) >= gzipThresholdBytes)
 }
 
-const compressed = NodeStream.pipeThroughDuplex({ evaluate: () => Zlib.createGzip() })
+const gzip = NodeStream.pipeThroughDuplex({ evaluate: () => Zlib.createGzip() })
 
-/** The file that is empty until all others are written. */
-const lastFile = "results.json"
+/** The completion marker: this file stays empty until all others are written. */
+const markerFile = "results.json"
 const [plainMessages, zippedMessages] = ["messages.jsonl", "messages.jsonl.gz"]
-const files = ["index.html", "operations.jsonl", plainMessages, zippedMessages, lastFile]
+const files = ["index.html", "operations.jsonl", plainMessages, zippedMessages, markerFile]
 
-/** Writes the files of a run into a folder, and returns them; `command` is the command that repeats the run. */
+/** Writes the files of a run into a folder, and returns their names and sizes. `command` reproduces the run. */
 export const write = Effect.fnUntraced(function* (folder: string, result: Report<Told>, command: string) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
@@ -56,18 +56,21 @@ export const write = Effect.fnUntraced(function* (folder: string, result: Report
     Effect.andThen(fs.writeFileString(path.join(folder, name), text), written(name))
   const saveBytes = <E>(name: string, bytes: Stream.Stream<Uint8Array, E>) =>
     Effect.andThen(Stream.run(bytes, fs.sink(path.join(folder, name))), written(name))
-  yield* fs.writeFileString(path.join(folder, lastFile), "")
+  yield* fs.writeFileString(path.join(folder, markerFile), "")
   return yield* Effect.all([
     save("index.html", page(result, command)),
     saveBytes("operations.jsonl", lines(operations)),
-    isLong(transmissions)
-      ? saveBytes(zippedMessages, Stream.orDie(compressed(lines(transmissions))))
+    shouldCompress(transmissions)
+      ? saveBytes(zippedMessages, Stream.orDie(gzip(lines(transmissions))))
       : saveBytes(plainMessages, lines(transmissions)),
-    save(lastFile, `${JSON.stringify({ scenario: result.scenario, ...outline(result), faults }, null, 2)}\n`)
+    save(markerFile, `${JSON.stringify({ scenario: result.scenario, ...outline(result), faults }, null, 2)}\n`)
   ])
 })
 
-/** Removes the files of a run and nothing else; of one of several runs, the folder as well, if that leaves it empty. */
+/**
+ * Removes the files of a run and nothing else. For one of several runs, it also removes the subfolder if that is then
+ * empty.
+ */
 export const discard = Effect.fnUntraced(function* (folder: string, isOnly: boolean) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
@@ -80,11 +83,11 @@ export const discard = Effect.fnUntraced(function* (folder: string, isOnly: bool
 export const discardUnfinished = Effect.fnUntraced(function* (folder: string, isOnly: boolean) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
-  const { size } = yield* fs.stat(path.join(folder, lastFile))
+  const { size } = yield* fs.stat(path.join(folder, markerFile))
   if (size === 0n) yield* discard(folder, isOnly)
 })
 
-/** Writes the page over several runs into the folder that holds theirs; `command` repeats all of them. */
+/** Writes the overview page of several runs into their parent folder. `command` reproduces all of them. */
 export const writeOverview = Effect.fnUntraced(function* (
   folder: string,
   outlines: ReadonlyArray<Outline>,
@@ -99,12 +102,12 @@ export const writeOverview = Effect.fnUntraced(function* (
     command,
     columns,
     legend: RunTable.legend(outlines),
-    rows: outlines.map(({ complete, seed, valid }, place) => ({
+    rows: outlines.map(({ complete, seed, valid }, index) => ({
       seed,
       page: `seed-${seed}/index.html`,
       isValid: valid,
       isComplete: complete,
-      numbers: columns.map(({ numbers }) => numbers[place])
+      numbers: columns.map(({ numbers }) => numbers[index])
     }))
   })
   yield* fs.writeFileString(path.join(folder, "index.html"), html)

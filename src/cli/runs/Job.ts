@@ -1,14 +1,14 @@
 /**
- * One run: it is made, judged, told to a person and written into files.
+ * One run of a command: performing it, formatting its report, and writing its files.
  *
- * Who simulates is a service, because the executable has threads for it and tests have none.
+ * The simulator is a service, because the executable uses worker threads and tests do not.
  */
 import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Runtime from "effect/Runtime"
 import type * as Scope from "effect/Scope"
-import * as Account from "../../harness/report/TextReport.ts"
+import * as TextReport from "../../harness/report/TextReport.ts"
 import { explain } from "../../harness/report/Explain.ts"
 import * as Report from "../../harness/checker/Report.ts"
 import { type Outline, outline } from "../../harness/report/Summary.ts"
@@ -21,82 +21,82 @@ import type * as Node from "../Node.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
 import * as RunFiles from "../output/RunFiles.ts"
 
-/** A run to be made. */
-export interface Plan {
+/** The specification of a run, simulated or real. */
+export interface Spec {
   /** The name of its workload. */
   readonly workload: string
   readonly scenario: Scenario.Told
-  /** The command that repeats the run. */
+  /** The command that reproduces the run. */
   readonly command: string
   /** The folder for the files of the run; undefined if none are wanted. */
   readonly folder: string | undefined
 }
 
-/** A run to be simulated. */
-export interface Job extends Plan {
+/** The specification of a simulated run. */
+export interface Job extends Spec {
   readonly workload: Programs.WorkloadName
   readonly scenario: Scenario.Scenario
   readonly node: Node.Options
-  /** Values whose courses are told as well. */
+  /** The values to trace, from `--explain`. */
   readonly explain: ReadonlyArray<Value>
 }
 
-/** A run that was made. */
-export interface Done {
+/** The result of a run. */
+export interface Result {
   readonly outline: Outline
-  /** The run, told to a person. */
-  readonly account: ReadonlyArray<string>
-  /** The courses of the values that were asked for. */
+  /** The lines of the text report. */
+  readonly report: ReadonlyArray<string>
+  /** The traces of the values given to `--explain`. */
   readonly explanation: ReadonlyArray<string>
   readonly files: ReadonlyArray<Folder.Written>
 }
 
-/** Is called again and again with how far a run is. */
-export type Watch = (progress: Simulation.Progress) => Effect.Effect<void>
+/** Called periodically with the progress of a run. */
+export type OnProgress = (progress: Simulation.Progress) => Effect.Effect<void>
 
-/** Tells a run to a person, and writes its files. Fails if they cannot be written. */
+/** Formats the report of a run, and writes its files. Fails if they cannot be written. */
 export const finish = Effect.fnUntraced(function* (
   result: Report.Report<Scenario.Told>,
-  { command, folder }: Plan,
-  options: Account.Options,
+  { command, folder }: Spec,
+  options: TextReport.Options,
   values: ReadonlyArray<Value> = []
 ) {
   const files =
     folder === undefined
       ? []
-      : yield* Effect.mapError(RunFiles.write(folder, result, command), (error) => Folder.refusal(folder, error))
-  const courses = Report.isBroadcast(result) ? values.flatMap((value) => explain(result, value)) : []
-  const done: Done = {
+      : yield* Effect.mapError(RunFiles.write(folder, result, command), (error) => Folder.notWritten(folder, error))
+  const traces = Report.isBroadcast(result) ? values.flatMap((value) => explain(result, value)) : []
+  const done: Result = {
     outline: outline(result),
-    account: Account.account(result, options),
-    explanation: courses.flatMap((sentence) => Terminal.paragraph(sentence)),
+    report: TextReport.account(result, options),
+    explanation: traces.flatMap((sentence) => Terminal.paragraph(sentence)),
     files
   }
   return done
 })
 
 /** Simulates a run. Fails if the files cannot be written, or if the nodes cannot start. */
-export const perform = Effect.fnUntraced(function* (job: Job, progress: Watch) {
+export const perform = Effect.fnUntraced(function* (job: Job, progress: OnProgress) {
   const { explain: values, node, scenario, workload } = job
   const result = yield* Programs.simulate(workload, scenario, node, { progress })
   return yield* finish(result, job, { flags: true }, values)
 })
 
-/** A run did not finish, for instance because there was not enough memory for it. The message says how to repeat it. */
+/** A run did not finish, for example because it ran out of memory. The message says how to reproduce it. */
 export class NotFinished extends Data.TaggedError("NotFinished")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 1
   override readonly [Runtime.errorReported] = false
 }
 
-/** Who does the jobs. */
+/** Executes simulation jobs. */
 export class Simulator extends Context.Service<
   Simulator,
   {
-    /** Gets ready to do so many jobs side by side. Returns what does one. */
+    /** Prepares `count` parallel workers. Returns a function that executes one job. */
     readonly start: (
       count: number
     ) => Effect.Effect<
-      (job: Job, watch: Watch) => Effect.Effect<Done, NotFinished | Folder.NotWritten>,
+      (job: Job, onProgress: OnProgress) => Effect.Effect<Result, NotFinished | Folder.NotWritten>,
       never,
       Scope.Scope
     >

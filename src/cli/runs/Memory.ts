@@ -1,8 +1,9 @@
 /**
- * How much memory a simulation takes at least. One for which there is not enough is refused before it starts, not ended in the midst.
+ * Estimates a lower bound on the memory of a simulation, so that one that cannot fit is refused up front instead of
+ * dying midway.
  *
- * A run keeps every request and every message until it is judged, and every node that gossips keeps every value. Faults change that
- * little, and what is needed on the way is not counted.
+ * A run keeps every request and message until it is checked, and every gossiping node keeps every value. Faults change
+ * that little. Temporary allocations are not counted.
  */
 import { getHeapStatistics } from "node:v8"
 import * as Effect from "effect/Effect"
@@ -11,48 +12,51 @@ import type * as Scenario from "../../harness/drivers/Scenario.ts"
 import { number, size } from "../../text/Words.ts"
 import { UsageError } from "../Process.ts"
 
-/** What each takes, in bytes, measured in runs of the workload broadcast with 5 to 2,000 nodes. */
-const bytes = { node: 60_000, request: 1000, message: 350, valueAtNode: 15 }
+/** Bytes per item, measured in broadcast runs with 5 to 2,000 nodes. */
+const bytesPer = { node: 60_000, request: 1000, message: 350, valueAtNode: 15 }
 
 type Forwarding = Pick<Settings.SettingsShape, "fanout" | "meeting_ms">
 
-/** How many messages forward a value: half as many as there are nodes, unless its meeting begins first. Meetings tell many values at once. */
-const forwards = ({ fanout, meeting_ms }: Forwarding, nodes: number, latency: number): number => {
+/**
+ * The number of messages that forward one value: half the node count, or fewer if the next meeting comes first.
+ * Meetings are not counted, because they batch many values.
+ */
+const forwardsPerValue = ({ fanout, meeting_ms }: Forwarding, nodes: number, latency: number): number => {
   if (fanout === 0) return 0
   if (meeting_ms === 0 || latency === 0) return nodes / 2
   const hops = 1 + meeting_ms / 2 / latency
   return Math.min(nodes / 2, fanout ** hops)
 }
 
-/** How many bytes a run takes at least, on nodes with these settings of gossip; undefined if they do not gossip. */
-export const needed = (
+/** A lower bound on the bytes that a run needs. `settings` is undefined if the nodes do not gossip. */
+export const estimateBytes = (
   { latency, node_count, rate, time_limit }: Pick<Scenario.Scenario, "latency" | "node_count" | "rate" | "time_limit">,
   settings: Forwarding | undefined
 ): number => {
   const made = (rate * time_limit) / 1000
   const requests = made + node_count
   const values = settings === undefined ? 0 : made / 2
-  const forwarded = settings === undefined ? 0 : values * forwards(settings, node_count, latency)
+  const forwarded = settings === undefined ? 0 : values * forwardsPerValue(settings, node_count, latency)
   return (
-    bytes.node * node_count +
-    bytes.request * requests +
-    bytes.message * (2 * requests + forwarded) +
-    bytes.valueAtNode * values * node_count
+    bytesPer.node * node_count +
+    bytesPer.request * requests +
+    bytesPer.message * (2 * requests + forwarded) +
+    bytesPer.valueAtNode * values * node_count
   )
 }
 
-/** Fails if Node.js has less memory than a run takes. */
-export const suffices = (
-  scenario: Parameters<typeof needed>[0],
-  settings: Parameters<typeof needed>[1],
-  limit = getHeapStatistics().heap_size_limit
+/** Fails if the heap limit of Node.js is too low for the run. */
+export const ensureEnough = (
+  scenario: Parameters<typeof estimateBytes>[0],
+  settings: Parameters<typeof estimateBytes>[1],
+  limitBytes = getHeapStatistics().heap_size_limit
 ): Effect.Effect<void, UsageError> => {
-  const least = needed(scenario, settings)
-  if (least <= limit) return Effect.void
+  const neededBytes = estimateBytes(scenario, settings)
+  if (neededBytes <= limitBytes) return Effect.void
   const { node_count, rate, time_limit } = scenario
   const message =
-    `${number((rate * time_limit) / 1000)} requests to ${number(node_count)} nodes take at least ${size(least)} of memory, and ` +
-    `Node.js has ${size(limit)}; lower --time-limit, --rate or --node-count, or give it more, as in ` +
-    `NODE_OPTIONS=--max-old-space-size=${Math.ceil((1.5 * least) / 2 ** 20)}`
+    `${number((rate * time_limit) / 1000)} requests to ${number(node_count)} nodes take at least ${size(neededBytes)} of memory, and ` +
+    `Node.js has ${size(limitBytes)}; lower --time-limit, --rate or --node-count, or give it more, as in ` +
+    `NODE_OPTIONS=--max-old-space-size=${Math.ceil((1.5 * neededBytes) / 2 ** 20)}`
   return Effect.fail(new UsageError({ message }))
 }

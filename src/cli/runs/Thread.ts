@@ -1,8 +1,8 @@
 /**
- * A thread that simulates runs for the command `simulate`, one after the other.
+ * The worker thread of `simulate`, which simulates one run at a time.
  *
- * The main thread keeps the terminal: it shows how far the runs are and ends at once when it is told to, even while a
- * thread here is busy with a long computation. Several threads use several cores.
+ * The main thread stays responsive: it shows progress and exits at once on a signal, even while a worker is in a long
+ * computation. Several workers use several cores.
  */
 import { parentPort } from "node:worker_threads"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
@@ -18,10 +18,10 @@ import * as Job from "./Job.ts"
 /** The run was simulated. */
 export interface Finished {
   readonly _tag: "Finished"
-  readonly done: Job.Done
+  readonly done: Job.Result
 }
 
-/** How far the run is. */
+/** A progress update. */
 export interface Progressed {
   readonly _tag: "Progressed"
   readonly progress: Simulation.Progress
@@ -39,32 +39,32 @@ export interface Unwritten {
   readonly message: string
 }
 
-/** What a thread reports of its job: again and again how far it is, and at last its result. */
+/** A message from a worker: any number of progress updates, and then the result of its job. */
 export type Message = Finished | Progressed | Failed | Unwritten
 
-/** The shortest time between two reports of progress, in ms. */
-const betweenReports = 100
+/** The minimum interval between progress updates. */
+const progressIntervalMs = 100
 
-const tell = (message: Message) =>
-  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread's port has no origins
+const post = (message: Message) =>
+  // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker's port has no origin
   Effect.sync(() => parentPort?.postMessage(message))
 
-/** Reports progress, but not too often. */
-const reporter = (): Job.Watch => {
+/** Makes a throttled progress callback. */
+const reporter = (): Job.OnProgress => {
   let next = 0
   return (progress) =>
     Effect.flatMap(Clock.currentTimeMillis, (now) => {
       if (now < next) return Effect.void
-      next = now + betweenReports
-      return tell({ _tag: "Progressed", progress })
+      next = now + progressIntervalMs
+      return post({ _tag: "Progressed", progress })
     })
 }
 
 const serve = (job: Job.Job) =>
   Job.perform(job, reporter()).pipe(
-    Effect.flatMap((done) => tell({ _tag: "Finished", done })),
-    Effect.catchTag("NotWritten", ({ message }) => tell({ _tag: "Unwritten", message })),
-    Effect.catchCause((cause) => tell({ _tag: "Failed", message: Cause.pretty(cause) }))
+    Effect.flatMap((done) => post({ _tag: "Finished", done })),
+    Effect.catchTag("NotWritten", ({ message }) => post({ _tag: "Unwritten", message })),
+    Effect.catchCause((cause) => post({ _tag: "Failed", message: Cause.pretty(cause) }))
   )
 
 const jobs = Stream.callback<Job.Job>((queue) =>

@@ -1,5 +1,5 @@
 /**
- * The threads that simulate runs, as the main thread sees them: a pool of a few, each of which does one job at a time.
+ * The main thread's side of the workers: a pool in which each worker executes one job at a time.
  */
 import { Worker } from "node:worker_threads"
 import * as Cause from "effect/Cause"
@@ -12,10 +12,10 @@ import * as Folder from "../output/Folder.ts"
 import * as Job from "./Job.ts"
 import type { Finished, Message, Progressed } from "./Thread.ts"
 
-/** The bundle of `Thread.ts`, which lies beside the bundle of this module. */
+/** The path of the bundle of `Thread.ts`, which lies beside this module's bundle. */
 const program = () => `${__dirname}/Thread.cjs`
 
-// Simulations make many short-lived objects. With more room for new ones, fewer are copied before they die.
+// Simulations allocate many short-lived objects. With a larger young generation, the GC copies fewer of them.
 const resourceLimits = { maxYoungGenerationSizeMb: 96 }
 
 const thread = Effect.acquireRelease(
@@ -24,8 +24,8 @@ const thread = Effect.acquireRelease(
 )
 
 /**
- * Gives a thread a job, and emits its reports. An interruption leaves the thread busy, so this may be interrupted only when
- * the pool ends.
+ * Sends a job to a worker, and emits its messages. An interruption leaves the worker busy, so this may be interrupted
+ * only when the pool shuts down.
  */
 const assign = (worker: Worker, job: Job.Job) =>
   Stream.callback<Finished | Progressed, Job.NotFinished | Folder.NotWritten>((queue) =>
@@ -35,7 +35,7 @@ const assign = (worker: Worker, job: Job.Job) =>
           const message = `a run did not finish: ${why}; this repeats it:\n  ${job.command}`
           return Queue.failCauseUnsafe(queue, Cause.fail(new Job.NotFinished({ message })))
         }
-        const hear = (report: Message) => {
+        const onMessage = (report: Message) => {
           if (report._tag === "Failed") return fail(report.message)
           if (report._tag === "Unwritten")
             return Queue.failCauseUnsafe(queue, Cause.fail(new Folder.NotWritten(report)))
@@ -43,24 +43,24 @@ const assign = (worker: Worker, job: Job.Job) =>
         }
         const failWith = (error: Error) => fail(error.message)
         const failAtExit = () => fail("its thread ended")
-        worker.on("message", hear).on("error", failWith).on("exit", failAtExit)
-        // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread has no origins
+        worker.on("message", onMessage).on("error", failWith).on("exit", failAtExit)
+        // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
         worker.postMessage(job)
-        return () => worker.off("message", hear).off("error", failWith).off("exit", failAtExit)
+        return () => worker.off("message", onMessage).off("error", failWith).off("exit", failAtExit)
       }),
-      (leave) => Effect.sync(leave)
+      (removeListeners) => Effect.sync(removeListeners)
     )
   )
 
-/** Threads do the jobs, each in the first thread that is free. */
+/** Executes each job on the first idle worker. */
 export const layer = Layer.succeed(Job.Simulator, {
   start: Effect.fnUntraced(function* (count: number) {
     const pool = yield* Pool.make({ acquire: thread, size: count })
-    return (job: Job.Job, watch: Job.Watch) =>
+    return (job: Job.Job, onProgress: Job.OnProgress) =>
       Pool.get(pool).pipe(
         Effect.flatMap((worker) =>
           assign(worker, job).pipe(
-            Stream.tap((report) => (report._tag === "Progressed" ? watch(report.progress) : Effect.void)),
+            Stream.tap((report) => (report._tag === "Progressed" ? onProgress(report.progress) : Effect.void)),
             Stream.filter((report) => report._tag === "Finished"),
             Stream.runHead
           )

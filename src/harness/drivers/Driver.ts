@@ -1,8 +1,8 @@
 /**
  * The phases of every run: `init`, the workload under the nemesis, a quiet period, the final requests.
  *
- * The driver does not know what the nodes are made of (a {@link Backend} starts them), nor how time passes (its caller advances
- * the time, or waits).
+ * The driver is independent of the kind of node (a {@link Backend} starts them) and of time (its caller advances the
+ * clock, or waits).
  */
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
@@ -10,8 +10,9 @@ import type * as Fault from "../faults/Fault.ts"
 import type { History, Operation } from "../history/History.ts"
 import * as Workload from "../workload/Workload.ts"
 import * as Nemesis from "../world/Nemesis.ts"
+import { deriveRng } from "../world/Rng.ts"
 import type { Time } from "../world/Time.ts"
-import * as Turns from "../world/Turns.ts"
+import * as SlotPicker from "../world/SlotPicker.ts"
 import * as World from "../world/World.ts"
 import * as Scenarios from "./Scenario.ts"
 
@@ -20,20 +21,23 @@ export interface Scenario extends Omit<Scenarios.Scenario, "nemesis"> {
   readonly nemesis: ReadonlyArray<Fault.Kind>
 }
 
-/** What to run, whatever the nodes are made of. */
+/** The options of a run that apply to every backend. */
 export interface Options<Op extends Operation> extends Pick<World.Options<Op>, "nodes" | "clients" | "services"> {
   readonly scenario: Scenario
   readonly workload: Workload.Workload<Op>
-  /** What `topology` tells a node, if the workload sends it: all neighbourhoods or only its own. Default: "whole". */
+  /**
+   * What `topology` contains, if the workload sends it: the full topology or only the receiver's neighbours. Default:
+   * "whole".
+   */
   readonly topology?: "whole" | "own"
-  /** Which client makes the next request: each in turn, or as Jepsen chooses. */
-  readonly turns: "even" | "jepsen"
+  /** How the client of the next request is chosen. */
+  readonly clientScheduling: "round-robin" | "jepsen"
 }
 
-/** What a backend may use of its run. */
+/** What the driver offers to a backend. */
 export interface Control<T extends Time = Time> {
   readonly time: T
-  /** Whether clients have begun the workload. */
+  /** Whether the workload has begun. */
   readonly hasBegun: () => boolean
   /** Ends the run early. */
   readonly abort: () => void
@@ -47,14 +51,17 @@ export interface Backend<E> extends Pick<World.Options<Operation>, "start"> {
   readonly defects?: History["defects"]
   /** What the backend adds to the history. */
   readonly diagnostics?: () => Pick<History, "failures" | "logs" | "unended">
-  /** Takes the nodes that are not ready for clients. The workload then never begins, so this must abort. Default: it begins anyway. */
+  /**
+   * Called with the nodes that failed setup. The workload then never begins, so this must abort. Default: it begins
+   * anyway.
+   */
   readonly onUnready?: (unready: ReadonlyArray<World.Unready>, history: History) => void
   /** Fails when the backend does. */
   readonly failure: Effect.Effect<never, E>
 }
 
 /**
- * How far a run is.
+ * The progress of a run.
  *
  * @category models
  * @since 0.1.0
@@ -62,7 +69,7 @@ export interface Backend<E> extends Pick<World.Options<Operation>, "start"> {
 export interface Progress {
   /** The virtual time in ms since the start. */
   readonly at: number
-  /** How many messages were delivered so far. */
+  /** The number of messages delivered so far. */
   readonly messages: number
 }
 
@@ -81,13 +88,15 @@ export interface Driver<Op extends Operation, E> extends Pick<
   readonly failure: Effect.Effect<never, E>
 }
 
-/** A scenario's timeout counts if it is not the default. Otherwise clients wait as long as the workload's do in Maelstrom. */
+/**
+ * The scenario's timeout if it differs from the default. Otherwise the timeout that Maelstrom uses for this workload.
+ */
 const requestTimeoutMs = <Op extends Operation>({ scenario, workload }: Options<Op>): number =>
   workload.timeout === undefined || scenario.request_timeout !== Scenarios.defaults.request_timeout
     ? scenario.request_timeout
     : workload.timeout(scenario.latency)
 
-/** Makes a run in this time. `onEnd` is called when the final requests have ended, or when the backend aborts. */
+/** Makes a run on this clock. `onEnd` is called when the final requests have completed, or when the backend aborts. */
 export const make = Effect.fnUntraced(function* <Op extends Operation, T extends Time, E, R>(
   options: Options<Op>,
   time: T,
@@ -95,7 +104,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   onEnd: () => void
 ) {
   const { clients, nodes, scenario, services, topology = "whole", workload } = options
-  const rng = (name: string) => Scenarios.chance(scenario.seed, name)
+  const rng = (name: string) => deriveRng(scenario.seed, name)
   const size = { nodes: nodes.length, clients }
   let begunAt: number | undefined
 
@@ -106,7 +115,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     settings: { ...scenario, request_timeout: requestTimeoutMs(options) },
     time,
     session: Workload.begin(workload, { ...size, rate: scenario.rate, random: yield* rng("workload") }),
-    suggests: workload.topology ? topology : "nothing",
+    topologyScope: workload.topology ? topology : "nothing",
     takesLateAnswers: workload.takesLateAnswers ?? false,
     services,
     start: backend.start,
@@ -116,10 +125,10 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   const nemeses = yield* Effect.forEach(new Set(scenario.nemesis), (kind) =>
     Effect.map(rng(`nemesis/${kind}`), (random) => ({ kind, random }))
   )
-  const turns =
-    options.turns === "even"
-      ? Turns.even(clients)
-      : Turns.jepsen(clients, workload.poolSize?.(size) ?? clients, yield* rng("turns"))
+  const pickSlot =
+    options.clientScheduling === "round-robin"
+      ? SlotPicker.roundRobin(clients)
+      : SlotPicker.jepsen(clients, workload.poolSize?.(size) ?? clients, yield* rng("turns"))
   const history = (): History<Op> => ({ ...world.history(), ...backend.diagnostics?.() })
 
   const driver: Driver<Op, E> = {
@@ -132,9 +141,9 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
       begunAt = time.now
       const until = begunAt + scenario.time_limit
       for (const { kind, random } of nemeses) {
-        Nemesis.schedule({ kind, random, strength: scenario, nodes, time, until, inflict: world.inflict })
+        Nemesis.schedule({ kind, random, severity: scenario, nodes, time, until, inflict: world.inflict })
       }
-      world.work(until, turns)
+      world.work(until, pickSlot)
       time.at(until + scenario.quiet, () => world.finish(onEnd))
     },
     begunAt: () => begunAt,

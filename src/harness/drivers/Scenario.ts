@@ -1,7 +1,7 @@
 /**
- * What is simulated: the cluster, its network, its clients, what goes wrong, and the seed of all chance.
+ * The parameters of a simulation: cluster, network, clients, faults and random seed.
  *
- * Names and defaults are Maelstrom's where it has them. All times are in ms.
+ * Names and defaults follow Maelstrom where it has them. All times are in ms.
  *
  * @module
  * @since 0.1.0
@@ -20,7 +20,7 @@ import type { NodeId, Tagged } from "../../protocol/Message.ts"
 import * as Range from "../../text/Range.ts"
 
 /**
- * Faults that can be switched on and off while clients are at work.
+ * The kinds of fault that the nemesis can inject while the workload runs.
  *
  * @category constants
  * @since 0.1.0
@@ -35,14 +35,14 @@ export const faults = Faults.kinds
 export type FaultKind = (typeof faults)[number]
 
 /**
- * Shapes of the topology that clients suggest to the nodes.
+ * The topologies that the `topology` message can suggest to the nodes.
  *
  * @category constants
  * @since 0.1.0
  */
 export const topologies = Topologies.shapes
 /**
- * One shape of the topology.
+ * The name of a topology.
  *
  * @category models
  * @since 0.1.0
@@ -50,7 +50,7 @@ export const topologies = Topologies.shapes
 export type Topology = Topologies.Shape
 
 /**
- * How latencies are distributed around their mean.
+ * The available latency distributions.
  *
  * @category constants
  * @since 0.1.0
@@ -58,19 +58,19 @@ export type Topology = Topologies.Shape
 export const latencyDistributions = Latency.distributions
 
 /**
- * In Maelstrom's network each node has one inbox, in which a message holds up those behind it. The ideal network has no
- * inboxes: no message waits for another.
+ * The network models. In `maelstrom`, each node has one inbox with head-of-line blocking. In `ideal`, no message waits
+ * for another.
  *
  * @category constants
  * @since 0.1.0
  */
 export const networks = ["maelstrom", "ideal"] as const
 
-const share = Range.number(0, 1)
+const fraction = Range.number(0, 1)
 const time = Range.number(0, 86_400_000)
 
 /**
- * The range of each number in a scenario.
+ * The valid range of each number in a scenario.
  *
  * @category constants
  * @since 0.1.0
@@ -81,86 +81,87 @@ export const ranges = {
   time_limit: time,
   latency: time,
   scatter: time,
-  /** With an interval of 0, faults would go on and off for ever at the same moment. */
+  /** With an interval of 0, faults would toggle for ever without time advancing. */
   nemesis_interval: Range.number(1, 86_400_000),
-  loss_rate: share,
-  duplicate_rate: share,
+  loss_rate: fraction,
+  duplicate_rate: fraction,
   timer_lateness: time,
   clock_skew: time,
   clock_offset: time,
   sync_time: time,
-  // Further runs take the seeds that follow.
+  // Leaves room below the largest safe integer, because further runs use the following seeds.
   seed: Range.integer(0, 9e15),
   request_timeout: time,
   quiet: time,
-  availability: share
+  availability: fraction
 }
 const numbers = Record.map(ranges, Range.schema)
 
 /**
- * What determines a run, except two things: the program that the nodes execute, and faults at times of your choice.
+ * The schema of a scenario's settings. It omits the timed faults and requests.
  *
  * @category schemas
  * @since 0.1.0
  */
 export const Scenario = Schema.Struct({
-  /** How many nodes there are. */
+  /** The number of nodes. */
   node_count: numbers.node_count,
-  /** Client requests a second, in all. */
+  /** Client requests per second, over all clients. */
   rate: numbers.rate,
-  /** How long clients work. */
+  /** The duration of the workload. */
   time_limit: numbers.time_limit,
   /** The mean latency between nodes. */
   latency: numbers.latency,
   latency_dist: Schema.Literals(latencyDistributions),
   /**
-   * How long a node takes on the machine that all share when it writes to others, in the mean. Nodes take turns there, so what they
-   * send at one moment scatters. Left out: no time at all. With an ideal network, each node has a machine of its own.
+   * The send delay from CPU contention: the mean time slice that a node needs on the shared machine to send. Nodes are
+   * scheduled one at a time, so simultaneous sends are spread out. With the ideal network, each node has its own
+   * machine. Default: 0.
    */
   scatter: Schema.optionalKey(numbers.scatter),
   topology: Schema.Literals(topologies),
-  /** The kinds of faults that chance switches on and off. As in Maelstrom, a kind that is named twice counts once. */
+  /** The kinds of fault that the nemesis starts and heals at random. As in Maelstrom, duplicates count once. */
   nemesis: Schema.Array(Schema.Literals(faults)),
-  /** The mean time for which a fault is on, and then off. */
+  /** The mean duration of a fault, and of the gap before the next one. */
   nemesis_interval: numbers.nemesis_interval,
-  /** The share of messages that the fault `loss` loses. */
+  /** The fraction of messages that the fault `loss` drops. */
   loss_rate: numbers.loss_rate,
-  /** The share of messages that the fault `duplicate` delivers twice. */
+  /** The fraction of messages that the fault `duplicate` delivers twice. */
   duplicate_rate: numbers.duplicate_rate,
   network: Schema.Literals(networks),
   /**
-   * Whether faults of the network (partitions, loss, duplication, reordering) affect messages from and to services. If so,
-   * each service is beside a node that chance draws: whatever cuts that node off cuts the service off with it.
+   * Whether network faults (partitions, loss, duplication, reordering) affect messages from and to services. If so,
+   * each service is colocated with a random node, and is cut off whenever that node is.
    */
   service_faults: Schema.Boolean,
   /**
-   * Whether nodes are connected as by a broker: they are told who all nodes are, and may publish a message to all. Each copy of a publish has a
-   * fate of its own, so a fault may keep it from some nodes only. Default: false.
+   * Connects the nodes as a message broker would: they get the membership from the transport, and can publish to all.
+   * Faults apply to each copy of a publish separately, so it may reach only some nodes. Default: false.
    */
   publish: Schema.optionalKey(Schema.Boolean),
-  /** How late a timer of a node wakes at most. Each is late by a time drawn uniformly from 0 to this. */
+  /** The maximum lateness of a node's timers. Each fires late by a uniform time from 0 to this. */
   timer_lateness: numbers.timer_lateness,
-  /** How far the clock of a node is off throughout the run, at most. Each is fast or slow by a time drawn uniformly. */
+  /** The maximum constant clock skew. Each node's clock is ahead or behind by a uniform time up to this. */
   clock_skew: numbers.clock_skew,
-  /** How far the fault `clock` puts a clock off at most, fast or slow. */
+  /** The maximum offset, ahead or behind, that the fault `clock` injects. */
   clock_offset: numbers.clock_offset,
   /**
-   * How long a disk takes to sync at most. Each sync takes a time drawn uniformly from 0 to this. Nodes have disks if the scenario lets
-   * them crash. Left out: no time at all.
+   * The maximum duration of an fsync. Each takes a uniform time from 0 to this. Nodes have disks if the scenario has a
+   * crash fault. Default: 0.
    */
   sync_time: Schema.optionalKey(numbers.sync_time),
-  /** The seed of all chance. */
+  /** The random seed of the run. */
   seed: numbers.seed,
   /** How long a client waits for a reply. */
   request_timeout: numbers.request_timeout,
-  /** How long clients rest before the last requests. */
+  /** The quiet period between the workload and the final requests, in which the cluster can converge. */
   quiet: numbers.quiet,
-  /** The share of requests that must succeed for the run to be valid. */
+  /** The fraction of requests that must succeed for the run to be valid. */
   availability: numbers.availability
 })
 
 /**
- * A fault at a time of your choice. Times in ms since clients begin.
+ * A scripted fault. Times are in ms since the start of the workload.
  *
  * @category models
  * @since 0.1.0
@@ -168,12 +169,12 @@ export const Scenario = Schema.Struct({
 export interface TimedFault {
   readonly fault: Fault
   readonly from: number
-  /** When it ends: after `from`, and at the end of the run at the latest. */
+  /** When it is healed: after `from`, and at the end of the run at the latest. */
   readonly to: number
 }
 
 /**
- * A request at a time of your choice, in ms since clients begin. A client of its own makes it.
+ * A scripted request, at a time in ms since the start of the workload. A temporary client makes it.
  *
  * @category models
  * @since 0.2.0
@@ -181,12 +182,12 @@ export interface TimedFault {
 export interface TimedRequest {
   readonly at: number
   readonly node: NodeId
-  /** The body of the request; one that the workload knows. */
+  /** The body of the request, which must belong to the workload. */
   readonly request: Tagged
 }
 
 /**
- * All that determines a run, apart from the program that the nodes execute.
+ * Everything that determines a run, apart from the program that the nodes execute.
  *
  * @example
  * ```ts
@@ -214,14 +215,14 @@ export interface TimedRequest {
  * @since 0.1.0
  */
 export interface Scenario extends Schema.Schema.Type<typeof Scenario> {
-  /** Faults besides those that chance switches on and off. */
+  /** Scripted faults, in addition to those of the nemesis. */
   readonly faults: ReadonlyArray<TimedFault>
-  /** Requests besides those that chance draws. Left out: none. */
+  /** Scripted requests, in addition to those of the workload. Default: none. */
   readonly requests?: ReadonlyArray<TimedRequest>
 }
 
 /**
- * A scenario as reports tell it. Real processes may suffer faults that simulated ones cannot.
+ * A scenario as reports show it. Its nemesis may include faults that exist only for real processes.
  *
  * @category models
  * @since 0.2.0
@@ -231,8 +232,8 @@ export interface Told extends Omit<Scenario, "nemesis"> {
 }
 
 /**
- * Maelstrom's defaults where it has them. Clocks go as wrong as in Jepsen. Timers are as late, and arrivals scatter as much, as
- * was measured under Maelstrom.
+ * The default scenario. It follows Maelstrom's defaults, and Jepsen's for clock faults. Timer lateness and scatter were
+ * measured under Maelstrom.
  *
  * @category constants
  * @since 0.1.0
@@ -263,7 +264,7 @@ export const defaults: Scenario & { readonly scatter: number; readonly sync_time
 }
 
 /**
- * The names that Maelstrom gives so many nodes: n0, n1, …
+ * Maelstrom's names for `count` nodes: n0, n1, …
  *
  * @category constructors
  * @since 0.1.0
@@ -271,7 +272,7 @@ export const defaults: Scenario & { readonly scatter: number; readonly sync_time
 export const nodeIds: (count: number) => ReadonlyArray<NodeId> = NodeNames.numbered
 
 /**
- * The neighbours of each node in a topology of this shape, as Maelstrom has them.
+ * The neighbours of each node in a topology, as Maelstrom computes them.
  *
  * @category constructors
  * @since 0.1.0
@@ -282,8 +283,8 @@ export const neighbours: (
 ) => Readonly<Record<NodeId, ReadonlyArray<NodeId>>> = Topologies.neighbours
 
 /**
- * The source of chance for one part of a run. Each part draws from a source of its own, so a change in one part does not
- * change what the others draw.
+ * Derives an independent random number generator for one part of a run, so that a change in one part does not affect
+ * what the others draw.
  *
  * @category constructors
  * @since 0.1.0

@@ -1,5 +1,5 @@
 /**
- * What is done to a run at given times: faults and requests of a scenario, as if by hand.
+ * Applies the scripted faults and requests of a scenario to a run, through the same interface as manual control.
  */
 import * as Effect from "effect/Effect"
 import type { InvalidOptions } from "../world/ClusterError.ts"
@@ -7,28 +7,31 @@ import type { Operation } from "../history/History.ts"
 import type { Run } from "./VirtualRun.ts"
 import type { Scenario, TimedFault } from "./Scenario.ts"
 
-/** Something that is done to a run at a time, in ms since clients began. */
-interface Act {
+/** A scripted action, at a time in ms since the start of the workload. */
+interface Action {
   readonly at: number
   readonly perform: Effect.Effect<void, InvalidOptions>
 }
 
-/** The acts of a scenario in their order. Of those at one time, the faults come first, in the order listed. */
-const acts = <Op extends Operation, E>(run: Run<Op, E>, { faults, requests = [] }: Scenario): ReadonlyArray<Act> => {
-  const begun = new Map<TimedFault, Effect.Effect<void>>()
+/** The actions of a scenario in time order. At equal times, faults come first, in the order listed. */
+const actionsOf = <Op extends Operation, E>(
+  run: Run<Op, E>,
+  { faults, requests = [] }: Scenario
+): ReadonlyArray<Action> => {
+  const healers = new Map<TimedFault, Effect.Effect<void>>()
   const all = [
-    ...faults.flatMap((timed): ReadonlyArray<Act> => [
-      { at: timed.from, perform: Effect.map(run.inflict(timed.fault), ({ end }) => void begun.set(timed, end)) },
-      { at: timed.to, perform: Effect.suspend(() => begun.get(timed) ?? Effect.void) }
+    ...faults.flatMap((timed): ReadonlyArray<Action> => [
+      { at: timed.from, perform: Effect.map(run.inflict(timed.fault), ({ end }) => void healers.set(timed, end)) },
+      { at: timed.to, perform: Effect.suspend(() => healers.get(timed) ?? Effect.void) }
     ]),
-    ...requests.map(({ at, node, request }): Act => ({ at, perform: run.ask(node, request) }))
+    ...requests.map(({ at, node, request }): Action => ({ at, perform: run.ask(node, request) }))
   ]
   return all.toSorted((a, b) => a.at - b.at)
 }
 
-/** Does to a run what its scenario says, each thing at its time, and lets it end. */
+/** Performs each scripted action at its time, and then runs to the end. */
 export const play = Effect.fnUntraced(function* <Op extends Operation, E>(run: Run<Op, E>, scenario: Scenario) {
-  for (const { at, perform } of acts(run, scenario)) {
+  for (const { at, perform } of actionsOf(run, scenario)) {
     yield* run.advance(at)
     if (yield* run.isOver) break
     yield* perform

@@ -1,5 +1,6 @@
 /**
- * Drives a run in virtual time, on any backend whose nodes follow that time. The run advances only when it is told to.
+ * Drives a run in virtual time, on any backend whose nodes follow that time. The run advances only when the caller
+ * advances it.
  */
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
@@ -15,26 +16,26 @@ import * as Driver from "./Driver.ts"
 import * as Validation from "./Validation.ts"
 
 /**
- * A run. All times are in ms since clients began.
+ * A run under manual control. All times are in ms since the start of the workload.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Run<Op extends Operation, E> {
   readonly nodes: ReadonlyArray<NodeId>
-  /** The time. */
+  /** The current virtual time. */
   readonly now: Effect.Effect<number>
-  /** Whether the last requests have ended. Then nothing happens any more. */
+  /** Whether the final requests have completed. Nothing happens after that. */
   readonly isOver: Effect.Effect<boolean>
-  /** Lets time pass until then: all events before that time happen, and none at it. */
+  /** Advances time to `to`, running all events strictly before it. */
   readonly advance: (to: number) => Effect.Effect<void, E>
-  /** Begins a fault now. It lasts until it is ended. */
+  /** Injects a fault now. It lasts until `end` is run. */
   readonly inflict: (fault: Fault) => Effect.Effect<{ readonly end: Effect.Effect<void> }, InvalidOptions>
-  /** A further client asks a node something now. The history has it once it has ended. */
+  /** Sends a request now, from a temporary client. It appears in the history once it has completed. */
   readonly ask: (node: NodeId, request: Op["request"]) => Effect.Effect<void, InvalidOptions>
-  /** What has happened so far. */
+  /** The history so far. */
   readonly history: Effect.Effect<History<Op>>
-  /** Lets time pass until the last requests have ended, and returns what has happened. */
+  /** Advances time until the final requests have completed, and returns the history. */
   readonly finish: Effect.Effect<History<Op>, E>
 }
 
@@ -49,7 +50,7 @@ const forkInVirtualTime = Effect.fnUntraced(function* <E, R>(time: VirtualTime, 
     Effect.provideService(References.MinimumLogLevel, "None"),
     Effect.forkDetach({ startImmediately: true })
   )
-  // Such a fiber does nothing by itself: once interrupted, it ends only when virtual time lets it.
+  // The fiber runs only on the virtual scheduler, so its finalizers need a `settle` after the interrupt.
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
       fiber.interruptUnsafe()
@@ -80,7 +81,7 @@ export const start = Effect.fnUntraced(function* <Op extends Operation, E, R>(
   )
   const driver = yield* Effect.raceFirst(Deferred.await(built), Fiber.join(fiber))
 
-  /** Advances to that time, unless the condition holds earlier. Fails if the backend does. */
+  /** Advances to `to`, or until the condition holds. Fails if the backend does. */
   const advance = Effect.fnUntraced(function* (to: number, condition: () => boolean) {
     const isDone = () => condition() || fiber.pollUnsafe() !== undefined
     while (!isDone() && time.advance(to, eventsPerSlice, isDone)) {
@@ -89,7 +90,7 @@ export const start = Effect.fnUntraced(function* <Op extends Operation, E, R>(
     }
     if (fiber.pollUnsafe() !== undefined) return yield* Fiber.join(fiber)
   })
-  /** Does something now, after everything that was done earlier at the same moment has taken effect. */
+  /** Performs an action now, after all earlier actions at the same moment have taken effect. */
   const act = <A>(perform: () => A): Effect.Effect<A> =>
     Effect.sync(() => {
       time.advance(time.now, Infinity, isOver)
@@ -112,7 +113,7 @@ export const start = Effect.fnUntraced(function* <Op extends Operation, E, R>(
       return { end: act(yield* act(() => driver.inflict(fault))) }
     }),
     ask: Effect.fnUntraced(function* (node, request) {
-      const asked = yield* Validation.asked(workload, nodes, { node, request })
+      const asked = yield* Validation.toAsked(workload, nodes, { node, request })
       yield* act(() => driver.ask(node, asked))
     }),
     history: Effect.sync(driver.history),

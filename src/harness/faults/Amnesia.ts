@@ -1,15 +1,15 @@
 /**
- * Amnesia: the processes of these nodes end, and others take their places and remember nothing.
+ * Amnesia: nodes crash and restart with none of their state.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
-import { type Draw, struck } from "./Sampling.ts"
+import { type Draw, sampleTargets } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import { undoAll } from "./Injector.ts"
 
 export const Amnesia = Schema.TaggedStruct("Amnesia", {
   nodes: Schema.Array(Schema.String),
-  /** Whether the nodes have disks. Then nobody knows what they remember. */
+  /** Whether the nodes are executables with real disks. The harness then cannot know what state survives. */
   disks: Schema.optionalKey(Schema.Boolean)
 })
 export type Amnesia = TypeOf<typeof Amnesia>
@@ -22,7 +22,8 @@ export const descriptor = ({ disks = false, nodes }: Amnesia): Descriptor => ({
   inflict: ({ crash }) => undoAll(nodes.map((node) => crash(node, false)))
 })
 
-export const draw: Draw<Amnesia> = (random, nodes) => Amnesia.make({ nodes: struck(random, nodes) })
+export const draw: Draw<Amnesia> = (random, nodes) => Amnesia.make({ nodes: sampleTargets(random, nodes) })
 
-/** What Maelstrom calls a kill. */
-export const drawKill: Draw<Amnesia> = (random, nodes) => Amnesia.make({ nodes: struck(random, nodes), disks: true })
+/** Maelstrom's `kill` fault: SIGKILL and restart, leaving the node's files in place. */
+export const drawKill: Draw<Amnesia> = (random, nodes) =>
+  Amnesia.make({ nodes: sampleTargets(random, nodes), disks: true })

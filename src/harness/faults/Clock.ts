@@ -1,5 +1,5 @@
 /**
- * Wrong clocks: what the clocks of these nodes show is wrong. How long a node sleeps is not affected.
+ * Clock faults: the wall clocks of some nodes are wrong. Sleeps and timeouts are not affected.
  */
 import * as Data from "effect/Data"
 import type * as Random from "effect/Random"
@@ -7,16 +7,16 @@ import * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
 import { number, percent, abbreviate } from "../../text/Words.ts"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"
-import { below, type Draw, some, type Strength } from "./Sampling.ts"
+import { randomInt, type Draw, sampleNodes, type Severity } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import { undoAll } from "./Injector.ts"
 
 export const ClockError = Schema.Union([
-  /** It is off by so many ms. */
+  /** A constant offset, in ms. */
   Schema.TaggedStruct("Offset", { offset: Schema.Finite }),
-  /** It gains so many ms each ms; if this is negative, it loses them. */
+  /** The clock gains `rate` ms per ms, or loses time if `rate` is negative. */
   Schema.TaggedStruct("Drift", { rate: Schema.Finite }),
-  /** For so many ms it is off by the first of these, for as many by the second, and so on. */
+  /** The offset alternates between two values every `every` ms, like Jepsen's strobe. */
   Schema.TaggedStruct("Jumps", { offsets: Schema.Tuple([Schema.Finite, Schema.Finite]), every: Schema.Finite })
 ])
 export type ClockError = TypeOf<typeof ClockError>
@@ -27,25 +27,25 @@ export const Clock = Schema.TaggedStruct("Clock", {
 })
 export type Clock = TypeOf<typeof Clock>
 
-/** How far a clock is off, in ms, when it has had this error for `elapsed` ms. */
-export const offAfter = (error: ClockError, elapsed: number): number =>
+/** The offset of a clock, in ms, `elapsed` ms after the error began. */
+export const offsetAfter = (error: ClockError, elapsedMs: number): number =>
   match(error, {
     Offset: ({ offset }) => offset,
-    Drift: ({ rate }) => rate * elapsed,
-    Jumps: ({ every, offsets: [first, second] }) => (Math.floor(elapsed / every) % 2 === 0 ? first : second)
+    Drift: ({ rate }) => rate * elapsedMs,
+    Jumps: ({ every, offsets: [first, second] }) => (Math.floor(elapsedMs / every) % 2 === 0 ? first : second)
   })
 
-/** A difference in ms with its sign. */
-const signed = (ms: number): string => `${ms < 0 ? "−" : "+"}${number(Math.abs(ms))} ms`
+/** Formats an offset with an explicit sign. */
+const formatOffset = (ms: number): string => `${ms < 0 ? "−" : "+"}${number(Math.abs(ms))} ms`
 
-const told: (error: ClockError) => string = match({
-  Offset: ({ offset }) => `off by ${signed(offset)}`,
+const formatError: (error: ClockError) => string = match({
+  Offset: ({ offset }) => `off by ${formatOffset(offset)}`,
   Drift: ({ rate }) => `${percent(Math.abs(rate))} too ${rate < 0 ? "slow" : "fast"}`,
-  Jumps: ({ offsets }) => `jumping between ${offsets.map(signed).join(" and ")}`
+  Jumps: ({ offsets }) => `jumping between ${offsets.map(formatOffset).join(" and ")}`
 })
 
-/** Why a clock cannot be so wrong; undefined if it can. */
-const impossible: (error: ClockError) => string | undefined = match({
+/** Why the error's parameters are invalid; undefined if they are valid. */
+const invalidReasonOf: (error: ClockError) => string | undefined = match({
   Offset: ({ offset }) => (Number.isFinite(offset) ? undefined : `offset is ${offset}; it must be a number of ms`),
   Drift: ({ rate }) => (rate > -1 && rate < Infinity ? undefined : `rate is ${rate}; it must be a number above -1`),
   Jumps: ({ every, offsets }) =>
@@ -54,50 +54,50 @@ const impossible: (error: ClockError) => string | undefined = match({
       : `jumps to ${offsets.join(" and ")} every ${every} ms; these must be numbers, the last of them above 0`
 })
 
-const matter = (nodes: ReadonlyArray<NodeId>): Impact.Impact => {
-  const { subject: who, ...rest } = Impact.ofNodes(nodes, "wrong", 0)
-  return { ...rest, subject: rest.isPlural ? `the clocks of ${who}` : `the clock of ${who}` }
+const impactOf = (nodes: ReadonlyArray<NodeId>): Impact.Impact => {
+  const { subject, ...rest } = Impact.ofNodes(nodes, "wrong", 0)
+  return { ...rest, subject: rest.isPlural ? `the clocks of ${subject}` : `the clock of ${subject}` }
 }
 
 export const descriptor = ({ errors }: Clock): Descriptor => ({
   name: "clock",
   detail: abbreviate(
-    errors.map(([node, error]) => `${node} ${told(error)}`),
+    errors.map(([node, error]) => `${node} ${formatError(error)}`),
     "; "
   ),
-  impact: matter(errors.map(([node]) => node)),
+  impact: impactOf(errors.map(([node]) => node)),
   nodes: errors.map(([node]) => node),
-  invalidReason: errors.map(([, error]) => impossible(error)).find((text) => text !== undefined),
+  invalidReason: errors.map(([, error]) => invalidReasonOf(error)).find((text) => text !== undefined),
   inflict: ({ setClock }) =>
-    undoAll(errors.map(([node, error]) => setClock(node, (elapsed) => offAfter(error, elapsed))))
+    undoAll(errors.map(([node, error]) => setClock(node, (elapsedMs) => offsetAfter(error, elapsedMs))))
 })
 
-/** The fastest drift of a clock, in ms per ms. It is less than 1, so that a clock that drifts never runs backwards. */
-const mostDrift = 0.5
+/** The maximum drift, in ms per ms. It is below 1, so that a drifting clock never runs backwards. */
+const maxDrift = 0.5
 
-/** How often a clock that jumps does so in a mean interval. */
-const jumps = 10
+/** How often a jumping clock jumps during one mean nemesis interval. */
+const jumpsPerInterval = 10
 
-/** The smallest offset is so many times smaller than the largest. */
-const offsets = 2 ** 16
+/** The ratio of the largest offset to the smallest. */
+const offsetRange = 2 ** 16
 
 /**
- * An error of one of the three kinds. After a mean interval, a clock that drifts is as far off as one with an offset, unless that
- * would be too fast. Offsets of every order of magnitude are equally likely, as in Jepsen: small ones let nodes disagree, large
- * ones let them wait for times that never come.
+ * Draws an offset, a drift or jumps. Offsets are log-uniform, as in Jepsen: small ones make nodes disagree, large ones
+ * make them wait for a time that never comes. A drift reaches such an offset after one mean nemesis interval, unless
+ * that exceeds `maxDrift`.
  */
-const drawError = (random: Random.Random, { clock_offset, nemesis_interval }: Strength): ClockError => {
-  const offset = () => ((below(random, 2) === 0 ? -1 : 1) * clock_offset) / offsets ** random.nextDoubleUnsafe()
-  switch (below(random, 3)) {
+const drawError = (random: Random.Random, { clock_offset, nemesis_interval }: Severity): ClockError => {
+  const offset = () => ((randomInt(random, 2) === 0 ? -1 : 1) * clock_offset) / offsetRange ** random.nextDoubleUnsafe()
+  switch (randomInt(random, 3)) {
     case 0:
       return Offset({ offset: offset() })
     case 1:
-      return Drift({ rate: Math.max(-mostDrift, Math.min(mostDrift, offset() / nemesis_interval)) })
+      return Drift({ rate: Math.max(-maxDrift, Math.min(maxDrift, offset() / nemesis_interval)) })
     default:
-      return Jumps({ offsets: [offset(), offset()], every: nemesis_interval / jumps })
+      return Jumps({ offsets: [offset(), offset()], every: nemesis_interval / jumpsPerInterval })
   }
 }
 
-/** At most half of the clocks are wrong, each in its own way. */
+/** Picks at most half of the nodes, and draws a separate error for each. */
 export const draw: Draw<Clock> = (random, nodes, strength) =>
-  Clock.make({ errors: some(random, nodes, 1 / 2)[0].map((node) => [node, drawError(random, strength)]) })
+  Clock.make({ errors: sampleNodes(random, nodes, 1 / 2)[0].map((node) => [node, drawError(random, strength)]) })

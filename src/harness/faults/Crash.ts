@@ -1,9 +1,9 @@
 /**
- * A crash: the processes of these nodes end, and others take their places and know what was on the disks.
+ * Crash: nodes are killed, and restart with what their disks held.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
-import { type Draw, struck } from "./Sampling.ts"
+import { type Draw, sampleTargets } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import { undoAll } from "./Injector.ts"
 
@@ -18,4 +18,4 @@ export const descriptor = ({ nodes }: Crash): Descriptor => ({
   inflict: ({ crash }) => undoAll(nodes.map((node) => crash(node, true)))
 })
 
-export const draw: Draw<Crash> = (random, nodes) => Crash.make({ nodes: struck(random, nodes) })
+export const draw: Draw<Crash> = (random, nodes) => Crash.make({ nodes: sampleTargets(random, nodes) })

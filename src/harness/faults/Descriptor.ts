@@ -1,6 +1,5 @@
 /**
- * What every fault has: words for it, the nodes that it names, and what it does to the world. Each kind of fault has a module
- * here.
+ * The interface that every kind of fault implements: its description, the nodes it names, and how to inject it.
  */
 import type * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
@@ -8,19 +7,19 @@ import { abbreviate } from "../../text/Words.ts"
 import type { Impact } from "./Impact.ts"
 import type { Injector, Undo } from "./Injector.ts"
 
-/** A fault that can be done. */
+/** Describes one fault, and injects it. */
 export interface Descriptor {
-  /** The name of its kind, as in a scenario. */
+  /** The kind of fault, as `--nemesis` names it. */
   readonly name: string
-  /** What exactly it does, in words. */
+  /** Its parameters, formatted for reports. */
   readonly detail: string
-  /** What was the matter while it was on; undefined if it harmed nobody. */
+  /** A short summary for labels and headlines; undefined if it affects no node. */
   readonly impact: Impact | undefined
-  /** The nodes that it names. */
+  /** The nodes that it names, which must all belong to the cluster. */
   readonly nodes: ReadonlyArray<NodeId>
-  /** Why it cannot be done, whatever the cluster; undefined if it can. */
+  /** Why its parameters are invalid in any cluster; undefined if they are valid. */
   readonly invalidReason?: string | undefined
-  /** Does it, and returns what undoes it. */
+  /** Starts the fault, and returns a function that heals it. */
   readonly inflict: (injector: Injector) => Undo
 }
 
@@ -28,5 +27,5 @@ export interface Descriptor {
 export const formatNodes = (names: ReadonlyArray<NodeId>): string =>
   abbreviate(names.toSorted((a, b) => a.length - b.length || (a < b ? -1 : 1)))
 
-/** The type of the faults that a schema describes. */
+/** The decoded type of a schema. */
 export type TypeOf<Fault extends Schema.Top> = Fault["Type"]

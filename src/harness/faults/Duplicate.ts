@@ -1,14 +1,14 @@
 /**
- * Duplication: a share of the messages between nodes is delivered twice.
+ * Duplication: a fraction of the messages between nodes is delivered twice.
  */
 import * as Schema from "effect/Schema"
 import { percent } from "../../text/Words.ts"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import type { Draw } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
-import * as Share from "./Probability.ts"
+import * as Probability from "./Probability.ts"
 
-/** The share is from 0 to 1. */
+/** `share` is the probability that a message is duplicated, from 0 to 1. */
 export const Duplicate = Schema.TaggedStruct("Duplicate", { share: Schema.Finite })
 export type Duplicate = TypeOf<typeof Duplicate>
 
@@ -17,7 +17,7 @@ export const descriptor = ({ share }: Duplicate): Descriptor => ({
   detail: `${percent(share)} twice`,
   impact: Impact.ofNetwork(Impact.formatMessageShare(share), "delivered twice"),
   nodes: [],
-  invalidReason: Share.flawOf(share),
+  invalidReason: Probability.invalidReason(share),
   inflict: ({ duplicate }) => duplicate(share)
 })
 

@@ -1,6 +1,6 @@
 /**
- * All faults. Each kind has a module of its own here: its schema, how chance draws it, what it does, and how it is told. A new
- * kind is a new module and its lines in this one.
+ * The union of all faults. Each kind has its own module, with its schema, its random generator and its descriptor. To
+ * add a kind, write such a module and register it here.
  */
 import * as Data from "effect/Data"
 import type * as Random from "effect/Random"
@@ -10,7 +10,7 @@ import * as Amnesia from "./Amnesia.ts"
 import * as Clock from "./Clock.ts"
 import * as Crash from "./Crash.ts"
 import type { Descriptor } from "./Descriptor.ts"
-import type { Draw, Strength } from "./Sampling.ts"
+import type { Draw, Severity } from "./Sampling.ts"
 import * as Duplicate from "./Duplicate.ts"
 import * as Loss from "./Loss.ts"
 import * as MajoritiesRing from "./MajoritiesRing.ts"
@@ -19,7 +19,7 @@ import * as Partition from "./Partition.ts"
 import * as Pause from "./Pause.ts"
 import * as Reorder from "./Reorder.ts"
 
-/** What can be done to a cluster. */
+/** The schema of any fault. */
 export const schema = Schema.Union([
   Partition.Partition,
   MajoritiesRing.MajoritiesRing,
@@ -35,7 +35,7 @@ export const schema = Schema.Union([
 export type Fault = typeof schema.Type
 export const Fault = Data.taggedEnum<Fault>()
 
-/** What a fault is and does. */
+/** The descriptor of a fault. */
 export const descriptorOf: (fault: Fault) => Descriptor = Fault.$match({
   Partition: Partition.descriptor,
   MajoritiesRing: MajoritiesRing.descriptor,
@@ -49,7 +49,7 @@ export const descriptorOf: (fault: Fault) => Descriptor = Fault.$match({
   Clock: Clock.descriptor
 })
 
-/** The kinds of faults that chance can switch on and off in a simulation. */
+/** The kinds of fault that the nemesis can inject into a simulation. */
 export const kinds = [
   "partition",
   "one-way",
@@ -62,10 +62,10 @@ export const kinds = [
   "clock"
 ] as const
 
-/** The kinds that can be done to real processes, from outside. */
+/** The kinds of fault that the nemesis can inject into real processes. */
 export const processKinds = ["partition", "one-way", "loss", "duplicate", "reorder", "pause", "kill"] as const
 
-/** A kind of fault. Only processes with disks can be killed. */
+/** A kind of fault. `kill` is only for real processes, whose disks the harness does not control. */
 export type Kind = (typeof kinds)[number] | (typeof processKinds)[number]
 
 const draws: Readonly<Record<Kind, Draw<Fault>>> = {
@@ -81,6 +81,6 @@ const draws: Readonly<Record<Kind, Draw<Fault>>> = {
   clock: Clock.draw
 }
 
-/** Draws what a fault of this kind does to a cluster of these nodes. */
-export const draw = (kind: Kind, random: Random.Random, nodes: ReadonlyArray<NodeId>, strength: Strength): Fault =>
-  draws[kind](random, nodes, strength)
+/** Generates a random fault of this kind for a cluster. */
+export const draw = (kind: Kind, random: Random.Random, nodes: ReadonlyArray<NodeId>, severity: Severity): Fault =>
+  draws[kind](random, nodes, severity)

@@ -1,23 +1,23 @@
 /**
- * What was the matter with a cluster while a fault was on, in the few words that a label has room for.
+ * The impact of a fault: whom it affected and how, short enough for a label.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import { list, number } from "../../text/Words.ts"
 
-/** What was the matter while a fault was on. */
+/** Whom a fault affected, and how. */
 export interface Impact {
-  /** Who or what suffered, and whether that is more than one. */
+  /** The affected party, such as "n4" or "messages". */
   readonly subject: string
   readonly isPlural: boolean
-  /** What was the matter, so that "n4 was cut off" is a sentence and "n4 cut off" a label. */
+  /** Its condition, phrased so that "n4 was cut off" is a sentence and "n4 cut off" a label. */
   readonly condition: string
-  /** The nodes that were struck; none if it was the network. */
+  /** The affected nodes; empty for a fault of the entire network. */
   readonly nodes: ReadonlyArray<NodeId>
-  /** About which share of the messages to somebody who suffered did not arrive, 0 to 1. */
+  /** The approximate fraction of messages to the subject that did not arrive, from 0 to 1. */
   readonly lossRate: number
 }
 
-/** Something was the matter with these nodes. Unless told otherwise, nothing reached them. */
+/** The impact of a fault on these nodes. By default, no message reached them. */
 export const ofNodes = (nodes: ReadonlyArray<NodeId>, condition: string, lossRate = 1): Impact => ({
   subject: nodes.length > 3 ? `${number(nodes.length)} nodes` : list(nodes.toSorted()),
   isPlural: nodes.length > 1,
@@ -26,7 +26,7 @@ export const ofNodes = (nodes: ReadonlyArray<NodeId>, condition: string, lossRat
   lossRate
 })
 
-/** Something was the matter with the network, and with several who suffered from that. */
+/** The impact of a fault on the entire network. `subject` is a plural noun. */
 export const ofNetwork = (subject: string, condition: string, lossRate = 0): Impact => ({
   subject,
   isPlural: true,
@@ -35,5 +35,5 @@ export const ofNetwork = (subject: string, condition: string, lossRate = 0): Imp
   lossRate
 })
 
-/** A share of the messages, without decimals that say nothing. */
+/** Formats a fraction of the messages as a percentage, without a trailing zero. */
 export const formatMessageShare = (share: number): string => `${Number((100 * share).toFixed(1))} % of the messages`

@@ -1,49 +1,52 @@
 /**
- * What faults can do to the world. Whatever is done can be undone, and the same may be done several times at once:
+ * The fault injector: the primitives that faults are built from. Each can be undone, and they may overlap:
  *
- * - Partitions, one-way ones too, add up: a message is dropped if any of them cuts it off.
- * - Of two losses, duplications, reorderings, or errors of one clock, the one that began last counts. When it ends, the other
- *   begins anew.
- * - A node that is paused or crashes twice goes on when both faults are over. It has nothing if either was amnesia.
+ * - Partitions, including one-way ones, combine: a message is dropped if any of them cuts its link.
+ * - Of two overlapping losses, duplications, reorderings or errors of one clock, the later one applies. When it ends,
+ *   the earlier one starts again.
+ * - A node that is paused or crashed twice continues when both faults have ended. It loses its state if either was
+ *   amnesia.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 
-/** Ends a fault. */
+/** Heals a fault. */
 export type Undo = () => void
 
-/** How far a clock is off, in ms, so many ms after it became wrong. */
+/** The offset of a clock in ms, as a function of the ms since the fault began. */
 export type ClockOffset = (elapsed: number) => number
 
-/** Whether messages from `src` to `dest` are cut off. */
+/** Whether the link from `src` to `dest` is cut. */
 export type Cut = (src: NodeId, dest: NodeId) => boolean
 
-/** What the network does to messages between nodes. */
+/** The network faults that are currently active between nodes. */
 export interface Conditions {
-  /** All cuts that are in effect. */
+  /** The active partitions. */
   readonly cuts: Set<Cut>
-  /** The share of messages that are lost, 0 to 1. */
+  /** The probability that a message is lost. */
   loss: number
-  /** The share of messages that are delivered twice, 0 to 1. */
+  /** The probability that a message is delivered twice. */
   duplication: number
-  /** A message is delayed by up to so many ms more, uniformly, so that later ones overtake it. */
+  /**
+   * The maximum extra delay of a message, in ms. It is drawn uniformly, so later messages can overtake earlier ones.
+   */
   jitter: number
 }
 
 /** A network without faults. */
 export const healthy = (): Conditions => ({ cuts: new Set(), loss: 0, duplication: 0, jitter: 0 })
 
-/** What can be done to nodes. */
+/** The operations on nodes that the injector needs. */
 export interface NodeControl {
   readonly pause: (node: NodeId) => void
   readonly resume: (node: NodeId) => void
   readonly crash: (node: NodeId) => void
-  /** Starts a crashed node again, with what it knew or with nothing. */
+  /** Restarts a crashed node, with its state or without. */
   readonly restart: (node: NodeId, remembers: boolean) => void
-  /** Makes the clock of a node wrong, or right again. */
+  /** Sets the error of a node's clock; undefined clears it. */
   readonly setClock: (node: NodeId, error: ClockOffset | undefined) => void
 }
 
-/** What faults can do. Each returns what ends it. */
+/** The fault primitives. Each returns a function that undoes it. */
 export interface Injector {
   readonly cut: (isCut: Cut) => Undo
   readonly lose: (share: number) => Undo
@@ -54,40 +57,40 @@ export interface Injector {
   readonly setClock: (node: NodeId, error: ClockOffset) => Undo
 }
 
-/** Does several things, and returns what ends them all. */
+/** Combines several undo functions into one. */
 export const undoAll = (undos: ReadonlyArray<Undo>): Undo => {
   return () => undos.forEach((undo) => undo())
 }
 
 /**
- * Lets faults that set the same condition overlap. The fault that began last, of those still on, decides the value; without
- * any, the value is `usual`.
+ * Lets faults that set the same value overlap. The most recent active fault decides the value; without any, it is
+ * `baseline`.
  */
 const overlapping = <A>(baseline: A, apply: (value: A) => void): ((value: A) => Undo) => {
-  const on: Array<{ readonly value: A }> = []
+  const active: Array<{ readonly value: A }> = []
   return (value) => {
-    const one = { value }
-    on.push(one)
+    const entry = { value }
+    active.push(entry)
     apply(value)
     return () => {
-      const isLatest = on.at(-1) === one
-      on.splice(on.indexOf(one), 1)
-      if (isLatest) apply(on.at(-1)?.value ?? baseline)
+      const isLatest = active.at(-1) === entry
+      active.splice(active.indexOf(entry), 1)
+      if (isLatest) apply(active.at(-1)?.value ?? baseline)
     }
   }
 }
 
-/** Calls `make` only the first time that a node is asked for, and returns the same result from then on. */
+/** Calls `make` at most once per node, and caches the result. */
 const memoizePerNode = <A>(make: (node: NodeId) => A) => {
-  const made = new Map<NodeId, A>()
+  const cache = new Map<NodeId, A>()
   return (node: NodeId): A => {
-    const one = made.get(node) ?? make(node)
-    made.set(node, one)
-    return one
+    const entry = cache.get(node) ?? make(node)
+    cache.set(node, entry)
+    return entry
   }
 }
 
-/** The powers over a network in these conditions and over these nodes. */
+/** Makes an injector that mutates these network conditions and controls these nodes. */
 export const make = (conditions: Conditions, nodes: NodeControl): Injector => {
   const pause = memoizePerNode((node) =>
     overlapping(false, (isPaused) => (isPaused ? nodes.pause(node) : nodes.resume(node)))

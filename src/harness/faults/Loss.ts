@@ -1,14 +1,14 @@
 /**
- * Loss: a share of the messages between nodes is lost.
+ * Message loss: a fraction of the messages between nodes is dropped.
  */
 import * as Schema from "effect/Schema"
 import { percent } from "../../text/Words.ts"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import type { Draw } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
-import * as Share from "./Probability.ts"
+import * as Probability from "./Probability.ts"
 
-/** The share is from 0 to 1. */
+/** `share` is the probability that a message is lost, from 0 to 1. */
 export const Loss = Schema.TaggedStruct("Loss", { share: Schema.Finite })
 export type Loss = TypeOf<typeof Loss>
 
@@ -17,7 +17,7 @@ export const descriptor = ({ share }: Loss): Descriptor => ({
   detail: `${percent(share)} lost`,
   impact: Impact.ofNetwork(Impact.formatMessageShare(share), "lost", share),
   nodes: [],
-  invalidReason: Share.flawOf(share),
+  invalidReason: Probability.invalidReason(share),
   inflict: ({ lose }) => lose(share)
 })
 

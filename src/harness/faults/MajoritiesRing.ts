@@ -1,13 +1,13 @@
 /**
- * A ring of majorities: each node hears only some others, which form a majority of the cluster together with it, and no two nodes
- * need hear the same. This is the fourth of Jepsen's partitions.
+ * Jepsen's `majorities-ring` partition: every node can hear a majority of the cluster, counting itself, but different
+ * nodes hear different majorities.
  */
 import { constTrue } from "effect/Function"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"
-import { below } from "./Sampling.ts"
+import { randomInt } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import type { Cut } from "./Injector.ts"
 
@@ -16,94 +16,96 @@ export const MajoritiesRing = Schema.TaggedStruct("MajoritiesRing", {
 })
 export type MajoritiesRing = TypeOf<typeof MajoritiesRing>
 
-/** Each node and whom it hears. */
+/** Each node, with the nodes whose messages reach it. */
 type Heard = MajoritiesRing["heard"]
 
-/** The size of the smallest majority of so many nodes. */
+/** The smallest majority of a cluster of `size` nodes. */
 const majority = (size: number): number => Math.floor(size / 2) + 1
 
-/** Each node hears its neighbours on both sides of this ring, as many as make a majority together with it. */
+/** Each node hears its nearest neighbours on both sides of the ring, just enough for a majority with itself. */
 const perfectRing = (ring: ReadonlyArray<NodeId>): Heard => {
   const size = majority(ring.length)
   const before = Math.floor(size / 2)
-  return ring.map((node, place) => {
-    const around = [...ring.slice(place), ...ring.slice(0, place)]
+  return ring.map((node, index) => {
+    const around = [...ring.slice(index), ...ring.slice(0, index)]
     return [node, [...around.slice(ring.length - before), ...around.slice(1, size - before)]]
   })
 }
 
-/** A node and whom it hears. */
-interface Hearer {
+/** A vertex of the graph: a node and the nodes it hears. */
+interface Vertex {
   readonly node: NodeId
-  readonly others: Set<Hearer>
+  readonly others: Set<Vertex>
 }
 
-/** Draws a hearer that suits, from the first of these lists that has one. Shuffles each list only until one is found. */
-const first = (
+/** Picks a random matching vertex from the first list that has one. Each list is shuffled lazily, up to the match. */
+const pickFirstMatch = (
   random: Random.Random,
-  lists: ReadonlyArray<Array<Hearer>>,
-  suits: (hearer: Hearer) => boolean
-): Hearer => {
+  lists: ReadonlyArray<Array<Vertex>>,
+  matches: (vertex: Vertex) => boolean
+): Vertex => {
   for (const list of lists) {
-    for (let at = 0; at < list.length; at++) {
-      const drawn = list.splice(at + below(random, list.length - at), 1)
-      list.splice(at, 0, ...drawn)
-      const [hearer] = drawn
-      if (hearer !== undefined && suits(hearer)) return hearer
+    for (let index = 0; index < list.length; index++) {
+      const drawn = list.splice(index + randomInt(random, list.length - index), 1)
+      list.splice(index, 0, ...drawn)
+      const [vertex] = drawn
+      if (vertex !== undefined && matches(vertex)) return vertex
     }
   }
-  throw new Error("nobody suits")
+  throw new Error("no vertex matches")
 }
 
 /**
- * A graph in which every node hears a majority, and hearing is mutual. It begins without edges. Each edge connects a node
- * that hears the fewest others with a node that it does not hear yet; among those, again one that hears the fewest.
+ * Builds a random undirected graph in which every node hears a majority. Starting without edges, it repeatedly links a
+ * node of lowest degree to a non-neighbour of lowest degree.
  */
 const stochasticRing = (random: Random.Random, nodes: ReadonlyArray<NodeId>): Heard => {
-  const hearers = nodes.map((node): Hearer => ({ node, others: new Set() }))
-  /** Those that hear nobody, those that hear one other, those that hear two, … */
-  const byCount = hearers.map((_, count) => (count === 0 ? [...hearers] : []))
-  const hear = (one: Hearer, other: Hearer) => {
-    const peers = byCount[one.others.size]
+  const vertices = nodes.map((node): Vertex => ({ node, others: new Set() }))
+  /** The vertices, bucketed by degree. */
+  const byDegree = vertices.map((_, count) => (count === 0 ? [...vertices] : []))
+  const addEdge = (one: Vertex, other: Vertex) => {
+    const peers = byDegree[one.others.size]
     peers?.splice(peers.indexOf(one), 1)
     one.others.add(other)
-    byCount[one.others.size]?.push(one)
+    byDegree[one.others.size]?.push(one)
   }
   for (;;) {
-    const one = first(random, byCount, constTrue)
+    const one = pickFirstMatch(random, byDegree, constTrue)
     if (one.others.size + 1 >= majority(nodes.length)) break
-    const other = first(random, byCount, (hearer) => hearer !== one && !one.others.has(hearer))
-    hear(one, other)
-    hear(other, one)
+    const other = pickFirstMatch(random, byDegree, (vertex) => vertex !== one && !one.others.has(vertex))
+    addEdge(one, other)
+    addEdge(other, one)
   }
-  return hearers.map(({ node, others }) => [node, [...others].map((other) => other.node)])
+  return vertices.map(({ node, others }) => [node, [...others].map((other) => other.node)])
 }
 
-/** The largest cluster whose ring of majorities is a perfect ring. */
-const mostInPerfectRing = 5
+/** Larger clusters get a stochastic ring instead of a perfect one, as in Jepsen. */
+const maxPerfectRingSize = 5
 
-/** A ring of these nodes, which are in random order. */
+/** Generates the partition. The caller has already shuffled `nodes`. */
 export const draw = (random: Random.Random, nodes: ReadonlyArray<NodeId>): MajoritiesRing =>
-  MajoritiesRing.make({ heard: nodes.length <= mostInPerfectRing ? perfectRing(nodes) : stochasticRing(random, nodes) })
+  MajoritiesRing.make({
+    heard: nodes.length <= maxPerfectRingSize ? perfectRing(nodes) : stochasticRing(random, nodes)
+  })
 
-/** Cuts every node off from those that it does not hear. */
-const beyondMajorities = (heard: Heard): Cut => {
+/** Cuts every link that is not in `heard`. */
+const cutUnheard = (heard: Heard): Cut => {
   const heardBy = new Map(heard.map(([node, others]) => [node, new Set(others)]))
   return (src, dest) => src !== dest && heardBy.get(dest)?.has(src) !== true
 }
 
-/** Whom each node hears. Where names would take more than a line, only how many others. */
-const majorities = (heard: Heard): string => {
+/** Lists whom each node hears. For clusters whose names would not fit on a line, it gives only counts. */
+const formatHeard = (heard: Heard): string => {
   if (heard.length <= 5) return heard.map(([node, others]) => `${node} hears ${others.join() || "nobody"}`).join("; ")
   const counts = heard.map(([, others]) => others.length)
-  const [least, most] = [Math.min(...counts), Math.max(...counts)]
-  return `each node hears ${least === most ? least : `${least} to ${most}`} of the ${heard.length - 1} others`
+  const [min, max] = [Math.min(...counts), Math.max(...counts)]
+  return `each node hears ${min === max ? min : `${min} to ${max}`} of the ${heard.length - 1} others`
 }
 
 export const descriptor = ({ heard }: MajoritiesRing): Descriptor => ({
   name: "partition",
-  detail: `ring of majorities, ${majorities(heard)}`,
+  detail: `ring of majorities, ${formatHeard(heard)}`,
   impact: { ...Impact.ofNetwork("every node", "cut off from some others", 0.5), isPlural: false },
   nodes: heard.flatMap(([node, others]) => [node, ...others]),
-  inflict: ({ cut }) => cut(beyondMajorities(heard))
+  inflict: ({ cut }) => cut(cutUnheard(heard))
 })

@@ -1,9 +1,10 @@
 /**
- * A one-way cut: the deaf nodes receive nothing from the others, but the others receive what the deaf ones send.
+ * A one-way (asymmetric) partition: the `deaf` nodes receive nothing from the `others`, but their own messages still
+ * arrive.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
-import { type Draw, some } from "./Sampling.ts"
+import { type Draw, sampleNodes } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 
 export const OneWay = Schema.TaggedStruct("OneWay", {
@@ -25,6 +26,6 @@ export const descriptor = ({ deaf, others }: OneWay): Descriptor => ({
 
 /** At most half of the nodes are deaf. */
 export const draw: Draw<OneWay> = (random, nodes) => {
-  const [deaf, others] = some(random, nodes, 1 / 2)
+  const [deaf, others] = sampleNodes(random, nodes, 1 / 2)
   return OneWay.make({ deaf, others })
 }

@@ -1,9 +1,9 @@
 /**
- * A pause: nothing happens at these nodes until they resume. Then they handle all that has waited for them.
+ * Pause: nodes are frozen, as by SIGSTOP. When they resume, they handle the messages and timers that have queued up.
  */
 import * as Schema from "effect/Schema"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
-import { type Draw, struck } from "./Sampling.ts"
+import { type Draw, sampleTargets } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
 import { undoAll } from "./Injector.ts"
 
@@ -18,4 +18,4 @@ export const descriptor = ({ nodes }: Pause): Descriptor => ({
   inflict: ({ pause }) => undoAll(nodes.map(pause))
 })
 
-export const draw: Draw<Pause> = (random, nodes) => Pause.make({ nodes: struck(random, nodes) })
+export const draw: Draw<Pause> = (random, nodes) => Pause.make({ nodes: sampleTargets(random, nodes) })

@@ -1,5 +1,5 @@
 /**
- * Reordering: messages between nodes are delayed by up to so many ms more, so that later ones overtake them.
+ * Reordering: each message between nodes gets a random extra delay of up to `jitter` ms, so later ones can overtake it.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../text/Words.ts"

@@ -1,11 +1,11 @@
 /**
- * How faults are drawn at random: by how much, and whom they strike.
+ * Random sampling for the nemesis: which nodes a fault targets, and how severe it is.
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../protocol/Message.ts"
 
-/** How strong faults are. These are numbers of a scenario. */
-export interface Strength {
+/** The scenario settings that determine how severe faults are. */
+export interface Severity {
   readonly latency: number
   readonly nemesis_interval: number
   readonly loss_rate: number
@@ -13,11 +13,11 @@ export interface Strength {
   readonly clock_offset: number
 }
 
-/** Draws what a fault does to a cluster of these nodes. */
-export type Draw<Fault> = (random: Random.Random, nodes: ReadonlyArray<NodeId>, strength: Strength) => Fault
+/** Generates a random fault for a cluster. */
+export type Draw<Fault> = (random: Random.Random, nodes: ReadonlyArray<NodeId>, severity: Severity) => Fault
 
-/** An integer from 0 to `bound` − 1. */
-export const below = (random: Random.Random, bound: number): number => Math.floor(random.nextDoubleUnsafe() * bound)
+/** A random integer from 0 to `bound` − 1. */
+export const randomInt = (random: Random.Random, bound: number): number => Math.floor(random.nextDoubleUnsafe() * bound)
 
 /** These elements in random order. */
 export const shuffle = <A>(random: Random.Random, elements: ReadonlyArray<A>): ReadonlyArray<A> => {
@@ -25,16 +25,16 @@ export const shuffle = <A>(random: Random.Random, elements: ReadonlyArray<A>): R
   return keyed.toSorted((a, b) => a.key - b.key).map(({ element }) => element)
 }
 
-/** The first so many nodes, and the others. */
+/** Splits into the first `count` nodes and the rest. */
 export const split = (nodes: ReadonlyArray<NodeId>, count: number) =>
   [nodes.slice(0, count), nodes.slice(count)] as const
 
-/** Draws at least one node and at most this share of all nodes. Returns them, and then the others. */
-export const some = (random: Random.Random, everybody: ReadonlyArray<NodeId>, share: number) => {
-  const nodes = shuffle(random, everybody)
-  return split(nodes, 1 + below(random, Math.max(1, Math.floor(nodes.length * share))))
+/** Picks at least one node and at most `maxFraction` of all nodes. Returns the picked nodes and the rest. */
+export const sampleNodes = (random: Random.Random, allNodes: ReadonlyArray<NodeId>, maxFraction: number) => {
+  const nodes = shuffle(random, allNodes)
+  return split(nodes, 1 + randomInt(random, Math.max(1, Math.floor(nodes.length * maxFraction))))
 }
 
-/** At most a third of the nodes. */
-export const struck = (random: Random.Random, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =>
-  some(random, nodes, 1 / 3)[0]
+/** Picks the targets of a process fault: at least one node, and at most a third of them. */
+export const sampleTargets = (random: Random.Random, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =>
+  sampleNodes(random, nodes, 1 / 3)[0]

@@ -1,6 +1,6 @@
 /**
- * What happened in a run: every request of a client, every message on the network, every fault, and every defect that was
- * noticed. This is all that judges and reports look at. All times are in ms since the start of the run.
+ * The history of a run: every client operation, every message on the network, every fault and every detected defect. It
+ * is the only input of checkers and reports. All times are in ms since the start of the run.
  *
  * @module
  * @since 0.1.0
@@ -11,7 +11,8 @@ import type * as Clock from "../faults/Clock.ts"
 import type * as Faults from "../faults/Fault.ts"
 
 /**
- * How a request ended: it was carried out (`ok`), it was not (`fail`), or nobody can tell (`info`).
+ * The completion type of an operation, as in Jepsen: it took effect (`ok`), it did not (`fail`), or it is indeterminate
+ * (`info`).
  *
  * @category models
  * @since 0.1.0
@@ -19,7 +20,7 @@ import type * as Faults from "../faults/Fault.ts"
 export type Ending = "ok" | "fail" | "info"
 
 /**
- * A request of a client.
+ * The invocation of an operation: a client's request, and its start and end times.
  *
  * @category models
  * @since 0.1.0
@@ -30,16 +31,16 @@ export interface Invocation<Request extends Tagged> {
   /** The `type` of the request. */
   readonly f: Request["type"]
   readonly request: Request
-  /** Whether it only asks and changes nothing. A query that was not answered has failed. */
+  /** Whether the request is read-only. An unanswered query counts as `fail`, not `info`. */
   readonly isQuery: boolean
-  /** Whether this is the last request to its node, made after everything else. */
+  /** Whether this is a final request, such as the final read, made after the quiet period. */
   readonly final: boolean
   readonly invoked: number
   readonly completed: number
 }
 
 /**
- * How a request ended: with a reply, or without one and why.
+ * The completion of an operation: a reply, or the reason why there is none.
  *
  * @category models
  * @since 0.1.0
@@ -49,7 +50,7 @@ export type Outcome<Reply> =
   | { readonly ending: Exclude<Ending, "ok">; readonly reply: undefined; readonly reason: string }
 
 /**
- * Why there is no reply where a client left instead of asking something.
+ * The `reason` of an operation in which the client crashed on purpose instead of sending a request.
  *
  * @category constants
  * @since 0.2.0
@@ -57,8 +58,8 @@ export type Outcome<Reply> =
 export const left = "the client left"
 
 /**
- * A request of a client and its outcome. In a union of operations, `f` tells apart which request it was, and `ending`
- * whether there is a reply.
+ * An operation: a client's request and its outcome. In a union of operations, `f` discriminates the request, and
+ * `ending` whether there is a reply.
  *
  * @category models
  * @since 0.1.0
@@ -67,8 +68,9 @@ export type Operation<Request extends Tagged = Tagged, Reply extends Tagged = Ta
   Outcome<Reply>
 
 /**
- * What became of a message. It is dropped because of a partition or a loss, because its receiver has crashed, or because nobody
- * has the name that it was sent to. If it was delivered to a paused node, `read` says when that node resumed.
+ * The delivery status of a message. It can be dropped by a partition, by message loss, because its receiver has
+ * crashed, or because its destination does not exist (`nobody`). If it was delivered to a paused node, `read` is when
+ * that node resumed.
  *
  * @category models
  * @since 0.1.0
@@ -85,17 +87,17 @@ export type Fate =
  * @since 0.1.0
  */
 export interface Transmission {
-  /** Counts messages from 0 in the order of sending. A duplicate has an id of its own. */
+  /** A sequence number in send order, from 0. A duplicate gets its own id. */
   readonly id: number
   readonly src: NodeId
   readonly dest: NodeId
   /** The `type` of its body. */
   readonly type: string
-  /** The node that sent it, if it gave itself another name than its own. */
+  /** The actual sender, if a node put another name into `src`. */
   readonly by?: NodeId
-  /** The line, without its line feed. */
+  /** The message as a line of JSON, without the line feed. */
   readonly text: string
-  /** If an executable has printed it: which line of the output it was, from 1 on. */
+  /** Its line number in the sender's stdout, from 1, if the sender is an executable. */
   readonly line?: number
   /** The length of the line in bytes, line feed included. */
   readonly bytes: number
@@ -104,18 +106,18 @@ export interface Transmission {
 }
 
 /**
- * How a clock is wrong:
+ * A clock error:
  *
- * - `Offset`: it is off by `offset` ms.
- * - `Drift`: it gains `rate` ms each ms; if that is negative, it loses them.
- * - `Jumps`: for `every` ms it is off by the first of its `offsets`, for as many by the second, and so on.
+ * - `Offset`: the clock is off by `offset` ms.
+ * - `Drift`: it gains `rate` ms per ms, or loses time if `rate` is negative.
+ * - `Jumps`: its offset alternates between the two `offsets` every `every` ms.
  *
  * @category models
  * @since 0.1.0
  */
 export type ClockError = Clock.ClockError
 /**
- * How a clock is wrong.
+ * Constructors and matchers for clock errors.
  *
  * @category constructors
  * @since 0.1.0
@@ -123,24 +125,24 @@ export type ClockError = Clock.ClockError
 export const ClockError = Data.taggedEnum<ClockError>()
 
 /**
- * What was done to a cluster:
+ * A fault injected into a cluster:
  *
- * - `Partition`: nodes of different `groups` are cut off from one another. A single group: nobody is cut off.
- * - `MajoritiesRing`: each node hears only some others, which form a majority of the cluster together with it.
- * - `OneWay`: the `deaf` nodes receive nothing from the `others`, but the others receive what the deaf ones send.
- * - `Loss`, `Duplicate`: a `share` of the messages between nodes, from 0 to 1, is lost or delivered twice.
- * - `Reorder`: messages between nodes are delayed by up to `jitter` ms more, so that later ones overtake them.
- * - `Pause`: nothing happens at these `nodes` until they resume.
- * - `Crash`: the processes of these `nodes` end; other processes take their places and know what was on the disks.
- * - `Amnesia`: the same, but they remember nothing. If the nodes have `disks`, they know what is there.
- * - `Clock`: the clocks of some nodes are wrong; `errors` lists each node with its {@link ClockError}.
+ * - `Partition`: nodes in different `groups` cannot reach each other. A single group cuts no link.
+ * - `MajoritiesRing`: every node hears a majority of the cluster, counting itself, but not the same majority.
+ * - `OneWay`: the `deaf` nodes receive nothing from the `others`, but their own messages still arrive.
+ * - `Loss`, `Duplicate`: each message between nodes is lost, or delivered twice, with probability `share`.
+ * - `Reorder`: each message between nodes gets an extra delay of up to `jitter` ms, so later ones can overtake it.
+ * - `Pause`: the `nodes` are frozen until the fault ends.
+ * - `Crash`: the `nodes` are killed, and restart with what their disks held.
+ * - `Amnesia`: the same, but they restart without state. With `disks`, they are executables whose files stay.
+ * - `Clock`: some wall clocks are wrong; `errors` lists each node with its {@link ClockError}.
  *
  * @category models
  * @since 0.1.0
  */
 export type Fault = Faults.Fault
 /**
- * What was done to a cluster.
+ * Constructors and matchers for faults.
  *
  * @category constructors
  * @since 0.1.0
@@ -148,7 +150,7 @@ export type Fault = Faults.Fault
 export const Fault = Data.taggedEnum<Fault>()
 
 /**
- * A time during which a fault was on.
+ * The interval during which a fault was active.
  *
  * @category models
  * @since 0.1.0
@@ -160,7 +162,7 @@ export interface FaultPeriod {
 }
 
 /**
- * A bug of the program under test: something threw that must not, or an invariant was broken.
+ * A bug in the program under test: an unexpected exception, or a violated invariant.
  *
  * @category models
  * @since 0.1.0
@@ -168,19 +170,19 @@ export interface FaultPeriod {
 export interface Defect {
   readonly node: NodeId
   readonly at: number
-  /** Which part of the node it was, and over which type of message or which event. */
+  /** The part of the node that failed, and the message type or event that it was handling. */
   readonly where: string
-  /** Who sent the message that it was about; undefined if that is not known or there was none. */
+  /** The sender of the message being handled; undefined if unknown, or if there was no message. */
   readonly from: NodeId | undefined
-  /** The message of what was thrown, or which invariant was broken. */
+  /** The exception's message, or the violated invariant. */
   readonly text: string
-  /** The stack of what was thrown, one line a frame, the innermost first; empty for a broken invariant. */
+  /** The exception's stack, one frame per line, innermost first; empty for a violated invariant. */
   readonly stack: ReadonlyArray<string>
 }
 
 /**
- * A node wrote to a name that nobody has, such as that of a client that has given up. From then on Maelstrom reads nothing that
- * the node sends.
+ * A node sent a message to an unknown destination, such as a client that had timed out. From then on, Maelstrom ignores
+ * all output of that node.
  *
  * @category models
  * @since 0.2.0
@@ -188,18 +190,18 @@ export interface Defect {
 export interface Silence {
   readonly node: NodeId
   readonly at: number
-  /** The name that nobody has, and the `type` of the message to it. */
+  /** The destination and the `type` of the offending message. */
   readonly dest: NodeId
   readonly type: string
-  /** The name that the node gave itself, if it is that one which nobody has. */
+  /** The message's `src`, if that was the unknown name. */
   readonly src?: NodeId
-  /** Which line of its output the message is, from 1 on, if the node is an executable. */
+  /** The message's line number in the node's stdout, from 1, if the node is an executable. */
   readonly line?: number
 }
 
 /**
- * A node could not go on, and so the run ended before its time. The process of an executable has ended by itself, for instance, or
- * has printed what is no message.
+ * A fatal node failure, which aborted the run. For example, an executable exited, or printed a line that is not a
+ * message.
  *
  * @category models
  * @since 0.2.0
@@ -207,44 +209,44 @@ export interface Silence {
 export interface Failure {
   readonly node: NodeId
   readonly at: number
-  /** What happened, in words that follow the name of the node. */
+  /** What happened, phrased to follow the node's name: "n1 *did not answer init*". */
   readonly text: string
-  /** Whether the node could be run at all: its process started, and did not end before clients came. */
+  /** Whether the node ran at all: its process started, and did not exit before the workload began. */
   readonly hasRun: boolean
 }
 
 /**
- * Everything that happened.
+ * The complete record of a run.
  *
  * @category models
  * @since 0.1.0
  */
 export interface History<Op extends Operation = Operation> {
   readonly nodes: ReadonlyArray<NodeId>
-  /** The names of the services that nodes could ask, such as `seq-kv`. */
+  /** The services that nodes could call, such as `seq-kv`. */
   readonly services: ReadonlyArray<NodeId>
-  /** In the order in which they were invoked. */
+  /** In order of invocation. */
   readonly operations: ReadonlyArray<Op>
-  /** In the order in which they were sent. */
+  /** In send order. */
   readonly transmissions: ReadonlyArray<Transmission>
   /** In the order in which they ended. */
   readonly faults: ReadonlyArray<FaultPeriod>
-  /** In the order in which they were noticed. */
+  /** In order of detection. */
   readonly defects: ReadonlyArray<Defect>
-  /** The nodes from which nothing more was read. Left out: none. */
+  /** The nodes whose output was ignored from some point on. Default: none. */
   readonly silences?: ReadonlyArray<Silence>
-  /** What ended the run before its time. Left out: nothing. */
+  /** The failures that aborted the run. Default: none. */
   readonly failures?: ReadonlyArray<Failure>
-  /** What nodes have printed since their last line feed, quoted and shortened. Nobody has read it. Left out: nothing. */
+  /** Each node's unterminated last line of stdout, quoted and truncated. It was never delivered. Default: none. */
   readonly unended?: Readonly<Record<NodeId, string>>
-  /** The last lines that each node wrote to its log. Left out: nodes have no logs. */
+  /** The last lines of each node's stderr. Absent if the nodes have no logs. */
   readonly logs?: Readonly<Record<NodeId, ReadonlyArray<string>>>
-  /** When the last requests began. */
+  /** When the final requests began. */
   readonly lastRequestsAt: number
 }
 
 /**
- * Tells the messages among nodes and services from those from and to clients.
+ * A predicate that is true for messages among nodes and services, and false for those from or to clients.
  *
  * @category predicates
  * @since 0.1.0

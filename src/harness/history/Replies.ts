@@ -1,74 +1,74 @@
 /**
- * The replies that clients get, read as far as they are new.
+ * Incremental parsing of the replies that clients receive.
  *
- * A read shows all that a node knows, and nearly all of it was in the read before. To parse, keep and judge every list as a whole would
- * make the time and the memory of a run grow with the square of its length. So a long list that goes on where the latest one of its
- * source ended is read from there on, and both are one list, of which the earlier reply has the beginning. Whoever looks at a reply
- * still gets the whole of it.
+ * A read returns everything a node knows, and nearly all of that was in its previous read. Parsing, storing and
+ * checking every list in full would make a run's time and memory quadratic in its length. So when a long list extends
+ * the previous list from the same source, only the new suffix is parsed, and both replies share one array, each seeing
+ * its own prefix. The sharing is invisible: a getter returns each reply's full list.
  */
 import * as Result from "effect/Result"
 import type { Unreadable } from "../../protocol/Lines.ts"
 import { keepDigits } from "../../protocol/Literals.ts"
 import type { Tagged } from "../../protocol/Message.ts"
 import * as Wire from "../../protocol/Wire.ts"
-import { beginsWith, listsIn } from "./TextPool.ts"
+import { beginsWith, findListSpan } from "./TextPool.ts"
 
-/** A list in a reply, which may be the beginning of one that later replies have. */
+/** A view of the list in a reply, which may be a prefix of an array that is shared with later replies. */
 export interface ListView<A> {
-  /** The same for two replies if one of them has the beginning of what the other has. */
+  /** The identity of the shared array. If two views have the same source, one is a prefix of the other. */
   readonly source: object
   readonly length: number
-  /** The list itself. It is made when this is called. */
+  /** Returns the list, copying it if it is shared. */
   readonly get: () => ReadonlyArray<A>
 }
 
-/** The replies that have the beginning of a list instead of the list itself. */
-const beginnings = new WeakMap<object, Pick<ListView<unknown>, "source" | "length"> & { readonly field: string }>()
+/** The replies whose list is a prefix of a shared array. */
+const prefixViews = new WeakMap<object, Pick<ListView<unknown>, "source" | "length"> & { readonly field: string }>()
 
-/** The list in this field of a reply. */
+/** A view of the list in this field of a reply. */
 export const listIn = <Name extends string, A>(
   reply: { readonly [field in Name]: ReadonlyArray<A> },
   field: Name
 ): ListView<A> => {
   const get = () => reply[field]
-  const beginning = beginnings.get(reply)
-  if (beginning?.field === field) return { source: beginning.source, length: beginning.length, get }
+  const view = prefixViews.get(reply)
+  if (view?.field === field) return { source: view.source, length: view.length, get }
   const list = get()
   return { source: list, length: list.length, get }
 }
 
-/** The latest long list of a source. */
+/** The most recent long list from one source. */
 interface Latest {
   readonly list: Array<unknown>
-  /** Its text, without brackets. */
+  /** Its JSON text, without the brackets. */
   text: string
-  /** Whether replies have only beginnings of it, so that it may grow. Otherwise, somebody may have the list itself. */
+  /** Whether it is safe to append: replies hold only prefix views. Otherwise a reply may hold the array itself. */
   mayGrow: boolean
 }
 
-// Ids are often integers with more digits than JavaScript's numbers have.
+// Ids are often integers too large for a JavaScript number.
 const parse = (text: string): Result.Result<Wire.Envelope, Unreadable> => Wire.envelope(keepDigits(text))
 
-/** The list of these elements; undefined if they are none. */
+/** Parses comma-separated elements as a list; undefined if that is not valid JSON. */
 const parseList = (elements: string): Array<unknown> | undefined =>
   Result.getOrUndefined(Result.try((): Array<unknown> => JSON.parse(keepDigits(`[${elements}]`))))
 
 const isSame = (a: unknown, b: ReadonlyArray<unknown>): boolean =>
-  a === b || (Array.isArray(a) && a.length === b.length && a.every((value, place) => value === b[place]))
+  a === b || (Array.isArray(a) && a.length === b.length && a.every((value, index) => value === b[index]))
 
-/** Reads replies. */
+/** Parses replies, sharing the common prefixes of their lists. */
 export class Replies {
   readonly #latest = new Map<string, Latest>()
-  /** The list in the reply that was read last; undefined if that has no long one. */
+  /** The list in the most recently parsed reply; undefined if that reply has no long list. */
   #last: Latest | undefined
 
-  /** Reads a reply. Its list is that of an earlier one of the same source, if it goes on where that ended. */
+  /** Parses a reply. If its list extends the previous list from the same source, that array is reused. */
   read(source: string, text: string): Result.Result<Wire.Envelope, Unreadable> {
     this.#last = undefined
-    const lists = listsIn(text)
+    const lists = findListSpan(text)
     if (lists === undefined) return parse(text)
     const { from, to } = lists
-    // If this leaves an empty list, only its elements are left out.
+    // If the remainder parses with an empty list, the removed text was exactly the elements of that list.
     const rest = parse(text.slice(0, from) + text.slice(to))
     if (Result.isFailure(rest)) return parse(text)
     const { body, dest, src } = rest.success
@@ -80,8 +80,8 @@ export class Replies {
   }
 
   /**
-   * Keeps what an operation has of the reply that was read last: the beginning of the list that later replies have. Without this, the
-   * list does not grow, and the next reply has one of its own.
+   * Replaces the list in the most recently parsed reply with a prefix view, so that later replies can extend the array.
+   * Without this call, the next reply gets a fresh array.
    */
   keep(reply: Tagged): void {
     const last = this.#last
@@ -91,17 +91,17 @@ export class Replies {
     if (field === undefined) return
     const { length } = list
     Reflect.defineProperty(reply, field, { enumerable: true, get: () => list.slice(0, length) })
-    beginnings.set(reply, { source: list, length, field })
+    prefixViews.set(reply, { source: list, length, field })
     last.mayGrow = true
   }
 
   #readList(source: string, elements: string): Latest | undefined {
     const latest = this.#latest.get(source)
     if (latest?.mayGrow === true && beginsWith(elements, latest.text)) {
-      // Whatever follows must begin with a comma. More digits of the last number, for instance, do not.
-      const more = parseList(`null${elements.slice(latest.text.length)}`)
-      if (more !== undefined) {
-        for (const value of more.slice(1)) latest.list.push(value)
+      // The suffix must begin with a comma. This rejects, for example, further digits of the previous last number.
+      const suffix = parseList(`null${elements.slice(latest.text.length)}`)
+      if (suffix !== undefined) {
+        for (const value of suffix.slice(1)) latest.list.push(value)
         latest.text = elements
         latest.mayGrow = false
         return latest

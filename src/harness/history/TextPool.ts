@@ -1,57 +1,57 @@
 /**
- * Texts that are sent again and again, kept once.
+ * Prefix sharing for the texts of recorded messages.
  *
- * A read shows all that a node knows, and nearly all of it was in the read before. A long run would take gigabytes if each text were
- * kept for itself. So the lists in a long text are kept as the beginning of those in a later one, if these go on where they end. Whoever
- * looks at a text still gets the whole of it.
+ * A read returns everything a node knows, and nearly all of that was in its previous read. Storing each text separately
+ * would take gigabytes in a long run. So the list part of a long text is stored as a prefix of the same source's later
+ * lists, where possible. The sharing is invisible: a getter rebuilds the full text.
  */
 
-/** Whatever is shorter is kept as it is. */
-const long = 256
+/** Lists with fewer characters than this are not shared. */
+const minSharedLength = 256
 
-/** The place between the first opening bracket of a text and its last closing one; undefined if that is too short to be worth it. */
-export const listsIn = (text: string): { readonly from: number; readonly to: number } | undefined => {
+/** The span between the first `[` and the last `]` of a text; undefined if it is too short to be worth sharing. */
+export const findListSpan = (text: string): { readonly from: number; readonly to: number } | undefined => {
   const from = text.indexOf("[") + 1
   const to = text.lastIndexOf("]")
-  return to - from < long ? undefined : { from, to }
+  return to - from < minSharedLength ? undefined : { from, to }
 }
 
-/** Whether a text begins with this part. For long texts it is many times faster than `startsWith`. */
-export const beginsWith = (text: string, part: string): boolean => text.slice(0, part.length) === part
+/** Like `startsWith`, but many times faster for long strings. */
+export const beginsWith = (text: string, prefix: string): boolean => text.slice(0, prefix.length) === prefix
 
-/** Lists of a source as text. What they were before is the beginning of it. */
-interface Growing {
-  whole: string
+/** The longest list text of a source so far. Its earlier list texts are prefixes of it. */
+interface SharedPrefix {
+  text: string
 }
 
-/** Keeps the texts of messages. */
-export class Texts {
-  readonly #latest = new Map<string, Growing>()
+/** Stores message texts, sharing the common prefixes of their lists. */
+export class TextPool {
+  readonly #latest = new Map<string, SharedPrefix>()
 
   /**
-   * Keeps the text of a message, and returns what gives it back; undefined if it is too short to be worth it. From message to
-   * message there are other names before its lists, and other numbers behind them.
+   * Stores a text and returns a getter for it; undefined if it is too short to be worth sharing. The head and the tail
+   * around the lists are stored per message, because names and ids differ each time.
    */
-  keep(source: string, text: string): (() => string) | undefined {
-    const lists = listsIn(text)
+  intern(source: string, text: string): (() => string) | undefined {
+    const lists = findListSpan(text)
     if (lists === undefined) return undefined
     const { from, to } = lists
-    const growing = this.#growing(source, text.slice(from, to))
-    // V8 keeps a part of a text as a place in the whole, and with it the whole. A part of two joined parts is one of a new text.
+    const shared = this.#share(source, text.slice(from, to))
+    // A V8 substring keeps its parent string alive. Concatenate first, so that the slices refer to a short copy.
     const rest = text.slice(0, from) + text.slice(to)
     const [head, tail] = [rest.slice(0, from), rest.slice(from)]
-    return () => head + growing.whole.slice(0, to - from) + tail
+    return () => head + shared.text.slice(0, to - from) + tail
   }
 
-  #growing(source: string, lists: string): Growing {
+  #share(source: string, lists: string): SharedPrefix {
     const latest = this.#latest.get(source)
-    if (latest !== undefined && beginsWith(latest.whole, lists)) return latest
-    if (latest !== undefined && beginsWith(lists, latest.whole)) {
-      latest.whole = lists
+    if (latest !== undefined && beginsWith(latest.text, lists)) return latest
+    if (latest !== undefined && beginsWith(lists, latest.text)) {
+      latest.text = lists
       return latest
     }
-    const growing = { whole: lists }
-    this.#latest.set(source, growing)
-    return growing
+    const shared = { text: lists }
+    this.#latest.set(source, shared)
+    return shared
   }
 }

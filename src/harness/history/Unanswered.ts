@@ -1,27 +1,30 @@
 /**
- * Why a client got no answer, as far as one can see. Often the node has written one, but not so that it was an answer.
+ * Diagnoses client timeouts. Often the node did write a reply, but a malformed or late one.
  */
 import * as Result from "effect/Result"
 import { print } from "../../protocol/JsonText.ts"
 import * as Wire from "../../protocol/Wire.ts"
 import type { History, Operation, Transmission } from "./History.ts"
 
-/** The reason of an operation whose client has waited in vain. */
+/** The `reason` of an operation that timed out. */
 export const timedOut = "no answer in time"
 
 const bodyOf = ({ text }: Transmission): Wire.RawBody =>
   Result.match(Wire.envelope(text), { onFailure: () => ({}), onSuccess: ({ body }) => body })
 
-/** What a node did instead of answering this request, in words that follow its name; undefined if it wrote nothing to the client. */
+/**
+ * What the node did instead of replying properly, phrased to follow its name; undefined if the history shows no such
+ * mistake.
+ */
 export const explainRequest = (
   { transmissions, unended = {} }: Pick<History, "transmissions" | "unended">,
   request: Transmission
 ): string | undefined => {
   const { dest: node, id, src: client } = request
   const later = transmissions.filter((one) => one.id > id && (one.by ?? one.src) === node)
-  const disguised = later.find(({ by }) => by !== undefined)
-  if (disguised !== undefined) {
-    return `wrote ${disguised.type} with ${disguised.src} as its src, which must be the name of the node`
+  const spoofed = later.find(({ by }) => by !== undefined)
+  if (spoofed !== undefined) {
+    return `wrote ${spoofed.type} with ${spoofed.src} as its src, which must be the name of the node`
   }
   const answer = later.find(({ dest }) => dest === client)
   if (answer !== undefined) {
@@ -35,7 +38,7 @@ export const explainRequest = (
   return line === undefined ? undefined : `printed ${line} without a line feed at its end`
 }
 
-/** The same for an operation that got no answer. */
+/** {@link explainRequest} for the request of an operation that timed out. */
 export const explainOperation = (
   history: Pick<History, "transmissions" | "unended">,
   { client, completed, f, invoked }: Operation
@@ -46,19 +49,19 @@ export const explainOperation = (
   return request === undefined ? undefined : explainRequest(history, request)
 }
 
-/** The first answer that was written after its client had given up, and the request that it answers. */
+/** The first reply that was sent after its client had timed out, and the matching request. */
 export const firstLateReply = ({
   operations,
   transmissions
 }: Pick<History, "operations" | "transmissions">): { request: Transmission; answer: Transmission } | undefined => {
-  const gaveUp = new Map(
+  const timeouts = new Map(
     operations.flatMap(({ client, completed, reason }) => (reason === timedOut ? [[client, completed]] : []))
   )
-  // A client that gives up asks nothing more, so it has waited in vain for its last request.
-  const requests = new Map(transmissions.filter(({ src }) => gaveUp.has(src)).map((one) => [one.src, one]))
+  // A client sends nothing after a timeout, so its last request is the one that timed out.
+  const requests = new Map(transmissions.filter(({ src }) => timeouts.has(src)).map((one) => [one.src, one]))
   for (const answer of transmissions) {
     const request = requests.get(answer.dest)
-    if (request === undefined || answer.sent < (gaveUp.get(answer.dest) ?? 0)) continue
+    if (request === undefined || answer.sent < (timeouts.get(answer.dest) ?? 0)) continue
     if (bodyOf(answer)["in_reply_to"] === bodyOf(request)["msg_id"]) return { request, answer }
   }
   return undefined

@@ -1,6 +1,6 @@
 /**
- * Nodes that `simulate` runs and that the documentation shows. Each has an exact copy in `docs/examples`, which a test keeps equal.
- * That is why they import the package by its name, as a user's program does.
+ * The example nodes that `simulate` runs. Each has an exact copy in `docs/examples`, and a test keeps the two equal.
+ * That is why they import the package by name, as a user's program does.
  */
 export { parts as echo } from "./examples/echo.ts"
 export { parts as kafka } from "./examples/kafka.ts"

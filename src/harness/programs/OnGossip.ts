@@ -1,6 +1,6 @@
 /**
- * Nodes that build on gossip: a set is gossip under other names, and a counter is a set of additions. Each addition has a random
- * number, so that no two are the same value.
+ * Nodes built on gossip. The set is gossip with renamed messages. The counter is a set of increments, each tagged with
+ * a random number so that equal increments stay distinct.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -10,17 +10,17 @@ import type { Value } from "../../protocol/Value.ts"
 import * as Counter from "../workload/Counter.ts"
 import * as GSet from "../workload/GSet.ts"
 
-/** Adds a value to gossip. This cannot fail, because the schema of the request takes only values that gossip can carry. */
-const spread = (value: Value) => Gossip.use(({ add }) => Effect.orDie(add(value)))
+/** Adds a value to gossip. This cannot fail, because the request schema accepts only values that gossip can carry. */
+const addValue = (value: Value) => Gossip.use(({ add }) => Effect.orDie(add(value)))
 
 const known = Gossip.use((gossip) => gossip.known)
 
-/** A set that only grows, beside gossip, whose `read` it replaces. */
+/** A grow-only set. It overrides gossip's `read`. */
 export const gSet = Layer.merge(
   Handler.layer({
     request: GSet.Add,
     sends: [GSet.AddOk],
-    handle: ({ element }, { reply }) => Effect.as(spread(element), [reply({ type: "add_ok" })])
+    handle: ({ element }, { reply }) => Effect.as(addValue(element), [reply({ type: "add_ok" })])
   }),
   Handler.layer({
     request: GSet.Read,
@@ -30,24 +30,24 @@ export const gSet = Layer.merge(
   })
 )
 
-/** What an addition adds: `[node, a number drawn for it, delta]`. */
-const deltaOf = (addition: Value): number => (Array.isArray(addition) ? Number(addition[2]) : 0)
+/** The delta of an increment, which is stored as `[node, random tag, delta]`. */
+const deltaOf = (increment: Value): number => (Array.isArray(increment) ? Number(increment[2]) : 0)
 
-/** A counter for numbers of either sign, beside gossip, whose `read` it replaces. */
+/** A counter that accepts positive and negative deltas. It overrides gossip's `read`. */
 export const counter = Layer.merge(
   Handler.layer({
     request: Counter.Add,
     sends: [Counter.AddOk],
     handle: ({ delta }, { random, reply, self }) =>
-      Effect.as(spread([self, random.nextIntUnsafe(), delta]), [reply({ type: "add_ok" })])
+      Effect.as(addValue([self, random.nextIntUnsafe(), delta]), [reply({ type: "add_ok" })])
   }),
   Handler.layer({
     request: Counter.Read,
     sends: [Counter.ReadOk],
     override: true,
     handle: (_, { reply }) =>
-      Effect.map(known, (additions) => [
-        reply({ type: "read_ok", value: additions.reduce<number>((sum, addition) => sum + deltaOf(addition), 0) })
+      Effect.map(known, (increments) => [
+        reply({ type: "read_ok", value: increments.reduce<number>((sum, increment) => sum + deltaOf(increment), 0) })
       ])
   })
 )

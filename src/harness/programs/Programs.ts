@@ -1,8 +1,8 @@
 /**
- * The nodes that `simulate` runs, one program for each workload.
+ * The nodes that `simulate` runs, one program per workload.
  *
- * The executable's own node answers the broadcast workload. Examples of the documentation answer echo, unique-ids, lin-kv, kafka and
- * transactions. Sets and counters build on the node's gossip.
+ * The executable's own node serves broadcast. The documentation's examples serve echo, unique-ids, lin-kv, kafka and
+ * transactions. Sets and counters are built on gossip.
  */
 import type * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -27,71 +27,71 @@ import * as Simulation from "../drivers/simulation/Simulation.ts"
 import { echo, kafka, linKv, lists, registers, uniqueIds } from "./Examples.ts"
 import { counter, gSet } from "./OnGossip.ts"
 
-/** What is told how far a simulation is. */
-type Watcher = Pick<Simulation.Options<never, never, never>, "progress">
+/** The progress callback of a simulation. */
+type ProgressOptions = Pick<Simulation.Options<never, never, never>, "progress">
 
-/** Runs a workload on nodes that do nothing else. */
-const alone =
+/** Simulates a workload on nodes without gossip. */
+const standalone =
   <Op extends Operation, Judged extends Judgement>(
     parts: Layer.Layer<never, never, Provided>,
     workload: Workload<Op, Judged>
   ) =>
-  (scenario: Scenario.Scenario, _: Parts.Options, watcher: Watcher) =>
-    Simulation.simulate({ ...watcher, scenario, parts, workload })
+  (scenario: Scenario.Scenario, _: Parts.Options, options: ProgressOptions) =>
+    Simulation.simulate({ ...options, scenario, parts, workload })
 
-/** Runs a workload on nodes that also gossip. */
+/** Simulates a workload on nodes that also run gossip. */
 const onGossip =
   <Op extends Operation, Judged extends Judgement>(
     parts: Layer.Layer<never, never, Provided | Gossip>,
     workload: Workload<Op, Judged>
   ) =>
-  (scenario: Scenario.Scenario, node: Parts.Options, watcher: Watcher) =>
-    Simulation.simulate({ ...watcher, scenario, parts: Layer.provideMerge(parts, Parts.parts(node)), workload })
+  (scenario: Scenario.Scenario, node: Parts.Options, options: ProgressOptions) =>
+    Simulation.simulate({ ...options, scenario, parts: Layer.provideMerge(parts, Parts.parts(node)), workload })
 
-/** What registers keep to that are there for everybody, also when nodes do not reach each other. */
-const model = "read-committed"
+/** The consistency model of the register example, which stays available during partitions. */
+const registerModel = "read-committed"
 
-/** In a larger cluster each node is told only its own neighbours. These nodes look at nothing else. */
-const mostWhole = 1000
+/** In larger clusters, `topology` lists only the receiver's own neighbours. These nodes use nothing else of it. */
+const maxNodesWithFullTopology = 1000
 
-/** Each workload on the nodes that answer it, by its name. */
+/** The simulation of each workload, by name. */
 const simulations = {
-  broadcast: (scenario: Scenario.Scenario, node: Parts.Options, watcher: Watcher) => {
-    const topology = scenario.node_count > mostWhole ? "own" : "whole"
-    return Simulation.simulate({ ...watcher, scenario, parts: Parts.parts(node), topology })
+  broadcast: (scenario: Scenario.Scenario, node: Parts.Options, options: ProgressOptions) => {
+    const topology = scenario.node_count > maxNodesWithFullTopology ? "own" : "whole"
+    return Simulation.simulate({ ...options, scenario, parts: Parts.parts(node), topology })
   },
-  echo: alone(echo, EchoWorkload.echo),
-  "unique-ids": alone(uniqueIds, UniqueIds.uniqueIds),
+  echo: standalone(echo, EchoWorkload.echo),
+  "unique-ids": standalone(uniqueIds, UniqueIds.uniqueIds),
   "g-set": onGossip(gSet, GSet.gSet),
   "g-counter": onGossip(counter, Counter.gCounter),
   "pn-counter": onGossip(counter, Counter.pnCounter),
-  "lin-kv": alone(linKv, LinKv.linKv),
-  kafka: alone(kafka, Kafka.kafka()),
-  "txn-list-append": alone(lists, txnListAppend()),
-  "txn-rw-register": alone(registers, txnRwRegister({ consistencyModels: [model] }))
+  "lin-kv": standalone(linKv, LinKv.linKv),
+  kafka: standalone(kafka, Kafka.kafka()),
+  "txn-list-append": standalone(lists, txnListAppend()),
+  "txn-rw-register": standalone(registers, txnRwRegister({ consistencyModels: [registerModel] }))
 }
 
 /** The name of a workload. */
 export type WorkloadName = keyof typeof simulations
 
-/** The names of the workloads for which there is a program. */
+/** The workloads that have a program. */
 export const workloads = Record.keys(simulations)
 
-/** What there is to say of the nodes that answer a workload. */
+/** A note for the user about which nodes serve this workload. */
 export const note = (workload: WorkloadName): ReadonlyArray<string> =>
   workload === "broadcast"
     ? []
     : [
         `These nodes answer ${workload}. The executable itself answers broadcast only.`,
-        ...(workload === "txn-rw-register" ? [`Transactions must keep to ${model}.`] : []),
+        ...(workload === "txn-rw-register" ? [`Transactions must satisfy ${registerModel}.`] : []),
         ""
       ]
 
-/** Runs a workload on the nodes that answer it. The options apply to nodes that gossip. */
+/** Simulates a workload on its program. The `node` options apply only to nodes that gossip. */
 export const simulate = (
   workload: WorkloadName,
   scenario: Scenario.Scenario,
   node: Parts.Options,
-  watcher: Watcher = {}
+  options: ProgressOptions = {}
 ): Effect.Effect<Report.Report<Scenario.Scenario>, Effect.Error<ReturnType<(typeof simulations)[WorkloadName]>>> =>
-  simulations[workload](scenario, node, watcher)
+  simulations[workload](scenario, node, options)

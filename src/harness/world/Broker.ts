@@ -1,8 +1,8 @@
 /**
  * A simulated broker: it gives a node a link, as NATS does, on top of the network of its world.
  *
- * A publish becomes one message to each other node, so every fault of the network applies to each copy on its own. The membership is fixed,
- * and the link never reports a disconnect: a node must find every loss by itself.
+ * A publish becomes one message to each other node, so network faults apply to each copy separately. The membership is
+ * fixed, and the link never reports a disconnect: a node must detect every loss by itself.
  */
 import * as Stream from "effect/Stream"
 import type { Link } from "../../node/Link.ts"

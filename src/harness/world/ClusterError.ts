@@ -1,6 +1,6 @@
 /**
- * What can go wrong with a cluster in a test or a simulation: it cannot be made of these options, or a step of the test
- * fails. When a test waits in vain, the messages in flight show why, so the errors list them.
+ * Errors of a test cluster or a simulation: invalid options, or a failed test step. Errors about a missing message list
+ * the messages in flight, which usually explain it.
  *
  * @module
  * @since 0.1.0
@@ -12,7 +12,7 @@ import type { NodeId } from "../../protocol/Message.ts"
 import type { Envelope, RawBody } from "../../protocol/Wire.ts"
 
 /**
- * From where to where a message goes, and its type.
+ * Formats the source, destination and type of a message.
  *
  * @category formatting
  * @since 0.1.0
@@ -25,7 +25,7 @@ const routesOf = (messages: ReadonlyArray<Envelope>): string => {
 }
 
 /**
- * A cluster cannot be made of these options. The message says which option is wrong, why, and what it takes.
+ * The options of a cluster are invalid. The message names the option, the problem and the accepted values.
  *
  * @category errors
  * @since 0.1.0
@@ -33,7 +33,7 @@ const routesOf = (messages: ReadonlyArray<Envelope>): string => {
 export class InvalidOptions extends Data.TaggedError("InvalidOptions")<{ readonly message: string }> {}
 
 /**
- * A request has no reply, and none will come unless time passes or a message is delivered.
+ * A request has no reply, and none will come unless time advances or a message is delivered.
  *
  * @category errors
  * @since 0.1.0
@@ -42,13 +42,13 @@ export class NoReply extends Data.TaggedError("NoReply")<{
   readonly node: NodeId
   /** The request, without its `msg_id`. */
   readonly request: RawBody
-  /** The messages that have been neither delivered nor lost, in the order sent. */
+  /** The messages that have been neither delivered nor lost, in send order. */
   readonly inFlight: ReadonlyArray<Envelope>
   /** The nodes that are down. */
   readonly down: ReadonlyArray<NodeId>
-  /** The names that messages were sent to although nobody has them. */
+  /** The destinations of messages that matched no node or service. */
   readonly unknown: ReadonlyArray<NodeId>
-  /** The services that there are. */
+  /** The available services. */
   readonly services: ReadonlyArray<NodeId>
 }> {
   override get message(): string {
@@ -58,7 +58,7 @@ export class NoReply extends Data.TaggedError("NoReply")<{
       ...(down.length > 0 ? [`Down: ${down.join(", ")}.`] : []),
       ...(unknown.length > 0
         ? [
-            `Lost, because nobody has the name: messages to ${unknown.join(", ")}. The services are ${services.join(", ")}.`
+            `Lost, because the destination is unknown: messages to ${unknown.join(", ")}. The services are ${services.join(", ")}.`
           ]
         : []),
       inFlight.length > 0
@@ -69,7 +69,7 @@ export class NoReply extends Data.TaggedError("NoReply")<{
 }
 
 /**
- * A reply is not what the test expects.
+ * A reply does not match the schema that the test expects.
  *
  * @category errors
  * @since 0.1.0
@@ -80,23 +80,23 @@ export class WrongReply extends Data.TaggedError("WrongReply")<{
   readonly cause: Schema.SchemaError
 }> {
   override get message(): string {
-    return `${this.node} has replied ${print(this.reply)}, which does not fit: ${this.cause.message}`
+    return `${this.node} has replied ${print(this.reply)}, which does not match the schema: ${this.cause.message}`
   }
 }
 
 /**
- * The test wants to deliver a message, but none in flight fits.
+ * The test asked to deliver a message, but no message in flight matches.
  *
  * @category errors
  * @since 0.1.0
  */
 export class NotInFlight extends Data.TaggedError("NotInFlight")<{
-  /** The messages that have been neither delivered nor lost, in the order sent. */
+  /** The messages that have been neither delivered nor lost, in send order. */
   readonly inFlight: ReadonlyArray<Envelope>
 }> {
   override get message(): string {
     return this.inFlight.length > 0
-      ? `no message in flight fits; in flight: ${routesOf(this.inFlight)}`
+      ? `no message in flight matches; in flight: ${routesOf(this.inFlight)}`
       : "there is no message to deliver: nothing is in flight"
   }
 }

@@ -1,8 +1,9 @@
 /**
- * A simulated disk, as Effect's `FileSystem`.
+ * A simulated disk, exposed as Effect's `FileSystem`.
  *
- * A write can be read at once, but only an fsync makes it durable, and that takes time. A power cut keeps a random part of what was not
- * synced: a file ends anywhere in it, and sectors of it may read as zeros. A folder has its synced entries then, or its latest ones.
+ * A write is readable at once, but only an fsync makes it durable, and that takes time. A power cut keeps a random part
+ * of the unsynced data: a file may end anywhere within it, and its sectors may read as zeros. A directory keeps either
+ * its synced entries or its latest ones.
  */
 import * as ByteSize from "effect/ByteSize"
 import * as Effect from "effect/Effect"
@@ -17,9 +18,9 @@ import type { Gate, Time } from "./Time.ts"
 interface Inode {
   readonly number: number
   readonly size: number
-  /** Begins an fsync, and returns the function that completes it. Then all that was there at the beginning is durable. */
+  /** Begins an fsync, and returns the function that completes it. It covers only what was written before it began. */
   readonly beginSync: () => () => void
-  /** Loses a random part of what is not durable. */
+  /** Discards a random part of the unsynced data. */
   readonly tear: (random: Random.Random) => void
 }
 
@@ -67,8 +68,8 @@ class File implements Inode {
   tear(random: Random.Random): void {
     const synced = this.#syncedSize
     // One time in four nothing of the unsynced bytes is kept, and one time in four all of them.
-    const share = Math.min(1, Math.max(0, 2 * random.nextDoubleUnsafe() - 0.5))
-    this.#size = synced + Math.round(share * (this.#size - synced))
+    const keptFraction = Math.min(1, Math.max(0, 2 * random.nextDoubleUnsafe() - 0.5))
+    this.#size = synced + Math.round(keptFraction * (this.#size - synced))
     for (let sector = synced - (synced % sectorBytes); sector < this.#size; sector += sectorBytes) {
       if (random.nextDoubleUnsafe() < 0.25) this.#bytes.fill(0, Math.max(sector, synced), sector + sectorBytes)
     }
@@ -98,7 +99,7 @@ class Folder implements Inode {
   }
 }
 
-/** A machine that has a disk, from its boot until its power is cut. */
+/** A machine with a disk, from boot until power loss. */
 export interface Machine {
   readonly files: FileSystem.FileSystem
   /** Interrupts every pending and later use of `files`, and tears what was not synced. */
@@ -127,10 +128,10 @@ const infoOf = (inode: Inode): FileSystem.File.Info => ({
 const failure = (method: string, reason: PlatformError.SystemErrorTag, path: string) =>
   Effect.fail(PlatformError.systemError({ _tag: reason, module: "FileSystem", method, pathOrDescriptor: path }))
 
-/** For what the journal does not need. */
+/** Stub for the operations that the journal does not use. */
 const unsupported = () => Effect.die(new Error("simulated disks cannot do this"))
 
-/** An empty disk. An fsync takes a time drawn uniformly from 0 to `maxSyncMs`. `random` is for this disk alone. */
+/** An initially empty disk. An fsync takes a uniform time from 0 to `maxSyncMs`. `random` must not be shared. */
 export class Disk {
   readonly #time: Time
   readonly #random: Random.Random
@@ -144,7 +145,7 @@ export class Disk {
     this.#maxSyncMs = maxSyncMs
   }
 
-  /** Boots a machine with this disk. The end of an fsync reaches it through the gate. */
+  /** Boots a machine with this disk. Fsync completions pass through the gate, so a paused process sees them late. */
   start(gate: Gate): Machine {
     let hasPower = true
     const pendingSyncs = new Set<(result: Effect.Effect<void>) => void>()
@@ -247,7 +248,7 @@ export class Disk {
     )
   }
 
-  /** The parent folder of a path, undefined if there is none, and the last name. */
+  /** Splits a path into its parent folder (undefined if that does not exist) and its base name. */
   #split(path: string): readonly [parent: Folder | undefined, name: string] {
     const end = path.lastIndexOf("/")
     const parent = this.#find(path.slice(0, Math.max(0, end)))

@@ -1,7 +1,9 @@
 /**
- * The disks of simulated nodes. Each node runs the real journal writer on one, and replays it after a crash.
+ * The disks of simulated nodes. Each node runs the real journal writer on its disk, and replays the journal after a
+ * crash.
  *
- * A message whose records the crash has lost counts as dropped, as if it had never arrived.
+ * If a crash loses the records that a message caused, the history marks the message as dropped, as if it had never
+ * arrived.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -15,39 +17,39 @@ import { Disk } from "./Disk.ts"
 import type { Transmission } from "../history/History.ts"
 import type { Gate, Time } from "./Time.ts"
 
-/** What the disks of nodes are like. */
+/** Options for the disks of a cluster. */
 export interface Options {
   readonly nodes: ReadonlyArray<NodeId>
   readonly seed: string | number
   readonly time: Time
-  /** How long an fsync takes at most, in ms. */
-  readonly syncTime: number
+  /** The maximum duration of an fsync, in ms. */
+  readonly maxSyncMs: number
   /** Called when a node cannot read or write its journal, which is a bug. */
-  readonly failed: (node: NodeId, error: JournalError) => void
+  readonly onError: (node: NodeId, error: JournalError) => void
 }
 
-/** A disk as one process has it. */
+/** A disk, attached to one process. */
 export interface AttachedDisk {
-  /** Gives the process a journal on the disk. */
-  readonly keep: <A, E, R>(process: Effect.Effect<A, E, R>) => Effect.Effect<A | void, E, R>
+  /** Provides the process with a journal on this disk. */
+  readonly withJournal: <A, E, R>(process: Effect.Effect<A, E, R>) => Effect.Effect<A | void, E, R>
   /** Called with the messages that the process reads. */
-  readonly read: (messages: ReadonlyArray<Transmission>) => void
-  /** The machine of the process loses power. */
+  readonly onRead: (messages: ReadonlyArray<Transmission>) => void
+  /** Simulates a power loss of the process's machine. */
   readonly cutPower: () => void
 }
 
-/** Gives a process of a node the disk of that node, or an empty one if the process remembers nothing. */
+/** Attaches a node's disk to a new process, or an empty disk if the process must not keep any state. */
 export type Disks = (node: NodeId, life: { readonly remembers: boolean; readonly gate: Gate }) => AttachedDisk
 
-/** No other process uses a simulated disk, so there is nothing to lock or to watch. */
+/** No other process uses a simulated disk, so it needs no lock and no boot id. */
 const platform: Writer.Platform = { lock: () => Effect.void, bootId: Effect.succeed("") }
 
 const isJournalError = (error: unknown): error is JournalError => error instanceof JournalError
 
-/** The disk of a node, and which messages caused the records on it. */
+/** A node's disk, with a trace of which messages caused each record. */
 class TracedDisk {
   readonly disk: Disk
-  /** For each record in the order written, the messages that the node had read since the record before. */
+  /** For each record in write order, the messages that the node had read since the previous record. */
   readonly #causes: Array<ReadonlyArray<Transmission>> = []
   #lastRead: ReadonlyArray<Transmission> = []
   /** How many records are known to be durable. Compaction may have dropped them since. */
@@ -58,7 +60,7 @@ class TracedDisk {
     this.disk = disk
   }
 
-  readonly read = (messages: ReadonlyArray<Transmission>): void => {
+  readonly onRead = (messages: ReadonlyArray<Transmission>): void => {
     this.#lastRead = messages
   }
 
@@ -98,8 +100,8 @@ class TracedDisk {
   }
 }
 
-/** Makes disks for nodes. */
-export const make = Effect.fnUntraced(function* ({ failed, nodes, seed, syncTime, time }: Options) {
+/** Makes one disk per node, and returns the function that attaches it. */
+export const make = Effect.fnUntraced(function* ({ onError, nodes, seed, maxSyncMs, time }: Options) {
   const path = yield* Path.Path
   const randoms = new Map(
     yield* Effect.forEach(nodes, (node, index) =>
@@ -110,21 +112,21 @@ export const make = Effect.fnUntraced(function* ({ failed, nodes, seed, syncTime
   const emptyDisk = (node: NodeId): TracedDisk => {
     const random = randoms.get(node)
     if (random === undefined) throw new Error(`${node} is not a node of this cluster`)
-    return new TracedDisk(new Disk(time, random, syncTime))
+    return new TracedDisk(new Disk(time, random, maxSyncMs))
   }
   const attach: Disks = (node, { gate, remembers }) => {
     const traced = (remembers ? all.get(node) : undefined) ?? emptyDisk(node)
     all.set(node, traced)
     const { cutPower, files } = traced.disk.start(gate)
     return {
-      keep: (process) =>
+      withJournal: (process) =>
         Effect.updateService(process, Journal.Journal, (journal) => traced.trace(journal)).pipe(
           Writer.keepIn({ folder: "data", syncsEachCommit: true, platform }),
-          Effect.catchIf(isJournalError, (error) => Effect.sync(() => failed(node, error))),
+          Effect.catchIf(isJournalError, (error) => Effect.sync(() => onError(node, error))),
           Effect.provideService(FileSystem.FileSystem, files),
           Effect.provideService(Path.Path, path)
         ),
-      read: traced.read,
+      onRead: traced.onRead,
       cutPower: () => {
         cutPower()
         traced.onPowerCut(time.now)

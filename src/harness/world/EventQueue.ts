@@ -1,23 +1,22 @@
 /**
- * Events that are to come, in their order.
+ * The priority queue of scheduled events.
  */
 import type { Event } from "./Time.ts"
 
 /**
- * A queue of events. The earliest comes first, and events of the same time come in the order in which they were added.
+ * Orders events by time, and events of the same time by insertion.
  *
- * This is a binary heap with an array for each part of its entries. A large cluster has thousands of events waiting.
- * Comparing numbers that lie side by side in memory is faster than visiting as many objects, few of which are in the
- * processor's cache.
+ * It is a binary heap in struct-of-arrays layout. A large cluster has thousands of pending events, and comparing
+ * adjacent numbers is faster than chasing pointers to objects that are mostly not in the CPU cache.
  */
 export class EventQueue {
   readonly #times: Array<number> = []
-  /** How many events had been added before each one. */
-  readonly #orders: Array<number> = []
+  /** The insertion sequence number of each event, which breaks ties. */
+  readonly #sequences: Array<number> = []
   readonly #events: Array<Event> = []
   #count = 0
 
-  /** How many events are waiting. */
+  /** The number of pending events. */
   get size(): number {
     return this.#events.length
   }
@@ -29,58 +28,58 @@ export class EventQueue {
 
   /** Adds an event. */
   push(time: number, event: Event): void {
-    const order = this.#count++
-    let at = this.size
-    while (at > 0) {
-      const parent = (at - 1) >> 1
-      if (this.#isBefore(parent, time, order)) break
-      this.#move(parent, at)
-      at = parent
+    const sequence = this.#count++
+    let index = this.size
+    while (index > 0) {
+      const parent = (index - 1) >> 1
+      if (this.#isBefore(parent, time, sequence)) break
+      this.#move(parent, index)
+      index = parent
     }
-    this.#put(at, time, order, event)
+    this.#put(index, time, sequence, event)
   }
 
-  /** Takes the next event. */
+  /** Removes and returns the earliest event. */
   pop(): Event | undefined {
     const [next] = this.#events
     const time = this.#times.pop()
-    const order = this.#orders.pop()
+    const sequence = this.#sequences.pop()
     const event = this.#events.pop()
     const { size } = this
-    if (time === undefined || order === undefined || event === undefined || size === 0) return next
-    let at = 0
-    for (let child = 1; child < size; child = 2 * at + 1) {
-      if (child + 1 < size && this.#isBefore(child + 1, this.#timeAt(child), this.#orderAt(child))) child++
-      if (!this.#isBefore(child, time, order)) break
-      this.#move(child, at)
-      at = child
+    if (time === undefined || sequence === undefined || event === undefined || size === 0) return next
+    let index = 0
+    for (let child = 1; child < size; child = 2 * index + 1) {
+      if (child + 1 < size && this.#isBefore(child + 1, this.#timeAt(child), this.#sequenceAt(child))) child++
+      if (!this.#isBefore(child, time, sequence)) break
+      this.#move(child, index)
+      index = child
     }
-    this.#put(at, time, order, event)
+    this.#put(index, time, sequence, event)
     return next
   }
 
-  #timeAt(at: number): number {
-    return this.#times[at] ?? Infinity
+  #timeAt(index: number): number {
+    return this.#times[index] ?? Infinity
   }
 
-  #orderAt(at: number): number {
-    return this.#orders[at] ?? Infinity
+  #sequenceAt(index: number): number {
+    return this.#sequences[index] ?? Infinity
   }
 
-  /** Whether the event in this place comes before one of this time and order. */
-  #isBefore(at: number, time: number, order: number): boolean {
-    const ours = this.#timeAt(at)
-    return ours < time || (ours === time && this.#orderAt(at) < order)
+  /** Whether the event at `index` precedes one with this time and sequence number. */
+  #isBefore(index: number, time: number, sequence: number): boolean {
+    const timeAtIndex = this.#timeAt(index)
+    return timeAtIndex < time || (timeAtIndex === time && this.#sequenceAt(index) < sequence)
   }
 
   #move(from: number, to: number): void {
     const event = this.#events[from]
-    if (event !== undefined) this.#put(to, this.#timeAt(from), this.#orderAt(from), event)
+    if (event !== undefined) this.#put(to, this.#timeAt(from), this.#sequenceAt(from), event)
   }
 
-  #put(at: number, time: number, order: number, event: Event): void {
-    this.#times[at] = time
-    this.#orders[at] = order
-    this.#events[at] = event
+  #put(index: number, time: number, sequence: number, event: Event): void {
+    this.#times[index] = time
+    this.#sequences[index] = sequence
+    this.#events[index] = event
   }
 }

@@ -1,21 +1,22 @@
 /**
- * The ideal network: no message waits for another. Each is delivered when it is due, unless its sender is cut off at that moment.
+ * The ideal network, without head-of-line blocking: each message is delivered when it is due, unless its link is cut at
+ * that moment.
  *
- * A test can keep messages back, deliver them by hand, and lose them.
+ * A test can also hold messages, deliver them manually, and drop them.
  */
 import type { Transmission } from "../history/History.ts"
-import type { Carrier, Post } from "./Network.ts"
+import type { Router, DeliveryQueue } from "./Network.ts"
 
-/** A network on which no message waits for another. */
-export class Ideal implements Post {
-  readonly #carrier: Carrier
-  /** The messages that have been neither delivered nor lost, in the order sent. */
+/** A delivery queue in which no message waits for another. */
+export class Ideal implements DeliveryQueue {
+  readonly #router: Router
+  /** The messages that have been neither delivered nor lost, in send order. */
   readonly #inFlight = new Set<Transmission>()
-  /** Those of them that are due but kept back, in the order in which they arrived; undefined if none is kept back. */
+  /** The messages that are due but held, in arrival order; undefined unless the network is on hold. */
   #held: Set<Transmission> | undefined
 
-  constructor(carrier: Carrier) {
-    this.#carrier = carrier
+  constructor(router: Router) {
+    this.#router = router
   }
 
   get inFlight(): ReadonlyArray<Transmission> {
@@ -24,37 +25,37 @@ export class Ideal implements Post {
 
   put(transmission: Transmission, deadline: number): void {
     this.#inFlight.add(transmission)
-    this.#carrier.time.at(deadline, () => this.#arrive(transmission))
+    this.#router.time.at(deadline, () => this.#arrive(transmission))
   }
 
-  /** Delivers a message, whether it has arrived or not. */
+  /** Delivers a message now, even if it is not due yet. */
   deliver(transmission: Transmission): void {
     this.lose(transmission)
-    this.#carrier.deliver(transmission)
+    this.#router.deliver(transmission)
   }
 
-  /** Takes a message out of the network. */
+  /** Removes a message without delivering it. */
   lose(transmission: Transmission): void {
     this.#inFlight.delete(transmission)
     this.#held?.delete(transmission)
   }
 
-  /** Keeps messages back from now on. */
+  /** Holds all messages from now on, instead of delivering them. */
   hold(): void {
     this.#held ??= new Set()
   }
 
-  /** Delivers what was kept back, one after the other, and keeps nothing back any more. */
+  /** Ends the hold, and delivers the held messages one at a time. */
   release(): void {
     const held = this.#held ?? []
     this.#held = undefined
-    for (const transmission of held) this.#carrier.time.after(0, () => this.#arrive(transmission))
+    for (const transmission of held) this.#router.time.after(0, () => this.#arrive(transmission))
   }
 
   #arrive(transmission: Transmission): void {
     if (!this.#inFlight.has(transmission)) return
     if (this.#held !== undefined) this.#held.add(transmission)
-    else if (this.#carrier.dropIfCut(transmission)) this.lose(transmission)
+    else if (this.#router.dropIfCut(transmission)) this.lose(transmission)
     else this.deliver(transmission)
   }
 }

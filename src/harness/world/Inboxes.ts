@@ -1,21 +1,21 @@
 /**
- * Maelstrom's inboxes: each server has one, ordered by deadline.
+ * Maelstrom's network model: each server has one inbox, ordered by deadline, with head-of-line blocking.
  *
- * The reader of an inbox takes the message with the earliest deadline. It drops the message if the sender is cut off at that
- * moment. Otherwise it waits until the message is due, and delivers it. Whatever arrives meanwhile waits behind it, even a
- * message from a client, which has no latency.
+ * The inbox's reader takes the message with the earliest deadline, and drops it if its link is cut at that moment.
+ * Otherwise the reader waits until the message is due, and delivers it. Anything that arrives meanwhile waits behind
+ * it, even a client's message, which has no latency.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Transmission } from "../history/History.ts"
-import type { Carrier, Post } from "./Network.ts"
+import type { Router, DeliveryQueue } from "./Network.ts"
 import * as Scatter from "./Scatter.ts"
 import type { Event } from "./Time.ts"
 
 /**
- * A message with its deadline in ms since the start. It is both events on the way of the message, arrival in the inbox and
- * delivery, because thousands of messages are under way at once.
+ * A message with its deadline in ms since the start. One object serves as both of its events, enqueueing and delivery,
+ * which saves allocations: thousands of messages are in flight at once.
  */
-class Parcel implements Event {
+class QueuedMessage implements Event {
   readonly transmission: Transmission
   readonly deadline: number
   readonly #inbox: Inbox
@@ -27,7 +27,7 @@ class Parcel implements Event {
     this.#inbox = inbox
   }
 
-  /** Puts the message into the inbox the first time, and delivers it the second time. */
+  /** Enqueues the message on the first call, and delivers it on the second. */
   run(): void {
     if (this.#hasArrived) return this.#inbox.deliver(this)
     this.#hasArrived = true
@@ -37,59 +37,59 @@ class Parcel implements Event {
 
 /** The inbox of a server and its reader. */
 class Inbox {
-  readonly #carrier: Carrier
-  /** Ordered by deadline; without the message that the reader has taken. */
-  readonly #waiting: Array<Parcel> = []
+  readonly #router: Router
+  /** Ordered by deadline. Excludes the message that the reader is waiting on. */
+  readonly #waiting: Array<QueuedMessage> = []
   #isReading = false
 
-  constructor(carrier: Carrier) {
-    this.#carrier = carrier
+  constructor(router: Router) {
+    this.#router = router
   }
 
-  put(parcel: Parcel): void {
-    if (!this.#isReading) return this.#read(parcel)
-    // Deadlines mostly come in order, so the search for the place of a new message starts at the end.
-    let at = this.#waiting.length
-    while (at > 0 && (this.#waiting[at - 1]?.deadline ?? 0) > parcel.deadline) at--
-    if (at === this.#waiting.length) this.#waiting.push(parcel)
-    else this.#waiting.splice(at, 0, parcel)
+  put(message: QueuedMessage): void {
+    if (!this.#isReading) return this.#read(message)
+    // Deadlines mostly arrive in order, so search for the insertion point from the end.
+    let index = this.#waiting.length
+    while (index > 0 && (this.#waiting[index - 1]?.deadline ?? 0) > message.deadline) index--
+    if (index === this.#waiting.length) this.#waiting.push(message)
+    else this.#waiting.splice(index, 0, message)
   }
 
-  /** Delivers the message that the reader has taken, and takes the next. */
-  deliver({ transmission }: Parcel): void {
-    this.#carrier.deliver(transmission)
+  /** Delivers the message that the reader was waiting on, and takes the next. */
+  deliver({ transmission }: QueuedMessage): void {
+    this.#router.deliver(transmission)
     this.#read(this.#waiting.shift())
   }
 
-  #read(first: Parcel | undefined): void {
+  #read(first: QueuedMessage | undefined): void {
     this.#isReading = false
     for (let next = first; next !== undefined; next = this.#waiting.shift()) {
-      if (this.#carrier.dropIfCut(next.transmission)) continue
+      if (this.#router.dropIfCut(next.transmission)) continue
       this.#isReading = true
-      this.#carrier.time.schedule(next.deadline, next)
+      this.#router.time.schedule(next.deadline, next)
       return
     }
   }
 }
 
 /**
- * The inboxes of these servers. Clients have none: a message to one of them is delivered when it is due. Messages between servers
- * scatter on their way.
+ * Makes one inbox per server. Clients have none: a message to a client is delivered when it is due. Messages between
+ * servers are additionally delayed by `scatter`.
  */
-export const make = (carrier: Carrier, servers: Iterable<NodeId>, scatter = Scatter.none): Post => {
-  const { time } = carrier
-  const inboxes = new Map([...servers].map((name) => [name, new Inbox(carrier)]))
+export const make = (router: Router, servers: Iterable<NodeId>, scatter = Scatter.none): DeliveryQueue => {
+  const { time } = router
+  const inboxes = new Map([...servers].map((name) => [name, new Inbox(router)]))
   return {
     put: (transmission, deadline) => {
       const inbox = inboxes.get(transmission.dest)
       if (inbox === undefined) {
-        time.at(deadline, () => carrier.deliver(transmission))
+        time.at(deadline, () => router.deliver(transmission))
         return
       }
       const { now } = time
       const start = inboxes.has(transmission.src) ? scatter(transmission.src, now) : now
-      // An event of its own, so that no node receives anything while it is still sending.
-      time.schedule(start, new Parcel(transmission, deadline + start - now, inbox))
+      // Always a separate event, so that no node receives a message while it is still sending.
+      time.schedule(start, new QueuedMessage(transmission, deadline + start - now, inbox))
     }
   }
 }

@@ -1,7 +1,7 @@
 /**
- * What must hold after every step of every node, whatever it serves. A step that breaks one of these is a defect.
+ * Invariants that must hold after every step of every node. A violation is recorded as a defect.
  *
- * A component brings the invariants of its own state. They are checked here together with those of every node.
+ * Components define invariants for their own state, which are checked here as well.
  */
 import type { Resolved } from "../../node/Registry.ts"
 import type { State } from "../../node/State.ts"
@@ -11,8 +11,8 @@ import type { NodeId } from "../../protocol/Message.ts"
 import { names } from "../../services/Services.ts"
 
 /**
- * The invariants that a step has broken, one sentence each. A node may write unasked to the nodes of the cluster, to
- * services, and to whoever has ever written to it.
+ * The invariants that a step violated, one sentence each. A node may send unsolicited messages only to cluster members,
+ * to services, and to names that have written to it before.
  */
 export const violations = (
   before: State,
@@ -21,27 +21,27 @@ export const violations = (
   { parts }: Resolved,
   mayWriteTo: (name: NodeId) => boolean
 ): ReadonlyArray<string> => {
-  const broken: Array<string> = []
+  const violated: Array<string> = []
   let { nextCallId, nextId } = before
   for (const { body, dest, in_reply_to, msg_id, src } of messages) {
     const what = `${body.type} to ${dest}`
     const isCall = msg_id >= callIds
     const next = isCall ? nextCallId || msg_id : nextId
-    if (msg_id !== next) broken.push(`${what} has msg_id ${msg_id} instead of ${next}`)
+    if (msg_id !== next) violated.push(`${what} has msg_id ${msg_id} instead of ${next}`)
     if (isCall) nextCallId = next + 1
     else nextId = next + 1
     if (in_reply_to !== undefined) continue
-    if (dest === src) broken.push(`${what} was sent to the node itself`)
-    if (after.awake === undefined) broken.push(`${what} was sent before the first message other than init`)
+    if (dest === src) violated.push(`${what} was sent to the node itself`)
+    if (after.awake === undefined) violated.push(`${what} was sent before the first message other than init`)
     if (!mayWriteTo(dest)) {
-      broken.push(
-        `${what} was sent unasked, and ${dest} is no node and no service (${names.join()}) and has never written to this one`
+      violated.push(
+        `${what} was sent unsolicited, but ${dest} is not a node or a service (${names.join()}), and has never written to this node`
       )
     }
   }
-  if (after.nextId !== nextId) broken.push(`the node goes on with msg_id ${after.nextId} instead of ${nextId}`)
+  if (after.nextId !== nextId) violated.push(`the node goes on with msg_id ${after.nextId} instead of ${nextId}`)
   for (const part of parts) {
-    for (const text of part.violations(before.slices, after.slices)) broken.push(`${part.name}: ${text}`)
+    for (const text of part.violations(before.slices, after.slices)) violated.push(`${part.name}: ${text}`)
   }
-  return broken
+  return violated
 }

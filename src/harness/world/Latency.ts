@@ -1,20 +1,22 @@
 /**
- * How long messages take, and what faults do to them on their way: whether a message is lost, comes twice, or comes late.
+ * Samples the latency of a message, and whether faults lose, duplicate or delay it.
  */
 import type * as Random from "effect/Random"
 import type { Conditions } from "../faults/Injector.ts"
 
-/** How latencies are distributed around their mean. */
+/** The available latency distributions. */
 export const distributions = ["constant", "uniform", "exponential"] as const
 
-/** The latency between servers. These are settings of a scenario. */
+/** The scenario settings for the latency between servers. */
 export interface Latency {
   /** The mean, in ms. */
   readonly latency: number
   readonly latency_dist: (typeof distributions)[number]
 }
 
-/** In ms. Maelstrom draws whole milliseconds: an integer of 0 … 2 · mean − 1, or an exponential one rounded down. */
+/**
+ * Samples a latency in ms. Like Maelstrom, it uses integers: uniform in 0 … 2 · mean − 1, or exponential rounded down.
+ */
 const draw = ({ latency, latency_dist }: Latency, random: Random.Random): number => {
   switch (latency_dist) {
     case "constant":
@@ -26,12 +28,15 @@ const draw = ({ latency, latency_dist }: Latency, random: Random.Random): number
   }
 }
 
-/** Whether something of this probability happens. */
+/** True with this probability. It consumes no random number if the probability is 0. */
 const happens = (probability: number, random: Random.Random): boolean =>
   probability > 0 && random.nextDoubleUnsafe() < probability
 
-/** How long each copy of a message between two servers takes, in ms; infinite if it is lost. Faults may not affect it. */
-export const drawCopies = (
+/**
+ * The latency of each copy of a message between servers, in ms; infinite for a lost copy. Faults apply only if
+ * `isExposed`.
+ */
+export const sampleLatencies = (
   latency: Latency,
   { duplication, jitter, loss }: Conditions,
   isExposed: boolean,

@@ -1,41 +1,41 @@
 /**
- * The nemesis: switches faults on and off at random while clients are at work.
+ * The nemesis: starts and heals faults at random while the workload runs.
  *
- * Each kind of fault comes and goes independently of the others. As in Jepsen, it is on as soon as the clients begin. It is
- * then switched at intervals uniform in 0..2 · mean, and it is off when the clients stop. Each time, what the fault does is
- * first drawn at random, as data, and then done.
+ * Each kind of fault is scheduled independently. As in Jepsen, it starts together with the workload, toggles at
+ * intervals uniform in 0 … 2 · mean, and is healed when the workload ends. Each occurrence is first generated as data,
+ * and then injected.
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Strength } from "../faults/Sampling.ts"
+import type { Severity } from "../faults/Sampling.ts"
 import * as Fault from "../faults/Fault.ts"
 import type { Undo } from "../faults/Injector.ts"
 import type { Time } from "./Time.ts"
 
-/** Switches faults of one kind on and off from now until `until`, in ms since the start. */
+/** Toggles faults of one kind from now until `until`, in ms since the start. */
 export const schedule = (options: {
   readonly kind: Fault.Kind
   readonly random: Random.Random
-  readonly strength: Strength
+  readonly severity: Severity
   readonly nodes: ReadonlyArray<NodeId>
   readonly time: Time
   readonly until: number
   readonly inflict: (fault: Fault.Fault) => Undo
 }): void => {
-  const { inflict, kind, nodes, random, strength, time, until } = options
-  /** Runs a function after an interval unless `until` comes first; says whether it will. */
-  const next = (run: () => void): boolean => {
-    const at = time.now + random.nextDoubleUnsafe() * 2 * strength.nemesis_interval
+  const { inflict, kind, nodes, random, severity, time, until } = options
+  /** Schedules `run` after a random interval, unless that is past `until`. Returns whether it was scheduled. */
+  const scheduleNext = (run: () => void): boolean => {
+    const at = time.now + random.nextDoubleUnsafe() * 2 * severity.nemesis_interval
     if (at < until) time.at(at, run)
     return at < until
   }
-  const switchOn = () => {
-    const undo = inflict(Fault.draw(kind, random, nodes, strength))
-    const isEndedInTime = next(() => {
+  const startFault = () => {
+    const undo = inflict(Fault.draw(kind, random, nodes, severity))
+    const healsBeforeEnd = scheduleNext(() => {
       undo()
-      next(switchOn)
+      scheduleNext(startFault)
     })
-    if (!isEndedInTime) time.at(until, undo)
+    if (!healsBeforeEnd) time.at(until, undo)
   }
-  switchOn()
+  startFault()
 }

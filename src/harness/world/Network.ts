@@ -1,108 +1,108 @@
 /**
- * The network between nodes, services and clients: who is cut off from whom, and what became of every message.
+ * The network between nodes, services and clients. It applies partitions and records the fate of every message.
  *
- * Nodes and services are servers: messages from server to server take time, messages from and to clients take none. Faults
- * affect messages between nodes. They spare the services, unless the scenario puts each service beside a node: then the
- * network treats a service as it treats that node.
+ * Nodes and services are servers. Messages between servers have latency; messages from and to clients have none. Faults
+ * affect messages between nodes. Services are exempt, unless the scenario colocates each with a node, whose faults it
+ * then shares.
  *
- * How messages wait until they are due is a matter of its own: in Maelstrom's `Inboxes`, or on an `Ideal` network.
+ * Queueing is pluggable: Maelstrom's `Inboxes`, or the `Ideal` network.
  */
 import { byteLength } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { type Conditions, healthy } from "../faults/Injector.ts"
 import type { Fate, Silence, Transmission } from "../history/History.ts"
-import { Texts } from "../history/TextPool.ts"
+import { TextPool } from "../history/TextPool.ts"
 import type { Time } from "./Time.ts"
 
-/** A message as it is handed to the network. */
+/** A message as its sender hands it to the network. */
 export interface Frame {
   readonly src: NodeId
   readonly dest: NodeId
   /** The `type` of its body. */
   readonly type: string
-  /** The line, without its line feed. */
+  /** The message as a line of JSON, without the line feed. */
   readonly text: string
-  /** Which line of its output that is, from 1 on, if an executable has printed it. */
+  /** Its line number in the sender's stdout, from 1, if the sender is an executable. */
   readonly line?: number
 }
 
-/** Where messages wait until they are due. */
-export interface Post {
-  /** Takes a message that is due at this time, in ms since the start. */
+/** Holds messages until they are due. */
+export interface DeliveryQueue {
+  /** Enqueues a message that is due at `deadline`, in ms since the start. */
   readonly put: (transmission: Transmission, deadline: number) => void
 }
 
-/** What a post asks of the network. */
-export interface Carrier {
+/** The operations of the network that a delivery queue uses. */
+export interface Router {
   readonly time: Time
-  /** Drops a message if its sender is cut off from its receiver now; says whether it did. */
+  /** Drops a message if its link is currently cut. Returns whether it did. */
   readonly dropIfCut: (transmission: Transmission) => boolean
   /** Hands a message to its receiver. */
   readonly deliver: (transmission: Transmission) => void
 }
 
-/** What a network is made of. */
-export interface Options<P extends Post> {
+/** Options for a network. */
+export interface Options<P extends DeliveryQueue> {
   readonly time: Time
-  /** The servers, each with the node whose faults affect its messages: a node itself, or the one that a service is beside. */
+  /** Maps each server to the node whose faults it shares: a node to itself, a service to its colocated node, if any. */
   readonly servers: ReadonlyMap<NodeId, NodeId | undefined>
-  readonly post: (carrier: Carrier, servers: Iterable<NodeId>) => P
-  /** How long each copy of a message between servers takes, in ms; infinite if it is lost. */
-  readonly copies: (frame: Frame, conditions: Conditions, isExposed: boolean) => ReadonlyArray<number>
-  /** Hands a message to its receiver, and says whether anybody was there to take it. */
+  readonly queue: (router: Router, servers: Iterable<NodeId>) => P
+  /** The latency of each copy of a message between servers, in ms; infinite for a lost copy. */
+  readonly latencies: (frame: Frame, conditions: Conditions, isExposed: boolean) => ReadonlyArray<number>
+  /** Hands a message to its receiver. Returns false if the receiver is down. */
   readonly receive: (transmission: Transmission) => boolean
   /**
-   * Whether there is a client of this name now. Maelstrom reads nothing more from a node that has written to a name that nobody
-   * has. Left out: such messages are lost, and nothing follows.
+   * Whether a client of this name currently exists. Maelstrom ignores all further output of a node that writes to an
+   * unknown name. Default: such messages are lost without consequences.
    */
   readonly isClient?: (name: NodeId) => boolean
 }
 
 const inFlight: Fate = { _tag: "InFlight" }
-const atOnce = [0]
+const noLatency = [0]
 
-/** Carries messages and records what became of them. */
-export class Network<P extends Post = Post> implements Carrier {
+/** Transports messages and records their fates. */
+export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router {
   readonly time: Time
-  readonly post: P
+  readonly queue: P
   readonly conditions = healthy()
   /** Every message sent, in order. */
   readonly transmissions: Array<Transmission> = []
-  /** How many messages were delivered. */
+  /** The number of messages delivered. */
   delivered = 0
-  /** The nodes from which nothing more was read, in the order in which that happened. */
+  /** The nodes whose output is ignored, in the order in which they were silenced. */
   readonly silences: Array<Silence> = []
   readonly #options: Options<P>
   readonly #silent = new Set<NodeId>()
-  readonly #texts = new Texts()
-  /** The fate of the message that was delivered last. */
+  readonly #texts = new TextPool()
+  /** The fate of the most recently delivered message. */
   #latest: Extract<Fate, { _tag: "Delivered" }> = { _tag: "Delivered", at: 0 }
 
   constructor(options: Options<P>) {
     this.#options = options
     this.time = options.time
-    this.post = options.post(this, options.servers.keys())
+    this.queue = options.queue(this, options.servers.keys())
   }
 
   /**
-   * Sends a message. Between a client and a server it takes no time, and no fault affects it. `by` is who sent it, whatever name
-   * that node gave itself.
+   * Sends a message. Between a client and a server, there is no latency and no fault. `by` is the actual sender,
+   * whatever `src` claims.
    */
   send(frame: Frame, by: NodeId = frame.src): void {
-    const { copies, isClient, servers } = this.#options
+    const { latencies, isClient, servers } = this.#options
     const { dest, src } = frame
     const isKnown = (name: NodeId) => servers.has(name) || isClient === undefined || isClient(name)
     if (this.#silent.has(by)) return
     if (servers.has(src) && servers.has(dest)) {
       const isExposed = servers.get(src) !== undefined && servers.get(dest) !== undefined
-      for (const delay of copies(frame, this.conditions, isExposed)) this.#transmit(frame, by, delay)
+      for (const delay of latencies(frame, this.conditions, isExposed)) this.#transmit(frame, by, delay)
     } else if (isKnown(src) && isKnown(dest)) {
-      for (const delay of atOnce) this.#transmit(frame, by, delay)
+      for (const delay of noLatency) this.#transmit(frame, by, delay)
     } else this.#silence(frame, by, isKnown(src))
   }
 
-  /** Reads again from a node, because it has a new process. */
-  listen(node: NodeId): void {
+  /** Stops ignoring a node's output, because it has restarted. */
+  unsilence(node: NodeId): void {
     this.#silent.delete(node)
   }
 
@@ -123,7 +123,7 @@ export class Network<P extends Post = Post> implements Carrier {
     if (this.#latest.at !== at) this.#latest = { _tag: "Delivered", at }
     this.delivered++
     transmission.fate = this.#options.receive(transmission) ? this.#latest : { _tag: "Dropped", at, why: "crash" }
-    if (!this.#options.servers.has(transmission.dest)) this.#keep(transmission)
+    if (!this.#options.servers.has(transmission.dest)) this.#intern(transmission)
   }
 
   #silence(frame: Frame, node: NodeId, isSenderKnown: boolean): void {
@@ -145,14 +145,15 @@ export class Network<P extends Post = Post> implements Carrier {
     const { now } = this.time
     const isLost = delay === Infinity
     const transmission = this.#record(frame, by, isLost ? { _tag: "Dropped", at: now, why: "loss" } : inFlight)
-    // A client gets a message at once, and reads it faster if its text was not taken apart.
-    if (this.#options.servers.has(transmission.dest)) this.#keep(transmission)
-    if (!isLost) this.post.put(transmission, now + delay)
+    // Pool a message to a client only after delivery: the client parses it at once, and an unpooled text is faster to
+    // read.
+    if (this.#options.servers.has(transmission.dest)) this.#intern(transmission)
+    if (!isLost) this.queue.put(transmission, now + delay)
   }
 
   #record({ dest, line, src, text, type }: Frame, by: NodeId, fate: Fate): Transmission {
-    // V8 keeps a joined text as its parts until the text is read. Counting the bytes reads it, which frees the parts now
-    // instead of when the message is delivered.
+    // V8 stores a concatenated string as a rope until it is read. Counting the bytes flattens it, which frees the
+    // pieces now instead of at delivery.
     const bytes = byteLength(text) + 1
     const transmission: Transmission = {
       id: this.transmissions.length,
@@ -170,11 +171,11 @@ export class Network<P extends Post = Post> implements Carrier {
     return transmission
   }
 
-  /** Keeps only what is new in the text of a message. */
-  #keep(transmission: Transmission): void {
+  /** Moves the text of a message into the pool, which shares prefixes with earlier messages. */
+  #intern(transmission: Transmission): void {
     const { src, text, type } = transmission
-    // What clients tell one node, they tell all.
-    const get = this.#texts.keep(`${this.#options.servers.has(src) ? src : ""} ${type}`, text)
+    // All clients count as one source, because they send the same setup messages to every node.
+    const get = this.#texts.intern(`${this.#options.servers.has(src) ? src : ""} ${type}`, text)
     if (get !== undefined) Object.defineProperty(transmission, "text", { enumerable: true, get })
   }
 }

@@ -1,9 +1,8 @@
 /**
- * The clock of a node. It may be wrong, and it wakes sleepers a little late, as the timers of a real process do.
+ * The simulated clock of a node. It can be skewed, and its timers fire slightly late, as in a real process.
  *
- * Only what the clock shows can be wrong. A sleep takes its time whatever the clock shows meanwhile, because a system
- * measures sleeps with its monotonic clock. The clock belongs to the machine, not to the process: it stays the same when a
- * node crashes and another process starts.
+ * Faults affect only the wall clock. Sleeps keep their duration, because operating systems time them with the monotonic
+ * clock. The clock belongs to the machine, not to the process, so it survives a restart.
  */
 import type * as Clock from "effect/Clock"
 import * as Duration from "effect/Duration"
@@ -13,50 +12,49 @@ import type { ClockOffset } from "../faults/Injector.ts"
 import type { Gate } from "./Time.ts"
 import type { VirtualTime } from "./VirtualTime.ts"
 
-/** What clocks are like. These are settings of a scenario. */
-export interface Clocks {
-  /** How far a clock is off throughout the run, at most, in ms. */
+/** The scenario settings for clocks. */
+export interface ClockSettings {
+  /** The maximum constant skew of a clock, in ms. */
   readonly clock_skew: number
-  /** How late a sleeper wakes at most, in ms. */
+  /** The maximum lateness of a timer, in ms. */
   readonly timer_lateness: number
 }
 
 /**
- * The time that a correct clock shows at the start of a run, in ms since the epoch. It is large enough that no clock error
- * drawn at random leads to a time before the epoch. It is smaller than today's date, because larger numbers have less
- * precise fractions.
+ * The wall-clock time at the start of a run, in ms since the Unix epoch. It is large enough that no random clock error
+ * gives a negative time, and smaller than today's date, because larger floats have less precise fractions.
  */
-export const epoch = 1e9
+export const startEpochMs = 1e9
 
 /** The clock of one node. */
 export class NodeClock {
   readonly #time: VirtualTime
   readonly #random: Random.Random
-  readonly #lateness: number
-  /** How far it is off throughout the run, in ms. */
-  readonly #skew: number
-  /** The error that a fault has given it, and since when. */
+  readonly #maxLatenessMs: number
+  /** The constant skew, in ms. */
+  readonly #skewMs: number
+  /** The error that a fault has injected, and when it began. */
   #error: ClockOffset | undefined
-  #since = 0
+  #errorSince = 0
 
-  /** `random` is this clock's own source of chance. */
-  constructor(time: VirtualTime, random: Random.Random, { clock_skew, timer_lateness }: Clocks) {
+  /** `random` must not be shared with other parts of the run. */
+  constructor(time: VirtualTime, random: Random.Random, { clock_skew, timer_lateness }: ClockSettings) {
     this.#time = time
     this.#random = random
-    this.#lateness = timer_lateness
-    this.#skew = (2 * random.nextDoubleUnsafe() - 1) * clock_skew
+    this.#maxLatenessMs = timer_lateness
+    this.#skewMs = (2 * random.nextDoubleUnsafe() - 1) * clock_skew
   }
 
-  /** Gives the clock this error from now on. Without an error, only its skew remains. */
+  /** Sets the clock's error from now on; undefined clears it. The constant skew applies either way. */
   set(error: ClockOffset | undefined): void {
     this.#error = error
-    this.#since = this.#time.now
+    this.#errorSince = this.#time.now
   }
 
-  /** The clock service of a process of the node. Its sleepers wake through the gate. */
+  /** The `Clock` service for one process of the node. Its timers fire through the gate. */
   service(gate: Gate): Clock.Clock {
     const clock = this.#time.clock(gate)
-    const millis = () => epoch + this.#time.now + this.#off()
+    const millis = () => startEpochMs + this.#time.now + this.#offsetMs()
     const nanos = () => BigInt(Math.round(millis() * 1e6))
     return {
       ...clock,
@@ -65,17 +63,17 @@ export class NodeClock {
       currentTimeNanosUnsafe: nanos,
       currentTimeNanos: Effect.sync(nanos),
       sleep: (duration) =>
-        Effect.suspend(() => clock.sleep(Duration.millis(Duration.toMillis(duration) + this.#late())))
+        Effect.suspend(() => clock.sleep(Duration.millis(Duration.toMillis(duration) + this.#sampleLatenessMs())))
     }
   }
 
-  /** How far it is off now, in ms. */
-  #off(): number {
-    return this.#error === undefined ? this.#skew : this.#skew + this.#error(this.#time.now - this.#since)
+  /** The current offset from true time, in ms. */
+  #offsetMs(): number {
+    return this.#error === undefined ? this.#skewMs : this.#skewMs + this.#error(this.#time.now - this.#errorSince)
   }
 
-  /** How much too late the next sleeper wakes, in ms. */
-  #late(): number {
-    return this.#random.nextDoubleUnsafe() * this.#lateness
+  /** Samples the lateness of the next timer, in ms. */
+  #sampleLatenessMs(): number {
+    return this.#random.nextDoubleUnsafe() * this.#maxLatenessMs
   }
 }

@@ -1,8 +1,8 @@
 /**
  * Shares one node list among all nodes of a simulated cluster.
  *
- * Every `init` lists all nodes. To parse and keep that list for each of 10,000 nodes would take a minute and a gigabyte. So an
- * `init` with the cluster's own list is parsed without it, and gets the shared array.
+ * Every `init` lists all nodes. Parsing and storing that list for each of 10,000 nodes would take a minute and a
+ * gigabyte. So an `init` with the cluster's own list is parsed without it, and gets the shared array.
  */
 import { print } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
@@ -12,7 +12,7 @@ import * as Wire from "../../protocol/Wire.ts"
 const prefix = /^\{"src": "[^"\\]*", "dest": "[^"\\]*", "body": \{"type": "init", "node_id": "[^"\\]*", "node_ids": $/
 const suffix = /^, "msg_id": \d+\}\}$/
 
-/** A `Wire.reader` for the nodes of this cluster. It reads every line as the plain one does. */
+/** A `Wire.reader` for the nodes of this cluster. It returns the same results as the plain reader. */
 export const reader = (nodes: ReadonlyArray<NodeId>): typeof Wire.reader => {
   const list = print(nodes)
   /** The line with an empty list, if it is an `init` with the cluster's list. */

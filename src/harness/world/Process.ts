@@ -1,31 +1,31 @@
 /**
- * A process of a node, whatever it is made of: layers in this process, or an executable.
+ * The interface of a node's process, whether it is a set of layers in this process or an executable.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Transmission } from "../history/History.ts"
 import type { Frame } from "./Network.ts"
 import type { Gate } from "./Time.ts"
 
-/** A process that runs. */
+/** A running process. */
 export interface Process {
-  /** Hands it a message that somebody has sent to it. */
+  /** Delivers a message to its input. */
   readonly write: (message: Transmission) => void
-  /** Ends it at once. It finishes nothing. */
+  /** Kills it at once, without any cleanup. */
   readonly kill: () => void
-  /** Stops it until it is resumed. Left out where the gate does all that there is to do. */
+  /** Freezes it until `resume`. Not needed if all of its activity passes through the gate. */
   readonly pause?: () => void
   readonly resume?: () => void
 }
 
-/** Starts a process of a node. */
+/** Starts a process for a node. */
 export type Start = (
   node: NodeId,
-  life: {
-    /** Whether it knows what the process before it has kept. */
+  options: {
+    /** Whether it keeps the durable state of the node's previous process. */
     readonly remembers: boolean
-    /** Takes what the process sends. */
+    /** Called with each message that the process sends. */
     readonly send: (frame: Frame) => void
-    /** What happens inside the process passes through this, so that it can be paused. */
+    /** Timers and other internal events must pass through this gate, so that a pause can defer them. */
     readonly gate: Gate
   }
 ) => Process

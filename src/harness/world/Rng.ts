@@ -1,12 +1,11 @@
 /**
- * The sources of chance of a world.
+ * Seeded random number generators (RNGs) for the parts of a run.
  */
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 
 /**
- * The source of chance for one part of a run. Each part draws from a source of its own, so a change in one part does not
- * change what the others draw.
+ * Derives an independent RNG for one part of a run, so that a change in one part does not affect what the others draw.
  */
 export const deriveRng = (seed: string | number, part: string): Effect.Effect<Random.Random> =>
   Effect.service(Random.Random).pipe(Random.withSeed(`${seed}/${part}`))

@@ -1,42 +1,42 @@
 /**
- * Why messages that are sent at one moment arrive one after another: a single machine runs all nodes.
+ * Scatter: the send delay that nodes suffer because they compete for the CPUs of one machine.
  *
- * Under Maelstrom, nodes share the cores of one machine. When a meeting begins, 17 of them want to write to its host. They get
- * their turns one after the other. So the first message arrives in time, and the last one 15 ms late. What a node writes in one
- * turn stays together: the 24 lists of a host leave within 2 ms.
+ * Under Maelstrom, all nodes share one machine. When a meeting (a gossip round) begins, 17 of them write to its host at
+ * the same moment, but they are scheduled one after another. The first message arrives on time, and the last 15 ms
+ * late. What a node writes in one time slice stays together: a host's 24 lists leave within 2 ms.
  *
- * With 25 nodes on two cores, messages are as late as was measured if a turn takes 0.9 ms in the mean, exponentially distributed.
+ * Exponentially distributed time slices with a mean of 0.9 ms reproduce the delays measured with 25 nodes on two cores.
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../protocol/Message.ts"
 
-/** The machine that runs the nodes. These are settings of a scenario. */
+/** The scenario settings for the shared machine. */
 export interface Machine {
-  /** How long the turn of a node takes in which it writes to others, in ms in the mean. Left out: no time at all. */
+  /** The mean duration of a time slice in which a node sends, in ms. Default: 0. */
   readonly scatter?: number
 }
 
-/** When a message that this server sends now is on its way, in ms since the start. */
+/** When a message that `src` sends at `now` actually leaves, in ms since the start. */
 export type Scatter = (src: NodeId, now: number) => number
 
-/** Every message is on its way at once. */
+/** No scatter: every message leaves at once. */
 export const none: Scatter = (_src, now) => now
 
 /**
- * A node waits for no more than so many others. No message was later in the measurements. Whoever runs more nodes, or asks more
- * of them, needs a faster machine.
+ * The delay is capped at this many mean time slices. No measured message was later, and a larger or busier cluster is
+ * assumed to get a faster machine.
  */
-export const most = 45
+export const maxSlices = 45
 
-/** The scatter of this machine. `random` is its own source of chance. */
+/** Makes the scatter model of one machine. `random` must not be shared with other parts of the run. */
 export const make = ({ scatter = 0 }: Machine, random: Random.Random): Scatter => {
   if (scatter === 0) return none
-  let turn = { src: "", at: 0, end: 0 }
+  let slice = { src: "", at: 0, end: 0 }
   return (src, now) => {
-    if (src !== turn.src || now !== turn.at) {
-      const taken = -scatter * Math.log(1 - random.nextDoubleUnsafe())
-      turn = { src, at: now, end: Math.min(Math.max(turn.end, now) + taken, now + most * scatter) }
+    if (src !== slice.src || now !== slice.at) {
+      const sliceMs = -scatter * Math.log(1 - random.nextDoubleUnsafe())
+      slice = { src, at: now, end: Math.min(Math.max(slice.end, now) + sliceMs, now + maxSlices * scatter) }
     }
-    return turn.end
+    return slice.end
   }
 }

@@ -1,7 +1,7 @@
 /**
- * Maelstrom's services in a run. They are there from the start, they never fail, and they answer at once.
+ * Maelstrom's services within a run. They are up from the start, never fail, and reply at once.
  *
- * Each draws its chance from a source of its own. So a run that does not use a service is the same as if there were none.
+ * Each has its own RNG, so an unused service has no effect on a run.
  */
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
@@ -16,13 +16,13 @@ import { deriveRng } from "./Rng.ts"
 
 /** The services of a run. */
 export interface Services {
-  /** Their names, each with the node that it is beside; undefined if no fault of the network affects it. */
-  readonly places: ReadonlyMap<NodeId, NodeId | undefined>
-  /** Hands a message to a service, which replies unless the message wants no reply. */
+  /** Maps each service to its colocated node, whose network faults it shares; undefined if it is exempt from faults. */
+  readonly colocations: ReadonlyMap<NodeId, NodeId | undefined>
+  /** Hands a message to a service, which replies if the message has a `msg_id`. */
   readonly receive: (transmission: Transmission) => void
 }
 
-/** Starts the services; `send` takes their replies. */
+/** Starts the services. `send` is called with their replies. */
 export const make = Effect.fnUntraced(function* (options: {
   readonly nodes: ReadonlyArray<NodeId>
   readonly settings: { readonly seed: number; readonly service_faults: boolean }
@@ -32,20 +32,20 @@ export const make = Effect.fnUntraced(function* (options: {
   const { nodes, offered = all, send, settings } = options
   const started = yield* Effect.forEach(offered, ({ name, start }) =>
     Effect.map(deriveRng(settings.seed, `service/${name}`), (random) => {
-      const place = nodes[Math.floor(random.nextDoubleUnsafe() * nodes.length)]
-      return { name, place: settings.service_faults ? place : undefined, answer: start(random) }
+      const colocatedWith = nodes[Math.floor(random.nextDoubleUnsafe() * nodes.length)]
+      return { name, colocatedWith: settings.service_faults ? colocatedWith : undefined, answer: start(random) }
     })
   )
   const byName = new Map(started.map((service) => [service.name, service]))
   return {
-    places: new Map(started.map(({ name, place }) => [name, place])),
+    colocations: new Map(started.map(({ colocatedWith, name }) => [name, colocatedWith])),
     receive: ({ dest: src, src: dest, text }) => {
       const service = byName.get(src)
-      // Programs keep times in nanoseconds, which JavaScript's numbers do not hold.
+      // Nodes may store nanosecond timestamps, which are too large for a JavaScript number.
       const request = Wire.envelope(sealNumbers(text))
       if (service === undefined || Result.isFailure(request)) return
       const { in_reply_to: replied, msg_id: id } = request.success.body
-      // Nobody answers a reply.
+      // Never answer a reply.
       if (replied !== undefined) return
       const body = service.answer(dest, request.success.body)
       if (body === undefined || id === undefined) return

@@ -1,5 +1,5 @@
 /**
- * What clients ask, as the world sees it: one request after another, each for whoever's turn it is.
+ * The world's view of a workload: a generator of requests, each made by whichever client is scheduled next.
  *
  * @module
  * @since 0.2.0
@@ -9,7 +9,7 @@ import type { RawBody } from "../../protocol/Wire.ts"
 import type { Invocation, Operation } from "../history/History.ts"
 
 /**
- * Who made a request to whom, and when: what only the one who runs the workload knows.
+ * The context of an invocation, which only the driver knows: client, node and times.
  *
  * @category models
  * @since 0.1.0
@@ -17,62 +17,62 @@ import type { Invocation, Operation } from "../history/History.ts"
 export type Circumstances = Pick<Invocation<Message.Tagged>, "client" | "node" | "final" | "invoked" | "completed">
 
 /**
- * A request that a client is to make.
+ * A request for a client to send, and how to interpret its reply.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Asked<Op extends Operation> {
-  /** The body as it is sent. */
+  /** The message body to send. */
   readonly body: Message.WireBody
-  /** Says how the request ended, given the body of the reply, or undefined if none came in time. */
+  /** Builds the completed operation from the body of the reply, or from undefined after a timeout. */
   readonly conclude: (circumstances: Circumstances, reply: RawBody | undefined) => Op
   /**
-   * What the client asks the same node at once as part of the same operation, given the body of the reply to this. Undefined,
-   * or left out: nothing, so that the operation has ended.
+   * A follow-up request to the same node within the same operation, given the reply to this one. If it is absent or
+   * returns undefined, the operation is complete.
    */
   readonly more?: (reply: RawBody | undefined) => Asked<Op> | undefined
-  /** The client leaves instead of asking: nothing is sent, nobody answers, and another client takes its place. */
+  /** Crashes the client instead of sending anything. A new client takes over its slot. */
   readonly leaves?: boolean
 }
 
 /**
- * Which client is to ask, and when.
+ * The client that is scheduled to make a request, and the current time.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Turn {
-  /** The name that its operations have. Whoever takes its place has another one. */
+  /** The client's name, as recorded in its operations. A replacement client has a new name. */
   readonly client: Message.NodeId
-  /** Its place among the clients, from 0 on. */
+  /** The index of the client's slot, from 0. A replacement client keeps it. */
   readonly place: number
   /** In ms since the start of the run. */
   readonly now: number
 }
 
 /**
- * The clients of a run as they ask and learn.
+ * A stateful request generator: it produces the clients' requests and observes their results.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Conversation<Op extends Operation> {
-  /** What this client asks now. */
+  /** The next request of this client. */
   readonly next: (turn: Turn) => Asked<Op>
-  /** What this client asks now that everything else is over; undefined if it has nothing left to ask. */
+  /** The next final request of this client, after the quiet period; undefined if there are no more. */
   readonly last: (turn: Turn) => Asked<Op> | undefined
-  /** Takes in every operation as soon as it has ended. */
+  /** Called with every operation as soon as it completes. */
   readonly learn: (operation: Op) => void
 }
 
 /**
- * The clients of a run of any workload. Whoever runs it decides whose turn it is, sends what is asked, and tells how it ended.
+ * A request generator with arrival times. The driver picks a client, sends the request, and reports the outcome.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Session<Op extends Operation> extends Omit<Conversation<Op>, "next"> {
-  /** The next request: due so many ms after the one before, and made by whichever client is free then. */
+  /** The next arrival: it is due `after` ms after the previous one, and any idle client may make the request. */
   readonly arrive: () => { readonly after: number; readonly ask: (turn: Turn) => Asked<Op> }
 }

@@ -1,14 +1,14 @@
 /**
- * The time in which the world around nodes happens. It is virtual in simulations ({@link VirtualTime}), that of a `Clock`
- * in tests ({@link ClockTime}), and real around executables (`drivers/process/RealTime`).
+ * The world's event scheduler. Simulations use {@link VirtualTime}, tests use {@link ClockTime}, and runs of
+ * executables use `drivers/process/RealTime`.
  */
 
-/** What happens at some time. An object, so that an event with a state of its own needs no closure. */
+/** A scheduled callback. It is an object, so that a stateful event needs no closure. */
 export interface Event {
   run(): void
 }
 
-/** A clock with the events that are to come. */
+/** A clock and a queue of scheduled events. */
 export abstract class Time {
   /** The time in ms since the start. */
   abstract readonly now: number
@@ -16,7 +16,7 @@ export abstract class Time {
   /** Schedules an event for a time in ms since the start, or for now if that has passed. */
   abstract schedule(time: number, event: Event): void
 
-  /** Runs a function before the next event, after everything that is ready already. */
+  /** Runs a function before the next event, but after all tasks that are already runnable. */
   abstract soon(run: () => void): void
 
   /** Runs a function at a time in ms since the start, or now if that has passed. */
@@ -25,10 +25,10 @@ export abstract class Time {
   }
 
   /** Runs a function in `delay` ms. */
-  after(delay: number, run: () => void): void {
-    this.at(this.now + delay, run)
+  after(delayMs: number, run: () => void): void {
+    this.at(this.now + delayMs, run)
   }
 }
 
-/** Runs a function at once, or holds it back until a paused process resumes. */
+/** Runs a callback at once, or defers it while its process is paused. */
 export type Gate = (run: () => void) => void

@@ -1,5 +1,5 @@
 /**
- * The shapes of the topology that clients suggest to the nodes, as Maelstrom has them.
+ * Maelstrom's topologies, which the `topology` message suggests to the nodes.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 

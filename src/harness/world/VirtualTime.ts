@@ -1,8 +1,8 @@
 /**
- * Time that passes only when everybody has done what there was to do.
+ * Virtual time for discrete-event simulation: the clock advances only when every fiber is blocked.
  *
- * Events wait in a queue, ordered by time and then by when they were scheduled. Before the next event is taken, all Effects
- * that are ready run until they wait for something. So nothing depends on the speed of the machine: one seed, one trace.
+ * Events are ordered by time, and then by when they were scheduled. Before each event, all runnable fibers run until
+ * they block. Nothing depends on the speed of the machine, so one seed always gives the same trace.
  */
 import type * as Clock from "effect/Clock"
 import * as Duration from "effect/Duration"
@@ -11,13 +11,13 @@ import type * as Scheduler from "effect/Scheduler"
 import { EventQueue } from "./EventQueue.ts"
 import { type Event, type Gate, Time } from "./Time.ts"
 
-const open: Gate = (run) => run()
+const openGate: Gate = (run) => run()
 
-/** A clock with the events that are to come, and a scheduler that runs Effects between them. */
+/** A virtual clock with its event queue, and a scheduler that runs fibers between events. */
 export class VirtualTime extends Time {
   #now = 0
   readonly #future = new EventQueue()
-  /** Events that are due at once. They come after the events of the same time in the queue. */
+  /** Events that were scheduled for the current time. They run after the queue's events of the same time. */
   readonly #present: Array<Event> = []
   readonly #tasks: Array<() => void> = []
 
@@ -25,12 +25,12 @@ export class VirtualTime extends Time {
     return this.#now
   }
 
-  /** Whether anything is left to happen. */
+  /** Whether no event and no task is pending. */
   get isIdle(): boolean {
     return this.#future.size === 0 && this.#present.length === 0 && this.#tasks.length === 0
   }
 
-  /** When the next event happens; infinite if there is none. */
+  /** The time of the next event; infinite if there is none. */
   get next(): number {
     return this.#present.length > 0 ? this.#now : (this.#future.nextTime ?? Infinity)
   }
@@ -40,7 +40,7 @@ export class VirtualTime extends Time {
     else this.#present.push(event)
   }
 
-  /** Runs what is ready, then the next event if there is one, then what that made ready. */
+  /** Runs the pending tasks, then the next event if there is one, then the tasks that it made runnable. */
   step(): void {
     this.settle()
     this.#take()?.run()
@@ -48,21 +48,21 @@ export class VirtualTime extends Time {
   }
 
   /**
-   * Lets time pass until then: all events before that time happen, and none at it. Ends early after so many events, or when
-   * nothing more is to happen; says whether it did so because of the number of events.
+   * Advances to `to`, running all events strictly before it. Stops early after `maxEvents` events, or once `isDone`
+   * holds. Returns true only if it stopped because of `maxEvents`.
    */
-  advance(to: number, most: number, isDone: () => boolean): boolean {
+  advance(to: number, maxEvents: number, isDone: () => boolean): boolean {
     this.settle()
     for (let count = 0; this.#present.length > 0 || this.next < to; count++) {
       if (isDone()) return false
-      if (count === most) return true
+      if (count === maxEvents) return true
       this.step()
     }
     if (to < Infinity) this.#now = Math.max(this.#now, to)
     return false
   }
 
-  /** Runs what is ready, and what that makes ready, until nothing is. */
+  /** Runs tasks until none is runnable. */
   settle(): void {
     for (let task = this.#tasks.shift(); task !== undefined; task = this.#tasks.shift()) task()
   }
@@ -71,7 +71,7 @@ export class VirtualTime extends Time {
     this.#tasks.push(run)
   }
 
-  /** Runs Effects in the order in which they become ready. */
+  /** Runs fibers in the order in which they become runnable. */
   readonly scheduler: Scheduler.Scheduler = {
     executionMode: "async",
     shouldYield: () => false,
@@ -81,8 +81,8 @@ export class VirtualTime extends Time {
     })
   }
 
-  /** A clock that shows this time. Sleepers wake through the gate. */
-  clock(gate: Gate = open): Clock.Clock {
+  /** An Effect `Clock` on this time. Its timers fire through the gate. */
+  clock(gate: Gate = openGate): Clock.Clock {
     const millis = () => this.#now
     const nanos = () => BigInt(Math.round(this.#now * 1e6))
     return {
@@ -92,7 +92,7 @@ export class VirtualTime extends Time {
       currentTimeNanos: Effect.sync(nanos),
       monotonicTimeNanosUnsafe: nanos,
       monotonicTimeNanos: Effect.sync(nanos),
-      // A fiber that was interrupted in the meantime ignores that it is woken.
+      // No cancellation is needed: an interrupted fiber ignores the wake-up.
       sleep: (duration) =>
         Effect.callback<void>((resume) => {
           const wake = () => resume(Effect.void)

@@ -1,8 +1,8 @@
 /**
- * The world around nodes: one network, services, clients and faults, whatever the nodes are made of and whatever time it is.
+ * The world around the nodes: network, services, clients and faults, independent of the kind of node and of time.
  *
- * A world does nothing by itself. Whoever has it says when the nodes start, when clients work, which faults there are and when
- * they end. What happens then follows from the time that passes.
+ * A world is passive. Its driver decides when nodes start, when clients run, and when faults begin and end. Everything
+ * else follows from advancing time.
  */
 import * as Effect from "effect/Effect"
 import { print, Printed } from "../../protocol/JsonText.ts"
@@ -17,7 +17,7 @@ import type { Defect, Fault, FaultPeriod, History, Operation } from "../history/
 import { Ideal } from "./Ideal.ts"
 import * as Inboxes from "./Inboxes.ts"
 import * as Latency from "./Latency.ts"
-import { type Frame, Network, type Post } from "./Network.ts"
+import { type Frame, Network, type DeliveryQueue } from "./Network.ts"
 import { Nodes } from "./Nodes.ts"
 import type { Start } from "./Process.ts"
 import * as Scatter from "./Scatter.ts"
@@ -25,9 +25,9 @@ import * as Services from "./Services.ts"
 import type { Asked, Session } from "./Session.ts"
 import type { Time } from "./Time.ts"
 import * as Topology from "./Topology.ts"
-import type { Turns } from "./Turns.ts"
+import type { SlotPicker } from "./SlotPicker.ts"
 
-/** How a world behaves. These are settings of a scenario. */
+/** The scenario settings that the world uses. */
 export interface Settings extends Latency.Latency, Scatter.Machine {
   readonly seed: number
   readonly network: "maelstrom" | "ideal"
@@ -36,27 +36,30 @@ export interface Settings extends Latency.Latency, Scatter.Machine {
   readonly topology: Topology.Shape
 }
 
-/** What a world is made of. */
+/** Options for a world. */
 export interface Options<Op extends Operation> {
   readonly nodes: ReadonlyArray<NodeId>
-  /** How many clients ask at the same time. */
+  /** The concurrency: how many clients can have a request outstanding. */
   readonly clients: number
   readonly settings: Settings
   readonly time: Time
   readonly session: Session<Op>
-  /** Whether clients suggest neighbours to every node before they begin: who neighbours whom, or only its own neighbours. */
-  readonly suggests: "nothing" | "whole" | "own"
-  /** Whether a node may still answer clients that have given up. */
+  /**
+   * What the `topology` message contains: the full topology, or only the receiver's neighbours. With "nothing", none is
+   * sent.
+   */
+  readonly topologyScope: "nothing" | "whole" | "own"
+  /** Whether a node may reply to clients that have timed out without being silenced. */
   readonly takesLateAnswers: boolean
-  /** Left out: the services as Maelstrom describes them. */
+  /** Default: the services as Maelstrom documents them. */
   readonly services?: ReadonlyArray<Startable> | undefined
   readonly start: Start
   readonly setClock: NodeControl["setClock"]
-  /** Whoever runs the nodes adds their defects to this list. */
+  /** The list to which the backend appends the defects of nodes. */
   readonly defects: ReadonlyArray<Defect>
 }
 
-/** A node that is not ready for clients: it has not answered in time, or not as it must. */
+/** A node that failed setup: its reply to `init` or `topology` was missing or wrong. */
 export interface Unready {
   readonly node: NodeId
   /** The type of the request. */
@@ -64,31 +67,31 @@ export interface Unready {
   readonly reply: RawBody | undefined
 }
 
-/** How long a node has time to answer its `init`, in ms, as in Maelstrom. It has more if clients have more patience. */
-const initTimeout = 10_000
+/** The timeout of `init`, as in Maelstrom. A longer request timeout takes precedence. */
+const initTimeoutMs = 10_000
 
 /** A world. All times are in ms since its start. */
 export interface World<Op extends Operation> {
   /**
-   * Starts all nodes, tells them who they are and what clients suggest, and calls `done` when all have answered. It gets those that
-   * did not.
+   * Starts all nodes and sends them `init` and `topology`. Then calls `done` with the nodes that did not reply
+   * properly.
    */
   readonly begin: (done: (unready: ReadonlyArray<Unready>) => void) => void
-  /** Lets clients make the requests of the workload until then. Without `turns`, each has the same share. */
-  readonly work: (until: number, turns?: Turns) => void
-  /** Lets clients make the last requests, and calls `done` when all have ended. */
+  /** Runs the workload until `until`. Default for `pickSlot`: round robin. */
+  readonly work: (until: number, pickSlot?: SlotPicker) => void
+  /** Issues the final requests, and calls `done` when all have completed. */
   readonly finish: (done: () => void) => void
-  /** A further client makes this request now. */
+  /** Makes this request now, from a temporary client. */
   readonly ask: (node: NodeId, asked: Asked<Op>) => void
-  /** Does what a fault says, and returns what ends it. */
+  /** Injects a fault, and returns a function that heals it. */
   readonly inflict: (fault: Fault) => Undo
-  /** How many messages were delivered so far. */
+  /** The number of messages delivered so far. */
   readonly delivered: () => number
-  /** What has happened so far. A fault that is still on ends now. */
+  /** The history so far. An active fault is recorded as ending now. */
   readonly history: () => History<Op>
 }
 
-/** Makes a world in which nothing has happened. */
+/** Makes a world. Nothing happens in it before `begin`. */
 export const make = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
   const {
     clients: count,
@@ -98,7 +101,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     setClock,
     settings,
     start,
-    suggests,
+    topologyScope,
     takesLateAnswers,
     time
   } = options
@@ -108,18 +111,18 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
   const send = (frame: Frame, by?: NodeId) => network.send(frame, by)
   const services = yield* Services.make({ nodes: names, offered: options.services, settings, send })
   const nodes = new Nodes(names, time, start, send)
-  const network: Network<Post> = new Network<Post>({
+  const network: Network<DeliveryQueue> = new Network<DeliveryQueue>({
     time,
-    servers: new Map([...services.places, ...names.map((name) => [name, name] as const)]),
-    post:
+    servers: new Map([...services.colocations, ...names.map((name) => [name, name] as const)]),
+    queue:
       settings.network === "ideal"
-        ? (carrier) => new Ideal(carrier)
-        : (carrier, servers) => Inboxes.make(carrier, servers, scatter),
-    copies: (_, conditions, isExposed) => Latency.drawCopies(settings, conditions, isExposed, random),
+        ? (router) => new Ideal(router)
+        : (router, servers) => Inboxes.make(router, servers, scatter),
+    latencies: (_, conditions, isExposed) => Latency.sampleLatencies(settings, conditions, isExposed, random),
     ...(settings.network === "ideal" ? {} : { isClient: (name) => clients.has(name) }),
     receive: (transmission) => {
       if (isNode.has(transmission.dest)) return nodes.receive(transmission)
-      if (services.places.has(transmission.dest)) services.receive(transmission)
+      if (services.colocations.has(transmission.dest)) services.receive(transmission)
       else clients.receive(transmission)
       return true
     }
@@ -127,78 +130,78 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
   const clients = new Clients<Op>({
     nodes: names,
     count,
-    timeout: settings.request_timeout,
-    isPatient: takesLateAnswers,
+    timeoutMs: settings.request_timeout,
+    acceptsLateReplies: takesLateAnswers,
     time,
     send,
     learn: session.learn
   })
 
-  // Printed once, because it is the same for every node, and long in a large cluster.
+  // Serialize the node list once: it is the same in every `init`, and long in a large cluster.
   const namesText = print(names)
   const printedNames = new Printed(() => namesText)
   const init = (node: NodeId) => ({ type: "init", node_id: node, node_ids: printedNames })
-  const suggestion = (): ((node: NodeId) => WireBody) => {
+  const topologyBodies = (): ((node: NodeId) => WireBody) => {
     const neighbours = Topology.neighbours(settings.topology, names)
-    if (suggests === "own") return (node) => ({ type: "topology", topology: { [node]: neighbours[node] } })
+    if (topologyScope === "own") return (node) => ({ type: "topology", topology: { [node]: neighbours[node] } })
     const text = print(neighbours)
     const body = { type: "topology", topology: new Printed(() => text) }
     return () => body
   }
 
-  const powers = makeInjector(network.conditions, {
+  const injector = makeInjector(network.conditions, {
     pause: (node) => {
-      // It cannot know that it was paused, and answers clients that have given up meanwhile.
-      clients.stay()
+      // A paused node cannot know that its clients have timed out, so its late replies must not silence it.
+      clients.acceptLateReplies()
       nodes.pause(node)
     },
     resume: nodes.resume,
     crash: nodes.crash,
     restart: (node, remembers) => {
       if (!nodes.start(node, remembers)) return
-      network.listen(node)
-      clients.tell(node, init(node))
+      network.unsilence(node)
+      clients.notify(node, init(node))
     },
     setClock
   })
-  /** Asks every node something, and calls `done` with those that do not answer as they must. */
-  const prepare = (
+  /** Sends a setup request to every node, and calls `done` with those that do not reply properly. */
+  const setUpNodes = (
     body: (node: NodeId) => WireBody,
-    timeout: number,
+    timeoutMs: number,
     done: (unready: ReadonlyArray<Unready>) => void
   ): void => {
     const unready: Array<Unready> = []
-    const answered = (node: NodeId, { type: request }: WireBody, reply: RawBody | undefined) => {
+    const onReply = (node: NodeId, { type: request }: WireBody, reply: RawBody | undefined) => {
       if (reply?.["type"] !== `${request}_ok`) unready.push({ node, request, reply })
     }
-    clients.askAll(body, timeout, answered, () => done(unready))
+    clients.askAll(body, timeoutMs, onReply, () => done(unready))
   }
 
   const ended: Array<FaultPeriod> = []
-  const on = new Set<Omit<FaultPeriod, "to">>()
+  const active = new Set<Omit<FaultPeriod, "to">>()
   const end = (period: Omit<FaultPeriod, "to">): FaultPeriod => ({ ...period, to: time.now })
   let lastRequestsAt = 0
 
   return {
     begin: (done) => {
       for (const name of names) nodes.start(name, false)
-      prepare(init, Math.max(initTimeout, settings.request_timeout), (unready) => {
-        if (unready.length > 0 || suggests === "nothing") done(unready)
-        else prepare(suggestion(), settings.request_timeout, done)
+      setUpNodes(init, Math.max(initTimeoutMs, settings.request_timeout), (unready) => {
+        if (unready.length > 0 || topologyScope === "nothing") done(unready)
+        else setUpNodes(topologyBodies(), settings.request_timeout, done)
       })
     },
-    work: (until, turns) => clients.work(session, until, turns),
+    work: (until, pickSlot) => clients.work(session, until, pickSlot),
     finish: (done) => {
       lastRequestsAt = time.now
       clients.finish(session, done)
     },
-    ask: (node, asked) => clients.visit(node, asked),
+    ask: (node, asked) => clients.performOnce(node, asked),
     inflict: (fault) => {
-      const undo = descriptorOf(fault).inflict(powers)
+      const undo = descriptorOf(fault).inflict(injector)
       const period = { fault, from: time.now }
-      on.add(period)
+      active.add(period)
       return () => {
-        if (!on.delete(period)) return
+        if (!active.delete(period)) return
         undo()
         ended.push(end(period))
       }
@@ -206,10 +209,10 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     delivered: () => network.delivered,
     history: () => ({
       nodes: names,
-      services: [...services.places.keys()],
+      services: [...services.colocations.keys()],
       operations: clients.operations.toSorted((a, b) => a.invoked - b.invoked),
       transmissions: network.transmissions,
-      faults: [...ended, ...[...on].map(end)],
+      faults: [...ended, ...[...active].map(end)],
       defects,
       silences: network.silences,
       lastRequestsAt

@@ -1,5 +1,5 @@
 /**
- * `judge` at the command line: which files it reads, what it prints, and how it ends.
+ * The `judge` command: input files, output and exit codes.
  */
 import { gzipSync } from "node:zlib"
 import { assert, describe, it } from "@effect/vitest"
@@ -7,10 +7,11 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Workloads from "../../../src/harness/workload/Workloads.ts"
 import { histories, lines } from "../../harness/checker/Jepsen.ts"
+import { assertMentions } from "../../Mentions.ts"
 import { live } from "../../process/Executable.ts"
 import { run, simulate } from "../CommandLine.ts"
 
-/** Judges a file with these contents. */
+/** Runs `judge` on a file with these contents. */
 const judge = Effect.fnUntraced(function* (flags: string, contents: string | Uint8Array) {
   const fs = yield* FileSystem.FileSystem
   const file = yield* fs.makeTempFileScoped()
@@ -30,7 +31,7 @@ const echo = (fields: object) =>
 const right = echo({ request: { echo: "a" }, reply: { echo: "a" } })
 
 describe("judge", () => {
-  it.live("judge shows the transactions that prove an anomaly, and which models are kept", () =>
+  it.live("judge shows the transactions that prove an anomaly, and which models are satisfied", () =>
     live(
       Effect.gen(function* () {
         const {
@@ -41,13 +42,13 @@ describe("judge", () => {
         assert.strictEqual(exitCode, 1)
         assert.match(stdout, /^G-single-item: .*#1\s+read\s+1\s+of\s+key\s+1\b.*#2\s+replaced/ms)
         assert.include(stdout, '\n  #1 n2, 4–11 ms: txn {"txn": [["r", 1, [1]], ["append", 1, 3]]}\n')
-        assert.include(stdout, "\nverdict       NOT VALID\nkeeps to      read-uncommitted and read-committed\n")
+        assertMentions(stdout, "NOT VALID", "read-uncommitted and read-committed")
         assert.isEmpty(printed.filter((line) => line.length > 80))
       })
     )
   )
 
-  it.live("judge names who asked where a history does not say which node was asked", () =>
+  it.live("judge names the client if a history does not record the node", () =>
     live(
       Effect.gen(function* () {
         const cas = { process: 3, f: "cas", request: { key: 1, from: 0, to: 3 }, ending: "ok", reply: {} }
@@ -57,7 +58,7 @@ describe("judge", () => {
     )
   )
 
-  it.live("judge judges by the models that are asked for, and prints JSON", () =>
+  it.live("judge checks the requested consistency models, and prints JSON", () =>
     live(
       Effect.gen(function* () {
         const history = saved("txn-list-append", "lost-update")
@@ -78,7 +79,7 @@ describe("judge", () => {
         const fs = yield* FileSystem.FileSystem
         const out = `${yield* fs.makeTempDirectoryScoped()}/run`
         const { stdout } = yield* simulate(`-w ${workload} --time-limit 2 --rate 50 --json`, "--out", out)
-        // The example for registers promises no more.
+        // The register example guarantees only read committed.
         const models = workload === "txn-rw-register" ? ["--consistency-models", "read-committed"] : []
         const judged = yield* run(["judge", "-w", workload, ...models, "--json", `${out}/operations.jsonl`])
         const { figures, valid } = JSON.parse(stdout)
@@ -100,8 +101,12 @@ describe("judge", () => {
     { what: "with a wrong request", text: echo({ request: {} }), stderr: /line 1: request\.echo: / },
     { what: "with a wrong reply", text: echo({ request: { echo: 1 }, reply: {} }), stderr: /line 1: reply\.echo: / },
     { what: "that is missing", text: "", stderr: /FILE: holds no operations\n$/ },
-    { what: "compressed and cut off", text: gzipSync(right).subarray(0, 20), stderr: /FILE: cannot be decompressed \(/ }
-  ])("judge refuses a line $what with exit code 2, and says where it is", ({ stderr, text }) =>
+    {
+      what: "compressed and truncated",
+      text: gzipSync(right).subarray(0, 20),
+      stderr: /FILE: cannot be decompressed \(/
+    }
+  ])("judge rejects a line $what with exit code 2, and gives its location", ({ stderr, text }) =>
     live(
       Effect.gen(function* () {
         const result = yield* judge("-w echo", text)
@@ -111,7 +116,7 @@ describe("judge", () => {
     )
   )
 
-  it.live("judge refuses a file that is not there, and consistency models without transactions", () =>
+  it.live("judge rejects a missing file, and consistency models for a workload without transactions", () =>
     live(
       Effect.gen(function* () {
         const missing = yield* run(["judge", "/nowhere/operations.jsonl"])

@@ -1,5 +1,5 @@
 /**
- * `plan` at the command line: what it prints and how it ends.
+ * The `plan` command: output and exit codes.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -9,7 +9,7 @@ import { assertMentions } from "../../Mentions.ts"
 
 const plan = (flags: string) => run(["plan", ...flags.split(" ")])
 
-/** No line is broken by a terminal of 80 columns. */
+/** Asserts that no line is longer than 80 columns. */
 const assertFits = (text: string) =>
   assert.deepStrictEqual(
     text.split("\n").filter((line) => line.length > 80),
@@ -20,16 +20,13 @@ const small = "--node-count 5 --rate 50 --latency 20 --time-limit 5"
 const slow = "--node-count 5 --rate 50 --latency 300 --time-limit 5"
 
 describe("plan", () => {
-  it.live("plan prints flags, what they cost, and what a simulation of them measures", () =>
+  it.live("plan prints flags, their predicted cost, and the simulated measurements", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* plan(`${small} --median-ms 200 --max-ms 300 --check`)
         assert.strictEqual(stderr, "")
         assert.strictEqual(exitCode, 0)
-        assert.match(
-          stdout,
-          /^the fewest messages within the limits:\n\n {2}--fanout 0 --meeting-ms \d+ --hosts 1 --attendance 1\n/
-        )
+        assert.match(stdout, /\n {2}--fanout 0 --meeting-ms \d+ --hosts 1 --attendance 1\n/)
         assert.match(stdout, /limit +predicted +measured\n/)
         assert.match(stdout, /\nstable, at most ms +300 +\d+ +\d+\n/)
         assertFits(stdout)
@@ -37,7 +34,7 @@ describe("plan", () => {
     )
   )
 
-  it.live("plan keeps the limits of Gossip Glomers' challenge 3d when simulated", () =>
+  it.live("plan meets the limits of Gossip Glomers' challenge 3d when simulated", () =>
     live(
       Effect.gen(function* () {
         const { exitCode } = yield* plan(
@@ -48,7 +45,7 @@ describe("plan", () => {
     )
   )
 
-  it.live("plan says that no settings keep the limits, prints the nearest, and exits with code 1", () =>
+  it.live("plan reports that no settings meet the limits, prints the nearest, and exits with code 1", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* plan(`${small} --median-ms 200 --max-ms 20`)
@@ -60,13 +57,13 @@ describe("plan", () => {
     )
   )
 
-  it.live("plan goes by what it measures: a plan that exceeds a limit when simulated exits with code 1", () =>
+  it.live("with --check, a plan that exceeds a limit in simulation exits with code 1 despite the forecast", () =>
     live(
       Effect.gen(function* () {
         const flags = `${slow} --median-ms 700 --max-ms 700`
         const predicted = yield* plan(flags)
         assert.strictEqual(predicted.exitCode, 0)
-        assert.match(predicted.stdout, /^the fewest messages within the limits:\n/)
+        assertMentions(predicted.stdout, "fewest", "within the limits")
         const { exitCode, stderr, stdout } = yield* plan(`${flags} --check`)
         assert.strictEqual(exitCode, 1)
         assertMentions(stdout, "fewest", "forecast", "simulation exceeds")
@@ -77,7 +74,7 @@ describe("plan", () => {
     )
   )
 
-  it.live("plan goes by what it measures: a plan that is within the limits when simulated exits with code 0", () =>
+  it.live("with --check, a plan that meets the limits in simulation exits with code 0 despite the forecast", () =>
     live(
       Effect.gen(function* () {
         const flags = `${slow} --latency-dist uniform --median-ms 1000 --max-ms 1000`

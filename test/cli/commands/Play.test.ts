@@ -1,5 +1,5 @@
 /**
- * `play`: when it opens the playground in a browser, and when it only prints where it is.
+ * The `play` command: when it opens the playground in a browser, and when it only prints the URL.
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, layer } from "@effect/vitest"
@@ -10,7 +10,7 @@ import type * as ChildProcess from "effect/process/ChildProcess"
 import * as ChildProcessSpawner from "effect/process/ChildProcessSpawner"
 import { run } from "../CommandLine.ts"
 
-/** What `play` prints, and what it starts, on a machine on which no command can be started. */
+/** Runs `play` with a spawner that always fails. Returns, for each attempted command, whether it was given the URL. */
 const play = Effect.fnUntraced(function* (isTerminal: boolean, variables: Readonly<Record<string, string>>) {
   const started: Array<ChildProcess.Command> = []
   const spawner = ChildProcessSpawner.make((command) => {
@@ -30,21 +30,21 @@ const play = Effect.fnUntraced(function* (isTerminal: boolean, variables: Readon
 
 layer(NodeServices.layer)("the command play", (it) => {
   it.effect.each(["DISPLAY", "WAYLAND_DISPLAY"])(
-    "with a display, by %s, the playground is opened, and printed",
+    "with a display in %s, the playground is opened and its URL is printed",
     (name) =>
       Effect.gen(function* () {
         assert.deepStrictEqual(yield* play(true, { [name]: ":0" }), [true])
       })
   )
 
-  it.effect.skipIf(process.platform !== "linux")("without a display, nothing is started", () =>
+  it.effect.skipIf(process.platform !== "linux")("without a display, no browser is started", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* play(true, {}), [])
       assert.deepStrictEqual(yield* play(true, { DISPLAY: "" }), [])
     })
   )
 
-  it.effect("where a program reads the address, nothing is started", () =>
+  it.effect("if stdout is not a terminal, no browser is started", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* play(false, { DISPLAY: ":0" }), [])
     })

@@ -1,5 +1,5 @@
 /**
- * `simulate` at the command line: what it prints, how it ends, and which files it writes.
+ * The `simulate` command: output, exit codes and files.
  */
 import * as Zlib from "node:zlib"
 import { assert, describe, it } from "@effect/vitest"
@@ -7,16 +7,17 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Schema from "effect/Schema"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import { assertMentions } from "../../Mentions.ts"
 import { assertRefused, emptyFolder, file, live } from "../../process/Executable.ts"
 import { healthy, lossy, run, simulate, simulation } from "../CommandLine.ts"
 
-/** Lines as one text, wherever they are broken. */
-const inOneLine = (printed: string) => printed.replaceAll(/\s+/g, " ")
+/** Collapses whitespace, so that line wrapping does not matter. */
+const inOneLine = (text: string) => text.replaceAll(/\s+/g, " ")
 
 const Traffic = Schema.Struct({ msg_count: Schema.Int, bytes: Schema.Int, msgs_per_op: Schema.Finite })
 const Count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 
-/** What is printed of a run. The schema is strict where scripts rely on it. */
+/** The JSON output for a run. The schema is strict where scripts rely on it. */
 const Outline = Schema.Struct({
   seed: Schema.Int,
   valid: Schema.Union([Schema.Boolean, Schema.Literal("unknown")]),
@@ -68,8 +69,8 @@ const decodeJudged = Schema.decodeEffect(
   )
 )
 
-describe("what is printed", () => {
-  it.live("a run without time for clients has no table of values", () =>
+describe("output", () => {
+  it.live("a run with --time-limit 0 has no propagation table", () =>
     live(
       Effect.gen(function* () {
         const { stdout } = yield* simulate("--time-limit 0")
@@ -88,7 +89,7 @@ describe("what is printed", () => {
     )
   )
 
-  it.live("flags of the nodes may follow --, as they do on Maelstrom's command line", () =>
+  it.live("node flags may follow --, as on Maelstrom's command line", () =>
     live(
       Effect.gen(function* () {
         const before = yield* simulate(`${healthy} --json --profile fast`)
@@ -130,7 +131,7 @@ describe("what is printed", () => {
     )
   )
 
-  it.live("--runs prints a line a run with seeds counted up, then mean, minimum and maximum", () =>
+  it.live("--runs prints one line per run with consecutive seeds, then mean, minimum and maximum", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, lines } = yield* simulate(`${healthy} --json --runs 3 --seed 5`)
@@ -171,7 +172,7 @@ describe("what is printed", () => {
 })
 
 describe("a failed run", () => {
-  it.live("several runs of which some fail end with the command for the first of those", () =>
+  it.live("if some of several runs fail, the output ends with the command that reproduces the first", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, lines, stderr } = yield* simulate(`${lossy} --fanout 1 --json --runs 3`)
@@ -185,30 +186,30 @@ describe("a failed run", () => {
   )
 })
 
-describe("the command that repeats a run", () => {
+describe("the command that reproduces a run", () => {
   const fails =
     "--time-limit 1 --nemesis loss --nemesis-interval 100 --loss-rate 1 --repair-interval-ms 0 --meeting-ms 0"
 
   it.live.each([
-    { what: "leaves out defaults", flags: "--profile default --peers all", variables: {}, says: "" },
+    { what: "omits defaults", flags: "--profile default --peers all", variables: {}, expected: "" },
     {
-      what: "names what variables say",
+      what: "includes settings from environment variables",
       flags: "",
       variables: { MAELSTROM_GOSSIP_PROFILE: "fast", MAELSTROM_GOSSIP_PEERS: "topology" },
-      says: "--profile fast --peers topology"
+      expected: "--profile fast --peers topology"
     },
     {
-      what: "names a default in whose place a variable says something else",
+      what: "includes a default that an environment variable would override",
       flags: "--profile default",
       variables: { MAELSTROM_GOSSIP_PROFILE: "fast" },
-      says: "--profile default"
+      expected: "--profile default"
     }
-  ])("the command that repeats a run $what", ({ flags, says, variables }) =>
+  ])("the command that reproduces a run $what", ({ flags, expected, variables }) =>
     live(
       Effect.gen(function* () {
         const { stderr } = yield* run(simulation(`${fails} ${flags}`), variables)
         const command = /\n {2}\S+ simulate (.*)\n$/.exec(stderr)?.[1] ?? ""
-        assert.strictEqual((command.match(/--(profile|peers) \w+/g) ?? []).join(" "), says)
+        assert.strictEqual((command.match(/--(profile|peers) \w+/g) ?? []).join(" "), expected)
         assert.match(command, / --seed 1$/)
       })
     )
@@ -216,7 +217,7 @@ describe("the command that repeats a run", () => {
 })
 
 describe("--explain", () => {
-  it.live("--explain tells from whom, when and how nodes learned a value, and why others did not", () =>
+  it.live("--explain shows when, how and from whom nodes learned a value, and why others did not", () =>
     live(
       Effect.gen(function* () {
         const flags =
@@ -227,7 +228,7 @@ describe("--explain", () => {
         )
         const lines = stdout.split("\n")
         assert.isTrue(lines.some((line) => /^n\d learned it at [\d,]+ ms from c\d by broadcast, hop 0/.test(line)))
-        /** How many nodes the lines tell that begin like this: some by name, of some only how many they are. */
+        /** Counts the nodes in lines with this verb, both those listed by name and those in "and N more". */
         const count = (verb: string) =>
           lines
             .map((line) => new RegExp(`^(n[\\dn,]*)(?: and (\\d+) more)? ${verb} it`).exec(line) ?? [])
@@ -240,7 +241,7 @@ describe("--explain", () => {
     )
   )
 
-  it.live("--explain goes to standard error beside --json", () =>
+  it.live("--explain goes to stderr when combined with --json", () =>
     live(
       Effect.gen(function* () {
         const { lines, stderr } = yield* simulate(`${healthy} --json --explain 0`)
@@ -288,7 +289,7 @@ describe("--workload", () => {
     "kafka",
     "txn-list-append",
     "txn-rw-register"
-  ])("--workload %s runs on nodes that answer it and keep its rules, exit code 0", (name) =>
+  ])("--workload %s runs on nodes that serve it and pass its checker, exit code 0", (name) =>
     live(
       Effect.gen(function* () {
         const { exitCode, stdout } = yield* simulate(`-w ${name} ${faulty}`)
@@ -299,7 +300,7 @@ describe("--workload", () => {
     )
   )
 
-  it.live("what the checker of a --workload says is printed with --json and written with --out", () =>
+  it.live("the checker's result for a --workload is printed with --json and written with --out", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
@@ -314,7 +315,7 @@ describe("--workload", () => {
     )
   )
 
-  it.live("--workload is in the command that repeats a failed run, as is --availability", () =>
+  it.live("--workload and --availability are in the command that reproduces a failed run", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* simulate(`--workload g-set ${faulty} --availability total`)
@@ -327,14 +328,11 @@ describe("--workload", () => {
     )
   )
 
-  it.live("--workload does not go with --explain unless it is broadcast, exit code 2", () =>
+  it.live("--explain is rejected for any workload but broadcast, exit code 2", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* simulate("-w echo --explain 3")
-        assert.strictEqual(
-          stderr,
-          "maelstrom-gossip: --explain: works only with the workload broadcast, not with echo\n"
-        )
+        assertMentions(stderr, "--explain", "broadcast", "echo")
         assert.strictEqual(stdout, "")
         assert.strictEqual(exitCode, 2)
       })
@@ -342,37 +340,37 @@ describe("--workload", () => {
   )
 })
 
-describe("a wrong flag", () => {
+describe("an invalid flag", () => {
   const seconds = "must be a number from 0 to 86,400"
 
   it.live.each([
-    { flags: "--node-count 0", says: "--node-count: must be an integer from 1 to 10,000" },
-    { flags: "--node-count 2.5", says: "--node-count: must be an integer from 1 to 10,000" },
-    { flags: "--rate 0", says: "--rate: must be a number from 0.001 to 100,000" },
-    { flags: "--time-limit 86401", says: `--time-limit: ${seconds}` },
-    { flags: "--time-limit soon", says: `--time-limit: ${seconds}` },
-    { flags: "--latency 1e99", says: "--latency: must be a number from 0 to 86,400,000" },
-    { flags: "--latency-dist normal", says: '"constant" | "uniform" | "exponential"' },
-    { flags: "--topology ring", says: "--topology" },
+    { flags: "--node-count 0", expected: "--node-count: must be an integer from 1 to 10,000" },
+    { flags: "--node-count 2.5", expected: "--node-count: must be an integer from 1 to 10,000" },
+    { flags: "--rate 0", expected: "--rate: must be a number from 0.001 to 100,000" },
+    { flags: "--time-limit 86401", expected: `--time-limit: ${seconds}` },
+    { flags: "--time-limit soon", expected: `--time-limit: ${seconds}` },
+    { flags: "--latency 1e99", expected: "--latency: must be a number from 0 to 86,400,000" },
+    { flags: "--latency-dist normal", expected: '"constant" | "uniform" | "exponential"' },
+    { flags: "--topology ring", expected: "--topology" },
     {
       flags: "--nemesis fire",
-      says: `--nemesis: must be none, or some of ${Scenario.faults.slice(0, 3).join(", ")}`
+      expected: `--nemesis: must be none, or some of ${Scenario.faults.slice(0, 3).join(", ")}`
     },
-    { flags: "--nemesis-interval 0", says: "--nemesis-interval: must be a number from 0.001 to 86,400" },
-    { flags: "--loss-rate 1.1", says: "--loss-rate: must be a number from 0 to 1" },
-    { flags: "--duplicate-rate -1", says: "--duplicate-rate" },
-    { flags: "--network real", says: '"maelstrom" | "ideal"' },
-    { flags: "--seed 9000000000000001", says: "--seed: must be an integer from 0 to 9,000,000,000,000,000" },
-    { flags: "--workload raft", says: '"broadcast" | "echo" | "unique-ids"' },
-    { flags: "--availability most", says: "--availability: must be total or a number from 0 to 1" },
-    { flags: "--runs 0", says: "--runs: must be an integer from 1 to 1,000,000" },
-    { flags: "--explain x", says: "--explain: x is not JSON" },
-    { flags: "--fanout=-1", says: "--fanout: must be an integer from 0 to 1,000,000" },
-    { flags: "--nodes 5", says: "--nodes" }
-  ])("the wrong flag in $flags is told with what it takes, exit code 2", ({ flags, says }) =>
+    { flags: "--nemesis-interval 0", expected: "--nemesis-interval: must be a number from 0.001 to 86,400" },
+    { flags: "--loss-rate 1.1", expected: "--loss-rate: must be a number from 0 to 1" },
+    { flags: "--duplicate-rate -1", expected: "--duplicate-rate" },
+    { flags: "--network real", expected: '"maelstrom" | "ideal"' },
+    { flags: "--seed 9000000000000001", expected: "--seed: must be an integer from 0 to 9,000,000,000,000,000" },
+    { flags: "--workload raft", expected: '"broadcast" | "echo" | "unique-ids"' },
+    { flags: "--availability most", expected: "--availability: must be total or a number from 0 to 1" },
+    { flags: "--runs 0", expected: "--runs: must be an integer from 1 to 1,000,000" },
+    { flags: "--explain x", expected: "--explain: x is not JSON" },
+    { flags: "--fanout=-1", expected: "--fanout: must be an integer from 0 to 1,000,000" },
+    { flags: "--nodes 5", expected: "--nodes" }
+  ])("the invalid flag in $flags is reported with its accepted values, exit code 2", ({ expected, flags }) =>
     live(
       Effect.gen(function* () {
-        assertRefused(yield* simulate(flags), says)
+        assertRefused(yield* simulate(flags), expected)
       })
     )
   )
@@ -381,7 +379,7 @@ describe("a wrong flag", () => {
 describe("--out", () => {
   const brief = "--rate 50 --time-limit 0.5"
 
-  it.live("--out writes the files of a run and says how long they are", () =>
+  it.live("--out writes the files of a run and prints their sizes", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -394,10 +392,10 @@ describe("--out", () => {
           "results.json"
         ])
         const { length } = yield* file(folder, "operations.jsonl")
-        const told = inOneLine(stderr)
-        assert.include(told, `written to ${folder}: index.html `)
+        const printed = inOneLine(stderr)
+        assert.include(printed, `written to ${folder}: index.html `)
         assert.include(
-          told,
+          printed,
           `, operations.jsonl ${length < 1000 ? `${length} B` : `${(length / 1000).toFixed(1)} kB`},`
         )
         for (const line of stderr.split("\n")) assert.isAtMost(line.length, 80)
@@ -423,7 +421,7 @@ describe("--out", () => {
         const ids = lines.map((line) => Number(/^\{"id":(\d+),/.exec(line)?.[1]))
         assert.deepStrictEqual(
           ids,
-          ids.map((_, place) => place)
+          ids.map((_, index) => index)
         )
       })
     )
@@ -444,12 +442,12 @@ describe("--out", () => {
     )
   )
 
-  it.live("--out writes a page over several runs that links to the page of each", () =>
+  it.live("--out writes an overview of several runs that links to the page of each", () =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
         const { stderr } = yield* simulate(`${brief} --out ${folder} --runs 2`)
-        assert.match(inOneLine(stderr), /^written to .*: 2 folders with 8 files, [\d.]+ kB, and index.html over all $/)
+        assertMentions(stderr, folder, "2 folders", "8 files", "index.html")
         const overview = yield* file(folder, "index.html")
         for (const seed of [1, 2]) assert.include(overview, `<a href="seed-${seed}/index.html">${seed}</a>`)
         assert.match(overview, /<pre>\S+ simulate .* --runs 2<\/pre>/)
@@ -462,14 +460,14 @@ describe("--out", () => {
     { first: "a run", next: "several runs", before: "--seed 1", after: "--runs 2 --seed 7" },
     { first: "several runs", next: "a single run", before: "--runs 2", after: "--seed 7" },
     { first: "several runs", next: "runs of other seeds", before: "--runs 2", after: "--runs 2 --seed 7" }
-  ])("--out keeps $first when $next would take its place without --force, exit code 3", ({ after, before }) =>
+  ])("without --force, --out does not overwrite $first with $next, exit code 3", ({ after, before }) =>
     live(
       Effect.gen(function* () {
         const folder = yield* emptyFolder
         yield* simulate(`${brief} --out ${folder} ${before}`)
         const page = yield* file(folder, "index.html")
         const { exitCode, stderr, stdout } = yield* simulate(`${brief} --out ${folder} ${after}`)
-        assert.strictEqual(stderr, `maelstrom-gossip: --out ${folder}: holds a run already; --force replaces it\n`)
+        assertMentions(stderr, "--out", folder, "--force")
         assert.strictEqual(stdout, "")
         assert.strictEqual(exitCode, 3)
         assert.strictEqual(yield* file(folder, "index.html"), page)

@@ -1,5 +1,5 @@
 /**
- * The file of `simulate --script`, as people save it.
+ * The file of `simulate --script`, in the encodings that editors use.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -9,29 +9,29 @@ import { run } from "../CommandLine.ts"
 
 const script = '500 cut-off n4\n1000 broadcast n4 {"größe": 17}\n'
 
-/** Simulates what a file with these bytes says. */
-const follow = Effect.fnUntraced(function* (bytes: Uint8Array) {
+/** Simulates the script in a file with these bytes. */
+const runScript = Effect.fnUntraced(function* (bytes: Uint8Array) {
   const file = `${yield* emptyFolder}/script.txt`
   yield* FileSystem.FileSystem.use((fs) => fs.writeFile(file, bytes))
   return { file, ...(yield* run(["simulate", "--time-limit", "2", "--json", "--script", file])) }
 })
 
 describe("--script", () => {
-  it.live("--script takes a file with a byte order mark and CRLF for what it would be without them", () =>
+  it.live("--script ignores a byte order mark and CRLF", () =>
     live(
       Effect.gen(function* () {
-        const plain = yield* follow(Buffer.from(script))
-        const windows = yield* follow(Buffer.from(`\uFEFF${script.replaceAll("\n", "\r\n")}`))
+        const plain = yield* runScript(Buffer.from(script))
+        const windows = yield* runScript(Buffer.from(`\uFEFF${script.replaceAll("\n", "\r\n")}`))
         assert.strictEqual(plain.exitCode, 0)
         assert.strictEqual(windows.stdout, plain.stdout)
       })
     )
   )
 
-  it.live("--script names a file in UTF-16 as such", () =>
+  it.live("--script rejects a UTF-16 file and names the encoding", () =>
     live(
       Effect.gen(function* () {
-        const { file, ...result } = yield* follow(Buffer.from(`\uFEFF${script}`, "utf16le"))
+        const { file, ...result } = yield* runScript(Buffer.from(`\uFEFF${script}`, "utf16le"))
         const why = "cannot be read: line 1: UTF-16, as may be more lines; text must be UTF-8"
         assertRefused(result, `--script: ${file} ${why}`)
       })

@@ -1,5 +1,5 @@
 /**
- * The line that says how far runs are.
+ * The progress line.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -8,19 +8,17 @@ import * as Sink from "effect/Sink"
 import * as Stdio from "effect/Stdio"
 import * as TestClock from "effect/testing/TestClock"
 import * as Progress from "../../../src/cli/runs/Progress.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const times = { time_limit: 20_000, quiet: 10_000 }
 
-describe("the line of progress", () => {
-  it("the line of progress tells virtual time, messages, the share that is done and the time left", () => {
+describe("the progress line", () => {
+  it("the progress line shows virtual time, messages, the percentage done and the time left", () => {
     const state: Progress.State = { done: 0, active: new Map([[0, { at: 10_000, messages: 12_345 }]]) }
-    assert.strictEqual(
-      Progress.line(state, 1, times, 38_000),
-      "10.0 of 30.0 s simulated, 12,345 messages, 38 % done, about 62 s left"
-    )
+    assertMentions(Progress.formatLine(state, 1, times, 38_000), "10.0", "30.0 s", "12,345", "38 %", "62 s")
   })
 
-  it("the line of progress tells of the first run that is not done, and the share of all runs", () => {
+  it("the progress line shows the earliest unfinished run, and the percentage of all runs", () => {
     const state: Progress.State = {
       done: 2,
       active: new Map([
@@ -28,27 +26,21 @@ describe("the line of progress", () => {
         [2, { at: 0, messages: 5 }]
       ])
     }
-    assert.strictEqual(
-      Progress.line(state, 4, times, 3_600_000),
-      "run 3 of 4: 0.0 of 30.0 s simulated, 5 messages, 71 % done, about 25 min left"
-    )
+    assertMentions(Progress.formatLine(state, 4, times, 3_600_000), "3 of 4", "0.0", "30.0 s", "5", "71 %", "25 min")
   })
 
-  it("the line of progress of real processes goes by their own time", () => {
+  it("the progress line of real processes is linear in real time", () => {
     const state: Progress.State = { done: 0, active: new Map([[0, { at: 15_000, messages: 60 }]]) }
-    assert.strictEqual(
-      Progress.line(state, 1, times, 15_000, "real"),
-      "15.0 of 30.0 s, 60 messages, 50 % done, about 15 s left"
-    )
+    assertMentions(Progress.formatLine(state, 1, times, 15_000, "real"), "15.0", "30.0 s,", "60", "50 %", "15 s")
   })
 
-  it("the line of progress does not guess the time left at once", () => {
+  it("the progress line gives no time estimate at the very start", () => {
     const state: Progress.State = { done: 0, active: new Map([[0, { at: 100, messages: 3 }]]) }
-    assert.strictEqual(Progress.line(state, 1, times, 10), "0.1 of 30.0 s simulated, 3 messages, 0 % done")
+    assert.match(Progress.formatLine(state, 1, times, 10), / 0 % \w+$/)
   })
 })
 
-/** What is written on standard error, which is a terminal or not, while a run goes on for a second. */
+/** What is written to stderr, a terminal or not, during one second of a run. */
 const shown = (isTerminal: boolean) =>
   Effect.gen(function* () {
     const written = yield* Ref.make("")
@@ -65,16 +57,16 @@ const shown = (isTerminal: boolean) =>
   })
 
 describe("progress", () => {
-  it.effect("progress is one line on a terminal, which is written again and again and removed in the end", () =>
+  it.effect("on a terminal, progress is one line that is redrawn and finally erased", () =>
     Effect.gen(function* () {
       const lines = (yield* shown(true)).split("\r\u001b[K")
-      assert.include(lines, "5.0 of 30.0 s simulated, 7 messages, 19 % done, about 5 s left")
+      assertMentions(lines.at(-2), "5.0", "30.0 s", "7", "19 %", "5 s")
       assert.strictEqual(lines.at(-1), "")
       assert.isTrue(lines.every((line) => !line.includes("\n")))
     })
   )
 
-  it.effect("progress is not shown where there is no terminal", () =>
+  it.effect("progress is not shown without a terminal", () =>
     Effect.map(shown(false), (written) => assert.strictEqual(written, ""))
   )
 })

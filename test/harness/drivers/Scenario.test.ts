@@ -1,5 +1,5 @@
 /**
- * The topologies that clients suggest, compared with the shapes that Maelstrom gives them.
+ * The suggested topologies, compared with Maelstrom's.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { neighbours, nodeIds, topologies } from "../../../src/harness/drivers/Scenario.ts"
@@ -31,7 +31,7 @@ describe("neighbours", () => {
   })
 
   it.each(topologies.flatMap((shape) => [1, 2, 5, 25, 30].map((size) => ({ shape, size }))))(
-    "a $shape of $size is connected and mutual, and no node is its own neighbour",
+    "a $shape of $size is connected and symmetric, and no node is its own neighbour",
     ({ shape, size }) => {
       const nodes = nodeIds(size)
       const adjacent = neighbours(shape, nodes)

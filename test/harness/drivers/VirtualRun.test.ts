@@ -11,7 +11,7 @@ import { echo } from "../../../src/harness/workload/Echo.ts"
 
 const nodes = ["n0", "n1", "n2"]
 
-/** Nodes that echo every request, except for the mute ones. A node that does not get ready aborts the run. */
+/** Nodes that echo every request, except for the mute ones. A node that fails setup aborts the run. */
 const backend =
   (mute: ReadonlyArray<string>, unready: Array<string>) =>
   ({ abort }: Driver.Control) =>
@@ -36,7 +36,7 @@ const backend =
 const run = Effect.fnUntraced(function* (mute: ReadonlyArray<string>) {
   const unready: Array<string> = []
   const scenario = { ...Scenario.defaults, node_count: nodes.length }
-  const options = { clients: nodes.length, nodes, scenario, turns: "jepsen", workload: echo } as const
+  const options = { clients: nodes.length, nodes, scenario, clientScheduling: "jepsen", workload: echo } as const
   const { finish } = yield* VirtualRun.start(options, backend(mute, unready), () => Effect.void)
   return { history: yield* finish, unready }
 })
@@ -52,7 +52,7 @@ describe("a backend in virtual time", () => {
     })
   )
 
-  it.effect("a backend that aborts over an unready node ends the run before the workload begins", () =>
+  it.effect("a backend that aborts because a node failed setup ends the run before the workload begins", () =>
     Effect.gen(function* () {
       const { history, unready } = yield* run(["n1"])
       assert.deepStrictEqual(unready, ["n1"])

@@ -1,5 +1,5 @@
 /**
- * What is read and kept only once is still there in every message and every reply that had it.
+ * Prefix sharing is invisible: every message and every reply still has its full content.
  */
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
@@ -8,30 +8,30 @@ import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import { keepDigits } from "../../../src/protocol/Literals.ts"
-import { Texts } from "../../../src/harness/history/TextPool.ts"
+import { TextPool } from "../../../src/harness/history/TextPool.ts"
 import { Replies } from "../../../src/harness/history/Replies.ts"
 
-/** What a node may know: so many values of one of three orders, as if it had forgotten everything in between. */
+/** The values of a node: a prefix of one of three sequences. A change of sequence models amnesia. */
 const Known = Schema.Struct({
   order: Schema.Literals([1, 2, 3]),
   size: Schema.Literals([0, 100, 255, 256, 257, 400, 600])
 })
 
 const valuesOf = ({ order, size }: { readonly order: number; readonly size: number }): ReadonlyArray<number> =>
-  Array.from({ length: size }, (_, place) => place * order)
+  Array.from({ length: size }, (_, index) => index * order)
 
 const textOf = (values: ReadonlyArray<number>, id: number): string =>
   JSON.stringify({ src: "n0", dest: `c${id}`, body: { type: "read_ok", messages: values, msg_id: id } })
 
-describe("what is said again and again", () => {
+describe("prefix sharing", () => {
   it.effect.prop(
-    "every text that was kept is given back as it was",
+    "every interned text is returned unchanged",
     { reads: Schema.Array(Known) },
     ({ reads }) =>
       Effect.sync(() => {
-        const texts = new Texts()
+        const texts = new TextPool()
         const all = reads.map((known, id) => textOf(valuesOf(known), id))
-        const kept = all.map((text) => texts.keep("n0", text) ?? (() => text))
+        const kept = all.map((text) => texts.intern("n0", text) ?? (() => text))
         assert.deepStrictEqual(
           kept.map((get) => get()),
           all
@@ -41,7 +41,7 @@ describe("what is said again and again", () => {
   )
 
   it.effect.prop(
-    "every reply is what its text says, also after later ones have gone on where its list ended",
+    "every reply equals its parsed text, even after later replies have extended its list",
     {
       reads: Schema.Array(
         Schema.Struct({ list: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 7 })), isKept: Schema.Boolean })
@@ -50,7 +50,7 @@ describe("what is said again and again", () => {
     ({ reads }) =>
       Effect.sync(() => {
         const numbers = valuesOf({ order: 1, size: 100 }).join(", ")
-        // Each but the first and the last two begins with the one before it, though not always with its elements.
+        // Each text but the first and the last two extends the previous one, though not always at an element boundary.
         const lists = [
           numbers,
           `${numbers}, 7`,
@@ -66,10 +66,10 @@ describe("what is said again and again", () => {
             `{"src": "n0", "dest": "c1", "body": {"type": "read_ok", "messages": [${lists[list]}], "msg_id": ${id}}}`
         )
         const replies = new Replies()
-        const found = texts.map((text, place) => {
+        const found = texts.map((text, index) => {
           const { body } = Result.getOrThrow(replies.read("n0", text))
           const reply = { ...body, type: "read_ok" }
-          if (reads[place]?.isKept === true) replies.keep(reply)
+          if (reads[index]?.isKept === true) replies.keep(reply)
           return reply
         })
         const expected = texts.map((text) => JSON.parse(keepDigits(text)).body)
@@ -79,7 +79,7 @@ describe("what is said again and again", () => {
     { arbitrary: { runs: 300, seed: 1 } }
   )
 
-  it("a reply that is no JSON is refused with the reason, whatever was read before", () => {
+  it("a reply that is not JSON is rejected with the reason, whatever was read before", () => {
     const replies = new Replies()
     const numbers = valuesOf({ order: 1, size: 300 }).join(", ")
     const textOfList = (list: string) =>
@@ -91,7 +91,7 @@ describe("what is said again and again", () => {
     }
   })
 
-  it("three hundred reads of a set that grows take no more memory than a few", () => {
+  it("three hundred reads of a growing set take no more memory than a few", () => {
     setFlagsFromString("--expose-gc")
     const collect: unknown = runInNewContext("gc")
     const used = () => {
@@ -99,15 +99,15 @@ describe("what is said again and again", () => {
       collect()
       return process.memoryUsage().heapUsed
     }
-    const [texts, replies] = [new Texts(), new Replies()]
+    const [texts, replies] = [new TextPool(), new Replies()]
     const before = used()
     const kept = Array.from({ length: 300 }, (_, id) => {
       const text = textOf(valuesOf({ order: 1, size: 20 * id }), id)
       const reply = { ...Result.getOrThrow(replies.read("n0", text)).body, type: "read_ok" }
       replies.keep(reply)
-      return { text: texts.keep("n0", text), reply }
+      return { text: texts.intern("n0", text), reply }
     })
-    // Each alone would take 41 kB in the mean.
+    // Unshared, each would take 41 kB on average.
     assert.isBelow((used() - before) / kept.length, 2000)
   })
 })

@@ -1,5 +1,5 @@
 /**
- * What nodes write instead of an answer.
+ * Diagnoses of malformed replies.
  */
 import { assert, describe, it } from "@effect/vitest"
 import type { Tagged } from "../../../src/protocol/Message.ts"
@@ -26,30 +26,30 @@ const message = (
 
 const request = message(1, "c0", "n0", { type: "echo", msg_id: 7 })
 
-/** What n0 did instead of answering, if it wrote this. */
-const instead = (...later: ReadonlyArray<Transmission>) =>
+/** The diagnosis if n0 wrote these messages after the request. */
+const diagnose = (...later: ReadonlyArray<Transmission>) =>
   Unanswered.explainRequest({ transmissions: [request, ...later] }, request)
 
-describe("instead of an answer", () => {
+describe("the diagnosis of an unanswered request", () => {
   it.each([
-    { reply: {}, says: "wrote echo_ok without in_reply_to, which must be 7, the msg_id of the request" },
+    { reply: {}, expected: "wrote echo_ok without in_reply_to, which must be 7, the msg_id of the request" },
     {
       reply: { in_reply_to: "7" },
-      says: 'wrote echo_ok with in_reply_to "7", which must be 7, the msg_id of the request'
+      expected: 'wrote echo_ok with in_reply_to "7", which must be 7, the msg_id of the request'
     },
-    { reply: { in_reply_to: 7 }, says: undefined }
-  ])("a node wrote a reply with $reply", ({ reply, says }) => {
-    assert.strictEqual(instead(message(2, "n0", "c0", { type: "echo_ok", ...reply })), says)
+    { reply: { in_reply_to: 7 }, expected: undefined }
+  ])("a node wrote a reply with $reply", ({ reply, expected }) => {
+    assert.strictEqual(diagnose(message(2, "n0", "c0", { type: "echo_ok", ...reply })), expected)
   })
 
-  it("a node that writes with the name of its client is told which name it has to give itself", () => {
+  it("a node that uses its client's name as src is diagnosed", () => {
     const swapped = message(2, "c0", "n0", { type: "echo_ok" }, "n0")
-    assert.strictEqual(instead(swapped), "wrote echo_ok with c0 as its src, which must be the name of the node")
+    assert.strictEqual(diagnose(swapped), "wrote echo_ok with c0 as its src, which must be the name of the node")
   })
 
-  it("what others wrote, and what the node wrote before or to others, is no answer", () => {
+  it("messages from other nodes, to other destinations or before the request are ignored", () => {
     const before = message(0, "n0", "c0", { type: "echo_ok" })
-    const others = [message(2, "n0", "n1", { type: "tell" }), message(3, "n1", "c0", { type: "echo_ok" })]
+    const others = [message(2, "n0", "n1", { type: "note" }), message(3, "n1", "c0", { type: "echo_ok" })]
     assert.isUndefined(Unanswered.explainRequest({ transmissions: [before, request, ...others] }, request))
   })
 })

@@ -40,7 +40,7 @@ export const drive = Effect.fnUntraced(function* <Op extends Operation, Judged e
   const clients: Clients<Op> = new Clients<Op>({
     nodes,
     count: nodes.length,
-    timeout: 5000,
+    timeoutMs: 5000,
     time,
     learn: session.learn,
     send: ({ dest, src, text, type }) => {

@@ -1,5 +1,5 @@
 /**
- * Clients of a node that replies as each test says.
+ * Clients against a scripted node.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Option from "effect/Option"
@@ -28,7 +28,7 @@ type Operation = ReturnType<(typeof read | ReturnType<typeof broadcast>)["conclu
 
 type Reply = (request: Wire.Envelope, send: (body: WireBody, after?: number, by?: string) => void) => void
 
-/** Clients of n0, which replies with `reply`, perhaps through n1. */
+/** Clients of n0, which replies with `reply`, optionally through n1. */
 const make = (reply: Reply, count = 1) => {
   const time = new VirtualTime()
   const requests: Array<Wire.Envelope> = []
@@ -38,8 +38,8 @@ const make = (reply: Reply, count = 1) => {
       ["n0", "n0"],
       ["n1", "n1"]
     ]),
-    post: Inboxes.make,
-    copies: () => [0],
+    queue: Inboxes.make,
+    latencies: () => [0],
     isClient: (name) => clients.has(name),
     receive: (transmission) => {
       if (transmission.dest !== "n0") {
@@ -61,7 +61,7 @@ const make = (reply: Reply, count = 1) => {
   const clients = new Clients<Operation>({
     nodes: ["n0"],
     count,
-    timeout: 5000,
+    timeoutMs: 5000,
     time,
     send: (frame) => network.send(frame),
     learn: (operation) => learned.push(operation)
@@ -84,7 +84,7 @@ const answer =
   ({ body: { msg_id } }, send) =>
     send({ ...body, in_reply_to: msg_id }, 20)
 
-/** A session that makes these requests, each so many ms after the one before, and then no others. */
+/** A session that makes exactly these requests, each `after` ms after the previous one. */
 const session = (...asked: ReadonlyArray<readonly [after: number, asked: Workload.Asked<Operation>]>) => {
   const left = [...asked]
   return {
@@ -95,13 +95,13 @@ const session = (...asked: ReadonlyArray<readonly [after: number, asked: Workloa
   }
 }
 
-/** A session that ends with one read at every place. */
+/** A session that makes one final read in every slot. */
 const finalRead = () => {
   const asked = new Set<number>()
   return {
-    last: ({ place }: Workload.Turn) => {
-      if (asked.has(place)) return undefined
-      asked.add(place)
+    last: ({ place: slot }: Workload.Turn) => {
+      if (asked.has(slot)) return undefined
+      asked.add(slot)
       return read
     }
   }
@@ -110,7 +110,7 @@ const finalRead = () => {
 const times = ({ completed, invoked, request }: Operation) => [request, invoked, completed]
 
 describe("Clients", () => {
-  it("a request ends when its reply comes", () => {
+  it("a request completes when its reply arrives", () => {
     const { clients, run } = make(answer({ type: "read_ok", messages: [1, 2] }))
     clients.finish(finalRead(), () => {})
     assert.deepStrictEqual(run(), [{ f: "read", ending: "ok", took: 20 }])
@@ -118,7 +118,7 @@ describe("Clients", () => {
     assert.isTrue(clients.operations[0]?.final)
   })
 
-  it("without a reply in 5 s a read has failed, and whether a broadcast was made is unknown", () => {
+  it("after the 5 s timeout, a read is `fail` and a broadcast is `info`", () => {
     const { clients, run } = make(() => {})
     clients.work(session([0, read], [6000, broadcast(1)]), 60_000)
     assert.deepStrictEqual(run(), [
@@ -127,7 +127,7 @@ describe("Clients", () => {
     ])
   })
 
-  it("another client with a new name replaces one that gave up, and a late reply silences the node", () => {
+  it("a client that timed out is replaced under a new name, and a late reply silences the node", () => {
     const { clients, network, requests, run } = make(({ body: { msg_id } }, send) =>
       send({ type: "read_ok", messages: [], in_reply_to: msg_id }, requests.length === 1 ? 5500 : 400)
     )
@@ -142,7 +142,7 @@ describe("Clients", () => {
     assert.deepStrictEqual(network.silences, [{ node: "n0", at: 5500, dest: first?.src ?? "", type: "read_ok" }])
   })
 
-  it("another client replaces one that cannot tell what became of its request", () => {
+  it("a client is replaced after an indeterminate result", () => {
     const { clients, requests, run } = make(answer({ type: "error", code: 13, text: "crashed" }))
     clients.work(session([0, broadcast(1)], [100, read], [100, read]), 60_000)
     assert.deepStrictEqual(
@@ -162,12 +162,12 @@ describe("Clients", () => {
     assert.notStrictEqual(requests[0]?.body["msg_id"], requests[1]?.body["msg_id"])
   })
 
-  it("a body that has changed since a client last sent it is printed as it is now", () => {
+  it("a body that was mutated since it was last sent is serialized again", () => {
     const { clients, requests, run } = make(() => undefined)
     const body = { type: "count", count: 1 }
-    clients.tell("n0", body)
+    clients.notify("n0", body)
     body.count = 2
-    clients.tell("n0", body)
+    clients.notify("n0", body)
     run()
     assert.deepStrictEqual(
       requests.map((request) => request.body["count"]),
@@ -175,7 +175,7 @@ describe("Clients", () => {
     )
   })
 
-  it("a second reply to one request is not taken for a reply to the next", () => {
+  it("a duplicate reply is not mistaken for the reply to the next request", () => {
     const { clients, run } = make(({ body: { msg_id, type } }, send) => {
       const body = { type: `${String(type)}_ok`, in_reply_to: msg_id, messages: [type] }
       send(type === "broadcast" ? { type: "broadcast_ok", in_reply_to: msg_id } : body)
@@ -200,7 +200,7 @@ describe("Clients", () => {
     assert.deepStrictEqual(clients.operations[0]?.reply, { type: "read_ok", messages: [3] })
   })
 
-  it("a reply may come from another node, to which the first one has passed the request on", () => {
+  it("a reply may come from another node, to which the request was forwarded", () => {
     const { clients, run } = make(({ body: { msg_id } }, send) =>
       send({ type: "broadcast_ok", in_reply_to: msg_id }, 20, "n1")
     )
@@ -208,7 +208,7 @@ describe("Clients", () => {
     assert.deepStrictEqual(run(), [{ f: "broadcast", ending: "ok", took: 20 }])
   })
 
-  it("a request that finds all clients busy is made as soon as one is free, and what was missed is not made up for", () => {
+  it("a request that finds all clients busy waits for the first idle one, and missed requests are not made up", () => {
     const { clients, run } = make(answer({ type: "broadcast_ok" }))
     clients.work(session([5, broadcast(0)], [5, broadcast(1)], [5, broadcast(2)], [5, broadcast(3)]), 60)
     run()
@@ -219,7 +219,7 @@ describe("Clients", () => {
     ])
   })
 
-  it("requests go to the places in turn, and each place has its node", () => {
+  it("requests go to the slots round robin, and each slot is bound to its node", () => {
     const { clients, requests, run } = make(answer({ type: "broadcast_ok" }), 3)
     clients.work(session([0, broadcast(0)], [5, broadcast(1)], [5, broadcast(2)], [20, broadcast(3)]), 60)
     run()
@@ -229,7 +229,7 @@ describe("Clients", () => {
     )
   })
 
-  it("an operation of several messages ends with the last one, and counts from the first", () => {
+  it("an operation of several requests lasts from the first request to the last reply", () => {
     const { clients, requests, run } = make(answer({ type: "read_ok", messages: [] }))
     const twice: Workload.Asked<Operation> = { ...read, more: () => read }
     clients.work(session([10, twice]), 60)
@@ -238,7 +238,7 @@ describe("Clients", () => {
     assert.deepStrictEqual(clients.operations.map(times), [[{ type: "read" }, 10, 50]])
   })
 
-  it("a client that leaves sends nothing, and another takes its place", () => {
+  it("a client that crashes sends nothing, and is replaced", () => {
     const { clients, requests, run } = make(answer({ type: "read_ok", messages: [] }))
     clients.work(session([0, read], [50, { ...read, leaves: true }], [50, read]), 200)
     assert.lengthOf(run(), 3)
@@ -246,17 +246,17 @@ describe("Clients", () => {
     assert.notStrictEqual(requests[0]?.src, requests[1]?.src)
   })
 
-  it("a visitor asks although all clients are busy, and leaves with its reply", () => {
+  it("a temporary client sends although all slots are busy, and is removed after its reply", () => {
     const { clients, requests, run } = make(answer({ type: "read_ok", messages: [] }))
     clients.work(session([0, read]), 60)
-    clients.visit("n0", read)
+    clients.performOnce("n0", read)
     run()
     const [first, second] = clients.operations
     assert.deepStrictEqual([first?.invoked, second?.invoked], [0, 0])
     assert.deepStrictEqual(requests.map(({ src }) => clients.has(src)).toSorted(), [false, true])
   })
 
-  it("the last read of a node waits until its client is free, and the run ends when nothing is left to ask", () => {
+  it("a final read waits until its client is idle, and the run ends when no request is left", () => {
     const { clients, run, time } = make(answer({ type: "read_ok", messages: [] }))
     let endedAt = 0
     clients.work(session([0, read]), 60)

@@ -1,5 +1,5 @@
 /**
- * What is on a simulated disk after the power was cut.
+ * What survives a power cut on a simulated disk.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -23,7 +23,7 @@ const textOf = (files: FileSystem.FileSystem, path: string) =>
     Effect.scoped
   )
 
-/** A disk whose syncs take up to 10 ms. `during` lets time pass until an Effect has ended. */
+/** A disk whose fsyncs take up to 10 ms. `during` advances time until an Effect has completed. */
 const make = Effect.fnUntraced(function* (seed: number) {
   const time = new VirtualTime()
   const disk = new Disk(time, yield* seeded(`disk ${seed}`), 10)
@@ -43,36 +43,34 @@ const make = Effect.fnUntraced(function* (seed: number) {
 const unsynced = "x".repeat(1400)
 
 describe("a simulated disk", () => {
-  it.effect(
-    "a disk has what was synced when the power was cut, and a random part of the rest, with whole sectors missing",
-    () =>
-      Effect.gen(function* () {
-        const found = new Set<string>()
-        for (let seed = 1; seed <= 200; seed++) {
-          const { disk, during } = yield* make(seed)
-          const before = disk.start(atOnce)
-          yield* Effect.gen(function* () {
-            const file = yield* before.files.open("file", { flag: "a+" })
-            yield* file.writeAll(bytes("first"))
-            yield* file.sync
-            yield* (yield* before.files.open(".")).sync
-            yield* file.writeAll(bytes(unsynced))
-          }).pipe(Effect.scoped, during)
-          assert.strictEqual(yield* textOf(before.files, "file"), `first${unsynced}`)
-          before.cutPower()
-          const text = (yield* textOf(disk.start(atOnce).files, "file")) ?? ""
-          assert.strictEqual(text.slice(0, 5), "first")
-          for (const sector of [text.slice(5, 512), text.slice(512, 1024), text.slice(1024)])
-            assert.match(sector, /^(x*|\0*)$/)
-          found.add(text.slice(5))
-        }
-        assert.includeMembers([...found], ["", unsynced])
-        assert.isTrue([...found].some((text) => /^x{1,1399}$/.test(text)))
-        assert.isTrue([...found].some((text) => /\0.*[a-z]/.test(text)))
-      })
+  it.effect("a power cut keeps the synced data and a random part of the rest, with some sectors zeroed", () =>
+    Effect.gen(function* () {
+      const found = new Set<string>()
+      for (let seed = 1; seed <= 200; seed++) {
+        const { disk, during } = yield* make(seed)
+        const before = disk.start(atOnce)
+        yield* Effect.gen(function* () {
+          const file = yield* before.files.open("file", { flag: "a+" })
+          yield* file.writeAll(bytes("first"))
+          yield* file.sync
+          yield* (yield* before.files.open(".")).sync
+          yield* file.writeAll(bytes(unsynced))
+        }).pipe(Effect.scoped, during)
+        assert.strictEqual(yield* textOf(before.files, "file"), `first${unsynced}`)
+        before.cutPower()
+        const text = (yield* textOf(disk.start(atOnce).files, "file")) ?? ""
+        assert.strictEqual(text.slice(0, 5), "first")
+        for (const sector of [text.slice(5, 512), text.slice(512, 1024), text.slice(1024)])
+          assert.match(sector, /^(x*|\0*)$/)
+        found.add(text.slice(5))
+      }
+      assert.includeMembers([...found], ["", unsynced])
+      assert.isTrue([...found].some((text) => /^x{1,1399}$/.test(text)))
+      assert.isTrue([...found].some((text) => /\0.*[a-z]/.test(text)))
+    })
   )
 
-  it.effect("a file whose folder was not synced has its old name or the new one", () =>
+  it.effect("a renamed file whose folder was not synced has either its old name or the new one", () =>
     Effect.gen(function* () {
       const found = new Set<string>()
       for (let seed = 1; seed <= 20; seed++) {
@@ -98,7 +96,7 @@ describe("a simulated disk", () => {
     })
   )
 
-  it.effect("who waits for a sync when the power is cut is interrupted, and so is who comes later", () =>
+  it.effect("a power cut interrupts a pending fsync, and every later access", () =>
     Effect.gen(function* () {
       const { disk, time } = yield* make(1)
       const { cutPower, files } = disk.start(atOnce)

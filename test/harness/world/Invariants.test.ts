@@ -1,5 +1,5 @@
 /**
- * The invariants of every node, on turns written by hand.
+ * The invariants of every node, on handwritten steps.
  */
 import { assert, describe, it } from "@effect/vitest"
 import type { Part, Resolved } from "../../../src/node/Registry.ts"
@@ -34,7 +34,7 @@ const awake: State.State = {
   nextId: 5
 }
 
-/** What is broken by a step of n0, which may write to n1 and c1, that sends these messages. */
+/** The violations of a step in which n0, which may write to n1 and c1, sends these messages. */
 const violations = (
   messages: ReadonlyArray<Outgoing>,
   after: Partial<State.State> = {},
@@ -49,22 +49,22 @@ const violations = (
   )
 
 describe("the invariants of a step", () => {
-  it("a step's invariants hold if it sends nothing, or messages with the next ids to nodes and acquaintances", () => {
+  it("a step is valid if it sends nothing, or messages with consecutive ids to nodes and earlier senders", () => {
     assert.deepStrictEqual(violations([]), [])
     assert.deepStrictEqual(violations([hello(5), hello(6, { dest: "c1" })]), [])
   })
 
-  it("a step's invariants are broken if an id is left out", () => {
+  it("skipping a message id is a violation", () => {
     assert.deepStrictEqual(violations([hello(5), hello(7)], { nextId: 7 }), ["hello to n1 has msg_id 7 instead of 6"])
   })
 
-  it("a step's invariants are broken if an id is used twice", () => {
+  it("reusing a message id is a violation", () => {
     assert.deepStrictEqual(violations([hello(5), hello(5, { dest: "c1", in_reply_to: 1 })]), [
       "hello to c1 has msg_id 5 instead of 6"
     ])
   })
 
-  it("a step's invariants are broken if a call has not the id after that of the call before it", () => {
+  it("call ids that are not consecutive are a violation", () => {
     const calls = [callIds + 8, callIds + 9, callIds + 8].map((id) => hello(id))
     assert.deepStrictEqual(violations(calls, { nextId: 5 }), [
       `hello to n1 has msg_id ${callIds + 8} instead of ${callIds + 10}`
@@ -72,27 +72,27 @@ describe("the invariants of a step", () => {
   })
 
   it.each([
-    { nextId: 5, why: "stays where it was, though a message was sent" },
-    { nextId: 7, why: "leaves one out" }
-  ])("a step's invariants are broken if the next id $why", ({ nextId }) => {
+    { nextId: 5, why: "does not advance although a message was sent" },
+    { nextId: 7, why: "skips one" }
+  ])("is a violation if the next id $why", ({ nextId }) => {
     assert.deepStrictEqual(violations([hello(5)], { nextId }), [`the node goes on with msg_id ${nextId} instead of 6`])
   })
 
-  it("a step's invariants are broken if a node sends a message to itself", () => {
+  it("sending a message to the node itself is a violation", () => {
     assert.deepStrictEqual(violations([hello(5, { dest: "n0" })]), ["hello to n0 was sent to the node itself"])
   })
 
-  it("a step's invariants are broken if a message is sent before the first message other than init, which a reply may be", () => {
+  it("sending anything but a reply before the first message other than init is a violation", () => {
     assertEachMentions(violations([hello(5)], { awake: undefined }), ["hello", "n1", "init"])
     assert.deepStrictEqual(violations([hello(5, { in_reply_to: 1 })], { awake: undefined }), [])
   })
 
-  it("a step's invariants are broken if a message is sent unasked to a stranger, which a reply may be", () => {
+  it("sending anything but a reply to an unknown name is a violation", () => {
     assertEachMentions(violations([hello(5, { dest: "c7" })]), ["hello", "c7", "seq-kv,lin-kv,lww-kv,lin-tso"])
     assert.deepStrictEqual(violations([hello(5, { dest: "c7", in_reply_to: 1 })]), [])
   })
 
-  it("a step's invariants include those of each part, with its name", () => {
+  it("the violations of each part are included, with its name", () => {
     const part = (name: string, broken: ReadonlyArray<string>): Part => ({
       name,
       requests: {},

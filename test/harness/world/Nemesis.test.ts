@@ -1,5 +1,5 @@
 /**
- * Faults: what they cut off, when they come and go, and what each kind does in a whole run.
+ * Faults: the links they cut, their schedule, and the effect of each kind on a complete run.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
@@ -17,7 +17,7 @@ import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
 import { flood } from "../drivers/simulation/Programs.ts"
 
-const unharmed: NodeControl = {
+const noopControl: NodeControl = {
   pause: constVoid,
   resume: constVoid,
   crash: constVoid,
@@ -25,10 +25,10 @@ const unharmed: NodeControl = {
   setClock: constVoid
 }
 
-/** What a fault cuts off. */
+/** The links that a fault cuts. */
 const cutOf = (fault: Fault): Cut => {
   const conditions = healthy()
-  descriptorOf(fault).inflict(makeInjector(conditions, unharmed))
+  descriptorOf(fault).inflict(makeInjector(conditions, noopControl))
   return (src, dest) => [...conditions.cuts].some((cut) => cut(src, dest))
 }
 
@@ -53,7 +53,7 @@ describe("partitions", () => {
     ])
   })
 
-  it("deaf nodes hear one another but none of the others, who hear everybody", () => {
+  it("deaf nodes hear each other but none of the others, which hear all nodes", () => {
     const cut = cutOf(Fault.OneWay({ deaf: ["a", "b"], others: ["c"] }))
     assert.deepStrictEqual(heard(cut, ["a", "b", "c"]), [
       ["a", "b"],
@@ -62,7 +62,7 @@ describe("partitions", () => {
     ])
   })
 
-  /** Rings of majorities of so many nodes, as they are drawn. */
+  /** Randomly generated majorities rings of `size` nodes. */
   const rings = Effect.fnUntraced(function* (size: number) {
     const random = yield* seeded(`rings of ${size}`)
     const nodes = Scenario.nodeIds(size)
@@ -71,7 +71,7 @@ describe("partitions", () => {
   })
 
   it.effect.each(Array.from({ length: 22 }, (_, index) => index + 4))(
-    "in a ring of %i every node hears a majority, hearing is mutual, and all nodes hear about as many others",
+    "in a ring of %i, every node hears a majority, links are symmetric, and all degrees are about equal",
     (size) =>
       Effect.gen(function* () {
         const nodes = Scenario.nodeIds(size)
@@ -98,19 +98,19 @@ describe("partitions", () => {
       })
   )
 
-  it.effect("a ring of five is a circle in which every node hears its two neighbours", () =>
+  it.effect("a ring of five is a cycle in which every node hears its two neighbours", () =>
     Effect.gen(function* () {
       for (const graph of yield* rings(5)) {
-        const circle = graph.map(([node]) => node)
+        const cycle = graph.map(([node]) => node)
         assert.deepStrictEqual(
           graph,
-          circle.map((node, at) => [node, [circle.at(at - 1) ?? "", circle[(at + 1) % 5] ?? ""]])
+          cycle.map((node, at) => [node, [cycle.at(at - 1) ?? "", cycle[(at + 1) % 5] ?? ""]])
         )
       }
     })
   )
 
-  it.effect("in a ring of three every node hears one other, and nobody hears the one that it is heard by", () =>
+  it.effect("in a ring of three, every node hears one other, and no link is symmetric", () =>
     Effect.gen(function* () {
       const nodes = Scenario.nodeIds(3)
       for (const graph of yield* rings(3)) {
@@ -121,7 +121,7 @@ describe("partitions", () => {
     })
   )
 
-  it.effect("a minority of a third of three nodes is nobody, so that partition cuts nobody off", () =>
+  it.effect("the minority third of three nodes is empty, so that partition cuts no link", () =>
     Effect.gen(function* () {
       const random = yield* seeded("three")
       const nodes = Scenario.nodeIds(3)
@@ -140,42 +140,40 @@ describe("partitions", () => {
     { size: 9, alone: 1, third: 2, half: 4 },
     { size: 10, alone: 1, third: 3, half: 5 },
     { size: 25, alone: 1, third: 8, half: 12 }
-  ])(
-    "a partition of $size nodes cuts off one, a minority of a third or half of them, or makes a ring of majorities",
-    (sizes) =>
-      Effect.gen(function* () {
-        const random = yield* seeded("partitions")
-        const nodes = Scenario.nodeIds(sizes.size)
-        const draws = 800
-        const counts = new Map<string, number>()
-        const count = (kind: string) => counts.set(kind, (counts.get(kind) ?? 0) + 1)
-        const leftOut = new Set<string>()
-        for (let draw = 0; draw < draws; draw++) {
-          const fault = drawFault("partition", random, nodes, Scenario.defaults)
-          assertMutual(cutOf(fault), nodes.slice(0, 3))
-          if (fault._tag === "Partition") {
-            assert.lengthOf(fault.groups, 2)
-            assert.sameMembers(fault.groups.flat(), [...nodes])
-            const smaller = fault.groups.toSorted((a, b) => a.length - b.length)[0] ?? []
-            smaller.forEach((node) => leftOut.add(node))
-            count(String(smaller.length))
-          } else if (fault._tag === "MajoritiesRing") {
-            assert.sameMembers(
-              fault.heard.map(([node]) => node),
-              [...nodes]
-            )
-            count("ring")
-          } else assert.fail(fault._tag)
-        }
-        const kinds = [String(sizes.alone), String(sizes.third), String(sizes.half), "ring"]
-        assert.sameMembers([...counts.keys()], [...new Set(kinds)])
-        // Each kind is drawn with p = 1/4: three standard errors.
-        for (const [kind, drawn] of counts) {
-          const share = kinds.filter((other) => other === kind).length / 4
-          assert.approximately(drawn / draws, share, 3 * Math.sqrt((share * (1 - share)) / draws))
-        }
-        assert.strictEqual(leftOut.size, sizes.size)
-      })
+  ])("a partition of $size nodes isolates one node, a minority third or a half, or is a majorities ring", (sizes) =>
+    Effect.gen(function* () {
+      const random = yield* seeded("partitions")
+      const nodes = Scenario.nodeIds(sizes.size)
+      const draws = 800
+      const counts = new Map<string, number>()
+      const count = (kind: string) => counts.set(kind, (counts.get(kind) ?? 0) + 1)
+      const isolated = new Set<string>()
+      for (let draw = 0; draw < draws; draw++) {
+        const fault = drawFault("partition", random, nodes, Scenario.defaults)
+        assertMutual(cutOf(fault), nodes.slice(0, 3))
+        if (fault._tag === "Partition") {
+          assert.lengthOf(fault.groups, 2)
+          assert.sameMembers(fault.groups.flat(), [...nodes])
+          const smaller = fault.groups.toSorted((a, b) => a.length - b.length)[0] ?? []
+          smaller.forEach((node) => isolated.add(node))
+          count(String(smaller.length))
+        } else if (fault._tag === "MajoritiesRing") {
+          assert.sameMembers(
+            fault.heard.map(([node]) => node),
+            [...nodes]
+          )
+          count("ring")
+        } else assert.fail(fault._tag)
+      }
+      const kinds = [String(sizes.alone), String(sizes.third), String(sizes.half), "ring"]
+      assert.sameMembers([...counts.keys()], [...new Set(kinds)])
+      // Each kind is drawn with p = 1/4: three standard errors.
+      for (const [kind, drawn] of counts) {
+        const share = kinds.filter((other) => other === kind).length / 4
+        assert.approximately(drawn / draws, share, 3 * Math.sqrt((share * (1 - share)) / draws))
+      }
+      assert.strictEqual(isolated.size, sizes.size)
+    })
   )
 })
 
@@ -187,58 +185,58 @@ describe("the nemesis", () => {
     const scenario = { ...Scenario.defaults, latency: 50, nemesis_interval }
     const time = new VirtualTime()
     const conditions = healthy()
-    const struck: Array<string> = []
-    const afflicted = new Set<string>()
-    const most = { afflicted: 0, remembering: 0, forgetting: 0 }
-    const strike = (node: string) => {
-      struck.push(node)
-      afflicted.add(node)
-      most.afflicted = Math.max(most.afflicted, afflicted.size)
+    const targeted: Array<string> = []
+    const affected = new Set<string>()
+    const most = { affected: 0, remembering: 0, forgetting: 0 }
+    const target = (node: string) => {
+      targeted.push(node)
+      affected.add(node)
+      most.affected = Math.max(most.affected, affected.size)
     }
-    const victims: NodeControl = {
-      pause: strike,
-      crash: strike,
-      resume: (node) => afflicted.delete(node),
+    const nodeControl: NodeControl = {
+      pause: target,
+      crash: target,
+      resume: (node) => affected.delete(node),
       restart: (node, remembers) => {
-        afflicted.delete(node)
+        affected.delete(node)
         if (remembers) most.remembering++
         else most.forgetting++
       },
-      setClock: (node, error) => (error === undefined ? afflicted.delete(node) : strike(node))
+      setClock: (node, error) => (error === undefined ? affected.delete(node) : target(node))
     }
     const periods: Array<FaultPeriod> = []
     const random = yield* seeded(`${seed}/${kind}`)
     const changes: Array<number> = []
     const note = () =>
-      changes.push(conditions.cuts.size + conditions.loss + conditions.duplication + conditions.jitter + afflicted.size)
-    const powers = makeInjector(conditions, victims)
+      changes.push(conditions.cuts.size + conditions.loss + conditions.duplication + conditions.jitter + affected.size)
+    const injector = makeInjector(conditions, nodeControl)
     const inflict = (fault: Fault) => {
-      const undo = descriptorOf(fault).inflict(powers)
+      const undo = descriptorOf(fault).inflict(injector)
       const from = time.now
       return () => {
         undo()
         periods.push({ fault, from, to: time.now })
       }
     }
-    Nemesis.schedule({ kind, random, strength: scenario, nodes: Scenario.nodeIds(10), time, until, inflict })
+    Nemesis.schedule({ kind, random, severity: scenario, nodes: Scenario.nodeIds(10), time, until, inflict })
     note()
     while (!time.isIdle) {
       time.step()
       note()
     }
-    return { afflicted, changes, conditions, most, periods, struck }
+    return { affected, changes, conditions, most, periods, targeted }
   })
 
   it.effect.each(Scenario.faults)(
-    "the fault %s is on from the start, comes and goes at intervals uniform around their mean, and ends with the workload",
+    "the fault %s starts with the workload, toggles at uniform intervals around the mean, and ends with the workload",
     (fault) =>
       Effect.gen(function* () {
-        const { afflicted, changes, conditions, periods } = yield* scheduled(fault)
+        const { affected, changes, conditions, periods } = yield* scheduled(fault)
         const { cuts, ...numbers } = conditions
         assert.strictEqual(cuts.size, 0)
         assert.deepStrictEqual(numbers, { loss: 0, duplication: 0, jitter: 0 })
-        assert.strictEqual(afflicted.size, 0)
-        // The start and every other step switch the fault on, and that always has an effect.
+        assert.strictEqual(affected.size, 0)
+        // The start and every second step inject the fault, which always has an effect.
         assert.strictEqual(periods[0]?.from, 0)
         changes.forEach((change, step) => assert.strictEqual(change > 0, step % 2 === 0))
         assert.lengthOf(changes, 2 * periods.length)
@@ -263,43 +261,45 @@ describe("the nemesis", () => {
     })
   )
 
-  it.effect("the fault clock strikes up to half of the nodes at a time, and in the end each of them", () =>
+  it.effect("the fault clock targets up to half of the nodes at a time, and eventually each of them", () =>
     Effect.gen(function* () {
-      const { most, struck } = yield* scheduled("clock")
-      assert.strictEqual(most.afflicted, 5)
-      assert.sameMembers([...new Set(struck)], [...Scenario.nodeIds(10)])
+      const { most, targeted } = yield* scheduled("clock")
+      assert.strictEqual(most.affected, 5)
+      assert.sameMembers([...new Set(targeted)], [...Scenario.nodeIds(10)])
     })
   )
 
-  it.effect("a clock is off by an offset, drifts as far in a mean interval, or jumps ten times in one", () =>
-    Effect.gen(function* () {
-      const random = yield* seeded("clocks")
-      const draws = 5000
-      const scenario = { ...Scenario.defaults, clock_offset: 300, nemesis_interval: 2000 }
-      const errors = Array.from({ length: draws }, () => drawFault("clock", random, ["n0"], scenario)).flatMap(
-        (fault) => (fault._tag === "Clock" ? fault.errors.map(([, error]) => error) : [])
-      )
-      assert.lengthOf(errors, draws)
-      const { Drift = [], Jumps = [], Offset = [] } = Arr.groupBy(errors, ({ _tag }) => _tag)
-      for (const { length } of [Offset, Drift, Jumps]) {
-        assert.approximately(length / draws, 1 / 3, 3 * Math.sqrt(2 / 9 / draws))
-      }
-      const offsets = errors.flatMap((error) => {
-        if (error._tag === "Offset") return [error.offset]
-        if (error._tag === "Drift") return [error.rate * 2000]
-        assert.strictEqual(error.every, 200)
-        return error.offsets
+  it.effect(
+    "a clock error is an offset, a drift that reaches that offset in a mean interval, or ten jumps per interval",
+    () =>
+      Effect.gen(function* () {
+        const random = yield* seeded("clocks")
+        const draws = 5000
+        const scenario = { ...Scenario.defaults, clock_offset: 300, nemesis_interval: 2000 }
+        const errors = Array.from({ length: draws }, () => drawFault("clock", random, ["n0"], scenario)).flatMap(
+          (fault) => (fault._tag === "Clock" ? fault.errors.map(([, error]) => error) : [])
+        )
+        assert.lengthOf(errors, draws)
+        const { Drift = [], Jumps = [], Offset = [] } = Arr.groupBy(errors, ({ _tag }) => _tag)
+        for (const { length } of [Offset, Drift, Jumps]) {
+          assert.approximately(length / draws, 1 / 3, 3 * Math.sqrt(2 / 9 / draws))
+        }
+        const offsets = errors.flatMap((error) => {
+          if (error._tag === "Offset") return [error.offset]
+          if (error._tag === "Drift") return [error.rate * 2000]
+          assert.strictEqual(error.every, 200)
+          return error.offsets
+        })
+        assert.isBelow(Math.min(...offsets), -290)
+        assert.isAbove(Math.max(...offsets), 290)
+        assert.approximately(offsets.filter((offset) => offset < 0).length / offsets.length, 1 / 2, 0.03)
+        // Offsets are log-uniform.
+        const sizes = offsets.map((offset) => Math.log2(300 / Math.abs(offset)) / 16)
+        for (const part of [1, 2, 3, 4]) {
+          const share = sizes.filter((size) => size <= part / 4).length / sizes.length
+          assert.approximately(share, part / 4, 0.03)
+        }
       })
-      assert.isBelow(Math.min(...offsets), -290)
-      assert.isAbove(Math.max(...offsets), 290)
-      assert.approximately(offsets.filter((offset) => offset < 0).length / offsets.length, 1 / 2, 0.03)
-      // Each order of magnitude down to the smallest is as likely as any other.
-      const sizes = offsets.map((offset) => Math.log2(300 / Math.abs(offset)) / 16)
-      for (const part of [1, 2, 3, 4]) {
-        const share = sizes.filter((size) => size <= part / 4).length / sizes.length
-        assert.approximately(share, part / 4, 0.03)
-      }
-    })
   )
 
   it.effect("a clock that drifts never runs backwards, however large its offset may become", () =>
@@ -314,14 +314,14 @@ describe("the nemesis", () => {
   )
 
   it.effect.each(["pause", "crash", "amnesia"] as const)(
-    "the fault %s strikes up to a third of the nodes at a time, and in the end each of them",
+    "the fault %s targets up to a third of the nodes at a time, and eventually each of them",
     (fault) =>
       Effect.gen(function* () {
-        const { most, struck } = yield* scheduled(fault)
-        assert.strictEqual(most.afflicted, 3)
-        assert.sameMembers([...new Set(struck)], [...Scenario.nodeIds(10)])
-        assert.strictEqual(most.remembering, fault === "crash" ? struck.length : 0)
-        assert.strictEqual(most.forgetting, fault === "amnesia" ? struck.length : 0)
+        const { most, targeted } = yield* scheduled(fault)
+        assert.strictEqual(most.affected, 3)
+        assert.sameMembers([...new Set(targeted)], [...Scenario.nodeIds(10)])
+        assert.strictEqual(most.remembering, fault === "crash" ? targeted.length : 0)
+        assert.strictEqual(most.forgetting, fault === "amnesia" ? targeted.length : 0)
       })
   )
 })
@@ -361,8 +361,8 @@ const deliveredAt = ({ fate }: Transmission) => (fate._tag === "Delivered" ? fat
 
 const bodyOf = ({ text }: Transmission) => Result.getOrThrow(Wire.envelope(text)).body
 
-/** The nodes that a fault strikes. */
-const struckBy = (fault: Fault) => ("nodes" in fault ? fault.nodes : [])
+/** The nodes that a fault targets. */
+const targetsOf = (fault: Fault) => ("nodes" in fault ? fault.nodes : [])
 
 describe("a run with faults", () => {
   it.live("a partition lets no message through between its groups, and every message once it has ended", () =>
@@ -383,13 +383,13 @@ describe("a run with faults", () => {
       }
       assert.isAbove(ways.out, 10)
       assert.isAbove(ways.in, 10)
-      const whole = peerMessages(history).filter(({ sent }) => !isDuring(history.faults, sent + latency))
-      assert.isNotEmpty(whole)
-      for (const message of whole) assert.strictEqual(deliveredAt(message), message.sent + latency)
+      const unaffected = peerMessages(history).filter(({ sent }) => !isDuring(history.faults, sent + latency))
+      assert.isNotEmpty(unaffected)
+      for (const message of unaffected) assert.strictEqual(deliveredAt(message), message.sent + latency)
     })
   )
 
-  it.live("a one-way cut lets no message through one way, and every message the other way", () =>
+  it.live("a one-way partition drops every message in one direction, and none in the other", () =>
     Effect.gen(function* () {
       const history = yield* run("one-way")
       assert.isAtLeast(history.faults.length, 3)
@@ -411,7 +411,7 @@ describe("a run with faults", () => {
     })
   )
 
-  it.live("loss loses its share of the messages that are sent while it is on, and no others", () =>
+  it.live("loss drops the configured fraction of messages while it is active, and none otherwise", () =>
     Effect.gen(function* () {
       const history = yield* run("loss", { loss_rate: 0.2 })
       const [during, otherwise] = [true, false].map((isOn) =>
@@ -425,7 +425,7 @@ describe("a run with faults", () => {
     })
   )
 
-  it.live("duplication delivers its share of the messages that are sent while it is on twice, and no others", () =>
+  it.live("duplication doubles the configured fraction of messages while it is active, and none otherwise", () =>
     Effect.gen(function* () {
       const history = yield* run("duplicate", { duplicate_rate: 0.2 })
       const copies = Arr.groupBy(peerMessages(history), ({ text }) => text)
@@ -443,13 +443,13 @@ describe("a run with faults", () => {
     })
   )
 
-  it.live("messages between two nodes overtake one another while reordering is on, and not otherwise", () =>
+  it.live("messages between two nodes overtake each other while reordering is active, and not otherwise", () =>
     Effect.gen(function* () {
       const history = yield* run("reorder")
       const links = Arr.groupBy(peerMessages(history), ({ dest, src }) => `${src} ${dest}`)
       const overtaken = Object.values(links).flatMap((messages) =>
-        messages.filter((message, place) => {
-          const next = messages[place + 1]
+        messages.filter((message, index) => {
+          const next = messages[index + 1]
           return next !== undefined && (deliveredAt(next) ?? 0) < (deliveredAt(message) ?? 0)
         })
       )
@@ -471,7 +471,7 @@ describe("a run with faults", () => {
       const { transmissions } = history
       let held = 0
       for (const { fault, from, to } of history.faults) {
-        for (const node of struckBy(fault)) {
+        for (const node of targetsOf(fault)) {
           assert.isFalse(transmissions.some(({ sent, src }) => src === node && from < sent && sent < to))
           const requests = transmissions.filter((message) => {
             const at = deliveredAt(message) ?? -1
@@ -492,41 +492,39 @@ describe("a run with faults", () => {
     })
   )
 
-  it.live(
-    "a crashed node neither receives nor sends; after its second init it uses no id again and shows what it knew",
-    () =>
-      Effect.gen(function* () {
-        const history = yield* run("crash")
-        assert.isAtLeast(history.faults.length, 3)
-        const { operations, transmissions } = history
-        for (const { fault, from, to } of history.faults) {
-          for (const node of struckBy(fault)) {
-            const due = transmissions.filter(
-              ({ dest, fate }) => dest === node && fate._tag !== "InFlight" && from < fate.at && fate.at < to
-            )
-            for (const { fate } of due) assert.include(fate, { _tag: "Dropped", why: "crash" })
-            assert.isFalse(transmissions.some(({ sent, src }) => src === node && from < sent && sent < to))
-            const init = transmissions.find(({ dest, sent, type }) => dest === node && type === "init" && sent === to)
-            assert.strictEqual(init?.fate._tag, "Delivered")
-            const reads = operations
-              .filter((operation) => operation.f === "read" && operation.ending === "ok")
-              .filter((read) => read.node === node)
-            const before = reads.findLast(({ completed }) => completed < from)?.reply.messages ?? []
-            const after = reads.find(({ invoked }) => invoked > to)?.reply.messages ?? []
-            assert.includeMembers([...after], [...before])
-          }
+  it.live("a crashed node neither receives nor sends; after its restart it reuses no id and still has its values", () =>
+    Effect.gen(function* () {
+      const history = yield* run("crash")
+      assert.isAtLeast(history.faults.length, 3)
+      const { operations, transmissions } = history
+      for (const { fault, from, to } of history.faults) {
+        for (const node of targetsOf(fault)) {
+          const due = transmissions.filter(
+            ({ dest, fate }) => dest === node && fate._tag !== "InFlight" && from < fate.at && fate.at < to
+          )
+          for (const { fate } of due) assert.include(fate, { _tag: "Dropped", why: "crash" })
+          assert.isFalse(transmissions.some(({ sent, src }) => src === node && from < sent && sent < to))
+          const init = transmissions.find(({ dest, sent, type }) => dest === node && type === "init" && sent === to)
+          assert.strictEqual(init?.fate._tag, "Delivered")
+          const reads = operations
+            .filter((operation) => operation.f === "read" && operation.ending === "ok")
+            .filter((read) => read.node === node)
+          const before = reads.findLast(({ completed }) => completed < from)?.reply.messages ?? []
+          const after = reads.find(({ invoked }) => invoked > to)?.reply.messages ?? []
+          assert.includeMembers([...after], [...before])
         }
-        for (const node of history.nodes) {
-          const ids = transmissions.filter(({ src }) => src === node).map((message) => bodyOf(message)["msg_id"])
-          assert.strictEqual(new Set(ids).size, ids.length)
-        }
-      })
+      }
+      for (const node of history.nodes) {
+        const ids = transmissions.filter(({ src }) => src === node).map((message) => bodyOf(message)["msg_id"])
+        assert.strictEqual(new Set(ids).size, ids.length)
+      }
+    })
   )
 
-  it.live("a node with amnesia starts its ids from 0 again and shows nothing of what it knew", () =>
+  it.live("a node with amnesia restarts its ids from 0 and has none of its values", () =>
     Effect.gen(function* () {
       const { faults, nodes, operations, transmissions } = yield* run("amnesia")
-      const starts = faults.flatMap(({ fault, to }) => struckBy(fault).map((node) => ({ node, to })))
+      const starts = faults.flatMap(({ fault, to }) => targetsOf(fault).map((node) => ({ node, to })))
       assert.isAtLeast(starts.length, 3)
       for (const node of nodes) {
         const sent = transmissions.filter(({ src }) => src === node)
@@ -534,8 +532,10 @@ describe("a run with faults", () => {
         assert.lengthOf(zeros, 1 + starts.filter((start) => start.node === node).length)
       }
       for (const { node, to } of starts) {
-        const told = transmissions.filter((message) => message.dest === node && (deliveredAt(message) ?? -1) >= to)
-        const values = told.flatMap((message) => bodyOf(message)["message"] ?? bodyOf(message)["messages"] ?? []).flat()
+        const received = transmissions.filter((message) => message.dest === node && (deliveredAt(message) ?? -1) >= to)
+        const values = received
+          .flatMap((message) => bodyOf(message)["message"] ?? bodyOf(message)["messages"] ?? [])
+          .flat()
         const next = operations
           .filter((operation) => operation.f === "read")
           .find((read) => read.node === node && read.invoked > to)

@@ -1,5 +1,5 @@
 /**
- * The network without nodes: when and in which order messages arrive, and which of them do not.
+ * The network without nodes: the timing, order and loss of messages.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -8,24 +8,24 @@ import type { Fate } from "../../../src/harness/history/History.ts"
 import { Ideal } from "../../../src/harness/world/Ideal.ts"
 import * as Inboxes from "../../../src/harness/world/Inboxes.ts"
 import * as Latency from "../../../src/harness/world/Latency.ts"
-import { Network, type Post } from "../../../src/harness/world/Network.ts"
+import { Network, type DeliveryQueue } from "../../../src/harness/world/Network.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
 
 /**
- * A network of n0, n1 and n2 that records what it delivers, and a way to send at given times. There are clients of every name but
- * `nobody`.
+ * A network of n0, n1 and n2 that records its deliveries, and a way to send at given times. Every name but `nobody`
+ * counts as a client.
  */
 const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
   const time = new VirtualTime()
   const delivered: Array<readonly [what: string, at: number]> = []
   const settings = { ...Scenario.defaults, ...given }
   const random = yield* seeded("network")
-  const network = new Network<Post>({
+  const network = new Network<DeliveryQueue>({
     time,
     servers: new Map(["n0", "n1", "n2"].map((node) => [node, node])),
-    post: settings.network === "ideal" ? (carrier) => new Ideal(carrier) : Inboxes.make,
-    copies: (_, conditions, isExposed) => Latency.drawCopies(settings, conditions, isExposed, random),
+    queue: settings.network === "ideal" ? (router) => new Ideal(router) : Inboxes.make,
+    latencies: (_, conditions, isExposed) => Latency.sampleLatencies(settings, conditions, isExposed, random),
     isClient: (name) => name !== "nobody",
     receive: ({ dest, text }) => {
       delivered.push([text, time.now])
@@ -153,7 +153,7 @@ describe("the ideal network", () => {
   )
 })
 
-describe("faults of the network", () => {
+describe("network faults", () => {
   it.effect("faults do not affect messages from and to clients", () =>
     Effect.gen(function* () {
       const { delivered, network, run, send } = yield* make({ latency: 100 })
@@ -198,24 +198,22 @@ describe("faults of the network", () => {
     })
   )
 
-  it.effect(
-    "after a message to a name that nobody has, nothing more is read from its sender until it starts again",
-    () =>
-      Effect.gen(function* () {
-        const { delivered, network, run, send, time } = yield* make({})
-        send(0, "n0", "nobody")
-        send(10, "n0", "n1", "unread")
-        send(10, "n1", "n0")
-        time.at(20, () => network.listen("n0"))
-        send(30, "n0", "n1", "read")
-        run()
-        assert.deepStrictEqual(delivered, [
-          ["n1→n0", 10],
-          ["read", 30]
-        ])
-        assert.deepStrictEqual(network.silences, [{ node: "n0", at: 0, dest: "nobody", type: "test" }])
-        assert.deepStrictEqual(fates(network)[0], { _tag: "Dropped", at: 0, why: "nobody" })
-      })
+  it.effect("after a message to an unknown name, its sender is ignored until it restarts", () =>
+    Effect.gen(function* () {
+      const { delivered, network, run, send, time } = yield* make({})
+      send(0, "n0", "nobody")
+      send(10, "n0", "n1", "unread")
+      send(10, "n1", "n0")
+      time.at(20, () => network.unsilence("n0"))
+      send(30, "n0", "n1", "read")
+      run()
+      assert.deepStrictEqual(delivered, [
+        ["n1→n0", 10],
+        ["read", 30]
+      ])
+      assert.deepStrictEqual(network.silences, [{ node: "n0", at: 0, dest: "nobody", type: "test" }])
+      assert.deepStrictEqual(fates(network)[0], { _tag: "Dropped", at: 0, why: "nobody" })
+    })
   )
 
   it.effect("the bytes of a message are those of its text in UTF-8 and one for the line feed", () =>
@@ -243,14 +241,14 @@ describe("faults of the network", () => {
     return network.transmissions.map(({ fate, sent }) => (fate._tag === "Delivered" ? fate.at - sent : Number.NaN))
   })
 
-  // Three standard errors of the mean: σ is 2 · 50 / √12 of the uniform, and 50 of the exponential distribution. To round
-  // down takes half a ms from the mean of the uniform one, and 50 − 1/(e^(1/50) − 1) from that of the exponential one.
+  // Three standard errors of the mean: σ is 2 · 50 / √12 for the uniform distribution, and 50 for the exponential one.
+  // Rounding down lowers the uniform mean by half a ms, and the exponential mean by 50 − 1/(e^(1/50) − 1).
   it.effect.each([
     { latency_dist: "constant" as const, mean: 50, deviation: 0, least: 50, most: 50 },
     { latency_dist: "uniform" as const, mean: 49.5, deviation: 100 / Math.sqrt(12), least: 0, most: 99 },
     { latency_dist: "exponential" as const, mean: 1 / Math.expm1(1 / 50), deviation: 50, least: 0, most: 1000 }
   ])(
-    "$latency_dist latencies are whole milliseconds and have their mean and bounds",
+    "$latency_dist latencies are integer ms with the expected mean and bounds",
     ({ deviation, latency_dist, least, mean, most }) =>
       Effect.gen(function* () {
         const all = yield* latencies({ latency: 50, latency_dist })
@@ -271,7 +269,7 @@ describe("faults of the network", () => {
     })
   )
 
-  it.effect("a share 1/e of exponential latencies reaches their mean", () =>
+  it.effect("a fraction 1/e of exponential latencies reaches their mean", () =>
     Effect.gen(function* () {
       const all = yield* latencies({ latency: 50, latency_dist: "exponential" })
       const share = all.filter((latency) => latency >= 50).length / messages
@@ -290,26 +288,24 @@ describe("faults of the network", () => {
     })
   )
 
-  // Three standard errors of a share: √(p (1 − p) / n).
-  it.effect.each([0.05, 0.3, 0.9])(
-    "loss of a share %s loses that share of the messages, and duplication of it delivers that share twice",
-    (share) =>
-      Effect.gen(function* () {
-        const bound = 3 * Math.sqrt((share * (1 - share)) / messages)
-        const losing = yield* make({})
-        losing.network.conditions.loss = share
-        for (let index = 0; index < messages; index++) losing.send(index, "n1", "n0")
-        losing.run()
-        assert.approximately(1 - losing.delivered.length / messages, share, bound)
-        const doubling = yield* make({})
-        doubling.network.conditions.duplication = share
-        for (let index = 0; index < messages; index++) doubling.send(index, "n1", "n0")
-        doubling.run()
-        assert.approximately(doubling.delivered.length / messages - 1, share, bound)
-      })
+  // Three standard errors of a proportion: √(p (1 − p) / n).
+  it.effect.each([0.05, 0.3, 0.9])("a loss or duplication rate of %s affects that fraction of the messages", (share) =>
+    Effect.gen(function* () {
+      const bound = 3 * Math.sqrt((share * (1 - share)) / messages)
+      const losing = yield* make({})
+      losing.network.conditions.loss = share
+      for (let index = 0; index < messages; index++) losing.send(index, "n1", "n0")
+      losing.run()
+      assert.approximately(1 - losing.delivered.length / messages, share, bound)
+      const doubling = yield* make({})
+      doubling.network.conditions.duplication = share
+      for (let index = 0; index < messages; index++) doubling.send(index, "n1", "n0")
+      doubling.run()
+      assert.approximately(doubling.delivered.length / messages - 1, share, bound)
+    })
   )
 
-  it.effect("each copy of a duplicated message may be lost, whatever becomes of the other", () =>
+  it.effect("the copies of a duplicated message are lost independently", () =>
     Effect.gen(function* () {
       const { network, run, send } = yield* make({})
       network.conditions.loss = 0.5

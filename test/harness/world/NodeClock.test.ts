@@ -1,5 +1,5 @@
 /**
- * The clocks of nodes: what they show and how late sleepers wake, alone and in a whole run.
+ * Node clocks: skew, faults and timer lateness, in isolation and in a complete run.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
@@ -8,22 +8,22 @@ import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Scheduler from "effect/Scheduler"
 import * as Schema from "effect/Schema"
-import { offAfter } from "../../../src/harness/faults/Clock.ts"
+import { offsetAfter } from "../../../src/harness/faults/Clock.ts"
 import { ClockError, type History } from "../../../src/harness/history/History.ts"
 import * as Component from "../../../src/node/Component.ts"
 import * as Output from "../../../src/node/Output.ts"
 import { Topology, TopologyOk } from "../../../src/protocol/Broadcast.ts"
 import * as Message from "../../../src/protocol/Message.ts"
 import * as Wire from "../../../src/protocol/Wire.ts"
-import { type Clocks, epoch, NodeClock } from "../../../src/harness/world/NodeClock.ts"
+import { type ClockSettings, startEpochMs, NodeClock } from "../../../src/harness/world/NodeClock.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
 import { seeded } from "../../gossip/Seeded.ts"
 import { sharedSet } from "../drivers/simulation/Programs.ts"
 
-/** The clock of a node, and a way to run an effect by it until nothing is left to happen. */
-const make = Effect.fnUntraced(function* (clocks: Partial<Clocks> = {}, seed = "clock") {
+/** A node's clock, and a way to run an effect on it until no event is left. */
+const make = Effect.fnUntraced(function* (clocks: Partial<ClockSettings> = {}, seed = "clock") {
   const time = new VirtualTime()
   const clock = new NodeClock(time, yield* seeded(seed), { ...Scenario.defaults, ...clocks })
   return {
@@ -45,8 +45,8 @@ const make = Effect.fnUntraced(function* (clocks: Partial<Clocks> = {}, seed = "
 
 const count = 1000
 
-/** How long sleeps of 10 ms take, one after another. */
-const naps = Effect.fnUntraced(function* (clocks: Partial<Clocks>, seed?: string) {
+/** The actual durations of consecutive 10 ms sleeps. */
+const naps = Effect.fnUntraced(function* (clocks: Partial<ClockSettings>, seed?: string) {
   const { run, time } = yield* make(clocks, seed)
   const took: Array<number> = []
   const nap = Effect.suspend(() => {
@@ -62,7 +62,7 @@ const naps = Effect.fnUntraced(function* (clocks: Partial<Clocks>, seed?: string
 })
 
 describe("timers", () => {
-  it.effect("timers wake late by a uniform part of the lateness", () =>
+  it.effect("timers fire late by a uniform fraction of the maximum lateness", () =>
     Effect.gen(function* () {
       const late = (yield* naps({ timer_lateness: 1.2 })).map((took) => took - 10)
       // Times are rounded to ns.
@@ -86,7 +86,7 @@ describe("timers", () => {
     })
   )
 
-  it.live("timers of every node in a run are up to 1.2 ms late unless the scenario says otherwise", () =>
+  it.live("by default, the timers of every node in a run are up to 1.2 ms late", () =>
     Effect.gen(function* () {
       const interval = 100
       const { nodes, transmissions } = yield* Simulation.run({
@@ -98,7 +98,7 @@ describe("timers", () => {
         const times = Arr.dedupe(shares.map(({ sent }) => sent))
         const late = times.slice(1).map((at, index) => at - (times[index] ?? 0) - interval)
         assert.isAbove(late.length, 100)
-        // A node counts whole ms.
+        // A node truncates time to integer ms.
         for (const one of late) assert.isTrue(one > -1 - 1e-5 && one < 1.2 + 1e-5, `${node}: ${one}`)
         assert.isAbove(Math.max(...late), 0.6)
       }
@@ -110,16 +110,16 @@ const Time = Message.body("time", { wall: Schema.Finite })
 const Sent = Message.union(TopologyOk, Time)
 const { reply, send } = Output.of<typeof Sent.Type>()
 
-/** How often a node tells the time, in ms. */
+/** How often a node reports its clock, in ms. */
 const interval = 100
 
-/** The time and its error are rounded to whole ms each. */
+/** The time and its error are each rounded to integer ms. */
 const rounding = 1.5
 
 const initial: { readonly due: number | undefined } = { due: undefined }
 
-/** A node that, every so often, tells another what its clock shows. */
-const telling = Component.layer({
+/** A node that periodically sends its wall-clock time to another. */
+const reportsTime = Component.layer({
   name: "time",
   requests: Message.union(Topology, Time),
   sends: Sent,
@@ -136,15 +136,15 @@ const telling = Component.layer({
 
 const isTime = Schema.is(Time)
 
-/** What a node has told of its ticks, and when each happened. */
+/** The true time of each tick of a node, and the offset of the time that it reported. */
 const ticks = ({ transmissions }: History, node: string) =>
   transmissions.flatMap(({ sent, src, text }) => {
     const { body } = Result.getOrThrow(Wire.envelope(text))
-    return src === node && isTime(body) ? [{ at: sent, off: body.wall - epoch - sent }] : []
+    return src === node && isTime(body) ? [{ at: sent, off: body.wall - startEpochMs - sent }] : []
   })
 
-/** What the clocks of nodes show at this time if their scenario is this one. */
-const shownAt = (at: number, clocks: Partial<Clocks>) =>
+/** The readings of many differently seeded clocks at this time. */
+const shownAt = (at: number, clocks: Partial<ClockSettings>) =>
   Effect.forEach(
     Array.from({ length: count }, (_, seed) => String(seed)),
     Effect.fnUntraced(function* (seed) {
@@ -156,17 +156,15 @@ const shownAt = (at: number, clocks: Partial<Clocks>) =>
   )
 
 describe("a clock", () => {
-  it.effect(
-    "a clock that is right shows the time since the start of the run, and that is some time after the epoch",
-    () =>
-      Effect.gen(function* () {
-        for (const shown of yield* shownAt(1234.5, { clock_skew: 0 })) assert.strictEqual(shown, epoch + 1234.5)
-      })
+  it.effect("a correct clock shows the start epoch plus the time since the start of the run", () =>
+    Effect.gen(function* () {
+      for (const shown of yield* shownAt(1234.5, { clock_skew: 0 })) assert.strictEqual(shown, startEpochMs + 1234.5)
+    })
   )
 
-  it.effect("a clock that is skewed is off by a uniform part of the skew, either way", () =>
+  it.effect("a skewed clock is off by a uniform fraction of the maximum skew, in either direction", () =>
     Effect.gen(function* () {
-      const off = (yield* shownAt(1000, { clock_skew: 50 })).map((shown) => shown - epoch - 1000)
+      const off = (yield* shownAt(1000, { clock_skew: 50 })).map((shown) => shown - startEpochMs - 1000)
       for (const one of off) assert.isAtMost(Math.abs(one), 50)
       const mean = off.reduce((sum, one) => sum + one, 0) / count
       assert.approximately(mean, 0, (3 * 100) / Math.sqrt(12 * count))
@@ -197,9 +195,12 @@ describe("a clock", () => {
     })
   )
 
-  it.live("a wrong clock is off by the same time throughout a run, and each node's clock by a different one", () =>
+  it.live("skew is constant throughout a run, and different for each node", () =>
     Effect.gen(function* () {
-      const history = yield* Simulation.run({ scenario: { ...Scenario.defaults, clock_skew: 5000 }, parts: telling })
+      const history = yield* Simulation.run({
+        scenario: { ...Scenario.defaults, clock_skew: 5000 },
+        parts: reportsTime
+      })
       const skews = history.nodes.map((node) => {
         const [first = Number.NaN, ...others] = ticks(history, node).map(({ off }) => off)
         assert.isAbove(others.length, 100)
@@ -212,15 +213,15 @@ describe("a clock", () => {
   )
 })
 
-describe("a wrong clock", () => {
-  /** How far a clock is off at these times if it is wrong in this way from 1000 to 2000 ms. */
+describe("a clock fault", () => {
+  /** A clock's offsets at these times, if it has this error from 1000 to 2000 ms. */
   const offAt = Effect.fnUntraced(function* (error: ClockError, times: ReadonlyArray<number>) {
     const { clock, time } = yield* make()
     const { currentTimeMillisUnsafe: now } = clock.service((wake) => wake())
     const off: Array<number> = []
-    time.at(1000, () => clock.set((elapsed) => offAfter(error, elapsed)))
+    time.at(1000, () => clock.set((elapsed) => offsetAfter(error, elapsed)))
     time.at(2000, () => clock.set(undefined))
-    for (const at of times) time.at(at, () => off.push(now() - epoch - at))
+    for (const at of times) time.at(at, () => off.push(now() - startEpochMs - at))
     while (!time.isIdle) time.step()
     return off
   })
@@ -231,7 +232,7 @@ describe("a wrong clock", () => {
     { error: ClockError.Offset({ offset: -300 }), off: [0, -300, -300, -300, -300, -300, 0] },
     { error: ClockError.Drift({ rate: 0.5 }), off: [0, 0, 49.5, 50, 100, 499.5, 0] },
     { error: ClockError.Jumps({ offsets: [20, -40], every: 100 }), off: [0, 20, 20, -40, 20, -40, 0] }
-  ])("a clock is wrong by $error._tag while the fault lasts", ({ error, off }) =>
+  ])("a clock has the error $error._tag while the fault lasts", ({ error, off }) =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* offAt(error, times), off)
     })
@@ -241,21 +242,21 @@ describe("a wrong clock", () => {
     ClockError.Offset({ offset: 5000 }),
     ClockError.Drift({ rate: 0.5 }),
     ClockError.Jumps({ offsets: [-500, 500], every: 7 })
-  ])("a wrong clock does not change how long a sleep takes ($_tag)", (error) =>
+  ])("a clock fault does not change how long a sleep takes ($_tag)", (error) =>
     Effect.gen(function* () {
       const { clock, run, time } = yield* make({ timer_lateness: 0 })
       const woken: Array<number> = []
-      time.at(50, () => clock.set((elapsed) => offAfter(error, elapsed)))
+      time.at(50, () => clock.set((elapsed) => offsetAfter(error, elapsed)))
       const wake = Effect.sync(() => woken.push(time.now))
       run(Effect.repeat(Effect.andThen(Effect.sleep(100), wake), { times: 2 }))
       assert.deepStrictEqual(woken, [100, 200, 300])
     })
   )
 
-  it.live("a wrong clock shows nodes a wrong time, and still every tick comes when it is due", () =>
+  it.live("a clock fault changes the wall time that nodes see, but every tick still comes when it is due", () =>
     Effect.gen(function* () {
       const scenario = { ...Scenario.defaults, nemesis: ["clock" as const], nemesis_interval: 1000, clock_offset: 300 }
-      const history = yield* Simulation.run({ scenario, parts: telling })
+      const history = yield* Simulation.run({ scenario, parts: reportsTime })
       assert.deepStrictEqual(history.defects, [])
       assert.isAbove(history.faults.length, 3)
       const seen = new Set<string>()
@@ -263,7 +264,7 @@ describe("a wrong clock", () => {
         const all = ticks(history, node)
         for (const [index, { at }] of all.slice(1).entries()) {
           const waited = at - (all[index]?.at ?? 0)
-          // A node counts whole ms, and its timers are a little late.
+          // A node truncates time to integer ms, and its timers are slightly late.
           assert.isTrue(waited > interval - 1 && waited < interval + 1 + scenario.timer_lateness, `${node}: ${waited}`)
         }
         for (const { errors, from, to } of history.faults.flatMap(({ fault, ...period }) =>

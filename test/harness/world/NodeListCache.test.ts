@@ -1,5 +1,5 @@
 /**
- * The list of all nodes is read as it is, whether or not it is the shared one.
+ * The node list is parsed correctly, whether or not it is the shared one.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -12,13 +12,13 @@ import * as Message from "../../../src/protocol/Message.ts"
 const Note = Message.body("note", { node_ids: Schema.Unknown, about: Schema.Unknown })
 
 const namesOf = (count: number): ReadonlyArray<string> =>
-  Array.from({ length: count }, (_, place) => (place === 7 ? 'n"7]' : `n${place}`))
+  Array.from({ length: count }, (_, index) => (index === 7 ? 'n"7]' : `n${index}`))
 
 const names = namesOf(2000)
 const read = NodeListCache.reader(names)({ init: Message.Init, note: Note })
 const list = `[${names.map((name) => JSON.stringify(name)).join(", ")}]`
 
-/** The message that a line is read as. */
+/** Parses a line with this body. */
 const message = (body: string): object => {
   const reading = read(`{"src": "c1", "dest": "n1", "body": ${body}}`)
   return reading._tag === "Received" ? reading.message : reading
@@ -52,14 +52,14 @@ describe("NodeListCache", () => {
   it.each([
     ["is longer", `${list.slice(0, -1)}, "x"]`, [...names, "x"]],
     ["has another last name", `${list.slice(0, -3)}x"]`, [...names.slice(0, -1), "n199x"]],
-    ["comes behind the shared one", `${list}, "node_ids": ["n1"]`, ["n1"]],
+    ["follows the shared one", `${list}, "node_ids": ["n1"]`, ["n1"]],
     ["has other white space", `${list.slice(0, -1)} ]`, names]
-  ])("a list of nodes that %s is read as it is", (_, other, expected) => {
+  ])("a node list that %s is parsed normally", (_, other, expected) => {
     const init = message(`{"type": "init", "node_id": "n1", "node_ids": ${other}, "msg_id": 1}`)
     assert.deepStrictEqual(init, { type: "init", node_id: "n1", node_ids: expected })
   })
 
-  it("a message that has the shared list of nodes elsewhere is read as it is", () => {
+  it("a message that has the shared node list elsewhere is parsed normally", () => {
     const note = message(
       `{"type": "note", "about": {"type": "init", "node_id": "n1", "node_ids": ${list}}, "node_ids": 1}`
     )
@@ -70,7 +70,7 @@ describe("NodeListCache", () => {
     })
   })
 
-  it("an integer that a float does not hold is refused in a message with the shared list of nodes", () => {
+  it("an unsafe integer is still rejected in a message with the shared node list", () => {
     const refused = message(
       `{"type": "init", "node_id": "n1", "node_ids": ${list}, "x": 9007199254740993, "msg_id": 1}`
     )

@@ -1,5 +1,5 @@
 /**
- * Nodes of a simulated cluster, paused and crashed by hand.
+ * Nodes of a simulated cluster, paused and crashed manually.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -15,7 +15,7 @@ import * as Metrics from "../../../src/node/Metrics.ts"
 import * as Message from "../../../src/protocol/Message.ts"
 import * as Wire from "../../../src/protocol/Wire.ts"
 import { Nodes } from "../../../src/harness/world/Nodes.ts"
-import * as Programs from "../../../src/harness/world/Programs.ts"
+import * as LayerNodes from "../../../src/harness/world/LayerNodes.ts"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
 
 const nodes = ["n0", "n1", "n2", "n3"]
@@ -27,7 +27,7 @@ const layerNap = Handler.layer({
   handle: (_, { reply }) => Effect.as(Effect.sleep(100), [reply({ type: "nap_ok" })])
 })
 
-/** Answers `counters` with what the node has counted. */
+/** Answers `counters` with the node's metrics. */
 const layerCounters = Handler.layer({
   request: Message.body("counters", {}),
   sends: [Message.body("counters_ok", { counters: Schema.Record(Schema.String, Schema.Unknown) })],
@@ -38,7 +38,7 @@ const layerCounters = Handler.layer({
 const make = Effect.gen(function* () {
   const time = new VirtualTime()
   const sent: Array<Wire.Envelope & { readonly at: number }> = []
-  const programs = yield* Programs.make({
+  const programs = yield* LayerNodes.make({
     nodes,
     parts: Layer.mergeAll(infectAndDie(2), layerNap, layerCounters),
     seed: 1,
@@ -49,7 +49,7 @@ const make = Effect.gen(function* () {
     Effect.provideService(Scheduler.Scheduler, time.scheduler),
     Effect.provideService(References.MinimumLogLevel, "None")
   )
-  // Fibers on virtual time end only when it lets them.
+  // Fibers on the virtual scheduler need a `settle` to finish after the interrupt.
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => nodes.forEach(cluster.crash)).pipe(Effect.andThen(Effect.sync(() => time.settle())))
   )
@@ -57,15 +57,15 @@ const make = Effect.gen(function* () {
     sent.push({ ...Result.getOrThrow(Wire.envelope(text)), at: time.now })
   )
   let asked = 0
-  /** Hands n0 a message; says whether it was taken. */
-  const tell = (body: Message.WireBody, src = "c0") => {
+  /** Delivers a message to n0. Returns whether the node was up. */
+  const deliver = (body: Message.WireBody, src = "c0") => {
     time.settle()
     const isTaken = cluster.receive(message(src, "n0", { ...body, msg_id: asked++ }, 0))
     time.settle()
     return isTaken
   }
-  const init = () => tell({ type: "init", node_id: "n0", node_ids: nodes })
-  return { cluster, init, sent, tell, time }
+  const init = () => deliver({ type: "init", node_id: "n0", node_ids: nodes })
+  return { cluster, init, sent, deliver, time }
 })
 
 type Sent = ReadonlyArray<Wire.Envelope>
@@ -79,16 +79,16 @@ const gossiped = (sent: Sent, value: number) =>
 describe("metrics", () => {
   it.effect("every process of a node has counters of its own", () =>
     Effect.gen(function* () {
-      const { cluster, init, sent, tell } = yield* make
+      const { cluster, init, sent, deliver } = yield* make
       cluster.start("n0", false)
       init()
-      tell({ type: "nonsense" })
-      tell({ type: "counters" })
+      deliver({ type: "nonsense" })
+      deliver({ type: "counters" })
       assert.deepStrictEqual(sent.at(-1)?.body["counters"], { node_errors_replied: 1 })
       cluster.crash("n0")
       cluster.start("n0", true)
       init()
-      tell({ type: "counters" })
+      deliver({ type: "counters" })
       assert.deepStrictEqual(sent.at(-1)?.body["counters"], {})
     })
   )
@@ -97,57 +97,55 @@ describe("metrics", () => {
 describe("crashes", () => {
   it.effect("a node takes messages only while it has a process", () =>
     Effect.gen(function* () {
-      const { cluster, init, sent, tell } = yield* make
+      const { cluster, init, sent, deliver } = yield* make
       assert.isFalse(init())
       assert.isTrue(cluster.start("n0", false))
       assert.isTrue(init())
       cluster.crash("n0")
-      assert.isFalse(tell({ type: "read" }))
+      assert.isFalse(deliver({ type: "read" }))
       assert.deepStrictEqual(types(sent), ["init_ok"])
     })
   )
 
-  it.effect(
-    "a node that restarts with what it knew keeps its values, settings and message ids, and needs an init",
-    () =>
-      Effect.gen(function* () {
-        const { cluster, init, sent, tell } = yield* make
-        cluster.start("n0", false)
-        init()
-        tell({ type: "configure", fanout: 1 })
-        tell({ type: "broadcast", message: 7 })
-        cluster.crash("n0")
-        cluster.start("n0", true)
-        tell({ type: "read" })
-        assert.strictEqual(sent.at(-1)?.body["code"], Message.ErrorCode.temporarilyUnavailable)
-        init()
-        tell({ type: "read" })
-        assert.deepStrictEqual(shown(sent), [7])
-        tell({ type: "broadcast", message: 8 })
-        tell({ type: "read" })
-        assert.deepStrictEqual(shown(sent), [7, 8])
-        assert.lengthOf(gossiped(sent, 8), 1)
-        assert.deepStrictEqual(
-          ids(sent),
-          sent.map((_, index) => index)
-        )
-      })
-  )
-
-  it.effect("a node that restarts with nothing has no values, default settings and message ids from 0", () =>
+  it.effect("a node that restarts with its state keeps its values, settings and message ids, and needs an init", () =>
     Effect.gen(function* () {
-      const { cluster, init, sent, tell } = yield* make
+      const { cluster, init, sent, deliver } = yield* make
       cluster.start("n0", false)
       init()
-      tell({ type: "configure", fanout: 1 })
-      tell({ type: "broadcast", message: 7 })
+      deliver({ type: "configure", fanout: 1 })
+      deliver({ type: "broadcast", message: 7 })
+      cluster.crash("n0")
+      cluster.start("n0", true)
+      deliver({ type: "read" })
+      assert.strictEqual(sent.at(-1)?.body["code"], Message.ErrorCode.temporarilyUnavailable)
+      init()
+      deliver({ type: "read" })
+      assert.deepStrictEqual(shown(sent), [7])
+      deliver({ type: "broadcast", message: 8 })
+      deliver({ type: "read" })
+      assert.deepStrictEqual(shown(sent), [7, 8])
+      assert.lengthOf(gossiped(sent, 8), 1)
+      assert.deepStrictEqual(
+        ids(sent),
+        sent.map((_, index) => index)
+      )
+    })
+  )
+
+  it.effect("a node that restarts without state has no values, default settings and message ids from 0", () =>
+    Effect.gen(function* () {
+      const { cluster, init, sent, deliver } = yield* make
+      cluster.start("n0", false)
+      init()
+      deliver({ type: "configure", fanout: 1 })
+      deliver({ type: "broadcast", message: 7 })
       cluster.crash("n0")
       sent.length = 0
       cluster.start("n0", false)
       init()
-      tell({ type: "read" })
+      deliver({ type: "read" })
       assert.deepStrictEqual(shown(sent), [])
-      tell({ type: "broadcast", message: 8 })
+      deliver({ type: "broadcast", message: 8 })
       assert.lengthOf(gossiped(sent, 8), 2)
       assert.deepStrictEqual(
         ids(sent),
@@ -156,12 +154,12 @@ describe("crashes", () => {
     })
   )
 
-  it.effect("a handler that is at work ends with its process", () =>
+  it.effect("a running handler is killed with its process", () =>
     Effect.gen(function* () {
-      const { cluster, init, sent, tell, time } = yield* make
+      const { cluster, init, sent, deliver, time } = yield* make
       cluster.start("n0", false)
       init()
-      tell({ type: "nap" })
+      deliver({ type: "nap" })
       cluster.crash("n0")
       cluster.start("n0", true)
       while (!time.isIdle) time.step()
@@ -170,26 +168,26 @@ describe("crashes", () => {
   )
 
   it.effect(
-    "a node that crashed twice starts once, when both crashes are over, and remembers nothing if one crash was amnesia",
+    "a node that crashed twice starts once, when both crashes are over, and has no state if either was amnesia",
     () =>
       Effect.gen(function* () {
-        const { cluster, init, sent, tell } = yield* make
+        const { cluster, init, sent, deliver } = yield* make
         cluster.start("n0", false)
         init()
-        tell({ type: "broadcast", message: 7 })
+        deliver({ type: "broadcast", message: 7 })
         cluster.crash("n0")
         cluster.crash("n0")
         assert.isFalse(cluster.start("n0", false))
         assert.isFalse(init())
         assert.isTrue(cluster.start("n0", true))
         assert.isTrue(init())
-        tell({ type: "read" })
+        deliver({ type: "read" })
         assert.deepStrictEqual(shown(sent), [])
-        tell({ type: "broadcast", message: 8 })
+        deliver({ type: "broadcast", message: 8 })
         cluster.crash("n0")
         assert.isTrue(cluster.start("n0", true))
         init()
-        tell({ type: "read" })
+        deliver({ type: "read" })
         assert.deepStrictEqual(shown(sent), [8])
       })
   )
@@ -198,14 +196,14 @@ describe("crashes", () => {
 describe("pauses", () => {
   it.effect("a paused node handles nothing, and everything in order once it resumes", () =>
     Effect.gen(function* () {
-      const { cluster, init, sent, tell, time } = yield* make
+      const { cluster, init, sent, deliver, time } = yield* make
       cluster.start("n0", false)
       init()
       cluster.pause("n0")
       sent.length = 0
       const values = [5, 3, 4, 1]
-      for (const value of values) assert.isTrue(tell({ type: "gossip", messages: [value] }, "n1"))
-      tell({ type: "read" })
+      for (const value of values) assert.isTrue(deliver({ type: "gossip", messages: [value] }, "n1"))
+      deliver({ type: "read" })
       assert.lengthOf(sent, 0)
       time.at(500, () => cluster.resume("n0"))
       while (!time.isIdle) time.step()
@@ -214,15 +212,15 @@ describe("pauses", () => {
     })
   )
 
-  it.effect("a sleeper wakes when its node resumes, or at its own time if that is later", () =>
+  it.effect("a timer fires when its node resumes, or at its own time if that is later", () =>
     Effect.gen(function* () {
-      const { cluster, init, sent, tell, time } = yield* make
+      const { cluster, init, sent, deliver, time } = yield* make
       cluster.start("n0", false)
       init()
-      time.at(0, () => tell({ type: "nap" }))
+      time.at(0, () => deliver({ type: "nap" }))
       time.at(80, () => cluster.pause("n0"))
       time.at(150, () => cluster.resume("n0"))
-      time.at(200, () => tell({ type: "nap" }))
+      time.at(200, () => deliver({ type: "nap" }))
       time.at(220, () => cluster.pause("n0"))
       time.at(250, () => cluster.resume("n0"))
       while (!time.isIdle) time.step()
@@ -231,23 +229,23 @@ describe("pauses", () => {
     })
   )
 
-  it.effect("a node that crashes while it is paused loses the messages that wait for it", () =>
+  it.effect("a node that crashes while paused loses its queued messages", () =>
     Effect.gen(function* () {
-      const { cluster, init, sent, tell } = yield* make
+      const { cluster, init, sent, deliver } = yield* make
       cluster.start("n0", false)
       init()
       cluster.pause("n0")
-      tell({ type: "broadcast", message: 1 })
+      deliver({ type: "broadcast", message: 1 })
       cluster.crash("n0")
       cluster.start("n0", true)
       init()
       cluster.resume("n0")
-      tell({ type: "read" })
+      deliver({ type: "read" })
       assert.deepStrictEqual(shown(sent), [])
     })
   )
 
-  it.effect("a message that waits for a paused process counts as dropped if that process crashes", () =>
+  it.effect("a message queued for a paused process counts as dropped if that process crashes", () =>
     Effect.gen(function* () {
       const { cluster, init, time } = yield* make
       const receive = () => {

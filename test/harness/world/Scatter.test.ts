@@ -1,5 +1,5 @@
 /**
- * How messages that are sent at one moment come apart.
+ * Scatter: how CPU contention spreads out simultaneous sends.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -10,17 +10,17 @@ import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.
 import * as Scatter from "../../../src/harness/world/Scatter.ts"
 import { seeded } from "../../gossip/Seeded.ts"
 
-/** How late so many messages are that are sent at one moment; and that some seconds apart, several times. */
+/** The delays within bursts of simultaneous messages, one burst per second. */
 const bursts = (messages: number, times: number, scatter = Scenario.defaults.scatter) =>
   Effect.map(seeded("scatter"), (random) => {
-    const carry = Scatter.make({ scatter }, random)
+    const leavesAt = Scatter.make({ scatter }, random)
     return Array.from({ length: times }, (_burst, second) =>
-      Array.from({ length: messages }, (_, place) => carry(`n${place}`, 1000 * second) - 1000 * second)
+      Array.from({ length: messages }, (_, index) => leavesAt(`n${index}`, 1000 * second) - 1000 * second)
     )
   })
 
 describe("scatter", () => {
-  it.effect("messages that are sent at one moment are carried one after another", () =>
+  it.effect("simultaneous messages leave one after another", () =>
     Effect.gen(function* () {
       const [lateness = []] = yield* bursts(20, 1)
       assert.deepStrictEqual(
@@ -31,24 +31,22 @@ describe("scatter", () => {
     })
   )
 
-  it.effect(
-    "17 guests of a meeting are as late as they were under Maelstrom: 10 ms in the median, the last one 15 ms",
-    () =>
-      Effect.gen(function* () {
-        const lateness = yield* bursts(17, 1000)
-        assert.approximately(quantiles(lateness.flat())?.["0.5"] ?? 0, 10, 3)
-        assert.approximately(quantiles(lateness.map((each) => Math.max(...each)))?.["0.5"] ?? 0, 15, 1)
-      })
+  it.effect("17 guests of a meeting are as late as under Maelstrom: 10 ms in the median, the last one 15 ms", () =>
+    Effect.gen(function* () {
+      const lateness = yield* bursts(17, 1000)
+      assert.approximately(quantiles(lateness.flat())?.["0.5"] ?? 0, 10, 3)
+      assert.approximately(quantiles(lateness.map((each) => Math.max(...each)))?.["0.5"] ?? 0, 15, 1)
+    })
   )
 
-  it.effect("no message is later than 45 others take, however many are sent", () =>
+  it.effect("the delay is capped at 45 mean time slices, however many messages are sent", () =>
     Effect.gen(function* () {
       const lateness = yield* bursts(5000, 3)
       for (const each of lateness) assert.approximately(Math.max(...each), 45 * Scenario.defaults.scatter, 1e-6)
     })
   )
 
-  it.effect("a machine that takes no time scatters nothing", () =>
+  it.effect("a scatter of 0 delays nothing", () =>
     Effect.map(bursts(5, 1, 0), (lateness) => assert.deepStrictEqual(lateness, [[0, 0, 0, 0, 0]]))
   )
 

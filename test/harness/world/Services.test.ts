@@ -1,10 +1,10 @@
 /**
- * The services in the simulated world: when they answer, and which faults affect them.
+ * The services in the simulated world: their timing, and which faults affect them.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
-import { cas, read, write } from "../../services/Asking.ts"
+import { cas, read, write } from "../../services/Client.ts"
 import { seeded } from "../../gossip/Seeded.ts"
 import type { WireBody } from "../../../src/protocol/Message.ts"
 import * as Wire from "../../../src/protocol/Wire.ts"
@@ -26,11 +26,11 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
   const random = yield* seeded("network")
   const network: Network = new Network({
     time,
-    servers: new Map([...services.places, ...nodes.map((node) => [node, node] as const)]),
-    post: Inboxes.make,
-    copies: (_, conditions, isExposed) => Latency.drawCopies(settings, conditions, isExposed, random),
+    servers: new Map([...services.colocations, ...nodes.map((node) => [node, node] as const)]),
+    queue: Inboxes.make,
+    latencies: (_, conditions, isExposed) => Latency.sampleLatencies(settings, conditions, isExposed, random),
     receive: (transmission) => {
-      if (services.places.has(transmission.dest)) services.receive(transmission)
+      if (services.colocations.has(transmission.dest)) services.receive(transmission)
       else received.push({ at: time.now, ...Result.getOrThrow(Wire.envelope(transmission.text)) })
       return true
     }
@@ -38,7 +38,7 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
   return {
     network,
     received,
-    place: services.places.get("lin-kv"),
+    colocatedWith: services.colocations.get("lin-kv"),
     send: (at: number, src: string, dest: string, body: WireBody) =>
       time.at(at, () => network.send({ src, dest, type: body.type, text: JSON.stringify({ src, dest, body }) })),
     run: () => {
@@ -50,7 +50,7 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
 const dropped = ({ transmissions }: Network) => transmissions.filter(({ fate }) => fate._tag === "Dropped").length
 
 describe("a service in the simulated world", () => {
-  it.effect("a simulated service answers a node after the latency there and back, and a client at once", () =>
+  it.effect("a simulated service answers a node after one round trip, and a client at once", () =>
     Effect.gen(function* () {
       const { received, run, send } = yield* make({})
       send(0, "n0", "lin-kv", { ...write("x", 1), msg_id: 7 })
@@ -63,7 +63,7 @@ describe("a service in the simulated world", () => {
     })
   )
 
-  it.effect("a simulated service keeps every digit of a number, whatever JavaScript's numbers hold", () =>
+  it.effect("a simulated service keeps every digit of a number that is too large for JavaScript", () =>
     Effect.gen(function* () {
       const { network, run } = yield* make({})
       const [key, at, id] = ["1766183580123456789", '[1766183580123456788, "a"]', "1766183580123456787"]
@@ -90,23 +90,21 @@ describe("a service in the simulated world", () => {
     })
   )
 
-  it.effect(
-    "a simulated service does what a message without an id asks, but does not reply to it, nor to a reply",
-    () =>
-      Effect.gen(function* () {
-        const { received, run, send } = yield* make({})
-        send(0, "n0", "lin-kv", write("x", 1))
-        send(0, "n0", "lin-kv", { type: "error", code: 10, text: "", msg_id: 1, in_reply_to: 1 })
-        send(500, "n0", "lin-kv", { ...cas("x", 1, 2), msg_id: 2 })
-        run()
-        assert.deepStrictEqual(
-          received.map(({ body }) => body),
-          [{ type: "cas_ok", in_reply_to: 2 }]
-        )
-      })
+  it.effect("a simulated service applies a request without msg_id but does not reply to it, nor to a reply", () =>
+    Effect.gen(function* () {
+      const { received, run, send } = yield* make({})
+      send(0, "n0", "lin-kv", write("x", 1))
+      send(0, "n0", "lin-kv", { type: "error", code: 10, text: "", msg_id: 1, in_reply_to: 1 })
+      send(500, "n0", "lin-kv", { ...cas("x", 1, 2), msg_id: 2 })
+      run()
+      assert.deepStrictEqual(
+        received.map(({ body }) => body),
+        [{ type: "cas_ok", in_reply_to: 2 }]
+      )
+    })
   )
 
-  it.effect.each(["seq-kv", "lin-kv", "lww-kv", "lin-tso"])("the service %s is there under its name", (name) =>
+  it.effect.each(["seq-kv", "lin-kv", "lww-kv", "lin-tso"])("the service %s is available under its name", (name) =>
     Effect.gen(function* () {
       const { received, run, send } = yield* make({})
       send(0, "n0", name, { type: name === "lin-tso" ? "ts" : "write", key: 1, value: 1, msg_id: 1 })
@@ -118,7 +116,7 @@ describe("a service in the simulated world", () => {
     })
   )
 
-  it.effect("a simulated service has a state of its own, apart from those of the other services", () =>
+  it.effect("each simulated service has its own state", () =>
     Effect.gen(function* () {
       const { received, run, send } = yield* make({})
       send(0, "n0", "lin-kv", { ...write("x", 1), msg_id: 1 })
@@ -128,43 +126,41 @@ describe("a service in the simulated world", () => {
     })
   )
 
-  it.effect(
-    "a simulated service is reached by everybody whatever the faults of the network, unless the scenario says otherwise",
-    () =>
-      Effect.gen(function* () {
-        const { network, received, run, send } = yield* make({})
-        network.conditions.cuts.add(() => true)
-        network.conditions.loss = 1
-        network.conditions.duplication = 1
-        network.conditions.jitter = 1000
-        for (const node of nodes) send(0, node, "lin-kv", { ...write("x", 1), msg_id: 1 })
-        run()
-        assert.deepStrictEqual(
-          received.map(({ at, dest }) => [dest, at]),
-          nodes.map((node) => [node, 200])
-        )
-        assert.strictEqual(dropped(network), 0)
-      })
+  it.effect("by default, network faults do not affect a simulated service", () =>
+    Effect.gen(function* () {
+      const { network, received, run, send } = yield* make({})
+      network.conditions.cuts.add(() => true)
+      network.conditions.loss = 1
+      network.conditions.duplication = 1
+      network.conditions.jitter = 1000
+      for (const node of nodes) send(0, node, "lin-kv", { ...write("x", 1), msg_id: 1 })
+      run()
+      assert.deepStrictEqual(
+        received.map(({ at, dest }) => [dest, at]),
+        nodes.map((node) => [node, 200])
+      )
+      assert.strictEqual(dropped(network), 0)
+    })
   )
 
-  it.effect("a simulated service shares the connection of one node if faults affect services", () =>
+  it.effect("with service_faults, a simulated service is cut off together with its colocated node", () =>
     Effect.gen(function* () {
-      const { network, place, received, run, send } = yield* make({ service_faults: true })
-      assert.include(nodes, place)
-      const isAlone = (name: string) => name === place
+      const { network, colocatedWith, received, run, send } = yield* make({ service_faults: true })
+      assert.include(nodes, colocatedWith)
+      const isAlone = (name: string) => name === colocatedWith
       network.conditions.cuts.add((src, dest) => isAlone(src) !== isAlone(dest))
       for (const node of nodes) send(0, node, "lin-kv", { ...write("x", 1), msg_id: 1 })
       send(0, "c1", "lin-kv", { ...write("x", 2), msg_id: 1 })
       run()
       assert.sameMembers(
         received.map(({ dest }) => dest),
-        [place, "c1"]
+        [colocatedWith, "c1"]
       )
       assert.strictEqual(dropped(network), 2)
     })
   )
 
-  it.effect("a simulated service loses messages like a node if faults affect services", () =>
+  it.effect("with service_faults, a simulated service loses messages like a node", () =>
     Effect.gen(function* () {
       const { network, received, run, send } = yield* make({ service_faults: true })
       network.conditions.loss = 1

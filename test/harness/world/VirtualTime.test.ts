@@ -1,5 +1,5 @@
 /**
- * Virtual time: the order of events, and when sleepers wake.
+ * Virtual time: the order of events, and when timers fire.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Clock from "effect/Clock"
@@ -17,7 +17,7 @@ const runAll = (time: VirtualTime) => {
   while (!time.isIdle) time.step()
 }
 
-/** Runs an effect in virtual time until nothing is left to happen. */
+/** Runs an effect in virtual time until no event is left. */
 const runOn = <A>(time: VirtualTime, effect: Effect.Effect<A>, gate?: Gate) => {
   const fiber = effect.pipe(
     Effect.provideService(Clock.Clock, time.clock(gate)),
@@ -29,32 +29,30 @@ const runOn = <A>(time: VirtualTime, effect: Effect.Effect<A>, gate?: Gate) => {
 }
 
 describe("VirtualTime", () => {
-  it.effect(
-    "events happen in the order of their times, and those of one time in the order in which they were scheduled",
-    () =>
-      Effect.gen(function* () {
-        const random = yield* seeded("events")
-        const time = new VirtualTime()
-        const events = Array.from({ length: 2000 }, (_, order) => ({
-          at: Math.floor(random.nextDoubleUnsafe() * 100),
-          order
-        }))
-        const happened: Array<{ readonly at: number; readonly order: number }> = []
-        for (const event of events) {
-          time.at(event.at, () => {
-            assert.strictEqual(time.now, event.at)
-            happened.push(event)
-          })
-        }
-        runAll(time)
-        assert.deepStrictEqual(
-          happened,
-          events.toSorted((a, b) => a.at - b.at || a.order - b.order)
-        )
-      })
+  it.effect("events run in time order, and events of the same time in the order in which they were scheduled", () =>
+    Effect.gen(function* () {
+      const random = yield* seeded("events")
+      const time = new VirtualTime()
+      const events = Array.from({ length: 2000 }, (_, order) => ({
+        at: Math.floor(random.nextDoubleUnsafe() * 100),
+        order
+      }))
+      const happened: Array<{ readonly at: number; readonly order: number }> = []
+      for (const event of events) {
+        time.at(event.at, () => {
+          assert.strictEqual(time.now, event.at)
+          happened.push(event)
+        })
+      }
+      runAll(time)
+      assert.deepStrictEqual(
+        happened,
+        events.toSorted((a, b) => a.at - b.at || a.order - b.order)
+      )
+    })
   )
 
-  it("events scheduled for now or earlier happen after those that were scheduled for now before", () => {
+  it("events scheduled for now or earlier run after those that were already queued for now", () => {
     const time = new VirtualTime()
     const happened: Array<string> = []
     time.at(10, () => {
@@ -92,7 +90,7 @@ describe("VirtualTime", () => {
     assert.isFalse(woke)
   })
 
-  it("a closed gate holds sleepers back until it opens", () => {
+  it("a closed gate defers timers until it opens", () => {
     const time = new VirtualTime()
     const held: Array<() => void> = []
     const woken: Array<number> = []
@@ -106,7 +104,7 @@ describe("VirtualTime", () => {
   })
 })
 
-// Few different times, so that many events have the same.
+// Few distinct times, so that there are many ties.
 const Step = Schema.Option(Schema.Literals([0, 0.5, 1, 2.25, 3, 7]))
 
 describe("EventQueue", () => {
@@ -116,7 +114,7 @@ describe("EventQueue", () => {
   })
 
   it.effect.prop(
-    "an EventQueue yields the events of the earliest time first, and those of one time in the order in which they came",
+    "an EventQueue yields events by time, and ties in insertion order",
     { steps: Schema.Array(Step) },
     ({ steps }) =>
       Effect.sync(() => {

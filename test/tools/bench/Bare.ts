@@ -1,7 +1,7 @@
 /**
- * The bare loop: the least work with which a Node program can give the same answers.
+ * The baseline node: the least work with which a Node.js program can give the same replies.
  *
- * It trusts every line. It does not check what it reads, does not gossip, counts nothing, and ignores a slow reader.
+ * It trusts every line: it validates nothing, does not gossip, keeps no metrics, and ignores backpressure.
  */
 interface Request {
   readonly src: string

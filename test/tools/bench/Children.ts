@@ -1,5 +1,5 @@
 /**
- * Measures other Node processes from outside: their time and their memory.
+ * Measures the time and memory of other Node.js processes from outside.
  */
 import { type ChildProcess, spawn, spawnSync } from "node:child_process"
 import { closeSync, openSync } from "node:fs"
@@ -10,8 +10,8 @@ import * as Effect from "effect/Effect"
 /** A process did not do the work that was to be measured. */
 export class ChildFailed extends Data.TaggedError("ChildFailed")<{ readonly args: ReadonlyArray<string> }> {}
 
-/** The time in ms from the start of a process to its end. Its input is a file. */
-export const wholeRun = (args: ReadonlyArray<string>, input: string) =>
+/** The time in ms from spawn to exit, with stdin read from a file. */
+export const runToExit = (args: ReadonlyArray<string>, input: string) =>
   Effect.suspend(() => {
     const stdin = openSync(input, "r")
     const start = performance.now()
@@ -50,7 +50,7 @@ const exit = ({ child }: Started) =>
 
 const elapsed = ({ at }: Started) => Effect.sync(() => performance.now() - at)
 
-/** The time in ms from the start of a process to its answer to one line. */
+/** The time in ms from spawn to the reply to one line. */
 export const untilAnswer = (args: ReadonlyArray<string>, line: string) =>
   Effect.scoped(
     Effect.gen(function* () {
@@ -61,7 +61,7 @@ export const untilAnswer = (args: ReadonlyArray<string>, line: string) =>
     })
   )
 
-/** The time in ms from the start of a process to its end after one line and the end of its input. */
+/** The time in ms from spawn to exit, with one line of input. */
 export const untilExit = (args: ReadonlyArray<string>, line: string) =>
   Effect.scoped(
     Effect.gen(function* () {
@@ -79,7 +79,7 @@ const residentMemory = Effect.fnUntraced(function* (args: ReadonlyArray<string>,
   return kibibytes === undefined ? yield* new ChildFailed({ args }) : Number(kibibytes) / 1024
 })
 
-/** The memory in MiB that a process has resident half a second after its answer to a line. */
+/** The resident memory in MiB, half a second after the reply to a line. */
 export const memoryAfterAnswer = (args: ReadonlyArray<string>, line: string) =>
   Effect.scoped(
     Effect.gen(function* () {
@@ -90,6 +90,6 @@ export const memoryAfterAnswer = (args: ReadonlyArray<string>, line: string) =>
     })
   )
 
-/** The memory in MiB that a process without input has resident half a second after its start. */
+/** The resident memory in MiB of a process without input, half a second after spawn. */
 export const memoryIdle = (args: ReadonlyArray<string>) =>
   Effect.scoped(Effect.flatMap(start(args), (started) => residentMemory(args, started)))

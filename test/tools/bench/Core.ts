@@ -1,5 +1,5 @@
 /**
- * The core of a gossiping node without its loop: its parts, and the state that it starts with.
+ * The pure core of a gossip node, without its loop: its parts and its initial state.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -16,7 +16,7 @@ export const make = Effect.gen(function* () {
   const parts = yield* Effect.flatMap(Registry, ({ resolved }) => resolved)
   const random = yield* Random.Random
   const initial = yield* Effect.flatMap(NodeState, Ref.get)
-  /** What the node's step may know at a time in ms. */
+  /** The environment of a step at this time in ms. */
   const env = (now: number): StepEnv => ({ parts, now, random })
   return { initial, parts, env }
 }).pipe(Effect.provide(Layer.provideMerge(Gossip.layer, Node.layerProvided(NodeState.layer())), { local: true }))

@@ -1,19 +1,19 @@
 /**
- * A figure: a measurement, its baseline, and a limit for the ratio of the two.
+ * A benchmark figure: a measurement, its baseline, and a limit on their ratio.
  *
- * The two are measured in turns, and each pair has a ratio. Other work on the machine slows both of a pair, and often not the next one.
- * So the median of the ratios tells more than the ratio of the medians.
+ * The two are measured interleaved, and each pair gives a ratio. Background load slows both members of a pair, and
+ * often not the next pair. So the median of the ratios is more robust than the ratio of the medians.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 
-/** What is measured, in the same unit on both sides. */
+/** A measurement and its baseline, in the same unit. */
 export interface Figure<E> {
   readonly name: string
   readonly unit: string
   /** The limit for the figure divided by the baseline. */
   readonly limit: number
-  /** How often each of the two is measured. */
+  /** The number of measured pairs. */
   readonly runs: number
   readonly ours: Effect.Effect<number, E>
   readonly baseline: Effect.Effect<number, E>
@@ -29,7 +29,7 @@ const median = (values: ReadonlyArray<number>): number => {
 const row = (...[name, ...cells]: ReadonlyArray<string>): string =>
   (name ?? "").padEnd(44) + cells.map((cell) => cell.padStart(13)).join("")
 
-/** The line above the figures. */
+/** The header line of the results. */
 export const header = Console.log(row("median of figure and baseline", "figure", "baseline", "ratio", "at most", "met"))
 
 /** Measures a figure and prints its line. Returns whether the limit is met. */

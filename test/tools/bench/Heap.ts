@@ -1,5 +1,5 @@
 /**
- * The memory that a million different integers take in the store, beside the memory that they take in a Set.
+ * The memory of a million distinct integers in the store, compared with a `Set`.
  */
 import * as Effect from "effect/Effect"
 import { GSet } from "../../../src/gossip/data/GSet.ts"

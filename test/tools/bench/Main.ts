@@ -1,7 +1,7 @@
 /**
- * What the node costs. Each figure stands beside its baseline and its limit.
+ * The benchmarks of the node. Each figure is printed with its baseline and its limit.
  *
- * Ends with an exit code of 1 if a limit is not met.
+ * Exits with code 1 if a limit is not met.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -18,10 +18,10 @@ import * as Routing from "./Routing.ts"
 import * as Simulations from "./Simulations.ts"
 
 // This file is run as a bundle in node_modules/.cache/bench.
-const besides = (path: string) => fileURLToPath(new URL(path, import.meta.url))
-const executable = besides("../../../dist/maelstrom-gossip.cjs")
+const resolveFromBundle = (path: string) => fileURLToPath(new URL(path, import.meta.url))
+const executable = resolveFromBundle("../../../dist/maelstrom-gossip.cjs")
 const node = [executable]
-const bare = [besides("Bare.mjs")]
+const bare = [resolveFromBundle("Bare.mjs")]
 const idle = ["-e", "process.stdin.resume()"]
 
 const broadcasts = 200_000
@@ -47,8 +47,8 @@ const main = Effect.gen(function* () {
       unit: "ms",
       limit: 1.75,
       runs: 21,
-      ours: Children.wholeRun(node, path),
-      baseline: Children.wholeRun(bare, path)
+      ours: Children.runToExit(node, path),
+      baseline: Children.runToExit(bare, path)
     }),
     yield* Figure.measure({
       name: "start to init_ok",
@@ -69,7 +69,9 @@ const main = Effect.gen(function* () {
     yield* Figure.measure(yield* Reads.make),
     yield* Figure.measure(Heap.figure),
     ...(yield* Effect.forEach(yield* Simulations.figures, Figure.measure)),
-    yield* Figure.measure(yield* Routing.make(executable, besides("Router.mjs"), besides("Prompt.mjs")))
+    yield* Figure.measure(
+      yield* Routing.make(executable, resolveFromBundle("Router.mjs"), resolveFromBundle("Prompt.mjs"))
+    )
   ]
   yield* Simulations.whereTimeGoes
   if (met.includes(false)) process.exitCode = 1

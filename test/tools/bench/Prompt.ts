@@ -1,5 +1,5 @@
 /**
- * A node that answers at once, with the least work.
+ * A minimal echo node that replies at once.
  */
 interface Request {
   readonly src: string

@@ -1,6 +1,5 @@
 /**
- * One `read` of many integers, from the line of the request to the bytes of the reply, with a value learned between any
- * two reads.
+ * One `read` of many integers, from the request line to the bytes of the reply, with a new value between any two reads.
  */
 import * as Effect from "effect/Effect"
 import * as Step from "../../../src/node/Step.ts"

@@ -1,26 +1,26 @@
 /**
- * The bare router: the least work with which a Node program can ask nodes for an echo and take their answers. It has no network, no
- * services, no faults and no history.
+ * The baseline router: the least work with which a Node.js program can send echo requests to nodes and read their
+ * replies. It has no network model, services, faults or history.
  *
- * Its arguments are the program of the nodes, how many there are, how many requests a second they get, and for how many ms. It prints
- * how long each answer took, in ms.
+ * Arguments: the node program, the node count, requests per second, and the duration in ms. It prints the latency of
+ * each reply, in ms.
  */
 import { spawn } from "node:child_process"
 
 const [, , program = "", count = "", rate = "", duration = ""] = process.argv
 
-const taken: Array<number> = []
-const nodes = Array.from({ length: Number(count) }, (_, place) => {
-  // In a group of its own, as in `test`, because Linux shares the processors between groups.
+const latencies: Array<number> = []
+const nodes = Array.from({ length: Number(count) }, (_, index) => {
+  // Give it its own process group, as `test` does, because Linux shares the CPUs among groups.
   const child = spawn(program, { detached: true, stdio: ["pipe", "pipe", "ignore"] })
-  const node = { name: `n${place}`, child, asked: 0 }
+  const node = { name: `n${index}`, child, asked: 0 }
   let rest = ""
   child.stdout.setEncoding("utf8").on("data", (chunk) => {
     const lines = (rest + chunk).split("\n")
     rest = lines.pop() ?? ""
     for (const line of lines) {
       const { body }: { readonly body: { readonly type: string } } = JSON.parse(line)
-      if (body.type === "echo_ok") taken.push(performance.now() - node.asked)
+      if (body.type === "echo_ok") latencies.push(performance.now() - node.asked)
       node.asked = 0
     }
   })
@@ -41,11 +41,11 @@ const work = (due: number, until: number): void => {
     ask(free, { type: "echo", echo: `Please echo ${id}` })
   }
   const wait = (Math.random() * 2000) / Number(rate)
-  // As in `test`, a timer that is late by 2 ms at most does not put the next request off.
+  // As in `test`, a timer that is up to 2 ms late does not delay the next request.
   if (performance.now() < until) work(Math.max(due, performance.now() - 2) + wait, until)
   else {
     for (const { child } of nodes) child.kill("SIGKILL")
-    console.log(JSON.stringify(taken))
+    console.log(JSON.stringify(latencies))
   }
 }
 

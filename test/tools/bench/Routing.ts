@@ -1,6 +1,6 @@
 /**
- * What the network of `test` adds to the answers of nodes that answer at once, beside a bare router. Both ask the same nodes for an
- * echo, 25 of them, a thousand times a second, for as long as an exercise takes.
+ * The latency that the network of `test` adds, compared with a baseline router. Both send 1,000 echo requests a second
+ * to the same 25 minimal nodes, for as long as one of Maelstrom's exercises takes.
  */
 import { execFileSync } from "node:child_process"
 import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs"
@@ -19,8 +19,8 @@ const decodeOperation = Schema.decodeSync(
   Schema.fromJsonString(Schema.Struct({ invoked: Schema.Finite, completed: Schema.Finite }))
 )
 
-/** 99 % of the answers took no longer than this. */
-const slowest = (times: ReadonlyArray<number>): number => quantiles(times)?.["0.99"] ?? Number.NaN
+/** The 99th percentile. */
+const p99 = (times: ReadonlyArray<number>): number => quantiles(times)?.["0.99"] ?? Number.NaN
 
 const node = (args: ReadonlyArray<string | number>): string =>
   execFileSync(process.execPath, args.map(String), {
@@ -29,7 +29,7 @@ const node = (args: ReadonlyArray<string | number>): string =>
     stdio: ["ignore", "pipe", "ignore"]
   })
 
-/** The figure. `executable` is that of this project, `router` the bare one, and `prompt` the program of the nodes. */
+/** The figure. `executable` is this project's, `router` the baseline, and `prompt` the node program. */
 export const make = Effect.fnUntraced(function* (executable: string, router: string, prompt: string) {
   const folder = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "maelstrom-gossip-"))),
@@ -48,9 +48,9 @@ export const make = Effect.fnUntraced(function* (executable: string, router: str
       const flags = ["-w", "echo", "--node-count", nodes, "--rate", rate, "--time-limit", seconds]
       node([executable, "test", "--bin", program, ...flags, "--out", out, "--force"])
       const lines = readFileSync(join(out, "operations.jsonl"), "utf8").trimEnd().split("\n")
-      return slowest(lines.map((line) => decodeOperation(line)).map(({ completed, invoked }) => completed - invoked))
+      return p99(lines.map((line) => decodeOperation(line)).map(({ completed, invoked }) => completed - invoked))
     }),
-    baseline: Effect.sync(() => slowest(decodeTimes(node([router, program, nodes, rate, 1000 * seconds]))))
+    baseline: Effect.sync(() => p99(decodeTimes(node([router, program, nodes, rate, 1000 * seconds]))))
   }
   return figure
 })

@@ -1,5 +1,5 @@
 /**
- * What a simulated cluster costs beside its nodes alone, what a message costs in a large cluster, and where the time goes.
+ * The simulator's overhead over its nodes alone, the cost of a message in a large cluster, and a breakdown of the time.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -25,13 +25,13 @@ const timed = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
 
 const run = (scenario: Scenario.Scenario) => timed(Simulation.run({ scenario, parts: Gossip.layer }))
 
-/** A line that a node was handed, and when. */
+/** A line that was delivered to a node, and when. */
 interface Input {
   readonly at: number
   readonly line: string
 }
 
-/** What every node was handed, in order. */
+/** The lines delivered to each node, in order. */
 const inputs = ({ nodes, transmissions }: History) =>
   nodes.map((node) =>
     transmissions
@@ -41,7 +41,7 @@ const inputs = ({ nodes, transmissions }: History) =>
       .toSorted((a, b) => a.at - b.at)
   )
 
-/** Hands a new node the lines, each at its time, with its ticks in between, and prints what it sends. */
+/** Replays the lines on a fresh node, with its ticks in between, and serializes what it sends. */
 const replay = (lines: ReadonlyArray<Input>) =>
   Effect.map(Core.make, ({ env, initial }) => {
     let state = initial
@@ -89,7 +89,7 @@ export const figures = Effect.gen(function* () {
   return measured
 })
 
-/** Prints where the time of a standard run goes. Each part is measured alone, for all messages of the run. */
+/** Prints a breakdown of a standard run's time. Each part is measured in isolation, over all messages of the run. */
 export const whereTimeGoes = Effect.gen(function* () {
   const { elapsed, value: history } = yield* standardRun
   const bodies = history.transmissions.map(({ text }) => JSON.parse(text))

@@ -1,8 +1,8 @@
 /**
- * One node is down or paused from the first request of the clients to the last.
+ * Measures a cluster in which one node is down or paused for the entire workload.
  *
- * The nemesis does it: an interval that is much longer than the run makes the fault last as long as the clients work. Then the
- * node comes back and catches up.
+ * A nemesis interval much longer than the run makes the first fault last until the workload ends. Then the node returns
+ * and catches up.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -17,31 +17,31 @@ import * as Sample from "./Sample.ts"
 
 const kinds = ["crash", "pause"] as const
 
-/** The clients of the node wait for it. If they gave up, its late replies would silence it. */
+/** The node's clients must not time out, or its late replies would silence it. */
 const scenario = { ...standard, nemesis_interval: 86_400_000, request_timeout: 60_000 }
 
-/** The nodes that the nemesis strikes first under this seed. */
-const victims = Effect.fnUntraced(function* (kind: (typeof kinds)[number], seed: number) {
+/** The targets of the nemesis's first fault under this seed. */
+const targetsOf = Effect.fnUntraced(function* (kind: (typeof kinds)[number], seed: number) {
   const random = yield* Scenario.chance(seed, `nemesis/${kind}`)
   const fault = Faults.draw(kind, random, Scenario.nodeIds(scenario.node_count), scenario)
   return "nodes" in fault ? fault.nodes : []
 })
 
-/** How many runs there are of each kind. */
+/** The number of runs per kind of fault. */
 const runCount = 20
 
-/** The first seeds under which the nemesis strikes one node only. */
+/** The first seeds under which the nemesis targets exactly one node. */
 const seedsOf = Effect.fnUntraced(function* (kind: (typeof kinds)[number]) {
   const seeds: Array<number> = []
   for (let seed = 1; seeds.length < runCount; seed++) {
-    if ((yield* victims(kind, seed)).length === 1) seeds.push(seed)
+    if ((yield* targetsOf(kind, seed)).length === 1) seeds.push(seed)
   }
   return seeds
 })
 
 /**
- * The figures of a run; the latencies are those that the clients of the other nodes see. A paused node answers its last read
- * when it resumes, with what it knew before the pause.
+ * The figures of a run, with latencies as seen by the clients of the other nodes. A paused node answers its pending
+ * read on resume, with stale values.
  */
 const figures = (result: Result): Sample.Run => {
   const { history } = result
@@ -57,7 +57,7 @@ const figures = (result: Result): Sample.Run => {
 
 const hostCounts = [1, 2]
 
-/** The profile fast without one node, with one host and with two: a table. */
+/** The table for the profile `fast` with one node absent, with one host and with two. */
 export const table = Effect.gen(function* () {
   const rows = yield* Effect.forEach(
     hostCounts.flatMap((hosts) => [undefined, ...kinds].map((kind) => ({ hosts, kind }))),

@@ -1,6 +1,6 @@
 /**
- * Blind gossip: each node draws peers of its own. It sends a new value for some rounds, and each message asks its receiver for
- * what it lacks.
+ * Blind gossip: each node picks its own random peers. It pushes a new value for several rounds, and each message also
+ * pulls what the sender lacks.
  *
  * Its figures are constants, measured on this simulator with a program that is not part of the package.
  */
@@ -10,21 +10,21 @@ import type { Sample } from "./Sample.ts"
 /** Messages per request, median and maximum of the stable latency in ms. */
 export type Costs = readonly [messages: number, median: number, slowest: number]
 
-/** What a run of blind gossip is compared with: the same run with meetings, and their settings. */
+/** The run with meetings that a run of blind gossip is compared with. */
 interface Beside {
   readonly run: string
   readonly settings: string
 }
 
 interface Run extends Beside {
-  /** To how many peers a value goes, how often, and in how many rounds. */
+  /** The fanout, the interval and the number of rounds. */
   readonly way: string
   readonly costs: Costs
 }
 
 const [often, rarely] = ["1 every 70 ms, 10 rounds", "1 every 310 ms, 6 rounds"]
 
-/** The standard run under three ways of blind gossip. */
+/** The standard run under three configurations of blind gossip. */
 export const standard: ReadonlyArray<Run> = [
   { run: "25 nodes", way: "2 at once, every 200 ms, 5 rounds", costs: [15.6, 345, 618], settings: "default" },
   { run: "25 nodes", way: often, costs: [7.3, 348, 555], settings: "fast" },
@@ -42,7 +42,7 @@ const others: ReadonlyArray<Run> = [
 
 const costs = ["msgs/op", "median ms", "max ms"]
 
-/** Blind gossip beside meetings: a table. */
+/** The table of blind gossip compared with meetings. */
 export const table = (samples: ReadonlyArray<Beside & { readonly sample: Sample }>): string =>
   Markdown.table(
     ["run", "blind gossip: peers", ...costs, "meetings: settings", ...costs],

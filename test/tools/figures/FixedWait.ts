@@ -1,5 +1,5 @@
 /**
- * How long hosts wait: as they measure themselves, beside constants that somebody could choose who knows the latency.
+ * The adaptive wait of hosts, compared with fixed waits chosen with knowledge of the latency.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -13,12 +13,12 @@ import * as Markdown from "../tables/Markdown.ts"
 import * as Rows from "./Rows.ts"
 import * as Sample from "./Sample.ts"
 
-/** Gossip whose hosts wait for so many ms, whatever they measure. */
-const waiting = (wait: number) =>
+/** Gossip whose hosts always wait for `waitMs`. */
+const withFixedWait = (waitMs: number) =>
   Layer.unwrap(
     Effect.gen(function* () {
       const gossip = Gossip.component(yield* Settings, yield* Peers)
-      const fixed = (state: State): State => ({ ...state, meetings: { ...state.meetings, waitMs: wait } })
+      const fixed = (state: State): State => ({ ...state, meetings: { ...state.meetings, waitMs } })
       return Component.layer({
         ...gossip,
         initial: fixed(gossip.initial),
@@ -31,10 +31,10 @@ const waiting = (wait: number) =>
   )
 
 const latencies = [10, 50, 100, 200]
-/** How much longer than the latency hosts wait, in ms. */
-const beyond = [0, 5, 10, 20, 30]
+/** The margins that are added to the latency for the fixed waits, in ms. */
+const marginsMs = [0, 5, 10, 20, 30]
 
-/** The profile fast at latencies that nodes do not know: a table. */
+/** The table for the profile `fast` at latencies that the nodes do not know. */
 export const table = Effect.gen(function* () {
   const rows = yield* Effect.forEach(
     latencies,
@@ -42,9 +42,9 @@ export const table = Effect.gen(function* () {
       yield* Console.error(`latency ${latency}, measured and fixed waits`)
       const plan: Sample.Plan = { profile: "fast", scenario: { latency }, seeds: 5 }
       const own = yield* Sample.take(plan)
-      const fixed = yield* Effect.forEach(beyond, (more) =>
-        Effect.map(Sample.take({ ...plan, gossip: waiting(latency + more) }), (sample) => ({
-          wait: latency + more,
+      const fixed = yield* Effect.forEach(marginsMs, (marginMs) =>
+        Effect.map(Sample.take({ ...plan, gossip: withFixedWait(latency + marginMs) }), (sample) => ({
+          wait: latency + marginMs,
           sample
         }))
       )

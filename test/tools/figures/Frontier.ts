@@ -1,6 +1,6 @@
 /**
- * Messages against time: meetings at many intervals and the profiles, beside gossip among random peers and the published
- * results of others.
+ * The trade-off between messages and latency: meetings at many intervals and the profiles, compared with blind gossip
+ * and with published results.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -11,10 +11,10 @@ import * as Picture from "./Picture.ts"
 import * as Rows from "./Rows.ts"
 import * as Sample from "./Sample.ts"
 
-/** Messages per request, median and maximum of the stable latency in ms, and where there is room for the name. */
+/** Messages per request, median and maximum stable latency in ms, a label, and the side on which to put it. */
 type Known = readonly [messages: number, median: number, slowest: number, name: string, side?: "left" | "right"]
 
-/** The same as in `docs/SETTINGS.md`, which says who published them. */
+/** The same results as in `docs/SETTINGS.md`, which credits their authors. */
 const published: ReadonlyArray<Known> = [
   [1.92, 764, 1087, "star, batches", "left"],
   [3.39, 738, 993, "tree, batches"],
@@ -39,7 +39,7 @@ const known = (figure: "median" | "slowest", list: ReadonlyArray<Known>): Readon
 
 type Chosen = ReadonlyArray<{ readonly profile: string; readonly sample: Sample.Sample }>
 
-/** Draws samples of several intervals, and the profiles, beside what others have published. */
+/** Plots the samples of several intervals and the profiles, together with the published results. */
 export const picture = (folder: string, tried: ReadonlyArray<Sample.Sample>, chosen: Chosen) =>
   Effect.forEach(["median", "slowest"] as const, (figure) => {
     const point = (sample: Sample.Sample, name = "") => ({ x: sample.messages.mean, y: sample[figure].mean, name })
@@ -56,7 +56,7 @@ export const picture = (folder: string, tried: ReadonlyArray<Sample.Sample>, cho
     })
   })
 
-/** All intervals under a few seeds: a table and two pictures. */
+/** Measures all intervals with a few seeds. Writes two charts and returns the table. */
 export const draw = Effect.fnUntraced(function* (folder: string, chosen: Chosen) {
   const tried = yield* Effect.forEach(
     intervals,

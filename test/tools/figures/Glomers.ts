@@ -1,5 +1,5 @@
 /**
- * The challenges of Gossip Glomers (https://fly.io/dist-sys): what this project's nodes take there.
+ * The results of this project's nodes in the challenges of Gossip Glomers (https://fly.io/dist-sys).
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -26,7 +26,7 @@ import * as Markdown from "../tables/Markdown.ts"
 import * as Rows from "./Rows.ts"
 import * as Sample from "./Sample.ts"
 
-/** The cluster, by the names that its flags have in Maelstrom. */
+/** The settings of a cluster, named after Maelstrom's flags. */
 type Cluster = Partial<Pick<Scenario.Scenario, "node_count" | "rate" | "time_limit" | "latency" | "nemesis">>
 
 const broadcasts: ReadonlyArray<Cluster & { readonly name: string; readonly profile: Profile }> = [
@@ -37,7 +37,7 @@ const broadcasts: ReadonlyArray<Cluster & { readonly name: string; readonly prof
   { name: "3e", profile: "frugal", node_count: 25, rate: 100, latency: 100 }
 ]
 
-/** What is measured of a broadcast. */
+/** The table of the broadcast challenges. */
 export const broadcastTable = Effect.gen(function* () {
   const rows = yield* Effect.forEach(
     broadcasts,
@@ -115,7 +115,7 @@ const others: ReadonlyArray<{
 
 const seeds = [1, 2, 3, 4, 5]
 
-/** What is measured of everything else. */
+/** The table of all other challenges. */
 export const otherTable = Effect.gen(function* () {
   const rows = yield* Effect.forEach(
     others,

@@ -1,5 +1,5 @@
 /**
- * Theory beside measurement: coverage against its fixed point, and meetings against the formulas for what they cost.
+ * Theory compared with measurement: coverage against its fixed point, and meetings against their cost model.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -13,7 +13,7 @@ import * as Sample from "./Sample.ts"
 
 const alone = { meeting_ms: 0, repair_interval_ms: 0 }
 
-/** The share of a large cluster that infect-and-die with this fanout reaches: the solution of z = 1 − e^(−Kz). */
+/** The fraction of a large cluster that infect-and-die reaches with this fanout: the solution of z = 1 − e^(−Kz). */
 const fixedPoint = (fanout: number): number => {
   let z = 1
   for (let step = 0; step < 1000; step++) z = 1 - Math.exp(-fanout * z)
@@ -22,7 +22,7 @@ const fixedPoint = (fanout: number): number => {
 
 const fanouts = [1, 2, 3, 4, 5]
 
-/** Coverage of forwarding once, at once. */
+/** The coverage of infect-and-die forwarding. */
 export const coverage = Effect.fnUntraced(function* (folder: string) {
   const measure = (node_count: number, time_limit: number) =>
     Effect.forEach(
@@ -58,7 +58,7 @@ export const coverage = Effect.fnUntraced(function* (folder: string) {
 
 const clusterSizes = [5, 10, 25, 50, 100, 200, 500]
 
-/** The profile fast in clusters of many sizes, as the formulas have it and as it is. */
+/** The profile `fast` at many cluster sizes, predicted and measured. */
 export const meetings = Effect.fnUntraced(function* (folder: string) {
   const compared = yield* Effect.forEach(
     clusterSizes,

@@ -1,6 +1,5 @@
 /**
- * Measures everything that the documentation shows, writes the tables and pictures in `docs/`, and the tables of other
- * pages that show some of it.
+ * Measures every figure in the documentation, and writes the tables and charts in `docs/` and the README.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
@@ -106,11 +105,11 @@ const main = Effect.gen(function* () {
   ]
   yield* Partitions.draw(folder)
   yield* fs.writeFileString(Soak.document, `${sections.join("\n\n")}\n`)
-  const renew = Effect.fnUntraced(function* (page: string, tables: Readonly<Record<string, string>>) {
-    yield* fs.writeFileString(page, Sections.renew(yield* fs.readFileString(page), "npm run figures", tables))
+  const update = Effect.fnUntraced(function* (page: string, tables: Readonly<Record<string, string>>) {
+    yield* fs.writeFileString(page, Sections.update(yield* fs.readFileString(page), "npm run figures", tables))
   })
-  yield* renew("README.md", { profiles })
-  yield* renew(`${folder}/GLOMERS.md`, {
+  yield* update("README.md", { profiles })
+  yield* update(`${folder}/GLOMERS.md`, {
     broadcasts: yield* Glomers.broadcastTable,
     others: yield* Glomers.otherTable
   })

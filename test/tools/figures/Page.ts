@@ -1,6 +1,5 @@
 /**
- * Takes the picture of the page of a run that the README shows. It is the run of `npm start`, so the README also shows what that
- * prints.
+ * Takes the README's screenshot of a report page. It uses the run of `npm start`, whose output the README also shows.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
@@ -12,7 +11,7 @@ import * as ChildProcess from "effect/process/ChildProcess"
 import * as ChildProcessSpawner from "effect/process/ChildProcessSpawner"
 import { Chromium, emptyPage } from "../../browser/Chromium.ts"
 
-/** The width of the picture in pixels, which is about that of a README. */
+/** The width of the screenshot in pixels, about that of a rendered README. */
 const width = 1000
 
 const Manifest = Schema.fromJsonString(Schema.Struct({ scripts: Schema.Struct({ start: Schema.String }) }))
@@ -29,7 +28,7 @@ const main = Effect.gen(function* () {
   yield* Effect.promise(async () => {
     await page.goto(`file://${folder}/index.html`)
     await page.locator("#cluster svg").waitFor()
-    // As far as the trace of one value, which shows what went wrong.
+    // Crop above the cluster view, so that the screenshot ends with the trace of one value, which explains the run.
     const { y: height = 0 } = (await page.locator("section:has(#cluster)").boundingBox()) ?? {}
     await page.screenshot({
       path: "docs/page.png",

@@ -1,5 +1,5 @@
 /**
- * How many values nodes lack while partitions come and go.
+ * The number of missing values over time, while partitions come and go.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -10,7 +10,7 @@ import * as Sample from "./Sample.ts"
 
 const step = 100
 
-/** How many values all nodes together lack, at regular intervals. */
+/** The total number of values missing across all nodes, sampled at regular intervals. */
 const missing = ({ courses, history }: Result): ReadonlyArray<Picture.Point> => {
   const changes = [...courses.byKey.values()].flatMap(({ lessons, start }) => [
     ...(lessons.size === 0 ? [] : [{ at: start, by: history.nodes.length }]),
@@ -26,7 +26,7 @@ const missing = ({ courses, history }: Result): ReadonlyArray<Picture.Point> => 
   return points
 }
 
-/** The same partitions under each profile. */
+/** Plots the same partitions under each profile. */
 export const draw = Effect.fnUntraced(function* (folder: string) {
   yield* Console.error("partitions")
   const scenario = { nemesis: ["partition" as const], nemesis_interval: 4000 }

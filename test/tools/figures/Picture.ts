@@ -1,5 +1,5 @@
 /**
- * Pictures for the documentation, as SVG.
+ * SVG charts for the documentation.
  */
 import * as FileSystem from "effect/FileSystem"
 import { LineChart, ScatterChart } from "echarts/charts"
@@ -9,7 +9,7 @@ import { SVGRenderer } from "echarts/renderers"
 
 echarts.use([GridComponent, LegendComponent, LineChart, MarkAreaComponent, ScatterChart, SVGRenderer, TitleComponent])
 
-/** A point of a picture; its name stands on this side of it, or else on the right. */
+/** A data point. `side` is where its label goes. Default: "right". */
 export interface Point {
   readonly x: number
   readonly y: number
@@ -17,11 +17,11 @@ export interface Point {
   readonly side?: "left" | "right"
 }
 
-/** Points that belong together: they have one colour and one entry in the legend. */
+/** A data series, with one colour and one legend entry. */
 export interface Series {
   readonly name: string
   readonly points: ReadonlyArray<Point>
-  /** Only points, points joined by a line, or the dashed line of a law. */
+  /** Points, a line through the points, or a dashed line for a formula. */
   readonly as: "dots" | "law" | "line"
 }
 
@@ -33,13 +33,13 @@ export interface Axis {
   readonly max?: number
 }
 
-/** A picture. */
+/** A chart. */
 export interface Picture {
   readonly title: string
   readonly x: Axis
   readonly y: Axis
   readonly series: ReadonlyArray<Series>
-  /** Spans of x that are shaded. */
+  /** The x ranges to shade. */
   readonly shaded?: ReadonlyArray<readonly [from: number, to: number]>
 }
 
@@ -48,7 +48,7 @@ const axis = ({ log = false, max, min, name }: Axis) => ({
   type: log ? ("log" as const) : ("value" as const),
   nameLocation: "middle" as const,
   nameGap: 32,
-  // The powers of ten of a logarithmic axis are made by multiplication.
+  // ECharts computes logarithmic ticks by multiplication, so round away the floating-point error.
   axisLabel: {
     formatter: (value: number) => Number(value.toPrecision(3)).toLocaleString("en", { maximumFractionDigits: 9 })
   },
@@ -94,6 +94,6 @@ const draw = ({ series: all, shaded = [], title, x, y }: Picture): string => {
   return svg
 }
 
-/** Writes a picture into a file. */
+/** Writes a chart to a file. */
 export const write = (file: string, picture: Picture) =>
   FileSystem.FileSystem.use((fs) => fs.writeFileString(file, draw(picture)))

@@ -1,6 +1,6 @@
 /**
- * What the profiles cost: in the standard run, in clusters of other sizes, and with clocks that are wrong; and settings for
- * latencies that vary.
+ * The cost of the profiles: in the standard run, at other cluster sizes, and with clock skew; and settings for variable
+ * latency.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -49,7 +49,7 @@ const sizes = [
   { node_count: 500, seeds: 2 }
 ]
 
-/** The profiles in clusters of several sizes, the standard one among them: a table, and the samples. */
+/** The profiles at several cluster sizes, including the standard one: a table, and the samples. */
 export const bySize = Effect.fnUntraced(function* (standards: ReadonlyArray<Standard>) {
   const others = yield* Effect.forEach(
     profileNames.flatMap((profile) => sizes.map((size) => ({ profile, ...size }))),
@@ -75,7 +75,7 @@ export const bySize = Effect.fnUntraced(function* (standards: ReadonlyArray<Stan
   return { all, text: Markdown.table(["profile", "nodes", ...Rows.costs, "bytes/op", "RMR", Rows.verdict], rows) }
 })
 
-/** Settings for exponential latencies, which change those of the profile fast. */
+/** Overrides of the profile `fast` for exponential latencies. */
 const varying: ReadonlyArray<{ readonly name: string; readonly settings: Changes }> = [
   { name: "the quicker ones", settings: { meeting_ms: 230, hosts: 2, attendance: 0.7 } },
   { name: "the cheaper ones", settings: { meeting_ms: 1280, hosts: 2 } }
@@ -108,10 +108,10 @@ export const exponential = Effect.gen(function* () {
   return { all, text }
 })
 
-/** How far clocks are off at most, either way, in ms. */
+/** The maximum clock skews to measure, in ms. */
 const skews = [50, 5000]
 
-/** Clocks that are off throughout the run, beside those that are right: a table. */
+/** The table of runs with and without clock skew. */
 export const clocks = Effect.fnUntraced(function* (standards: ReadonlyArray<Standard>) {
   const rows = yield* Effect.forEach(
     standards,

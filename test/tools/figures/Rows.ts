@@ -1,5 +1,5 @@
 /**
- * Samples as rows of tables.
+ * Formats samples as table rows.
  */
 import type { Changes } from "../../../src/gossip/Settings.ts"
 import type { Figure, Sample, SampleWithCopies } from "./Sample.ts"
@@ -8,7 +8,7 @@ import type { Figure, Sample, SampleWithCopies } from "./Sample.ts"
 export const figure = ({ mean, worst }: Figure, digits = 0): string =>
   `${mean.toFixed(digits)} (${worst.toFixed(digits)})`
 
-/** The heads of the columns that most tables have. */
+/** The headers of the columns that most tables have. */
 export const costs = ["msgs/op", "median ms", "max ms"]
 
 /** The cells of these columns. */
@@ -18,13 +18,13 @@ export const costsOf = ({ median, messages, slowest }: Sample): ReadonlyArray<st
   figure(slowest)
 ]
 
-/** The head of the column that says whether all runs were valid and complete. */
+/** The header of the column that says whether all runs were valid and complete. */
 export const verdict = "valid and complete"
 
 /** The cell of this column. */
 export const verdictOf = ({ flawless }: Sample): string => (flawless ? "all" : "NOT ALL")
 
-/** The heads of the columns about traffic. */
+/** The headers of the traffic columns. */
 export const traffic = ["quiet messages", "bytes/op", "of the least", "RMR"]
 
 /** The cells of these columns. */

@@ -1,5 +1,5 @@
 /**
- * The same run under many seeds, in a few figures. The tables and pictures are made from these.
+ * Runs one configuration under many seeds, and summarizes it. The tables and charts are made from these samples.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -12,20 +12,20 @@ import type * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { standard } from "../../harness/drivers/simulation/Standard.ts"
 
-/** What is run, and how often. */
+/** A configuration and its seeds. */
 export interface Plan {
   readonly profile?: Profile
-  /** What replaces the settings of the profile. */
+  /** Overrides of the profile's settings. */
   readonly settings?: Changes
-  /** What replaces the standard scenario. */
+  /** Overrides of the standard scenario. */
   readonly scenario?: Partial<Scenario.Scenario>
   /** The seeds; a number n stands for 1 to n. */
   readonly seeds: number | ReadonlyArray<number>
-  /** What gossips; left out, the component of the package. */
+  /** The gossip layer. Default: the package's component. */
   readonly gossip?: Layer.Layer<never, never, Provided | Peers | Settings>
 }
 
-/** What `of` makes of each run of a plan, seed by seed. No other result is kept, because those of large runs are large. */
+/** Maps each run of a plan through `of`, seed by seed. The full results are not kept, because they can be large. */
 export const measure = <A>(
   { gossip = Gossip.layerNoDeps, profile, scenario, seeds, settings }: Plan,
   of: (result: Simulation.Result) => A
@@ -43,11 +43,11 @@ export interface Figure {
   readonly worst: number
 }
 
-/** One run: what it cost and how long it took. Times in ms. */
+/** The cost and latency of one run. Times are in ms. */
 export interface Run {
-  /** How many requests clients made. */
+  /** The number of client requests. */
   readonly requests: number
-  /** Messages between nodes per request of a client. */
+  /** Messages between nodes per client request. */
   readonly messages: number
   /** The median of the stable latencies. */
   readonly median: number
@@ -55,7 +55,7 @@ export interface Run {
   readonly slowest: number
   /** Messages between nodes from 3 s after the last broadcast. */
   readonly quiet: number
-  /** Bytes between nodes per request of a client. */
+  /** Bytes between nodes per client request. */
   readonly bytes: number
   /** Whether the run was valid and complete. */
   readonly flawless: boolean
@@ -64,8 +64,8 @@ export interface Run {
 const bare = `{"src": "n10", "dest": "n11", "body": {"type": "gossip", "messages": [], "msg_id": 100}}\n`
 
 /**
- * The bytes of n copies of every value in as many messages as carried values, if these had nothing but values. Of n copies,
- * one goes to the host and n − 1 come from it.
+ * A lower bound on the bytes: n copies of every value, in as many messages as carried values, with no other content. Of
+ * the n copies, one goes to the host and n − 1 come from it.
  */
 const leastBytes = ({ courses, history }: Simulation.Result): number => {
   const copies = [...courses.byKey.keys()].reduce((sum, value) => sum + Buffer.byteLength(value) + ", ".length, 0)
@@ -83,20 +83,20 @@ export const run = ({ verdict }: Simulation.Result): Run => ({
   flawless: verdict.valid === true && verdict.complete
 })
 
-/** One run, and how often its values were sent. */
+/** The figures of one run, with its redundancy. */
 const runWithCopies = (result: Simulation.Result) => ({
   ...run(result),
   rmr: result.spread.rmr,
   overhead: result.verdict.net.servers.bytes / leastBytes(result)
 })
 
-/** The mean and the worst of what several runs have measured. */
+/** The mean and the worst of several measurements. */
 export const figure = (numbers: ReadonlyArray<number>): Figure => ({ mean: mean(numbers), worst: Math.max(...numbers) })
 
-/** Several runs: of each figure of {@link Run} the mean and the worst, and whether all runs were valid and complete. */
+/** The mean and the worst of each figure of {@link Run}, and whether all runs were valid and complete. */
 export type Sample = { readonly [Name in Exclude<keyof Run, "flawless">]: Figure } & { readonly flawless: boolean }
 
-/** Sums up runs. */
+/** Summarizes runs. */
 export const of = (runs: ReadonlyArray<Run>): Sample => ({
   requests: figure(runs.map(({ requests }) => requests)),
   messages: figure(runs.map(({ messages }) => messages)),
@@ -110,15 +110,15 @@ export const of = (runs: ReadonlyArray<Run>): Sample => ({
 /** Runs a plan. */
 export const take = (plan: Plan) => Effect.map(measure(plan, run), of)
 
-/** Several runs, and how often their values were sent. */
+/** A sample with redundancy figures. */
 export type SampleWithCopies = Sample & {
   /** Relative message redundancy. */
   readonly rmr: Figure
-  /** Bytes between nodes, as a multiple of what {@link leastBytes} says. */
+  /** Bytes between nodes, as a multiple of {@link leastBytes}. */
   readonly overhead: Figure
 }
 
-/** Runs a plan and follows its values, which takes longer. */
+/** Runs a plan and traces the propagation of its values, which takes longer. */
 export const takeWithCopies = (plan: Plan) =>
   Effect.map(measure(plan, runWithCopies), (runs): SampleWithCopies => ({
     ...of(runs),

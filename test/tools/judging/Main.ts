@@ -1,12 +1,11 @@
 /**
- * Whether the time to judge a history grows with its length alone.
+ * Checks that the time to check a history is linear in its length.
  *
- * The clients of each workload ask a store that answers rightly. Ten histories are judged, then one that is as long as all of them
- * together, five times in turns. So neither finds more in the processor's caches. Prints the medians of processor time, and ends with an
- * exit code of 1 if a history that is ten times as long takes more than twelve times as long.
+ * The clients of each workload run against a correct store. Ten short histories and one of their total length are
+ * checked, interleaved, five times, so that neither benefits more from CPU caches. Prints the median CPU times, and
+ * exits with code 1 if a history ten times as long takes more than twelve times as long.
  *
- * Each workload is measured twice: where every request is answered, and where one in a hundred is not, so that it is in doubt whether
- * it was carried out.
+ * Each workload is measured twice: with every request answered, and with one in a hundred indeterminate.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as Console from "effect/Console"
@@ -34,23 +33,24 @@ const row = (...[name, ...cells]: ReadonlyArray<string>): string =>
   (name ?? "").padEnd(17) + cells.map((cell) => cell.padStart(12)).join("")
 
 /**
- * Measures a workload of which this share of the requests is in doubt, and prints its line. Returns whether the limit is met.
+ * Measures a workload with this fraction of indeterminate requests, and prints its line. Returns whether the limit is
+ * met.
  */
 const measure = Effect.fnUntraced(function* <Op extends Operation>(
   workload: Workload<Op>,
   store: () => Answer,
-  share: number
+  fraction: number
 ) {
-  const happen = Effect.fnUntraced(function* (requests: number, seed: number) {
-    return yield* drive(workload, Stores.silent(store(), share, yield* seeded(`silence ${seed}`)), requests, seed)
+  const generate = Effect.fnUntraced(function* (requests: number, seed: number) {
+    return yield* drive(workload, Stores.silent(store(), fraction, yield* seeded(`silence ${seed}`)), requests, seed)
   })
-  const few = yield* Effect.forEach(Array.from({ length: times }).keys(), (seed) => happen(short, seed))
-  const many = yield* happen(short * times, times)
+  const few = yield* Effect.forEach(Array.from({ length: times }).keys(), (seed) => generate(short, seed))
+  const many = yield* generate(short * times, times)
   const judged = (histories: ReadonlyArray<typeof many>) => {
     const start = process.cpuUsage()
     for (const one of histories) {
       const { valid }: Judgement = workload.check(one)
-      if (valid !== true) throw new Error(`a right history of ${workload.name} is not valid`)
+      if (valid !== true) throw new Error(`a correct history of ${workload.name} is not valid`)
     }
     const { system, user } = process.cpuUsage(start)
     return (user + system) / 1000 / histories.length
@@ -59,7 +59,7 @@ const measure = Effect.fnUntraced(function* <Op extends Operation>(
   const [first, second] = [median(pairs.map(([one]) => one)), median(pairs.map(([, one]) => one))]
   const ratio = second / first
   yield* Console.log(
-    row(workload.name, Words.percent(share), `${first.toFixed(0)} ms`, `${second.toFixed(0)} ms`, ratio.toFixed(1))
+    row(workload.name, Words.percent(fraction), `${first.toFixed(0)} ms`, `${second.toFixed(0)} ms`, ratio.toFixed(1))
   )
   return ratio <= limit
 })
@@ -67,11 +67,11 @@ const measure = Effect.fnUntraced(function* <Op extends Operation>(
 const main = Effect.gen(function* () {
   yield* Console.log(row("operations", "in doubt", String(short), String(short * times), "times"))
   const met: Array<boolean> = []
-  for (const share of [0, 0.01]) {
-    met.push(yield* measure(kafka(), Stores.logs, share))
-    met.push(yield* measure(linKv, Stores.registers, share))
-    met.push(yield* measure(txnRwRegister(), Stores.transactions, share))
-    met.push(yield* measure(txnListAppend(), Stores.transactions, share))
+  for (const fraction of [0, 0.01]) {
+    met.push(yield* measure(kafka(), Stores.logs, fraction))
+    met.push(yield* measure(linKv, Stores.registers, fraction))
+    met.push(yield* measure(txnRwRegister(), Stores.transactions, fraction))
+    met.push(yield* measure(txnListAppend(), Stores.transactions, fraction))
   }
   if (met.includes(false)) process.exitCode = 1
 })

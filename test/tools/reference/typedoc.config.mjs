@@ -1,17 +1,15 @@
-// @ts-nocheck -- typedoc is not installed, so nobody knows its types here.
-/**
- * How typedoc makes `docs/reference` of the doc comments of the public modules.
- */
+// @ts-nocheck -- typedoc is not installed, so its types are not available.
+/** The typedoc configuration that generates `docs/reference` from the doc comments of the public modules. */
 import manifest from "../../../package.json" with { type: "json" }
 
-/** The public path of each module, by its file in `src`. Of two paths for one file, the first counts: the other is an alias. */
+/** The public path of each module, by its file in `src`. If a file has two paths, the second is an alias. */
 const paths = new Map()
 for (const [path, file] of Object.entries(manifest.exports)) {
   const module = /^\.\/dist\/lib\/(.+)\.js$/.exec(file)?.[1]
   if (module !== undefined && path !== "." && !paths.has(module)) paths.set(module, path.slice(2))
 }
 
-/** Names each page after the path that users import, wherever the file lies. */
+/** Names each page after the import path, not after the source file. */
 const publicPaths = (app) => {
   app.converter.on("resolveBegin", ({ project }) => {
     for (const module of project.children) module.name = paths.get(module.name)
@@ -19,8 +17,8 @@ const publicPaths = (app) => {
 }
 
 /**
- * Shows what a service can do. Its class extends `Context.Service<…, { … }>()`, and typedoc would print that type without the
- * comments in it. Nobody calls the constructor of a service.
+ * Documents the members of a service. Its class extends `Context.Service<…, { … }>()`, and typedoc would print that
+ * type without its comments. The constructor is hidden, because it is never called.
  */
 const services = (app) => {
   app.converter.on("resolveBegin", ({ project }) => {

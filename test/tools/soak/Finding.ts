@@ -1,53 +1,53 @@
 /**
- * The findings of one run of a trial: its figures, and everything that is wrong with it.
+ * The findings of one soak run: its figures and its problems.
  *
- * A finding is plain data, so that threads can exchange it.
+ * A finding is plain data, so that it can be sent between threads.
  */
 import * as Effect from "effect/Effect"
-import { repeat } from "../../../src/cli/commands/Simulate.ts"
+import { reproCommand } from "../../../src/cli/commands/Simulate.ts"
 import * as Node from "../../../src/cli/Node.ts"
 import type * as Settings from "../../../src/gossip/Settings.ts"
 import { key } from "../../../src/protocol/Value.ts"
 import * as Forgotten from "../../../src/harness/checker/set/Forgotten.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
-import { nemesisOf, type Trial } from "./Trials.ts"
+import { nemesisOf, type Config } from "./Configs.ts"
 
-/** What is kept of a run. Times in ms. */
+/** The summary of a run. Times are in ms. */
 export interface Finding {
   readonly seed: number
-  /** The command that repeats the run. */
+  /** The command that reproduces the run. */
   readonly command: string
-  /** Everything that is wrong with the run; empty if nothing is. */
-  readonly wrongs: ReadonlyArray<string>
-  readonly isWhole: boolean
-  /** How long each partition took to heal while nothing else went wrong; infinite if it never did. */
+  /** The problems of the run; empty if it passed. */
+  readonly problems: ReadonlyArray<string>
+  readonly isComplete: boolean
+  /** The time to converge after each partition that no other fault disturbed; infinite if the cluster never did. */
   readonly healings: ReadonlyArray<number>
-  /** How many nodes had each of the values that are excusably missing. */
+  /** For each value that was excusably lost to amnesia, how many nodes had it. */
   readonly forgotten: ReadonlyArray<number>
-  /** Messages between nodes in the quiet time. */
+  /** Messages between nodes in the quiet period. */
   readonly quietMessages: number
 }
 
-/** Within how many ms 95 % of the partitions should have healed, by profile. */
-export const healingLimit: Record<Settings.Profile, number> = { default: 2000, fast: 2000, frugal: 4000 }
+/** The time within which the cluster should converge after 95 % of the partitions, by profile. */
+export const healingLimitMs: Record<Settings.Profile, number> = { default: 2000, fast: 2000, frugal: 4000 }
 
-/** A run fails if a partition takes more than this many times the limit to heal. */
-const mostLimits = 3
+/** A run fails if converging after a partition takes more than this multiple of the limit. */
+const maxLimitMultiple = 3
 
-/** How many messages nodes may send once it is quiet, if nothing went wrong. */
-const mostQuietMessages = 100
+/** The limit on messages in the quiet period of a run without faults. */
+const maxQuietMessages = 100
 
 const undisturbedHealings = ({ healing }: Simulation.Result): ReadonlyArray<number> =>
   healing.filter(({ undisturbed }) => undisturbed).map(({ after }) => after ?? Infinity)
 
-const wrongsOf = (result: Simulation.Result, { affliction, profile }: Trial): ReadonlyArray<string> => {
+const problemsOf = (result: Simulation.Result, { faults, profile }: Config): ReadonlyArray<string> => {
   const { forgotten, verdict } = result
   const { quiet, set, valid } = verdict
   const inexcusable = Forgotten.inexcusable(set.incomplete, forgotten)
   const slowest = Math.max(0, ...undisturbedHealings(result))
   const checks: ReadonlyArray<readonly [isWrong: boolean, what: string]> = [
     [inexcusable.length > 0, `${inexcusable.length} not everywhere: ${inexcusable.slice(0, 5).map(key).join(", ")}`],
-    [affliction !== "amnesia" && forgotten.length > 0, `${forgotten.length} forgotten without amnesia`],
+    [faults !== "amnesia" && forgotten.length > 0, `${forgotten.length} forgotten without amnesia`],
     [
       set.incomplete_count === 0 && (valid !== true || !verdict.complete),
       `valid ${valid}, complete ${verdict.complete}`
@@ -55,33 +55,33 @@ const wrongsOf = (result: Simulation.Result, { affliction, profile }: Trial): Re
     [verdict.defect_count > 0, `${verdict.defect_count} defects, the first: ${verdict.defects[0]?.text}`],
     [set.duplicated_count > 0, `${set.duplicated_count} shown twice`],
     [set.unexpected.length > 0, `${set.unexpected.length} shown but never broadcast`],
-    [slowest > mostLimits * healingLimit[profile], `a partition healed after ${slowest.toFixed(0)} ms`],
+    [slowest > maxLimitMultiple * healingLimitMs[profile], `a partition healed after ${slowest.toFixed(0)} ms`],
     [
-      affliction === "none" && quiet.server_messages > mostQuietMessages,
+      faults === "none" && quiet.server_messages > maxQuietMessages,
       `${quiet.server_messages} messages between nodes when it was quiet`
     ]
   ]
   return checks.filter(([isWrong]) => isWrong).map(([, what]) => what)
 }
 
-/** The findings of a run of a trial. The command repeats the run. */
-export const judge = (result: Simulation.Result, trial: Trial, command: string): Finding => {
+/** The findings of one run. `command` reproduces the run. */
+export const judge = (result: Simulation.Result, config: Config, command: string): Finding => {
   const { forgotten, scenario, verdict } = result
   return {
     seed: scenario.seed,
     command,
-    wrongs: wrongsOf(result, trial),
-    isWhole: verdict.valid === true && verdict.complete,
+    problems: problemsOf(result, config),
+    isComplete: verdict.valid === true && verdict.complete,
     healings: undisturbedHealings(result),
     forgotten: forgotten.map(({ by }) => by.length),
     quietMessages: verdict.quiet.server_messages
   }
 }
 
-/** Runs a trial with a seed. */
-export const find = Effect.fnUntraced(function* (trial: Trial, seed: number) {
-  const scenario = { ...trial.cluster, nemesis: nemesisOf(trial.affliction), seed }
-  const options: Node.Options = { profile: trial.profile, settings: {}, peers: "all" }
+/** Runs a configuration with one seed. */
+export const find = Effect.fnUntraced(function* (config: Config, seed: number) {
+  const scenario = { ...config.cluster, nemesis: nemesisOf(config.faults), seed }
+  const options: Node.Options = { profile: config.profile, settings: {}, peers: "all" }
   const result = yield* Simulation.simulate({ scenario, parts: Node.parts(options) })
-  return judge(result, trial, repeat(scenario, options))
+  return judge(result, config, reproCommand(scenario, options))
 })

@@ -1,9 +1,9 @@
 /**
- * The soak: many seeds of every profile under every kind of fault, a row for each, and the commands that repeat what failed.
+ * The soak test: many seeds of every profile under every kind of fault. It prints one row for each combination, and the
+ * commands that reproduce failures.
  *
- * Each row also goes into the table in the documentation as soon as it is complete. So a soak can be done in parts.
- *
- * Ends with an exit code of 1 if any run failed, or too many partitions were slow to heal.
+ * Each row is written to the documentation's table as soon as it is complete, so a soak can be run in parts. Exits with
+ * code 1 if any run failed, or too many partitions were slow to heal.
  */
 import { Worker } from "node:worker_threads"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
@@ -24,8 +24,8 @@ import * as Range from "../../../src/text/Range.ts"
 import type { Finding } from "./Finding.ts"
 import * as Row from "./Row.ts"
 import * as Table from "./Table.ts"
-import * as Trials from "./Trials.ts"
-import type { Report, Share } from "./Worker.ts"
+import * as Configs from "./Configs.ts"
+import type { Report, Assignment } from "./Worker.ts"
 
 // The machines that run this have two processors.
 const threads = 2
@@ -46,21 +46,21 @@ const flags = {
     Flag.withDescription("The first of the seeds, 0 to 1,000,000,000 (1)")
   ),
   profiles: chosen("profile", Settings.profileNames),
-  afflictions: chosen("faults", Trials.afflictions)
+  faultSelections: chosen("faults", Configs.faultSelections)
 }
 
-/** A thread ended before its work was done. It has said why on standard error. */
+/** A worker exited before its work was done. It has printed the reason to stderr. */
 class ThreadFailed extends Data.TaggedError("ThreadFailed")<{ readonly exitCode: number }> {}
 
-/** The findings of threads that share these seeds. Each thread goes through the trials in order. */
-const reports = (trials: ReadonlyArray<Trials.Trial>, seeds: ReadonlyArray<number>) =>
+/** The findings of the workers, which split these seeds among them. Each runs the configurations in order. */
+const reports = (configs: ReadonlyArray<Configs.Config>, seeds: ReadonlyArray<number>) =>
   Stream.callback<Report, ThreadFailed>((queue) =>
     Effect.acquireRelease(
       Effect.sync(() => {
         let working = threads
         return Array.from({ length: threads }, (_, thread) => {
-          const share: Share = { trials, seeds: seeds.filter((_seed, place) => place % threads === thread) }
-          const worker = new Worker(new URL("Worker.mjs", import.meta.url), { workerData: share })
+          const assignment: Assignment = { configs, seeds: seeds.filter((_seed, index) => index % threads === thread) }
+          const worker = new Worker(new URL("Worker.mjs", import.meta.url), { workerData: assignment })
           worker.on("message", (report: Report) => Queue.offerUnsafe(queue, report))
           worker.on("exit", (exitCode) => {
             if (exitCode !== 0) Queue.failCauseUnsafe(queue, Cause.fail(new ThreadFailed({ exitCode })))
@@ -73,35 +73,35 @@ const reports = (trials: ReadonlyArray<Trials.Trial>, seeds: ReadonlyArray<numbe
     )
   )
 
-/** Keeps one line of a terminal up to date. */
+/** Redraws the progress line on a terminal. */
 const progress = (text: string) =>
   Effect.sync(() => {
     if (process.stderr.isTTY) process.stderr.write(`\r\u001b[K${text}`)
   })
 
-const soak = Command.make("soak", flags, ({ afflictions, first, profiles, seeds: count }) =>
+const soak = Command.make("soak", flags, ({ faultSelections, first, profiles, seeds: count }) =>
   Effect.gen(function* () {
     const fs = yield* FileSystem.FileSystem
-    const trials = Trials.make(Trials.cluster, profiles, afflictions)
+    const configs = Configs.make(Configs.cluster, profiles, faultSelections)
     const seeds = Array.from({ length: count }, (_, index) => first + index)
-    const found = trials.map((): Array<Finding> => [])
-    yield* Console.log(Row.line(Row.head))
+    const found = configs.map((): Array<Finding> => [])
+    yield* Console.log(Row.line(Row.header))
     yield* Stream.runForEach(
-      reports(trials, seeds),
-      Effect.fnUntraced(function* ({ finding, trial: place }) {
-        const [trial, findings] = [trials[place], found[place]]
-        if (trial === undefined || findings === undefined) return
+      reports(configs, seeds),
+      Effect.fnUntraced(function* ({ finding, configIndex: index }) {
+        const [config, findings] = [configs[index], found[index]]
+        if (config === undefined || findings === undefined) return
         findings.push(finding)
-        yield* progress(`${trial.profile}, ${trial.affliction}: ${findings.length} of ${count}`)
+        yield* progress(`${config.profile}, ${config.faults}: ${findings.length} of ${count}`)
         if (findings.length < count) return
         yield* progress("")
         const inOrder = findings.toSorted((a, b) => a.seed - b.seed)
-        const cells = Row.cells(trial, inOrder)
+        const cells = Row.cells(config, inOrder)
         yield* Console.log([Row.line(cells), ...Row.failures(inOrder)].join("\n"))
-        yield* fs.writeFileString(Table.document, Table.renew(yield* fs.readFileString(Table.document), cells))
+        yield* fs.writeFileString(Table.document, Table.update(yield* fs.readFileString(Table.document), cells))
       })
     )
-    if (trials.some((trial, place) => Row.isFailed(trial, found[place] ?? []))) process.exitCode = 1
+    if (configs.some((config, index) => Row.isFailed(config, found[index] ?? []))) process.exitCode = 1
   })
 ).pipe(Command.withDescription("Runs many seeds of every profile under every kind of fault"))
 

@@ -1,17 +1,17 @@
 /**
- * All runs of a trial in one row of a table, and the commands that repeat those that failed.
+ * Summarizes the runs of one configuration as a table row, with the commands that reproduce its failures.
  */
 import { number, percent } from "../../../src/text/Words.ts"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
 import type { Profile } from "../../../src/gossip/Settings.ts"
-import { type Finding, healingLimit } from "./Finding.ts"
-import type { Trial } from "./Trials.ts"
+import { type Finding, healingLimitMs } from "./Finding.ts"
+import type { Config } from "./Configs.ts"
 
 /** The cells of a row. */
 export type Cells = ReadonlyArray<string>
 
-/** What the columns say. */
-export const head: Cells = [
+/** The column headers. */
+export const header: Cells = [
   "profile",
   "faults",
   "runs",
@@ -31,29 +31,29 @@ export const head: Cells = [
 export const line = (cells: Cells): string =>
   cells.map((cell, column) => (column < 2 ? cell.padEnd(11) : cell.padStart(11))).join("")
 
-/** The share of partitions that must heal in time. */
-const promptly = 0.95
+/** The fraction of partitions that must heal in time. */
+const minFractionInTime = 0.95
 
-const isInTime = (profile: Profile) => (after: number) => after <= healingLimit[profile]
+const isInTime = (profile: Profile) => (after: number) => after <= healingLimitMs[profile]
 
 /** Whether a run failed, or too many partitions took longer to heal than they should. */
-export const isFailed = ({ profile }: Trial, findings: ReadonlyArray<Finding>): boolean => {
+export const isFailed = ({ profile }: Config, findings: ReadonlyArray<Finding>): boolean => {
   const healings = findings.flatMap((finding) => finding.healings)
-  const isLate = healings.filter(isInTime(profile)).length < promptly * healings.length
-  return isLate || findings.some(({ wrongs }) => wrongs.length > 0)
+  const isLate = healings.filter(isInTime(profile)).length < minFractionInTime * healings.length
+  return isLate || findings.some(({ problems }) => problems.length > 0)
 }
 
-/** What was found in a trial. */
-export const cells = ({ affliction, profile }: Trial, findings: ReadonlyArray<Finding>): Cells => {
+/** The row for the findings of a configuration. */
+export const cells = ({ faults, profile }: Config, findings: ReadonlyArray<Finding>): Cells => {
   const healings = findings.flatMap((finding) => finding.healings)
   const times = quantiles(healings)
   const inTime = healings.filter(isInTime(profile)).length
   const forgotten = findings.flatMap((finding) => finding.forgotten)
   return [
     profile,
-    affliction,
+    faults,
     number(findings.length),
-    number(findings.filter(({ isWhole }) => isWhole).length),
+    number(findings.filter(({ isComplete }) => isComplete).length),
     number(healings.length),
     ...(times === null
       ? ["", "", "", ""]
@@ -61,12 +61,12 @@ export const cells = ({ affliction, profile }: Trial, findings: ReadonlyArray<Fi
     number(forgotten.length),
     number(forgotten.filter((holders) => holders > 1).length),
     number(Math.max(...findings.map(({ quietMessages }) => quietMessages))),
-    number(findings.filter(({ wrongs }) => wrongs.length > 0).length)
+    number(findings.filter(({ problems }) => problems.length > 0).length)
   ]
 }
 
-/** The runs that failed, what was wrong with each, and the commands that repeat them. */
+/** The failed runs, each with its problems and the command that reproduces it. */
 export const failures = (findings: ReadonlyArray<Finding>): ReadonlyArray<string> =>
   findings
-    .filter(({ wrongs }) => wrongs.length > 0)
-    .map(({ command, seed, wrongs }) => `  seed ${seed}: ${wrongs.join("; ")}\n    ${command}`)
+    .filter(({ problems }) => problems.length > 0)
+    .map(({ command, seed, problems }) => `  seed ${seed}: ${problems.join("; ")}\n    ${command}`)

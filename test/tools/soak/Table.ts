@@ -1,34 +1,34 @@
 /**
- * The table of the soak in the documentation. Its rows may come from several soaks, of some trials each.
+ * The soak table in the documentation. Its rows may come from several partial soak runs.
  */
 import * as Markdown from "../tables/Markdown.ts"
 import * as Sections from "../tables/Sections.ts"
 import * as Row from "./Row.ts"
-import * as Trials from "./Trials.ts"
+import * as Configs from "./Configs.ts"
 
 const command = "npm run soak"
 
 /** The document that has the table. */
 export const document = "docs/MEASUREMENTS.md"
 
-/** The table in a document, with the comments around it. */
+/** The table in a document, with its marker comments. */
 export const find = (text: string): string => Sections.find(text, command, "soak")
 
 const isOf =
-  ({ affliction, profile }: Trials.Trial) =>
+  ({ faults, profile }: Configs.Config) =>
   (row: Row.Cells): boolean =>
-    row[0] === profile && row[1] === affliction
+    row[0] === profile && row[1] === faults
 
 const runs = (row: Row.Cells): number => Number(row[2]?.replaceAll(",", ""))
 
-/** A document whose table has this row in the place of the one of the same trial, unless that one is of more runs. */
-export const renew = (text: string, row: Row.Cells): string => {
+/** Replaces the row of the same configuration in the document's table, unless the existing row has more runs. */
+export const update = (text: string, row: Row.Cells): string => {
   const rows = [row, ...Markdown.rows(find(text))]
-  const renewed = Trials.make(Trials.cluster).flatMap((trial) =>
+  const renewed = Configs.make(Configs.cluster).flatMap((config) =>
     rows
-      .filter(isOf(trial))
+      .filter(isOf(config))
       .toSorted((a, b) => runs(b) - runs(a))
       .slice(0, 1)
   )
-  return Sections.renew(text, command, { soak: Markdown.table(Row.head, renewed) })
+  return Sections.update(text, command, { soak: Markdown.table(Row.header, renewed) })
 }

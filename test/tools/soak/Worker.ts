@@ -1,33 +1,34 @@
 /**
- * A thread of the soak: runs its seeds of every trial and reports each finding at once.
+ * A soak worker: runs its seeds of every configuration, and reports each finding at once.
  */
 import { parentPort, workerData } from "node:worker_threads"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as Effect from "effect/Effect"
 import * as Finding from "./Finding.ts"
-import type { Trial } from "./Trials.ts"
+import type { Config } from "./Configs.ts"
 
-/** What a thread is to do. */
-export interface Share {
-  readonly trials: ReadonlyArray<Trial>
+/** The work assigned to a worker. */
+export interface Assignment {
+  readonly configs: ReadonlyArray<Config>
   readonly seeds: ReadonlyArray<number>
 }
 
-/** What a thread found. */
+/** A finding, as a worker reports it. */
 export interface Report {
-  /** The trial's place in the share. */
-  readonly trial: number
+  /** The index of the configuration in the assignment. */
+  readonly configIndex: number
   readonly finding: Finding.Finding
 }
 
-const { seeds, trials }: Share = workerData
+const { seeds, configs }: Assignment = workerData
 
-// oxlint-disable-next-line unicorn/require-post-message-target-origin -- a thread's port has no origins
-const tell = (report: Report) => Effect.sync(() => parentPort?.postMessage(report))
+// oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker's port has no origin
+const post = (report: Report) => Effect.sync(() => parentPort?.postMessage(report))
 
 const work = Effect.forEach(
-  trials.flatMap((trial, place) => seeds.map((seed) => ({ trial, place, seed }))),
-  ({ place, seed, trial }) => Effect.flatMap(Finding.find(trial, seed), (finding) => tell({ trial: place, finding })),
+  configs.flatMap((config, index) => seeds.map((seed) => ({ config, index, seed }))),
+  ({ index, seed, config }) =>
+    Effect.flatMap(Finding.find(config, seed), (finding) => post({ configIndex: index, finding })),
   { discard: true }
 )
 

@@ -10,7 +10,7 @@ import * as Tables from "./Tables.ts"
 const main = Effect.gen(function* () {
   const fs = yield* FileSystem.FileSystem
   for (const document of Tables.documents) {
-    yield* fs.writeFileString(document, Tables.renew(yield* fs.readFileString(document)))
+    yield* fs.writeFileString(document, Tables.update(yield* fs.readFileString(document)))
   }
 })
 

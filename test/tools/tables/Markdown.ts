@@ -1,5 +1,5 @@
 /**
- * Tables in Markdown, laid out as the formatter leaves them.
+ * Markdown tables, laid out as the formatter would.
  */
 
 type Row = ReadonlyArray<string>
@@ -11,7 +11,7 @@ export const table = (head: Row, rows: ReadonlyArray<Row>): string => {
   return [line(head), line(widths.map((width) => "-".repeat(width))), ...rows.map(line)].join("\n")
 }
 
-/** The cells of a table, without its head. */
+/** The cells of a table, without its header. */
 export const rows = (text: string): ReadonlyArray<Row> =>
   [...text.matchAll(/^\| (?<cells>.*) \|$/gm)]
     .slice(2)

@@ -1,9 +1,9 @@
 /**
- * The parts of documents that commands write.
+ * The generated sections of documents.
  */
 
-/** A document with these tables, each between `<!-- name: command -->` and `<!-- /name -->`. */
-export const renew = (document: string, command: string, tables: Readonly<Record<string, string>>): string =>
+/** Replaces these tables in a document, each between `<!-- name: command -->` and `<!-- /name -->`. */
+export const update = (document: string, command: string, tables: Readonly<Record<string, string>>): string =>
   Object.entries(tables).reduce(
     (text, [name, table]) =>
       text.replace(
@@ -13,7 +13,7 @@ export const renew = (document: string, command: string, tables: Readonly<Record
     document
   )
 
-/** A part that a command has written, with the comments around it. If the document has none, it is empty. */
+/** A generated section with its marker comments. If the document has none, only the markers. */
 export const find = (document: string, command: string, name: string): string => {
   const [begin, end] = [`<!-- ${name}: ${command} -->`, `<!-- /${name} -->`]
   return new RegExp(`${begin}.*${end}`, "s").exec(document)?.[0] ?? `${begin}\n${end}`

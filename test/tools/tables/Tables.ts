@@ -1,7 +1,7 @@
 /**
- * The tables of flags in the documentation, made from the descriptions that the flags themselves are made from.
+ * The flag tables of the documentation, generated from the same descriptions as the flags themselves.
  *
- * Each stands between two comments, `<!-- name: npm run tables -->` and `<!-- /name -->`.
+ * Each lies between two markers, `<!-- name: npm run tables -->` and `<!-- /name -->`.
  */
 import * as Flags from "../../../src/cli/Flags.ts"
 import * as Serve from "../../../src/cli/Serve.ts"
@@ -15,7 +15,7 @@ import * as Sections from "./Sections.ts"
 
 type Row = ReadonlyArray<string>
 
-/** What the profiles other than the default one set differently. */
+/** The values of the other profiles, where they differ from the default one. */
 const others = ({ values }: Settings.Description): Row =>
   Settings.profileNames
     .slice(1)
@@ -57,5 +57,5 @@ const tables = {
 /** The documents that have such tables. */
 export const documents = ["docs/SETTINGS.md", "docs/SIMULATOR.md", "docs/TEST.md", "docs/PLAN.md", "docs/OPERATIONS.md"]
 
-/** A document with its tables as they should be. */
-export const renew = (document: string): string => Sections.renew(document, "npm run tables", tables)
+/** A document with its tables regenerated. */
+export const update = (document: string): string => Sections.update(document, "npm run tables", tables)

@@ -1,5 +1,5 @@
 /**
- * What explains a run of executables that went wrong: why a node failed, and the last lines of each log.
+ * Diagnostics for a failed run of executables: why each node failed, and the tail of its log.
  */
 import { print } from "../../../protocol/JsonText.ts"
 import type { NodeId } from "../../../protocol/Message.ts"
@@ -9,26 +9,28 @@ import type { Unready } from "../../world/World.ts"
 import type { Control } from "../Driver.ts"
 import * as LogTail from "./LogTail.ts"
 
-/** How long a run goes on after the first failure, to collect others: what is wrong with one node is mostly wrong with all. */
+/** How long a run continues after the first failure, to collect more: a bug in one node is usually in all of them. */
 const gracePeriodMs = 300
 
-/** Many languages buffer what is printed to a pipe. That is the first thing that people stumble over. */
-const flushAdvice = "a node has to end each message with a line feed, and to flush it"
+/** Many languages buffer stdout when it is a pipe. This is the most common beginner's mistake. */
+const flushAdvice = "a node must end each message with a line feed, and flush stdout"
 
-/** What a node did instead of getting ready, as words that follow its name. Only the first gets advice, which mostly fits all. */
+/**
+ * Why a node failed setup, phrased to follow its name. Only the first node gets advice, which usually applies to all.
+ */
 const explainUnready = ({ node, reply, request }: Unready, isFirst: boolean, history: History): string => {
   if (reply !== undefined) return `answered ${request} with ${print(reply)}`
   if (!isFirst) return `did not answer ${request}`
-  const asked = history.transmissions.findLast(({ dest, type }) => dest === node && type === request)
-  const instead = asked === undefined ? undefined : Unanswered.explainRequest(history, asked)
-  const hasSpoken = history.transmissions.some(({ src }) => src === node)
-  const remedy = hasSpoken ? `the answer is ${request}_ok` : flushAdvice
+  const sentRequest = history.transmissions.findLast(({ dest, type }) => dest === node && type === request)
+  const instead = sentRequest === undefined ? undefined : Unanswered.explainRequest(history, sentRequest)
+  const hasSent = history.transmissions.some(({ src }) => src === node)
+  const remedy = hasSent ? `the answer is ${request}_ok` : flushAdvice
   return `did not answer ${request}; ${instead === undefined ? remedy : `it ${instead}`}`
 }
 
 /** Collects the failures and logs of nodes. The first failure aborts the run. */
 export interface Diagnostics {
-  /** Records why a node cannot go on, as words that follow its name. */
+  /** Records a fatal failure. `text` is phrased to follow the node's name. */
   readonly fail: (node: NodeId, text: string, hasExited: boolean) => void
   readonly onUnready: (unready: ReadonlyArray<Unready>, history: History) => void
   readonly log: (node: NodeId, bytes: Uint8Array) => void

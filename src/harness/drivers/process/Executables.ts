@@ -1,8 +1,9 @@
 /**
- * Nodes that are executables. Each process is what a shell would start: it reads messages on standard input, one a line, prints its
- * own on standard output, and writes its log to standard error.
+ * Nodes that are executables. Each process reads messages from stdin and prints them to stdout, one per line, and logs
+ * to stderr.
  *
- * Each process leads a group of its own, which is killed with it. What has left that group ends with the run: see {@link Reaper}.
+ * Each process leads its own process group, which is killed with it. Processes that leave the group are killed at the
+ * end of the run: see {@link Reaper}.
  */
 import { type ChildProcessByStdio, spawn } from "node:child_process"
 import type { Readable, Writable } from "node:stream"
@@ -16,70 +17,70 @@ import type { Process, Start } from "../../world/Process.ts"
 import type { Time } from "../../world/Time.ts"
 import * as Input from "./Input.ts"
 import * as Reaper from "./Reaper.ts"
-import { Allowance, Output } from "./Output.ts"
+import { OutputBudget, Output } from "./Output.ts"
 import * as Program from "./Program.ts"
 
-/** What is run, and who is told of it. */
+/** The executable to run, and the callbacks for its output. */
 export interface Options {
   readonly file: string
   readonly args: ReadonlyArray<string>
-  /** The folder in which the nodes run. */
+  /** The working directory of the nodes. */
   readonly folder: string
   readonly time: Time
-  /** Takes what a node writes to its log. */
+  /** Called with each chunk of a node's stderr. */
   readonly log: (node: NodeId, bytes: Uint8Array) => void
-  /** Is told why a node cannot go on, in words that follow its name, and whether it has no process. Nothing more is read of it. */
-  readonly fail: (node: NodeId, why: string, isOver: boolean) => void
-  /** How much nodes may print in all, in bytes. */
-  readonly memory?: number | undefined
+  /** Called on a fatal failure, with a reason phrased to follow the node's name. Its further output is ignored. */
+  readonly fail: (node: NodeId, reason: string, hasExited: boolean) => void
+  /** The limit on the total output of all nodes, in bytes. */
+  readonly maxOutputBytes?: number | undefined
 }
 
 type Child = ChildProcessByStdio<Writable, Readable, Readable>
 
-/** Sends a signal to a process and to whatever it has started. */
+/** Sends a signal to the process group of a child. */
 const signal = ({ pid }: Child, name: NodeJS.Signals): void => {
   if (pid === undefined) return
   try {
-    // oxlint-disable-next-line no-restricted-globals -- Effect has no signals to groups
+    // oxlint-disable-next-line no-restricted-globals -- Effect cannot signal a process group
     process.kill(-pid, name)
   } catch {
-    // All of them have ended.
+    // The group no longer exists.
   }
 }
 
-const didNotStart = (error: unknown, program: Effect.Success<ReturnType<typeof Program.read>>): string => {
+const spawnFailure = (error: unknown, program: Effect.Success<ReturnType<typeof Program.inspect>>): string => {
   const code = Predicate.hasProperty(error, "code") ? String(error.code) : ""
-  return `did not start: ${program.refusal(code) ?? (Predicate.isError(error) ? error.message : String(error))}`
+  return `did not start: ${program.explainSpawnError(code) ?? (Predicate.isError(error) ? error.message : String(error))}`
 }
 
 const isInit = (line: string): boolean => Result.getOrUndefined(Wire.envelope(line))?.body["type"] === "init"
 
-/** How long after the end of a process its last words are waited for, in ms. What it has started may keep its output open. */
-const lastWords = 200
+/** How long to wait for the remaining output after a process exits. Its children may keep the pipe open. */
+const drainTimeoutMs = 200
 
-/** How long killed processes are waited for, in ms. */
-const patience = 2000
+/** How long to wait for killed processes to exit. */
+const killTimeoutMs = 2000
 
-/** Makes the nodes. Their processes end with the scope. */
-export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log, memory, time }: Options) {
+/** Makes the backend for executables. Their processes are killed when the scope closes. */
+export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log, maxOutputBytes, time }: Options) {
   const env = yield* Reaper.make
-  const program = yield* Program.read(file)
-  const allowance = new Allowance(memory)
-  /** The processes that have not ended, and what ends each. */
+  const program = yield* Program.inspect(file)
+  const budget = new OutputBudget(maxOutputBytes)
+  /** The live processes, each with the function that kills it. */
   const running = new Map<Child, () => void>()
-  /** What the latest process of each node has printed. */
+  /** The stdout reader of each node's latest process. */
   const outputs = new Map<NodeId, Output>()
-  /** How many messages were written to them. */
+  /** The number of messages written to all nodes, which gives the next message its `id`. */
   let written = 0
 
   const watch = (node: NodeId, child: Child, send: Parameters<Start>[1]["send"]): Process => {
-    /** Whether anybody wants to know how the process ends. */
+    /** Whether an exit is still to be reported: false once the process has been killed or has failed. */
     let isWatched = true
-    const refuse = (why: string, hasEnded: boolean) => {
-      if (isWatched) fail(node, why, hasEnded)
+    const reportFailure = (reason: string, hasEnded: boolean) => {
+      if (isWatched) fail(node, reason, hasEnded)
       isWatched = false
     }
-    const output = new Output(allowance, send, (why) => refuse(why, false))
+    const output = new Output(budget, send, (reason) => reportFailure(reason, false))
     outputs.set(node, output)
     const kill = () => {
       isWatched = false
@@ -89,29 +90,32 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
     running.set(child, kill)
     child.stdout.on("data", (bytes: Uint8Array) => output.push(bytes))
     child.stderr.on("data", (bytes: Uint8Array) => log(node, bytes))
-    // Its end tells more than the first message that it does not take.
+    // Ignore EPIPE: the exit event that follows is more informative.
     child.stdin.on("error", constVoid)
     child.on("error", (error) => {
       running.delete(child)
-      refuse(didNotStart(error, program), true)
+      reportFailure(spawnFailure(error, program), true)
     })
-    child.on("exit", (code, by) => {
+    child.on("exit", (code, exitSignal) => {
       running.delete(child)
       signal(child, "SIGKILL")
-      const tell = () => {
+      const reportExit = () => {
         output.end()
-        refuse(by === null ? `ended by itself with exit code ${code}${program.excuse}` : `was ended by ${by}`, true)
+        reportFailure(
+          exitSignal === null ? `exited with code ${code}${program.exitHint}` : `was killed by ${exitSignal}`,
+          true
+        )
       }
-      child.on("close", tell)
-      time.after(lastWords, tell)
+      child.on("close", reportExit)
+      time.after(drainTimeoutMs, reportExit)
     })
-    /** What others have sent to the process before it could know who it is; undefined when it does. */
-    let early: Array<readonly [text: string, from: NodeId]> | undefined = []
+    /** Messages that arrived before `init`, which must come first; undefined once `init` has been written. */
+    let beforeInit: Array<readonly [text: string, from: NodeId]> | undefined = []
     const write = (text: string, from: NodeId) => {
-      if (early === undefined) return void child.stdin.write(`${Input.line(written++, from, node, text)}\n`)
-      if (!isInit(text)) return void early.push([text, from])
-      const waiting = early
-      early = undefined
+      if (beforeInit === undefined) return void child.stdin.write(`${Input.formatLine(written++, from, node, text)}\n`)
+      if (!isInit(text)) return void beforeInit.push([text, from])
+      const waiting = beforeInit
+      beforeInit = undefined
       write(text, from)
       for (const one of waiting) write(...one)
     }
@@ -127,7 +131,7 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
     try {
       return watch(node, spawn(file, args, { cwd: folder, detached: true, env, stdio: ["pipe", "pipe", "pipe"] }), send)
     } catch (error) {
-      fail(node, didNotStart(error, program), true)
+      fail(node, spawnFailure(error, program), true)
       return { write: constVoid, kill: constVoid }
     }
   }
@@ -140,9 +144,9 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
         kill()
       }
       done()
-    }).pipe(Effect.timeoutOption(patience), Effect.asVoid)
+    }).pipe(Effect.timeoutOption(killTimeoutMs), Effect.asVoid)
   )
-  /** What nodes have printed since their last line feed. */
+  /** The unterminated last line of each node's stdout. */
   const unended = (): Readonly<Record<NodeId, string>> =>
     Object.fromEntries(
       [...outputs].flatMap(([node, output]) => (output.unended === undefined ? [] : [[node, output.unended]]))

@@ -1,19 +1,19 @@
 /**
- * What a program reads: messages as Maelstrom prints them. A shell script may take them apart by their letters, so there is no space
- * between members, and their order is Maelstrom's.
+ * Formats messages for a node's stdin exactly as Maelstrom does. Shell scripts may parse them as plain text, so there
+ * is no whitespace between members, and the member order is Maelstrom's.
  */
 import { print } from "../../../protocol/JsonText.ts"
 import type { NodeId } from "../../../protocol/Message.ts"
 
-/** Strings, and the spaces between them. */
-const gaps = /("(?:[^"\\]|\\.)*")|\s+/g
+/** Matches JSON strings, which are kept, and the whitespace outside them. */
+const stringsAndWhitespace = /("(?:[^"\\]|\\.)*")|\s+/g
 
 /**
- * Prints a message that was sent as `text`. The body keeps its numbers as they were written, because JavaScript's own would lose
- * digits of large ones. Beside it a message has only names and numbers, which have no braces.
+ * Reformats a message that was sent as `text`. The body is cut out of the text instead of parsed, because JavaScript
+ * would round large numbers. That is safe, because the other members are names and numbers, which contain no braces.
  */
-export const line = (id: number, src: NodeId, dest: NodeId, text: string): string => {
-  const compact = text.replace(gaps, "$1")
+export const formatLine = (id: number, src: NodeId, dest: NodeId, text: string): string => {
+  const compact = text.replace(stringsAndWhitespace, "$1")
   const body = compact.slice(
     compact.indexOf('"body":') + '"body":'.length,
     compact.lastIndexOf("}", compact.length - 2) + 1

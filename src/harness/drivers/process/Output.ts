@@ -1,5 +1,5 @@
 /**
- * What a program prints: one message a line, and nothing else. A line that Maelstrom would not take is no message here either.
+ * Parses a node's stdout: one message per line, and nothing else. It rejects the same lines as Maelstrom.
  */
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
@@ -8,108 +8,114 @@ import * as Wire from "../../../protocol/Wire.ts"
 import * as Words from "../../../text/Words.ts"
 import type { Frame } from "../../world/Network.ts"
 
-/** How much of a line is shown, in characters. */
-const shown = 100
+/** Longer lines are truncated in error messages. */
+const maxQuotedLength = 100
 
-/** Quotation marks stay as they are: many a node prints others than JSON has. */
+/** Quotes a line for an error message. Its own quotes stay unescaped, because wrong quotes are a common mistake. */
 const quote = (line: string): string =>
-  JSON.stringify(line.length > shown ? `${line.slice(0, shown)}…` : line).replaceAll('\\"', '"')
+  JSON.stringify(line.length > maxQuotedLength ? `${line.slice(0, maxQuotedLength)}…` : line).replaceAll('\\"', '"')
 
-/** Why a line cannot be read. JavaScript's own words repeat the line at their end. */
+/** Why a line cannot be parsed, without the copy of the line that `JSON.parse` appends to its error. */
 const reasonOf = ({ reason }: Lines.Unreadable): string => reason.replace(/, ("|\.\.\.).* is not valid JSON$/s, "")
 
-/** What a message may have at its top. Messages from Maelstrom have an `id` as well. */
-const members = new Set(["src", "dest", "body", "id"])
+/** The allowed top-level members. Messages from Maelstrom also have an `id`. */
+const allowedMembers = new Set(["src", "dest", "body", "id"])
 
-/** Reads a line; says why it is no message, if it is none. */
-const read = (line: Lines.Line, place: number): Result.Result<Frame, string> => {
+/** Parses a line as a message, or returns why it is not one. */
+const parseLine = (line: Lines.Line, lineNumber: number): Result.Result<Frame, string> => {
   if (!Predicate.isString(line)) return Result.fail(`it is ${line.reason}`)
   if (line.trim() === "") return Result.fail("it is empty")
   const envelope = Wire.envelope(line)
   if (Result.isFailure(envelope)) return Result.fail(`${quote(line)} is ${reasonOf(envelope.failure)}`)
   const { body, dest, src } = envelope.success
-  const stranger = Object.keys(envelope.success).find((name) => !members.has(name))
-  if (stranger !== undefined) {
-    return Result.fail(`${quote(line)} has ${stranger} beside src, dest and body, but only the body may have more`)
+  const extra = Object.keys(envelope.success).find((name) => !allowedMembers.has(name))
+  if (extra !== undefined) {
+    return Result.fail(`${quote(line)} has ${extra} beside src, dest and body, but only the body may have more`)
   }
   return Result.succeed({
     src,
     dest,
     type: Predicate.isString(body["type"]) ? body["type"] : "",
     text: line,
-    line: place
+    line: lineNumber
   })
 }
 
-/** What a message takes besides its text, in bytes. */
-const perMessage = 300
+/** The memory that a recorded message takes in addition to its text. */
+const overheadBytes = 300
 
-/** How much all nodes together may still print, in bytes, because a run keeps every message. */
-export class Allowance {
-  left: number
-  constructor(left = 1_200_000_000) {
-    this.left = left
+/**
+ * The remaining output budget of all nodes together, in bytes. It is limited because a run keeps every message in
+ * memory.
+ */
+export class OutputBudget {
+  remainingBytes: number
+  constructor(remainingBytes = 1_200_000_000) {
+    this.remainingBytes = remainingBytes
   }
 }
 
-/** Reads what one process prints, until it is told to stop or there is something wrong. */
+/** Parses the stdout of one process, until it is closed or a line is invalid. */
 export class Output {
   readonly #send: (frame: Frame) => void
-  readonly #refuse: (why: string) => void
-  readonly #allowance: Allowance
+  readonly #onError: (reason: string) => void
+  readonly #budget: OutputBudget
   #rest = Lines.start
   #count = 0
   #isOpen = true
 
-  /** `send` takes every message. `refuse` is told what is wrong, once, in words that follow the name of the node. */
-  constructor(allowance: Allowance, send: (frame: Frame) => void, refuse: (why: string) => void) {
-    this.#allowance = allowance
+  /**
+   * `send` is called with every message. `onError` is called at most once, with a reason phrased to follow the node's
+   * name.
+   */
+  constructor(budget: OutputBudget, send: (frame: Frame) => void, onError: (reason: string) => void) {
+    this.#budget = budget
     this.#send = send
-    this.#refuse = refuse
+    this.#onError = onError
   }
 
-  /** Takes in what was printed. */
+  /** Consumes a chunk of stdout. */
   push(bytes: Uint8Array): void {
     if (!this.#isOpen) return
     const [rest, lines] = Lines.push(this.#rest, bytes)
     this.#rest = rest
-    this.#take(lines)
+    this.#handleLines(lines)
     if (rest.size > Lines.maxBytes) this.#stop(`printed a line of more than ${Words.size(Lines.maxBytes)}`)
   }
 
-  /** Takes in that nothing follows. */
+  /** Handles the end of stdout. */
   end(): void {
-    this.#take(Lines.end(this.#rest))
+    this.#handleLines(Lines.end(this.#rest))
     this.close()
   }
 
-  /** What was printed since the last line feed, quoted and shortened; undefined if nothing was. */
+  /** The unterminated last line, quoted and truncated; undefined if there is none. */
   get unended(): string | undefined {
     const [line] = Lines.end(this.#rest)
     return Predicate.isString(line) ? quote(line) : undefined
   }
 
-  /** Reads no more. */
+  /** Ignores all further output. */
   close(): void {
     this.#isOpen = false
   }
 
-  #take(lines: ReadonlyArray<Lines.Line>): void {
+  #handleLines(lines: ReadonlyArray<Lines.Line>): void {
     for (const line of lines) {
       if (!this.#isOpen) return
-      const place = ++this.#count
-      const frame = read(line, place)
+      const lineNumber = ++this.#count
+      const frame = parseLine(line, lineNumber)
       if (Result.isFailure(frame))
-        return this.#stop(`printed what is no message, line ${Words.number(place)}: ${frame.failure}`)
-      this.#allowance.left -= frame.success.text.length + perMessage
-      if (this.#allowance.left < 0)
-        return this.#stop(`printed message ${Words.number(place)}, and a run cannot keep so many`)
+        return this.#stop(`printed an invalid message, line ${Words.number(lineNumber)}: ${frame.failure}`)
+      this.#budget.remainingBytes -= frame.success.text.length + overheadBytes
+      if (this.#budget.remainingBytes < 0)
+        return this.#stop(`printed message ${Words.number(lineNumber)}, which exceeds the memory limit of a run`)
       this.#send(frame.success)
     }
   }
 
-  #stop(why: string): void {
-    if (this.#isOpen) this.#refuse(why)
+  #stop(reason: string): void {
+    if (this.#isOpen) this.#onError(reason)
     this.close()
   }
 }

@@ -1,8 +1,8 @@
 /**
  * A run of executables, as processes in real time.
  *
- * The network, the clients, the faults and the checkers are those of a simulation, and are seeded as there. But processes take
- * their own time, so two runs with one seed are alike, not identical.
+ * The network, clients, faults and checkers are the simulator's, and are seeded in the same way. But process timing is
+ * not deterministic, so two runs with one seed are similar, not identical.
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -18,26 +18,26 @@ import { RealTime, type Timers } from "./RealTime.ts"
 export interface Options<Op extends Operation>
   extends
     Pick<Driver.Options<Op>, "scenario" | "nodes" | "clients" | "workload">,
-    Pick<Executables.Options, "file" | "args" | "folder" | "log" | "memory"> {
-  /** Is called periodically. `at` counts from the beginning of the workload. */
+    Pick<Executables.Options, "file" | "args" | "folder" | "log" | "maxOutputBytes"> {
+  /** Called periodically. `at` counts from the start of the workload. */
   readonly progress?: (progress: Driver.Progress) => Effect.Effect<void>
 }
 
 const progressIntervalMs = 100
 
-/** Node's own timers. With a fiber for each, as `Clock` has it, answers wait longer until they are read. */
+/** Node's native timers. `Clock` would need a fiber per timer, which delays the reading of replies. */
 const timers: Timers = {
   // oxlint-disable-next-line no-restricted-globals -- see above
   now: () => performance.now(),
   set: (ms, wake) => {
-    // They count whole ms, in 31 bits.
+    // `setTimeout` takes integer ms, up to 31 bits.
     // oxlint-disable-next-line no-restricted-globals -- see above
     const timer = setTimeout(wake, Math.min(Math.max(1, Math.round(ms)), 2 ** 31 - 1))
     return () => clearTimeout(timer)
   }
 }
 
-/** Real time for as long as the scope lasts, and the defect of an event. */
+/** A real-time scheduler that stops with the scope, and an effect that dies if one of its events throws. */
 const realTime = Effect.gen(function* () {
   const broken = yield* Deferred.make<never>()
   const time = new RealTime(timers, (thrown) => Deferred.doneUnsafe(broken, Effect.die(thrown)))
@@ -46,7 +46,7 @@ const realTime = Effect.gen(function* () {
 })
 
 const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
-  { args, file, folder, log, memory, nodes }: Options<Op>,
+  { args, file, folder, log, maxOutputBytes, nodes }: Options<Op>,
   control: Driver.Control
 ) {
   const diagnostics = Diagnostics.make(nodes, control)
@@ -54,7 +54,7 @@ const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
     args,
     file,
     folder,
-    memory,
+    maxOutputBytes,
     time: control.time,
     fail: diagnostics.fail,
     log: (node, bytes) => {
@@ -73,12 +73,12 @@ const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
 /** Runs the executables, and returns the history. All processes have ended by then. */
 export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
   const { clients, nodes, progress = () => Effect.void, workload } = options
-  // Real processes on a real machine scatter by themselves.
+  // Real processes compete for the CPU anyway, so scatter is not simulated.
   const scenario = { ...options.scenario, scatter: 0 }
   const { failure, time } = yield* realTime
   const ended = yield* Deferred.make<void>()
   const driver = yield* Driver.make(
-    { clients, nodes, scenario, workload, services: Services.asRun, turns: "jepsen" },
+    { clients, nodes, scenario, workload, services: Services.asImplemented, clientScheduling: "jepsen" },
     time,
     (control) => makeBackend(options, control),
     () => Deferred.doneUnsafe(ended, Effect.void)

@@ -1,18 +1,19 @@
 /**
- * The file of a program, and why it does not run. The operating system has one reason for several mistakes. What is worse, a text that
- * does not name its program is run by a shell, whose errors puzzle people who wrote it in another language.
+ * Explains why an executable does not run. The operating system reports several different mistakes with the same error
+ * code. Worse, a script without a shebang is run by the shell, whose errors puzzle an author who wrote another
+ * language.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Stream from "effect/Stream"
 
-/** How much of a file is read, in bytes. Binary files have a zero by then. */
-const beginning = 200
+/** How much of the file is inspected. A binary file has a NUL byte within that. */
+const headBytes = 200
 
-const example = "#!/usr/bin/env python3"
+const exampleShebang = "#!/usr/bin/env python3"
 
-/** Reads what a file looks like to whoever starts it. */
-export const read = Effect.fnUntraced(function* (file: string) {
+/** Inspects a file, to diagnose a later failure to run it. */
+export const inspect = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem
   const type = yield* Effect.orElseSucceed(
     Effect.map(fs.stat(file), (info) => info.type),
@@ -20,30 +21,31 @@ export const read = Effect.fnUntraced(function* (file: string) {
   )
   const text =
     type === "File"
-      ? yield* fs.stream(file, { bytesToRead: beginning }).pipe(
+      ? yield* fs.stream(file, { bytesToRead: headBytes }).pipe(
           Stream.decodeText,
           Stream.mkString,
           Effect.orElseSucceed(() => "\0")
         )
       : "\0"
   const [first = ""] = text.split("\n")
-  const isScript = first.startsWith("#!")
+  const hasShebang = first.startsWith("#!")
   const reasons = new Map([
     [
       "ENOENT",
       type === undefined
         ? "there is no such file"
-        : isScript
-          ? `its first line, ${JSON.stringify(first)}, names a program that is not there`
-          : "the system lacks what it needs to run"
+        : hasShebang
+          ? `its shebang, ${JSON.stringify(first)}, names an interpreter that does not exist`
+          : "its dynamic loader or interpreter is missing"
     ],
-    ["EACCES", type === "Directory" ? "it is a folder" : "it may not be executed; chmod +x permits it"],
-    ["ENOEXEC", `it is no program; the first line of a script is one like ${example}`]
+    ["EACCES", type === "Directory" ? "it is a folder" : "it is not executable; run chmod +x on it"],
+    ["ENOEXEC", `it is not a program; a script needs a shebang such as ${exampleShebang}`]
   ])
   return {
-    /** Why it did not start, by the code of the error; undefined if only the error itself can tell. */
-    refusal: (code: string): string | undefined => reasons.get(code),
-    /** What explains that it ended, in words that follow that; empty if nothing does. */
-    excuse: isScript || text.includes("\0") ? "" : `; a shell ran it, because its first line is none like ${example}`
+    /** Explains a spawn error by its code; undefined if there is nothing to add to the error's own message. */
+    explainSpawnError: (code: string): string | undefined => reasons.get(code),
+    /** A hint to append to an exit message; empty if there is none. */
+    exitHint:
+      hasShebang || text.includes("\0") ? "" : `; a shell ran it, because it has no shebang such as ${exampleShebang}`
   }
 })

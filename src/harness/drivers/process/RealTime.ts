@@ -1,31 +1,31 @@
 /**
- * Time that passes by itself: whatever is due happens at once, one thing after the other.
+ * `Time` on the real clock: due events run at once, one at a time.
  *
- * Nothing happens before its time, and the time is always the clock's, because latencies are read off it. All events share one timer,
- * because thousands of them wait at once: the timeout of each request stays until its time, even if the answer has come.
+ * No event runs early, and `now` is always the clock's reading, because latencies are measured with it. All events
+ * share one timer, because thousands are pending at once: the timeout of a request stays queued even after the reply.
  */
 import { EventQueue } from "../../world/EventQueue.ts"
 import { type Event, Time } from "../../world/Time.ts"
 
 /** A clock and its timers. */
 export interface Timers {
-  /** The time in ms. It never jumps. */
+  /** Monotonic time, in ms. */
   readonly now: () => number
-  /** Calls `wake` in about so many ms, perhaps sooner. Returns what calls that off. */
+  /** Calls `wake` in about `ms` ms, possibly sooner. Returns a function that cancels the timer. */
   readonly set: (ms: number, wake: () => void) => () => void
 }
 
-/** The time since this was made. */
+/** Real time since construction. */
 export class RealTime extends Time {
   readonly #timers: Timers
   readonly #start: number
   readonly #fail: (thrown: unknown) => void
   readonly #events = new EventQueue()
   readonly #due: Array<Event> = []
-  #alarm: { readonly at: number; readonly cancel: () => void } | undefined
+  #timer: { readonly at: number; readonly cancel: () => void } | undefined
   #state: "waiting" | "busy" | "stopped" = "waiting"
 
-  /** `fail` is told what an event has thrown. Nothing happens after that. */
+  /** `fail` is called if an event throws. No event runs after that. */
   constructor(timers: Timers, fail: (thrown: unknown) => void) {
     super()
     this.#timers = timers
@@ -40,34 +40,34 @@ export class RealTime extends Time {
   schedule(time: number, event: Event): void {
     if (time <= this.now) this.#due.push(event)
     else this.#events.push(time, event)
-    this.#catchUp()
+    this.#runDue()
   }
 
   soon(run: () => void): void {
     run()
   }
 
-  /** Nothing happens any more. */
+  /** Stops running events, and cancels the timer. */
   stop(): void {
     this.#state = "stopped"
-    this.#alarm?.cancel()
+    this.#timer?.cancel()
   }
 
   readonly #wake = (): void => {
-    this.#alarm = undefined
+    this.#timer = undefined
     const { now } = this
     while ((this.#events.nextTime ?? Infinity) <= now) {
       const event = this.#events.pop()
       if (event !== undefined) this.#due.push(event)
     }
-    this.#catchUp()
+    this.#runDue()
   }
 
-  #catchUp(): void {
+  #runDue(): void {
     if (this.#state !== "waiting") return
     this.#state = "busy"
     try {
-      // The list grows meanwhile.
+      // Events may append to the list during the loop.
       for (const event of this.#due) if (this.#state === "busy") event.run()
     } catch (thrown) {
       this.stop()
@@ -77,8 +77,8 @@ export class RealTime extends Time {
     if (this.#state !== "busy") return
     this.#state = "waiting"
     const at = this.#events.nextTime ?? Infinity
-    if (at >= (this.#alarm?.at ?? Infinity)) return
-    this.#alarm?.cancel()
-    this.#alarm = { at, cancel: this.#timers.set(at - this.now, this.#wake) }
+    if (at >= (this.#timer?.at ?? Infinity)) return
+    this.#timer?.cancel()
+    this.#timer = { at, cancel: this.#timers.set(at - this.now, this.#wake) }
   }
 }

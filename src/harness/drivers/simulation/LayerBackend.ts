@@ -1,5 +1,6 @@
 /**
- * The backend of the simulator: nodes made of layers, each with its own clock, perhaps a disk, and invariants checked after every step.
+ * The simulator's backend: nodes made of layers, each with its own clock and optionally a disk. Invariants are checked
+ * after every step.
  */
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
@@ -12,12 +13,13 @@ import * as Broker from "../../world/Broker.ts"
 import * as Disks from "../../world/Disks.ts"
 import * as Invariants from "../../world/Invariants.ts"
 import { NodeClock } from "../../world/NodeClock.ts"
-import * as Programs from "../../world/Programs.ts"
+import * as LayerNodes from "../../world/LayerNodes.ts"
+import { deriveRng } from "../../world/Rng.ts"
 import type { VirtualTime } from "../../world/VirtualTime.ts"
 import type { Backend } from "../Driver.ts"
-import * as Scenario from "../Scenario.ts"
+import type * as Scenario from "../Scenario.ts"
 
-/** What the nodes are made of. */
+/** Options for the backend. */
 export interface Options<A, E, R> {
   readonly nodes: ReadonlyArray<NodeId>
   readonly parts: Layer.Layer<A, E, R>
@@ -27,46 +29,49 @@ export interface Options<A, E, R> {
 
 const describeThrown = (thrown: unknown) => ({ text: textOf(thrown), stack: stackOf(thrown) })
 
-/** Records what nodes throw, and the invariants that their steps break. */
-const watch = (nodes: ReadonlyArray<NodeId>, time: VirtualTime, defects: Array<Defect>): Programs.Observe => {
+/** Records the exceptions of nodes, and the invariants that their steps violate. */
+const observeSteps = (nodes: ReadonlyArray<NodeId>, time: VirtualTime, defects: Array<Defect>): LayerNodes.Observe => {
   const known = new Set([...nodes, ...serviceNames, Broker.all])
   return (node, hasHeardFrom) => {
     const mayWriteTo = (name: NodeId) => known.has(name) || hasHeardFrom(name)
-    const note = (defect: Omit<Defect, "node" | "at">) => defects.push({ node, at: time.now, ...defect })
+    const record = (defect: Omit<Defect, "node" | "at">) => defects.push({ node, at: time.now, ...defect })
     return (before, turn, after, resolved) => {
       for (const action of turn.actions) {
-        if (action._tag === "Defect") note({ where: action.what, from: action.from, ...describeThrown(action.thrown) })
+        if (action._tag === "Defect")
+          record({ where: action.what, from: action.from, ...describeThrown(action.thrown) })
       }
       const checked = Result.try(() => Invariants.violations(before, turn, after, resolved, mayWriteTo))
-      if (Result.isFailure(checked)) note({ where: "violations", from: undefined, ...describeThrown(checked.failure) })
+      if (Result.isFailure(checked))
+        record({ where: "violations", from: undefined, ...describeThrown(checked.failure) })
       else
-        for (const text of checked.success) note({ where: "an invariant is broken", from: undefined, text, stack: [] })
+        for (const text of checked.success)
+          record({ where: "an invariant is broken", from: undefined, text, stack: [] })
     }
   }
 }
 
-/** Makes the backend. Its nodes end with the scope. */
+/** Makes the backend. Its nodes stop when the scope closes. */
 export const make = Effect.fnUntraced(function* <A, E, R>(
   { hasDisks, nodes, parts, scenario }: Options<A, E, R>,
   time: VirtualTime
 ) {
-  const { seed, sync_time: syncTime = 0 } = scenario
+  const { seed, sync_time: maxSyncMs = 0 } = scenario
   const defects: Array<Defect> = []
   const clocks = new Map<NodeId, NodeClock>()
   for (const [index, node] of nodes.entries()) {
-    clocks.set(node, new NodeClock(time, yield* Scenario.chance(seed, `clock/${index}`), scenario))
+    clocks.set(node, new NodeClock(time, yield* deriveRng(seed, `clock/${index}`), scenario))
   }
-  const failed = (node: NodeId, { message }: Error) =>
+  const onError = (node: NodeId, { message }: Error) =>
     defects.push({ node, at: time.now, where: "journal", from: undefined, text: message, stack: [] })
-  const { failure, start } = yield* Programs.make({
+  const { failure, start } = yield* LayerNodes.make({
     nodes,
     parts,
     seed,
     time,
     hasBroker: scenario.publish === true,
-    observe: watch(nodes, time, defects),
+    observe: observeSteps(nodes, time, defects),
     clock: (node, gate) => clocks.get(node)?.service(gate),
-    disks: hasDisks ? yield* Disks.make({ nodes, seed, time, syncTime, failed }) : undefined
+    disks: hasDisks ? yield* Disks.make({ nodes, seed, time, maxSyncMs, onError }) : undefined
   })
   const backend: Backend<Effect.Error<typeof failure>> = {
     start,

@@ -1,8 +1,8 @@
 /**
- * A simulated run that goes on only when it is told to: from one moment to the next, with faults and requests by hand in between.
+ * A simulation under manual control: the caller advances time, and injects faults and requests in between.
  *
- * Everything happens in virtual time. So a run takes only as long as it takes to handle its messages, and the same scenario
- * with the same acts at the same times always gives the same run.
+ * It runs in virtual time, so it takes only as long as handling its messages does. It is deterministic: the same
+ * scenario with the same actions at the same times always gives the same run.
  *
  * @module
  * @since 0.2.0
@@ -27,31 +27,33 @@ export type { Progress } from "../Driver.ts"
 export type { Run } from "../VirtualRun.ts"
 
 /**
- * What to run, with any workload.
+ * Options for a run of any workload.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Options<A, E, R, Op extends Operation> {
   readonly scenario: Scenario.Scenario
-  /** The components and handlers of each node, the same layers as for `Node.run`. Built anew for every node. */
+  /**
+   * The components and handlers of a node, the same layers as for `Node.run`. They are built separately for each node.
+   */
   readonly parts: Layer.Layer<A, E, R>
-  /** The names of the nodes, as many as the scenario has nodes. They are n0, n1, … unless you give others. */
+  /** The node names; there must be `scenario.node_count` of them. Default: n0, n1, … */
   readonly nodes?: ReadonlyArray<NodeId>
   /**
-   * What the message `topology` tells each node: who neighbours whom, as in Maelstrom, or only its own neighbours. In a cluster of
-   * thousands the whole takes gigabytes. Left out: the whole.
+   * What the `topology` message contains: the full topology, as in Maelstrom, or only the receiver's own neighbours.
+   * With thousands of nodes, the full topology takes gigabytes. Default: "whole".
    */
   readonly topology?: "whole" | "own"
   readonly workload: Workload.Workload<Op>
   /**
-   * Whether nodes have disks: what they know after a crash is what has reached those by then. Left out: they do if the scenario lets them
-   * crash. Without disks, they know after a crash whatever they knew before.
+   * Gives each node a simulated disk, so that a crash can lose unsynced writes. Without disks, state survives a crash
+   * in full. Default: true if the scenario has a crash fault.
    */
   readonly disks?: boolean
 }
 
-/** Fails if the run is impossible. Returns the names of the nodes. */
+/** Fails if the scenario or the names are invalid. Returns the node names. */
 const validate = Effect.fnUntraced(function* (scenario: Scenario.Scenario, names?: ReadonlyArray<NodeId>) {
   yield* Effect.mapError(
     Schema.decodeEffect(Scenario.Scenario)(scenario),
@@ -71,8 +73,8 @@ const hasCrashes = ({ faults, nemesis }: Scenario.Scenario): boolean =>
   nemesis.includes("crash") || faults.some(({ fault }) => fault._tag === "Crash")
 
 /**
- * Begins a run: starts the nodes, and lets time pass until all are ready for clients. The run ends with the scope. `progress` is
- * called again and again with how far the run is; it cannot change the run, because it happens outside of virtual time.
+ * Starts the nodes, and advances time until all are ready for clients. The run ends when the scope closes. `progress`
+ * is called periodically; it runs outside virtual time, so it cannot affect the run.
  *
  * @category running
  * @since 0.2.0
@@ -85,7 +87,7 @@ export const start = Effect.fnUntraced(function* <A, E, R, Op extends Operation>
   const nodes = yield* validate(scenario, options.nodes)
   const hasDisks = disks ?? hasCrashes(scenario)
   const run = yield* VirtualRun.start(
-    { clients: nodes.length, nodes, scenario, topology, turns: "even", workload },
+    { clients: nodes.length, nodes, scenario, topology, clientScheduling: "round-robin", workload },
     ({ time }) => LayerBackend.make({ hasDisks, nodes, parts, scenario }, time),
     progress
   )
@@ -93,8 +95,8 @@ export const start = Effect.fnUntraced(function* <A, E, R, Op extends Operation>
     ...run,
     inflict: (fault) => {
       if (fault._tag !== "Crash" || hasDisks || disks === false) return run.inflict(fault)
-      // In a scenario with the same crash the nodes would have disks, and remember something else.
-      const message = "Crash: the nodes have no disks, because the scenario lets none crash; start with disks: true"
+      // A scenario that scripted this crash would have disks, so the manual run would differ from its replay.
+      const message = "Crash: the nodes have no disks, because the scenario has no crash fault; start with disks: true"
       return Effect.andThen(Validation.validateFault(fault, nodes), Effect.fail(new InvalidOptions({ message })))
     }
   }

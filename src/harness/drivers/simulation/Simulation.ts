@@ -1,8 +1,8 @@
 /**
- * A run: a cluster of real nodes under a scenario, from the first `init` to the last requests.
+ * Deterministic simulation of a cluster of real nodes under a scenario, from the first `init` to the final requests.
  *
- * Everything happens in virtual time. So a run takes only as long as it takes to handle its messages, and the same scenario
- * always gives the same run.
+ * It runs in virtual time, so it takes only as long as handling its messages does. The same scenario always gives the
+ * same run.
  *
  * @module
  * @since 0.1.0
@@ -20,39 +20,39 @@ import type * as Scenario from "../Scenario.ts"
 import * as Script from "../Script.ts"
 
 /**
- * What to run. The workload is broadcast unless another is given.
+ * Options for a simulation. The default workload is broadcast.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Options<A, E, R> {
   readonly scenario: Scenario.Scenario
-  /** The components and handlers of each node, the same layers as for `Node.run`. Built anew for every node. */
+  /**
+   * The components and handlers of a node, the same layers as for `Node.run`. They are built separately for each node.
+   */
   readonly parts: Layer.Layer<A, E, R>
-  /** The names of the nodes, as many as the scenario has nodes. They are n0, n1, … unless you give others. */
+  /** The node names; there must be `scenario.node_count` of them. Default: n0, n1, … */
   readonly nodes?: ReadonlyArray<Message.NodeId>
   /**
-   * What the message `topology` tells each node: who neighbours whom, as in Maelstrom, or only its own neighbours. In a cluster of
-   * thousands the whole takes gigabytes. Left out: the whole.
+   * What the `topology` message contains: the full topology, as in Maelstrom, or only the receiver's own neighbours.
+   * With thousands of nodes, the full topology takes gigabytes. Default: "whole".
    *
    * @since 0.2.0
    */
   readonly topology?: "whole" | "own"
   /**
-   * Whether nodes have disks: what they know after a crash is what has reached those by then. Left out: they do if the scenario lets them
-   * crash. Without disks, they know after a crash whatever they knew before.
+   * Gives each node a simulated disk, so that a crash can lose unsynced writes. Without disks, state survives a crash
+   * in full. Default: true if the scenario has a crash fault.
    *
    * @since 0.2.0
    */
   readonly disks?: boolean
-  /**
-   * Is called again and again with how far the run is. It cannot change the run, because it happens outside of virtual time.
-   */
+  /** Called periodically with the progress of the run. It runs outside virtual time, so it cannot affect the run. */
   readonly progress?: (progress: Progress) => Effect.Effect<void>
 }
 
 /**
- * How far a run is.
+ * The progress of a run.
  *
  * @category models
  * @since 0.1.0
@@ -60,7 +60,7 @@ export interface Options<A, E, R> {
 export type Progress = Run.Progress
 
 /**
- * What to run, with any workload.
+ * Options for a simulation of any workload.
  *
  * @category models
  * @since 0.1.0
@@ -79,8 +79,8 @@ const play = Effect.fnUntraced(function* <A, E, R, Op extends Operation>(
 type Played<A, E, R, Op extends Operation> = ReturnType<typeof play<A, E, R, Op>>
 
 /**
- * Runs a scenario with the workload broadcast, and returns what happened. Fails only if the nodes cannot start, or if an
- * option is impossible.
+ * Runs a scenario with the broadcast workload, and returns the history. Fails only if the nodes cannot start, or if an
+ * option is invalid.
  *
  * @category running
  * @since 0.1.0
@@ -89,8 +89,8 @@ export function run<A, E, R>(
   options: Options<A, E, R> & { readonly workload?: never }
 ): Played<A, E, R, Report.BroadcastOperation>
 /**
- * Runs a scenario with this workload, and returns what happened. Fails only if the nodes cannot start, or if an option is
- * impossible.
+ * Runs a scenario with the given workload, and returns the history. Fails only if the nodes cannot start, or if an
+ * option is invalid.
  *
  * @category running
  * @since 0.1.0
@@ -106,7 +106,7 @@ export function run<A, E, R, Op extends Operation>(
 }
 
 /**
- * A simulated run of the broadcast workload, its verdict, and how its values spread.
+ * The report on a simulated broadcast run: its history, its verdict, and how values propagated.
  *
  * @category models
  * @since 0.1.0
@@ -124,8 +124,8 @@ const assessedBroadcast = Effect.fnUntraced(function* <A, E, R>(options: Options
 })
 
 /**
- * Runs a scenario with the workload broadcast as {@link run} does, and judges what happened. The result also tells how values
- * spread, and how the cluster recovered from partitions.
+ * Runs a scenario with the broadcast workload as {@link run} does, and checks the history. The result also describes
+ * how values propagated, and how the cluster recovered from partitions.
  *
  * @example
  * ```ts
@@ -151,7 +151,7 @@ export function simulate<A, E, R>(
   options: Options<A, E, R> & { readonly workload?: never }
 ): ReturnType<typeof assessedBroadcast<A, E, R>>
 /**
- * Runs a scenario with this workload as {@link run} does, and judges what happened by the rules of the workload.
+ * Runs a scenario with the given workload as {@link run} does, and checks the history with the workload's checker.
  *
  * @example
  * ```ts

@@ -1,20 +1,20 @@
 /**
- * The defects of nodes under test. A node survives what its parts throw, and the log of a test is rarely seen. So a defect fails
- * the test, unless the test has asked for it.
+ * Collects the defects of nodes under test. A node survives an exception in one of its parts, and test logs are rarely
+ * read. So a defect fails the test, unless the test takes it explicitly.
  */
 import * as Effect from "effect/Effect"
 import { textOf } from "../../../node/Defect.ts"
 import type { Observer } from "../../../node/Observer.ts"
 
-/** Notes the defects of all nodes that `observe` is given to. When the scope closes, it dies if some were not taken. */
+/** Records the defects of every node that uses `observe`. When the scope closes, it dies if any were not taken. */
 export const make = Effect.gen(function* () {
-  const noted: Array<Error> = []
-  const take = Effect.sync((): ReadonlyArray<Error> => noted.splice(0))
+  const recorded: Array<Error> = []
+  const take = Effect.sync((): ReadonlyArray<Error> => recorded.splice(0))
   const observe: Observer = (_before, { actions }, { identity }) => {
     for (const action of actions) {
       if (action._tag !== "Defect") continue
       const { thrown, where } = action
-      noted.push(new Error(`${identity?.self}, ${where}: ${textOf(thrown)}`, { cause: thrown }))
+      recorded.push(new Error(`${identity?.self}, ${where}: ${textOf(thrown)}`, { cause: thrown }))
     }
   }
   yield* Effect.addFinalizer(() =>

@@ -1,23 +1,23 @@
 /**
- * The rules of a test about messages between nodes: which are delayed, and which are lost.
+ * A test's rules for delaying and dropping messages between nodes.
  */
 import type { Predicate } from "effect/Predicate"
 import type { NodeId } from "../../../protocol/Message.ts"
 import type { Envelope } from "../../../protocol/Wire.ts"
 
-/** A rule about messages. */
+/** A rule that delays or drops matching messages. */
 export interface Rule {
-  readonly fits: Predicate<Envelope>
-  /** How much longer a message that fits takes, in ms; infinite if it is lost. */
-  readonly delay: number
-  /** For how many messages the rule is; infinite for no limit. */
+  readonly matches: Predicate<Envelope>
+  /** The extra delay of a matching message, in ms; infinite to drop it. */
+  readonly delayMs: number
+  /** The maximum number of messages to match; infinite for no limit. */
   readonly times: number
 }
 
-/** A rule in force, and the messages that it has met. */
-export class Active {
+/** An installed rule, and the messages that it has matched. */
+export class ActiveRule {
   readonly #rule: Rule
-  readonly #met: Array<Envelope> = []
+  readonly #matched: Array<Envelope> = []
   #times: number
 
   constructor(rule: Rule) {
@@ -25,45 +25,45 @@ export class Active {
     this.#times = rule.times
   }
 
-  get delay(): number {
-    return this.#rule.delay
+  get delayMs(): number {
+    return this.#rule.delayMs
   }
 
-  /** The messages that the rule has met, in order, also when it has ended. */
-  readonly met = (): ReadonlyArray<Envelope> => [...this.#met]
+  /** The messages that the rule has matched, in order. They stay available after the rule has ended. */
+  readonly matched = (): ReadonlyArray<Envelope> => [...this.#matched]
 
   readonly end = (): void => {
     this.#times = 0
   }
 
-  /** Applies the rule to a message; says whether the message fits. */
-  meets(message: Envelope): boolean {
-    if (this.#times === 0 || !this.#rule.fits(message)) return false
+  /** Applies the rule to a message. Returns whether it matched. */
+  apply(message: Envelope): boolean {
+    if (this.#times === 0 || !this.#rule.matches(message)) return false
     this.#times--
-    this.#met.push(message)
+    this.#matched.push(message)
     return true
   }
 }
 
 /** The rules of a test, in the order in which they were added. */
 export class Rules {
-  readonly #all: Array<Active> = []
+  readonly #all: Array<ActiveRule> = []
 
-  add(rule: Rule): Active {
-    const active = new Active(rule)
+  add(rule: Rule): ActiveRule {
+    const active = new ActiveRule(rule)
     this.#all.push(active)
     return active
   }
 
-  /** How much longer a message takes, in ms; infinite if it is lost. A message that one rule loses is none for the next. */
+  /** The total extra delay of a message, in ms; infinite if it is dropped. Later rules do not see a dropped message. */
   delayOf(message: Envelope): number {
     let delay = 0
-    for (const rule of this.#all) if (delay < Infinity && rule.meets(message)) delay += rule.delay
+    for (const rule of this.#all) if (delay < Infinity && rule.apply(message)) delay += rule.delayMs
     return delay
   }
 }
 
-/** Whether a message goes from one of these groups to another. A name in no group is not cut off from anybody. */
+/** Matches messages between different groups. A name in no group can reach, and be reached by, all others. */
 export const between =
   (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Predicate<Envelope> =>
   ({ dest, src }) => {

@@ -1,15 +1,15 @@
 /**
- * Several nodes under test, and the network between them.
+ * A cluster under test: several nodes and the network between them.
  *
- * The nodes are the real ones, on a transport in memory. Time is the test's own (`TestClock`), and one seed gives one
- * run. A test loses, delays or keeps back messages, splits the network, and crashes nodes. The test itself is a client.
- * Its requests and their replies have no latency, and no rule applies to them: rules are for messages between nodes,
- * and for those to and from services.
+ * The nodes are real, on an in-memory transport. Time is the test's `TestClock`, and one seed gives one run. A test can
+ * drop, delay and hold messages, partition the network, and crash nodes. The test itself acts as a client, whose
+ * requests and replies have no latency. Rules apply only to messages among nodes and services.
  *
- * Messages are delivered one at a time, the next one when nothing more follows from the last. A cluster is **at rest** when
- * nothing more can happen before time passes.
+ * Messages are delivered one at a time, each after the previous one has been fully handled. The cluster is
+ * **quiescent** when nothing more can happen until time advances.
  *
- * Maelstrom's services `seq-kv`, `lin-kv`, `lww-kv` and `lin-tso` are there, each one for all nodes, as in a simulation.
+ * Maelstrom's services `seq-kv`, `lin-kv`, `lww-kv` and `lin-tso` are available, shared by all nodes as in a
+ * simulation.
  *
  * @module
  * @since 0.1.0
@@ -42,29 +42,29 @@ import { type Frame, Network } from "../../world/Network.ts"
 import * as Partition from "../../faults/Partition.ts"
 import * as NodeNames from "../../world/NodeNames.ts"
 import { Nodes } from "../../world/Nodes.ts"
-import * as Programs from "../../world/Programs.ts"
+import * as LayerNodes from "../../world/LayerNodes.ts"
 import * as Defects from "./Defects.ts"
-import * as Quiet from "./Quiet.ts"
+import * as Quiescence from "./Quiescence.ts"
 import type { RequestError } from "../../../node/RequestError.ts"
-import { type Active, between, Rules } from "./Rules.ts"
+import { type ActiveRule, between, Rules } from "./Rules.ts"
 import { replyTo } from "./TestNode.ts"
 
-/** The client that a test is. */
+/** The client name of the test. */
 const client = "c0"
 
 /**
- * A request that was sent.
+ * A request that has been sent, whose reply can be awaited later.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Pending {
-  /** Waits until the cluster is at rest, and returns the reply; fails if there is none by then. */
+  /** Waits until the cluster is quiescent, and returns the reply; fails if there is none by then. */
   readonly reply: Effect.Effect<RawBody, NoReply>
 }
 
 /**
- * A rule about messages that is in force.
+ * An installed rule that drops or delays messages.
  *
  * @category models
  * @since 0.1.0
@@ -72,43 +72,43 @@ export interface Pending {
 export interface Rule {
   /** The messages that the rule has dropped or delayed so far, in order. */
   readonly met: Effect.Effect<ReadonlyArray<Envelope>>
-  /** Ends the rule. What it has delayed stays delayed. */
+  /** Removes the rule. Messages that it has already delayed stay delayed. */
   readonly end: Effect.Effect<void>
 }
 
 /**
- * How many messages a rule is for.
+ * Options for a rule.
  *
  * @category models
  * @since 0.1.0
  */
 export interface RuleOptions {
-  /** The rule is for so many messages. Left out: for all, until it is ended. */
+  /** The maximum number of messages that the rule matches. Default: no limit. */
   readonly times?: number
 }
 
 /**
- * What a test cluster is made of.
+ * Options for a test cluster.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Options<R = never> {
-  /** How many nodes, then called n0, n1, …; or their names. */
+  /** The number of nodes, which are then named n0, n1, …; or their names. */
   readonly nodes: number | ReadonlyArray<NodeId>
-  /** Gives every node a source of randomness of its own. */
+  /** The seed from which each node's random number generator is derived. */
   readonly seed: string | number
-  /** How long a message takes from node to node, in time of the `Clock`. Left out: it arrives at once. */
+  /** The latency between nodes, measured on the `Clock`. Default: 0. */
   readonly latency?: Duration.Input
   /**
-   * Services besides Maelstrom's, or in place of them, by name. What the function returns is the body of the reply; a failure
-   * becomes an `error`.
+   * Stub services by name, in addition to Maelstrom's or replacing them. The function returns the body of the reply; a
+   * failure becomes an `error` reply.
    */
   readonly others?: { readonly [name: string]: (message: Envelope) => Effect.Effect<RawBody, RequestError, R> }
 }
 
 /**
- * A running cluster, and what a test does with it. A name that is not in the cluster is a defect of the test.
+ * A running cluster, and the operations of a test on it. Naming a node that is not in the cluster is a defect.
  *
  * @example
  * ```ts
@@ -142,9 +142,9 @@ export class TestCluster extends Context.Service<
     /** The names of the nodes. */
     readonly nodes: ReadonlyArray<NodeId>
     /**
-     * Sends a request, waits until the cluster is at rest, and returns the body of the reply. It fails if there is no
-     * reply by then. It does not wait for real input, such as a promise that takes a while. With a schema, the reply is
-     * decoded; without one it is returned as it is, even an `error`.
+     * Sends a request, waits until the cluster is quiescent, and returns the body of the reply. Fails if there is no
+     * reply by then. It does not wait for real input, such as a slow promise. With a schema, the reply is decoded;
+     * without one, it is returned as is, even an `error`.
      */
     readonly ask: {
       (node: NodeId, request: RawBody): Effect.Effect<RawBody, NoReply>
@@ -155,8 +155,8 @@ export class TestCluster extends Context.Service<
       ): Effect.Effect<Reply, NoReply | WrongReply>
     }
     /**
-     * Does the same as `ask`, and lets time pass until the reply is there, for at most so long. So a handler may take time, and it may
-     * call services although messages have a latency.
+     * Like `ask`, but advances time by up to `limit` until the reply arrives. Use it for handlers that sleep, or that
+     * call services over a network with latency.
      */
     readonly askWithin: {
       (limit: Duration.Input, node: NodeId, request: RawBody): Effect.Effect<RawBody, NoReply>
@@ -167,70 +167,81 @@ export class TestCluster extends Context.Service<
         reply: BodySchema<Reply>
       ): Effect.Effect<Reply, NoReply | WrongReply>
     }
-    /** Sends a request, and waits until the cluster is at rest. The reply can be asked for later, or never. */
+    /** Sends a request, and waits until the cluster is quiescent. The reply can be awaited later, or ignored. */
     readonly request: (node: NodeId, request: RawBody) => Effect.Effect<Pending>
-    /** What the nodes and `others` have sent since this was last asked, replies to the test included, in order. */
+    /**
+     * Takes the messages that nodes and `others` have sent since the last call, in order, including replies to the
+     * test.
+     */
     readonly sent: Effect.Effect<ReadonlyArray<Envelope>>
-    /** What a metric shows at a node: each node counts for itself, from its start. */
+    /** Reads a metric of a node. Each node has its own metrics, which are reset on restart. */
     readonly metric: <Value, Shown>(node: NodeId, metric: Metric.Metric<Value, Shown>) => Effect.Effect<Shown>
     /**
-     * What the nodes have thrown since this was last asked: where, and as `cause` what. A defect that the test has not asked for
-     * fails the test when the cluster closes.
+     * Takes the exceptions that nodes have thrown since the last call. Each error names the location, and has the
+     * thrown value as its `cause`. A defect that is never taken fails the test when the cluster closes.
      */
     readonly defects: Effect.Effect<ReadonlyArray<Error>>
-    /** The messages that have been neither delivered nor lost, in the order sent. */
+    /** The messages that have been neither delivered nor lost, in send order. */
     readonly inFlight: Effect.Effect<ReadonlyArray<Envelope>>
-    /** Keeps messages back from now on: each stays in flight until it is delivered by hand. */
+    /** Holds all messages from now on: each stays in flight until it is delivered manually. */
     readonly hold: Effect.Effect<void>
-    /** Delivers what was kept back, in the order in which it arrived, and keeps nothing back any more. */
+    /** Ends the hold, and delivers the held messages in arrival order. */
     readonly release: Effect.Effect<void>
-    /** Delivers the first message in flight, or the first that fits, and returns it. It need not have arrived. */
-    readonly deliver: (fits?: Predicate<Envelope>) => Effect.Effect<Envelope, NotInFlight>
-    /** Delivers messages until none is in flight, also those sent meanwhile. Returns what it has delivered. */
+    /** Delivers and returns the first message in flight, or the first that matches, even if it is not due yet. */
+    readonly deliver: (matches?: Predicate<Envelope>) => Effect.Effect<Envelope, NotInFlight>
+    /** Delivers messages until none is in flight, including those sent meanwhile. Returns the delivered messages. */
     readonly deliverAll: Effect.Effect<ReadonlyArray<Envelope>>
-    /** Loses messages that fit: those in flight, and those sent until the rule is ended. */
-    readonly drop: (fits: Predicate<Envelope>, options?: RuleOptions) => Effect.Effect<Rule>
-    /** Delays messages that fit and are sent until the rule is ended. The delay is added to the latency. */
-    readonly delay: (fits: Predicate<Envelope>, by: Duration.Input, options?: RuleOptions) => Effect.Effect<Rule>
+    /** Drops matching messages: those in flight, and those sent until the rule is ended. */
+    readonly drop: (matches: Predicate<Envelope>, options?: RuleOptions) => Effect.Effect<Rule>
+    /** Delays matching messages that are sent until the rule is ended. The delay is added to the latency. */
+    readonly delay: (matches: Predicate<Envelope>, by: Duration.Input, options?: RuleOptions) => Effect.Effect<Rule>
     /**
-     * Splits the network: messages from group to group are lost, those in flight included. Nodes that are in no group
-     * are a further group; none can be in two. A group may name services; everybody reaches those that no group names. It ends the partition before it. The rule that it returns has in `met` what was lost.
+     * Partitions the network, replacing any previous partition. Messages between groups are dropped, including those in
+     * flight; the returned rule lists them in `met`. Nodes in no group form one more group, and no node can be in two.
+     * A group may include services; a service in no group stays reachable for all.
      */
     readonly partition: (groups: ReadonlyArray<ReadonlyArray<NodeId>>) => Effect.Effect<Rule>
-    /** Ends the partition. */
+    /** Heals the partition. */
     readonly heal: Effect.Effect<void>
-    /** Ends a node like a process that is killed: it finishes nothing, and messages to it are lost. */
+    /** Kills a node without cleanup. Messages to it are lost while it is down. */
     readonly crash: (node: NodeId) => Effect.Effect<void>
-    /** Starts a node again, with what its components keep through a crash, and sends its `init`. Crashes it if it is running. */
+    /**
+     * Restarts a node with the state that its components recover, and sends `init`. A running node is crashed first.
+     */
     readonly restart: (node: NodeId) => Effect.Effect<void>
   }
 >()("maelstrom-gossip/testing/TestCluster") {
-  /** A cluster of nodes of these parts. Each has had its `init`. It fails if parts do not fit together, as `Node.run` does, or if an option is impossible. */
+  /**
+   * A cluster of initialized nodes made of these parts. Fails if the parts conflict, as `Node.run` does, or if an
+   * option is invalid.
+   */
   static readonly layer = <A, E, R, R2 = never>(parts: Layer.Layer<A, E, R>, options: Options<R2>) =>
     Layer.effect(
       TestCluster,
-      Effect.flatMap(Quiet.make, (quiet) =>
-        Effect.provideService(make(parts, options, quiet), Scheduler.Scheduler, quiet.scheduler)
+      Effect.flatMap(Quiescence.make, (quiescence) =>
+        Effect.provideService(make(parts, options, quiescence), Scheduler.Scheduler, quiescence.scheduler)
       )
     )
 }
 
-/** Lets a ms pass: by the clock of the test, or else by the real one. */
-const pass = Effect.flatMap(Clock.Clock, (clock) => ("adjust" in clock ? TestClock.adjust(1) : Effect.sleep(1)))
+/** Advances the test clock by 1 ms, or sleeps that long on a real clock. */
+const advanceOneMs = Effect.flatMap(Clock.Clock, (clock) => ("adjust" in clock ? TestClock.adjust(1) : Effect.sleep(1)))
 
 const messageOf = ({ text }: Pick<Frame, "text">): Envelope => Result.getOrThrow(envelope(text))
 
 const make = Effect.fnUntraced(function* <A, E, R, R2>(
   parts: Layer.Layer<A, E, R>,
   options: Options<R2>,
-  quiet: Quiet.Quiet
+  quiescence: Quiescence.Quiescence
 ) {
-  const thrown = yield* Defects.make
-  const { nodes: wanted } = options
-  if (typeof wanted === "number" && !(Number.isInteger(wanted) && wanted > 0)) {
-    return yield* new InvalidOptions({ message: `nodes: ${wanted} is no number of nodes; say 1 or more, or name them` })
+  const defects = yield* Defects.make
+  const { nodes: nodesOption } = options
+  if (typeof nodesOption === "number" && !(Number.isInteger(nodesOption) && nodesOption > 0)) {
+    return yield* new InvalidOptions({
+      message: `nodes: ${nodesOption} is not a valid node count; give 1 or more, or a list of names`
+    })
   }
-  const names = typeof wanted === "number" ? NodeNames.numbered(wanted) : wanted
+  const names = typeof nodesOption === "number" ? NodeNames.numbered(nodesOption) : nodesOption
   type Answer = (message: Envelope) => Effect.Effect<RawBody | undefined, RequestError, R2>
   const others = new Map<NodeId, Answer>(
     yield* Effect.forEach(services, ({ name, start }) =>
@@ -252,16 +263,16 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
   const time = new ClockTime({
     clock: yield* Clock.Clock,
     fork: inBackground,
-    isDue: () => Queue.offerUnsafe(arrivals, undefined)
+    onDue: () => Queue.offerUnsafe(arrivals, undefined)
   })
 
   let sent: Array<Envelope> = []
   const unknown = new Set<NodeId>()
   const requests: Array<Deferred.Deferred<RawBody>> = []
   const rules = new Rules()
-  let split: Active | undefined
+  let currentPartition: ActiveRule | undefined
 
-  /** Sends a message of a node or of one of the others. */
+  /** Sends a message from a node or a service. */
   const send = (frame: Frame): void => {
     const message = messageOf(frame)
     const { body, dest } = message
@@ -272,24 +283,24 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     } else if (isNode.has(dest) || others.has(dest)) network.send(frame)
     else {
       unknown.add(dest)
-      const text = `${routeOf(message)} is lost: nobody has this name; name who answers it in \`others\``
+      const text = `${routeOf(message)} is lost: the destination is unknown; add a stub for it to \`others\``
       inBackground(Effect.logWarning(text))
     }
   }
 
-  const programs = yield* Programs.make({
+  const programs = yield* LayerNodes.make({
     nodes: names,
     parts,
     seed: options.seed,
     time,
-    observe: () => thrown.observe
+    observe: () => defects.observe
   })
   const nodes = new Nodes(names, time, programs.start, send)
   const network = new Network<Ideal>({
     time,
     servers: new Map([...names, ...others.keys()].map((name) => [name, name])),
-    post: (carrier) => new Ideal(carrier),
-    copies: (frame) => [latency + rules.delayOf(messageOf(frame))],
+    queue: (router) => new Ideal(router),
+    latencies: (frame) => [latency + rules.delayOf(messageOf(frame))],
     receive: (transmission) => {
       const answer = others.get(transmission.dest)
       if (answer === undefined) return nodes.receive(transmission)
@@ -306,21 +317,21 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
       return true
     }
   })
-  const { post } = network
+  const { queue } = network
 
-  const known = (name: NodeId): Effect.Effect<void> =>
+  const assertKnown = (name: NodeId): Effect.Effect<void> =>
     isNode.has(name) || others.has(name)
       ? Effect.void
       : Effect.die(
           new Error(
-            `${name} is not here; the nodes are ${names.join(", ")}, and the services ${[...others.keys()].join(", ")}`
+            `${name} is not in this cluster; the nodes are ${names.join(", ")}, and the services ${[...others.keys()].join(", ")}`
           )
         )
 
-  /** Lets what is due happen, one thing after the other, until nothing is left. */
+  /** Runs due events one at a time, until the cluster is quiescent. */
   const settle: Effect.Effect<void> = Effect.gen(function* () {
     for (;;) {
-      yield* quiet.await
+      yield* quiescence.await
       const event = time.take()
       if (event === undefined) return
       event.run()
@@ -328,22 +339,22 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
   })
   yield* Queue.take(arrivals).pipe(Effect.andThen(lock.withPermits(1)(settle)), Effect.forever, Effect.forkScoped)
 
-  /** Dies when a node dies, or a function of `others`. */
+  /** Dies when a node or a stub service dies. */
   const failure = Effect.raceFirst(programs.failure, Effect.andThen(FiberSet.join(background), Effect.never)).pipe(
     Effect.orDie
   )
 
-  /** Runs an action, and waits until the cluster is at rest. */
+  /** Runs an action, and waits until the cluster is quiescent. */
   const act = <B, E2>(action: Effect.Effect<B, E2>): Effect.Effect<B, E2> =>
     Effect.tap(action, settle).pipe(
       lock.withPermits(1),
       Effect.raceFirst(failure),
-      Effect.provideService(Scheduler.Scheduler, quiet.scheduler)
+      Effect.provideService(Scheduler.Scheduler, quiescence.scheduler)
     )
 
   /** Hands a request to a node, and returns the `Deferred` that the reply will complete. */
-  const tell = Effect.fnUntraced(function* (node: NodeId, request: RawBody) {
-    yield* known(node)
+  const sendRequest = Effect.fnUntraced(function* (node: NodeId, request: RawBody) {
+    yield* assertKnown(node)
     const reply = yield* Deferred.make<RawBody>()
     const body = { ...request, msg_id: requests.push(reply) - 1 }
     const frame = {
@@ -358,13 +369,13 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
 
   const start = Effect.fnUntraced(function* (node: NodeId) {
     nodes.start(node, true)
-    const reply = yield* tell(node, { type: "init", node_id: node, node_ids: names })
+    const reply = yield* sendRequest(node, { type: "init", node_id: node, node_ids: names })
     const body = yield* Effect.raceFirst(Deferred.await(reply), programs.failure)
     if (body["type"] !== "init_ok")
       return yield* Effect.die(new Error(`${node} has answered its init with ${print(body)}`))
   })
 
-  const inFlight = Effect.sync(() => post.inFlight.map(messageOf))
+  const inFlight = Effect.sync(() => queue.inFlight.map(messageOf))
 
   const outcome = Effect.fnUntraced(function* (node: NodeId, body: RawBody, reply: Deferred.Deferred<RawBody>) {
     yield* act(Effect.void)
@@ -379,7 +390,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     })
   })
   const request = (node: NodeId, body: RawBody) =>
-    Effect.map(act(tell(node, body)), (reply): Pending => ({ reply: outcome(node, body, reply) }))
+    Effect.map(act(sendRequest(node, body)), (reply): Pending => ({ reply: outcome(node, body, reply) }))
 
   function askWithin(limit: Duration.Input, node: NodeId, body: RawBody): Effect.Effect<RawBody, NoReply>
   function askWithin<Reply extends Tagged>(
@@ -395,9 +406,13 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     reply?: BodySchema
   ): Effect.Effect<unknown, NoReply | WrongReply> {
     const answer = Effect.gen(function* () {
-      const pending = yield* act(tell(node, body))
-      for (let left = Duration.toMillis(limit); left > 0 && !(yield* Deferred.isDone(pending)); left--) {
-        yield* act(pass)
+      const pending = yield* act(sendRequest(node, body))
+      for (
+        let remainingMs = Duration.toMillis(limit);
+        remainingMs > 0 && !(yield* Deferred.isDone(pending));
+        remainingMs--
+      ) {
+        yield* act(advanceOneMs)
       }
       return yield* outcome(node, body, pending)
     })
@@ -418,11 +433,11 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     return askWithin(0, node, body, reply)
   }
 
-  const deliver = (fits: Predicate<Envelope> = () => true) =>
+  const deliver = (matches: Predicate<Envelope> = () => true) =>
     Effect.gen(function* () {
-      const transmission = post.inFlight.find((one) => fits(messageOf(one)))
+      const transmission = queue.inFlight.find((one) => matches(messageOf(one)))
       if (transmission === undefined) return yield* new NotInFlight({ inFlight: yield* inFlight })
-      post.deliver(transmission)
+      queue.deliver(transmission)
       return messageOf(transmission)
     }).pipe(act)
 
@@ -435,31 +450,31 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     }
   })
 
-  /** Adds a rule. It is about messages sent from now on; if it loses messages, about those in flight as well. */
-  const rule = (fits: Predicate<Envelope>, delay: number, { times = Infinity }: RuleOptions) =>
+  /** Adds a rule for messages sent from now on. A rule that drops messages also applies to those in flight. */
+  const addRule = (matches: Predicate<Envelope>, delayMs: number, { times = Infinity }: RuleOptions) =>
     Effect.sync(() => {
-      const active = rules.add({ fits, delay, times })
-      if (delay === Infinity) {
-        for (const transmission of post.inFlight) if (active.meets(messageOf(transmission))) post.lose(transmission)
+      const active = rules.add({ matches, delayMs, times })
+      if (delayMs === Infinity) {
+        for (const transmission of queue.inFlight) if (active.apply(messageOf(transmission))) queue.lose(transmission)
       }
       return active
     })
-  const told = ({ end, met }: Active): Rule => ({ met: Effect.sync(met), end: Effect.sync(end) })
+  const toRule = ({ end, matched }: ActiveRule): Rule => ({ met: Effect.sync(matched), end: Effect.sync(end) })
 
-  const heal = Effect.sync(() => split?.end())
+  const heal = Effect.sync(() => currentPartition?.end())
   const partition = Effect.fnUntraced(function* (groups: ReadonlyArray<ReadonlyArray<NodeId>>) {
     const named = groups.flat()
-    yield* Effect.forEach(named, known, { discard: true })
-    const overlap = Partition.overlap(groups)
+    yield* Effect.forEach(named, assertKnown, { discard: true })
+    const overlap = Partition.findOverlap(groups)
     if (overlap !== undefined) return yield* Effect.die(new Error(`partition: ${overlap}`))
     yield* heal
     const rest = names.filter((name) => !named.includes(name))
-    split = yield* rule(between([...groups, rest]), Infinity, {})
-    return told(split)
+    currentPartition = yield* addRule(between([...groups, rest]), Infinity, {})
+    return toRule(currentPartition)
   })
 
   const crash = (node: NodeId) =>
-    Effect.map(known(node), () => {
+    Effect.map(assertKnown(node), () => {
       if (nodes.isUp(node)) nodes.crash(node)
     })
 
@@ -474,15 +489,15 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
       sent = []
       return taken
     }),
-    metric: (node, metric) => Effect.andThen(known(node), programs.metric(node, metric)),
-    defects: thrown.take,
+    metric: (node, metric) => Effect.andThen(assertKnown(node), programs.metric(node, metric)),
+    defects: defects.take,
     inFlight,
-    hold: Effect.sync(() => post.hold()),
-    release: act(Effect.sync(() => post.release())),
+    hold: Effect.sync(() => queue.hold()),
+    release: act(Effect.sync(() => queue.release())),
     deliver,
     deliverAll,
-    drop: (fits, limits = {}) => Effect.map(rule(fits, Infinity, limits), told),
-    delay: (fits, by, limits = {}) => Effect.map(rule(fits, Duration.toMillis(by), limits), told),
+    drop: (matches, limits = {}) => Effect.map(addRule(matches, Infinity, limits), toRule),
+    delay: (matches, by, limits = {}) => Effect.map(addRule(matches, Duration.toMillis(by), limits), toRule),
     partition,
     heal,
     crash: (node) => act(crash(node)),

@@ -1,8 +1,8 @@
 /**
  * A node under test: the real loop on an in-memory transport, with seeded randomness.
  *
- * Messages are handed over as objects or as raw lines and pass through `Wire` both ways, so a test sees what a peer would
- * see. One seed gives one output, byte for byte; time is the test's own.
+ * Messages are given as objects or as raw lines, and pass through `Wire` in both directions, so a test sees what a peer
+ * would see. One seed gives the same output byte for byte. Time is the test's `TestClock`.
  *
  * @module
  * @since 0.1.0
@@ -23,7 +23,7 @@ import { type Envelope, envelope, type Outgoing, printer, type RawBody } from ".
 import * as Node from "../../../node/Node.ts"
 import { Observer } from "../../../node/Observer.ts"
 import * as Defects from "./Defects.ts"
-import * as Quiet from "./Quiet.ts"
+import * as Quiescence from "./Quiescence.ts"
 import { Transport } from "../../../node/Transport.ts"
 
 interface Delivery {
@@ -32,7 +32,7 @@ interface Delivery {
 }
 
 /**
- * A message as a test writes it, or a line as it is.
+ * An input message: an envelope, or a raw line.
  *
  * @category models
  * @since 0.1.0
@@ -40,7 +40,7 @@ interface Delivery {
 export type Message = Envelope | string
 
 /**
- * The reply to a message that a node has sent, such as a call, from the receiver of that message.
+ * Builds the reply to a message that a node has sent, such as a call, as its receiver would.
  *
  * @category constructors
  * @since 0.1.0
@@ -52,7 +52,7 @@ export const replyTo = ({ body: { msg_id }, dest, src }: Envelope, body: RawBody
 })
 
 /**
- * Randomness from a seed: the same seed gives the same numbers.
+ * A seeded `Random` service: the same seed gives the same numbers.
  *
  * @category layers
  * @since 0.1.0
@@ -94,25 +94,25 @@ export const layerRandom = (seed: string | number) =>
 export class TestNode extends Context.Service<
   TestNode,
   {
-    /** Does the same as `send`, and returns the messages as lines. */
+    /** Like `send`, but returns the messages as raw lines. */
     readonly lines: (...messages: readonly [Message, ...ReadonlyArray<Message>]) => Effect.Effect<ReadonlyArray<string>>
     /**
-     * Hands over messages in one chunk, waits until nothing more can happen before time passes, and returns what the
-     * node has sent by then.
+     * Delivers messages in one chunk, waits until the node is quiescent (nothing more can happen until time advances),
+     * and returns what it has sent by then.
      */
     readonly send: (
       ...messages: readonly [Message, ...ReadonlyArray<Message>]
     ) => Effect.Effect<ReadonlyArray<Envelope>>
-    /** What the node has sent since it was last asked: for what it sends late or unprompted. */
+    /** Takes the messages that the node has sent since the last call. Use it for late or unsolicited messages. */
     readonly sent: Effect.Effect<ReadonlyArray<Envelope>>
     /**
-     * What the node has thrown since this was last asked: where, and as `cause` what. A defect that the test has not asked for
-     * fails the test when the node closes.
+     * Takes the exceptions that the node has thrown since the last call. Each error names the location, and has the
+     * thrown value as its `cause`. A defect that is never taken fails the test when the node closes.
      */
     readonly defects: Effect.Effect<ReadonlyArray<Error>>
   }
 >()("maelstrom-gossip/testing/TestNode") {
-  /** A node of these parts. It has not had its `init` yet. */
+  /** A node made of these parts. It has not received `init` yet. */
   static readonly layer = <A, E, R>(parts: Layer.Layer<A, E, R>, options: { readonly seed: string | number }) =>
     Layer.effect(TestNode, make(parts)).pipe(Layer.provide(layerRandom(options.seed)))
 }
@@ -123,7 +123,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(parts: Layer.Layer<A, E, R>) 
   const sent = yield* Ref.make<ReadonlyArray<Outgoing>>([])
   const ready = yield* Deferred.make<void>()
 
-  // The node asks for more only when it is done with what it has.
+  // The node pulls again only after it has handled the previous chunk, so each pull acknowledges one delivery.
   let handled = ready
   const pull = Effect.gen(function* () {
     yield* Deferred.succeed(handled, undefined)
@@ -135,12 +135,12 @@ const make = Effect.fnUntraced(function* <A, E, R>(parts: Layer.Layer<A, E, R>) 
     incoming: Stream.fromPull(Effect.succeed(pull)),
     send: (messages) => Ref.update(sent, (all) => [...all, ...messages])
   })
-  const quiet = yield* Quiet.make
+  const quiescence = yield* Quiescence.make
   const node = yield* Node.run(parts).pipe(
     Effect.provideService(Transport, transport),
     Effect.provideService(Observer, defects.observe),
     Effect.forkScoped,
-    Effect.provideService(Scheduler.Scheduler, quiet.scheduler)
+    Effect.provideService(Scheduler.Scheduler, quiescence.scheduler)
   )
   const whileRunning = <B>(effect: Effect.Effect<B>) =>
     Effect.raceFirst(effect, Effect.andThen(Fiber.join(node), Effect.never))
@@ -151,7 +151,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(parts: Layer.Layer<A, E, R>) 
     const text = (message: Message) => (typeof message === "string" ? message : print(message))
     const delivery: Delivery = { lines: [text(first), ...rest.map(text)], handled: yield* Deferred.make<void>() }
     yield* Queue.offer(deliveries, delivery)
-    yield* Effect.orDie(whileRunning(Effect.andThen(Deferred.await(delivery.handled), quiet.await)))
+    yield* Effect.orDie(whileRunning(Effect.andThen(Deferred.await(delivery.handled), quiescence.await)))
     return yield* takeSent
   })
   const decode = Effect.map((texts: ReadonlyArray<string>) => texts.map((text) => Result.getOrThrow(envelope(text))))

@@ -1,12 +1,11 @@
 /**
- * Logs as Kafka has them, kept in Maelstrom's service `lin-kv`: each log is a value there, and so is each committed offset.
+ * Kafka-style logs on Maelstrom's `lin-kv` service: each log is one value there, and so is each committed offset.
  *
- * `update` appends by compare-and-set. It begins anew if another node was faster, so no two messages get one offset, and whoever
- * polls sees a log grow at its end and nowhere else. Since the whole log travels each time, it should have thousands of messages
- * at most.
+ * `update` appends by compare-and-set, and retries on a conflict. So no two messages get the same offset, and consumers
+ * see an append-only log. Every request transfers the entire log, so it should have at most thousands of messages.
  *
- * Survives every fault of the nodes and between them, because they remember nothing. When the service cannot be reached, a request
- * fails, and a message may or may not have been sent.
+ * Survives every fault of the nodes and between them, because they are stateless. If the service is unreachable, a
+ * request fails, and a `send` may or may not have taken effect.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -22,11 +21,11 @@ import { LinKv } from "maelstrom-gossip/services/LinKv"
 const Offsets = Schema.Record(Schema.String, Schema.Int)
 const Messages = Schema.Array(Schema.Tuple([Schema.Int, Value]))
 
-/** The service, once for logs and once for committed offsets. */
+/** Typed views of the service, one for logs and one for committed offsets. */
 const logs = Effect.map(LinKv, (kv) => Kv.schema(kv, { key: Schema.String, value: Messages }))
 const committed = Effect.map(LinKv, (kv) => Kv.schema(kv, { key: Schema.String, value: Schema.Int }))
 
-const atOnce = { concurrency: "unbounded" } as const
+const concurrently = { concurrency: "unbounded" } as const
 
 const Send = Handler.layer({
   request: Message.body("send", { key: Schema.String, msg: Value }),
@@ -44,7 +43,7 @@ const Poll = Handler.layer({
   handle: Effect.fnUntraced(function* ({ offsets }, { reply }) {
     const store = yield* logs
     const reads = Record.map(offsets, (_, key) => store.readOption(`log ${key}`))
-    const found = Record.getSomes(yield* Effect.all(reads, atOnce))
+    const found = Record.getSomes(yield* Effect.all(reads, concurrently))
     const msgs = Record.map(found, (log, key) => log.slice(offsets[key]))
     return [reply({ type: "poll_ok", msgs })]
   })
@@ -56,7 +55,7 @@ const CommitOffsets = Handler.layer({
   handle: Effect.fnUntraced(function* ({ offsets }, { reply }) {
     const store = yield* committed
     const writes = Record.map(offsets, (offset, key) => store.write(`committed ${key}`, offset))
-    yield* Effect.all(writes, atOnce)
+    yield* Effect.all(writes, concurrently)
     return [reply({ type: "commit_offsets_ok" })]
   })
 })
@@ -67,13 +66,13 @@ const ListCommittedOffsets = Handler.layer({
   handle: Effect.fnUntraced(function* ({ keys }, { reply }) {
     const store = yield* committed
     const reads = Record.fromIterableWith(keys, (key) => [key, store.readOption(`committed ${key}`)])
-    const found = Record.getSomes(yield* Effect.all(reads, atOnce))
+    const found = Record.getSomes(yield* Effect.all(reads, concurrently))
     return [reply({ type: "list_committed_offsets_ok", offsets: found })]
   })
 })
 
-const inTime = Layer.succeed(Node.LatestReply, "4 seconds")
+const replyDeadline = Layer.succeed(Node.LatestReply, "4 seconds")
 
-export const parts = Layer.mergeAll(Send, Poll, CommitOffsets, ListCommittedOffsets, inTime).pipe(
+export const parts = Layer.mergeAll(Send, Poll, CommitOffsets, ListCommittedOffsets, replyDeadline).pipe(
   Layer.provide(LinKv.layer)
 )

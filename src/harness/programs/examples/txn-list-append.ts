@@ -1,12 +1,12 @@
 /**
- * Transactions on lists, as if each ran alone: strict serializable, the most that Jepsen's consistency models ask for.
+ * Strict serializable transactions on lists, the strongest of Jepsen's consistency models.
  *
- * All lists are one value in Maelstrom's service `lin-kv`. A node reads it, carries out the transaction on its copy, and puts the
- * copy in its place by compare-and-set. If another node was faster, that is refused, and the transaction runs anew on what is there
- * now. Since all lists travel each time, they should have thousands of elements at most.
+ * The entire database is one value in Maelstrom's `lin-kv` service. A node reads it, applies the transaction to its
+ * copy, and writes the copy back by compare-and-set. On a conflict it retries. Every request transfers all lists, so
+ * they should have at most thousands of elements.
  *
- * Survives every fault of the nodes and between them, because they remember nothing. When the service cannot be reached, a request
- * fails, and a transaction may or may not have happened.
+ * Survives every fault of the nodes and between them, because they are stateless. If the service is unreachable, a
+ * request fails, and the transaction may or may not have committed.
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -21,7 +21,7 @@ import { LinKv } from "maelstrom-gossip/services/LinKv"
 const Steps = Schema.Array(Schema.Tuple([Schema.Literals(["r", "append"]), Schema.Int, Value]))
 const Lists = Schema.Record(Schema.String, Schema.Array(Value))
 
-/** Carries out a transaction: what the lists are after it, and its steps with what they read. */
+/** Applies a transaction. Returns the new lists, and the micro-operations with their read results. */
 const perform = (before: typeof Lists.Type, txn: typeof Steps.Type) => {
   const lists: Record<string, ReadonlyArray<Value>> = { ...before }
   const done = txn.map(([f, key, value]) => {
@@ -48,6 +48,6 @@ const Txn = Handler.layer({
   )
 })
 
-const inTime = Layer.succeed(Node.LatestReply, "4 seconds")
+const replyDeadline = Layer.succeed(Node.LatestReply, "4 seconds")
 
-export const parts = Layer.mergeAll(Txn, inTime).pipe(Layer.provide(LinKv.layer))
+export const parts = Layer.mergeAll(Txn, replyDeadline).pipe(Layer.provide(LinKv.layer))

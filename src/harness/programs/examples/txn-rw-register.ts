@@ -1,13 +1,13 @@
 /**
- * Transactions on registers that every node answers at once by itself, also when it reaches no other node.
+ * Totally available transactions on registers: every node commits locally, even during a partition.
  *
- * What a transaction writes becomes visible at one moment, and so nobody reads half of it. Each write has a version: a number
- * higher than all that the node has seen, and the name of the node. Five times a second a node sends all registers to a random
- * peer, which keeps the newer version of each. So in the end all nodes have the same, and no transaction has read a version newer
- * than its own: that is read committed. Two transactions may still overwrite each other unseen, which only waiting for others could prevent.
+ * A transaction's writes become visible atomically. Each write is versioned with a Lamport timestamp: a number above
+ * all that the node has seen, and the node's name. Five times a second, a node sends all registers to a random peer,
+ * which keeps the newer version of each. So the nodes converge, and no transaction reads a version newer than its own,
+ * which gives read committed. Lost updates remain possible: only coordination could prevent them.
  *
- * Survives partitions, also one-way, loss, duplication, reordering, pauses, crashes and wrong clocks. After `amnesia` a node has
- * lost what it had not sent yet. Nodes never stop sending, even when nothing is new.
+ * Survives partitions (including one-way), loss, duplication, reordering, pauses, crashes and clock faults. `amnesia`
+ * loses the writes that a node had not sent yet. Nodes keep sending even when nothing has changed.
  */
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"

@@ -1,6 +1,6 @@
 /**
- * Trials of small nodes in JavaScript and shell, right ones and wrong ones. Processes take their own time, so these tests look at
- * outcomes alone.
+ * Runs of small JavaScript and shell nodes, correct and buggy. Process timing is not deterministic, so these tests
+ * assert only outcomes.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -19,19 +19,19 @@ import { emptyFolder, live, root } from "../../../process/Executable.ts"
 
 const nodes = ["n0", "n1", "n2"]
 
-/** Clients work for a second, and they wait for answers as long as it takes. */
+/** A one-second workload, with a timeout long enough for a busy machine. */
 const short = { ...Scenario.defaults, node_count: 3, rate: 40, time_limit: 1000, quiet: 0, request_timeout: 60_000 }
 
 interface Options extends Partial<Driver.Scenario>, Pick<ProcessRun.Options<never>, "progress"> {
   readonly args?: ReadonlyArray<string>
-  readonly memory?: number
+  readonly maxOutputBytes?: number
 }
 
-/** Tries a node of the folder `nodes`. */
-const attempt = <Op extends Operation, Judged extends Judgement>(
+/** Runs a node from the folder `nodes`. */
+const runNode = <Op extends Operation, Judged extends Judgement>(
   workload: Workload<Op, Judged>,
   file: string,
-  { args = [], memory, progress = () => Effect.void, ...changes }: Options = {}
+  { args = [], maxOutputBytes, progress = () => Effect.void, ...changes }: Options = {}
 ) =>
   live(
     Effect.gen(function* () {
@@ -42,7 +42,7 @@ const attempt = <Op extends Operation, Judged extends Judgement>(
         file: `${root}/test/harness/drivers/process/nodes/${file}`,
         folder: yield* emptyFolder,
         log: constVoid,
-        memory,
+        maxOutputBytes,
         nodes,
         progress,
         scenario,
@@ -52,45 +52,43 @@ const attempt = <Op extends Operation, Judged extends Judgement>(
     })
   )
 
-describe("a trial", () => {
-  it.live.each(["echo.cjs", "shell.sh", "twice.cjs", "forks.cjs"])(
-    "the node %s is right, and a trial finds it so",
-    (file) =>
-      Effect.gen(function* () {
-        const { history, verdict } = yield* attempt(echo, file)
-        assert.deepStrictEqual(verdict.problems, [])
-        assert.isTrue(verdict.valid)
-        assert.strictEqual(verdict.availability, 1)
-        assert.isAbove(history.operations.length, 3)
-      })
+describe("a run of executables", () => {
+  it.live.each(["echo.cjs", "shell.sh", "twice.cjs", "forks.cjs"])("the correct node %s passes", (file) =>
+    Effect.gen(function* () {
+      const { history, verdict } = yield* runNode(echo, file)
+      assert.deepStrictEqual(verdict.problems, [])
+      assert.isTrue(verdict.valid)
+      assert.strictEqual(verdict.availability, 1)
+      assert.isAbove(history.operations.length, 3)
+    })
   )
 
-  it.live("lww-kv in a trial never stops missing a key that was written once, as in Maelstrom", () =>
+  it.live("lww-kv never replicates a key that was written once, as in Maelstrom", () =>
     Effect.gen(function* () {
-      const { history } = yield* attempt(echo, "rereads.cjs")
+      const { history } = yield* runNode(echo, "rereads.cjs")
       const answers = history.transmissions.filter(({ dest, src }) => src === "lww-kv" && dest === "n0")
       assert.sameMembers([...new Set(answers.slice(100).map(({ type }) => type))], ["read_ok", "error"])
     })
   )
 
-  it.live("the clients of echo are drawn at random, as in Maelstrom, so the seed says who begins", () =>
+  it.live("echo picks clients at random, as in Maelstrom, so the seed decides which one begins", () =>
     Effect.gen(function* () {
-      const runs = yield* Effect.forEach([1, 2, 3], (seed) => attempt(echo, "echo.cjs", { seed }))
+      const runs = yield* Effect.forEach([1, 2, 3], (seed) => runNode(echo, "echo.cjs", { seed }))
       assert.isAbove(new Set(runs.map(({ history }) => history.operations[0]?.node)).size, 1)
     })
   )
 
-  it.live("the progress of a trial is 0 until clients begin", () =>
+  it.live("progress stays at 0 until the workload begins", () =>
     Effect.gen(function* () {
       const times = new Set<number>()
-      yield* attempt(echo, "fails.sh", { progress: ({ at }) => Effect.sync(() => void times.add(at)) })
+      yield* runNode(echo, "fails.sh", { progress: ({ at }) => Effect.sync(() => void times.add(at)) })
       assert.deepStrictEqual([...times], [0])
     })
   )
 
-  it.live("ids with more digits than JavaScript's numbers have are told apart", () =>
+  it.live("ids too large for a JavaScript number stay distinct", () =>
     Effect.gen(function* () {
-      const { history, verdict } = yield* attempt(uniqueIds, "snowflake.cjs", { rate: 400 })
+      const { history, verdict } = yield* runNode(uniqueIds, "snowflake.cjs", { rate: 400 })
       assert.deepStrictEqual(verdict.problems, [])
       assert.isTrue(verdict.valid)
       assert.isAbove(history.operations.length, 3)
@@ -98,20 +96,23 @@ describe("a trial", () => {
   )
 
   it.live.each([
-    { file: "mute.sh", says: /^n0 did not answer init; a node has to end each message with a line feed/ },
-    { file: "unended.sh", says: /^n0 did not answer init; it printed "{"src":"n0",.*}" without a line feed at its end/ }
-  ])("a node that answers nothing is named with its request and with what it printed: $file", ({ file, says }) =>
+    { file: "mute.sh", expected: /^n0 did not answer init; .*line feed.*flush/ },
+    {
+      file: "no-line-feed.sh",
+      expected: /^n0 did not answer init; it printed "{"src":"n0",.*}" without a line feed at its end/
+    }
+  ])("a node that never replies is reported with the request and its partial output: $file", ({ file, expected }) =>
     Effect.gen(function* () {
-      const { verdict } = yield* attempt(echo, file, { request_timeout: 5000 })
+      const { verdict } = yield* runNode(echo, file, { request_timeout: 5000 })
       assert.isFalse(verdict.valid)
-      assert.match(verdict.problems[0] ?? "", says)
+      assert.match(verdict.problems[0] ?? "", expected)
       assert.strictEqual(verdict.ops, 0)
     })
   )
 
-  it.live("a node that answers init and not topology is told which answer is missing", () =>
+  it.live("a node that answers init but not topology is reported with the missing reply", () =>
     Effect.gen(function* () {
-      const { verdict } = yield* attempt(broadcast, "curt.sh", { request_timeout: 500 })
+      const { verdict } = yield* runNode(broadcast, "init-only.sh", { request_timeout: 500 })
       assert.include(verdict.problems[0], "n0 did not answer topology; the answer is topology_ok")
     })
   )
@@ -119,46 +120,46 @@ describe("a trial", () => {
   it.live.each([
     {
       file: "late.cjs",
-      says: /^n\d wrote echo_ok to c\d+, who had left at [\d,]+ ms without an answer, .* in line 2 of/
+      expected: /^n\d wrote echo_ok to c\d+, who had left at [\d,]+ ms without an answer, .* in line 2 of/
     },
-    { file: "astray.cjs", says: /^n\d wrote echo_ok to nobody\b.* line 2\b/ }
+    { file: "wrong-dest.cjs", expected: /^n\d wrote echo_ok to nobody\b.* line 2\b/ }
   ])(
-    "the node $file, which writes to a name that nobody has, is read no more, and no request succeeds",
-    ({ file, says }) =>
+    "the node $file writes to an unknown name, so its output is ignored and no request succeeds",
+    ({ file, expected }) =>
       Effect.gen(function* () {
-        const { verdict } = yield* attempt(echo, file, { args: ["1500"], request_timeout: 300, time_limit: 3000 })
+        const { verdict } = yield* runNode(echo, file, { args: ["1500"], request_timeout: 300, time_limit: 3000 })
         assert.isFalse(verdict.valid)
         assert.include(verdict.problems[0], "no request echo succeeded")
         assert.isTrue(
-          verdict.problems.some((problem) => says.test(problem)),
+          verdict.problems.some((problem) => expected.test(problem)),
           verdict.problems.join("\n")
         )
       })
   )
 
   it.live.each([
-    { file: ".", says: "did not start: it is a folder" },
-    { file: "foreign.py", says: String.raw`its first line, "#!/no/such/python\r", names a program that is not there` },
-    { file: "nameless.py", says: "a shell ran it, because its first line is none like #!/usr/bin/env python3" }
-  ])("the verdict says what is wrong with a file that does not run as it was meant to: $file", ({ file, says }) =>
+    { file: ".", expected: "did not start: it is a folder" },
+    { file: "bad-shebang.py", expected: String.raw`"#!/no/such/python\r"` },
+    { file: "no-shebang.py", expected: "no shebang" }
+  ])("the verdict explains why a file cannot be executed: $file", ({ file, expected }) =>
     Effect.gen(function* () {
-      const { verdict } = yield* attempt(echo, file)
+      const { verdict } = yield* runNode(echo, file)
       assert.isFalse(verdict.valid)
-      assert.include(verdict.problems[0], says)
+      assert.include(verdict.problems[0], expected)
     })
   )
 
-  it.live("a node that floods the others ends the run before there is no memory left", () =>
+  it.live("a node that floods the others aborts the run before memory runs out", () =>
     Effect.gen(function* () {
-      const { verdict } = yield* attempt(echo, "floods.cjs", { memory: 10_000_000, time_limit: 600_000 })
+      const { verdict } = yield* runNode(echo, "floods.cjs", { maxOutputBytes: 10_000_000, time_limit: 600_000 })
       assert.isFalse(verdict.valid)
-      assert.match(verdict.problems[0] ?? "", /^n\d printed message [\d,]+, and a run cannot keep so many/)
+      assert.match(verdict.problems[0] ?? "", /^n\d printed message [\d,]+, .*memory/)
     })
   )
 
-  it.live("values that reach every node are complete, whatever the network does meanwhile", () =>
+  it.live("a run is complete under network faults if values reach every node", () =>
     Effect.gen(function* () {
-      const { history, verdict } = yield* attempt(broadcast, "gossips.cjs", {
+      const { history, verdict } = yield* runNode(broadcast, "gossips.cjs", {
         latency: 5,
         nemesis: ["partition", "one-way", "loss", "duplicate", "reorder", "pause"],
         nemesis_interval: 100,
@@ -171,9 +172,9 @@ describe("a trial", () => {
     })
   )
 
-  it.live("a killed node has another process, which is told who it is and knows what is on its disk", () =>
+  it.live("a killed node is restarted, gets a new init, and finds its files", () =>
     Effect.gen(function* () {
-      const { history, verdict } = yield* attempt(broadcast, "gossips.cjs", {
+      const { history, verdict } = yield* runNode(broadcast, "gossips.cjs", {
         args: ["writes"],
         nemesis: ["kill"],
         nemesis_interval: 200,
@@ -187,9 +188,9 @@ describe("a trial", () => {
     })
   )
 
-  it.live("values that a node keeps to itself are missing at the others", () =>
+  it.live("values that a node does not gossip are reported missing at the others", () =>
     Effect.gen(function* () {
-      const { verdict } = yield* attempt(broadcast, "gossips.cjs", { args: ["hides"], quiet: 1000 })
+      const { verdict } = yield* runNode(broadcast, "gossips.cjs", { args: ["hides"], quiet: 1000 })
       assert.isFalse(verdict.complete)
       const missing = verdict.set.incomplete.map(({ value }) => Number(value))
       assert.isNotEmpty(missing)
@@ -200,9 +201,9 @@ describe("a trial", () => {
     })
   )
 
-  it.live("values that a node acknowledges and does not keep are lost", () =>
+  it.live("values that a node acknowledges but discards are reported lost", () =>
     Effect.gen(function* () {
-      const { verdict } = yield* attempt(broadcast, "gossips.cjs", { args: ["loses"], quiet: 1000 })
+      const { verdict } = yield* runNode(broadcast, "gossips.cjs", { args: ["loses"], quiet: 1000 })
       assert.isFalse(verdict.valid)
       const added = Array.from({ length: verdict.set.attempt_count }, (_, value) => value)
       assert.sameMembers(

@@ -5,7 +5,7 @@ import * as Workload from "../../../../src/harness/workload/Workload.ts"
 import { echo } from "../../../../src/harness/workload/Echo.ts"
 import { Clients } from "../../../../src/harness/world/Clients.ts"
 
-/** Real time on a clock that the test moves. `wake` lets the timers go off at a time, whatever they were set for. */
+/** Real time on a fake clock. `wake` sets the clock and fires all timers, whatever they were set for. */
 const make = () => {
   let now = 0
   const timers = new Map<() => void, number>()
@@ -22,7 +22,7 @@ const make = () => {
   return { time: new RealTime({ now: () => now, set }, (one) => thrown.push(one)), timers, thrown, wake }
 }
 
-it("a real timer that wakes early neither runs its event nor moves the time ahead of the clock", () => {
+it("a timer that fires early neither runs its event nor moves the time ahead of the clock", () => {
   const { time, wake } = make()
   const seen: Array<number> = []
   time.at(2, () => seen.push(time.now))
@@ -32,7 +32,7 @@ it("a real timer that wakes early neither runs its event nor moves the time ahea
   assert.deepStrictEqual(seen, [2.5])
 })
 
-it("events that wait in real time share the timer of the earliest, and happen in their order, one after the other", () => {
+it("pending events share one timer, and run one at a time in order", () => {
   const { time, timers, wake } = make()
   const seen: Array<string> = []
   time.at(30, () => seen.push("second"))
@@ -45,7 +45,7 @@ it("events that wait in real time share the timer of the earliest, and happen in
   assert.deepStrictEqual([seen, timers.size], [["first", "second", "third"], 0])
 })
 
-it("real time tells what an event has thrown, and nothing happens after that", () => {
+it("an exception from an event is reported, and no further event runs", () => {
   const { thrown, time, timers, wake } = make()
   const error = new Error("broken")
   for (const at of [1, 1, 9]) {
@@ -57,7 +57,7 @@ it("real time tells what an event has thrown, and nothing happens after that", (
   assert.deepStrictEqual([thrown, timers.size], [[error], 0])
 })
 
-it("real time that is stopped leaves no timer behind", () => {
+it("stopping leaves no timer behind", () => {
   const { time, timers } = make()
   time.at(5000, constVoid)
   time.stop()
@@ -65,14 +65,14 @@ it("real time that is stopped leaves no timer behind", () => {
   assert.strictEqual(timers.size, 0)
 })
 
-/** How many requests clients make who are asked for one a ms, if timers go off at these times. */
+/** How many requests are issued at a rate of one per ms, if timers fire at these times. */
 const requests = (times: ReadonlyArray<number>): number => {
   const { time, wake } = make()
   let made = 0
   const random = { nextDoubleUnsafe: () => 0.5, nextIntUnsafe: () => 0 }
   const session = Workload.begin(echo, { nodes: 1, clients: 200, rate: 1000, random })
   const { learn } = session
-  new Clients({ nodes: ["n0"], count: 200, timeout: 5000, time, send: () => made++, learn }).work(session, 1000)
+  new Clients({ nodes: ["n0"], count: 200, timeoutMs: 5000, time, send: () => made++, learn }).work(session, 1000)
   for (const at of times) wake(at)
   return made
 }
@@ -81,6 +81,6 @@ it("clients keep their rate although real timers are a little late", () => {
   assert.strictEqual(requests(Array.from({ length: 50 }, (_, turn) => 2 * (turn + 1))), 100)
 })
 
-it("clients make up for no more than 2 ms of a stall", () => {
+it("clients catch up on at most 2 ms of a stall", () => {
   assert.strictEqual(requests([100]), 3)
 })

@@ -1,5 +1,5 @@
 /**
- * What survives a crash is up to each component, and a component of a user is treated like the one of this package.
+ * Each component decides what survives a crash. A user's component is treated like the built-in one.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -9,7 +9,7 @@ import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { sharedSet } from "./Programs.ts"
 
-/** A run under one kind of fault. Nodes tell one another twice a second what they know. */
+/** A run under one kind of fault. Nodes exchange their full state twice a second. */
 const run = Effect.fnUntraced(function* (fault: Scenario.FaultKind, changes: Pick<typeof set, "recover"> = {}) {
   const result = yield* Simulation.simulate({
     scenario: {
@@ -32,7 +32,7 @@ const run = Effect.fnUntraced(function* (fault: Scenario.FaultKind, changes: Pic
 const set = sharedSet(500)
 
 describe("the state of a user's component", () => {
-  it.live("the state of a component survives a crash whole if it says nothing about it", () =>
+  it.live("without `recover`, a component's state survives a crash in full", () =>
     Effect.gen(function* () {
       const { verdict } = yield* run("crash")
       assert.strictEqual(verdict.valid, true)
@@ -41,17 +41,17 @@ describe("the state of a user's component", () => {
     })
   )
 
-  it.live("the state of a component is lost in a crash as far as it says so", () =>
+  it.live("with `recover`, a component loses in a crash what that function drops", () =>
     Effect.gen(function* () {
       const { forgotten, verdict } = yield* run("crash", { recover: () => set.initial })
       assert.strictEqual(verdict.valid, false)
       assert.isAbove(verdict.set.lost_count, 2)
-      // The judge excuses only what amnesia took, not what a component gave up by itself.
+      // The checker excuses only losses from amnesia, not state that a component dropped itself.
       assert.deepStrictEqual(forgotten, [])
     })
   )
 
-  it.live("the state of a component does not survive amnesia, whatever it says", () =>
+  it.live("a component's state does not survive amnesia, even with `recover`", () =>
     Effect.gen(function* () {
       const { forgotten, verdict } = yield* run("amnesia", { recover: (state) => state })
       assert.strictEqual(verdict.valid, false)

@@ -1,5 +1,5 @@
 /**
- * What a run notices of a broken program. Each program breaks one thing.
+ * How a run detects and reports the defects of a buggy program. Each program has one bug.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -35,7 +35,7 @@ const Hellos = Message.union(Hello)
 type Hello = typeof Hellos.Type
 const { send } = Output.of<Hello>()
 
-/** When a node said hello last, in ms since the epoch, and how often it has. */
+/** When the node last said hello, in ms since the epoch, and how often it has. */
 interface Greeter {
   readonly last: number | undefined
   readonly count: number
@@ -53,7 +53,7 @@ const greet =
 
 const others = ({ nodes, self }: Component.Env) => nodes.filter((node) => node !== self)
 
-/** A component that says hello to all other nodes five times a second, or whatever it does instead at a tick. */
+/** A component that says hello to all other nodes five times a second, unless `tick` replaces that. */
 const greeter = (tick = greet(others)): Greeting => ({
   name: "greeter",
   requests: Hellos,
@@ -67,9 +67,9 @@ const boom = (): never => {
   throw new Error("boom")
 }
 
-/** The defects of a run of this program beside a set that all nodes share, whose reads are right. */
+/** The defects of a run of this program, merged with a correct shared set that serves the workload. */
 const defectsOf = Effect.fnUntraced(function* (program: Layer.Layer<never, never, Layer.Services<typeof layerSet>>) {
-  // Maelstrom's network reads no more from a node that writes to a stranger.
+  // Maelstrom's network would silence a node that writes to an unknown name.
   const scenario = { ...quick, network: "ideal" as const }
   const { history, verdict } = yield* Simulation.simulate({ scenario, parts: Layer.merge(layerSet, program) })
   assert.isAbove(verdict.set.stable_count, 10)
@@ -80,8 +80,8 @@ const defectsOf = Effect.fnUntraced(function* (program: Layer.Layer<never, never
 
 const layerSet = Component.layer(sharedSet(500))
 
-describe("a run of a program that breaks nothing", () => {
-  it.live("a run of a program that breaks nothing has no defects", () =>
+describe("a correct program", () => {
+  it.live("a run of a correct program has no defects", () =>
     Effect.gen(function* () {
       const { defects, history } = yield* defectsOf(Component.layer(greeter()))
       assert.deepStrictEqual(defects, [])
@@ -90,7 +90,7 @@ describe("a run of a program that breaks nothing", () => {
   )
 })
 
-describe("what is thrown makes a run invalid and is told once, with its place, time and stack", () => {
+describe("an exception makes a run invalid and is reported once, with its location, time and stack", () => {
   const thrown = [
     {
       what: "a tick that throws every time",
@@ -99,7 +99,7 @@ describe("what is thrown makes a run invalid and is told once, with its place, t
       text: "Error: boom"
     },
     {
-      what: "a step that throws over a message of a peer",
+      what: "a step that throws on a peer's message",
       parts: Component.layer({
         ...greeter(),
         step: (state, input, env) => (input._tag === "Received" ? boom() : greeter().step(state, input, env))
@@ -114,7 +114,7 @@ describe("what is thrown makes a run invalid and is told once, with its place, t
       text: "Error: boom"
     },
     {
-      what: "a due that is no number",
+      what: "a due that is NaN",
       parts: Component.layer({ ...greeter(), due: () => Number.NaN }),
       where: "greeter, due",
       text: "Error: due is not a number"
@@ -135,13 +135,13 @@ describe("what is thrown makes a run invalid and is told once, with its place, t
       text: "Error: boom"
     },
     {
-      what: "a body of a component that does not fit its schema, with whatever number",
+      what: "a body of a component that does not match its schema, with a different number each time",
       parts: Component.layer(greeter(greet(others, (count) => count + 0.5))),
       where: "greeter, Tick",
       text: /^SchemaError: Expected an integer/
     },
     {
-      what: "a body of a handler that does not fit its schema",
+      what: "a body of a handler that does not match its schema",
       parts: Layer.merge(
         Component.layer(greeter()),
         Handler.layer({
@@ -162,7 +162,7 @@ describe("what is thrown makes a run invalid and is told once, with its place, t
     }
   ]
 
-  it.live.each(thrown)("$what makes a run invalid and is told once, with its place", ({ parts, text, where }) =>
+  it.live.each(thrown)("$what makes a run invalid and is reported once, with its location", ({ parts, text, where }) =>
     Effect.gen(function* () {
       const { defects, history } = yield* defectsOf(parts)
       const [first] = history.defects
@@ -186,7 +186,7 @@ describe("what is thrown makes a run invalid and is told once, with its place, t
   )
 })
 
-it.live("a component that says hello at every tick and whose due stands still does so once a second, without end", () =>
+it.live("a component whose `due` never advances is ticked once a second, indefinitely", () =>
   Effect.gen(function* () {
     const { history } = yield* defectsOf(Component.layer({ ...greeter(), due: (_, awake) => awake }))
     const seconds = Math.ceil((quick.time_limit + quick.quiet) / 1000)
@@ -195,7 +195,7 @@ it.live("a component that says hello at every tick and whose due stands still do
   })
 )
 
-describe("what was thrown is told", () => {
+describe("the report of an exception", () => {
   const thrownAtTick = (thrown: unknown) =>
     Effect.map(
       defectsOf(
@@ -208,14 +208,14 @@ describe("what was thrown is told", () => {
       ({ defects }) => defects.map(({ stack, text }) => ({ text, stack }))
     )
 
-  it.live("what was thrown is told with its cause after its stack", () =>
+  it.live("an exception is reported with its cause after its stack", () =>
     Effect.gen(function* () {
-      const told = yield* thrownAtTick(new TypeError("boom", { cause: new RangeError("too far") }))
+      const reported = yield* thrownAtTick(new TypeError("boom", { cause: new RangeError("too far") }))
       assert.deepStrictEqual(
-        told.map(({ text }) => text),
+        reported.map(({ text }) => text),
         ["TypeError: boom"]
       )
-      const stack = told[0]?.stack ?? []
+      const stack = reported[0]?.stack ?? []
       const middle = stack.indexOf("caused by RangeError: too far")
       assert.isAbove(middle, 0)
       assert.match(stack[0] ?? "", /Defects\.test\.ts/)
@@ -227,14 +227,14 @@ describe("what was thrown is told", () => {
     { thrown: "boom", text: "Error: boom" },
     { thrown: { code: 7 }, text: 'Error: {"code":7}' },
     { thrown: undefined, text: "Error: Unknown error: undefined" }
-  ])("what was thrown is told without a stack if it is no error, as $text", ({ text, thrown }) =>
+  ])("a thrown value that is not an Error is reported without a stack, as $text", ({ text, thrown }) =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* thrownAtTick(thrown), [{ text, stack: [] }])
     })
   )
 })
 
-/** Gossip whose state is tampered with whenever a client reads, so that reads show what they would show otherwise. */
+/** Gossip whose state is corrupted after each read, so that the reply to that read is still correct. */
 const tampering = (tamper: (state: State) => Partial<State>) =>
   Layer.unwrap(
     Effect.gen(function* () {
@@ -250,7 +250,7 @@ const tampering = (tamper: (state: State) => Partial<State>) =>
     })
   ).pipe(Layer.provide([Peers.layer, Settings.Settings.layer()]))
 
-describe("a broken invariant makes a run invalid and is told once, in a sentence", () => {
+describe("a violated invariant makes a run invalid and is reported once", () => {
   const broken = [
     {
       what: "a component that sends to its own node",
@@ -258,9 +258,9 @@ describe("a broken invariant makes a run invalid and is told once, in a sentence
       text: /^hello to n\d was sent to the node itself$/
     },
     {
-      what: "a component that writes unasked to a name outside the cluster",
-      parts: Component.layer(greeter(greet(() => ["stranger"]))),
-      text: /^hello to stranger was sent unasked, and stranger is no node and no service/
+      what: "a component that sends an unsolicited message to a name outside the cluster",
+      parts: Component.layer(greeter(greet(() => ["unknown"]))),
+      text: /^hello to unknown was sent unsolicited/
     },
     {
       what: "a component that breaks an invariant of its own",
@@ -273,7 +273,7 @@ describe("a broken invariant makes a run invalid and is told once, in a sentence
     }
   ]
 
-  it.live.each(broken)("$what makes a run invalid and is told once", ({ parts, text }) =>
+  it.live.each(broken)("$what makes a run invalid and is reported once", ({ parts, text }) =>
     Effect.gen(function* () {
       const { defects, history } = yield* defectsOf(parts)
       const [first] = history.defects
@@ -302,17 +302,17 @@ describe("a broken invariant makes a run invalid and is told once, in a sentence
     ]
   ]
 
-  it.live.each(tampered)("%s makes a run invalid and is told once", ([, tamper, text]) =>
+  it.live.each(tampered)("%s makes a run invalid and is reported once", ([, tamper, text]) =>
     Effect.gen(function* () {
       const { history, verdict } = yield* Simulation.simulate({ scenario: quick, parts: tampering(tamper) })
       assert.strictEqual(verdict.valid, false)
-      const told = verdict.defects.filter((defect) => text.test(defect.text))
-      assert.lengthOf(told, 1)
+      const reported = verdict.defects.filter((defect) => text.test(defect.text))
+      assert.lengthOf(reported, 1)
       const reads = history.operations.filter(({ ending, f }) => f === "read" && ending === "ok")
       const at = new Set(history.defects.filter((defect) => text.test(defect.text)).map((defect) => defect.at))
-      assert.isTrue(reads.some(({ completed, node }) => completed === told[0]?.at && node === told[0].node))
+      assert.isTrue(reads.some(({ completed, node }) => completed === reported[0]?.at && node === reported[0].node))
       assert.isAbove(at.size, 5)
-      assert.strictEqual(told[0]?.count, history.defects.filter((defect) => text.test(defect.text)).length)
+      assert.strictEqual(reported[0]?.count, history.defects.filter((defect) => text.test(defect.text)).length)
     })
   )
 })

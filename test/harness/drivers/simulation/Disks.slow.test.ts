@@ -1,5 +1,5 @@
 /**
- * Nodes that crash while they write to their disks: whatever was acknowledged is there afterwards.
+ * Durability: nodes crash while they write to their disks, and every acknowledged write must survive.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -15,7 +15,7 @@ import { seeded } from "../../../gossip/Seeded.ts"
 
 const nodes = Scenario.nodeIds(3)
 
-/** All nodes crash at the same moment while clients work, again and again. */
+/** All nodes crash simultaneously, 30 times during the workload. */
 const crashing = Effect.fnUntraced(function* <A, E, R>(seed: number, parts: Layer.Layer<A, E, R>) {
   const random = yield* seeded(`crashes ${seed}`)
   const crashes = Array.from({ length: 30 }, (_, index) => 100 * (index + random.nextDoubleUnsafe()))
@@ -32,15 +32,15 @@ const crashing = Effect.fnUntraced(function* <A, E, R>(seed: number, parts: Laye
   return yield* Simulation.simulate({ scenario, parts })
 })
 
-/** Tells others of what it has learned before that is on the disk. */
-const impatient = Layer.effect(
+/** A buggy journal that does not wait for fsync, so the node sends values before they are durable. */
+const skipsFsync = Layer.effect(
   Journal.Journal,
-  Effect.map(Journal.Journal, (keeper): Journal.Keeper => ({ ...keeper, synced: Effect.void }))
+  Effect.map(Journal.Journal, (journal): Journal.Keeper => ({ ...journal, synced: Effect.void }))
 )
 
-describe("nodes that crash, all at once", () => {
+describe("simultaneous crashes of all nodes", () => {
   // 240 crashes of three nodes.
-  it.live("nothing that was acknowledged is lost, whenever all nodes crash", () =>
+  it.live("no acknowledged write is lost, whenever the nodes crash", () =>
     Effect.gen(function* () {
       let unanswered = 0
       for (let seed = 1; seed <= 8; seed++) {
@@ -53,7 +53,7 @@ describe("nodes that crash, all at once", () => {
         )
         unanswered += set.unacknowledged_count
       }
-      // Many of the crashes came while something was written.
+      // Many of the crashes hit a write in progress.
       assert.isAbove(unanswered, 50)
     })
   )
@@ -98,41 +98,39 @@ describe("nodes that crash, all at once", () => {
       })
   )
 
-  it.live("a node that tells others of a value before that is on its disk is found out", () =>
+  it.live("the checker catches a node that sends a value before it is durable", () =>
     Effect.gen(function* () {
       let lost = 0
       for (let seed = 1; seed <= 3; seed++) {
-        lost += (yield* crashing(seed, Layer.provideMerge(Gossip.layer, impatient))).verdict.set.lost_count
+        lost += (yield* crashing(seed, Layer.provideMerge(Gossip.layer, skipsFsync))).verdict.set.lost_count
       }
       assert.isAbove(lost, 0)
     })
   )
 
-  it.live(
-    "a broadcast that was not on the disk when the node crashed is told as lost, and only then the value is missing",
-    () =>
-      Effect.gen(function* () {
-        const request = { type: "broadcast", message: "x" } as const
-        const fates = new Set<string>()
-        for (let seed = 1; seed <= 30; seed++) {
-          const scenario: Scenario.Scenario = {
-            ...Scenario.defaults,
-            node_count: 1,
-            rate: 0.001,
-            time_limit: 1000,
-            sync_time: 400,
-            seed,
-            requests: [{ at: 100, node: "n0", request }],
-            faults: [{ from: 300, to: 310, fault: Fault.Crash({ nodes: ["n0"] }) }]
-          }
-          const { operations, transmissions } = yield* Simulation.run({ scenario, parts: Gossip.layer })
-          const asked = transmissions.find(({ type }) => type === "broadcast")
-          const last = operations.find(({ final }) => final)
-          const isKnown = last?.f === "read" && last.reply?.messages.includes("x") === true
-          assert.strictEqual(asked?.fate._tag, isKnown ? "Delivered" : "Dropped", `seed ${seed}`)
-          fates.add(asked?.fate._tag ?? "")
+  it.live("a broadcast counts as dropped if and only if the crash lost it before its fsync", () =>
+    Effect.gen(function* () {
+      const request = { type: "broadcast", message: "x" } as const
+      const fates = new Set<string>()
+      for (let seed = 1; seed <= 30; seed++) {
+        const scenario: Scenario.Scenario = {
+          ...Scenario.defaults,
+          node_count: 1,
+          rate: 0.001,
+          time_limit: 1000,
+          sync_time: 400,
+          seed,
+          requests: [{ at: 100, node: "n0", request }],
+          faults: [{ from: 300, to: 310, fault: Fault.Crash({ nodes: ["n0"] }) }]
         }
-        assert.strictEqual(fates.size, 2)
-      })
+        const { operations, transmissions } = yield* Simulation.run({ scenario, parts: Gossip.layer })
+        const asked = transmissions.find(({ type }) => type === "broadcast")
+        const last = operations.find(({ final }) => final)
+        const isKnown = last?.f === "read" && last.reply?.messages.includes("x") === true
+        assert.strictEqual(asked?.fate._tag, isKnown ? "Delivered" : "Dropped", `seed ${seed}`)
+        fates.add(asked?.fate._tag ?? "")
+      }
+      assert.strictEqual(fates.size, 2)
+    })
   )
 })

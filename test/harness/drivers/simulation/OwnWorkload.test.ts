@@ -1,6 +1,5 @@
 /**
- * What a user writes: a counter of one's own as a component, a workload of one's own, and a test of ten lines in which both
- * meet every fault.
+ * The user's view: a custom counter component, a custom workload, and a ten-line test that runs them under every fault.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -28,8 +27,8 @@ type Sent = typeof Sent.Type
 
 interface State {
   readonly counts: typeof Counts.Type.counts
-  /** When it last told everybody, in ms since the epoch. */
-  readonly told: number
+  /** When it last sent its counts, in ms since the epoch. */
+  readonly sentAt: number
 }
 
 type Step = Component.Step<State, Sent>
@@ -41,7 +40,7 @@ const step = (state: State, input: Component.Input<Request>, { nodes, now, self 
   if (input._tag === "Ended") return [state, []]
   if (input._tag === "Tick") {
     const others = nodes.filter((node) => node !== self)
-    return [{ ...state, told: now }, others.map((node) => send(node, { type: "counts", counts }))]
+    return [{ ...state, sentAt: now }, others.map((node) => send(node, { type: "counts", counts }))]
   }
   return Request.match(input.message, {
     add: ({ delta }): Step => [
@@ -63,12 +62,12 @@ const counter = Component.layer({
   name: "counter",
   requests: Request,
   sends: Sent,
-  initial: { counts: {}, told: 0 },
+  initial: { counts: {}, sentAt: 0 },
   step,
-  due: ({ told }, awake) => Math.max(awake, told) + 200
+  due: ({ sentAt }, awake) => Math.max(awake, sentAt) + 200
 })
 
-/** Clients add 1 and read; at the end all nodes must show everything that was acknowledged, and nothing that was not made. */
+/** Clients add 1 and read. Every final read must lie between the acknowledged and the attempted additions. */
 const counting = Workload.make({
   name: "counting",
   calls: [Workload.update(Add, AddOk), Workload.query(Read, ReadOk)],
@@ -97,11 +96,11 @@ const scenario: Scenario.Scenario = { ...Scenario.defaults, rate: 20, latency: 2
 
 const survivable = Scenario.faults.filter((fault) => fault !== "amnesia")
 
-describe("a counter and a workload of one's own", () => {
+describe("a custom counter and workload", () => {
   it.live.each([
     ...survivable.map((fault) => ({ what: fault, nemesis: [fault] })),
     { what: "all of these together", nemesis: survivable }
-  ])("a counter and its workload hold under $what", ({ nemesis }) =>
+  ])("a custom counter passes its workload under $what", ({ nemesis }) =>
     Effect.gen(function* () {
       const { verdict } = yield* Simulation.simulate({
         scenario: { ...scenario, nemesis },
@@ -113,7 +112,7 @@ describe("a counter and a workload of one's own", () => {
     })
   )
 
-  it.live("a counter makes a run invalid when all nodes lose their memory", () =>
+  it.live("a custom counter fails its workload when all nodes get amnesia", () =>
     Effect.gen(function* () {
       const faults = [{ from: 5000, to: 6000, fault: Fault.Amnesia({ nodes: Scenario.nodeIds(5) }) }]
       const { verdict } = yield* Simulation.simulate({
@@ -128,7 +127,7 @@ describe("a counter and a workload of one's own", () => {
     })
   )
 
-  it.live("a workload runs without a topology, without last requests, and ends when every client is free", () =>
+  it.live("a workload runs without a topology or final requests, and ends when every client is idle", () =>
     Effect.gen(function* () {
       const { history, verdict } = yield* Simulation.simulate({
         scenario: { ...scenario, quiet: 0, nemesis: ["pause"], nemesis_interval: 8000 },
@@ -144,7 +143,7 @@ describe("a counter and a workload of one's own", () => {
     })
   )
 
-  it.live("a workload whose requests come to an end is named", () =>
+  it.live("a workload whose generator ends is named in the error", () =>
     Effect.gen(function* () {
       const workload = Workload.make({
         name: "short",

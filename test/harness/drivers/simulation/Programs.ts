@@ -11,7 +11,7 @@ import { Broadcast, BroadcastOk, Read, ReadOk, Topology, TopologyOk } from "../.
 import * as Message from "../../../../src/protocol/Message.ts"
 import { key, type Value, Values } from "../../../../src/protocol/Value.ts"
 
-/** Forwards a value once and at once to so many peers, and never again. */
+/** Infect and die: forwards each new value once, immediately, to `fanout` peers. */
 export const infectAndDie = (fanout: number) =>
   Gossip.layerNoDeps.pipe(
     Layer.provide([Peers.layer, Settings.layer({ fanout, meeting_ms: 0, repair_interval_ms: 0 })])
@@ -36,7 +36,7 @@ type Step = Component.Step<SharedSet, Sent>
 /** The state of a node of the shared set. */
 export interface SharedSet {
   readonly values: ReadonlyArray<Value>
-  /** When it last told everybody what it knows, in ms since the epoch; undefined before. */
+  /** When it last sent its values, in ms since the epoch; undefined before the first time. */
   readonly shared: number | undefined
 }
 
@@ -62,12 +62,12 @@ const step = (state: SharedSet, input: Component.Input<Request>, { nodes, now, s
   })
 }
 
-/** A component that has nothing to do with gossip: every so many ms a node tells everybody all values that it knows. */
-export const sharedSet = (interval: number): Component.Component<SharedSet, Request, Sent> => ({
+/** A component independent of gossip: every `intervalMs`, a node sends all its values to all other nodes. */
+export const sharedSet = (intervalMs: number): Component.Component<SharedSet, Request, Sent> => ({
   name: "shared set",
   requests: Request,
   sends: Sent,
   initial,
   step,
-  due: ({ shared }, awake) => (shared ?? awake) + interval
+  due: ({ shared }, awake) => (shared ?? awake) + intervalMs
 })

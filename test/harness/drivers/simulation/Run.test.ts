@@ -1,5 +1,5 @@
 /**
- * A run that goes on only when it is told to, and the same run as a scenario.
+ * A run under manual control, compared with the same run as a scripted scenario.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -11,6 +11,7 @@ import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
 import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
 import { Fault, type History } from "../../../../src/harness/history/History.ts"
 import { seeded } from "../../../gossip/Seeded.ts"
+import { assertMentions } from "../../../Mentions.ts"
 
 const scenario: Scenario.Scenario = {
   ...Scenario.defaults,
@@ -30,9 +31,9 @@ const asText = (history: History) => JSON.stringify(history)
 
 const alone = Fault.Partition({ groups: [["n1"], ["n0", "n2", "n3", "n4"]] })
 
-describe("a run by hand", () => {
+describe("a manual run", () => {
   it.effect(
-    "a run by hand stands still until it is told to go on, and then all events before the given time happen, none at it",
+    "a manual run stands still until it is advanced, and then runs exactly the events before the given time",
     () =>
       Effect.gen(function* () {
         const run = yield* start({ nemesis: [], rate: 0.001, latency: 100 })
@@ -51,31 +52,31 @@ describe("a run by hand", () => {
       })
   )
 
-  it.effect("each node is told its own neighbours only, if the options say so, and spreads values as before", () =>
+  it.effect("with topology 'own', each node gets only its own neighbours, and the operations are the same", () =>
     Effect.gen(function* () {
       const of = (topology: "whole" | "own") =>
         Effect.flatMap(
           Run.start({ scenario, parts: Gossip.layer, workload: broadcast, topology }),
           ({ finish }) => finish
         )
-      const [whole, own] = [yield* of("whole"), yield* of("own")]
-      const told = ({ transmissions }: History) =>
+      const [full, own] = [yield* of("whole"), yield* of("own")]
+      const topologies = ({ transmissions }: History) =>
         transmissions.flatMap(({ dest, text, type }): ReadonlyArray<readonly [string, ReadonlyArray<string>]> =>
           type === "topology" ? [[dest, Object.keys(JSON.parse(text).body.topology)]] : []
         )
       assert.deepStrictEqual(
-        told(whole),
-        whole.nodes.map((node) => [node, whole.nodes])
+        topologies(full),
+        full.nodes.map((node) => [node, full.nodes])
       )
       assert.deepStrictEqual(
-        told(own),
+        topologies(own),
         own.nodes.map((node) => [node, [node]])
       )
-      assert.deepStrictEqual(own.operations, whole.operations)
+      assert.deepStrictEqual(own.operations, full.operations)
     })
   )
 
-  it.effect("a run by hand shows a fault from when it is inflicted until it is ended", () =>
+  it.effect("a manual run records a fault from its injection until it is ended", () =>
     Effect.gen(function* () {
       const run = yield* start({ nemesis: [] })
       yield* run.advance(500)
@@ -89,41 +90,39 @@ describe("a run by hand", () => {
     })
   )
 
-  it.effect(
-    "a run by hand equals its script, byte for byte, also when something is done at the very time of an event",
-    () =>
-      Effect.gen(function* () {
-        for (let seed = 1; seed <= 6; seed++) {
-          const random = yield* seeded(`by hand ${seed}`)
-          const whole = yield* Simulation.run({ scenario: { ...scenario, seed }, parts: Gossip.layer })
-          const events = whole.transmissions.map(({ sent }) => sent).filter((at) => at > 0 && at < 4000)
-          const some = () => events[Math.floor(random.nextDoubleUnsafe() * events.length)] ?? 1
-          const [from = 1, at = 2, to = 3] = [some(), some(), some() + 1].toSorted((a, b) => a - b)
-          const request = { type: "broadcast", message: "by hand" } as const
+  it.effect("a manual run equals its script byte for byte, even if an action coincides with an event", () =>
+    Effect.gen(function* () {
+      for (let seed = 1; seed <= 6; seed++) {
+        const random = yield* seeded(`by hand ${seed}`)
+        const full = yield* Simulation.run({ scenario: { ...scenario, seed }, parts: Gossip.layer })
+        const events = full.transmissions.map(({ sent }) => sent).filter((at) => at > 0 && at < 4000)
+        const some = () => events[Math.floor(random.nextDoubleUnsafe() * events.length)] ?? 1
+        const [from = 1, at = 2, to = 3] = [some(), some(), some() + 1].toSorted((a, b) => a - b)
+        const request = { type: "broadcast", message: "by hand" } as const
 
-          const run = yield* start({ seed })
-          yield* run.advance(from)
-          const cut = yield* run.inflict(alone)
-          yield* run.advance(at)
-          yield* run.ask("n1", request)
-          yield* run.advance(to)
-          yield* cut.end
-          const byHand = yield* run.finish
+        const run = yield* start({ seed })
+        yield* run.advance(from)
+        const cut = yield* run.inflict(alone)
+        yield* run.advance(at)
+        yield* run.ask("n1", request)
+        yield* run.advance(to)
+        yield* cut.end
+        const manual = yield* run.finish
 
-          const script = {
-            ...scenario,
-            seed,
-            faults: [{ fault: alone, from, to }],
-            requests: [{ at, node: "n1", request }]
-          }
-          const scripted = yield* Simulation.run({ scenario: script, parts: Gossip.layer })
-          assert.strictEqual(asText(byHand), asText(scripted), `seed ${seed}: ${from}, ${at}, ${to}`)
-          assert.notStrictEqual(asText(byHand), asText(whole))
+        const script = {
+          ...scenario,
+          seed,
+          faults: [{ fault: alone, from, to }],
+          requests: [{ at, node: "n1", request }]
         }
-      })
+        const scripted = yield* Simulation.run({ scenario: script, parts: Gossip.layer })
+        assert.strictEqual(asText(manual), asText(scripted), `seed ${seed}: ${from}, ${at}, ${to}`)
+        assert.notStrictEqual(asText(manual), asText(full))
+      }
+    })
   )
 
-  it.effect("a run by hand equals its script if several things are done at one moment, crashes among them", () =>
+  it.effect("a manual run equals its script with several simultaneous actions, including crashes", () =>
     Effect.gen(function* () {
       const message = (value: string) => ({ type: "broadcast", message: value }) as const
       const [down, slow] = [Fault.Crash({ nodes: ["n1"] }), Fault.Pause({ nodes: ["n0"] })]
@@ -137,7 +136,7 @@ describe("a run by hand", () => {
       yield* pause.end
       yield* run.ask("n0", message("c"))
       yield* run.ask("n1", message("d"))
-      const byHand = yield* run.finish
+      const manual = yield* run.finish
 
       const script = {
         ...scenario,
@@ -150,11 +149,11 @@ describe("a run by hand", () => {
         ]
       }
       const scripted = yield* Simulation.run({ scenario: script, parts: Gossip.layer })
-      assert.strictEqual(asText(byHand), asText(scripted))
+      assert.strictEqual(asText(manual), asText(scripted))
     })
   )
 
-  it.effect("a run by hand refuses a crash unless its nodes have disks, or are said to have none", () =>
+  it.effect("a manual run rejects a crash unless nodes have disks, or `disks` is explicitly false", () =>
     Effect.gen(function* () {
       const crash = Fault.Crash({ nodes: ["n1"] })
       const refused = yield* Effect.flip((yield* start()).inflict(crash))
@@ -167,14 +166,14 @@ describe("a run by hand", () => {
     })
   )
 
-  it.effect("a run by hand refuses a fault that names a stranger, and a request that the workload does not know", () =>
+  it.effect("a manual run rejects a fault on an unknown node, and a request that the workload does not know", () =>
     Effect.gen(function* () {
       const run = yield* start()
-      const stranger = yield* Effect.flip(run.inflict(Fault.Pause({ nodes: ["n9"] })))
-      assert.instanceOf(stranger, InvalidOptions)
-      assert.match(stranger.message, /^Pause: n9 is no node of this cluster/)
+      const unknownNode = yield* Effect.flip(run.inflict(Fault.Pause({ nodes: ["n9"] })))
+      assert.instanceOf(unknownNode, InvalidOptions)
+      assertMentions(unknownNode.message, "Pause", "n9", "n0", "n4")
       const node = yield* Effect.flip(run.ask("n9", { type: "read" }))
-      assert.match(node.message, /^n9 is no node of this cluster/)
+      assertMentions(node.message, "n9", "n0", "n4")
       const script = { ...scenario, requests: [{ at: 1, node: "n0", request: { type: "sing" } }] }
       const unknown = yield* Effect.flip(Simulation.run({ scenario: script, parts: Gossip.layer }))
       assert.match(String(unknown), /makes a request sing, which is not among its calls/)

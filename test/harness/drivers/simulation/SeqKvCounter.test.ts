@@ -1,5 +1,5 @@
 /**
- * A counter on seq-kv, as users of Maelstrom write it: what it takes to be right, judged by the workload g-counter.
+ * A counter on seq-kv, as users of Maelstrom write it, and what it needs to pass the g-counter workload.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -24,7 +24,7 @@ const add = Handler.layer({
   })
 })
 
-/** The same without `cas`: two nodes that add at once both write what they read before. */
+/** The same without `cas`, so concurrent additions overwrite each other. */
 const addByWriting = Handler.layer({
   request: Add,
   sends: [AddOk],
@@ -36,7 +36,7 @@ const addByWriting = Handler.layer({
   })
 })
 
-/** Reads the sum. First it changes something, a key of this node's own, so that seq-kv shows nothing older than that. */
+/** Reads the sum, after a write to the node's own key, so that seq-kv cannot return anything older than that write. */
 const read = Handler.layer({
   request: Read,
   sends: [ReadOk],
@@ -79,7 +79,7 @@ const counter = Layer.provide(Layer.merge(add, read), SeqKv.layer)
 
 describe("a counter on seq-kv", () => {
   it.effect.each(seeds)(
-    "a counter on seq-kv has the sum at the end, whatever partitions of the nodes there were (seed %s)",
+    "a counter on seq-kv ends with the right sum despite partitions of the nodes (seed %s)",
     (seed) =>
       Effect.gen(function* () {
         const { history, verdict } = yield* simulate(counter, { seed, nemesis: ["partition"] })
@@ -104,7 +104,7 @@ describe("a counter on seq-kv", () => {
       })
   )
 
-  it.effect("a counter on seq-kv shows old sums at the end if its nodes only read", () =>
+  it.effect("a counter on seq-kv ends with stale sums if its nodes read without writing first", () =>
     Effect.gen(function* () {
       const parts = Layer.provide(Layer.merge(add, readAsItIs), SeqKv.layer)
       const { verdict } = yield* simulate(parts, { node_count: 10 })
@@ -119,7 +119,7 @@ describe("a counter on seq-kv", () => {
     })
   )
 
-  it.effect("a counter on seq-kv asks it by messages that count as those of servers", () =>
+  it.effect("messages to and from seq-kv count as server messages", () =>
     Effect.gen(function* () {
       const { history, verdict } = yield* simulate(counter, {})
       const asked = history.transmissions.filter(({ dest }) => dest === "seq-kv")

@@ -1,5 +1,5 @@
 /**
- * Whole runs: how a library user makes them, programs whose mistakes the verdict must show, and what must not change a run.
+ * Complete runs: the library interface, buggy programs that the checker must catch, and determinism.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -22,7 +22,7 @@ import { assertMentions } from "../../../Mentions.ts"
 const quick: Scenario.Scenario = { ...Scenario.defaults, rate: 40, time_limit: 3000, latency: 20 }
 
 describe("simulate", () => {
-  it.live("`simulate` runs and judges the handlers of a user", () =>
+  it.live("`simulate` runs and checks a user's handlers", () =>
     Effect.gen(function* () {
       const parts = Handler.layer({
         request: Read,
@@ -60,7 +60,7 @@ describe("simulate", () => {
       options: { scenario: { ...quick, node_count: 2 }, nodes: ["c0", "n1"] },
       facts: ["nodes", "c0", "client"]
     }
-  ])("`simulate` refuses impossible options: $facts", ({ facts, options }) =>
+  ])("`simulate` rejects invalid options: $facts", ({ facts, options }) =>
     Effect.gen(function* () {
       const error = yield* Effect.flip(Simulation.simulate({ ...options, parts: flood }))
       assert.instanceOf(error, InvalidOptions)
@@ -77,7 +77,7 @@ describe("simulate", () => {
   )
 
   it.live(
-    "`simulate` makes requests as Maelstrom does: half of them reads, at the given rate and for the given time, and last a read of every node",
+    "`simulate` makes requests as Maelstrom does: half of them reads, at the given rate and duration, then a final read on every node",
     () =>
       Effect.gen(function* () {
         const scenario = { ...quick, rate: 100, time_limit: 10_000 }
@@ -106,15 +106,15 @@ describe("simulate", () => {
     Effect.gen(function* () {
       const { history } = yield* Simulation.simulate({ scenario: quick, parts: flood })
       for (const node of history.nodes) {
-        const told = history.transmissions.filter(({ dest }) => dest === node).map(({ type }) => type)
-        assert.deepStrictEqual(told.slice(0, 2), ["init", "topology"])
-        assert.notInclude(told.slice(2), "init")
+        const received = history.transmissions.filter(({ dest }) => dest === node).map(({ type }) => type)
+        assert.deepStrictEqual(received.slice(0, 2), ["init", "topology"])
+        assert.notInclude(received.slice(2), "init")
       }
     })
   )
 })
 
-/** The flooding program with other replies to reads. */
+/** The flooding program, with its replies to reads transformed by `answer`. */
 const withRead = (answer: (known: ReadonlyArray<Value>) => Effect.Effect<ReadonlyArray<Value>>) =>
   Handler.layer({
     request: Read,
@@ -133,18 +133,18 @@ const forgetful = Handler.layer({
   handle: (_, { reply }) => Effect.succeed([reply({ type: "broadcast_ok" })])
 }).pipe(Layer.provideMerge(flood))
 
-/** Keeps the values of clients to itself. */
-const taciturn = Component.layer(sharedSet(Infinity))
+/** Never forwards the values of its clients. */
+const neverForwards = Component.layer(sharedSet(Infinity))
 
-/** Replies to a read with what the read before should have shown. */
-const belated = Layer.unwrap(
+/** Replies to each read with the result of the previous one. */
+const staleReads = Layer.unwrap(
   Effect.map(Ref.make<ReadonlyArray<Value>>([]), (copy) => withRead((known) => Ref.getAndSet(copy, known)))
 )
 
-/** Asks a node to spread values half a second later. */
+/** Asks a node to gossip values half a second later. */
 const Later = Message.body("later", { messages: Values })
 
-/** Acknowledges a value and shows it half a second later. */
+/** Acknowledges a value at once, but makes it visible half a second later. */
 const slow = Handler.layer({
   request: Broadcast,
   sends: [BroadcastOk, Later],
@@ -169,7 +169,7 @@ const slow = Handler.layer({
   Layer.provideMerge(flood)
 )
 
-describe("the verdict on a program with a mistake", () => {
+describe("the verdict on a buggy program", () => {
   it.live("the verdict shows that every value is lost if a node acknowledges values and forgets them", () =>
     Effect.gen(function* () {
       const { verdict } = yield* Simulation.simulate({ scenario: quick, parts: forgetful })
@@ -183,7 +183,7 @@ describe("the verdict on a program with a mistake", () => {
 
   it.live("the verdict shows that values are at one node only if nodes never forward them", () =>
     Effect.gen(function* () {
-      const { spread, verdict } = yield* Simulation.simulate({ scenario: quick, parts: taciturn })
+      const { spread, verdict } = yield* Simulation.simulate({ scenario: quick, parts: neverForwards })
       assert.strictEqual(verdict.valid, false)
       assert.isFalse(verdict.complete)
       assert.strictEqual(verdict.set.incomplete_count, verdict.set.attempt_count)
@@ -198,7 +198,7 @@ describe("the verdict on a program with a mistake", () => {
     () =>
       Effect.gen(function* () {
         const healthy = yield* Simulation.simulate({ scenario: quick, parts: flood })
-        const { verdict } = yield* Simulation.simulate({ scenario: quick, parts: belated })
+        const { verdict } = yield* Simulation.simulate({ scenario: quick, parts: staleReads })
         assert.isFalse(verdict.complete)
         assert.isAbove(verdict.set.incomplete_count, 0)
         assert.isAbove(verdict.set.stale_count, 2 * healthy.verdict.set.stale_count)
@@ -213,9 +213,9 @@ describe("the verdict on a program with a mistake", () => {
         assert.strictEqual(verdict.valid, true)
         assert.isTrue(verdict.complete)
         assert.isAbove(verdict.set.stale_count, verdict.set.attempt_count / 2)
-        const most = 500 + 2 * quick.latency
+        const maxMs = 500 + 2 * quick.latency
         const longest = verdict.set.stable_latencies?.["1"] ?? 0
-        assert.isTrue(most / 2 < longest && longest <= most)
+        assert.isTrue(maxMs / 2 < longest && longest <= maxMs)
       })
   )
 
@@ -231,7 +231,7 @@ describe("the verdict on a program with a mistake", () => {
     })
   )
 
-  it.live("the verdict shows which values reads show although no client broadcast them", () =>
+  it.live("the verdict lists values that reads return although no client broadcast them", () =>
     Effect.gen(function* () {
       const parts = withRead((known) => Effect.succeed([...known, "nobody said this"]))
       const { verdict } = yield* Simulation.simulate({ scenario: quick, parts })
@@ -265,7 +265,7 @@ const gossip = infectAndDie(3)
 
 const lines = ({ transmissions }: History) => transmissions.map((transmission) => JSON.stringify(transmission))
 
-/** What a fault is if all times are ten times as long. */
+/** Scales all times of a fault by ten. */
 const tenfold = (fault: Fault): Fault =>
   fault._tag === "Clock"
     ? {
@@ -284,11 +284,11 @@ const tenfold = (fault: Fault): Fault =>
       }
     : fault
 
-/** A fault without the last digits of its numbers. */
+/** Serializes a fault with rounded numbers. */
 const rounded = (fault: Fault | undefined) =>
   JSON.stringify(fault, (_, value) => (Predicate.isNumber(value) ? value.toFixed(6) : value))
 
-describe("what must not change a run", () => {
+describe("determinism", () => {
   it.live.each(Scenario.networks)(
     "the same scenario and seed give the same run on the %s network, every time",
     (network) =>
@@ -302,7 +302,7 @@ describe("what must not change a run", () => {
       })
   )
 
-  it.live("a kind of fault that the nemesis is given twice counts once", () =>
+  it.live("a kind of fault that is listed twice in `nemesis` counts once", () =>
     Effect.gen(function* () {
       const [once, twice] = yield* Effect.forEach(
         [Scenario.faults, [...Scenario.faults, ...Scenario.faults]],
@@ -312,7 +312,7 @@ describe("what must not change a run", () => {
     })
   )
 
-  it.live("runs that are made at the same time do not disturb one another", () =>
+  it.live("concurrent runs do not affect each other", () =>
     Effect.gen(function* () {
       const options = (seed: number) => ({ scenario: { ...faulty, seed }, parts: gossip })
       const alone = yield* Effect.forEach([1, 2], (seed) => Simulation.run(options(seed)))
@@ -332,20 +332,18 @@ describe("what must not change a run", () => {
     })
   )
 
-  it.live(
-    "draws of one part of a run do not change those of another: clients make the same requests whatever the latency",
-    () =>
-      Effect.gen(function* () {
-        const [whole, slowed] = yield* Effect.forEach([0, 40], (latency) =>
-          Simulation.run({ scenario: { ...quick, latency, latency_dist: "exponential", scatter: 0 }, parts: gossip })
-        )
-        const plan = (history: History | undefined) => history?.operations.map(({ request }) => request)
-        assert.isAbove(plan(whole)?.length ?? 0, 100)
-        assert.deepStrictEqual(plan(slowed), plan(whole))
-      })
+  it.live("the parts of a run have independent RNGs: clients make the same requests whatever the latency", () =>
+    Effect.gen(function* () {
+      const [instant, slowed] = yield* Effect.forEach([0, 40], (latency) =>
+        Simulation.run({ scenario: { ...quick, latency, latency_dist: "exponential", scatter: 0 }, parts: gossip })
+      )
+      const plan = (history: History | undefined) => history?.operations.map(({ request }) => request)
+      assert.isAbove(plan(instant)?.length ?? 0, 100)
+      assert.deepStrictEqual(plan(slowed), plan(instant))
+    })
   )
 
-  it.live("nodes with other names do the same under their names", () =>
+  it.live("renaming the nodes changes nothing but the names", () =>
     Effect.gen(function* () {
       const nodes = ["delta", "alpha", "ζ", "n1x", "bravo", "charlie", "n-6"]
       const plain = yield* Simulation.run({ scenario: faulty, parts: gossip })
@@ -357,7 +355,7 @@ describe("what must not change a run", () => {
     })
   )
 
-  it.live("if all times are ten times as long, everything happens ten times as late", () =>
+  it.live("scaling all times of a scenario by ten scales the run by ten", () =>
     Effect.gen(function* () {
       const nemesis = Scenario.faults.filter((kind) => kind !== "reorder")
       const scenario: Scenario.Scenario = { ...faulty, latency_dist: "constant", nemesis, clock_skew: 50 }
@@ -379,9 +377,9 @@ describe("what must not change a run", () => {
         },
         parts: gossip
       })
-      // The last reads start µs apart whatever the scenario.
+      // The final reads are staggered by a fixed number of µs, which does not scale.
       const tolerance = 0.1
-      // Nodes with disks count their messages from the time on at which they start.
+      // Nodes with disks derive their message ids from their start time.
       const withoutIds = (text: string) => text.replaceAll(/"(msg_id|in_reply_to)": \d+/g, "$1")
       const messages = ({ transmissions }: History) =>
         transmissions.map(({ dest, src, text }) => [src, dest, withoutIds(text)])

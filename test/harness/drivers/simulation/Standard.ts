@@ -1,5 +1,5 @@
 /**
- * The run by which gossip is measured: the one of the published figures of the exercise.
+ * The standard scenario for measuring gossip, the one behind the exercise's published figures.
  */
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 

@@ -1,5 +1,5 @@
 /**
- * Nodes on a machine that is far too busy: each runs for some ms, and then not for about a second.
+ * CPU starvation: each node runs for a few ms, and is then descheduled for about a second.
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -16,39 +16,37 @@ const scenario: Scenario.Scenario = {
   latency: 100,
   nemesis: ["partition"],
   nemesis_interval: 4000,
-  // Every node has time to answer the last read.
+  // Long enough for every node to answer the final read.
   request_timeout: 60_000
 }
 
-/** How long a node runs in the mean until it has to wait, and how long it waits, in ms. */
-const [running, waiting] = [20, 1000]
+/** The mean time for which a node runs, and for which it is then descheduled. */
+const [runningMs, descheduledMs] = [20, 1000]
 
-const around = (mean: number, random: Random.Random) => -Math.log(1 - random.nextDoubleUnsafe()) * mean
+const exponential = (mean: number, random: Random.Random) => -Math.log(1 - random.nextDoubleUnsafe()) * mean
 
-/** All the time for which this node has to wait, as pauses. */
+/** The periods in which this node is descheduled, as pause faults. */
 const pauses = (node: string, random: Random.Random): ReadonlyArray<Scenario.TimedFault> => {
   const found: Array<Scenario.TimedFault> = []
   const end = scenario.time_limit + scenario.quiet
-  for (let from = around(running, random); from < end;) {
-    const to = from + around(waiting, random)
+  for (let from = exponential(runningMs, random); from < end;) {
+    const to = from + exponential(descheduledMs, random)
     found.push({ from, to, fault: Fault.Pause({ nodes: [node] }) })
-    from = to + around(running, random)
+    from = to + exponential(runningMs, random)
   }
   return found
 }
 
-it.live.each(Settings.profileNames)(
-  "nodes that hardly ever run lose nothing, though partitions come and go: profile %s",
-  (profile) =>
-    Effect.gen(function* () {
-      for (let seed = 1; seed <= 10; seed++) {
-        const random = yield* Scenario.chance(seed, "starvation")
-        const faults = Scenario.nodeIds(scenario.node_count).flatMap((node) => pauses(node, random))
-        const { verdict } = yield* Simulation.simulate({
-          scenario: { ...scenario, faults, seed },
-          parts: Node.parts({ profile, settings: {}, peers: "all" })
-        })
-        assert.deepStrictEqual([verdict.problems, verdict.valid, verdict.complete], [[], true, true], `seed ${seed}`)
-      }
-    })
+it.live.each(Settings.profileNames)("starved nodes lose nothing, even with partitions: profile %s", (profile) =>
+  Effect.gen(function* () {
+    for (let seed = 1; seed <= 10; seed++) {
+      const random = yield* Scenario.chance(seed, "starvation")
+      const faults = Scenario.nodeIds(scenario.node_count).flatMap((node) => pauses(node, random))
+      const { verdict } = yield* Simulation.simulate({
+        scenario: { ...scenario, faults, seed },
+        parts: Node.parts({ profile, settings: {}, peers: "all" })
+      })
+      assert.deepStrictEqual([verdict.problems, verdict.valid, verdict.complete], [[], true, true], `seed ${seed}`)
+    }
+  })
 )

@@ -1,5 +1,5 @@
 /**
- * Faults that a scenario lists, each with its time.
+ * The scripted faults of a scenario.
  */
 import { assert, describe, it } from "@effect/vitest"
 import { constVoid } from "effect/Function"
@@ -19,14 +19,14 @@ const scenario: Scenario.Scenario = { ...Scenario.defaults, rate: 50, latency: 2
 const run = (faults: ReadonlyArray<Scenario.TimedFault>, rest: Partial<Scenario.Scenario> = {}) =>
   Simulation.run({ scenario: { ...scenario, ...rest, faults }, parts: flood })
 
-/** When clients begin, in ms since the start: the nodes are told everything at once. */
+/** When the workload began, in ms since the start. */
 const begin = ({ lastRequestsAt }: History) => lastRequestsAt - scenario.quiet - scenario.time_limit
 
 const dropped = ({ transmissions }: History) =>
   transmissions.flatMap(({ dest, fate, src }) => (fate._tag === "Dropped" ? [{ dest, src, ...fate }] : []))
 
 describe("timed faults", () => {
-  it.live("a partition cuts exactly those that it names, from its first moment to its last", () =>
+  it.live("a partition cuts exactly the links between its groups, for exactly its duration", () =>
     Effect.gen(function* () {
       const fault = Fault.Partition({ groups: [["n0"], ["n1", "n2", "n3", "n4"]] })
       const history = yield* run([{ from: 2000, to: 5000, fault }])
@@ -42,7 +42,7 @@ describe("timed faults", () => {
     })
   )
 
-  it.live("a node that is paused for longer than clients wait is still read when it resumes", () =>
+  it.live("a node that is paused beyond the request timeout is not silenced for its late replies", () =>
     Effect.gen(function* () {
       const pause = { from: 2000, to: 9000, fault: Fault.Pause({ nodes: ["n2"] }) }
       const history = yield* run([pause], { network: "maelstrom" })
@@ -53,9 +53,9 @@ describe("timed faults", () => {
 
   it.live("timed faults are added to random ones, and do not change which faults are drawn at random", () =>
     Effect.gen(function* () {
-      const chance = { nemesis: ["partition" as const], nemesis_interval: 1000 }
-      const without = yield* run([], chance)
-      const both = yield* run([{ from: 3000, to: 4000, fault: Fault.Pause({ nodes: ["n2"] }) }], chance)
+      const withNemesis = { nemesis: ["partition" as const], nemesis_interval: 1000 }
+      const without = yield* run([], withNemesis)
+      const both = yield* run([{ from: 3000, to: 4000, fault: Fault.Pause({ nodes: ["n2"] }) }], withNemesis)
       const [timed, others] = [true, false].map((isTimed) =>
         both.faults.filter(({ fault }) => (fault._tag === "Pause") === isTimed)
       )
@@ -68,7 +68,7 @@ describe("timed faults", () => {
     })
   )
 
-  it.live("a node that crashes at a given time loses what is sent to it until it comes back", () =>
+  it.live("a node that crashes at a given time loses what is sent to it until it restarts", () =>
     Effect.gen(function* () {
       const fault = Fault.Crash({ nodes: ["n3"] })
       const history = yield* run([{ from: 1000, to: 4000, fault }])
@@ -91,7 +91,7 @@ describe("timed faults", () => {
 
   it.live.each([
     {
-      what: "names a node that is not there",
+      what: "names an unknown node",
       timed: { from: 0, to: 10, fault: Fault.OneWay({ deaf: ["n0"], others: ["n9"] }) },
       facts: ["faults.1 (OneWay)", "n9", "n0", "n4"]
     },
@@ -111,17 +111,17 @@ describe("timed faults", () => {
       facts: ["faults.1 (Partition)", "n0", "twice"]
     },
     {
-      what: "loses more messages than there are",
+      what: "has a loss rate above 1",
       timed: { from: 0, to: 10, fault: Fault.Loss({ share: 30 }) },
       facts: ["faults.1 (Loss)", "share", "30", "0", "1"]
     },
     {
-      what: "delays messages by less than nothing",
+      what: "has a negative jitter",
       timed: { from: 0, to: 10, fault: Fault.Reorder({ jitter: -1 }) },
       facts: ["faults.1 (Reorder)", "jitter", "-1", "0"]
     },
     {
-      what: "sets a clock to no time",
+      what: "has a clock offset of NaN",
       timed: { from: 0, to: 10, fault: Fault.Clock({ errors: [["n0", ClockError.Offset({ offset: Number.NaN })]] }) },
       facts: ["faults.1 (Clock)", "offset", "NaN"]
     },
@@ -131,7 +131,7 @@ describe("timed faults", () => {
       facts: ["faults.1 (Clock)", "rate", "-2", "-1"]
     },
     {
-      what: "lets a clock jump all the time",
+      what: "has a jump interval of 0",
       timed: {
         from: 0,
         to: 10,
@@ -139,7 +139,7 @@ describe("timed faults", () => {
       },
       facts: ["faults.1 (Clock)", "1", "2", "every 0 ms"]
     }
-  ])("a timed fault that $what is an error that says so", ({ facts, timed }) =>
+  ])("a timed fault that $what is rejected with the reason", ({ facts, timed }) =>
     Effect.gen(function* () {
       const fine = { from: 0, to: 10, fault: Fault.Crash({ nodes: ["n4"] }) }
       const error = yield* Effect.flip(run([fine, timed]))
@@ -150,13 +150,13 @@ describe("timed faults", () => {
 })
 
 describe("faults that overlap", () => {
-  /** What holds after each change: loss, paused nodes, and how far the clock of n0 is off. */
+  /** The state after each change: the loss rate, the paused nodes, and the clock offset of n0. */
   const changes = (faults: ReadonlyArray<Scenario.TimedFault>) => {
     const conditions = healthy()
     const paused = new Set<string>()
     let off: number | undefined
     const time = new VirtualTime()
-    const powers = makeInjector(conditions, {
+    const injector = makeInjector(conditions, {
       pause: (node) => paused.add(node),
       resume: (node) => paused.delete(node),
       crash: constVoid,
@@ -164,7 +164,7 @@ describe("faults that overlap", () => {
       setClock: (_, error) => (off = error?.(0))
     })
     for (const { fault, from, to } of faults) {
-      time.at(from, () => time.at(to, descriptorOf(fault).inflict(powers)))
+      time.at(from, () => time.at(to, descriptorOf(fault).inflict(injector)))
     }
     const seen: Array<readonly [at: number, loss: number, paused: string, off: number | undefined]> = []
     while (!time.isIdle) {
@@ -190,7 +190,7 @@ describe("faults that overlap", () => {
     })
   )
 
-  it("the latest loss decides, and the earlier one holds again when it ends", () => {
+  it("the latest loss applies, and the earlier one applies again when it ends", () => {
     const faults = [
       { from: 0, to: 30, fault: Fault.Loss({ share: 0.1 }) },
       { from: 10, to: 20, fault: Fault.Loss({ share: 0.9 }) },
@@ -225,7 +225,7 @@ describe("faults that overlap", () => {
     )
   })
 
-  it("a clock is right again when the last of its errors is over", () => {
+  it("a clock is correct again when the last of its errors has ended", () => {
     const [fast, slow] = [ClockError.Offset({ offset: 50 }), ClockError.Offset({ offset: -50 })]
     const faults = [
       { from: 0, to: 20, fault: Fault.Clock({ errors: [["n0", fast]] }) },

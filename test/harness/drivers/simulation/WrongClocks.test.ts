@@ -1,5 +1,5 @@
 /**
- * The fault `clock` finds programs that wait by the machine's clock, which somebody may set.
+ * The fault `clock` catches programs that schedule by the wall clock, which can jump.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -10,13 +10,13 @@ import { sharedSet } from "./Programs.ts"
 
 const right = sharedSet(200)
 
-/** The same, except that it names the time of its next tick by the machine's clock. */
+/** The same component, except that it schedules its next tick by the wall clock. */
 const wrong: typeof right = {
   ...right,
   step: (state, input, env) => right.step(state, input, { ...env, now: env.wall ?? env.now })
 }
 
-/** How many of 10 runs with the usual wrong clocks are not valid and complete. */
+/** How many of 10 runs with default clock faults are invalid or incomplete. */
 const failures = (component: typeof right) =>
   Effect.gen(function* () {
     let count = 0
@@ -29,13 +29,13 @@ const failures = (component: typeof right) =>
   })
 
 describe("the fault clock", () => {
-  it.live("usual runs with wrong clocks find a component that waits by the machine's clock", () =>
+  it.live("default clock faults catch a component that schedules by the wall clock", () =>
     Effect.gen(function* () {
       assert.isAbove(yield* failures(wrong), 3)
     })
   )
 
-  it.live("usual runs with wrong clocks find nothing wrong with a component that waits by the time of the node", () =>
+  it.live("default clock faults do not affect a component that schedules by monotonic time", () =>
     Effect.gen(function* () {
       assert.strictEqual(yield* failures(right), 0)
     })

@@ -1,5 +1,5 @@
 /**
- * Several nodes under test: what a test can do with the messages between them, and that one seed gives one run.
+ * The test cluster: control over the messages between nodes, and determinism.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Cause from "effect/Cause"
@@ -29,7 +29,7 @@ import { SeqKv } from "../../../../src/services/SeqKv.ts"
 import { layerLog } from "../../../node/Cluster.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 
-// A register that tells every other node what is written, once, and answers at once.
+// A register that replicates each write to every other node once, without waiting for acknowledgements.
 const Write = body("write", { value: Schema.Int })
 const Copy = body("copy", { value: Schema.Int })
 const Read = body("read", {})
@@ -68,7 +68,7 @@ const layer = (options: { readonly nodes?: number; readonly latency?: number } =
 
 const write = (value: number) => ({ type: "write", value })
 
-/** What each node has stored, in the order in which it came. */
+/** The values that each node has stored, in arrival order. */
 const stored = Effect.gen(function* () {
   const { ask, nodes } = yield* TestCluster
   return yield* Effect.forEach(nodes, (node) => Effect.map(ask(node, { type: "read" }, RegisterOk), (ok) => ok.values))
@@ -101,7 +101,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer({ latency: 10 })))
   )
 
-  // Passes a message on to the next node, with the times at which it has arrived.
+  // Forwards a message to the next node, appending its arrival time.
   const Pass = body("pass", { times: Schema.Array(Schema.Int) })
   const pass = Component.layer({
     name: "pass",
@@ -118,7 +118,7 @@ describe("TestCluster", () => {
     }
   })
 
-  it.effect("messages that follow from each other take one latency each, even if time passes in one jump", () =>
+  it.effect("a chain of messages takes one latency per hop, even if time advances in one jump", () =>
     Effect.gen(function* () {
       const { request, sent } = yield* TestCluster
       yield* request("n0", { type: "pass", times: [] })
@@ -127,7 +127,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(TestCluster.layer(pass, { nodes: 8, seed: 1, latency: 10 })))
   )
 
-  it.effect("requests that are made at the same time are all answered", () =>
+  it.effect("concurrent requests are all answered", () =>
     Effect.gen(function* () {
       const { ask } = yield* TestCluster
       yield* Effect.all([ask("n0", write(1)), ask("n1", write(2)), ask("n2", write(3))], { concurrency: "unbounded" })
@@ -156,7 +156,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer()))
   )
 
-  it.effect("messages that are held are delivered by hand, in any order", () =>
+  it.effect("held messages can be delivered manually, in any order", () =>
     Effect.gen(function* () {
       const { ask, deliver, hold, inFlight } = yield* TestCluster
       yield* hold
@@ -196,7 +196,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer()))
   )
 
-  it.effect("all messages are delivered by hand, whether they have arrived or not, and then there are none", () =>
+  it.effect("`deliverAll` delivers every message in flight, due or not", () =>
     Effect.gen(function* () {
       const { ask, deliver, deliverAll, inFlight } = yield* TestCluster
       yield* ask("n0", write(1))
@@ -216,7 +216,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer({ latency: 10 })))
   )
 
-  it.effect("messages that fit are dropped until the rule is ended, which tells what it has dropped", () =>
+  it.effect("matching messages are dropped until the rule is ended, and the rule lists them", () =>
     Effect.gen(function* () {
       const { ask, drop } = yield* TestCluster
       const rule = yield* drop(to("n2"))
@@ -232,7 +232,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer()))
   )
 
-  it.effect("one message is dropped, and the next like it arrives", () =>
+  it.effect("a rule with `times: 1` drops only the first matching message", () =>
     Effect.gen(function* () {
       const { ask, drop } = yield* TestCluster
       const rule = yield* drop(to("n2"), { times: 1 })
@@ -272,7 +272,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer({ latency: 10 })))
   )
 
-  it.effect("a partition loses what is sent from group to group, until it heals", () =>
+  it.effect("a partition drops messages between groups until it heals", () =>
     Effect.gen(function* () {
       const { ask, heal, partition } = yield* TestCluster
       const { met } = yield* partition([["n0"], ["n1", "n2"]])
@@ -290,7 +290,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer()))
   )
 
-  it.effect("a partition loses what is in flight, and the next partition takes its place", () =>
+  it.effect("a partition drops messages in flight, and the next partition replaces it", () =>
     Effect.gen(function* () {
       const { ask, partition } = yield* TestCluster
       yield* ask("n0", write(1))
@@ -302,7 +302,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer({ latency: 10 })))
   )
 
-  it.effect("a node that has crashed hears nothing, and starts again with what it keeps", () =>
+  it.effect("a crashed node receives nothing, and restarts with its recovered state", () =>
     Effect.gen(function* () {
       const { ask, crash, restart } = yield* TestCluster
       yield* ask("n0", write(1))
@@ -321,7 +321,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer()))
   )
 
-  it.effect("a reply that does not fit its schema is an error that shows the reply", () =>
+  it.effect("a reply that does not match its schema is an error that shows the reply", () =>
     Effect.gen(function* () {
       const { ask } = yield* TestCluster
       const error = yield* Effect.flip(ask("n0", { type: "write", value: "one" }, WriteOk))
@@ -343,7 +343,7 @@ describe("TestCluster", () => {
     }).pipe(Effect.provide(layer()))
   )
 
-  describe("with nodes that throw over messages of other nodes", () => {
+  describe("with nodes that throw on messages from other nodes", () => {
     const thrown = new Error("no copies today")
     const fragile = Handler.layer({ request: Copy, override: true, handle: () => Effect.die(thrown) })
     const cluster = TestCluster.layer(Layer.merge(register, fragile), { nodes: 3, seed: 1 })
@@ -352,7 +352,7 @@ describe("TestCluster", () => {
       assert.strictEqual((yield* ask("n0", write(1)))["type"], "write_ok")
     })
 
-    it.effect("a test cluster fails a test that has not asked for the defects of its nodes, and shows the first", () =>
+    it.effect("a test cluster fails a test that has not taken its defects, and shows the first", () =>
       Effect.gen(function* () {
         const exit = yield* Effect.exit(Effect.provide(writing, cluster))
         if (exit._tag === "Success") return assert.fail("the defects were not noticed")
@@ -363,7 +363,7 @@ describe("TestCluster", () => {
       })
     )
 
-    it.effect("a test cluster gives the defects of its nodes to a test that asks for them", () =>
+    it.effect("`TestCluster.defects` returns the defects of the nodes", () =>
       Effect.gen(function* () {
         yield* writing
         const { defects } = yield* TestCluster
@@ -402,7 +402,7 @@ describe("TestCluster with handlers and services", () => {
     handle: (_, { reply: answer }) => Effect.as(Effect.sleep(100), [answer({ type: "slow_ok" })])
   })
 
-  it.effect("a handler that waits for time answers when the time has passed", () =>
+  it.effect("a handler that sleeps replies once time has advanced", () =>
     Effect.gen(function* () {
       const { ask, request } = yield* TestCluster
       const { reply: answer } = yield* request("n0", { type: "slow" })
@@ -414,7 +414,7 @@ describe("TestCluster with handlers and services", () => {
     }).pipe(Effect.provide(TestCluster.layer(slow, { nodes: 1, seed: 1 })))
   )
 
-  it.effect("`TestCluster.askWithin` lets just as much time pass as a handler takes, and no more than its limit", () =>
+  it.effect("`TestCluster.askWithin` advances time only as far as the handler needs, and at most to its limit", () =>
     Effect.gen(function* () {
       const { askWithin } = yield* TestCluster
       assert.deepInclude(yield* askWithin("1 second", "n0", { type: "slow" }, SlowOk), { type: "slow_ok" })
@@ -424,7 +424,7 @@ describe("TestCluster with handlers and services", () => {
     }).pipe(Effect.provide(TestCluster.layer(slow, { nodes: 1, seed: 1 })))
   )
 
-  it.live("`TestCluster.askWithin` waits where the time is the real one", () =>
+  it.live("`TestCluster.askWithin` works on the real clock", () =>
     Effect.gen(function* () {
       const { askWithin } = yield* TestCluster
       assert.deepInclude(yield* askWithin("5 minutes", "n0", { type: "slow" }), { type: "slow_ok" })
@@ -446,32 +446,29 @@ describe("TestCluster with handlers and services", () => {
       const { askWithin } = yield* TestCluster
       for (const node of ["n0", "n1", "n0"]) yield* askWithin("1 second", node, { type: "count" })
       assert.strictEqual((yield* askWithin("1 second", "n1", { type: "count" }, CountOk)).count, 4)
-      // Each count is a read and a write, there and back.
+      // Each count is a read and a write, so two round trips.
       assert.strictEqual(yield* Clock.currentTimeMillis, 4 * 4 * 20)
     }).pipe(Effect.provide(TestCluster.layer(count, { nodes: 2, seed: 1, latency: 20 })))
   })
 
-  it.effect(
-    "a metric of a user counts at each node of a `TestCluster` for itself, and anew when the node starts again",
-    () => {
-      const Visit = body("visit", {})
-      const VisitOk = body("visit_ok", {})
-      const visits = Metric.counter("visits")
-      const visiting = Handler.layer({
-        request: Visit,
-        sends: [VisitOk],
-        handle: (_, { reply: answer }) => Effect.as(Metric.update(visits, 1), [answer({ type: "visit_ok" })])
-      })
-      return Effect.gen(function* () {
-        const { ask, metric, restart } = yield* TestCluster
-        const counts = Effect.forEach(["n0", "n1"], (node) => Effect.map(metric(node, visits), ({ count }) => count))
-        for (const node of ["n0", "n1", "n0"]) yield* ask(node, { type: "visit" })
-        assert.deepStrictEqual(yield* counts, [2, 1])
-        yield* restart("n0")
-        assert.deepStrictEqual(yield* counts, [0, 1])
-      }).pipe(Effect.provide(TestCluster.layer(visiting, { nodes: 2, seed: 1 })))
-    }
-  )
+  it.effect("each node of a `TestCluster` has its own metrics, which are reset on restart", () => {
+    const Visit = body("visit", {})
+    const VisitOk = body("visit_ok", {})
+    const visits = Metric.counter("visits")
+    const visiting = Handler.layer({
+      request: Visit,
+      sends: [VisitOk],
+      handle: (_, { reply: answer }) => Effect.as(Metric.update(visits, 1), [answer({ type: "visit_ok" })])
+    })
+    return Effect.gen(function* () {
+      const { ask, metric, restart } = yield* TestCluster
+      const counts = Effect.forEach(["n0", "n1"], (node) => Effect.map(metric(node, visits), ({ count }) => count))
+      for (const node of ["n0", "n1", "n0"]) yield* ask(node, { type: "visit" })
+      assert.deepStrictEqual(yield* counts, [2, 1])
+      yield* restart("n0")
+      assert.deepStrictEqual(yield* counts, [0, 1])
+    }).pipe(Effect.provide(TestCluster.layer(visiting, { nodes: 2, seed: 1 })))
+  })
 
   const Hop = body("hop", {})
   const HopOk = body("hop_ok", { hops: Schema.Int })
@@ -484,14 +481,14 @@ describe("TestCluster with handlers and services", () => {
     })
   })
 
-  it.effect("`TestCluster.ask` waits for a handler that gives way to other fibers many times", () =>
+  it.effect("`TestCluster.ask` waits for a handler that yields to other fibers many times", () =>
     Effect.gen(function* () {
       const { ask } = yield* TestCluster
       assert.strictEqual((yield* ask("n0", { type: "hop" }))["hops"], 1000)
     }).pipe(Effect.provide(TestCluster.layer(hop, { nodes: 1, seed: 1 })))
   )
 
-  // Asks the service for a number that no node has had.
+  // Asks the service for a fresh number.
   const Next = body("next", {})
   const NextOk = body("next_ok", { n: Schema.Int })
   const Take = body("take", {})
@@ -521,7 +518,7 @@ describe("TestCluster with handlers and services", () => {
       )
     )
 
-  it.effect("a function of the test answers calls to a name that is no node", () =>
+  it.effect("a stub in `others` answers calls to its name", () =>
     Effect.gen(function* () {
       const { ask } = yield* TestCluster
       assert.strictEqual((yield* ask("n0", { type: "next" }, NextOk)).n, 1)
@@ -529,7 +526,7 @@ describe("TestCluster with handlers and services", () => {
     }).pipe(Effect.provide(counting()))
   )
 
-  // Answers with what each of Maelstrom's services says.
+  // Replies with a result from each of Maelstrom's services.
   const Visit = body("visit", {})
   const VisitOk = body("visit_ok", { visits: Schema.Array(Schema.Json) })
   const visits = Handler.layer({
@@ -545,7 +542,7 @@ describe("TestCluster with handlers and services", () => {
     }, Effect.orDie)
   }).pipe(Layer.provide([LinKv.layer, LwwKv.layer, SeqKv.layer, LinTso.layer]))
 
-  it.effect("Maelstrom's services are there, each one for all nodes", () =>
+  it.effect("Maelstrom's services are available, and shared by all nodes", () =>
     Effect.gen(function* () {
       const { ask } = yield* TestCluster
       assert.deepStrictEqual((yield* ask("n0", { type: "visit" }, VisitOk)).visits, [1, 1, 0])
@@ -553,7 +550,7 @@ describe("TestCluster with handlers and services", () => {
     }).pipe(Effect.provide(TestCluster.layer(visits, { nodes: 2, seed: 1 })))
   )
 
-  it.effect("a function of the test takes the place of a service of Maelstrom's", () =>
+  it.effect("a stub in `others` replaces the Maelstrom service of the same name", () =>
     Effect.gen(function* () {
       const { ask } = yield* TestCluster
       assert.deepStrictEqual((yield* ask("n0", { type: "visit" }, VisitOk)).visits, [1, 1, 99])
@@ -578,14 +575,14 @@ describe("TestCluster with handlers and services", () => {
       yield* TestClock.adjust(1)
       assert.strictEqual((yield* first.reply)["n"], 1)
       yield* partition([["n0"], ["n1", "counter"]])
-      const [cut, whole] = [yield* request("n0", { type: "next" }), yield* request("n1", { type: "next" })]
+      const [cut, connected] = [yield* request("n0", { type: "next" }), yield* request("n1", { type: "next" })]
       yield* TestClock.adjust("1 second")
-      assert.strictEqual((yield* whole.reply)["n"], 2)
+      assert.strictEqual((yield* connected.reply)["n"], 2)
       assert.deepInclude(yield* cut.reply, { type: "error", code: 0 })
     }).pipe(Effect.provide(counting(10)))
   )
 
-  it.effect("if a function that answers for a service fails, the node that has called it gets an error", () =>
+  it.effect("if a stub fails, the calling node gets an error reply", () =>
     Effect.gen(function* () {
       const { ask } = yield* TestCluster
       assert.deepInclude(yield* ask("n0", { type: "next" }), {
@@ -596,7 +593,7 @@ describe("TestCluster with handlers and services", () => {
     }).pipe(Effect.provide(withCounter(() => Effect.fail(new RequestError({ code: 11, text: "busy" })))))
   )
 
-  it.effect("a request fails if a function that answers for a service dies", () =>
+  it.effect("a request fails if a stub dies", () =>
     Effect.gen(function* () {
       const { request } = yield* TestCluster
       const exit = yield* Effect.exit(request("n0", { type: "next" }))
@@ -604,7 +601,7 @@ describe("TestCluster with handlers and services", () => {
     }).pipe(Effect.provide(withCounter(() => Effect.die("no number is left"))))
   )
 
-  it.effect("a message to a name that nobody has is lost, and the log and the error say so", () => {
+  it.effect("a message to an unknown name is lost, and both the log and the error mention it", () => {
     const log: Array<string> = []
     return Effect.gen(function* () {
       const { inFlight, request } = yield* TestCluster
@@ -615,7 +612,7 @@ describe("TestCluster with handlers and services", () => {
     }).pipe(Effect.provide(TestCluster.layer(next, { nodes: 1, seed: 1 }).pipe(Layer.provide(layerLog(log)))))
   })
 
-  // Asks all other nodes for their numbers, one after the other.
+  // Calls all other nodes, one after another.
   const Sum = body("sum", {})
   const SumOk = body("sum_ok", { sum: Schema.Int })
   const One = body("one", {})
@@ -657,7 +654,7 @@ describe("TestCluster with handlers and services", () => {
     { nodes: [], facts: ["at least one"] },
     { nodes: 0, facts: ["0", "1 or more"] },
     { nodes: 2.5, facts: ["2.5", "1 or more"] }
-  ])("a cluster with the nodes $nodes is refused, and the error says why", ({ facts, nodes }) =>
+  ])("a cluster with the nodes $nodes is rejected with the reason", ({ facts, nodes }) =>
     Effect.gen(function* () {
       const others = { clock: () => Effect.succeed({ type: "time" }) }
       const error = yield* Effect.flip(Layer.build(TestCluster.layer(visits, { nodes, seed: 1, others })))
@@ -677,7 +674,7 @@ describe("TestCluster with handlers and services", () => {
 })
 
 describe("TestCluster with gossip", () => {
-  /** Everything that a cluster says with this seed, while values spread through loss and a partition. */
+  /** All messages of a cluster with this seed, while values spread despite loss and a partition. */
   const run = (seed: number) =>
     Effect.gen(function* () {
       const { ask, drop, heal, nodes, partition, sent } = yield* TestCluster
@@ -708,7 +705,8 @@ describe("TestCluster with gossip", () => {
       assert.isAbove(one?.length ?? 0, 100)
       assert.deepStrictEqual(same, one)
       assert.notDeepEqual(other, one)
-      // Unless told otherwise, the clock waits for a fiber for a second of real time, which a busy machine may take.
+      // By default, the test clock warns after waiting a second of real time for a fiber, which a busy machine may
+      // need.
     }).pipe(Effect.provide(TestClock.layer({ warningDelay: "1 hour" })))
   )
 })

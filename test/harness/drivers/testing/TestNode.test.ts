@@ -37,7 +37,7 @@ const inputs: ReadonlyArray<Envelope | string> = [
   message({ type: "draw", msg_id: 52 })
 ]
 
-/** Everything that a node of 25 says with this seed. */
+/** The entire output of one node of 25 with this seed. */
 const output = Effect.fnUntraced(
   function* (_seed: string | number) {
     const test = yield* TestNode
@@ -60,7 +60,7 @@ describe("TestNode", () => {
     })
   )
 
-  it.effect("nodes of one seed that run beside each other do not draw from one source", () =>
+  it.effect("concurrent nodes with the same seed do not share an RNG", () =>
     Effect.gen(function* () {
       const alone = yield* output(7)
       const [one, other] = yield* Effect.all([output(7), output(7)], { concurrency: 2 })
@@ -68,7 +68,7 @@ describe("TestNode", () => {
     })
   )
 
-  it.effect("the source of a seed repeats its numbers", () =>
+  it.effect("`layerRandom` gives the same numbers for the same seed", () =>
     Effect.gen(function* () {
       const numbers = (seed: number) =>
         Effect.provide(Effect.all([Random.next, Random.next, Random.next]), layerRandom(seed))
@@ -77,7 +77,7 @@ describe("TestNode", () => {
     })
   )
 
-  it.effect("a handler that gives way to other fibers many times has replied when its message is handled", () =>
+  it.effect("`send` waits for a handler that yields to other fibers many times", () =>
     Effect.gen(function* () {
       const { send } = yield* TestNode
       yield* send(init(1))

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Answers twice, and ends. */
+/** Answers twice, and exits. */
 let left = 2
 require("./serve.cjs").serve(({ echo }, reply) => {
   reply({ type: "echo_ok", echo })

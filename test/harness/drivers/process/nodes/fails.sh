@@ -1,4 +1,4 @@
 #!/bin/sh
-# Ends before anybody has asked it anything.
+# Exits before init.
 echo "no such setting: $1" >&2
 exit 4

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Writes to its neighbour as fast as it can, and never ends. */
+/** Floods its neighbour with messages for ever. */
 require("./serve.cjs").serve((_, reply, { nodes, self }) => {
   reply({ type: "echo_ok", echo: "" })
   const lines = `${JSON.stringify({ src: self, dest: nodes[0], body: { type: "noise" } })}\n`.repeat(1000)

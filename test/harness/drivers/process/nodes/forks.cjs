@@ -1,7 +1,7 @@
 #!/usr/bin/env node
 /**
- * Starts a process that stays with it and, where somebody could find it, one that leaves. Tells who they are, and ignores what asks
- * it to end.
+ * Spawns a child in its own process group and, on Linux, where the reaper can find it, a detached one. Logs their pids,
+ * and ignores termination signals.
  */
 const { spawn } = require("node:child_process")
 

@@ -1,18 +1,19 @@
 #!/usr/bin/env node
 /**
- * Keeps values, and tells a neighbour all of them again and again. With the argument `hides` it keeps every third one to itself, and
- * with `loses` it does not keep them. With `writes` it also keeps all in a file, from which another process of the same node goes on.
+ * Stores values, and periodically sends all of them to a neighbour. With the argument `hides`, it never sends every
+ * third value; with `loses`, it discards every third. With `writes`, it also appends values to a file, which it reloads
+ * after a restart.
  */
 const fs = require("node:fs")
 
-const [, , habit] = process.argv
+const [, , mode] = process.argv
 const values = new Set()
 let file = ""
 
 const learn = (news) => {
-  const unknown = news.filter((value) => !values.has(value) && (habit !== "loses" || value % 3 > 0))
+  const unknown = news.filter((value) => !values.has(value) && (mode !== "loses" || value % 3 > 0))
   for (const value of unknown) values.add(value)
-  if (habit === "writes" && unknown.length > 0) fs.appendFileSync(file, unknown.map((value) => `${value}\n`).join(""))
+  if (mode === "writes" && unknown.length > 0) fs.appendFileSync(file, unknown.map((value) => `${value}\n`).join(""))
 }
 
 const begin = (nodes, self, send) => {
@@ -21,7 +22,7 @@ const begin = (nodes, self, send) => {
     for (const line of fs.readFileSync(file, "utf8").split("\n").slice(0, -1)) values.add(Number(line))
   let turn = 0
   setInterval(() => {
-    const messages = [...values].filter((value) => habit !== "hides" || value % 3 > 0)
+    const messages = [...values].filter((value) => mode !== "hides" || value % 3 > 0)
     send(nodes[turn++ % nodes.length], { type: "gossip", messages })
   }, 20)
 }

@@ -1,3 +1,3 @@
 #!/bin/sh
-# Reads everything, and says nothing.
+# Reads everything, and never replies.
 exec cat >/dev/null

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Begins to talk to people where only nodes listen. */
+/** Prints a line to stdout that is not a message. */
 require("./serve.cjs").serve(({ echo }, reply) => {
   console.error("now I say hello")
   console.log("Hello!")

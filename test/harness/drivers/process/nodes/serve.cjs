@@ -1,7 +1,7 @@
-/** What the nodes here have in common: they read a line, and print answers. Each says what it answers to whom. */
+/** The read-and-reply loop that the nodes in this folder share. It handles `init`. */
 const readline = require("node:readline")
 
-/** `answer` gets the body of a request, a function that replies with a body, and one that sends a body to a node. */
+/** `answer` gets the body of a request, a `reply` function, and a context with `send`. */
 exports.serve = (answer) => {
   let self = ""
   let nodes = []

@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Ids of 63 bits, as they are common: the time, the node, and a count. JavaScript's numbers do not tell them apart.
+// Snowflake ids: 63 bits of time, node and counter. As JavaScript numbers, distinct ids would round to the same value.
 let count = 0n
 require("./serve.cjs").serve(({ msg_id }, _, { self, src }) => {
   const id = (BigInt(Date.now()) << 22n) + (BigInt(self.slice(1)) << 12n) + (count++ % 4096n)

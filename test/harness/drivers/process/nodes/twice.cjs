@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Says everything twice. */
+/** Sends every reply twice. */
 require("./serve.cjs").serve(({ echo }, reply) => {
   reply({ type: "echo_ok", echo })
   reply({ type: "echo_ok", echo })

@@ -1,5 +1,5 @@
 /**
- * When fibers have come to rest.
+ * Quiescence detection.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
@@ -8,12 +8,12 @@ import * as Fiber from "effect/Fiber"
 import * as Queue from "effect/Queue"
 import * as Ref from "effect/Ref"
 import * as Scheduler from "effect/Scheduler"
-import * as Quiet from "../../../../src/harness/drivers/testing/Quiet.ts"
+import * as Quiescence from "../../../../src/harness/drivers/testing/Quiescence.ts"
 
-describe("Quiet", () => {
-  it.effect("`Quiet.await` is done when every fiber waits, however often they have woken each other", () =>
+describe("Quiescence", () => {
+  it.effect("`Quiescence.await` completes when every fiber is blocked, however often they have woken each other", () =>
     Effect.gen(function* () {
-      const quiet = yield* Quiet.make
+      const quiescence = yield* Quiescence.make
       yield* Effect.gen(function* () {
         const count = yield* Ref.make(0)
         const [there, back] = [yield* Queue.unbounded<number>(), yield* Queue.unbounded<number>()]
@@ -28,36 +28,36 @@ describe("Quiet", () => {
         yield* Effect.forkScoped(play(there, back))
         yield* Effect.forkScoped(play(back, there))
         yield* Queue.offer(there, 500)
-        yield* quiet.await
+        yield* quiescence.await
         assert.strictEqual(yield* Ref.get(count), 501)
-      }).pipe(Effect.provideService(Scheduler.Scheduler, quiet.scheduler))
+      }).pipe(Effect.provideService(Scheduler.Scheduler, quiescence.scheduler))
     })
   )
 
   it.effect("a fiber that is woken from another scheduler is waited for", () =>
     Effect.gen(function* () {
-      const quiet = yield* Quiet.make
+      const quiescence = yield* Quiescence.make
       const [asked, answered] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
       yield* Effect.forkScoped(Effect.andThen(Deferred.await(asked), Deferred.succeed(answered, undefined)))
       const fiber = yield* Deferred.succeed(asked, undefined).pipe(
         Effect.andThen(Deferred.await(answered)),
         Effect.andThen(Effect.yieldNow),
         Effect.forkScoped,
-        Effect.provideService(Scheduler.Scheduler, quiet.scheduler)
+        Effect.provideService(Scheduler.Scheduler, quiescence.scheduler)
       )
-      yield* quiet.await
+      yield* quiescence.await
       assert.isDefined(fiber.pollUnsafe())
     })
   )
 
-  it.effect("a fiber that waits for time is at rest", () =>
+  it.effect("a sleeping fiber counts as quiescent", () =>
     Effect.gen(function* () {
-      const quiet = yield* Quiet.make
+      const quiescence = yield* Quiescence.make
       const fiber = yield* Effect.sleep(1).pipe(
         Effect.forkScoped,
-        Effect.provideService(Scheduler.Scheduler, quiet.scheduler)
+        Effect.provideService(Scheduler.Scheduler, quiescence.scheduler)
       )
-      yield* quiet.await
+      yield* quiescence.await
       assert.isUndefined(fiber.pollUnsafe())
       yield* Fiber.interrupt(fiber)
     })

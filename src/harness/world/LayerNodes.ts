@@ -1,6 +1,6 @@
 /**
- * Nodes made of layers in this process. Each is the same program as the executable, but its transport is the network of this
- * world, and its randomness is seeded by its place in the cluster.
+ * Nodes made of layers, running in this process. Each runs the same program as the executable, but its transport is the
+ * world's network, and its RNG is seeded by its index in the cluster.
  */
 import * as Arr from "effect/Array"
 import * as Clock from "effect/Clock"
@@ -27,22 +27,22 @@ import * as NodeListCache from "./NodeListCache.ts"
 import type { Start } from "./Process.ts"
 import type { Gate, Time } from "./Time.ts"
 
-/** The messages that a process has not read yet, or the process that waits for messages. */
+/** The input of a process: either unread messages, or a reader that waits for them. */
 class Input {
   readonly #time: Time
-  /** Is told what the process reads. */
-  readonly #watch: (messages: ReadonlyArray<Transmission>) => void
+  /** Called with each batch of messages that the process reads. */
+  readonly #onRead: (messages: ReadonlyArray<Transmission>) => void
   #messages: Array<Transmission> = []
   #reader: ((lines: Effect.Effect<Arr.NonEmptyReadonlyArray<string>>) => void) | undefined
 
-  constructor(time: Time, watch: (messages: ReadonlyArray<Transmission>) => void = constVoid) {
+  constructor(time: Time, onRead: (messages: ReadonlyArray<Transmission>) => void = constVoid) {
     this.#time = time
-    this.#watch = watch
+    this.#onRead = onRead
   }
 
   /**
-   * Waits until there are lines, and takes all of them. A `Queue` would do this too, but not as fast, and a run spends much
-   * of its time here.
+   * Waits for lines, and takes all of them. A `Queue` would work too, but is slower, and this is a hot path of every
+   * run.
    */
   readonly read = Effect.callback<Arr.NonEmptyReadonlyArray<string>>((resume) => {
     this.#reader = resume
@@ -58,7 +58,7 @@ class Input {
     }
   }
 
-  /** Loses what the process has not read, because it has ended. */
+  /** Marks the unread messages as dropped, because the process has crashed. */
   end(): void {
     for (const message of this.#messages) message.fate = { _tag: "Dropped", at: this.#time.now, why: "crash" }
     this.#messages = []
@@ -70,68 +70,66 @@ class Input {
     if (reader === undefined || !Arr.isArrayNonEmpty(messages)) return
     this.#messages = []
     this.#reader = undefined
-    this.#watch(messages)
+    this.#onRead(messages)
     reader(Effect.succeed(Arr.map(messages, ({ text }) => text)))
   }
 }
 
-/**
- * Makes what is told of every step of a node. `hasHeardFrom` says whether somebody has ever written to the node.
- */
+/** Makes the observer of a node's steps. `hasHeardFrom` says whether a name has ever written to the node. */
 export type Observe = (node: NodeId, hasHeardFrom: (name: NodeId) => boolean) => Observer
 
-/** What nodes of layers are made of. */
+/** Options for nodes made of layers. */
 export interface Options<A, E, R> {
   readonly nodes: ReadonlyArray<NodeId>
   readonly parts: Layer.Layer<A, E, R>
   readonly seed: string | number
   readonly time: Time
   readonly observe: Observe
-  /** Whether nodes are connected as by a broker. Default: as under Maelstrom. */
+  /** Connects the nodes through a simulated broker. Default: point to point, as under Maelstrom. */
   readonly hasBroker?: boolean
-  /** The clock of a node. Left out or undefined: that of the fiber that makes this. */
+  /** The clock of a node. Default: the clock of the calling fiber. */
   readonly clock?: (node: NodeId, gate: Gate) => Clock.Clock | undefined
-  /** The disks of the nodes. Left out or undefined: they have none, and know after a crash whatever they knew before. */
+  /** The disks of the nodes. Default: none, and state survives a crash in full. */
   readonly disks?: Disks | undefined
 }
 
-/** Nodes that can be started. */
-export interface Programs<E> {
+/** The means to start and inspect these nodes. */
+export interface LayerNodes<E> {
   readonly start: Start
-  /** Fails when a node fails, which a node does only at its start. */
+  /** Fails when a node fails, which can only happen at startup. */
   readonly failure: Effect.Effect<never, E>
-  /** What a metric shows at a node. Each process counts from the beginning. */
+  /** Reads a metric of a node. Metrics are reset on restart. */
   readonly metric: <Value, Shown>(node: NodeId, metric: Metric.Metric<Value, Shown>) => Effect.Effect<Shown>
 }
 
-/** What is left of the processes of a node. */
-interface Remains {
-  /** The state of the last one; undefined before the first. */
+/** What the harness keeps about a node across restarts. */
+interface NodeRecord {
+  /** The state of the latest process; undefined before the first start. */
   state: Ref.Ref<State.State> | undefined
   metrics: typeof Metric.MetricRegistry.Service
-  /** Who has ever written to the node. */
+  /** Every name that has ever written to the node. */
   readonly writers: Set<NodeId>
-  /** How many processes it has had. */
+  /** How many times it was started. */
   starts: number
-  /** Its place among the nodes. Chance goes by that, so nodes with other names do the same. */
-  readonly place: number
+  /** Its index in the cluster. It seeds the RNG, so renaming nodes does not change their behaviour. */
+  readonly index: number
 }
 
-/** Makes nodes of these parts. They end with the scope. */
+/** Makes nodes from these parts. They stop when the scope closes. */
 export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E, R>) {
   const { clock, disks, nodes, observe, parts, seed, time } = options
-  const all = new Map<NodeId, Remains>(
-    nodes.map((node, place) => [node, { state: undefined, metrics: new Map(), writers: new Set(), starts: 0, place }])
+  const records = new Map<NodeId, NodeRecord>(
+    nodes.map((node, index) => [node, { state: undefined, metrics: new Map(), writers: new Set(), starts: 0, index }])
   )
 
   const makeReader = NodeListCache.reader(nodes)
 
   const run = Effect.fnUntraced(function* (
     node: NodeId,
-    remains: Remains,
+    record: NodeRecord,
     input: Input,
     { gate, remembers, send }: Parameters<Start>[1],
-    keeping: AttachedDisk | undefined
+    disk: AttachedDisk | undefined
   ) {
     const direct = Transport.of({
       incoming: Stream.fromPull(Effect.succeed(input.read)),
@@ -145,53 +143,53 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
         })
     })
     const transport = options.hasBroker === true ? Broker.connect(direct, node, nodes) : direct
-    const last = remembers && remains.state !== undefined ? yield* Ref.get(remains.state) : undefined
+    const last = remembers && record.state !== undefined ? yield* Ref.get(record.state) : undefined
     const state = yield* Ref.make(last === undefined ? State.initial : State.recover(last))
-    remains.state = state
-    remains.metrics = new Map()
-    const random = yield* deriveRng(seed, `node/${remains.place}/${remains.starts++}`)
+    record.state = state
+    record.metrics = new Map()
+    const random = yield* deriveRng(seed, `node/${record.index}/${record.starts++}`)
     const process = Node.runIn(state, parts).pipe(
       Effect.provideService(Transport, transport),
       Effect.provideService(ReaderFactory, makeReader),
       Effect.provideService(Random.Random, random),
-      Effect.provideService(Metric.MetricRegistry, remains.metrics),
+      Effect.provideService(Metric.MetricRegistry, record.metrics),
       Effect.provideService(
         Observer,
-        observe(node, (name) => remains.writers.has(name))
+        observe(node, (name) => record.writers.has(name))
       )
     )
     const own = clock?.(node, gate)
     const timed = own === undefined ? process : Effect.provideService(process, Clock.Clock, own)
-    yield* keeping === undefined ? timed : keeping.keep(timed)
+    yield* disk === undefined ? timed : disk.withJournal(timed)
   })
   const fibers = yield* FiberSet.make<void, Effect.Error<ReturnType<typeof run>>>()
   const fork = yield* FiberSet.runtime(fibers)<Effect.Services<ReturnType<typeof run>>>()
-  const get = (node: NodeId): Remains => {
-    const remains = all.get(node)
-    if (remains === undefined) throw new Error(`${node} is not a node of this cluster`)
-    return remains
+  const get = (node: NodeId): NodeRecord => {
+    const record = records.get(node)
+    if (record === undefined) throw new Error(`${node} is not a node of this cluster`)
+    return record
   }
 
   return {
     failure: Effect.andThen(FiberSet.join(fibers), Effect.never),
     metric: (node, metric) =>
       Effect.suspend(() => Effect.provideService(Metric.value(metric), Metric.MetricRegistry, get(node).metrics)),
-    start: (node, life) => {
-      const remains = get(node)
-      const keeping = disks?.(node, life)
-      const input = new Input(time, keeping?.read)
-      const fiber = fork(run(node, remains, input, life, keeping))
+    start: (node, startOptions) => {
+      const record = get(node)
+      const disk = disks?.(node, startOptions)
+      const input = new Input(time, disk?.onRead)
+      const fiber = fork(run(node, record, input, startOptions, disk))
       return {
         write: (message) => {
-          remains.writers.add(message.src)
+          record.writers.add(message.src)
           input.write(message)
         },
         kill: () => {
-          keeping?.cutPower()
+          disk?.cutPower()
           input.end()
           fiber.interruptUnsafe()
         }
       }
     }
-  } satisfies Programs<Effect.Error<ReturnType<typeof run>>>
+  } satisfies LayerNodes<Effect.Error<ReturnType<typeof run>>>
 })

@@ -1,5 +1,5 @@
 /**
- * Asks a service one request after another, with randomness from a seed.
+ * Helpers that call a service directly, with seeded randomness.
  */
 import * as Effect from "effect/Effect"
 import type { WireBody } from "../../src/protocol/Message.ts"
@@ -7,7 +7,7 @@ import type { Value } from "../../src/protocol/Value.ts"
 import * as Service from "../../src/services/Service.ts"
 import { seeded } from "../gossip/Seeded.ts"
 
-/** A service in its first state: a function that asks it something in the name of a node. It throws if there is no reply. */
+/** Starts a service, and returns a function that calls it as a given node. It throws if there is no reply. */
 export const start = <State>(service: Service.Service<State>, seed: string | number) =>
   Effect.map(seeded(seed), (random) => {
     const answer = Service.start(service, random)

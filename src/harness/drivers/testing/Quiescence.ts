@@ -1,22 +1,24 @@
 /**
- * Knows when fibers have come to rest: all of them wait for time, for a message, or for something outside.
+ * Quiescence detection: waits until all fibers are blocked on time, on a message or on external input.
  *
- * Fibers run in turns that a scheduler hands out. This one hands out the turns of another and counts those that have not
- * been taken yet. When none is left, every fiber that runs on it is waiting.
+ * It wraps the current scheduler, and counts the tasks that are scheduled but have not run yet. When the count is zero,
+ * every fiber on this scheduler is blocked.
  */
 import * as Effect from "effect/Effect"
 import * as Scheduler from "effect/Scheduler"
 
-/** A scheduler, and a way to wait until the fibers that run on it have come to rest. */
-export interface Quiet {
+/** A scheduler, and a way to wait until its fibers are quiescent. */
+export interface Quiescence {
   readonly scheduler: Scheduler.Scheduler
-  /** Done when all fibers on the scheduler are waiting. It does not wait for timers, promises or other real input. */
+  /**
+   * Completes when all fibers on the scheduler are blocked. It does not wait for timers, promises or other real input.
+   */
   readonly await: Effect.Effect<void>
 }
 
-/** A scheduler that hands out the turns of the current one. */
-export const make: Effect.Effect<Quiet> = Effect.map(Scheduler.Scheduler, (parent) => {
-  let turns = 0
+/** Wraps the current scheduler. */
+export const make: Effect.Effect<Quiescence> = Effect.map(Scheduler.Scheduler, (parent) => {
+  let scheduled = 0
   let pending = 0
   let waiting: ReadonlyArray<() => void> = []
   const scheduler: Scheduler.Scheduler = {
@@ -26,7 +28,7 @@ export const make: Effect.Effect<Quiet> = Effect.map(Scheduler.Scheduler, (paren
       const dispatcher = parent.makeDispatcher()
       return {
         scheduleTask: (task, priority) => {
-          turns++
+          scheduled++
           pending++
           dispatcher.scheduleTask(() => {
             task()
@@ -40,19 +42,19 @@ export const make: Effect.Effect<Quiet> = Effect.map(Scheduler.Scheduler, (paren
       }
     }
   }
-  const none = Effect.callback<void>((resume) => {
+  const drained = Effect.callback<void>((resume) => {
     const done = () => resume(Effect.void)
     if (pending === 0) done()
     else waiting = [...waiting, done]
   })
   const outside = parent.makeDispatcher()
-  const oneTurnOfOthers = Effect.callback<void>((resume) => outside.scheduleTask(() => resume(Effect.void), 0))
-  // A fiber may be woken by one that runs on another scheduler, such as that of the test.
+  const yieldToParent = Effect.callback<void>((resume) => outside.scheduleTask(() => resume(Effect.void), 0))
+  // A fiber on another scheduler, such as the test's, may wake one of ours. So repeat until nothing new was scheduled.
   const settle = Effect.gen(function* () {
-    for (let before = -1; before !== turns;) {
-      yield* none
-      before = turns
-      yield* oneTurnOfOthers
+    for (let before = -1; before !== scheduled;) {
+      yield* drained
+      before = scheduled
+      yield* yieldToParent
     }
   })
   return { scheduler, await: settle }

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Answers init, and says nothing more.
+# Answers init, and nothing else.
 read -r line
 src=$(echo "$line" | sed 's/.*"src":"\([^"]*\)".*/\1/')
 dest=$(echo "$line" | sed 's/.*"dest":"\([^"]*\)".*/\1/')
