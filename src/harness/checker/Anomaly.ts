@@ -4,7 +4,9 @@
 import * as Arr from "effect/Array"
 import type { Operation } from "../history/History.ts"
 import { print } from "../../protocol/JsonText.ts"
+import type { Value } from "../../protocol/Value.ts"
 import * as Words from "../../text/Words.ts"
+import * as Finding from "./Finding.ts"
 
 /**
  * A violation of a workload's rules that a history shows.
@@ -19,6 +21,12 @@ export interface Anomaly {
   readonly text: string
   /** The operations that prove it. */
   readonly requests: ReadonlyArray<Operation>
+  /**
+   * The value that it is about, if there is one.
+   *
+   * @since 0.3.0
+   */
+  readonly value?: Value
 }
 
 /** How many operations of an anomaly are printed. */
@@ -70,17 +78,27 @@ export const formatOperations = ({ requests: all }: Anomaly): ReadonlyArray<stri
 const formatAnomaly = (anomaly: Anomaly): string =>
   `${anomaly.name}: ${anomaly.text}; ${formatOperations(anomaly).join("; ")}`
 
-/** How many anomalies of each name a verdict includes. */
-const maxPerName = 3
+/** Reports the first anomalies of each name as findings of that kind. */
+export const toFindings = (all: ReadonlyArray<Anomaly>): ReadonlyArray<Finding.Finding> =>
+  Finding.reportByKind(
+    all,
+    ({ name }) => name,
+    ({ requests, text, value }) => ({ text, operations: requests, ...(value === undefined ? {} : { value }) })
+  )
 
-/** Keeps the first anomalies of each name, and formats them as a verdict's problems with a count of the rest. */
+/**
+ * Keeps the first anomalies of each name, and reports them as findings and as a verdict's problems with a count of the
+ * rest.
+ */
 export const summarize = (all: ReadonlyArray<Anomaly>) => {
+  const { maxPerKind } = Finding
   const groups = Object.values(Arr.groupBy(all, ({ name }) => name))
   return {
-    anomalies: groups.flatMap((same) => same.slice(0, maxPerName)),
+    anomalies: groups.flatMap((same) => same.slice(0, maxPerKind)),
+    findings: toFindings(all),
     problems: groups.flatMap((same) => [
-      ...same.slice(0, maxPerName).map(formatAnomaly),
-      ...(same.length > maxPerName ? [`${same[0].name}: ${Words.number(same.length - maxPerName)} more`] : [])
+      ...same.slice(0, maxPerKind).map(formatAnomaly),
+      ...(same.length > maxPerKind ? [`${same[0].name}: ${Words.number(same.length - maxPerKind)} more`] : [])
     ])
   }
 }

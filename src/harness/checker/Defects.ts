@@ -1,8 +1,37 @@
 /**
  * Formats defects for verdicts and reports.
  */
-import type { Defect } from "../history/History.ts"
+import type { Defect, History } from "../history/History.ts"
+import { number } from "../../text/Words.ts"
+import * as Finding from "./Finding.ts"
 
 /** Formats where a defect occurred, with the sender of the message that triggered it, if any. */
 export const formatLocation = ({ from, where }: Defect): string =>
   from === undefined ? where : `${where} from ${from}`
+
+const firstLine = ({ text }: Defect): string => text.split("\n", 1)[0] ?? ""
+
+const formatDefect = (defect: Defect): string =>
+  `at ${defect.node} after ${number(defect.at)} ms, ${formatLocation(defect)}: ${firstLine(defect)}`
+
+/** Formats the number of defects and the first of them. */
+export const explain = (defects: ReadonlyArray<Defect>): ReadonlyArray<string> => {
+  const [first] = defects
+  if (first === undefined) return []
+  const many = defects.length === 1 ? "a defect" : `${number(defects.length)} defects; the first is`
+  return [`the program has ${many} ${formatDefect(first)}`]
+}
+
+/** Reports the first defect of each kind. */
+export const find = ({ defects, nodes }: History): ReadonlyArray<Finding.Finding> => {
+  const patternOf = Finding.patternFor(nodes)
+  return Finding.reportByKind(
+    defects,
+    (defect) => `defect: ${defect.where}: ${patternOf(firstLine(defect))}`,
+    (defect) => ({
+      text: `the program has a defect ${formatDefect(defect)}`,
+      event: { node: defect.node, at: defect.at }
+    }),
+    1
+  )
+}

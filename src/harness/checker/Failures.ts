@@ -6,20 +6,119 @@ import * as Arr from "effect/Array"
 import { type History, left, type Operation } from "../history/History.ts"
 import * as Unanswered from "../history/Unanswered.ts"
 import * as Words from "../../text/Words.ts"
+import * as Finding from "./Finding.ts"
+
+/** Why an operation did not succeed. A client crash is part of some workloads, and sends no request. */
+export type Cause = "timeout" | "error" | "malformed-reply" | "client-crash"
+
+/** The reasons that clients give for a reply of the wrong type, or with the wrong fields. */
+const malformedReply = /^(answered with |\w+_ok: )/
+
+/** Classifies an operation that did not succeed. */
+export const causeOf = ({ reason = "" }: Operation): Cause => {
+  if (reason === Unanswered.timedOut) return "timeout"
+  if (reason === left) return "client-crash"
+  return malformedReply.test(reason) ? "malformed-reply" : "error"
+}
+
+const ms = (time: number): string => `${Words.number(time)} ms`
+
+/** Describes an operation that did not succeed as #1: its node, its time and its cause. */
+const describe = (operation: Operation): string => {
+  const { completed, f, invoked, node, reason } = operation
+  const outcome: Record<Cause, string> = {
+    timeout: `got no reply within ${ms(completed - invoked)}`,
+    error: `got an error: ${reason}`,
+    "malformed-reply": `got a malformed reply: ${reason}`,
+    "client-crash": "is a client that crashes on purpose, which Maelstrom counts as a failed request"
+  }
+  return `#1, ${f} to ${node} at ${ms(invoked)}, ${outcome[causeOf(operation)]}`
+}
+
+const unsuccessful = (operations: ReadonlyArray<Operation>): ReadonlyArray<Operation> =>
+  operations.filter(({ ending }) => ending !== "ok")
+
+/** The operations of each request type that never succeeded. */
+const neverSucceeded = (operations: ReadonlyArray<Operation>): ReadonlyArray<Arr.NonEmptyReadonlyArray<Operation>> =>
+  Object.values(Arr.groupBy(operations, ({ f }) => f)).filter(
+    (same) => same[0].reason !== left && same.every(({ ending }) => ending !== "ok")
+  )
+
+type Exchanges = Pick<History, "operations" | "transmissions" | "unended">
+
+/** What the node did instead of replying properly, as a clause to append; empty if the history does not show it. */
+const mistakeClause = (history: Exchanges, operation: Operation): string => {
+  const instead = Unanswered.explainOperation(history, operation)
+  return instead === undefined ? "" : `; ${operation.node} ${instead}`
+}
 
 /** For each request type that never succeeded, explains the outcome of its first operation. */
-export const explainNeverSucceeded = (
-  history: Pick<History, "operations" | "transmissions" | "unended">
-): ReadonlyArray<string> =>
-  Object.values(Arr.groupBy(history.operations, ({ f }) => f)).flatMap((same) => {
-    const [first] = same
-    const { f, node, reason } = first
-    if (reason === undefined || reason === left || same.some(({ ending }) => ending === "ok")) return []
-    const instead = Unanswered.explainOperation(history, first)
-    return [
-      `no request ${f} succeeded; the first, to ${node}: ${reason}${instead === undefined ? "" : `; ${node} ${instead}`}`
-    ]
-  })
+export const explainNeverSucceeded = (history: Exchanges): ReadonlyArray<string> =>
+  neverSucceeded(history.operations).map(
+    ([first]) =>
+      `no request ${first.f} succeeded; the first, to ${first.node}: ${first.reason}${mistakeClause(history, first)}`
+  )
+
+/** Finds the request types that never succeeded. */
+export const findNeverSucceeded = (history: Exchanges): ReadonlyArray<Finding.Finding> =>
+  neverSucceeded(history.operations).flatMap((same) =>
+    Finding.report(
+      `never-succeeded: ${same[0].f}, ${causeOf(same[0])}`,
+      same,
+      (one) => ({ text: `no ${one.f} succeeded: ${describe(one)}${mistakeClause(history, one)}`, operations: [one] }),
+      1
+    )
+  )
+
+/** Finds the first requests that count against the availability, for each cause. */
+export const findUnavailable = (operations: ReadonlyArray<Operation>): ReadonlyArray<Finding.Finding> =>
+  Finding.reportByKind(
+    unsuccessful(operations),
+    (one) => `unavailable: ${causeOf(one)}`,
+    (one) => ({ text: describe(one), operations: [one] })
+  )
+
+/** Finds malformed replies to request types that succeeded at other times. The network never causes them. */
+export const findMalformedReplies = (operations: ReadonlyArray<Operation>): ReadonlyArray<Finding.Finding> => {
+  const succeeded = new Set(operations.flatMap(({ ending, f }) => (ending === "ok" ? [f] : [])))
+  return Finding.reportByKind(
+    unsuccessful(operations).filter((one) => succeeded.has(one.f) && causeOf(one) === "malformed-reply"),
+    ({ f }) => `malformed-reply: ${f}`,
+    (one) => ({ text: describe(one), operations: [one] }),
+    1
+  )
+}
+
+/** Finds the nodes that answered no request while others did. That violates no rule of Maelstrom's. */
+export const findUnresponsiveNodes = (operations: ReadonlyArray<Operation>): ReadonlyArray<Finding.Finding> => {
+  const requests = operations.filter(({ reason }) => reason !== left)
+  const answering = new Set(requests.flatMap(({ node, reason }) => (reason === Unanswered.timedOut ? [] : [node])))
+  const unanswered = answering.size === 0 ? [] : requests.filter(({ node }) => !answering.has(node))
+  const names = Words.shortList([...new Set(unanswered.map(({ node }) => node))])
+  return Finding.report(
+    "unresponsive-node",
+    unanswered,
+    (one) => ({ text: `${names} answered no request in time; the first is #1`, operations: [one] }),
+    1
+  )
+}
+
+/** Finds the first late reply, if clients tolerate late replies. Otherwise it goes to an unknown destination. */
+export const findLateReply = (history: History): ReadonlyArray<Finding.Finding> => {
+  const found = Unanswered.firstLateReply(history)
+  if (found === undefined || found.answer.fate._tag === "Dropped") return []
+  const { answer, request } = found
+  const node = answer.by ?? answer.src
+  const where = answer.line === undefined ? "" : `, in line ${Words.number(answer.line)} of its output`
+  const wasPaused = history.faults.some(
+    ({ fault, from, to }) =>
+      fault._tag === "Pause" && fault.nodes.includes(node) && from < answer.sent && to > request.sent
+  )
+  return Finding.report("late-reply", [found], () => ({
+    text: `${node} ${wasPaused ? "was paused, and " : ""}answered #1 too late, after ${ms(answer.sent - request.sent)}${where}`,
+    operations: history.operations.filter(({ client }) => client === request.src).slice(-1)
+  }))
+}
 
 /** Explains why the final reads of these nodes did not succeed, one line per reason. */
 export const explainFailedFinalReads = (
@@ -34,4 +133,32 @@ export const explainFailedFinalReads = (
     ),
     "reasons why last reads did not succeed"
   )
+}
+
+/** The kind of finding for a node that was never sent its final read. */
+export const noFinalRead = "no-final-read"
+
+/** Reports that the final reads of these nodes did not succeed. */
+export const findFailedFinalReads = (
+  nodes: ReadonlyArray<string>,
+  operations: ReadonlyArray<Operation>
+): ReadonlyArray<Finding.Finding> => {
+  const finals = new Map(operations.flatMap((one) => (one.final ? [[one.node, one] as const] : [])))
+  return Finding.reportByKind(
+    nodes.map((node) => ({ node, read: finals.get(node) })),
+    ({ read }) => (read === undefined ? noFinalRead : `final-read-failed: ${causeOf(read)}`),
+    ({ node, read }) =>
+      read === undefined
+        ? { text: `the last read of ${node} was never made` }
+        : { text: `the last read of ${node} did not succeed: ${describe(read)}`, operations: [read] }
+  )
+}
+
+/** The nodes whose final read did not succeed, so that their contents are unknown. */
+export const nodesWithoutFinalRead = ({
+  nodes,
+  operations
+}: Pick<History, "nodes" | "operations">): ReadonlyArray<string> => {
+  const read = new Set(operations.flatMap(({ ending, final, node }) => (final && ending === "ok" ? [node] : [])))
+  return nodes.filter((node) => !read.has(node))
 }

@@ -5,7 +5,13 @@
  * @since 0.1.0
  */
 import * as Arr from "effect/Array"
+import * as Record from "effect/Record"
 import type { Anomaly } from "./Anomaly.ts"
+import * as Defects from "./Defects.ts"
+import * as Diagnosis from "./Diagnosis.ts"
+import type { Finding } from "./Finding.ts"
+import { formatFailure, formatSilence } from "./NodeFailures.ts"
+import { type Quantiles, quantiles } from "./Quantiles.ts"
 import { explainNeverSucceeded } from "./Failures.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import {
@@ -17,8 +23,9 @@ import {
   type Transmission
 } from "../history/History.ts"
 import { timedOut } from "../history/Unanswered.ts"
-import { formatLocation } from "./Defects.ts"
 import { number, percent } from "../../text/Words.ts"
+
+export type { Finding, OperationRef } from "./Finding.ts"
 
 /**
  * The result of a workload's checker.
@@ -40,6 +47,13 @@ export interface Judgement {
   readonly figures: Readonly<Record<string, number>>
   /** The anomalies found, with the operations that prove them. Absent if the checker does not report anomalies. */
   readonly anomalies?: ReadonlyArray<Anomaly>
+  /**
+   * The first failures of each kind, with the operations that prove them. Default: derived from `anomalies`, or else
+   * from `problems`.
+   *
+   * @since 0.3.0
+   */
+  readonly findings?: ReadonlyArray<Finding>
 }
 
 /**
@@ -65,6 +79,18 @@ export interface Traffic {
   readonly bytes: number
   /** Messages per client request, including the final requests. */
   readonly msgs_per_op: number
+}
+
+/**
+ * The latencies of the requests that succeeded, in ms from request to reply.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Latencies {
+  /** Null if no request succeeded. */
+  readonly all: Quantiles | null
+  readonly by_type: Readonly<Record<string, Quantiles | null>>
 }
 
 /**
@@ -95,6 +121,19 @@ export interface General {
    * availability, and defects.
    */
   readonly problems: ReadonlyArray<string>
+  /**
+   * The first failures of each kind, most fundamental first, and then the warnings. {@link judge} provides it.
+   *
+   * @since 0.3.0
+   */
+  readonly findings?: ReadonlyArray<Finding>
+  /**
+   * Why the run failed: the distinct kinds of its failing findings, sorted. It is empty if and only if the run is valid
+   * and complete. Two runs fail for the same reason if their signatures share a kind. {@link judge} provides it.
+   *
+   * @since 0.3.0
+   */
+  readonly signature?: ReadonlyArray<string>
   /** How many defects occurred. */
   readonly defect_count: number
   /** The first occurrence of each distinct defect, with a count. */
@@ -107,6 +146,12 @@ export interface General {
   readonly ops: number
   /** The share of requests that succeeded; 1 if there were none. */
   readonly availability: number
+  /**
+   * How long requests took. {@link judge} provides it.
+   *
+   * @since 0.3.0
+   */
+  readonly latencies?: Latencies
   /** `servers` counts the messages among nodes and services, `clients` those from and to clients. */
   readonly net: { readonly all: Traffic; readonly clients: Traffic; readonly servers: Traffic }
   /** Messages among nodes and services in the quiet period: from 3 s after the last update until the final requests. */
@@ -165,37 +210,16 @@ export const unavailability = (
 const successRate = (operations: ReadonlyArray<Operation>): number =>
   operations.length === 0 ? 1 : operations.filter(({ ending }) => ending === "ok").length / operations.length
 
-/** Formats the number of defects and the first of them. */
-const formatDefects = ([first, ...others]: ReadonlyArray<Defect>): ReadonlyArray<string> => {
-  if (first === undefined) return []
-  const { at, node, text } = first
-  const many = others.length === 0 ? "a defect" : `${number(others.length + 1)} defects; the first is`
-  return [`the program has ${many} at ${node} after ${number(at)} ms, ${formatLocation(first)}: ${text.split("\n")[0]}`]
+const latenciesOf = (operations: ReadonlyArray<Operation>): Latencies => {
+  const succeeded = operations.filter(({ ending }) => ending === "ok")
+  const measure = (some: ReadonlyArray<Operation>) =>
+    quantiles(some.map(({ completed, invoked }) => completed - invoked))
+  const byType = Arr.groupBy(succeeded, ({ f }) => f)
+  return { all: measure(succeeded), by_type: Record.map(byType, measure) }
 }
 
-/**
- * Formats the nodes whose output was no longer read, because they wrote to an unknown destination or with an unknown
- * source.
- */
-const formatSilences = ({
-  operations,
-  silences = []
-}: Pick<History, "operations" | "silences">): ReadonlyArray<string> =>
-  silences.map(({ at, dest, line, node, src, type }) => {
-    const unanswered = operations.findLast(({ client, ending }) => client === dest && ending !== "ok")
-    const whom =
-      src !== undefined
-        ? `as ${src}, which does not exist`
-        : unanswered === undefined
-          ? `to ${dest}, which does not exist`
-          : `to ${dest}, who had left at ${number(unanswered.completed)} ms without an answer`
-    const where = line === undefined ? "" : `, in line ${number(line)} of its output`
-    return `${node} wrote ${type} ${whom}, at ${number(at)} ms${where}; nothing that it wrote later was read`
-  })
-
-/** Formats the node failures that aborted the run. */
-const formatFailures = (failures: ReadonlyArray<Failure>): ReadonlyArray<string> =>
-  failures.map(({ at, node, text }) => `${node} ${text} (at ${number(at)} ms)`)
+const formatSilences = ({ operations, silences = [] }: History): ReadonlyArray<string> =>
+  silences.map((silence) => formatSilence(operations, silence))
 
 /**
  * The workload-independent problems, except defects: nodes that failed or whose output was no longer read, and requests
@@ -207,7 +231,7 @@ const formatFailures = (failures: ReadonlyArray<Failure>): ReadonlyArray<string>
 export const troubles = (history: History, demanded: number): ReadonlyArray<string> => {
   const { failures = [], operations } = history
   return [
-    ...formatFailures(failures),
+    ...failures.map(formatFailure),
     ...explainNeverSucceeded(history),
     ...unavailability({ ops: operations.length, availability: successRate(operations) }, demanded),
     ...formatSilences(history)
@@ -250,23 +274,27 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   const lastChange = operations.reduce((last, { invoked, isQuery }) => (isQuery ? last : Math.max(last, invoked)), 0)
   const byType = new Map<string, number>()
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
+  const findings = Diagnosis.ofRun(history, judgement, availability >= demanded)
   return {
     ...judgement,
     valid: defects.length + failures.length + unsuccessful.length > 0 ? false : judgement.valid,
     complete: judgement.complete && failures.length === 0,
     problems: [
-      ...formatFailures(failures),
+      ...failures.map(formatFailure),
       ...unsuccessful,
       ...judgement.problems,
       ...formatSilences(history),
-      ...formatDefects(defects)
+      ...Defects.explain(defects)
     ],
+    findings,
+    signature: Diagnosis.signatureOf(findings),
     ...(failures.length === 0 ? {} : { failures }),
     ...logsOf(history),
     defect_count: defects.length,
     defects: deduplicate(defects),
     ops,
     availability,
+    latencies: latenciesOf(operations),
     net: { all: traffic(transmissions, ops), clients: traffic(clients, ops), servers: traffic(servers, ops) },
     quiet: {
       server_messages: servers.filter(({ sent }) => sent >= lastChange + quietAfterMs && sent < lastRequestsAt).length

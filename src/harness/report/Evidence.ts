@@ -5,6 +5,7 @@
  * reads that show or miss the value.
  */
 import * as Predicate from "effect/Predicate"
+import { nodesWithoutFinalRead } from "../checker/Failures.ts"
 import * as Report from "../checker/Report.ts"
 import { valuesOf } from "../checker/propagation/Propagation.ts"
 import type { SetFigures } from "../checker/set/SetFull.ts"
@@ -162,15 +163,6 @@ const formatReads = ({ nodes, operations }: History, id: string): ReadonlyArray<
 const formatCarriers = (history: History, id: string): ReadonlyArray<string> => {
   const isBetweenServers = betweenServers(history)
   return history.transmissions.filter((one) => isBetweenServers(one) && has(valuesOf(one), id)).map(formatMessage)
-}
-
-/** The nodes whose final read did not succeed, so that their contents are unknown. */
-export const nodesWithoutFinalRead = ({
-  nodes,
-  operations
-}: Pick<History, "nodes" | "operations">): ReadonlyArray<string> => {
-  const read = new Set(operations.flatMap(({ ending, final, node }) => (final && ending === "ok" ? [node] : [])))
-  return nodes.filter((node) => !read.has(node))
 }
 
 /** The first values with a problem, each with a description of it. */

@@ -233,7 +233,7 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
     ...unacknowledged(report),
     ...(verdict.failures === undefined
       ? Failures.explainFailedFinalReads(
-          Evidence.nodesWithoutFinalRead(report.history),
+          Failures.nodesWithoutFinalRead(report.history),
           report.history.operations
         ).flatMap((one) => entry("", one))
       : []),

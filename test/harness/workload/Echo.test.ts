@@ -41,6 +41,7 @@ describe("echo", () => {
     assert.deepStrictEqual(judgement, {
       valid: true,
       complete: true,
+      findings: [],
       problems: [],
       figures: { answered: 2, wrong: 0 }
     })

@@ -1,10 +1,12 @@
 /**
  * The counter checker: every final read must show the sum of the acknowledged additions, plus any subset of the indeterminate ones.
  */
+import * as Arr from "effect/Array"
 import type * as Message from "../../../protocol/Message.ts"
 import * as Words from "../../../text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Failures from "../Failures.ts"
+import * as Finding from "../Finding.ts"
 import type { Judgement } from "../Verdict.ts"
 import * as Sums from "./Sums.ts"
 
@@ -52,6 +54,39 @@ const formatSums = ({ exact, intervals }: Sums.Sums): string =>
     "or"
   ) + (exact ? "" : " at most")
 
+interface FinalRead extends LastRead {
+  readonly operation: CounterOperation
+}
+
+/** Reports each distinct sum that is not possible, with the first read that shows it. */
+const findWrongSums = (wrong: ReadonlyArray<FinalRead>, expected: string): ReadonlyArray<Finding.Finding> =>
+  Finding.report("wrong-sum", Object.values(Arr.groupBy(wrong, ({ value }) => `sum ${value}`)), (same) => {
+    const [{ node, operation, value }] = same
+    const others = [...new Set(same.map((read) => read.node))].slice(1)
+    const likewise = others.length === 0 ? "" : ` (as at ${Words.shortList(others)})`
+    return {
+      text: `#1, the last read of ${node}, shows ${Words.number(value)}${likewise}, but ${expected}`,
+      operations: [operation],
+      value
+    }
+  })
+
+/** Reports two final reads that disagree. */
+const findDivergence = ([first, ...rest]: ReadonlyArray<FinalRead>): ReadonlyArray<Finding.Finding> =>
+  first === undefined
+    ? []
+    : Finding.report(
+        "diverged",
+        rest.filter(({ value }) => value !== first.value),
+        ({ node, operation, value }) => ({
+          text:
+            `the last reads differ: #1 shows ${Words.number(first.value)} at ${first.node}, ` +
+            `and #2 shows ${Words.number(value)} at ${node}`,
+          operations: [first.operation, operation]
+        }),
+        1
+      )
+
 /** Checks the history of a counter. */
 export const check = ({ nodes, operations }: History<CounterOperation>): CounterJudgement => {
   const additions = operations.filter((operation) => operation.f === "add")
@@ -62,7 +97,9 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
   const possible = Sums.of(sum, indeterminate)
   const finalReads = operations
     .filter((operation) => operation.f === "read" && operation.ending === "ok")
-    .flatMap(({ final, node, reply }): ReadonlyArray<LastRead> => (final ? [{ node, value: reply.value }] : []))
+    .flatMap((operation) =>
+      operation.final ? [{ node: operation.node, value: operation.reply.value, operation }] : []
+    )
   const verdicts = finalReads.map((read) => ({ read, isPossible: Sums.has(possible, read.value) }))
   const wrong = verdicts.filter(({ isPossible }) => isPossible === false)
   const isUnknown = verdicts.every(({ isPossible }) => isPossible === "unknown")
@@ -73,15 +110,14 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
     indeterminate.length === 0
       ? ""
       : `, and with ${Words.number(indeterminate.length)} in doubt the sum may be ${formatSums(possible)}`
+  const expected = `the acknowledged additions make ${Words.number(sum)}${inDoubt}`
   return {
     valid: wrong.length > 0 ? false : isUnknown ? "unknown" : true,
     complete: unread.length === 0 && others.length === 0,
     problems: [
       ...Words.truncateLines(
         wrong.map(
-          ({ read: { node, value } }) =>
-            `the last read of ${node} shows ${Words.number(value)}, but the acknowledged additions make ` +
-            `${Words.number(sum)}${inDoubt}`
+          ({ read: { node, value } }) => `the last read of ${node} shows ${Words.number(value)}, but ${expected}`
         ),
         "last reads that are wrong"
       ),
@@ -93,6 +129,14 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
         "nodes that differ"
       ),
       ...Failures.explainFailedFinalReads(unread, operations)
+    ],
+    findings: [
+      ...findWrongSums(
+        wrong.map(({ read }) => read),
+        expected
+      ),
+      ...findDivergence(finalReads),
+      ...Failures.findFailedFinalReads(unread, operations)
     ],
     figures: {
       additions: additions.length,
@@ -106,7 +150,7 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
       doubtful_count: indeterminate.length,
       sum,
       possible,
-      last_reads: finalReads
+      last_reads: finalReads.map(({ node, value }): LastRead => ({ node, value }))
     }
   }
 }

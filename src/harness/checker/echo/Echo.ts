@@ -4,12 +4,17 @@
 import { key, type Value } from "../../../protocol/Value.ts"
 import * as Words from "../../../text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
+import * as Finding from "../Finding.ts"
 import type { Judgement } from "../Verdict.ts"
 
 type EchoOperation = Operation<
   { readonly type: "echo"; readonly echo: Value },
   { readonly type: "echo_ok"; readonly echo: Value }
 >
+
+const formatWrong = ({ invoked, node, reason, reply, request }: EchoOperation): string =>
+  `${node} was sent ${key(request.echo)} at ${Words.number(invoked)} ms and answered ` +
+  (reply === undefined ? `with an error: ${reason}` : key(reply.echo))
 
 /** Checks the history of an echo workload. A definite error counts as a wrong reply. */
 export const check = ({ operations }: History<EchoOperation>): Judgement => {
@@ -20,13 +25,11 @@ export const check = ({ operations }: History<EchoOperation>): Judgement => {
   return {
     valid: wrong.length > 0 ? false : answered.length === 0 ? "unknown" : true,
     complete: true,
-    problems: Words.truncateLines(
-      wrong.map(
-        ({ invoked, node, reason, reply, request }) =>
-          `${node} was sent ${key(request.echo)} at ${Words.number(invoked)} ms and answered ` +
-          (reply === undefined ? `with an error: ${reason}` : key(reply.echo))
-      ),
-      "wrong answers"
+    problems: Words.truncateLines(wrong.map(formatWrong), "wrong answers"),
+    findings: Finding.reportByKind(
+      wrong,
+      ({ ending }) => (ending === "ok" ? "wrong-echo" : "refused-echo"),
+      (one) => ({ text: formatWrong(one), operations: [one] })
     ),
     figures: { answered: answered.length, wrong: wrong.length }
   }

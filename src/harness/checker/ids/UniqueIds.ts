@@ -7,6 +7,7 @@ import type * as Message from "../../../protocol/Message.ts"
 import { key, type Value } from "../../../protocol/Value.ts"
 import * as Words from "../../../text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
+import * as Finding from "../Finding.ts"
 import type { Judgement } from "../Verdict.ts"
 
 type GenerateOperation = Operation<{ readonly type: "generate" }, { readonly type: "generate_ok"; readonly id: Value }>
@@ -52,12 +53,10 @@ const isBelow = (a: Value, b: Value): boolean => {
 /** Checks the history of a unique-ids workload. */
 export const check = ({ operations }: History<GenerateOperation>): IdsJudgement => {
   const generated = operations.flatMap((operation) =>
-    operation.ending === "ok" ? [{ id: operation.reply.id, node: operation.node }] : []
+    operation.ending === "ok" ? [{ id: operation.reply.id, node: operation.node, operation }] : []
   )
-  const groups = Record.values(Arr.groupBy(generated, ({ id }) => key(id)))
-  const duplicated = groups
-    .filter(({ length }) => length > 1)
-    .map((group): Duplicate => ({ id: group[0].id, nodes: group.map(({ node }) => node) }))
+  const repeated = Record.values(Arr.groupBy(generated, ({ id }) => key(id))).filter(({ length }) => length > 1)
+  const duplicated = repeated.map((group): Duplicate => ({ id: group[0].id, nodes: group.map(({ node }) => node) }))
   const [first] = generated
   return {
     valid: duplicated.length > 0 ? false : generated.length === 0 ? "unknown" : true,
@@ -68,6 +67,17 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
       ),
       "ids that were generated more than once"
     ),
+    findings: Finding.report("duplicate-id", repeated, (group) => {
+      const [{ id }] = group
+      const pair = group.slice(0, 2)
+      const by = Words.list([...new Set(pair.map(({ node }) => node))])
+      const total = group.length > 2 ? `; it was generated ${Words.number(group.length)} times` : ""
+      return {
+        text: `#1 and #2 got the same id from ${by}: ${key(id)}${total}`,
+        operations: pair.map(({ operation }) => operation),
+        value: id
+      }
+    }),
     figures: { ids: generated.length, duplicated: duplicated.length },
     ids: {
       attempt_count: operations.length,

@@ -7,6 +7,7 @@ import type { Operation } from "../../history/History.ts"
 import { key as canonical, type Value } from "../../../protocol/Value.ts"
 import * as Words from "../../../text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
+import * as Finding from "../Finding.ts"
 import * as Search from "./Search.ts"
 import type { Judgement } from "../Verdict.ts"
 
@@ -160,20 +161,16 @@ export const check = (operations: ReadonlyArray<RegisterOperation>): Judgement =
   })
   const anomalies = found.flatMap((one) => one.anomalies)
   const unknown = found.flatMap(({ isUnknown, key }) => (isUnknown ? [key] : []))
+  const gaveUp = unknown.map(
+    (key) => `the linearizability search gave up on key ${key}: its requests have too many possible orders`
+  )
   const summary = Anomaly.summarize(anomalies)
   return {
     valid: anomalies.length > 0 ? false : unknown.length > 0 ? "unknown" : true,
     complete: true,
     figures: { keys: keys.length, anomalies: anomalies.length },
     ...summary,
-    problems: [
-      ...summary.problems,
-      ...Words.truncateLines(
-        unknown.map(
-          (key) => `the linearizability search gave up on key ${key}: its requests have too many possible orders`
-        ),
-        "keys on which the search gave up"
-      )
-    ]
+    findings: [...summary.findings, ...Finding.report("search-gave-up", gaveUp, (text) => ({ text }))],
+    problems: [...summary.problems, ...Words.truncateLines(gaveUp, "keys on which the search gave up")]
   }
 }

@@ -15,6 +15,7 @@
 import { key, type Value } from "../../../protocol/Value.ts"
 import type { NodeId } from "../../../protocol/Message.ts"
 import * as Failures from "../Failures.ts"
+import * as SetFindings from "./SetFindings.ts"
 import type { History, Operation } from "../../history/History.ts"
 import type { ListView } from "../../history/Replies.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
@@ -111,6 +112,7 @@ const mapKey = (value: Value): number | string => (typeof value === "number" ? v
 
 /** A successful read. */
 interface Read extends Pick<Operation, "node" | "invoked" | "completed"> {
+  readonly operation: Operation
   readonly shown: ListView<Value>
 }
 
@@ -120,8 +122,8 @@ interface Scan {
   readonly added: ReadonlyArray<Element>
   /** The values that reads show although no client added them. */
   readonly unexpected: ReadonlyArray<Element>
-  /** The values that some read lists more than once. */
-  readonly duplicated: ReadonlySet<Element>
+  /** The values that some read lists more than once, each with such a read. */
+  readonly duplicated: ReadonlyMap<Element, Operation>
   /** The contents of each node's final read. */
   readonly finalReads: ReadonlyMap<NodeId, ReadonlyArray<Element>>
 }
@@ -181,7 +183,7 @@ const scanHistory = <Op extends Operation>(
     if (values === undefined) continue
     const shown = "source" in values ? values : { source: operation, length: values.length, get: refetch(operation) }
     const { completed, final, invoked, node } = operation
-    const read = { node, invoked, completed, shown }
+    const read = { operation, node, invoked, completed, shown }
     const same = lists.get(shown.source)
     if (same === undefined) lists.set(shown.source, [read])
     else same.push(read)
@@ -190,7 +192,7 @@ const scanHistory = <Op extends Operation>(
   // A long run has many reads, and each may list every value. So only one list is held at a time, and reads that show
   // prefixes of the same list are scanned together.
   const finalReads = new Map<NodeId, ReadonlyArray<Element>>()
-  const duplicated = new Set<Element>()
+  const duplicated = new Map<Element, Operation>()
   let listIndex = -1
   let previousInvoked = -Infinity
   for (const reads of [...lists.values()].toSorted((a, b) => lastInvoked(a) - lastInvoked(b))) {
@@ -200,17 +202,12 @@ const scanHistory = <Op extends Operation>(
     const bounds = suffixBounds(byLength)
     let from = 0
     let missed = -Infinity
-    for (const [
-      index,
-      {
-        invoked,
-        shown: { length }
-      }
-    ] of byLength.entries()) {
+    for (const [index, { invoked, operation, shown: view }] of byLength.entries()) {
+      const { length } = view
       const { known = Infinity, shown = -Infinity } = bounds[index] ?? {}
       for (const element of listed.slice(from, length)) {
         if (element.lastList === listIndex) {
-          duplicated.add(element)
+          if (!duplicated.has(element)) duplicated.set(element, operation)
           continue
         }
         element.missed = Math.max(
@@ -255,6 +252,15 @@ const listedOnce = (listed: ReadonlyArray<Element>): ReadonlySet<Element> => {
     seen.add(element)
   }
   return once
+}
+
+/** The known values that some successful final read misses, each with the nodes of those reads. */
+const absentFrom = (finalReads: Scan["finalReads"], added: ReadonlyArray<Element>): ReadonlyArray<Incomplete> => {
+  const contents = [...finalReads].map(([node, listed]) => ({ node, elements: new Set(listed) }))
+  return added.flatMap((element) => {
+    const nodes = contents.filter(({ elements }) => !elements.has(element)).map(({ node }) => node)
+    return element.known === Infinity || nodes.length === 0 ? [] : [{ value: element.value, nodes }]
+  })
 }
 
 const valueOf = ({ value }: Element): Value => value
@@ -318,7 +324,7 @@ export const check = <Op extends Operation>(
     unacknowledged: unacknowledged.map(valueOf),
     stale_count: latencies.filter((latency) => latency > 0).length,
     duplicated_count: duplicated.size,
-    duplicated: [...duplicated].map(valueOf),
+    duplicated: [...duplicated.keys()].map(valueOf),
     incomplete_count: incomplete.length,
     incomplete,
     unexpected: unexpected.map(valueOf),
@@ -328,6 +334,16 @@ export const check = <Op extends Operation>(
     valid: lost.length > 0 ? false : stable.length === 0 ? "unknown" : true,
     complete: incomplete.length === 0 && unread.length === 0,
     problems: formatProblems(figures, Failures.explainFailedFinalReads(unread, operations)),
+    findings: [
+      ...SetFindings.find(operations, set, {
+        lost,
+        unexpected,
+        duplicated: [...duplicated].map(([{ value }, read]) => ({ value, read })),
+        missing: incomplete.length === 0 ? [] : absentFrom(finalReads, added),
+        isFinalReadDuplicated: [...finalReads].some(([node, { length }]) => shownLast.get(node)?.size !== length)
+      }),
+      ...Failures.findFailedFinalReads(unread, operations)
+    ],
     figures: {
       added: figures.attempt_count,
       acknowledged: figures.acknowledged_count,

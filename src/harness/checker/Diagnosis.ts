@@ -1,0 +1,83 @@
+/**
+ * The findings of a run: those of its workload's checker, and those that all workloads have in common.
+ */
+import type { History } from "../history/History.ts"
+import * as Anomaly from "./Anomaly.ts"
+import * as Defects from "./Defects.ts"
+import * as Failures from "./Failures.ts"
+import * as Finding from "./Finding.ts"
+import * as NodeFailures from "./NodeFailures.ts"
+
+/** The part of a checker's result that the findings depend on. */
+interface Result {
+  readonly valid: boolean | "unknown"
+  readonly complete: boolean
+  readonly problems: ReadonlyArray<string>
+  readonly anomalies?: ReadonlyArray<Anomaly.Anomaly>
+  readonly findings?: ReadonlyArray<Finding.Finding>
+}
+
+/** Sentences that follow no template would otherwise make a kind each. */
+const maxSentenceFindings = 30
+
+/** Turns the sentences of a checker without findings into findings, one kind for each pattern. */
+const fromSentences = ({ nodes }: History, problems: ReadonlyArray<string>): ReadonlyArray<Finding.Finding> => {
+  const patternOf = Finding.patternFor(nodes)
+  const kindOf = (problem: string) => `problem: ${patternOf(problem)}`
+  return Finding.reportByKind(problems, kindOf, (text) => ({ text })).slice(0, maxSentenceFindings)
+}
+
+/** The finding of a checker that rejects a history without saying why. */
+const unexplained = ({ valid }: Result): ReadonlyArray<Finding.Finding> => {
+  const [kind, text] =
+    valid === false
+      ? ["invalid", "the checker rejects the history"]
+      : valid === "unknown"
+        ? ["unknown", "too few requests succeeded to decide whether the run is valid"]
+        : ["incomplete", "the checker finds the run incomplete"]
+  return Finding.report(kind, [text], () => ({ text }))
+}
+
+const isFailing = ({ fails }: Finding.Finding): boolean => fails
+
+/**
+ * The findings of a checker, whether it reports findings, anomalies or only sentences. If it accepts the history, they
+ * are warnings.
+ */
+export const ofChecker = (history: History, result: Result): ReadonlyArray<Finding.Finding> => {
+  const { anomalies = [], complete, findings = Anomaly.toFindings(anomalies), problems, valid } = result
+  if (valid === true && complete) return findings.map(Finding.asWarning)
+  if (findings.some(isFailing)) return findings
+  return [...(problems.length === 0 ? unexplained(result) : fromSentences(history, problems)), ...findings]
+}
+
+/** The findings that only say that a run has too little to check, as every run does that a node has cut short. */
+const inconclusiveKinds = new Set(["unknown", "incomplete", Failures.noFinalRead])
+
+/** All findings of a run. Those that fail it come first, and causes come before their likely consequences. */
+export const ofRun = (history: History, result: Result, isAvailable: boolean): ReadonlyArray<Finding.Finding> => {
+  const { operations } = history
+  const causes = [
+    ...NodeFailures.findFailures(history),
+    ...Defects.find(history),
+    ...Failures.findNeverSucceeded(history)
+  ]
+  const checked = ofChecker(history, result).filter(({ kind }) => causes.length === 0 || !inconclusiveKinds.has(kind))
+  const warnings = [
+    ...NodeFailures.findSilences(history),
+    ...Failures.findMalformedReplies(operations),
+    ...Failures.findUnresponsiveNodes(operations),
+    ...Failures.findLateReply(history)
+  ]
+  return [
+    ...causes,
+    ...checked.filter(isFailing),
+    ...(isAvailable ? [] : Failures.findUnavailable(operations)),
+    ...checked.filter((finding) => !isFailing(finding)),
+    ...warnings.map(Finding.asWarning)
+  ]
+}
+
+/** The distinct kinds of the findings that fail a run, sorted. */
+export const signatureOf = (findings: ReadonlyArray<Finding.Finding>): ReadonlyArray<string> =>
+  [...new Set(findings.filter(isFailing).map(({ kind }) => kind))].toSorted()

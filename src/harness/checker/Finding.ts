@@ -1,0 +1,104 @@
+/**
+ * Findings: what went wrong in a run, as data. Every checker reports them, and the terminal and the page derive their
+ * evidence from them.
+ */
+import * as Arr from "effect/Array"
+import type { NodeId } from "../../protocol/Message.ts"
+import type { Value } from "../../protocol/Value.ts"
+import type { Operation } from "../history/History.ts"
+
+/**
+ * Identifies an operation of a history. It omits the request and the reply, which may be large.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export type OperationRef = Pick<Operation, "client" | "node" | "f" | "invoked" | "completed">
+
+/**
+ * One occurrence of something that went wrong.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Finding {
+  /**
+   * The class of failure, such as `lost`, `G1a` or `never-succeeded: read, timeout`. It names no node, time or value,
+   * so two runs that fail for the same reason have the same kind.
+   */
+  readonly kind: string
+  /** One sentence that refers to the operations as #1, #2 and so on. */
+  readonly text: string
+  /** The operations that prove it. */
+  readonly operations: ReadonlyArray<OperationRef>
+  /** How many occurrences of this kind the run has. Only the first few are reported. */
+  readonly count: number
+  /** Whether it keeps the run from being valid and complete. Otherwise it is a warning. */
+  readonly fails: boolean
+  /** The value that it is about, such as the one that was lost. */
+  readonly value?: Value
+  /** The node and the time in ms, if it is an event at a node, such as a defect. */
+  readonly event?: { readonly node: NodeId; readonly at: number }
+}
+
+/** What a checker says about one occurrence. */
+export interface Occurrence extends Pick<Finding, "text" | "value" | "event"> {
+  /** Default: none. */
+  readonly operations?: ReadonlyArray<Operation>
+}
+
+/** How many occurrences of each kind are reported. */
+export const maxPerKind = 3
+
+const maxOperations = 100
+
+const refOf = ({ client, completed, f, invoked, node }: Operation): OperationRef => ({
+  client,
+  node,
+  f,
+  invoked,
+  completed
+})
+
+/** Reports the first occurrences of one kind. `describe` is called for these only, so it may scan the history. */
+export const report = <A>(
+  kind: string,
+  all: ReadonlyArray<A>,
+  describe: (one: A) => Occurrence,
+  limit = maxPerKind
+): ReadonlyArray<Finding> =>
+  all.slice(0, limit).map((one) => {
+    const { operations = [], text, ...rest } = describe(one)
+    const refs = operations.slice(0, maxOperations).map(refOf)
+    return { kind, text, operations: refs, count: all.length, fails: true, ...rest }
+  })
+
+/** Like {@link report}, for occurrences of several kinds. */
+export const reportByKind = <A>(
+  all: ReadonlyArray<A>,
+  kindOf: (one: A) => string,
+  describe: (one: A) => Occurrence,
+  limit = maxPerKind
+): ReadonlyArray<Finding> =>
+  Object.entries(Arr.groupBy(all, kindOf)).flatMap(([kind, same]) => report(kind, same, describe, limit))
+
+/** Turns a finding into a warning. */
+export const asWarning = (finding: Finding): Finding => ({ ...finding, fails: false })
+
+/** How much of a sentence determines its kind. */
+const maxPatternChars = 200
+
+/**
+ * Makes a function that reduces a sentence to its pattern: node names, words with digits, quoted strings and bracketed
+ * data become `…`, and so does a list of them. Sentences from one template then have the same pattern.
+ */
+export const patternFor = (nodes: ReadonlyArray<NodeId>): ((sentence: string) => string) => {
+  const names = new Set(nodes)
+  return (sentence) =>
+    sentence
+      .slice(0, 10 * maxPatternChars)
+      .replaceAll(/\[.*\]|\{.*\}|"[^"]*"/g, "…")
+      .replaceAll(/[\w-]+(?:[.,]\d+)*/g, (word) => (/\d/.test(word) || names.has(word) ? "…" : word))
+      .replaceAll(/…(?:(?:,? (?:and|or) |,? ?)…)+(?: more)?/g, "…")
+      .slice(0, maxPatternChars)
+}

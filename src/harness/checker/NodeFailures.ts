@@ -1,0 +1,55 @@
+/**
+ * Nodes that dropped out of a run: they failed and aborted it, or their output was no longer read.
+ */
+import type { Failure, History, Operation, Silence } from "../history/History.ts"
+import { number } from "../../text/Words.ts"
+import * as Finding from "./Finding.ts"
+
+/** Formats a node failure that aborted the run. */
+export const formatFailure = ({ at, node, text }: Failure): string => `${node} ${text} (at ${number(at)} ms)`
+
+/** Reports the first node failure of each kind. */
+export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<Finding.Finding> => {
+  const patternOf = Finding.patternFor(nodes)
+  return Finding.reportByKind(
+    failures,
+    // Only the first clause counts: what follows it quotes the node, or gives advice to the first node alone.
+    ({ text }) => `node-failed: ${patternOf(text.split(/[,:;(]/, 1)[0] ?? "").trim()}`,
+    (failure) => ({ text: formatFailure(failure), event: { node: failure.node, at: failure.at } }),
+    1
+  )
+}
+
+/** The request that the addressee of a silencing message had given up on, if it was a client. */
+const abandonedRequest = (operations: History["operations"], { dest }: Silence): Operation | undefined =>
+  operations.findLast(({ client, ending }) => client === dest && ending !== "ok")
+
+/** Formats a message to an unknown destination or from an unknown source, after which its node was no longer read. */
+export const formatSilence = (operations: History["operations"], silence: Silence): string => {
+  const { at, dest, line, node, src, type } = silence
+  const unanswered = abandonedRequest(operations, silence)
+  const whom =
+    src !== undefined
+      ? `as ${src}, which does not exist`
+      : unanswered === undefined
+        ? `to ${dest}, which does not exist`
+        : `to ${dest}, who had left at ${number(unanswered.completed)} ms without an answer`
+  const where = line === undefined ? "" : `, in line ${number(line)} of its output`
+  return `${node} wrote ${type} ${whom}, at ${number(at)} ms${where}; nothing that it wrote later was read`
+}
+
+/** Reports the first node whose output was no longer read. */
+export const findSilences = ({ operations, silences = [] }: History): ReadonlyArray<Finding.Finding> =>
+  Finding.report(
+    "misaddressed",
+    silences,
+    (silence) => {
+      const request = abandonedRequest(operations, silence)
+      return {
+        text: formatSilence(operations, silence),
+        operations: request === undefined ? [] : [request],
+        event: { node: silence.node, at: silence.at }
+      }
+    },
+    1
+  )

@@ -1,0 +1,96 @@
+/**
+ * The findings of the set checker: for each wrong value, the addition and the reads that prove it.
+ */
+import type { NodeId } from "../../../protocol/Message.ts"
+import { key, type Value } from "../../../protocol/Value.ts"
+import * as Words from "../../../text/Words.ts"
+import type { Operation } from "../../history/History.ts"
+import type { ListView } from "../../history/Replies.ts"
+import * as Finding from "../Finding.ts"
+
+/** A value, with the invocation times of the last read that shows it and of the last that misses it. */
+interface Observed {
+  readonly value: Value
+  readonly shown: number
+  readonly missed: number
+}
+
+/** The wrong values of a set. */
+interface Violations {
+  readonly lost: ReadonlyArray<Observed>
+  readonly missing: ReadonlyArray<{ readonly value: Value; readonly nodes: ReadonlyArray<NodeId> }>
+  readonly duplicated: ReadonlyArray<{ readonly value: Value; readonly read: Operation }>
+  readonly unexpected: ReadonlyArray<Observed>
+  /** A duplicate makes a run incomplete only if it is in a final read. */
+  readonly isFinalReadDuplicated: boolean
+}
+
+interface Accessors<Op> {
+  readonly added: (operation: Op) => Value | undefined
+  readonly shown: (operation: Op) => ReadonlyArray<Value> | ListView<Value> | undefined
+}
+
+/** Numbers the clauses whose operation exists, and joins them into one occurrence. */
+const narrate = (
+  value: Value,
+  claim: string,
+  clauses: ReadonlyArray<readonly [operation: Operation | undefined, text: string]>
+): Finding.Occurrence => {
+  const present = clauses.flatMap(([operation, text]) => (operation === undefined ? [] : [{ operation, text }]))
+  const numbered = present.map(({ operation, text }, index) => `#${index + 1} at ${operation.node} ${text}`)
+  return {
+    text: `${key(value)} ${claim}: ${Words.list(numbered)}`,
+    operations: present.map(({ operation }) => operation),
+    value
+  }
+}
+
+/** Reports the first wrong values of each kind. */
+export const find = <Op extends Operation>(
+  operations: ReadonlyArray<Op>,
+  { added, shown }: Accessors<Op>,
+  { duplicated, isFinalReadDuplicated, lost, missing, unexpected }: Violations
+): ReadonlyArray<Finding.Finding> => {
+  const additionOf = (value: Value): Op | undefined => {
+    const id = key(value)
+    return operations.find((operation) => {
+      const element = added(operation)
+      return element !== undefined && key(element) === id
+    })
+  }
+  /** Whether an operation shows the value; undefined unless it is a successful read. */
+  const shows = (operation: Op, value: Value): boolean | undefined => {
+    const [id, list] = [key(value), shown(operation)]
+    return list && ("source" in list ? list.get() : list).some((element) => key(element) === id)
+  }
+  const readAt = (invoked: number, value: Value, isShown: boolean): Op | undefined =>
+    operations.find((operation) => operation.invoked === invoked && shows(operation, value) === isShown)
+  const finalReadOf = (value: Value, node: NodeId | undefined): Op | undefined =>
+    operations.findLast((operation) => operation.final && operation.node === node && shows(operation, value) === false)
+
+  const duplicates = Finding.report("duplicated", duplicated, ({ read, value }) =>
+    narrate(value, "is shown twice", [
+      [additionOf(value), "added it"],
+      [read, "lists it more than once"]
+    ])
+  )
+  return [
+    ...Finding.report("lost", lost, ({ missed, shown: lastShown, value }) =>
+      narrate(value, "is lost", [
+        [additionOf(value), "added it"],
+        [readAt(lastShown, value, true), "was the last read to show it"],
+        [readAt(missed, value, false), "misses it later"]
+      ])
+    ),
+    ...Finding.report("missing", missing, ({ nodes, value }) =>
+      narrate(value, `is missing at ${Words.shortList(nodes)} in the end`, [
+        [additionOf(value), "added it"],
+        [finalReadOf(value, nodes[0]), "misses it"]
+      ])
+    ),
+    ...(isFinalReadDuplicated ? duplicates : duplicates.map(Finding.asWarning)),
+    ...Finding.report("unexpected", unexpected, ({ shown: lastShown, value }) =>
+      narrate(value, "was never added", [[readAt(lastShown, value, true), "shows it"]])
+    ).map(Finding.asWarning)
+  ]
+}
