@@ -16,6 +16,8 @@ const layers = {
   journal: ["node", "protocol"],
   services: ["node", "protocol"],
   gossip: ["node", "protocol", "text"],
+  map: ["gossip", "node", "protocol"],
+  promises: ["map", "protocol"],
   planning: ["gossip"],
   "harness/faults": ["protocol", "text"],
   "harness/history": ["faults", "protocol"],
@@ -23,7 +25,7 @@ const layers = {
   "harness/world": ["history", "faults", "journal", "services", "node", "protocol", "text"],
   "harness/workload": ["checker", "world", "history", "protocol", "text"],
   "harness/drivers": ["workload", "checker", "world", "history", "faults", "services", "node", "protocol", "text"],
-  "harness/programs": ["drivers", "workload", "checker", "history", "gossip", "node", "protocol"],
+  "harness/programs": ["drivers", "workload", "checker", "history", "map", "gossip", "node", "protocol"],
   "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
   "harness/playground": ["report", "drivers", "workload", "checker", "world", "history", "gossip", "protocol", "text"]
 }

@@ -6,7 +6,7 @@
  * starts faster. Other modules cannot be imported. What most programs need:
  *
  * - a node: `Node.run`, given layers of parts and a `Transport` (`StdioTransport.layer` for a process)
- * - its parts: `Gossip.Gossip.layer`; for messages of your own `Handler.layer` or `Component.layer`
+ * - its parts: `Gossip.Gossip.layer`, `ReplicatedMap.ReplicatedMap.layer`; for messages of your own `Handler.layer` or `Component.layer`
  * - calls to other nodes and to services: `Rpc.call`, which fails with a `CallError`
  * - the messages themselves: `Message.body`, `Message.union`; those of the exercise are in `Broadcast`
  * - Maelstrom's services: `SeqKv.SeqKv.layer` and its kin `LinKv`, `LwwKv`, `LinTso`; `Kv.schema` types keys and values
@@ -32,6 +32,7 @@ export * as Gossip from "./gossip/Gossip.ts"
 export * as Hosts from "./gossip/Hosts.ts"
 export * as Peers from "./gossip/Peers.ts"
 export * as Settings from "./gossip/Settings.ts"
+export * as ReplicatedMap from "./map/ReplicatedMap.ts"
 export * as FileJournal from "./journal/FileJournal.ts"
 export * as CallError from "./node/CallError.ts"
 export * as ClusterError from "./harness/world/ClusterError.ts"
@@ -63,6 +64,7 @@ export * as Simulation from "./harness/drivers/simulation/Simulation.ts"
 export * as TestCluster from "./harness/drivers/testing/TestCluster.ts"
 export * as TestNode from "./harness/drivers/testing/TestNode.ts"
 export * as NatsTransport from "./transport/NatsTransport.ts"
+export * as StandaloneTransport from "./transport/StandaloneTransport.ts"
 export * as StdioTransport from "./transport/StdioTransport.ts"
 export * as BroadcastWorkload from "./harness/workload/Broadcast.ts"
 export * as Counter from "./harness/workload/Counter.ts"

@@ -25,17 +25,22 @@ import * as Parts from "./gossip/Parts.ts"
 import * as Settings from "./gossip/Settings.ts"
 import { outOfMemory } from "./gossip/transitions/Pull.ts"
 import * as FileJournal from "./journal/FileJournal.ts"
+import { ReplicatedMap } from "./map/ReplicatedMap.ts"
 import * as Node from "./node/Node.ts"
 import { Self } from "./node/Self.ts"
 import { Undelivered } from "./node/Shutdown.ts"
 import * as State from "./node/State.ts"
+import * as SharedMap from "./promises/Map.ts"
 import * as Issue from "./protocol/Issue.ts"
 import { Value } from "./protocol/Value.ts"
 import * as Range from "./text/Range.ts"
 import { withEnvironment } from "./transport/nats/Options.ts"
 import * as NatsTransport from "./transport/NatsTransport.ts"
+import * as StandaloneTransport from "./transport/StandaloneTransport.ts"
 
 export type { Status } from "./gossip/Gossip.ts"
+export type { Change, Entry, RemoveOptions } from "./map/ReplicatedMap.ts"
+export type { Announcement, PutOptions, SharedMap } from "./promises/Map.ts"
 
 /**
  * Which cluster to join, and how.
@@ -52,7 +57,7 @@ export interface Options extends NatsTransport.Options {
   readonly profile?: Settings.Profile | undefined
   readonly settings?: Settings.Changes | undefined
   /**
-   * How many MB of the heap the values may take. Beyond that, `add` rejects. Default: a third of the heap.
+   * How many MB of the heap the set and the map may take, each. Beyond that, `add` and `put` reject. Default: a quarter of the heap.
    *
    * @since 0.3.0
    */
@@ -74,6 +79,19 @@ export interface Options extends NatsTransport.Options {
  */
 export interface JoinOptions extends Omit<Options, "servers"> {
   readonly servers?: Options["servers"] | undefined
+  readonly standalone?: false | undefined
+}
+
+/**
+ * What {@link join} takes for a cluster of one, which needs no NATS.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface StandaloneOptions extends Pick<Options, "data" | "durability" | "maxMemoryMb" | "node"> {
+  readonly standalone: true
+  /** The cluster that the folder in `data` belongs to. Default: the first that it joins later. */
+  readonly cluster?: string | undefined
 }
 
 /**
@@ -108,6 +126,8 @@ export interface Gossip {
  * @since 0.3.0
  */
 export interface Member extends Gossip {
+  /** The cluster's keys. */
+  readonly map: SharedMap.SharedMap
   /** Whether this node knows a value that is equal to this one as JSON. */
   readonly has: (value: Value | object) => Promise<boolean>
   /** The names of all nodes of the cluster as far as this one knows, itself included. */
@@ -127,7 +147,8 @@ class HasLeft extends Data.TaggedError("HasLeft") {
 const checkOptions = Schema.decodeUnknownResult(
   Schema.Struct({
     servers: Schema.optional(Schema.Union([Schema.String, Schema.Array(Schema.String)])),
-    cluster: Schema.String,
+    cluster: Schema.optional(Schema.String),
+    standalone: Schema.optional(Schema.Boolean),
     node: Schema.optional(Schema.String),
     data: Schema.optional(Schema.String),
     durability: Schema.optional(Schema.Literals(FileJournal.durabilities)),
@@ -135,7 +156,13 @@ const checkOptions = Schema.decodeUnknownResult(
     settings: Schema.optional(Schema.Struct(Record.map(Settings.fields, (field) => Schema.optional(field)))),
     maxMemoryMb: Schema.optional(Range.schema(Settings.maxMemoryRange)),
     refuseConfigure: Schema.optional(Schema.Boolean)
-  })
+  }).check(
+    Schema.makeFilter(({ cluster, servers, standalone }) =>
+      standalone === true
+        ? servers === undefined || { path: ["servers"], issue: "a standalone node has none; leave out one of the two" }
+        : cluster !== undefined || { path: ["cluster"], issue: "is missing" }
+    )
+  )
 )
 
 const isValue = Schema.is(Value)
@@ -152,7 +179,7 @@ const files = Layer.unwrap(
 )
 
 const withJournal =
-  ({ cluster, data, durability = "disk" }: JoinOptions) =>
+  ({ cluster, data, durability = "disk" }: JoinOptions | StandaloneOptions) =>
   <E, R>(node: Effect.Effect<void, E, R>) =>
     data === undefined ? node : Effect.provide(FileJournal.keepIn({ folder: data, durability, cluster })(node), files)
 
@@ -163,6 +190,11 @@ const offlineTimeoutMs = 300
 
 const pollInterval = "5 millis"
 
+const hasProgressed = (before: GossipNode.Status, after: GossipNode.Status): boolean =>
+  after.memoryBytes !== before.memoryBytes ||
+  after.mapMemoryBytes !== before.mapMemoryBytes ||
+  after.connected !== before.connected
+
 /** Waits until a node is current. One with a journal need not be: it has something to serve, and catches up when it can. */
 const catchUp = Effect.fnUntraced(function* ({ status }: GossipNode.LocalNode["Service"], hasJournal: boolean) {
   const nowMs = Effect.map(Clock.monotonicTimeNanos, (ns) => Number(ns) / 1e6)
@@ -170,7 +202,7 @@ const catchUp = Effect.fnUntraced(function* ({ status }: GossipNode.LocalNode["S
   let sinceMs = yield* nowMs
   while (!last.current) {
     const next = yield* Effect.delay(status, pollInterval)
-    if (next.memoryBytes !== last.memoryBytes || next.connected !== last.connected) sinceMs = yield* nowMs
+    if (hasProgressed(last, next)) sinceMs = yield* nowMs
     last = next
     const timeoutMs =
       last.reason === outOfMemory ? 0 : hasJournal && !last.connected ? offlineTimeoutMs : stallTimeoutMs
@@ -180,18 +212,31 @@ const catchUp = Effect.fnUntraced(function* ({ status }: GossipNode.LocalNode["S
   }
 })
 
+const transportOf = Effect.fnUntraced(function* (options: JoinOptions | StandaloneOptions) {
+  if (options.standalone === true) {
+    const { hostname } = yield* Effect.promise(() => import("node:os"))
+    return StandaloneTransport.layer(options.node ?? hostname())
+  }
+  const { data, waitForServer = data === undefined } = options
+  return NatsTransport.layer({ ...(yield* withEnvironment(options)), waitForServer })
+})
+
+const partsOf = ({ maxMemoryMb, profile, refuseConfigure, settings = {} }: Omit<Options, "cluster" | "servers">) =>
+  Layer.provide(
+    Layer.merge(GossipNode.Gossip.layerNoDeps, ReplicatedMap.layerNoDeps),
+    Parts.configuration(Parts.ofService({ profile, settings, peers: "all", maxMemoryMb, refuseConfigure }))
+  )
+
 /** Runs a node until it is interrupted. `onAwake` gets its services. */
 const runNode = Effect.fnUntraced(
   function* (
-    options: JoinOptions,
+    options: JoinOptions | StandaloneOptions,
     state: Ref.Ref<State.State>,
-    onAwake: Effect.Effect<unknown, never, GossipNode.Gossip | GossipNode.LocalNode>
+    onAwake: Effect.Effect<unknown, never, GossipNode.Gossip | GossipNode.LocalNode | ReplicatedMap>
   ) {
-    const { data, maxMemoryMb, profile, refuseConfigure, settings = {}, waitForServer = data === undefined } = options
-    const transport = NatsTransport.layer({ ...(yield* withEnvironment(options)), waitForServer })
-    const gossip = Parts.parts(Parts.ofService({ profile, settings, peers: "all", maxMemoryMb, refuseConfigure }))
+    const transport = yield* transportOf(options)
     const awaken = Effect.flatMap(Self, ({ awake }) => Effect.andThen(Deferred.await(awake), onAwake))
-    yield* Node.runIn(state, Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(awaken)), gossip)).pipe(
+    yield* Node.runIn(state, Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(awaken)), partsOf(options))).pipe(
       Effect.provide(transport),
       Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
       withJournal(options)
@@ -203,7 +248,7 @@ const runNode = Effect.fnUntraced(
 )
 
 /**
- * Joins a cluster on NATS. The package `@nats-io/transport-node` must be installed.
+ * Joins a cluster on NATS. The package `@nats-io/transport-node` must be installed, unless the node is `standalone`.
  *
  * It resolves when this node has caught up with its cluster, or has good reason to believe that it is the first. With `data` it also resolves
  * if NATS is away: `status` then says so, and `ready` waits. Without `data` it rejects if no server answers, or catching up makes no progress
@@ -212,18 +257,19 @@ const runNode = Effect.fnUntraced(
  * ```ts
  * const gossip = await join({ servers: "nats://m1", cluster: "shop", data: "/var/lib/shop" })
  * await gossip.add({ block: "203.0.113.9" })
- * for await (const value of gossip.learned()) console.log(value)
+ * await gossip.map.put("flag/checkout", true, { ttl: "1 hour" })
+ * for await (const change of gossip.map.watch("flag/")) console.log(change)
  * ```
  *
  * @category constructors
  * @since 0.2.0
  */
-export const join = async (options: JoinOptions): Promise<Member> => {
+export const join = async (options: JoinOptions | StandaloneOptions): Promise<Member> => {
   const checked = checkOptions(options)
   if (Result.isFailure(checked)) throw new TypeError(Issue.format(checked.failure.issue, ["options"]))
   const hasJournal = options.data !== undefined
   const state = Ref.makeUnsafe(State.initial)
-  const services = Effect.all([GossipNode.Gossip, GossipNode.LocalNode])
+  const services = Effect.all([GossipNode.Gossip, GossipNode.LocalNode, ReplicatedMap])
   const awake = Deferred.makeUnsafe<Effect.Success<typeof services>>()
   const node = Effect.runFork(runNode(options, state, Deferred.into(services, awake)))
   /** Waits until the node has ended, and fails if nobody has asked it to. */
@@ -238,12 +284,14 @@ export const join = async (options: JoinOptions): Promise<Member> => {
       (working) => Effect.raceFirst(ended, working),
       Effect.runPromise
     )
+  const iterate = <A, E>(stream: Stream.Stream<A, E>): AsyncIterable<A> =>
+    Stream.toAsyncIterable(Stream.interruptWhen(stream, closed))
   const close = Effect.gen(function* () {
     yield* Fiber.interrupt(node)
     const count = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (count > 0 && !hasJournal) return yield* new Undelivered({ count })
   })
-  const [{ add, known, learned }, local] = await run(Deferred.await(awake))
+  const [{ add, known, learned }, local, map] = await run(Deferred.await(awake))
   await run(catchUp(local, hasJournal).pipe(Effect.provide(logger))).catch(async (error: unknown) => {
     await Effect.runPromise(Fiber.interrupt(node))
     throw error
@@ -251,7 +299,8 @@ export const join = async (options: JoinOptions): Promise<Member> => {
   return {
     add: (value) => run(isValue(value) ? add(value) : Effect.fail(new GossipNode.InvalidValue({ value }))),
     known: () => run(known),
-    learned: () => Stream.toAsyncIterable(Stream.interruptWhen(learned, closed)),
+    learned: () => iterate(learned),
+    map: SharedMap.make(map, { iterate, run }),
     has: (value) => run(isValue(value) ? local.has(value) : Effect.succeed(false)),
     members: () => run(Effect.map(local.status, ({ members }) => members)),
     status: () => run(local.status),

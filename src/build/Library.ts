@@ -1,6 +1,6 @@
 /**
  * Inlines into `dist/lib` the imports that would not resolve in a user's installation, because the compiler leaves them
- * as they are: the text assets of the report page, and the Node file system.
+ * as they are: the text assets of the report page, the Node file system, and the map's B+ tree.
  */
 import { resolve } from "node:path"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
@@ -14,19 +14,20 @@ const texts: esbuild.Plugin = {
     onResolve({ filter: /\.txt$/ }, ({ path }) => ({ path: resolve(path.replace(/^(?:\.\.\/)+/, "")) }))
 }
 
-/** Bundles what the library needs of `@effect/platform-node`, which is not one of its dependencies. */
-const files = Effect.promise(() =>
-  esbuild.build({
-    entryPoints: ["dist/lib/journal/NodeFiles.js"],
-    outdir: "dist/lib/journal",
-    allowOverwrite: true,
-    bundle: true,
-    external: ["effect"],
-    platform: "node",
-    format: "esm",
-    logLevel: "warning"
-  })
-)
+/** Bundles into a module the packages that it imports, which are not dependencies of the library. */
+const inline = (module: string, platform: esbuild.Platform) =>
+  Effect.promise(() =>
+    esbuild.build({
+      entryPoints: [module],
+      outfile: module,
+      allowOverwrite: true,
+      bundle: true,
+      external: ["effect"],
+      platform,
+      format: "esm",
+      logLevel: "warning"
+    })
+  )
 
 const page = Effect.promise(() =>
   esbuild.build({
@@ -42,4 +43,10 @@ const page = Effect.promise(() =>
   })
 )
 
-NodeRuntime.runMain(Effect.all([files, page]))
+NodeRuntime.runMain(
+  Effect.all([
+    inline("dist/lib/journal/NodeFiles.js", "node"),
+    inline("dist/lib/map/data/SortedMap.js", "browser"),
+    page
+  ])
+)

@@ -222,18 +222,19 @@ const durability = choice(
 /** Whether and how a node keeps what it learns. Only a node that is a process has these flags. */
 export const kept = { data, durability }
 
-const maxMemoryMeaning = "How many MB of the heap the values may take; beyond that, those of clients are refused"
+const maxMemoryMeaning =
+  "How many MB of the heap the set and the map may take, each; beyond that, clients' writes are refused"
 
 const maxMemoryMb: NodeFlag<number | undefined> = {
   flag: "--max-memory-mb",
   meaning: maxMemoryMeaning,
   takes: Range.describe(Settings.maxMemoryRange),
-  usual: "a third of the heap",
+  usual: "a quarter of the heap",
   variable: Node.maxMemoryVariable,
   parser: number("max-memory-mb", Settings.maxMemoryRange).pipe(
     Flag.map((mb): number | undefined => mb),
     orVariable(Node.config.maxMemoryMb),
-    Flag.withDescription(`${maxMemoryMeaning} (${Node.maxMemoryVariable}; a third of the heap)`)
+    Flag.withDescription(`${maxMemoryMeaning} (${Node.maxMemoryVariable}; a quarter of the heap)`)
   )
 }
 

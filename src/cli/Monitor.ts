@@ -13,6 +13,7 @@ import * as References from "effect/References"
 import { duplicatesReceived, repairsSent } from "../gossip/transitions/Ingest.ts"
 import { PeerMessage } from "../gossip/Messages.ts"
 import * as Monitoring from "../gossip/Monitoring.ts"
+import * as MapMonitoring from "../map/Monitoring.ts"
 import * as Metrics from "../node/Metrics.ts"
 import { Observer } from "../node/Observer.ts"
 import type { Self } from "../node/Self.ts"
@@ -71,6 +72,7 @@ const lastExportTimeout = "300 millis"
 const show = Effect.fnUntraced(function* (options: Options, node: string) {
   const context = yield* Effect.context<never>()
   yield* Monitoring.register
+  yield* MapMonitoring.register
   yield* registerMemory
   for (const counter of untouched) counter.updateUnsafe(0, context)
   Monitoring.lateness.valueUnsafe(context)

@@ -4,10 +4,12 @@
 import { hostname } from "node:os"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
+import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Parts from "../gossip/Parts.ts"
+import { ReplicatedMap } from "../map/ReplicatedMap.ts"
 import { NodeState } from "../node/State.ts"
 import * as NatsTransport from "../transport/NatsTransport.ts"
 import * as Data from "./Data.ts"
@@ -81,6 +83,7 @@ export const serve = Command.make(
     }
     yield* withoutDebugger
     const options = Parts.ofService({ ...flags.options, maxMemoryMb, refuseConfigure })
+    const map = Layer.provide(ReplicatedMap.layerNoDeps, Parts.configuration(options))
     const transport = NatsTransport.layer({
       ...Nats.connection(flags),
       cluster,
@@ -88,7 +91,7 @@ export const serve = Command.make(
       waitForServer: data === undefined
     })
     yield* Monitor.monitored({ host: metricsHost, port: metricsPort }, node, (monitor) =>
-      Data.keep({ data, durability, cluster }, Node.operate(options, transport, monitor))
+      Data.keep({ data, durability, cluster }, Node.operate(options, transport, Layer.merge(map, monitor)))
     ).pipe(
       Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
       Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message }))),

@@ -14,6 +14,9 @@ export interface Refusal {
   readonly text: string
 }
 
+/** Up to where peers' facts are taken. That is above the limit for clients: nodes accept writes concurrently, and each must have room for all. */
+export const maxPeerHeapBytes = ({ options }: State): number => 1.5 * options.maxHeapBytes
+
 /** About what V8 takes for each array, object and member of a parsed value. */
 const bytesPerNode = 64
 

@@ -14,6 +14,7 @@ import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
+import { among } from "../node/Among.ts"
 import * as Component from "../node/Component.ts"
 import * as Output from "../node/Output.ts"
 import type { Registry } from "../node/Registry.ts"
@@ -155,7 +156,9 @@ const handle = (state: State, input: Component.Input<Request>, env: Component.En
  * @since 0.1.0
  */
 export const step = (before: State, input: Component.Input<Request>, env: Component.Env): Step => {
-  const stepped = Protocol.step(before, env, (state) => handle(state, input, env))
+  const stepped = among(Status.componentName, env, (own) =>
+    Protocol.step(before, own, (state) => handle(state, input, own))
+  )
   if (stepped[0].readers.length === 0 || env.more === true) return stepped
   return State.andThen(stepped, (state) => Reads.answerDue(state, env.now))
 }
@@ -214,8 +217,8 @@ const componentWith = (
   step,
   due,
   recover: (state) => State.recover(state, selection),
-  members: Protocol.onMembers,
-  drain: Protocol.onDrain,
+  members: (state, env) => among(Status.componentName, env, (own) => Protocol.onMembers(state, own)),
+  drain: (state, env, isDurable) => among(Status.componentName, env, (own) => Protocol.onDrain(state, own, isDurable)),
   health: Protocol.health,
   kept,
   violations

@@ -12,7 +12,7 @@ import type { NodeId } from "../protocol/Message.ts"
 import { areValues, type Value } from "../protocol/Value.ts"
 import { asGSet } from "./data/GSet.ts"
 import type { State } from "./State.ts"
-import * as Protocol from "./transitions/Protocol.ts"
+import { lagMs, mapStateIn, unconfirmedCount } from "./Status.ts"
 
 /**
  * How a node stands.
@@ -32,12 +32,16 @@ export interface Status {
   readonly reason: string | undefined
   /** How many values it knows. */
   readonly values: number
-  /** How many of them may not have reached another node, and for how long the oldest of these has been waiting. */
+  /** How many keys its map shows; 0 if it has none. */
+  readonly keys: number
+  /** How many writes to the set and the map may not have reached another node, and for how long the oldest of these has been waiting. */
   readonly unconfirmed: number
   readonly lagMs: number
   /** How much of the heap its values take, and how much they may take before `add` is refused. */
   readonly memoryBytes: number
   readonly maxMemoryBytes: number
+  /** How much of the heap its map takes, which has the same limit. */
+  readonly mapMemoryBytes: number
 }
 
 /**
@@ -67,7 +71,9 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<LocalNode, nev
       const ref = yield* NodeState
       const status = Effect.gen(function* () {
         const { nowMs } = yield* running(self, "LocalNode.status")
-        const { health, identity, time } = yield* Ref.get(ref)
+        const node = yield* Ref.get(ref)
+        const { health, identity, time } = node
+        const map = mapStateIn(node)?.store
         // Read second: it waits until all that the health speaks of is on disk.
         const state = yield* current
         return {
@@ -77,10 +83,12 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<LocalNode, nev
           current: health?.notCurrent === undefined,
           reason: health?.notCurrent,
           values: state.store.size,
-          unconfirmed: Protocol.unconfirmedCount(state),
-          lagMs: Protocol.lagMs(state, Math.floor(nowMs?.() ?? time)),
+          keys: map?.size ?? 0,
+          unconfirmed: unconfirmedCount(node),
+          lagMs: lagMs(node, nowMs?.() ?? time),
           memoryBytes: state.store.heapBytes,
-          maxMemoryBytes: state.options.maxHeapBytes
+          maxMemoryBytes: state.options.maxHeapBytes,
+          mapMemoryBytes: map?.heapBytes ?? 0
         }
       })
       return {

@@ -14,20 +14,22 @@ import type { Observer } from "../node/Observer.ts"
 import { Self } from "../node/Self.ts"
 import { NodeState, type State as Node } from "../node/State.ts"
 import { neverHosted, type State } from "./State.ts"
-import { stateIn } from "./Status.ts"
+import { lagMs, stateIn, unconfirmedCount } from "./Status.ts"
 import { repairsSent } from "./transitions/Ingest.ts"
-import * as Protocol from "./transitions/Protocol.ts"
 
 /** Reads a metric. `nowMs` is the node's monotonic time. */
 type Read = (state: State, node: Node, nowMs: number) => number
 
-const gauges: ReadonlyArray<readonly [name: string, description: string, read: Read]> = [
+/** A metric that is read from the state of the protocol at each scrape. */
+export type Reading = readonly [name: string, description: string, read: Read]
+
+const gauges: ReadonlyArray<Reading> = [
   ["gossip_values", "Values that the node knows", ({ store }) => store.size],
-  ["gossip_unconfirmed_values", "Values that may not have reached another node", Protocol.unconfirmedCount],
+  ["gossip_unconfirmed_values", "Writes that may not have reached another node", (_, node) => unconfirmedCount(node)],
   [
     "gossip_lag_seconds",
     "For how long the oldest of these has been unconfirmed",
-    (state, _, nowMs) => Protocol.lagMs(state, Math.floor(nowMs)) / 1000
+    (_, node, nowMs) => lagMs(node, nowMs) / 1000
   ],
   ["gossip_nodes", "Nodes of the cluster, as far as this one knows", (_, { identity }) => identity?.nodes.length ?? 0],
   ["gossip_connected", "1 if the node has a connection to NATS", ({ link }) => Number(link?.isConnected === true)],
@@ -40,7 +42,7 @@ const gauges: ReadonlyArray<readonly [name: string, description: string, read: R
   ["gossip_memory_limit_bytes", "Beyond this, clients' values are refused", ({ options }) => options.maxHeapBytes]
 ]
 
-const counters: typeof gauges = [
+const counters: ReadonlyArray<Reading> = [
   ["broadcasts_received", "Values from clients, duplicates included", ({ statistics }) => statistics.broadcasts],
   ["gossip_messages_sent", "Messages sent to spread values", ({ statistics }) => statistics.gossipSent]
 ]
@@ -78,26 +80,29 @@ export const observe =
     }
   }
 
-/** Registers the metrics that are read from the state, for as long as the scope is open. */
-export const register = Effect.gen(function* () {
+/** Registers metrics of the replica whose state `stateOf` finds, for as long as the scope is open. */
+export const registerReadings = Effect.fnUntraced(function* (
+  stateOf: (node: Node) => State | undefined,
+  readings: Readonly<Record<"gauges" | "counters", ReadonlyArray<Reading>>>
+) {
   const context = yield* Effect.context<never>()
   const ref = yield* NodeState
   let nowMs: (() => number) | undefined
   yield* Effect.forkScoped(Effect.map(Deferred.await((yield* Self).awake), (running) => (nowMs = running.nowMs)))
   const scrape = (read: Read): number => {
     const node = Ref.getUnsafe(ref)
-    const state = stateIn(node)
+    const state = stateOf(node)
     return state === undefined ? 0 : read(state, node, nowMs?.() ?? node.time)
   }
   const readOnly = { update: constVoid, modify: constVoid }
   const registrations = [
-    ...gauges.map(([name, description, read]) =>
+    ...readings.gauges.map(([name, description, read]) =>
       Metric.registerUnsafe(Metric.gauge(name, { description }), context, {
         ...readOnly,
         get: () => ({ value: scrape(read) })
       })
     ),
-    ...counters.map(([name, description, read]) =>
+    ...readings.counters.map(([name, description, read]) =>
       Metric.registerUnsafe(Metric.counter(name, { description }), context, {
         ...readOnly,
         get: () => ({ count: scrape(read), incremental: true })
@@ -106,3 +111,6 @@ export const register = Effect.gen(function* () {
   ]
   yield* Effect.addFinalizer(() => Effect.sync(() => registrations.forEach(({ remove }) => remove())))
 })
+
+/** Registers the metrics of the set, for as long as the scope is open. */
+export const register = registerReadings(stateIn, { gauges, counters })

@@ -33,7 +33,7 @@ const requestedHeapBytes = ({ env, execArgv }: Host): number => {
 }
 
 /**
- * The default limit of what a node holds: a third of its heap. Peers' writes may add half as much again, and the rest is for messages,
+ * The default limit of a replica: a quarter of the heap, for the set and the map each. Peers' writes may add half as much again, and the rest is for messages,
  * reads and the garbage collector. There is no limit in a browser.
  */
 const defaultMaxHeapBytes = (): number => {
@@ -44,7 +44,7 @@ const defaultMaxHeapBytes = (): number => {
 const limitOf = memoize((host: Host): number => {
   const { heap_size_limit } = host.getBuiltinModule("node:v8").getHeapStatistics()
   const heapBytes = Math.min(heap_size_limit - youngGenerationBytes, requestedHeapBytes(host))
-  return Math.max(2, Math.floor((heapBytes - baselineBytes) / 3 / mebibyte)) * mebibyte
+  return Math.max(2, Math.floor((heapBytes - baselineBytes) / 4 / mebibyte)) * mebibyte
 })
 
 /** The options of this node. */

@@ -34,14 +34,15 @@ export const ofService = (
   publish: given.profile === undefined && given.settings.fanout === undefined && given.peers === "all"
 })
 
-/** The components of a node with these options. */
-export const parts = (options: Options) =>
-  Gossip.layerNoDeps.pipe(
-    Layer.provide([
-      layerOf[options.peers],
-      Settings.Settings.layer(options.settings, options.profile),
-      Layer.succeed(Settings.Publish, options.publish === true),
-      Layer.succeed(Settings.MaxMemoryMb, options.maxMemoryMb),
-      Layer.succeed(Settings.Configurable, options.refuseConfigure !== true)
-    ])
+/** The services that configure the gossip protocol, for the set and for the map. */
+export const configuration = (options: Options): Layer.Layer<Peers | Settings.Settings> =>
+  Layer.mergeAll(
+    layerOf[options.peers],
+    Settings.Settings.layer(options.settings, options.profile),
+    Layer.succeed(Settings.Publish, options.publish === true),
+    Layer.succeed(Settings.MaxMemoryMb, options.maxMemoryMb),
+    Layer.succeed(Settings.Configurable, options.refuseConfigure !== true)
   )
+
+/** The components of a node with these options. */
+export const parts = (options: Options) => Layer.provide(Gossip.layerNoDeps, configuration(options))

@@ -145,6 +145,8 @@ export interface PullTarget {
 
 /** A pull in progress. One request at a time is outstanding. */
 export interface Pull extends PullTarget {
+  /** In ms of `Env.now`. */
+  readonly beganMs: number
   readonly requestId: number
   /** The buckets that are left, those of the outstanding request first. */
   readonly buckets: ReadonlyArray<Bucket>
@@ -175,6 +177,8 @@ export interface Pulls {
   readonly timeoutMs: number
   /** Undefined once the node has caught up, and always without a link. */
   readonly catchUp: CatchUp | undefined
+  /** The node has all that some peer had at this time, in ms of `Env.now`: a pull or an equal digest has shown that. */
+  readonly verifiedMs: number
 }
 
 /** A graceful shutdown in progress. */
@@ -300,7 +304,14 @@ export const initial = (
   meetings: noMeetings,
   repair: noRepair,
   pushes: [],
-  pulls: { active: undefined, queue: [], lastRequestId: 0, timeoutMs: initialTimeoutMs, catchUp: undefined },
+  pulls: {
+    active: undefined,
+    queue: [],
+    lastRequestId: 0,
+    timeoutMs: initialTimeoutMs,
+    catchUp: undefined,
+    verifiedMs: -Infinity
+  },
   delivery: {
     unacknowledged: Unacknowledged.none,
     retryMs: undefined,

@@ -25,6 +25,24 @@ export const componentName = "gossip"
 export const stateIn = ({ slices }: Node): State | undefined =>
   Slices.get<State | undefined>(slices, { name: componentName, initial: undefined })
 
+/** The name of the map's component, the other user of the protocol. */
+export const mapComponentName = "map"
+
+/** The state of the protocol that replicates the map; undefined at a node without one. */
+export const mapStateIn = ({ slices }: Node): State | undefined =>
+  Slices.get<{ readonly gossip: State } | undefined>(slices, { name: mapComponentName, initial: undefined })?.gossip
+
+const replicasIn = (node: Node): ReadonlyArray<State> =>
+  [stateIn(node), mapStateIn(node)].filter((state) => state !== undefined)
+
+/** How many writes to the set and the map may not have reached another node. */
+export const unconfirmedCount = (node: Node): number =>
+  replicasIn(node).reduce((sum, state) => sum + Protocol.unconfirmedCount(state), 0)
+
+/** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
+export const lagMs = (node: Node, nowMs: number): number =>
+  Math.max(0, ...replicasIn(node).map((state) => Protocol.lagMs(state, Math.floor(nowMs))))
+
 /** Asks a node for its status. */
 export const GossipStatus = Message.body("gossip_status", {})
 
@@ -60,7 +78,7 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   settings: Schema.Struct(Settings.fields),
   /** How many values the node knows. */
   values: Schema.Int,
-  /** How many of them may not have reached another node. */
+  /** How many writes to the set and the map may not have reached another node. */
   unconfirmed: Schema.Int,
   /** For how many ms the oldest of these has been unconfirmed; 0 if there is none. */
   lag: Schema.Finite,
@@ -70,7 +88,9 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   /** Whether it has caught up with its cluster. */
   current: Schema.optionalKey(Schema.Boolean),
   /** How much of the heap its values take, and may take; null if there is no limit. */
-  memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) }))
+  memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) })),
+  /** How many keys its map shows, and how much of the heap that takes, if it has one. The limit is the same. */
+  map: Schema.optionalKey(Schema.Struct({ keys: Schema.Int, bytes: Schema.Int }))
 })
 
 /** All counters of a node since it started: those in the state of gossip, and every metric that is a counter. */
@@ -97,7 +117,8 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<never, never, 
     sends: [GossipStatusOk],
     handle: Effect.fnUntraced(function* (_, { nodes, reply, self }) {
       const state = yield* current
-      const { health, time } = yield* Ref.get(yield* NodeState)
+      const node = yield* Ref.get(yield* NodeState)
+      const map = mapStateIn(node)?.store
       const { maxHeapBytes } = state.options
       return [
         reply({
@@ -107,12 +128,13 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<never, never, 
           counters: yield* counters,
           settings: { ...state.settings, ...boundsOf(state) },
           values: state.store.size,
-          unconfirmed: Protocol.unconfirmedCount(state),
-          lag: Protocol.lagMs(state, time),
+          unconfirmed: unconfirmedCount(node),
+          lag: lagMs(node, node.time),
           meeting: meetingOf(state.meetings),
           spreading: publishAddress(state) === undefined ? "fanout" : "publish",
-          current: health?.notCurrent === undefined,
-          memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes }
+          current: node.health?.notCurrent === undefined,
+          memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes },
+          ...(map === undefined ? {} : { map: { keys: map.size, bytes: map.heapBytes } })
         })
       ]
     })

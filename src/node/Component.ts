@@ -282,6 +282,7 @@ export const layer = <State, Request extends Tagged, Body extends Tagged, Reply 
  * - `tell`: steps the component with a request from the node itself. The request is not checked with its schema and gets
  *   no reply. `tell` waits until the node is awake, and is done when everything that follows is sent. If the step throws,
  *   `tell` dies, and nothing has changed.
+ * - `ask`: the same, and returns the body of the step's reply, encoded, if there is one.
  *
  * @category layers
  * @since 0.1.0
@@ -313,19 +314,25 @@ export const register = Effect.fnUntraced(function* <
     Stream.mapEffect(() => latest),
     Stream.changesWith((before, after) => before === after)
   )
-  const tell = Effect.fnUntraced(function* (request: Request) {
+  const ask = Effect.fnUntraced(function* (request: Request) {
     const what = `${component.name}, ${request.type}`
     const { step } = yield* running(self, what)
+    let outputs: Stepped["outputs"] = []
     const { carriedOut, turn } = yield* step({
       _tag: "Own",
       what,
       step: (slices, env) => {
         const header = { from: env.self, to: env.self, id: undefined, isReply: false }
-        return part.receive(slices, { _tag: "Received", ...header, message: request }, env)
+        const stepped = part.receive(slices, { _tag: "Received", ...header, message: request }, env)
+        outputs = stepped.outputs
+        return stepped
       }
     })
     for (const action of turn.actions) if (action._tag === "Defect") return yield* Effect.die(action.thrown)
     yield* carriedOut
+    for (const output of outputs) if (output._tag === "Reply" && output.received === undefined) return output.body
+    return undefined
   })
-  return { state, changes, tell }
+  const tell = (request: Request): Effect.Effect<void> => Effect.asVoid(ask(request))
+  return { state, changes, tell, ask }
 })

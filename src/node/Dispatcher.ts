@@ -44,6 +44,7 @@ export const make = Effect.fnUntraced(function* (
   const observe = yield* Observer
   const journal = yield* Journal.Journal
   const metrics = yield* Effect.context<never>()
+  const components = parts.parts.flatMap(({ name, unasked }) => (unasked?.health === undefined ? [] : [name]))
   const dispatch = (input: Step.Input): Effect.Effect<void> => Effect.flatMap(step(input), apply)
   const tasks = yield* Tasks.make(nowMs, latestReply, dispatch)
   /**
@@ -93,7 +94,7 @@ export const make = Effect.fnUntraced(function* (
     observe(before, turn, after, parts)
     // Counted without an Effect for each, because nearly every message between nodes counts something.
     for (const { by, metric } of turn.counts) metric.updateUnsafe(by, metrics)
-    if (after.health !== before.health && after.health !== undefined) transport.onHealth?.(after.health)
+    if (after.health !== before.health && after.health !== undefined) transport.onHealth?.(after.health, components)
     // If a message cannot be printed, the node goes on. Whether those sent with it are lost is up to the transport.
     const sent =
       turn.messages.length === 0

@@ -19,6 +19,8 @@ export interface Link {
   readonly hasLostPeers: boolean
   /** The peers that run a version before 0.3.0. */
   readonly legacyPeers: ReadonlySet<NodeId>
+  /** For each component of this node that has a `health`, the peers that do not run it. No entry: all do. */
+  readonly peersWithout?: ReadonlyMap<string, ReadonlySet<NodeId>>
   /** The address at which one message reaches all other nodes; undefined if the transport has none. */
   readonly all: NodeId | undefined
   /** How many bytes the printed body of a message may have at present. */

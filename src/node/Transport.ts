@@ -93,10 +93,10 @@ export class Transport extends Context.Service<
      */
     readonly farewell?: Duration.Input
     /**
-     * Is told whenever the health of the node's parts changes, if `members` come with a `link`.
+     * Is told whenever the health of the node's parts changes, if `members` come with a `link`. `components` names those that have one.
      *
      * @since 0.3.0
      */
-    readonly onHealth?: (health: Health) => void
+    readonly onHealth?: (health: Health, components: ReadonlyArray<string>) => void
   }
 >()("maelstrom-gossip/node/Transport") {}

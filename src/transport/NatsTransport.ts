@@ -177,7 +177,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
       Effect.raceFirst(presence.nameTaken, connection.refused),
       (cause) => new OutputClosed({ cause })
     ),
-    onHealth: ({ notCurrent }) => presence.setCurrent(notCurrent === undefined),
+    onHealth: ({ notCurrent }, components) => presence.describe({ current: notCurrent === undefined, components }),
     get maxBytes() {
       return connection.maxBytes()
     },

@@ -39,7 +39,8 @@ const seed = 0x9e3779b9 | 0
 const hashInt32 = (integer: number): number =>
   finalize(Math.imul(seed ^ integer, 2654435761), Math.imul(~seed ^ integer, 1597334677))
 
-const hashText = (text: string): number => {
+/** The 52-bit hash of a text. */
+export const hashText = (text: string): number => {
   let high = seed
   let low = ~seed
   for (let index = 0; index < text.length; index++) {

@@ -89,7 +89,9 @@ const startRepair = (
 export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId, env: Env): Step => {
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]
-  return Digest.equals(ours, theirs) ? [onListCompared(state), []] : startRepair(state, ours, theirs, host, true, env)
+  return Digest.equals(ours, theirs)
+    ? [onListCompared(Pull.markVerified(state, ours)), []]
+    : startRepair(state, ours, theirs, host, true, env)
 }
 
 /** `gossip` of kind `compare`: an equal digest makes this node back off; a different one starts a repair. */
@@ -100,7 +102,7 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   const { backoff } = state.repair
   if (backoff === undefined) return [state, []]
   const next = Backoff.increase(backoff, state.clock.timeMs, Schedule.comparisonIntervalMs(state))
-  return [updateRepair(state, { backoff: next }), []]
+  return [updateRepair(Pull.markVerified(state, ours), { backoff: next }), []]
 }
 
 /** `gossip_offer`. One without a time follows a pull the other way, so it is not answered with an offer in turn. */
@@ -108,6 +110,14 @@ export const onOffer = (state: State, { ack, up_to }: typeof GossipOffer.Type, p
   (ack === undefined ? Schedule.repairs(state) : Delivery.mayAcknowledge(state))
     ? Pull.enqueue(state, { peer, upToMs: up_to, ackId: ack, mayOffer: up_to !== undefined }, env)
     : [state, []]
+
+/** Checks against a random peer that this node lacks nothing. An equal digest is not answered, so this takes a pull. */
+export const verify = (state: State, env: Env): Step => {
+  const digest = state.pulls.active === undefined ? settledDigest(state, state.clock.timeMs) : undefined
+  const peer = digest && Outbound.choosePeer(state, Outbound.peersOf(env), env)
+  if (peer === undefined) return [state, []]
+  return Pull.enqueue(state, { peer, upToMs: digest?.up_to, ackId: undefined, mayOffer: false }, env)
+}
 
 /** The members have changed, perhaps because a partition has healed: this node compares at once. If all publish, one goes first. */
 export const compareNow = (before: State, env: Env): State => {

@@ -45,7 +45,7 @@ const ackTimeoutMs = (state: State): number =>
   initialTimeoutMs + (publishAddress(state) === undefined ? state.settings.meeting_ms : 0)
 
 /** Whether the node is connected, and no other node is there or may be. */
-const isAlone = ({ link }: State, { nodes }: Env): boolean =>
+export const isAlone = ({ link }: State, { nodes }: Env): boolean =>
   link !== undefined && link.isConnected && link.isDiscovered && !link.hasLostPeers && nodes.length === 1
 
 /** Tracks new writes of this node's clients. */

@@ -8,18 +8,13 @@ import * as Metric from "effect/Metric"
 import type { Env } from "../../node/Component.ts"
 import * as Output from "../../node/Output.ts"
 import type { Value } from "../../protocol/Value.ts"
+import { maxPeerHeapBytes } from "../Admission.ts"
 import * as Backoff from "../data/Backoff.ts"
 import * as Confirmed from "../data/Confirmed.ts"
 import type { Fact, Merged } from "../data/Replica.ts"
 import * as Unconfirmed from "../data/Unconfirmed.ts"
 import { type State, update, updateMeetings, updateRepair } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
-
-/**
- * Peers' facts are taken up to this multiple of the limit for clients' writes: nodes accept writes concurrently, and each must have room
- * for all of them.
- */
-const peerHeadroom = 1.5
 
 /** The state after a merge, and what the merge has found. */
 export type Stored = readonly [state: State, merged: Merged]
@@ -37,7 +32,7 @@ export const resetBackoff = (state: State): State => {
 
 /** Merges facts, and records nothing else about them. A client's have passed admission, so no limit applies to them here. */
 export const merge = (before: State, values: ReadonlyArray<Value>, sender: "client" | "peer"): Stored => {
-  const merged = before.store.merge(values, sender === "peer" ? peerHeadroom * before.options.maxHeapBytes : Infinity)
+  const merged = before.store.merge(values, sender === "peer" ? maxPeerHeapBytes(before) : Infinity)
   const state = merged.dropped === 0 ? before : update(before, { isFull: true })
   return [merged.fresh.length === 0 ? state : resetBackoff(update(state, { store: merged.replica })), merged]
 }

@@ -20,12 +20,20 @@ import * as Schedule from "./Schedule.ts"
 import * as Sketches from "./Sketches.ts"
 
 export type { PeerMessage } from "../Messages.ts"
+export { verify } from "./AntiEntropy.ts"
+export { advanceClock } from "./Meetings.ts"
 
 /** A client's write: its facts are stored and spread. */
 export const write = (state: State, values: ReadonlyArray<Value>, env: Env): Step =>
   publishAddress(state) === undefined
     ? Fanout.originate(state, values, undefined, env)
     : [Publish.enqueue(state, values, env), []]
+
+/** A write that every node would come to by itself, such as an expiry. It is spread, but nothing is lost if no peer gets it. */
+export const derive = (state: State, values: ReadonlyArray<Value>, env: Env): Step => {
+  const [next, outputs] = write(state, values, env)
+  return [update(next, { delivery: state.delivery }), outputs]
+}
 
 const onGossip = (state: State, message: Gossip, peer: NodeId, env: Env): Step =>
   matchGossip(message, {
@@ -65,15 +73,15 @@ export const onTick = inOrder(Meetings.onTick, AntiEntropy.onTick, Sketches.onTi
 /** The end of input: what was never sent is sent now. */
 export const onEnd = inOrder(Publish.flush, Meetings.flush)
 
-/** Takes a transition at the time of `env`, and then sends the batches that need not wait any longer. */
+/** Sends the batches that need not wait any longer. */
+export const flush = (state: State, env: Env): Step =>
+  andThen(env.more === true ? [state, []] : Fanout.flush(state, env), (next) => Publish.flushIfDue(next, env))
+
+/** Takes a transition at the time of `env`, and then flushes. */
 export const step = (before: State, env: Env, transition: (state: State) => Step): Step => {
   const [state, outputs] = transition(Meetings.advanceClock(before, env))
   if (state.unforwarded.length === 0 && state.publishing.facts.length === 0) return [state, outputs]
-  const forwarded: Step = env.more === true ? [state, []] : Fanout.flush(state, env)
-  return andThen(
-    andThen(forwarded, (next) => Publish.flushIfDue(next, env)),
-    (next) => [next, outputs]
-  )
+  return andThen(flush(state, env), (next) => [next, outputs])
 }
 
 /** The members or the link have changed. */
@@ -123,3 +131,7 @@ export const unconfirmedCount = (state: State): number =>
 /** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
 export const lagMs = (state: State, nowMs: number): number =>
   Math.max(0, nowMs - Math.min(Unconfirmed.oldestMs(state.unconfirmed), Delivery.pendingSinceMs(state)))
+
+/** Whether there is no other node, as far as this one can tell. */
+export const isAlone = (state: State, env: Env): boolean =>
+  state.link === undefined ? env.nodes.length === 1 : Delivery.isAlone(state, env)

@@ -51,6 +51,10 @@ const maxQueued = 64
 const updatePulls = (state: State, changes: Partial<Pulls>): State =>
   update(state, { pulls: { ...state.pulls, ...changes } })
 
+/** This node has all that a peer had confirmed up to a time of the meeting clock. */
+export const markVerified = (state: State, { up_to }: Digest.AsOf): State =>
+  updatePulls(state, { verifiedMs: Math.max(state.pulls.verifiedMs, up_to - state.clock.leadMs) })
+
 const noProgress: CatchUp = { pulled: [], failed: [] }
 
 /** A reason for not being current that waiting does not cure. */
@@ -116,7 +120,11 @@ const requestPage = (
 const begin = (state: State, target: PullTarget, env: Env): Step => {
   // A node that catches up needs the latest facts too, so equal digests as of some time do not end its pull.
   const upToMs = state.pulls.catchUp === undefined ? target.upToMs : undefined
-  return requestPage(state, { ...target, upToMs, buckets: [HashTrie.root], pages: 0, isPeerCurrent: true }, env)
+  return requestPage(
+    state,
+    { ...target, upToMs, beganMs: env.now, buckets: [HashTrie.root], pages: 0, isPeerCurrent: true },
+    env
+  )
 }
 
 /** Begins the next pull, if none is active and there is a reason for one. */
@@ -163,6 +171,7 @@ const complete = (before: State, pull: Pull, differs: boolean, env: Env): Step =
   const { catchUp } = before.pulls
   const state = updatePulls(update(before, { isFull: false }), {
     active: undefined,
+    verifiedMs: Math.max(before.pulls.verifiedMs, pull.beganMs),
     catchUp: catchUp === undefined || isPeerCurrent ? undefined : { ...catchUp, pulled: [...catchUp.pulled, peer] }
   })
   const outputs = [
@@ -198,7 +207,7 @@ export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId
   // By now both nodes have worked off what was queued when the digests were taken. If that was the difference, nothing is lost.
   const ours = page.confirmed === undefined ? undefined : digestAsOf(before, page.confirmed.up_to)
   if (ours !== undefined && page.confirmed !== undefined && Digest.equals(ours, page.confirmed)) {
-    return advance(updatePulls(timed, { active: undefined }), env)
+    return advance(updatePulls(markVerified(timed, ours), { active: undefined }), env)
   }
   const [state, merged] = storePage(timed, page)
   const counted: Step = [state, Ingest.countDuplicates(merged)]

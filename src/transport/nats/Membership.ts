@@ -12,6 +12,8 @@ export interface Heartbeat {
   readonly process: string
   /** Whether it has caught up with its cluster. Nodes before 0.3.0 do not say. */
   readonly current?: boolean
+  /** Its replicated components. Nodes before 0.3.0 do not say. */
+  readonly components?: ReadonlyArray<string>
 }
 
 interface Peer extends Heartbeat {
@@ -85,6 +87,21 @@ export const nodes = ({ peers }: Membership, self: NodeId): ReadonlyArray<NodeId
 /** The peers that run a version before 0.3.0. */
 export const legacyPeers = ({ peers }: Membership): ReadonlySet<NodeId> =>
   new Set([...peers].flatMap(([name, { current }]) => (current === undefined ? [name] : [])))
+
+/** All that nodes before 0.3.0 replicate is the set. */
+const legacyComponents = ["gossip"]
+
+/** For each of these components, the peers that do not run it, if there are any. */
+export const peersWithout = (
+  { peers }: Membership,
+  own: ReadonlyArray<string>
+): ReadonlyMap<string, ReadonlySet<NodeId>> =>
+  new Map(
+    own.flatMap((component) => {
+      const others = [...peers].filter(([, { components = legacyComponents }]) => !components.includes(component))
+      return others.length === 0 ? [] : [[component, new Set(others.map(([name]) => name))] as const]
+    })
+  )
 
 /** Whether some peer answers reads with all that the cluster has, as far as it says. */
 export const hasCurrentPeer = ({ peers }: Membership): boolean =>

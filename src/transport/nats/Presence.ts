@@ -26,6 +26,7 @@ const Announcement = Schema.Union([
     type: Schema.tag("here"),
     process: Schema.String,
     current: Schema.optionalKey(Schema.Boolean),
+    components: Schema.optionalKey(Schema.Array(Schema.String)),
     /** For how many ms the process has been a member. */
     age: Schema.optionalKey(Schema.Finite)
   }),
@@ -50,6 +51,8 @@ const goodbyeTimeout = "300 millis"
 /** Ages that differ by less may be the same but for the latency. */
 const ageToleranceMs = 2000
 
+type Description = Required<Pick<Membership.Heartbeat, "components" | "current">>
+
 /** A node's membership in its cluster. */
 export interface Presence {
   /** Who all nodes are and how the connection stands: at once, and after each change. */
@@ -61,7 +64,8 @@ export interface Presence {
    * current, or if no other node is.
    */
   readonly join: (onServing: (isServing: boolean) => void) => Effect.Effect<void, never, Scope.Scope>
-  readonly setCurrent: (isCurrent: boolean) => void
+  /** Sets what this node's heartbeats say about it. */
+  readonly describe: (description: Description) => void
 }
 
 /** Finds out who is there, and that nobody has this node's name. The others do not know of it before it joins. */
@@ -81,13 +85,13 @@ export const make = Effect.fnUntraced(function* (
   let membership = Membership.empty(nowMs())
   let discovery = Discovery.start(nowMs())
   let isDiscovered = false
-  let isCurrent = false
+  let description: Description = { current: false, components: [] }
   let joinedMs: number | undefined
   let onServing: (isServing: boolean) => void = constVoid
 
   const updateServing = (): void => {
     const knowsOthers = isDiscovered || membership.peers.size > 0 || Discovery.hadNoResponders(discovery)
-    onServing(isCurrent || (knowsOthers && !Membership.hasCurrentPeer(membership)))
+    onServing(description.current || (knowsOthers && !Membership.hasCurrentPeer(membership)))
   }
   const updateMembership = (next: Membership.Membership): void => {
     if (next.version !== membership.version) Queue.offerUnsafe(changed, undefined)
@@ -97,7 +101,7 @@ export const make = Effect.fnUntraced(function* (
   const announce = (announcement: Announcement, reply?: string): void =>
     void connection.publish(Subjects.toSome(cluster, Subjects.members, self), JSON.stringify(announcement), reply)
   const sendHeartbeat = Effect.sync(() =>
-    announce({ type: "here", process, current: isCurrent, age: Math.round(nowMs() - (joinedMs ?? 0)) })
+    announce({ type: "here", process, ...description, age: Math.round(nowMs() - (joinedMs ?? 0)) })
   )
   const ask = (): void => {
     discovery = { ...discovery, askedMs: nowMs() }
@@ -184,6 +188,7 @@ export const make = Effect.fnUntraced(function* (
       isDiscovered,
       hasLostPeers: membership.lost.length > 0,
       legacyPeers: Membership.legacyPeers(membership),
+      peersWithout: Membership.peersWithout(membership, description.components),
       all: Subjects.everybody,
       maxBytes: connection.maxBytes()
     }
@@ -214,9 +219,10 @@ export const make = Effect.fnUntraced(function* (
       }
       yield* Queue.offer(linkChanged, undefined)
     }),
-    setCurrent: (next) => {
-      if (next === isCurrent) return
-      isCurrent = next
+    describe: (next) => {
+      const hasChanged = next.current !== description.current
+      description = next
+      if (!hasChanged) return
       updateServing()
       Queue.offerUnsafe(heartbeatWanted, undefined)
     }

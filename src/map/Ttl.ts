@@ -1,0 +1,24 @@
+/**
+ * A time to live as people write it.
+ */
+import { limits } from "./Messages.ts"
+
+const units: ReadonlyArray<readonly [names: RegExp, ms: number]> = [
+  [/^(ms|millis?|milliseconds?)$/, 1],
+  [/^(s|seconds?)$/, 1000],
+  [/^(m|minutes?)$/, 60_000],
+  [/^(h|hours?)$/, 3_600_000],
+  [/^(d|days?)$/, 86_400_000],
+  [/^(w|weeks?)$/, 604_800_000]
+]
+
+/** What a time to live must be, for errors and help. */
+export const expected =
+  'a number with a unit, as in 500ms, 30s, 5m, 2h, 7d or "1 hour", more than 0 and at most ten years'
+
+/** The ms that a text such as `30s` or `1 hour` means; undefined if it is no time to live. A bare number could mean seconds or ms, so it is none. */
+export const parseMs = (text: string): number | undefined => {
+  const [, amount, unit = ""] = /^(\d+(?:\.\d+)?) ?([a-z]+)$/.exec(text) ?? []
+  const ms = Math.ceil(Number(amount) * (units.find(([names]) => names.test(unit))?.[1] ?? NaN))
+  return ms > 0 && ms <= limits.ttlMs ? ms : undefined
+}

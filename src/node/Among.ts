@@ -1,0 +1,25 @@
+/**
+ * Confines a component to the nodes that run it, in a cluster where not all do. The others would answer each of its messages with an error.
+ */
+import type { Env, Step } from "./Component.ts"
+
+/** Takes a transition of the component of this name as if the nodes without it were no members. A publish then goes to each peer by itself. */
+export const among = <State, Body>(
+  component: string,
+  env: Env,
+  transition: (env: Env) => Step<State, Body>
+): Step<State, Body> => {
+  const { link, self } = env
+  const others = link?.peersWithout?.get(component)
+  if (link === undefined || others === undefined) return transition(env)
+  const nodes = env.nodes.filter((node) => !others.has(node))
+  const legacyPeers = new Set(nodes.filter((node) => link.legacyPeers.has(node)))
+  const [state, outputs] = transition({ ...env, nodes, link: { ...link, legacyPeers } })
+  const peers = nodes.filter((node) => node !== self)
+  return [
+    state,
+    outputs.flatMap((output) =>
+      output._tag === "Send" && output.to === link.all ? peers.map((to) => ({ ...output, to })) : [output]
+    )
+  ]
+}
