@@ -11,6 +11,7 @@
 import * as Arr from "effect/Array"
 import { key as canonical, type Value } from "../../../protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
+import * as Words from "../../../text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Cycles from "./Cycles.ts"
 import * as Models from "./Models.ts"
@@ -254,6 +255,24 @@ const findGraphAnomalies = (analysis: Analysis, { rule, time }: Models.Model): R
   ]
 }
 
+const isEqual = (a: Value, b: Value): boolean => a === b || canonical(a) === canonical(b)
+
+/** Whether a step of a reply is this step of the request, with the value filled in if it is a read. */
+const answers = (step: Step | undefined, [f, key, value]: Step): boolean =>
+  step !== undefined && step[0] === f && isEqual(step[1], key) && (f === "r" || isEqual(step[2], value))
+
+/**
+ * Finds replies whose steps are not those of their request. The analysis trusts replies, so without this, a node that
+ * answers every transaction with no steps would satisfy every model.
+ */
+const findWrongSteps = (transactions: ReadonlyArray<Transaction>): ReadonlyArray<Anomaly.Anomaly> =>
+  transactions.flatMap((transaction) => {
+    const [asked, answered] = [transaction.request.txn, steps(transaction)]
+    if (asked.length === answered.length && asked.every((step, index) => answers(answered[index], step))) return []
+    const text = `#1 was answered with other steps than it asked for, which were ${Words.shortList(asked.map(canonical))}`
+    return [{ name: "wrong-steps", text, requests: [transaction] }]
+  })
+
 /**
  * Checks transactions against consistency models: valid if none is violated, unknown if the version order cannot be
  * inferred; complete if some transaction committed.
@@ -265,10 +284,11 @@ export const check = (
 ): Judgement => {
   const { anomalies: others, unknown } = analysis
   const succeeded = transactions.filter(({ ending }) => ending === "ok").length
-  const violations = models.flatMap((name) => {
+  const modelViolations = models.flatMap((name) => {
     const model = Models.models[name]
     return [...others.filter((anomaly) => model.forbids.includes(anomaly.name)), ...findGraphAnomalies(analysis, model)]
   })
+  const violations = [...findWrongSteps(transactions), ...modelViolations]
   const anomalies = [...(unknown === undefined ? [] : [unknown]), ...new Set(violations)]
   return {
     valid: unknown === undefined ? violations.length === 0 : "unknown",

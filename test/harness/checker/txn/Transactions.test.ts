@@ -70,4 +70,42 @@ describe("the transaction checker", () => {
       ["no-writer-of-value"]
     )
   })
+
+  it.each([
+    { what: "omits a write", txn: [["r", 1, null]] },
+    { what: "has no steps", txn: [] },
+    {
+      what: "reads another key",
+      txn: [
+        ["r", 2, null],
+        ["w", 1, 5]
+      ]
+    },
+    {
+      what: "writes another value",
+      txn: [
+        ["r", 1, null],
+        ["w", 1, 6]
+      ]
+    },
+    {
+      what: "swaps the steps",
+      txn: [
+        ["w", 1, 5],
+        ["r", 1, 5]
+      ]
+    }
+  ] as const)("a reply that $what is not valid under the weakest model", ({ txn }) => {
+    const request = {
+      type: "txn",
+      txn: [
+        ["r", 1, null],
+        ["w", 1, 5]
+      ]
+    } as const
+    const { anomalies = [], valid } = txnRwRegister({ consistencyModels: ["read-uncommitted"] }).check(
+      happened([answered(request, { type: "txn_ok", txn } as const, { at: 0 })])
+    )
+    assert.deepStrictEqual([valid, anomalies.map(({ name }) => name)], [false, ["wrong-steps"]])
+  })
 })
