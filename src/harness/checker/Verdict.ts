@@ -48,6 +48,12 @@ export interface Judgement {
   /** The anomalies found, with the operations that prove them. Absent if the checker does not report anomalies. */
   readonly anomalies?: ReadonlyArray<Anomaly>
   /**
+   * The consistency models that were checked, so that a saved run can be judged by them again. Only for transactions.
+   *
+   * @since 0.3.0
+   */
+  readonly consistency_models?: ReadonlyArray<string>
+  /**
    * The first failures of each kind, with the operations that prove them. Default: derived from `anomalies`, or else
    * from `problems`.
    *

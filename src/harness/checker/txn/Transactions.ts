@@ -293,6 +293,7 @@ export const check = (
   return {
     valid: unknown === undefined ? violations.length === 0 : "unknown",
     complete: succeeded > 0,
+    consistency_models: models,
     figures: { transactions: transactions.length, succeeded, anomalies: anomalies.length },
     ...Anomaly.summarize(anomalies)
   }
