@@ -137,9 +137,32 @@ const delivered = Effect.fnUntraced(function* <E, R>(program: Effect.Effect<void
 export const told = <A, E, R>(program: Effect.Effect<A, E, R>) =>
   program.pipe(Effect.tapCause(report), Effect.provide(Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])))
 
+const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const
+
+/**
+ * Lets a signal kill the process while this runs. That is for long synchronous work with nothing to clean up: Node calls
+ * no listener until such work is done.
+ */
+export const withDefaultSignals = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
+  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for signals
+  const self = process
+  return Effect.acquireUseRelease(
+    Effect.sync(() =>
+      signals.flatMap((signal) =>
+        self.listeners(signal).map((listener) => {
+          self.off(signal, listener)
+          return { signal, listener }
+        })
+      )
+    ),
+    () => work,
+    (removed) => Effect.sync(() => removed.forEach(({ listener, signal }) => self.on(signal, listener)))
+  )
+}
+
 /** Interrupts the program at a signal, and ends the process when the program has ended, whatever else is still open. */
 const runMain = Runtime.makeRunMain(({ fiber, teardown }) => {
-  for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+  for (const signal of signals) {
     // oxlint-disable-next-line no-restricted-globals -- `NodeRuntime.runMain` does not listen to SIGHUP
     process.on(signal, () => fiber.interruptUnsafe(fiber.id))
   }

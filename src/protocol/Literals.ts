@@ -30,7 +30,7 @@ const digitsOf = (number: string): string =>
 const maxDigits = 100
 
 /** Whether a float holds a number to its last digit: no other number with as many digits is nearer to the float. */
-const isHeld = (literal: string): boolean => {
+export const isHeld = (literal: string): boolean => {
   const digits = digitsOf(literal)
   if (digits === "") return true
   if (digits.length > maxDigits) return false

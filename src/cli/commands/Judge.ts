@@ -9,34 +9,27 @@ import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Models from "../../harness/checker/txn/Models.ts"
-import type { Judgement } from "../../harness/checker/Verdict.ts"
+import * as Verdict from "../../harness/checker/Verdict.ts"
 import * as Anomalies from "../../harness/report/Anomalies.ts"
 import * as Figures from "../../harness/report/Figures.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Words from "../../text/Words.ts"
-import type { Workload } from "../../harness/workload/Workload.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
-import type { Operation } from "../../harness/history/History.ts"
+import type { History } from "../../harness/history/History.ts"
 import * as Flags from "../Flags.ts"
+import * as Numbers from "../input/history/Numbers.ts"
+import type { Run } from "../input/history/RunFolder.ts"
 import * as Operations from "../input/Operations.ts"
 import * as Process from "../Process.ts"
 import { RunFailed } from "../runs/Runs.ts"
 import * as ScenarioFlags from "../input/ScenarioFlags.ts"
 
-/** Reads a history from a file, and returns a function that checks it against given consistency models. */
-const loadChecker =
-  (path: string) =>
-  <Op extends Operation>(make: (options: Workloads.Options) => Workload<Op>) =>
-    Effect.map(Operations.read(path, make({})), (operations) => {
-      const nodes = [...new Set(operations.map(({ node }) => node))]
-      const rest = { services: [], transmissions: [], faults: [], defects: [], lastRequestsAt: 0 }
-      return (consistencyModels: ReadonlyArray<Models.Name>): Judgement =>
-        make({ consistencyModels }).check({ nodes, operations, ...rest })
-    })
-
 const defaultModel = "strict-serializable"
 
-/** The models that are also checked, weakest first, to show the author which ones the node already satisfies. */
+/**
+ * The models that are also checked, to show the author which ones the node already satisfies. Each implies those before
+ * it.
+ */
 const comparedModels = [
   "read-uncommitted",
   "read-committed",
@@ -48,74 +41,150 @@ const comparedModels = [
 const flags = {
   workload: Flags.last(Flag.Literals("workload", Workloads.names)).pipe(
     Flag.withAlias("w"),
-    Flag.withDefault("broadcast"),
-    Flag.withDescription("The workload whose checker to run (broadcast)")
+    Flag.optional,
+    Flag.withDescription("The workload whose checker to run (that of the run, or the one that the operations fit)")
   ),
   consistencyModels: ScenarioFlags.consistencyModels.pipe(
     Flag.optional,
-    Flag.withDescription(`The models that transactions must satisfy, separated by commas (${defaultModel})`)
+    Flag.withDescription(
+      `The models that transactions must satisfy, separated by commas (those of the run, or ${defaultModel})`
+    )
   ),
   json: Flags.last(Flag.Boolean("json")).pipe(
     Flag.withDefault(false),
     Flag.withDescription("Prints the verdict as one JSON object")
   ),
   file: Argument.String("file").pipe(
-    Argument.withDescription("The operations.jsonl of a run, or a Jepsen history as JSON lines; may be gzipped")
+    Argument.optional,
+    Argument.withDescription(
+      "A folder of --out or of Maelstrom's store, an operations.jsonl, or a Jepsen history as EDN or JSON; " +
+        "a file may be gzipped (standard input)"
+    )
   )
 }
 
-const verdicts = new Map<Judgement["valid"], string>([
+const isTransactional = (workload: Workloads.Name): boolean => workload.startsWith("txn-")
+
+const warn = (source: string, warning: string) => Console.error(`maelstrom-gossip: ${source}: warning: ${warning}`)
+
+/** The consistency models to check: those of the flag, or else those of the run, or else the default. */
+const chooseModels = Effect.fnUntraced(function* (
+  given: Option.Option<ReadonlyArray<Models.Name>>,
+  { run, source, workload }: Operations.Loaded
+) {
+  if (Option.isSome(given) && !isTransactional(workload)) {
+    const message = `--consistency-models: works only with transactions, not with ${workload}`
+    return yield* new Process.UsageError({ message })
+  }
+  if (Option.isSome(given)) return given.value
+  if (run === undefined || !isTransactional(workload)) return [defaultModel] as const
+  if (run.consistencyModels === undefined) {
+    yield* warn(source, `its run did not record --consistency-models, so ${defaultModel} is checked`)
+  }
+  return yield* Effect.forEach(run.consistencyModels ?? [defaultModel], (name) => {
+    const model = Models.names.find((one) => one === name)
+    const message = `${source}: its run checked ${JSON.stringify(name)}, which judge cannot; give --consistency-models`
+    return model === undefined ? new Process.UsageError({ message }) : Effect.succeed(model)
+  })
+})
+
+/** Where a history does not record nodes, clients stand in for them. Only those that make final requests count. */
+const toHistory = ({ operations, run }: Operations.Loaded): History => ({
+  nodes: [...new Set(operations.flatMap(({ client, final, node }) => (final || node !== client ? [node] : [])))],
+  operations,
+  failures: run?.failures ?? [],
+  services: [],
+  transmissions: [],
+  faults: [],
+  defects: [],
+  lastRequestsAt: 0
+})
+
+/** Runs the workload's checker. Without any node, it would find the final reads complete. */
+const check = (loaded: Operations.Loaded, history: History, consistencyModels: ReadonlyArray<Models.Name>) => {
+  const judgement = loaded.check({ consistencyModels }, history)
+  if (!loaded.hasFinalRead || history.nodes.length > 0) return judgement
+  const problem = "no read is marked as final, so nothing shows what the nodes held in the end"
+  return { ...judgement, complete: false, problems: [...judgement.problems, problem] }
+}
+
+/** What makes a run invalid whatever its checker says, such as a request type that never succeeded. */
+const findTroubles = (history: History, run: Run | undefined): ReadonlyArray<string> => {
+  const { availability = 0, defectCount = 0 } = run ?? {}
+  const defects = `the run had ${Words.plural(defectCount, "defect", "defects")}, which results.json lists`
+  return [...Verdict.troubles(history, availability), ...(defectCount === 0 ? [] : [defects])]
+}
+
+const verdicts = new Map<Verdict.Judgement["valid"], string>([
   [true, "valid"],
   [false, "NOT VALID"],
   ["unknown", "validity unknown"]
 ])
 
-/** The text report: statistics, anomalies with the operations that prove them, and the verdict. */
-const formatReport = ({ anomalies, figures, problems, valid }: Judgement): ReadonlyArray<string> => [
+const formatProblems = (problems: ReadonlyArray<string>): ReadonlyArray<string> =>
+  problems.flatMap((problem) => ["", ...Terminal.paragraph(problem)])
+
+/** The text report: statistics, and the anomalies with the operations that prove them. */
+const formatReport = ({ anomalies, figures, problems }: Verdict.Judgement): ReadonlyArray<string> => [
   ...Record.toEntries(figures).flatMap(([name, figure]) =>
     Terminal.entry(`${Figures.label(name).padEnd(14)}`, Figures.format(figure))
   ),
-  ...(anomalies === undefined || anomalies.length === 0
-    ? problems.flatMap((problem) => ["", ...Terminal.paragraph(problem)])
-    : Anomalies.format(anomalies)),
-  "",
-  ...Terminal.entry("verdict       ", verdicts.get(valid) ?? "")
+  ...(anomalies === undefined || anomalies.length === 0 ? formatProblems(problems) : Anomalies.format(anomalies))
 ]
+
+/** Names the compared models that a history satisfies. */
+const formatSatisfied = (satisfies: (model: Models.Name) => boolean): ReadonlyArray<string> => {
+  const satisfied = comparedModels.slice(0, comparedModels.findLastIndex(satisfies) + 1)
+  return Terminal.entry("satisfies     ", satisfied.length === 0 ? "no model" : Words.list(satisfied))
+}
 
 /** The subcommand. */
 export const judge = Command.make(
   "judge",
   flags,
-  Effect.fnUntraced(function* ({ consistencyModels, file, json, workload }) {
-    const isTransactional = workload.startsWith("txn-")
-    if (Option.isSome(consistencyModels) && !isTransactional) {
-      const message = `--consistency-models: works only with transactions, not with ${workload}`
-      return yield* new Process.UsageError({ message })
-    }
-    const check = yield* Workloads.workloads[workload](loadChecker(file))
-    const judgement = check(Option.getOrElse(consistencyModels, () => [defaultModel]))
-    if (json) yield* Console.log(JSON.stringify({ workload, ...judgement }))
-    else {
-      const satisfied = isTransactional ? comparedModels.filter((model) => check([model]).valid === true) : []
-      const models = isTransactional
-        ? Terminal.entry("satisfies     ", satisfied.length === 0 ? "no model" : Words.list(satisfied))
-        : []
-      yield* Console.log([...formatReport(judgement), ...models].join("\n"))
-    }
-    if (judgement.valid !== true) return yield* new RunFailed({ message: "the history is not valid" })
-  })
+  Effect.fnUntraced(function* ({ consistencyModels, file, json, workload: given }) {
+    const loaded = yield* Operations.load(file, Option.getOrUndefined(given))
+    const { run, source, warnings, workload } = loaded
+    const models = yield* chooseModels(consistencyModels, loaded)
+    const history = toHistory(loaded)
+    const judgement = check(loaded, history, models)
+    // Troubles fail only a run. A history by itself may be an excerpt, or written by hand.
+    const found = findTroubles(history, run)
+    const troubles = run === undefined ? [] : found
+    const notes = run === undefined ? found.map((trouble) => `this would fail a run: ${trouble}`) : []
+    yield* Effect.forEach([...warnings, ...notes], (warning) => warn(source, Numbers.unseal(warning)))
+    const satisfies = (model: Models.Name): boolean =>
+      (models.join() === model ? judgement : check(loaded, history, [model])).valid === true
+    const valid = troubles.length > 0 ? false : judgement.valid
+    const output = json
+      ? JSON.stringify({ workload, ...judgement, valid, problems: [...troubles, ...judgement.problems] })
+      : [
+          ...Terminal.entry(
+            "workload      ",
+            isTransactional(workload) ? `${workload}, ${Words.list(models)}` : workload
+          ),
+          ...formatReport(judgement),
+          ...formatProblems(troubles),
+          "",
+          ...Terminal.entry("verdict       ", verdicts.get(valid) ?? ""),
+          ...(isTransactional(workload) ? formatSatisfied(satisfies) : [])
+        ].join("\n")
+    yield* Console.log(Numbers.unseal(output))
+    if (valid !== true) return yield* new RunFailed({ message: "the history is not valid" })
+  }, Process.withDefaultSignals)
 ).pipe(
   Command.withDescription(
     "Checks a saved history with its workload's checker, and shows the operations that prove each anomaly. " +
-      "Exit code 0 if it is valid, 1 if not, 2 if the file cannot be read."
+      "Exit code 0 if it is valid, 1 if not, 2 if it cannot be read."
   ),
   Command.withExamples([
     {
-      command: `${Process.called()} judge -w g-set run/operations.jsonl`,
-      description: "The history that simulate --out run wrote"
+      command: `${Process.called()} judge run`,
+      description: "The run that test --out run or simulate --out run wrote"
     },
+    { command: `${Process.called()} judge store/latest`, description: "Maelstrom's latest run" },
     {
-      command: `${Process.called()} judge -w txn-list-append --consistency-models read-committed history.jsonl`,
+      command: `${Process.called()} judge --consistency-models read-committed history.edn`,
       description: "Transactions that need not be serializable"
     }
   ])

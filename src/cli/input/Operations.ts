@@ -1,115 +1,83 @@
 /**
- * Reads a history from a file: the `operations.jsonl` that `simulate --out` writes, or a history from Jepsen, where a
- * client is called `process`. Either may be gzipped.
+ * Loads the history that `judge` is given: a file, a run's folder or standard input. `history/` has the formats.
  */
-import * as Zlib from "node:zlib"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import * as Option from "effect/Option"
+import type * as PlatformError from "effect/PlatformError"
 import * as Predicate from "effect/Predicate"
-import * as Result from "effect/Result"
-import * as Schema from "effect/Schema"
-import * as Issue from "../../protocol/Issue.ts"
-import * as Lines from "../../protocol/Lines.ts"
-import type { Operation } from "../../harness/history/History.ts"
-import type { Saved, Workload } from "../../harness/workload/Workload.ts"
+import * as Stdio from "effect/Stdio"
+import * as Stream from "effect/Stream"
+import type * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Process from "../Process.ts"
+import * as Invalid from "./history/Invalid.ts"
+import * as Numbers from "./history/Numbers.ts"
+import * as Reader from "./history/Reader.ts"
+import * as Restore from "./history/Restore.ts"
+import * as RunFolder from "./history/RunFolder.ts"
 
-const Fields = Schema.Record(Schema.String, Schema.Unknown)
+/** A history that is ready to be checked. */
+export interface Loaded extends Restore.Restored {
+  /** The name of its file, for messages. */
+  readonly source: string
+  /** What is odd about it. */
+  readonly warnings: ReadonlyArray<string>
+  /** The run that made it, if its folder was given and says so. */
+  readonly run: RunFolder.Run | undefined
+}
 
-const Line = Schema.Struct({
-  client: Schema.optionalKey(Schema.String),
-  process: Schema.optionalKey(Schema.Int),
-  node: Schema.optionalKey(Schema.String),
-  f: Schema.String,
-  request: Schema.optionalKey(Fields),
-  final: Schema.optionalKey(Schema.Boolean),
-  invoked: Schema.Finite,
-  completed: Schema.Finite,
-  ending: Schema.Literals(["ok", "fail", "info"]),
-  reply: Schema.optionalKey(Schema.NullOr(Fields)),
-  reason: Schema.optionalKey(Schema.String)
+/** Converts an error in a history to one that names its file. */
+const refuse = (source: string, error: Invalid.Invalid): Process.UsageError =>
+  new Process.UsageError({ message: `${source}: ${Numbers.unseal(Invalid.format(error))}` })
+
+const toInvalid = ({ reason }: PlatformError.PlatformError): Invalid.Invalid =>
+  new Invalid.Invalid({ reason: Predicate.isError(reason.cause) ? reason.cause.message : reason.message })
+
+interface Input {
+  readonly source: string
+  readonly bytes: Stream.Stream<Uint8Array, PlatformError.PlatformError>
+  readonly run: RunFolder.Run | undefined
+  /** The workload that the folder gives. */
+  readonly workload: Workloads.Name | undefined
+}
+
+const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
+  const { stdin, stdinIsTerminal } = yield* Stdio.Stdio
+  if (!isNamed && (yield* stdinIsTerminal)) {
+    return yield* new Process.UsageError({ message: `name a history, or pipe one in; ${Reader.forms}` })
+  }
+  const input: Input = { source: "standard input", bytes: stdin, run: undefined, workload: undefined }
+  return input
 })
 
-const decodeLine = Schema.decodeUnknownResult(Line)
-
-const toSaved = ({
-  client,
-  completed,
-  ending,
-  f,
-  final = false,
-  invoked,
-  node = "",
-  process,
-  reason,
-  reply,
-  request
-}: typeof Line.Type): Saved => {
-  const text = reply?.["text"]
-  return {
-    client: client ?? `c${process ?? 0}`,
-    node,
-    final,
-    invoked,
-    completed,
-    request: { type: f, ...request },
-    ending,
-    reply: reply ?? undefined,
-    reason: reason ?? (Predicate.isString(text) ? text : undefined)
-  }
-}
-
-/** Parses a line as an operation of the workload, or returns why it is invalid. */
-const restore = <Op extends Operation>(
-  line: Lines.Line,
-  workload: Pick<Workload<Op>, "restore">
-): Result.Result<Op, string> => {
-  if (!Predicate.isString(line)) return Result.fail(line.reason)
-  const parsed = Result.try({ try: (): unknown => JSON.parse(line), catch: (error) => `not JSON (${String(error)})` })
-  return parsed.pipe(
-    Result.flatMap((value) => Result.mapError(decodeLine(value), ({ issue }) => Issue.format(issue))),
-    Result.flatMap((decoded) => workload.restore?.(toSaved(decoded)) ?? Result.fail("this workload restores nothing"))
-  )
-}
-
-const unreadable = (path: string, reason: string) => new Process.UsageError({ message: `${path}: ${reason}` })
-
-const isGzipped = ([first, second]: Uint8Array): boolean => first === 0x1f && second === 0x8b
-
-const readBytes = Effect.fnUntraced(function* (path: string) {
-  const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(path)).pipe(
-    Effect.mapError(({ reason }) =>
-      unreadable(path, Predicate.isError(reason.cause) ? reason.cause.message : reason.message)
-    )
-  )
-  if (!isGzipped(bytes)) return bytes
-  return yield* Effect.try({
-    try: () => Zlib.gunzipSync(bytes),
-    catch: (error) => unreadable(path, `cannot be decompressed (${String(error)})`)
-  })
+const openPath = Effect.fnUntraced(function* (path: string) {
+  const fs = yield* FileSystem.FileSystem
+  const { size, type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
+  const isFolder = type === "Directory"
+  const file = isFolder ? yield* RunFolder.findHistory(path) : path
+  // A file is judged by itself. But an empty one does not show its workload.
+  const usesFolder = isFolder || (type === "File" && size === 0n)
+  const run = usesFolder ? yield* RunFolder.describe(file) : undefined
+  const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
+  const input: Input = { source: file, bytes: fs.stream(file), run: isFolder ? run : undefined, workload }
+  return input
 })
 
-/** Parses the operations in a file's bytes, sorted by invocation time. An error names the invalid line. */
-export const parse = <Op extends Operation>(
-  bytes: Uint8Array,
-  workload: Pick<Workload<Op>, "restore">
-): Result.Result<ReadonlyArray<Op>, string> => {
-  const operations: Array<Op> = []
-  for (const [index, line] of Lines.all(bytes).entries()) {
-    if (Predicate.isString(line) && line.trim() === "") continue
-    const restored = restore(line, workload)
-    if (Result.isFailure(restored)) return Result.fail(`line ${index + 1}: ${restored.failure}`)
-    operations.push(restored.success)
+/** Reads a history; from standard input if the path is `-` or absent. Without `given`, it finds out the workload. */
+export const load = Effect.fnUntraced(function* (path: Option.Option<string>, given: Workloads.Name | undefined) {
+  const input =
+    Option.isNone(path) || path.value === "-"
+      ? yield* openStandardInput(Option.isSome(path))
+      : yield* openPath(path.value)
+  const { run, source } = input
+  const named = Effect.mapError((error: Invalid.Invalid) => refuse(source, error))
+  const { operations, warnings } = yield* named(Reader.read(Stream.mapError(input.bytes, toInvalid), run?.cluster))
+  const known = given ?? input.workload
+  const isEmpty = operations.length === 0
+  if (isEmpty && known === undefined) {
+    return yield* refuse(source, new Invalid.Invalid({ reason: "holds no operations; to judge it even so, give -w" }))
   }
-  if (operations.length === 0) return Result.fail("holds no operations")
-  return Result.succeed(operations.toSorted((a, b) => a.invoked - b.invoked))
-}
-
-/** Reads the operations of a workload from a file. */
-export const read = Effect.fnUntraced(function* <Op extends Operation>(
-  path: string,
-  workload: Pick<Workload<Op>, "restore">
-) {
-  const parsed = parse(yield* readBytes(path), workload)
-  return yield* Effect.mapError(Effect.fromResult(parsed), (reason) => unreadable(path, reason))
+  const restored = yield* named(Effect.fromResult(Restore.restore(operations, known)))
+  const loaded: Loaded = { ...restored, source, run, warnings: isEmpty ? ["holds no operations"] : warnings }
+  return loaded
 })

@@ -5,20 +5,46 @@ import { gzipSync } from "node:zlib"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import * as Stream from "effect/Stream"
 import * as Workloads from "../../../src/harness/workload/Workloads.ts"
 import { histories, lines } from "../../harness/checker/Jepsen.ts"
 import { assertMentions } from "../../Mentions.ts"
-import { live } from "../../process/Executable.ts"
+import * as Executable from "../../process/Executable.ts"
 import { run, simulate } from "../CommandLine.ts"
+import { event, maelstromHistories, maelstromHistory, ok } from "../input/history/Fixtures.ts"
+
+const { assertRefused, emptyFolder, live } = Executable
 
 /** Runs `judge` on a file with these contents. */
 const judge = Effect.fnUntraced(function* (flags: string, contents: string | Uint8Array) {
   const fs = yield* FileSystem.FileSystem
   const file = yield* fs.makeTempFileScoped()
   yield* fs.writeFile(file, typeof contents === "string" ? new TextEncoder().encode(contents) : contents)
-  const result = yield* run(["judge", ...flags.split(" "), file])
+  const result = yield* run(["judge", ...flags.split(" ").filter(Boolean), file])
   return { ...result, stderr: result.stderr.replaceAll(file, "FILE") }
 })
+
+/** Makes a folder with these files. */
+const folderWith = Effect.fnUntraced(function* (files: Readonly<Record<string, string>>) {
+  const fs = yield* FileSystem.FileSystem
+  const folder = yield* emptyFolder
+  for (const [name, text] of Object.entries(files)) {
+    yield* fs.makeDirectory(`${folder}/${name.replace(/[^/]*$/, "")}`, { recursive: true })
+    yield* fs.writeFileString(`${folder}/${name}`, text)
+  }
+  return folder
+})
+
+/** The beginning of a `jepsen.log` with these options, laid out as Jepsen prints them. */
+const jepsenLog = (...options: ReadonlyArray<string>): string =>
+  [
+    "2025-01-20 12:08:02,053{GMT}\tINFO\t[jepsen test runner] jepsen.core: Running test:",
+    "{:args []",
+    " :db",
+    ' #object[maelstrom.db$db$reify__1\n         "0x3c"\n         {:nodes ["other"]\n          :concurrency 9 ...}]',
+    ...options.map((option) => ` ${option}`),
+    " :topology :grid}\n"
+  ].join("\n")
 
 const saved = (workload: string, name: string): string => {
   const found = histories(workload).find((one) => one.name === name)
@@ -73,34 +99,42 @@ describe("judge", () => {
     )
   )
 
-  it.live.each(Workloads.names)("judge agrees with the simulator on the operations of a run of %s", (workload) =>
-    live(
-      Effect.gen(function* () {
-        const fs = yield* FileSystem.FileSystem
-        const out = `${yield* fs.makeTempDirectoryScoped()}/run`
-        const { stdout } = yield* simulate(`-w ${workload} --time-limit 2 --rate 50 --json`, "--out", out)
-        // The register example guarantees only read committed.
-        const models = workload === "txn-rw-register" ? ["--consistency-models", "read-committed"] : []
-        const judged = yield* run(["judge", "-w", workload, ...models, "--json", `${out}/operations.jsonl`])
-        const { figures, valid } = JSON.parse(stdout)
-        assert.deepInclude(JSON.parse(judged.stdout), { valid, ...(figures === undefined ? {} : { figures }) })
-        assert.strictEqual(judged.exitCode, 0)
-      })
-    )
+  it.live.each(Workloads.names)(
+    "judge agrees with the simulator on the folder of a run of %s, and on its operations",
+    (workload) =>
+      live(
+        Effect.gen(function* () {
+          const fs = yield* FileSystem.FileSystem
+          const out = `${yield* fs.makeTempDirectoryScoped()}/run`
+          const { stdout } = yield* simulate(`-w ${workload} --time-limit 2 --rate 50 --json`, "--out", out)
+          // The register example guarantees only read committed.
+          const models = workload === "txn-rw-register" ? ["--consistency-models", "read-committed"] : []
+          const judged = yield* run(["judge", "-w", workload, ...models, "--json", `${out}/operations.jsonl`])
+          const { figures, valid } = JSON.parse(stdout)
+          assert.deepInclude(JSON.parse(judged.stdout), { valid, ...(figures === undefined ? {} : { figures }) })
+          assert.strictEqual(judged.exitCode, 0)
+          assert.deepStrictEqual(yield* run(["judge", "--json", out]), judged)
+          assert.deepStrictEqual(yield* run(["judge", ...models, "--json", `${out}/operations.jsonl`]), judged)
+        })
+      )
   )
 
   it.live.each([
-    { what: "not JSON", text: `${right}\nnothing\n`, stderr: /^maelstrom-gossip: FILE: line 2: not JSON \(/ },
-    { what: "without a field", text: '{"f": "echo"}', stderr: /FILE: line 1: invoked: / },
+    { what: "not JSON", text: `${right}\n{"f": nothing}\n`, stderr: /^maelstrom-gossip: FILE: line 2: not JSON \(/ },
+    { what: "without a field", text: '{"f": "echo", "ending": "ok"}', stderr: /FILE: line 1: invoked: / },
     { what: "with a wrong field", text: `\n${echo({ invoked: "1" })}`, stderr: /FILE: line 2: invoked: / },
     {
       what: "of another workload",
       text: echo({ f: "txn" }),
-      stderr: /line 1: f: the workload echo has no request txn, so another one made this\n$/
+      stderr: /line 1: f: the workload echo has no request txn/
     },
     { what: "with a wrong request", text: echo({ request: {} }), stderr: /line 1: request\.echo: / },
     { what: "with a wrong reply", text: echo({ request: { echo: 1 }, reply: {} }), stderr: /line 1: reply\.echo: / },
-    { what: "that is missing", text: "", stderr: /FILE: holds no operations\n$/ },
+    {
+      what: "that completes before it is invoked",
+      text: `${right}\n${echo({ invoked: 100 })}`,
+      stderr: /FILE: line 2: completed \(2\) is before invoked \(100\)/
+    },
     {
       what: "compressed and truncated",
       text: gzipSync(right).subarray(0, 20),
@@ -124,6 +158,235 @@ describe("judge", () => {
         const models = yield* judge("-w echo --consistency-models serializable", right)
         assert.match(models.stderr, /--consistency-models: works only with transactions, not with echo\n$/)
         assert.deepStrictEqual([missing.exitCode, models.exitCode], [2, 2])
+      })
+    )
+  )
+})
+
+describe("judge on large integers", () => {
+  const line = (f: string, invoked: number | bigint, request: string, reply: string) =>
+    `{"client":"a","f":"${f}","request":{${request}},"invoked":${invoked},"completed":${invoked},"ending":"ok","reply":{${reply}}}\n`
+  const ids = (...all: ReadonlyArray<string>) => all.map((id, at) => line("generate", at, "", `"id":${id}`)).join("")
+  const register = (written: string, read: string) =>
+    line("write", 1, `"key":0,"value":${written}`, "") + line("read", 2, '"key":0', `"value":${read}`)
+
+  it.live.each([
+    { what: "distinct 64-bit ids", valid: true, history: ids("1798223268526000001", "1798223268526000002") },
+    { what: "an id and its digits as a string", valid: true, history: ids("9007199254740993", '"9007199254740993"') },
+    { what: "a read of the value written", valid: true, history: register("9007199254740993", "9007199254740993") },
+    { what: "a read of the nearest float", valid: false, history: register("9007199254740993", "9007199254740992") },
+    { what: "1.0 for 1 in operations.jsonl", valid: true, history: register("1", "1.0") },
+    { what: "1.0 for 1 in EDN", valid: false, history: ok(0, "write", "1") + ok(0, "read", "nil", "1.0") },
+    {
+      what: "a rounded broadcast in EDN",
+      valid: false,
+      history: ok(0, "broadcast", "9007199254740993") + ok(0, "read", "nil", "[9007199254740992]")
+    },
+    {
+      what: "a stale read with times 1 ns apart since 1970",
+      valid: false,
+      history:
+        line("write", 1798223268526000001n, '"key":0,"value":1', "") +
+        line("write", 1798223268526000002n, '"key":0,"value":2', "") +
+        line("read", 1798223268526000003n, '"key":0', '"value":1')
+    }
+  ])("$what: valid is $valid", ({ history, valid }) =>
+    live(Effect.map(judge("--json", history), ({ stdout }) => assert.strictEqual(JSON.parse(stdout).valid, valid)))
+  )
+
+  it.live("a duplicate 64-bit id is printed with all its digits", () =>
+    live(
+      Effect.gen(function* () {
+        const history = ids("1798223268526000001", "1798223268526000001")
+        assert.match((yield* judge("", history)).stdout, /(?<!["\d])1798223268526000001 was generated/)
+        assert.include((yield* judge("--json", history)).stdout, '"id":1798223268526000001,')
+      })
+    )
+  )
+})
+
+describe("judge on Maelstrom's histories", () => {
+  it.live.each(maelstromHistories)("$file gets Maelstrom's verdict", ({ model, path, valid, workload }) =>
+    live(
+      Effect.gen(function* () {
+        const models = model === "-" ? [] : ["--consistency-models", model]
+        const { exitCode, stdout } = yield* run(["judge", "--json", ...models, path])
+        assert.deepInclude(JSON.parse(stdout), { workload, valid })
+        assert.strictEqual(exitCode, valid ? 0 : 1)
+      })
+    )
+  )
+
+  it.live("the wrong -w is answered with the right one", () =>
+    live(
+      Effect.map(judge("-w g-set", maelstromHistory("g-counter-26")), (result) =>
+        assertRefused(result, "FILE: line ", "-w g-counter")
+      )
+    )
+  )
+
+  it.live("a counter without final reads is unknown, and the verdict says why", () =>
+    live(
+      Effect.map(judge("", ok(0, "add", "1") + ok(0, "read", "nil", "1")), ({ stdout }) =>
+        assertMentions(stdout, "final", "unknown")
+      )
+    )
+  )
+})
+
+describe("judge on folders", () => {
+  const neverWritten = event(0, "invoke", "write", "[0 1]") + event(0, "fail", "write", "[0 1]")
+  const halfAvailable = neverWritten + ok(0, "write", "[0 2]")
+
+  it.live("Maelstrom's store leads to its latest run, whose log gives the nodes and the consistency models", () =>
+    live(
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const latest = "txn-rw-register/20250120T120801.962+0100"
+        const store = yield* folderWith({
+          [`${latest}/history.edn`]: maelstromHistory("txn-rw-register-59"),
+          [`${latest}/jepsen.log`]: jepsenLog(
+            ":concurrency 2",
+            ':nodes\n ["left"\n  "right"]',
+            ":workload :txn-rw-register",
+            ":consistency-models (:read-uncommitted)"
+          )
+        })
+        yield* fs.symlink(latest, `${store}/latest`)
+        for (const folder of [store, `${store}/latest`, `${store}/${latest}/`]) {
+          const { exitCode, stdout } = yield* run(["judge", folder])
+          assertMentions(stdout, "txn-rw-register", "read-uncommitted", "valid")
+          assert.strictEqual(exitCode, 0)
+        }
+        const stricter = yield* run(["judge", "--consistency-models", "read-committed", store])
+        assertMentions(stricter.stdout, "G1a", "right", "left", "NOT VALID")
+      })
+    )
+  )
+
+  it.live("without a log, the path in Maelstrom's store gives the workload", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = "pn-counter/20250120T120801.962Z"
+        const store = yield* folderWith({ [`${folder}/history.edn`]: maelstromHistory("g-counter-26") })
+        const { stdout } = yield* run(["judge", "--json", `${store}/${folder}`])
+        assert.deepInclude(JSON.parse(stdout), { workload: "pn-counter", valid: true })
+      })
+    )
+  )
+
+  it.live.each([
+    { what: "no write succeeded", history: neverWritten, availability: "nil", valid: false },
+    { what: "half succeeded, and all had to", history: halfAvailable, availability: ":total", valid: false },
+    { what: "half succeeded, and 2/3 had to", history: halfAvailable, availability: "2/3", valid: false },
+    { what: "half succeeded, and 0.5 had to", history: halfAvailable, availability: "0.5", valid: true }
+  ])("a run in which $what: valid is $valid, though its history alone is valid", ({ availability, history, valid }) =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* folderWith({
+          "history.edn": history,
+          "jepsen.log": jepsenLog(`:availability ${availability}`)
+        })
+        const { problems, ...verdict } = JSON.parse((yield* run(["judge", "--json", folder])).stdout)
+        assert.deepStrictEqual([verdict.valid, problems.length], [valid, valid ? 0 : 1])
+        const alone = yield* run(["judge", `${folder}/history.edn`])
+        assert.deepStrictEqual([alone.exitCode, alone.stderr.includes("warning")], [0, history === neverWritten])
+      })
+    )
+  )
+
+  it.live("a run that a node aborted is not valid", () =>
+    live(
+      Effect.gen(function* () {
+        const failures = [{ node: "n1", at: 3, text: "exited with code 1", hasRun: true }]
+        const results = JSON.stringify({ workload: "echo", failures, defect_count: 2 })
+        const { stdout } = yield* run([
+          "judge",
+          yield* folderWith({ "operations.jsonl": right, "results.json": results })
+        ])
+        assertMentions(stdout, "n1 exited", "2 defects", "NOT VALID")
+      })
+    )
+  )
+
+  it.live("a run that did not record its consistency models is judged by the default, with a warning", () =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* folderWith({
+          "operations.jsonl": saved("txn-list-append", "lost-update"),
+          "results.json": '{"workload": "txn-list-append"}'
+        })
+        const { exitCode, stderr } = yield* run(["judge", folder])
+        assertMentions(stderr, "warning", "--consistency-models", "strict-serializable")
+        assert.strictEqual(exitCode, 1)
+      })
+    )
+  )
+
+  it.live.each(["echo", "lin-kv"])("the empty history of %s at --rate 0 gets the verdict of test", (workload) =>
+    live(
+      Effect.gen(function* () {
+        const out = `${yield* emptyFolder}/run`
+        const bin = `${Executable.root}/test/harness/drivers/process/nodes/echo.cjs`
+        const flags = `test -w ${workload} --node-count 1 --rate 0 --time-limit 0.1 --json`.split(" ")
+        const tested = yield* run([...flags, "--bin", bin, "--out", out])
+        const { valid } = JSON.parse(tested.lines[0] ?? "")
+        for (const path of [out, `${out}/operations.jsonl`]) {
+          const judged = yield* run(["judge", "--json", path])
+          assert.deepInclude(JSON.parse(judged.stdout), { workload, valid })
+          assert.strictEqual(judged.exitCode, tested.exitCode)
+        }
+        assertRefused(yield* judge("", ""), "FILE", "-w")
+      })
+    )
+  )
+
+  it.live.each([
+    { what: "no history", files: { "notes.txt": "" }, fact: "history.edn" },
+    {
+      what: "several runs",
+      files: { "seed-1/operations.jsonl": right, "seed-2/operations.jsonl": right },
+      fact: "seed-1"
+    },
+    { what: "an interrupted run", files: { "operations.jsonl": right, "results.json": "" }, fact: "results.json" },
+    { what: "a run that Maelstrom aborted", files: { "jepsen.log": jepsenLog() }, fact: "jepsen.log" },
+    {
+      what: "a consistency model that judge lacks",
+      files: { "history.edn": ok(0, "txn", "[]"), "jepsen.log": jepsenLog(":consistency-models [:prefix]") },
+      fact: "--consistency-models"
+    }
+  ])("a folder with $what is refused", ({ fact, files }) =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* folderWith(files)
+        assertRefused(yield* run(["judge", folder]), folder, fact)
+      })
+    )
+  )
+})
+
+describe("the executable's judge", () => {
+  it.live("reads standard input, gzipped or not, and names it in errors", () =>
+    live(
+      Effect.gen(function* () {
+        const history = maelstromHistory("lin-kv-54")
+        const zipped = yield* Executable.run(Stream.make(gzipSync(history)), { args: ["judge", "-"] })
+        assertMentions(zipped.stdout, "lin-kv", "nonlinearizable", "NOT VALID")
+        assert.deepStrictEqual(yield* Executable.run(history, { args: ["judge"] }), zipped)
+        assertRefused(yield* Executable.run(`${right}\nnothing`, { args: ["judge"] }), "standard input: line 2")
+      })
+    )
+  )
+
+  it.live("says how to get more memory when a history outgrows the heap", () =>
+    live(
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const file = yield* fs.makeTempFileScoped()
+        const member = gzipSync(ok(0, "read", "nil", `[${"[] ".repeat(50_000)}]`))
+        yield* fs.writeFile(file, Buffer.concat(Array.from({ length: 1000 }, () => member)))
+        const env = { NODE_OPTIONS: "--max-old-space-size=160" }
+        assertRefused(yield* Executable.run("", { args: ["judge", file], env }), "--max-old-space-size")
       })
     )
   )

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs"
 import { gunzipSync } from "node:zlib"
 import * as Result from "effect/Result"
-import * as Operations from "../../../src/cli/input/Operations.ts"
+import * as Native from "../../../src/cli/input/history/Native.ts"
 import type { Workload } from "../../../src/harness/workload/Workload.ts"
 import type { History, Operation } from "../../../src/harness/history/History.ts"
 import { root } from "../../process/Executable.ts"
@@ -37,4 +37,12 @@ export const lines = ({ operations }: Judged): string => operations.map((one) =>
 
 /** Decodes a history with a workload's schemas. */
 export const restore = <Op extends Operation>(judged: Judged, workload: Workload<Op>): History<Op> =>
-  happened(Result.getOrThrow(Operations.parse(new TextEncoder().encode(lines(judged)), workload)))
+  happened(
+    judged.operations
+      .map((fields) =>
+        Result.getOrThrow(
+          Result.flatMap(Native.decode(fields), (saved) => workload.restore?.(saved) ?? Result.fail("no restore"))
+        )
+      )
+      .toSorted((a, b) => a.invoked - b.invoked)
+  )
