@@ -1,0 +1,107 @@
+/**
+ * The map of a cluster of one, as programs use it: with promises, and as a service with a schema.
+ */
+import { mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { assert, describe, expect, it } from "@effect/vitest"
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Option from "effect/Option"
+import * as Schema from "effect/Schema"
+import * as ReplicatedMap from "../../src/map/ReplicatedMap.ts"
+import * as Node from "../../src/node/Node.ts"
+import { join, type Member, type StandaloneOptions } from "../../src/promises.ts"
+import * as StandaloneTransport from "../../src/transport/StandaloneTransport.ts"
+
+const withNode = async <A>(options: Partial<StandaloneOptions>, use: (node: Member) => Promise<A>): Promise<A> => {
+  const node = await join({ ...options, standalone: true })
+  return use(node).finally(node.close)
+}
+
+describe("the map with promises", () => {
+  it("a watcher gets what is there, then puts, removals and expiries of its prefix, and ends with the node", () =>
+    withNode({}, async ({ close, map }) => {
+      await map.put("a/old", 0)
+      const changes = map.watch("a/")[Symbol.asyncIterator]()
+      const next = async () => (await changes.next()).value
+      assert.containSubset(await next(), { type: "put", key: "a/old", value: 0 })
+      await map.put("b/other", 1)
+      await map.remove("a/old")
+      await map.put("a/brief", 2, { ttl: "50ms" })
+      assert.deepStrictEqual(await next(), { type: "remove", key: "a/old" })
+      assert.containSubset(await next(), { type: "put", key: "a/brief" })
+      assert.deepStrictEqual(await next(), { type: "expire", key: "a/brief" })
+      await close()
+      assert.isTrue((await changes.next()).done)
+    }))
+
+  it("neither the writer nor a reader can change a stored value", () =>
+    withNode({}, async ({ map }) => {
+      const value = { ports: [80] }
+      const written = map.put("k", value)
+      await written
+      value.ports.push(1)
+      Object.assign((await map.get("k")) ?? {}, { ports: [] })
+      assert.deepStrictEqual(await map.get("k"), { ports: [80] })
+    }))
+
+  it("withdrawing an announcement that a later one has replaced leaves the later one", () =>
+    withNode({}, async ({ map }) => {
+      const [first, second] = [await map.announce("k", 1), await map.announce("k", 2)]
+      await first.withdraw()
+      assert.strictEqual(await map.get("k"), 2)
+      await second.withdraw()
+      assert.isUndefined(await map.get("k"))
+    }))
+
+  it("a node with a folder starts again with its keys and their countdowns, and without what was removed or announced", async () => {
+    const data = mkdtempSync(`${tmpdir()}/map-`)
+    const [before] = await withNode({ data }, async ({ map }) => {
+      await Promise.all([map.put("kept", 1, { ttl: "1 hour" }), map.put("removed", 2), map.announce("announced", 3)])
+      await map.remove("removed")
+      return map.entries("kept")
+    })
+    const after = await withNode({ data }, ({ map }) => map.list()).finally(() => rmSync(data, { recursive: true }))
+    assert.deepStrictEqual(
+      after.map(({ key, version }) => [key, version]),
+      [["kept", before?.version]]
+    )
+    assert.isAtMost(after[0]?.ttlMs ?? NaN, before?.ttlMs ?? NaN)
+  })
+
+  it("a write that is invalid, too large or finds no room rejects with its code, and a removal makes room", () =>
+    withNode({ maxMemoryMb: 1 }, async ({ map }) => {
+      await expect(map.put("k", NaN)).rejects.toMatchObject({ code: 12 })
+      await expect(map.put("k", 1, { ttl: "30" })).rejects.toMatchObject({ code: 12 })
+      await expect(map.put("k", "x".repeat(2 ** 20))).rejects.toMatchObject({ code: 12 })
+      const large = "x".repeat(600_000)
+      await map.put("first", large)
+      await expect(map.put("second", large)).rejects.toMatchObject({ code: 14 })
+      await map.remove("first")
+      await map.put("second", large)
+    }))
+
+  it("a standalone node with servers is refused", () =>
+    expect(join({ standalone: true, servers: "nats://127.0.0.1:1" } as StandaloneOptions)).rejects.toThrow(/servers/))
+})
+
+describe("the map as a service", () => {
+  it.effect("values of a schema are stored in their JSON form, and one that does not fit fails with its key", () =>
+    Effect.gen(function* () {
+      const service = yield* Deferred.make<ReplicatedMap.ReplicatedMap["Service"]>()
+      const parts = Layer.provide(
+        Layer.effectDiscard(Deferred.into(ReplicatedMap.ReplicatedMap, service)),
+        ReplicatedMap.ReplicatedMap.layer
+      )
+      yield* Effect.forkScoped(Effect.provide(Node.run(parts), StandaloneTransport.layer("n0")))
+      const map = yield* Deferred.await(service)
+      const dates = ReplicatedMap.schema(map, Schema.Date)
+      yield* dates.put("since", new Date(0))
+      assert.deepStrictEqual(yield* map.get("since"), Option.some("1970-01-01T00:00:00.000Z"))
+      assert.deepStrictEqual(yield* dates.get("since"), Option.some(new Date(0)))
+      yield* map.put("misfit", 7)
+      assert.include((yield* Effect.flip(dates.get("misfit"))).message, "misfit")
+    })
+  )
+})
