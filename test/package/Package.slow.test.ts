@@ -103,8 +103,9 @@ class Project extends Context.Service<
       const own = path.join(folder, "node_modules/maelstrom-gossip")
       const packed = yield* succeed(own, ["find", ".", "-type", "f"])
 
+      const topics = (yield* fs.readDirectory(path.join(root, "docs/library"))).map((name) => `docs/library/${name}`)
       const pages = yield* Effect.forEach(
-        ["docs/LIBRARY.md", "docs/JOURNAL.md", "docs/OPERATIONS.md", "AGENTS.md"],
+        ["docs/LIBRARY.md", ...topics, "docs/JOURNAL.md", "docs/OPERATIONS.md", "AGENTS.md"],
         (page) => fs.readFileString(path.join(root, page))
       )
       const guides = pages.join("\n")

@@ -1,12 +1,11 @@
 /**
- * The trade-off between messages and latency: meetings at many intervals and the profiles, compared with blind gossip
- * and with published results.
+ * The trade-off between messages and latency: meetings at many intervals and the profiles, compared with
+ * published results.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import { type Changes, profiles } from "../../../src/gossip/Settings.ts"
 import * as Markdown from "../tables/Markdown.ts"
-import * as Blind from "./Blind.ts"
 import * as Picture from "./Picture.ts"
 import * as Rows from "./Rows.ts"
 import * as Sample from "./Sample.ts"
@@ -22,8 +21,6 @@ const published: ReadonlyArray<Known> = [
   [21.5, 350, 560, "all to all"],
   [23.4, 181, 207, "star"]
 ]
-
-const blind = Blind.standard.map(({ costs, way }): Known => [...costs, way.split(",")[0] ?? way, "left"])
 
 const intervals = [150, 200, 250, 300, 360, 420, 480, 540, 600, 800, 1000, 1300, 1700, 2200, 3000]
 
@@ -49,7 +46,6 @@ export const picture = (folder: string, tried: ReadonlyArray<Sample.Sample>, cho
       y: { name: "ms", min: 0 },
       series: [
         { name: "published", as: "dots", points: known(figure, published) },
-        { name: "blind gossip", as: "dots", points: known(figure, blind) },
         { name: "meetings", as: "line", points: tried.map((sample) => point(sample)) },
         { name: "profiles", as: "dots", points: chosen.map(({ profile, sample }) => point(sample, profile)) }
       ]

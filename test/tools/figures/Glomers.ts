@@ -33,6 +33,7 @@ const broadcasts: ReadonlyArray<Cluster & { readonly name: string; readonly prof
   { name: "3a", profile: "default", node_count: 1, rate: 10 },
   { name: "3b", profile: "default", node_count: 5, rate: 10 },
   { name: "3c", profile: "default", node_count: 5, rate: 10, nemesis: ["partition"] },
+  { name: "3d", profile: "default", node_count: 25, rate: 100, latency: 100 },
   { name: "3d", profile: "fast", node_count: 25, rate: 100, latency: 100 },
   { name: "3e", profile: "frugal", node_count: 25, rate: 100, latency: 100 }
 ]

@@ -8,7 +8,6 @@ import * as FileSystem from "effect/FileSystem"
 import * as Sections from "../tables/Sections.ts"
 import * as Soak from "../soak/Table.ts"
 import * as Absence from "./Absence.ts"
-import * as Blind from "./Blind.ts"
 import * as FixedWait from "./FixedWait.ts"
 import * as Frontier from "./Frontier.ts"
 import * as Glomers from "./Glomers.ts"
@@ -55,22 +54,11 @@ const main = Effect.gen(function* () {
       "a small one. `default` even seems quicker there. The reason is Maelstrom's network, where a read waits behind the message that\n" +
       "its node receives next. In a small cluster that is mostly a forwarded value. In a large one forwarding reaches few nodes before\n" +
       "the list does, so it is mostly the list, and the read shows what is in it. With `--network ideal` there is no such difference.",
-    sizes.text,
+    sizes,
     "## Exponential latency",
     "The latency has a mean of 100 ms. Two hosts make it unlikely that a value comes too late everywhere. They also send\n" +
       "everything twice, which shows in the bytes.",
-    exponential.text,
-    "## Meetings beside blind gossip",
-    "In blind gossip each node draws [peers of its own](ALGORITHM.md#beside-blind-gossip). Means over the seeds of the tables above.\n" +
-      "With 100 and 500 nodes, clients of blind gossip worked for 10 s and 5 s only.",
-    Blind.table([
-      ...sizes.all.map(({ node_count, profile, sample }) => ({
-        run: `${node_count} nodes`,
-        settings: profile,
-        sample
-      })),
-      ...exponential.all.map(({ name, sample }) => ({ run: "exponential latency", settings: name, sample }))
-    ]),
+    exponential,
     "## Latency unknown",
     "The profile `fast` at four latencies. Its hosts measure how long they must wait. Beside it are hosts that know it: they wait 0 to\n" +
       "30 ms longer than the latency, and then until nobody has come for 12 ms, like all hosts. The table has the wait with the lowest\n" +

@@ -49,7 +49,7 @@ const sizes = [
   { node_count: 500, seeds: 2 }
 ]
 
-/** The profiles at several cluster sizes, including the standard one: a table, and the samples. */
+/** The profiles at several cluster sizes, including the standard one, as a table. */
 export const bySize = Effect.fnUntraced(function* (standards: ReadonlyArray<Standard>) {
   const others = yield* Effect.forEach(
     profileNames.flatMap((profile) => sizes.map((size) => ({ profile, ...size }))),
@@ -72,20 +72,20 @@ export const bySize = Effect.fnUntraced(function* (standards: ReadonlyArray<Stan
         Rows.verdictOf(sample)
       ])
   )
-  return { all, text: Markdown.table(["profile", "nodes", ...Rows.costs, "bytes/op", "RMR", Rows.verdict], rows) }
+  return Markdown.table(["profile", "nodes", ...Rows.costs, "bytes/op", "RMR", Rows.verdict], rows)
 })
 
 /** Overrides of the profile `fast` for exponential latencies. */
-const varying: ReadonlyArray<{ readonly name: string; readonly settings: Changes }> = [
-  { name: "the quicker ones", settings: { meeting_ms: 230, hosts: 2, attendance: 0.7 } },
-  { name: "the cheaper ones", settings: { meeting_ms: 1280, hosts: 2 } }
+const varying: ReadonlyArray<Changes> = [
+  { meeting_ms: 230, hosts: 2, attendance: 0.7 },
+  { meeting_ms: 1280, hosts: 2 }
 ]
 
-/** Exponential latencies with mean 100 ms: a table, and the samples. */
+/** Exponential latencies with mean 100 ms, as a table. */
 export const exponential = Effect.gen(function* () {
   const all = yield* Effect.forEach(
     varying,
-    Effect.fnUntraced(function* ({ name, settings }) {
+    Effect.fnUntraced(function* (settings) {
       yield* Console.error(`exponential, ${Rows.flags(settings)}`)
       const sample = yield* Sample.takeWithCopies({
         profile: "fast",
@@ -93,10 +93,10 @@ export const exponential = Effect.gen(function* () {
         scenario: { latency_dist: "exponential" },
         seeds: 20
       })
-      return { name, settings, sample }
+      return { settings, sample }
     })
   )
-  const text = Markdown.table(
+  return Markdown.table(
     ["settings", ...Rows.costs, ...Rows.traffic, Rows.verdict],
     all.map(({ sample, settings }) => [
       `\`--profile fast ${Rows.flags(settings)}\``,
@@ -105,7 +105,6 @@ export const exponential = Effect.gen(function* () {
       Rows.verdictOf(sample)
     ])
   )
-  return { all, text }
 })
 
 /** The maximum clock skews to measure, in ms. */
