@@ -11,6 +11,7 @@ import type { History, Operation } from "../history/History.ts"
 import * as Workload from "../workload/Workload.ts"
 import * as Nemesis from "../world/Nemesis.ts"
 import { deriveRng } from "../world/Rng.ts"
+import type { Unready } from "../world/Setup.ts"
 import type { Time } from "../world/Time.ts"
 import * as SlotPicker from "../world/SlotPicker.ts"
 import * as World from "../world/World.ts"
@@ -52,10 +53,10 @@ export interface Backend<E> extends Pick<World.Options<Operation>, "start"> {
   /** What the backend adds to the history. */
   readonly diagnostics?: () => Pick<History, "failures" | "logs" | "unended">
   /**
-   * Called with the nodes that failed setup. The workload then never begins, so this must abort. Default: it begins
-   * anyway.
+   * Called with the nodes that failed setup, at the start or after a restart. This must abort, because at the start the
+   * workload then never begins. Default: the run continues.
    */
-  readonly onUnready?: (unready: ReadonlyArray<World.Unready>, history: History) => void
+  readonly onUnready?: (unready: ReadonlyArray<Unready>, history: History) => void
   /** Fails when the backend does. */
   readonly failure: Effect.Effect<never, E>
 }
@@ -109,13 +110,15 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   let begunAt: number | undefined
 
   const backend = yield* makeBackend({ time, hasBegun: () => begunAt !== undefined, abort: onEnd })
-  const world = yield* World.make({
+  const { onUnready } = backend
+  const world: World.World<Op> = yield* World.make({
     nodes,
     clients,
     settings: { ...scenario, request_timeout: requestTimeoutMs(options) },
     time,
     session: Workload.begin(workload, { ...size, rate: scenario.rate, random: yield* rng("workload") }),
     topologyScope: workload.topology ? topology : "nothing",
+    onUnready: onUnready === undefined ? undefined : (unready) => onUnready([unready], history()),
     takesLateAnswers: workload.takesLateAnswers ?? false,
     services,
     start: backend.start,
@@ -134,7 +137,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   const driver: Driver<Op, E> = {
     init: (onReady) =>
       world.begin((unready) => {
-        if (unready.length > 0 && backend.onUnready !== undefined) backend.onUnready(unready, history())
+        if (unready.length > 0 && onUnready !== undefined) onUnready(unready, history())
         else onReady()
       }),
     begin: () => {

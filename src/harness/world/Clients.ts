@@ -22,6 +22,8 @@ interface Client {
   readonly node: Message.NodeId
   pending: { readonly id: Message.MessageId; readonly settle: (reply: Wire.RawBody | undefined) => void } | undefined
   isRetired: boolean
+  /** Whether it stays addressable when it is retired, even if other clients do not. */
+  acceptsLateReply: boolean
   /** The last `msg_id` used. As in Maelstrom, each client counts from 1, so a node sees the same id many times. */
   lastId: number
 }
@@ -113,16 +115,27 @@ export class Clients<Op extends Operation> {
     this.#acceptsLateReplies = true
   }
 
-  /** Sends a message from a new client, without waiting for a reply. */
-  notify(node: Message.NodeId, body: Message.WireBody): void {
-    this.#sendBody(this.#createClient(node), body)
+  /** Keeps the client of this name, if there is one, addressable when it is retired. */
+  acceptLateReply(name: Message.NodeId): void {
+    const client = this.#clients.get(name)
+    if (client !== undefined) client.acceptsLateReply = true
+  }
+
+  /** Opens a client for setup requests to one node. They do not time out, and are not recorded as operations. */
+  open(node: Message.NodeId) {
+    const client = this.#createClient(node)
+    return {
+      name: client.name,
+      ask: (body: Message.WireBody, done: (reply: Wire.RawBody | undefined) => void): void =>
+        this.#ask(client, body, done, Infinity)
+    }
   }
 
   /** Performs one operation with a temporary client, outside the slots. */
   performOnce(node: Message.NodeId, asked: Asked<Op>, done: (operation: Op) => void = constVoid): void {
     const client = this.#createClient(node)
     this.#perform(client, asked, false, (operation) => {
-      this.#clients.delete(client.name)
+      if (!client.isRetired) this.#clients.delete(client.name)
       done(operation)
     })
   }
@@ -209,14 +222,21 @@ export class Clients<Op extends Operation> {
   }
 
   #createClient(node: Message.NodeId): Client {
-    const client: Client = { name: `c${this.#clientCount++}`, node, pending: undefined, isRetired: false, lastId: 0 }
+    const client: Client = {
+      name: `c${this.#clientCount++}`,
+      node,
+      pending: undefined,
+      isRetired: false,
+      acceptsLateReply: false,
+      lastId: 0
+    }
     this.#clients.set(client.name, client)
     return client
   }
 
   #retire(client: Client): void {
     client.isRetired = true
-    if (!this.#acceptsLateReplies) this.#clients.delete(client.name)
+    if (!this.#acceptsLateReplies && !client.acceptsLateReply) this.#clients.delete(client.name)
   }
 
   #performAt(slot: number, ask: (turn: Turn) => Asked<Op>, final: boolean, done: () => void): void {
@@ -235,6 +255,7 @@ export class Clients<Op extends Operation> {
   #perform(client: Client, first: Asked<Op>, final: boolean, done: (operation: Op) => void): void {
     const invoked = this.#time.now
     const { name, node } = client
+    client.acceptsLateReply = first.acceptsLateReply ?? false
     const end = (asked: Asked<Op>, reply: Wire.RawBody | undefined) => {
       const operation = asked.conclude({ client: name, node, final, invoked, completed: this.#time.now }, reply)
       if (reply === undefined) this.#retire(client)
@@ -267,7 +288,7 @@ export class Clients<Op extends Operation> {
     }
     const id = client.lastId + 1
     client.pending = { id, settle }
-    this.#time.after(timeoutMs, expire(client, id))
+    if (timeoutMs < Infinity) this.#time.after(timeoutMs, expire(client, id))
     this.#sendBody(client, body)
   }
 

@@ -34,6 +34,12 @@ export interface Asked<Op extends Operation> {
   readonly more?: (reply: RawBody | undefined) => Asked<Op> | undefined
   /** Crashes the client instead of sending anything. A new client takes over its slot. */
   readonly leaves?: boolean
+  /**
+   * Whether the node may reply after the client has timed out. Default: as the workload says.
+   *
+   * @since 0.3.0
+   */
+  readonly acceptsLateReply?: boolean
 }
 
 /**

@@ -5,9 +5,7 @@
  * else follows from advancing time.
  */
 import * as Effect from "effect/Effect"
-import { print, Printed } from "../../protocol/JsonText.ts"
-import type { NodeId, WireBody } from "../../protocol/Message.ts"
-import type { RawBody } from "../../protocol/Wire.ts"
+import type { NodeId } from "../../protocol/Message.ts"
 import type { Startable } from "../../services/Services.ts"
 import { deriveRng } from "./Rng.ts"
 import { Clients } from "./Clients.ts"
@@ -23,8 +21,9 @@ import type { Start } from "./Process.ts"
 import * as Scatter from "./Scatter.ts"
 import * as Services from "./Services.ts"
 import type { Asked, Session } from "./Session.ts"
+import { Setup, type Options as SetupOptions, type Unready } from "./Setup.ts"
 import type { Time } from "./Time.ts"
-import * as Topology from "./Topology.ts"
+import type * as Topology from "./Topology.ts"
 import type { SlotPicker } from "./SlotPicker.ts"
 
 /** The scenario settings that the world uses. */
@@ -37,18 +36,13 @@ export interface Settings extends Latency.Latency, Scatter.Machine {
 }
 
 /** Options for a world. */
-export interface Options<Op extends Operation> {
+export interface Options<Op extends Operation> extends Pick<SetupOptions, "topologyScope" | "onUnready"> {
   readonly nodes: ReadonlyArray<NodeId>
   /** The concurrency: how many clients can have a request outstanding. */
   readonly clients: number
   readonly settings: Settings
   readonly time: Time
   readonly session: Session<Op>
-  /**
-   * What the `topology` message contains: the full topology, or only the receiver's neighbours. With "nothing", none is
-   * sent.
-   */
-  readonly topologyScope: "nothing" | "whole" | "own"
   /** Whether a node may reply to clients that have timed out without being silenced. */
   readonly takesLateAnswers: boolean
   /** Default: the services as Maelstrom documents them. */
@@ -58,17 +52,6 @@ export interface Options<Op extends Operation> {
   /** The list to which the backend appends the defects of nodes. */
   readonly defects: ReadonlyArray<Defect>
 }
-
-/** A node that failed setup: its reply to `init` or `topology` was missing or wrong. */
-export interface Unready {
-  readonly node: NodeId
-  /** The type of the request. */
-  readonly request: string
-  readonly reply: RawBody | undefined
-}
-
-/** The timeout of `init`, as in Maelstrom. A longer request timeout takes precedence. */
-const initTimeoutMs = 10_000
 
 /** A world. All times are in ms since its start. */
 export interface World<Op extends Operation> {
@@ -108,9 +91,12 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
   const isNode = new Set(names)
   const random = yield* deriveRng(settings.seed, "network")
   const scatter = Scatter.make(settings, yield* deriveRng(settings.seed, "scatter"))
-  const send = (frame: Frame, by?: NodeId) => network.send(frame, by)
+  const send = (frame: Frame) => network.send(frame)
   const services = yield* Services.make({ nodes: names, offered: options.services, settings, send })
-  const nodes = new Nodes(names, time, start, send)
+  const nodes = new Nodes(names, time, start, (frame, by) => {
+    network.send(frame, by)
+    setup.onSend(by, frame.dest)
+  })
   const network: Network<DeliveryQueue> = new Network<DeliveryQueue>({
     time,
     servers: new Map([...services.colocations, ...names.map((name) => [name, name] as const)]),
@@ -121,7 +107,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     latencies: (_, conditions, isExposed) => Latency.sampleLatencies(settings, conditions, isExposed, random),
     ...(settings.network === "ideal" ? {} : { isClient: (name) => clients.has(name) }),
     receive: (transmission) => {
-      if (isNode.has(transmission.dest)) return nodes.receive(transmission)
+      if (isNode.has(transmission.dest)) return setup.receive(transmission)
       if (services.colocations.has(transmission.dest)) services.receive(transmission)
       else clients.receive(transmission)
       return true
@@ -137,18 +123,20 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     learn: session.learn
   })
 
-  // Serialize the node list once: it is the same in every `init`, and long in a large cluster.
-  const namesText = print(names)
-  const printedNames = new Printed(() => namesText)
-  const init = (node: NodeId) => ({ type: "init", node_id: node, node_ids: printedNames })
-  const topologyBodies = (): ((node: NodeId) => WireBody) => {
-    const neighbours = Topology.neighbours(settings.topology, names)
-    if (topologyScope === "own") return (node) => ({ type: "topology", topology: { [node]: neighbours[node] } })
-    const text = print(neighbours)
-    const body = { type: "topology", topology: new Printed(() => text) }
-    return () => body
-  }
-
+  const ended: Array<FaultPeriod> = []
+  const active = new Set<Omit<FaultPeriod, "to">>()
+  const end = (period: Omit<FaultPeriod, "to">): FaultPeriod => ({ ...period, to: time.now })
+  const setup: Setup = new Setup({
+    names,
+    nodes,
+    clients,
+    time,
+    requestTimeoutMs: settings.request_timeout,
+    topology: settings.topology,
+    topologyScope,
+    lastFaultAt: () => (active.size > 0 ? time.now : (ended.at(-1)?.to ?? 0)),
+    onUnready: options.onUnready
+  })
   const injector = makeInjector(network.conditions, {
     pause: (node) => {
       // A paused node cannot know that its clients have timed out, so its late replies must not silence it.
@@ -156,39 +144,23 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
       nodes.pause(node)
     },
     resume: nodes.resume,
-    crash: nodes.crash,
+    crash: (node) => {
+      nodes.crash(node)
+      setup.onCrash(node)
+    },
     restart: (node, remembers) => {
       if (!nodes.start(node, remembers)) return
       network.unsilence(node)
-      clients.notify(node, init(node))
+      setup.restart(node)
     },
     setClock
   })
-  /** Sends a setup request to every node, and calls `done` with those that do not reply properly. */
-  const setUpNodes = (
-    body: (node: NodeId) => WireBody,
-    timeoutMs: number,
-    done: (unready: ReadonlyArray<Unready>) => void
-  ): void => {
-    const unready: Array<Unready> = []
-    const onReply = (node: NodeId, { type: request }: WireBody, reply: RawBody | undefined) => {
-      if (reply?.["type"] !== `${request}_ok`) unready.push({ node, request, reply })
-    }
-    clients.askAll(body, timeoutMs, onReply, () => done(unready))
-  }
-
-  const ended: Array<FaultPeriod> = []
-  const active = new Set<Omit<FaultPeriod, "to">>()
-  const end = (period: Omit<FaultPeriod, "to">): FaultPeriod => ({ ...period, to: time.now })
   let lastRequestsAt = 0
 
   return {
     begin: (done) => {
       for (const name of names) nodes.start(name, false)
-      setUpNodes(init, Math.max(initTimeoutMs, settings.request_timeout), (unready) => {
-        if (unready.length > 0 || topologyScope === "nothing") done(unready)
-        else setUpNodes(topologyBodies(), settings.request_timeout, done)
-      })
+      setup.all(done)
     },
     work: (until, pickSlot) => clients.work(session, until, pickSlot),
     finish: (done) => {

@@ -165,9 +165,9 @@ describe("Clients", () => {
   it("a body that was mutated since it was last sent is serialized again", () => {
     const { clients, requests, run } = make(() => undefined)
     const body = { type: "count", count: 1 }
-    clients.notify("n0", body)
+    clients.open("n0").ask(body, () => {})
     body.count = 2
-    clients.notify("n0", body)
+    clients.open("n0").ask(body, () => {})
     run()
     assert.deepStrictEqual(
       requests.map((request) => request.body["count"]),

@@ -5,7 +5,7 @@ import { print } from "../../../protocol/JsonText.ts"
 import type { NodeId } from "../../../protocol/Message.ts"
 import type { Failure, History } from "../../history/History.ts"
 import * as Unanswered from "../../history/Unanswered.ts"
-import type { Unready } from "../../world/World.ts"
+import type { Unready } from "../../world/Setup.ts"
 import type { Control } from "../Driver.ts"
 import * as LogTail from "./LogTail.ts"
 
@@ -19,7 +19,10 @@ const flushAdvice = "a node must end each message with a line feed, and flush st
  * Why a node failed setup, phrased to follow its name. Only the first node gets advice, which usually applies to all.
  */
 const explainUnready = ({ node, reply, request }: Unready, isFirst: boolean, history: History): string => {
-  if (reply !== undefined) return `answered ${request} with ${print(reply)}`
+  if (reply !== undefined) {
+    const rule = `; ${request}_ok may have no fields but type, in_reply_to and an integer msg_id`
+    return `answered ${request} with ${print(reply)}${isFirst && reply["type"] === `${request}_ok` ? rule : ""}`
+  }
   if (!isFirst) return `did not answer ${request}`
   const sentRequest = history.transmissions.findLast(({ dest, type }) => dest === node && type === request)
   const instead = sentRequest === undefined ? undefined : Unanswered.explainRequest(history, sentRequest)
@@ -48,7 +51,10 @@ export const make = (nodes: ReadonlyArray<NodeId>, { abort, hasBegun, time }: Co
   return {
     fail,
     onUnready: (unready, history) =>
-      unready.forEach((one, index) => fail(one.node, explainUnready(one, index === 0, history), false)),
+      unready.forEach((one, index) => {
+        const text = explainUnready(one, index === 0, history)
+        fail(one.node, one.isRestart ? `was restarted, and ${text}` : text, false)
+      }),
     log: tails.add,
     collected: () => ({ failures, logs: tails.all() })
   }

@@ -5,19 +5,18 @@
  * Each process leads its own process group, which is killed with it. Processes that leave the group are killed at the
  * end of the run: see {@link Reaper}.
  */
-import { type ChildProcessByStdio, spawn } from "node:child_process"
-import type { Readable, Writable } from "node:stream"
+import type { ChildProcess } from "node:child_process"
+import { finished } from "node:stream/promises"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Predicate from "effect/Predicate"
-import * as Result from "effect/Result"
 import type { NodeId } from "../../../protocol/Message.ts"
-import * as Wire from "../../../protocol/Wire.ts"
 import type { Process, Start } from "../../world/Process.ts"
 import type { Time } from "../../world/Time.ts"
 import * as Input from "./Input.ts"
 import * as Reaper from "./Reaper.ts"
 import { OutputBudget, Output } from "./Output.ts"
+import * as Pipes from "./Pipes.ts"
 import * as Program from "./Program.ts"
 
 /** The executable to run, and the callbacks for its output. */
@@ -35,10 +34,8 @@ export interface Options {
   readonly maxOutputBytes?: number | undefined
 }
 
-type Child = ChildProcessByStdio<Writable, Readable, Readable>
-
 /** Sends a signal to the process group of a child. */
-const signal = ({ pid }: Child, name: NodeJS.Signals): void => {
+const signal = ({ pid }: ChildProcess, name: NodeJS.Signals): void => {
   if (pid === undefined) return
   try {
     // oxlint-disable-next-line no-restricted-globals -- Effect cannot signal a process group
@@ -53,8 +50,6 @@ const spawnFailure = (error: unknown, program: Effect.Success<ReturnType<typeof 
   return `did not start: ${program.explainSpawnError(code) ?? (Predicate.isError(error) ? error.message : String(error))}`
 }
 
-const isInit = (line: string): boolean => Result.getOrUndefined(Wire.envelope(line))?.body["type"] === "init"
-
 /** How long to wait for the remaining output after a process exits. Its children may keep the pipe open. */
 const drainTimeoutMs = 200
 
@@ -64,16 +59,21 @@ const killTimeoutMs = 2000
 /** Makes the backend for executables. Their processes are killed when the scope closes. */
 export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log, maxOutputBytes, time }: Options) {
   const env = yield* Reaper.make
+  const spawn = yield* Pipes.makeSpawner
   const program = yield* Program.inspect(file)
   const budget = new OutputBudget(maxOutputBytes)
   /** The live processes, each with the function that kills it. */
-  const running = new Map<Child, () => void>()
+  const running = new Map<ChildProcess, () => void>()
   /** The stdout reader of each node's latest process. */
   const outputs = new Map<NodeId, Output>()
   /** The number of messages written to all nodes, which gives the next message its `id`. */
   let written = 0
 
-  const watch = (node: NodeId, child: Child, send: Parameters<Start>[1]["send"]): Process => {
+  const watch = (
+    node: NodeId,
+    { child, stderr, stdin, stdout }: Pipes.Spawned,
+    send: Parameters<Start>[1]["send"]
+  ): Process => {
     /** Whether an exit is still to be reported: false once the process has been killed or has failed. */
     let isWatched = true
     const reportFailure = (reason: string, hasEnded: boolean) => {
@@ -88,10 +88,10 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
       signal(child, "SIGKILL")
     }
     running.set(child, kill)
-    child.stdout.on("data", (bytes: Uint8Array) => output.push(bytes))
-    child.stderr.on("data", (bytes: Uint8Array) => log(node, bytes))
+    stdout.on("data", (bytes: Uint8Array) => output.push(bytes))
+    stderr.on("data", (bytes: Uint8Array) => log(node, bytes))
     // Ignore EPIPE: the exit event that follows is more informative.
-    child.stdin.on("error", constVoid)
+    stdin.on("error", constVoid)
     child.on("error", (error) => {
       running.delete(child)
       reportFailure(spawnFailure(error, program), true)
@@ -106,21 +106,11 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
           true
         )
       }
-      child.on("close", reportExit)
+      void Promise.allSettled([finished(stdout), finished(stderr)]).then(reportExit)
       time.after(drainTimeoutMs, reportExit)
     })
-    /** Messages that arrived before `init`, which must come first; undefined once `init` has been written. */
-    let beforeInit: Array<readonly [text: string, from: NodeId]> | undefined = []
-    const write = (text: string, from: NodeId) => {
-      if (beforeInit === undefined) return void child.stdin.write(`${Input.formatLine(written++, from, node, text)}\n`)
-      if (!isInit(text)) return void beforeInit.push([text, from])
-      const waiting = beforeInit
-      beforeInit = undefined
-      write(text, from)
-      for (const one of waiting) write(...one)
-    }
     return {
-      write: ({ src, text }) => write(text, src),
+      write: ({ src, text }) => void stdin.write(`${Input.formatLine(written++, src, node, text)}\n`),
       kill,
       pause: () => signal(child, "SIGSTOP"),
       resume: () => signal(child, "SIGCONT")
@@ -129,7 +119,7 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
 
   const start: Start = (node, { send }) => {
     try {
-      return watch(node, spawn(file, args, { cwd: folder, detached: true, env, stdio: ["pipe", "pipe", "pipe"] }), send)
+      return watch(node, spawn(file, args, { cwd: folder, detached: true, env }), send)
     } catch (error) {
       fail(node, spawnFailure(error, program), true)
       return { write: constVoid, kill: constVoid }

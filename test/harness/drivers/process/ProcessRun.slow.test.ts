@@ -53,7 +53,7 @@ const runNode = <Op extends Operation, Judged extends Judgement>(
   )
 
 describe("a run of executables", () => {
-  it.live.each(["echo.cjs", "shell.sh", "twice.cjs", "forks.cjs"])("the correct node %s passes", (file) =>
+  it.live.each(["echo.cjs", "shell.sh", "twice.cjs", "forks.cjs", "devices.sh"])("the correct node %s passes", (file) =>
     Effect.gen(function* () {
       const { history, verdict } = yield* runNode(echo, file)
       assert.deepStrictEqual(verdict.problems, [])
@@ -172,7 +172,7 @@ describe("a run of executables", () => {
     })
   )
 
-  it.live("a killed node is restarted, gets a new init, and finds its files", () =>
+  it.live("a killed node is restarted, gets a new init and topology, and finds its files", () =>
     Effect.gen(function* () {
       const { history, verdict } = yield* runNode(broadcast, "gossips.cjs", {
         args: ["writes"],
@@ -185,6 +185,7 @@ describe("a run of executables", () => {
       assert.isTrue(verdict.complete, verdict.problems.join("\n"))
       assert.isNotEmpty(history.faults)
       assert.strictEqual(verdict.by_type["init"], nodes.length + history.faults.length)
+      assert.isAbove(verdict.by_type["topology"] ?? 0, nodes.length)
     })
   )
 
