@@ -92,14 +92,16 @@ const reasonToKeep = (literal: string): string | undefined =>
 
 /**
  * The text of a message in which a number is a string of its digits if JavaScript would take it for another: one that a float does
- * not hold, or 1.0 for 1. So two of them stay two. A `msg_id` stays a number, because nobody compares it.
+ * not hold, or 1.0 for 1. So two of them stay two. An integer `msg_id` stays a number, because nobody compares it.
  */
 export const keepDigits = (text: string): string =>
   suspect.test(text) || suspectInteger.test(text)
     ? replaceNumbers(
         text,
         (literal, _, at) =>
-          /"msg_id"\s*:\s*$/.test(text.slice(Math.max(0, at - 20), at)) ? literal : JSON.stringify(literal),
+          /"msg_id"\s*:\s*$/.test(text.slice(Math.max(0, at - 20), at)) && !/[.eE]/.test(literal)
+            ? literal
+            : JSON.stringify(literal),
         reasonToKeep
       )
     : text

@@ -3,6 +3,7 @@
  */
 import * as Result from "effect/Result"
 import { print } from "../../protocol/JsonText.ts"
+import { keepDigits } from "../../protocol/Literals.ts"
 import * as Wire from "../../protocol/Wire.ts"
 import type { History, Operation, Transmission } from "./History.ts"
 
@@ -10,7 +11,7 @@ import type { History, Operation, Transmission } from "./History.ts"
 export const timedOut = "no answer in time"
 
 const bodyOf = ({ text }: Transmission): Wire.RawBody =>
-  Result.match(Wire.envelope(text), { onFailure: () => ({}), onSuccess: ({ body }) => body })
+  Result.match(Wire.envelope(keepDigits(text)), { onFailure: () => ({}), onSuccess: ({ body }) => body })
 
 /**
  * What the node did instead of replying properly, phrased to follow its name; undefined if the history shows no such

@@ -9,6 +9,7 @@ import * as SetFull from "../checker/set/SetFull.ts"
 import { Broadcast, BroadcastOk, Read } from "../../protocol/Broadcast.ts"
 import * as Message from "../../protocol/Message.ts"
 import { listIn } from "../history/Replies.ts"
+import { withLateReplies } from "./MaelstromClient.ts"
 import { SetContents } from "./SetContents.ts"
 import * as Workload from "./Workload.ts"
 
@@ -23,7 +24,7 @@ export const broadcast = Workload.make({
   name: "broadcast",
   calls: [
     Workload.update(Broadcast, BroadcastOk),
-    Workload.query(Read, Message.body("read_ok", { messages: SetContents }))
+    withLateReplies(Workload.query(Read, Message.body("read_ok", { messages: SetContents })))
   ],
   requests: function* (random) {
     for (let value = 0; ;) {

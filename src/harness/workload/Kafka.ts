@@ -2,9 +2,9 @@
  * Maelstrom's `kafka` workload: append-only logs, to which clients send messages and which they poll from their current
  * offsets.
  *
- * A client polls only the keys that it has assigned itself, and fetches their committed offsets on assignment. Now and
- * then a client crashes, and a new one without state replaces it. At the end every client reads all logs from the
- * beginning.
+ * A client polls only the keys that it has assigned itself. On assignment it fetches their committed offsets, but like
+ * Maelstrom's it ignores them, and polls a new key from offset 0. Now and then a client crashes, and a new one without
+ * state replaces it. At the end every client reads all logs from the beginning.
  *
  * @module
  * @since 0.2.0
@@ -19,9 +19,11 @@ import * as Message from "../../protocol/Message.ts"
 import { Value } from "../../protocol/Value.ts"
 import type { Operation } from "../history/History.ts"
 import * as Keys from "./Keys.ts"
+import { nullAsEmpty, withLateReplies } from "./MaelstromClient.ts"
 import * as Workload from "./Workload.ts"
 
 const Offsets = Schema.Record(Schema.String, Schema.Int)
+const Messages = Schema.Array(Schema.Tuple([Schema.Int, Value]))
 
 /**
  * Appends a message to the log of a key.
@@ -52,7 +54,7 @@ export const Poll = Message.body("poll", { offsets: Offsets })
  * @since 0.2.0
  */
 export const PollOk = Message.body("poll_ok", {
-  msgs: Schema.Record(Schema.String, Schema.Array(Schema.Tuple([Schema.Int, Value])))
+  msgs: Schema.Record(Schema.String, Messages)
 })
 
 /**
@@ -153,7 +155,9 @@ const highestOffsets = ({ msgs }: typeof PollOk.Type): Offsets =>
 
 const commit = Workload.update(CommitOffsets, CommitOffsetsOk)
 
-const poll = Workload.update(Poll, PollOk, (reply) => {
+const AcceptedPollOk = Message.body("poll_ok", { msgs: Schema.Record(Schema.String, nullAsEmpty(Messages)) })
+
+const poll = Workload.update(Poll, AcceptedPollOk, (reply) => {
   const offsets = highestOffsets(reply)
   return Object.keys(offsets).length === 0 ? undefined : commit.ask({ type: "commit_offsets", offsets })
 })
@@ -197,8 +201,7 @@ const learn = (state: State, operation: KafkaOperation): State => {
     case "poll":
       return { ...state, logs: raiseMarks(state.logs, highestOffsets(operation.reply), "polled") }
     case "list_committed_offsets": {
-      const { offsets } = operation.reply
-      const assigned = operation.request.keys.map((key) => [key, before[key] ?? offsets[key] ?? 0])
+      const assigned = operation.request.keys.map((key) => [key, before[key] ?? 0])
       return { ...state, positions: HashMap.set(state.positions, client, Object.fromEntries(assigned)) }
     }
     default:
@@ -276,7 +279,7 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
     calls: [
       Workload.update(Send, SendOk),
       withJepsenRestore(poll),
-      withJepsenRestore(Workload.query(ListCommittedOffsets, ListCommittedOffsetsOk)),
+      withJepsenRestore(withLateReplies(Workload.query(ListCommittedOffsets, ListCommittedOffsetsOk))),
       Workload.leave(Crash)
     ],
     requests: {

@@ -9,8 +9,14 @@ import type * as Random from "effect/Random"
 /** The active keys, each with the last value written to it. */
 export type Keys = ReadonlyArray<readonly [key: number, last: number]>
 
+/** Only the likeliest keys are kept. The others are too unlikely for a random number of 53 bits. */
+const maxActiveKeys = 64
+
 /** The initial keys. */
-export const make = (count: number): Keys => Array.from({ length: count }, (_, key) => [key, 0])
+export const make = (count: number): Keys => {
+  const length = Math.min(count, maxActiveKeys)
+  return Array.from({ length }, (_, index) => [count - length + index, 0])
+}
 
 /** A read or a write of a key; the value is null for a read. */
 export interface Access {

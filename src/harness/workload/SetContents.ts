@@ -3,13 +3,16 @@
  */
 import * as Schema from "effect/Schema"
 import { areValues, maxDepth, type Value } from "../../protocol/Value.ts"
+import { nullAsEmpty } from "./MaelstromClient.ts"
 
 /**
- * Accepts the same input as `Values`, but without copying it. Every read of a long run lists all values, and the
+ * Accepts `null` and the same input as `Values`, but without copying it. Every read of a long run lists all values, and the
  * history shares those lists.
  */
-export const SetContents = Schema.Unknown.pipe(
-  Schema.refine((u): u is ReadonlyArray<Value> => Array.isArray(u) && areValues(u), {
-    expected: `a list of JSON, each value nested at most ${maxDepth} levels deep`
-  })
+export const SetContents = nullAsEmpty(
+  Schema.Unknown.pipe(
+    Schema.refine((u): u is ReadonlyArray<Value> => Array.isArray(u) && areValues(u), {
+      expected: `a list of JSON, each value nested at most ${maxDepth} levels deep`
+    })
+  )
 )

@@ -7,6 +7,7 @@ import * as TxnChecker from "../checker/txn/Transactions.ts"
 import * as Message from "../../protocol/Message.ts"
 import { Value } from "../../protocol/Value.ts"
 import * as Keys from "./Keys.ts"
+import { nullAsEmpty } from "./MaelstromClient.ts"
 import * as Workload from "./Workload.ts"
 
 /**
@@ -36,8 +37,13 @@ export interface TransactionsOptions {
 
 /** The message schemas of a workload whose write micro-operation is named `write`. */
 const messages = <const Write extends string>(write: Write) => {
-  const steps = Schema.Array(Schema.Tuple([Schema.Literals(["r", write]), Value, Value]))
-  return { Txn: Message.body("txn", { txn: steps }), TxnOk: Message.body("txn_ok", { txn: steps }) }
+  const step = Schema.Tuple([Schema.Literals(["r", write]), Value, Value])
+  const readsList = Schema.makeFilter(
+    ([f, , value]: typeof step.Type) =>
+      f !== "r" || value === null || Array.isArray(value) || "a read must show a list or null"
+  )
+  const completed = nullAsEmpty(Schema.Array(write === "append" ? step.check(readsList) : step))
+  return { Txn: Message.body("txn", { txn: Schema.Array(step) }), TxnOk: Message.body("txn_ok", { txn: completed }) }
 }
 
 /** Makes a workload whose write micro-operation is named `write`. `analyze` infers the versions from a history. */

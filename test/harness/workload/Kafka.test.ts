@@ -50,7 +50,7 @@ describe("the clients of kafka", () => {
     })
   )
 
-  it.effect("clients of kafka poll from their last offset, and start a key at its committed offset", () =>
+  it.effect("clients of kafka poll from their last offset, and start a key at 0 whatever is committed", () =>
     Effect.gen(function* () {
       const workload = kafka({ keyCount: 1, maxWritesPerKey: 10_000 })
       const { history } = yield* run({ time_limit: 30_000 }, example, workload)
@@ -60,9 +60,9 @@ describe("the clients of kafka", () => {
       for (const operation of history.operations) {
         if (operation.final) break
         if (operation.f === "list_committed_offsets" && operation.ending === "ok") {
-          const { client, reply } = operation
+          const { client } = operation
           if (!positions.has(client) && committed > 0) later++
-          positions.set(client, positions.get(client) ?? reply.offsets["0"] ?? 0)
+          positions.set(client, positions.get(client) ?? 0)
         }
         if (operation.f !== "poll" || operation.ending !== "ok") continue
         assert.strictEqual(operation.request.offsets["0"], positions.get(operation.client))

@@ -32,6 +32,9 @@ const parseLine = (line: Lines.Line, lineNumber: number): Result.Result<Frame, s
   if (extra !== undefined) {
     return Result.fail(`${quote(line)} has ${extra} beside src, dest and body, but only the body may have more`)
   }
+  if (Predicate.hasProperty(envelope.success, "id") && !Number.isInteger(envelope.success.id)) {
+    return Result.fail(`${quote(line)} has an id that is not an integer; leave it out`)
+  }
   return Result.succeed({
     src,
     dest,
