@@ -54,10 +54,7 @@ export const described = {
     defaults.network,
     "The network model: one inbox per node with head-of-line blocking, or independent messages"
   ),
-  service_faults: Flags.toggle(
-    "service-faults",
-    "Applies network faults to seq-kv, lin-kv, lww-kv and lin-tso too; each is colocated with a random node"
-  ),
+  service_faults: shared.service_faults,
   publish: Flags.toggle(
     "publish",
     "Spreads values as serve does over NATS: each is published once to all, and under faults may reach only some nodes"

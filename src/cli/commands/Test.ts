@@ -116,6 +116,7 @@ export const described = {
   nemesis_interval: shared.nemesis_interval,
   loss_rate: shared.loss_rate,
   duplicate_rate: shared.duplicate_rate,
+  service_faults: shared.service_faults,
   availability: shared.availability,
   consistency_models: consistencyModels(),
   key_count: Flags.counted("key-count", "How many keys are in use at a time", positive, 10),
@@ -282,6 +283,7 @@ export const test = Command.make(
             quiet: Workloads.workloads[workload]((make) => make().asksLast === true) ? defaults.quiet : 0,
             rate,
             seed,
+            service_faults: given.service_faults,
             time_limit,
             topology
           },

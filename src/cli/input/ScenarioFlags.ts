@@ -129,6 +129,10 @@ export const shared = {
   nemesis_interval: numeric("nemesis_interval", "The mean duration of a fault, and of the gap after it, in seconds"),
   loss_rate: numeric("loss_rate", "The fraction of messages that the fault loss drops"),
   duplicate_rate: numeric("duplicate_rate", "The fraction of messages that the fault duplicate delivers twice"),
+  service_faults: Flags.toggle(
+    "service-faults",
+    "Applies network faults to seq-kv, lin-kv, lww-kv and lin-tso too; each is colocated with a random node"
+  ),
   availability: availability(),
   seed: numeric("seed", "The random seed"),
   runs: Flags.counted("runs", "The number of runs, with consecutive seeds", Range.integer(1, 1_000_000), 1),

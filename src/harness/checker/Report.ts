@@ -11,6 +11,7 @@ import type { Broadcast, BroadcastOk, Read, ReadOk } from "../../protocol/Broadc
 import * as Propagation from "./propagation/Propagation.ts"
 import * as Forgotten from "./set/Forgotten.ts"
 import type { History, Operation } from "../history/History.ts"
+import * as IneffectiveFaults from "./IneffectiveFaults.ts"
 import type * as SetFull from "./set/SetFull.ts"
 import * as Spread from "./propagation/Spread.ts"
 import * as Verdict from "./Verdict.ts"
@@ -33,6 +34,18 @@ export interface Circumstances {
   readonly seed: number
   /** The fraction of requests that must succeed, 0 to 1. */
   readonly availability: number
+  /**
+   * The kinds of fault that the nemesis injected. The verdict names those that had no effect. Default: none.
+   *
+   * @since 0.3.0
+   */
+  readonly nemesis?: ReadonlyArray<string>
+  /**
+   * Whether network faults applied to services. Default: false.
+   *
+   * @since 0.3.0
+   */
+  readonly service_faults?: boolean
 }
 
 /**
@@ -104,12 +117,16 @@ export const assess = <Scenario extends Circumstances, Op extends Operation, Jud
   scenario: Scenario,
   checker: Verdict.Checker<Op, Judged>,
   history: History<Op>
-): Report<Scenario, Judged, Op> => ({
-  scenario,
-  workload: checker.name,
-  history,
-  verdict: Verdict.judge(checker, history, scenario.availability)
-})
+): Report<Scenario, Judged, Op> => {
+  const verdict = Verdict.judge(checker, history, scenario.availability)
+  const ineffective = IneffectiveFaults.find(history, scenario)
+  return {
+    scenario,
+    workload: checker.name,
+    history,
+    verdict: ineffective.length === 0 ? verdict : { ...verdict, ineffective_faults: ineffective }
+  }
+}
 
 /** Memoizes a computation, which runs on the first call. */
 const lazy = <A extends object>(compute: () => A): (() => A) => {

@@ -10,6 +10,7 @@ import type { Anomaly } from "./Anomaly.ts"
 import * as Defects from "./Defects.ts"
 import * as Diagnosis from "./Diagnosis.ts"
 import type { Finding } from "./Finding.ts"
+import type { IneffectiveFault } from "./IneffectiveFaults.ts"
 import { formatFailure, formatSilence } from "./NodeFailures.ts"
 import { type Quantiles, quantiles } from "./Quantiles.ts"
 import { explainNeverSucceeded } from "./Failures.ts"
@@ -26,6 +27,7 @@ import { timedOut } from "../history/Unanswered.ts"
 import { number, percent } from "../../text/Words.ts"
 
 export type { Finding, OperationRef } from "./Finding.ts"
+export type { IneffectiveFault } from "./IneffectiveFaults.ts"
 
 /**
  * The result of a workload's checker.
@@ -140,6 +142,13 @@ export interface General {
    * @since 0.3.0
    */
   readonly signature?: ReadonlyArray<string>
+  /**
+   * The kinds of fault in the scenario's nemesis that had no effect, so that the run did not test them. They do not
+   * change `valid`. Absent if there are none.
+   *
+   * @since 0.3.0
+   */
+  readonly ineffective_faults?: ReadonlyArray<IneffectiveFault>
   /** How many defects occurred. */
   readonly defect_count: number
   /** The first occurrence of each distinct defect, with a count. */

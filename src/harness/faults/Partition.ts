@@ -46,14 +46,14 @@ export const descriptor = ({ groups }: Partition): Descriptor => ({
 })
 
 /**
- * Picks one of the four kinds uniformly. With three nodes or fewer the minority third is empty, so that kind cuts no
- * link.
+ * Picks one of the four kinds uniformly. Two of Jepsen's cut no link in a small cluster: the minority third of three
+ * nodes or fewer, and the ring of two. Here they isolate one node instead.
  */
 export const draw: Draw<Partition | MajoritiesRing.MajoritiesRing> = (random, allNodes) => {
   const nodes = shuffle(random, allNodes)
   const { length } = nodes
   const kind = randomInt(random, 4)
-  if (kind === 3) return MajoritiesRing.draw(random, nodes)
+  if (kind === 3 && length > 2) return MajoritiesRing.draw(random, nodes)
   const count = [1, Math.ceil(length / 3) - 1, Math.floor(length / 2)][kind] ?? 1
-  return Partition.make({ groups: split(nodes, count).filter((group) => group.length > 0) })
+  return Partition.make({ groups: split(nodes, Math.max(1, count)).filter((group) => group.length > 0) })
 }

@@ -2,6 +2,7 @@
  * The table of several runs: one row per run, then the mean, minimum and maximum of each column. Figures are formatted
  * as in the text report of a single run.
  */
+import * as Arr from "effect/Array"
 import * as TextReport from "./TextReport.ts"
 import { type Figure, type FigurePath, type Outline, type Summary, summarise } from "./Summary.ts"
 import * as Figures from "./Figures.ts"
@@ -162,6 +163,14 @@ export const row = (outline: Outline): string => {
   )
 }
 
+/** A warning for each reason why a fault had no effect, with the number of runs. */
+const warnings = (outlines: ReadonlyArray<Outline>): ReadonlyArray<string> => {
+  const all = outlines.flatMap(({ ineffective_faults = [] }) => ineffective_faults)
+  return Object.entries(Arr.groupBy(all, ({ text }) => text)).flatMap(([text, { length }]) =>
+    Terminal.entry("warning: ", `in ${Words.plural(length, "run", "runs")}, ${text}`)
+  )
+}
+
 /** The lines below the rows. `runs` is the number requested; if there are fewer outlines, the runs were interrupted. */
 export const footer = (outlines: ReadonlyArray<Outline>, runs: number): ReadonlyArray<string> => {
   const [first] = outlines
@@ -182,6 +191,7 @@ export const footer = (outlines: ReadonlyArray<Outline>, runs: number): Readonly
     formatCells("max", "", columns, cellsOf(summary, columns, "max")),
     "",
     ...(meanings === "" ? [] : [...Terminal.wrap(meanings, Terminal.terminalWidth), ""]),
+    ...warnings(outlines),
     `${total}: valid ${count(({ valid }) => valid === true)}, complete ${count(({ complete }) => complete)}`
   ]
 }

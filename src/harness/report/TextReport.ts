@@ -343,6 +343,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...(options.evidence === true ? evidence(report) : []),
     ...logs(report, options),
     "",
+    ...(verdict.ineffective_faults ?? []).flatMap(({ text }) => entry("warning       ", text)),
     ...entry(
       "verdict       ",
       verdictOf(verdict.valid, verdict.complete) + (verdict.valid === "unknown" ? `: ${whyUnknown(report)}` : "")

@@ -8,7 +8,7 @@ import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
 import * as Wire from "../../../src/protocol/Wire.ts"
 import { seeded } from "../../gossip/Seeded.ts"
-import { descriptorOf, draw as drawFault } from "../../../src/harness/faults/Fault.ts"
+import { descriptorOf, draw as drawFault, type Kind } from "../../../src/harness/faults/Fault.ts"
 import { Fault, type FaultPeriod, type History, type Transmission } from "../../../src/harness/history/History.ts"
 import * as Nemesis from "../../../src/harness/world/Nemesis.ts"
 import { type Cut, healthy, make as makeInjector, type NodeControl } from "../../../src/harness/faults/Injector.ts"
@@ -121,16 +121,15 @@ describe("partitions", () => {
     })
   )
 
-  it.effect("the minority third of three nodes is empty, so that partition cuts no link", () =>
+  it.effect.each([2, 3, 4, 5, 6, 7])("every partition of %i nodes cuts a link, and so does every one-way one", (size) =>
     Effect.gen(function* () {
-      const random = yield* seeded("three")
-      const nodes = Scenario.nodeIds(3)
-      const drawn = Array.from({ length: 400 }, () => drawFault("partition", random, nodes, Scenario.defaults))
-      const idle = drawn.filter((fault) => fault._tag === "Partition" && fault.groups.length === 1)
-      assert.approximately(idle.length / 400, 1 / 4, 3 * Math.sqrt(((1 / 4) * (3 / 4)) / 400))
-      for (const fault of idle) {
-        for (const majority of heard(cutOf(fault), nodes)) assert.deepStrictEqual(majority, nodes)
-        assert.strictEqual(descriptorOf(fault).detail, "cuts nobody off")
+      const random = yield* seeded("small")
+      const nodes = Scenario.nodeIds(size)
+      for (const kind of ["partition", "one-way"] as const) {
+        for (let draw = 0; draw < 100; draw++) {
+          const fault = drawFault(kind, random, nodes, Scenario.defaults)
+          assert.isBelow(heard(cutOf(fault), nodes).flat().length, size * size, JSON.stringify(fault))
+        }
       }
     })
   )
@@ -179,9 +178,10 @@ describe("partitions", () => {
 
 describe("the nemesis", () => {
   const until = 500_000
+  const outages = ["pause", "crash", "amnesia", "kill"] as const
 
   /** Runs the schedule of one kind of fault, without a cluster. */
-  const scheduled = Effect.fnUntraced(function* (kind: Scenario.FaultKind, nemesis_interval = 1000, seed = 1) {
+  const scheduled = Effect.fnUntraced(function* (kind: Kind, nemesis_interval = 1000, seed = 1) {
     const scenario = { ...Scenario.defaults, latency: 50, nemesis_interval }
     const time = new VirtualTime()
     const conditions = healthy()
@@ -219,7 +219,7 @@ describe("the nemesis", () => {
       }
     }
     Nemesis.schedule({ kind, random, severity: scenario, nodes: Scenario.nodeIds(10), time, until, inflict })
-    note()
+    if (conditions.cuts.size + conditions.loss + conditions.duplication + conditions.jitter + affected.size > 0) note()
     while (!time.isIdle) {
       time.step()
       note()
@@ -228,7 +228,7 @@ describe("the nemesis", () => {
   })
 
   it.effect.each(Scenario.faults)(
-    "the fault %s starts with the workload, toggles at uniform intervals around the mean, and ends with the workload",
+    "the fault %s toggles at uniform intervals around the mean, and ends with the workload",
     (fault) =>
       Effect.gen(function* () {
         const { affected, changes, conditions, periods } = yield* scheduled(fault)
@@ -236,8 +236,7 @@ describe("the nemesis", () => {
         assert.strictEqual(cuts.size, 0)
         assert.deepStrictEqual(numbers, { loss: 0, duplication: 0, jitter: 0 })
         assert.strictEqual(affected.size, 0)
-        // The start and every second step inject the fault, which always has an effect.
-        assert.strictEqual(periods[0]?.from, 0)
+        // Every second step injects the fault, which always has an effect.
         changes.forEach((change, step) => assert.strictEqual(change > 0, step % 2 === 0))
         assert.lengthOf(changes, 2 * periods.length)
         for (const { from, to } of periods) {
@@ -253,11 +252,40 @@ describe("the nemesis", () => {
 
   it.effect.each(Scenario.faults)("the fault %s ends with the workload if it would last longer", (fault) =>
     Effect.gen(function* () {
-      const seeds = Array.from({ length: 20 }, (_, seed) => seed)
       const runs = yield* Effect.forEach(seeds, (seed) => scheduled(fault, 200_000, seed))
       const last = runs.map(({ periods }) => periods.at(-1)?.to ?? 0)
       assert.isAtMost(Math.max(...last), until)
       assert.isAbove(last.filter((to) => to === until).length, 2)
+    })
+  )
+
+  const seeds = Array.from({ length: 40 }, (_, seed) => seed)
+  const longestMs = (periods: ReadonlyArray<FaultPeriod>) =>
+    Math.max(...periods.map(({ from, to }) => Math.round(to - from)))
+
+  it.effect.each(["partition", "one-way", "loss", "duplicate", "reorder", "clock"] as const)(
+    "the fault %s starts with the workload, and once lasts at least half a mean interval",
+    (kind) =>
+      Effect.gen(function* () {
+        for (const seed of seeds) {
+          const { periods } = yield* scheduled(kind, until / 2, seed)
+          assert.strictEqual(periods[0]?.from, 0)
+          assert.isAtLeast(longestMs(periods), until / 4)
+        }
+      })
+  )
+
+  it.effect.each(outages)("the fault %s first has clients at work before and after it, whatever the interval", (kind) =>
+    Effect.gen(function* () {
+      for (const seed of seeds) {
+        for (const meanMs of [until / 10, until, 100 * until]) {
+          const { periods } = yield* scheduled(kind, meanMs, seed)
+          const { from, to } = periods[0] ?? assert.fail("no fault")
+          assert.isAtLeast(from, until / 40)
+          assert.isAtLeast(longestMs(periods), Math.min(meanMs / 2, until / 4))
+          assert.isAtMost(to, until / 2)
+        }
+      }
     })
   )
 

@@ -1,8 +1,6 @@
 /**
- * Measures a cluster in which one node is down or paused for the entire workload.
- *
- * A nemesis interval much longer than the run makes the first fault last until the workload ends. Then the node returns
- * and catches up.
+ * Measures a cluster in which one node is down or paused for the entire workload. Then the node returns and catches
+ * up.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -18,13 +16,12 @@ import * as Sample from "./Sample.ts"
 const kinds = ["crash", "pause"] as const
 
 /** The node's clients must not time out, or its late replies would silence it. */
-const scenario = { ...standard, nemesis_interval: 86_400_000, request_timeout: 60_000 }
+const scenario = { ...standard, request_timeout: 60_000 }
 
-/** The targets of the nemesis's first fault under this seed. */
-const targetsOf = Effect.fnUntraced(function* (kind: (typeof kinds)[number], seed: number) {
+/** The nemesis's first fault under this seed. */
+const faultOf = Effect.fnUntraced(function* (kind: (typeof kinds)[number], seed: number) {
   const random = yield* Scenario.chance(seed, `nemesis/${kind}`)
-  const fault = Faults.draw(kind, random, Scenario.nodeIds(scenario.node_count), scenario)
-  return "nodes" in fault ? fault.nodes : []
+  return Faults.draw(kind, random, Scenario.nodeIds(scenario.node_count), scenario)
 })
 
 /** The number of runs per kind of fault. */
@@ -34,7 +31,7 @@ const runCount = 20
 const seedsOf = Effect.fnUntraced(function* (kind: (typeof kinds)[number]) {
   const seeds: Array<number> = []
   for (let seed = 1; seeds.length < runCount; seed++) {
-    if ((yield* targetsOf(kind, seed)).length === 1) seeds.push(seed)
+    if (Faults.descriptorOf(yield* faultOf(kind, seed)).nodes.length === 1) seeds.push(seed)
   }
   return seeds
 })
@@ -55,6 +52,12 @@ const figures = (result: Result): Sample.Run => {
   }
 }
 
+/** The figures of one run, in which the fault of this seed lasts for the entire workload. */
+const measure = Effect.fnUntraced(function* (plan: Sample.Plan, kind: (typeof kinds)[number], seed: number) {
+  const faults = [{ fault: yield* faultOf(kind, seed), from: 0, to: scenario.time_limit }]
+  return yield* Sample.measure({ ...plan, scenario: { ...scenario, faults }, seeds: [seed] }, figures)
+})
+
 const hostCounts = [1, 2]
 
 /** The table for the profile `fast` with one node absent, with one host and with two. */
@@ -67,12 +70,7 @@ export const table = Effect.gen(function* () {
       const sample =
         kind === undefined
           ? yield* Sample.take(plan)
-          : Sample.of(
-              yield* Sample.measure(
-                { ...plan, scenario: { ...scenario, nemesis: [kind] }, seeds: yield* seedsOf(kind) },
-                figures
-              )
-            )
+          : Sample.of((yield* Effect.forEach(yield* seedsOf(kind), (seed) => measure(plan, kind, seed))).flat())
       const what = kind === undefined ? "nothing" : kind === "crash" ? "one node is down" : "one node is paused"
       return [what, String(hosts), ...Rows.costsOf(sample), Rows.figure(sample.bytes), Rows.verdictOf(sample)]
     })

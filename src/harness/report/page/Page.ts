@@ -234,6 +234,7 @@ export const page = (data: PageData): string => {
 <h1>A run of ${escape(workload)} <span class="verdict">${verdictLine(data)}</span></h1>
 <p class="headline">${sentence(headline)}</p>
 <p>${sentence(describeScenario(scenario))} · seed ${scenario.seed}</p>
+${(data.verdict.ineffective_faults ?? []).map(({ text }) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
 <p>${terms(data)}</p>
 </header>
 ${anomalies(data)}
