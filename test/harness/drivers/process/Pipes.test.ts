@@ -21,7 +21,9 @@ describe("pipes", () => {
       const spawn = yield* Pipes.makeSpawner
       const script = "read -r line </dev/stdin; echo out $line >/dev/stdout; echo err $line >/dev/stderr"
       const numbers = Array.from({ length: 20 }, (_, index) => index)
-      const outputs = yield* Effect.all(numbers.map((number) => run(spawn, script, `${number}\n`)))
+      const outputs = yield* Effect.forEach(numbers, (number) => run(spawn, script, `${number}\n`), {
+        concurrency: "unbounded"
+      })
       assert.deepStrictEqual(
         outputs,
         numbers.map((number) => [`out ${number}\n`, `err ${number}\n`])

@@ -15,7 +15,7 @@ import { seeded } from "../../../gossip/Seeded.ts"
 
 const nodes = Scenario.nodeIds(3)
 
-/** All nodes crash simultaneously, 30 times during the workload. */
+/** All nodes crash simultaneously, 30 times during the workload. They stay down for longer than a message is in flight. */
 const crashing = Effect.fnUntraced(function* <A, E, R>(seed: number, parts: Layer.Layer<A, E, R>) {
   const random = yield* seeded(`crashes ${seed}`)
   const crashes = Array.from({ length: 30 }, (_, index) => 100 * (index + random.nextDoubleUnsafe()))
@@ -27,7 +27,7 @@ const crashing = Effect.fnUntraced(function* <A, E, R>(seed: number, parts: Laye
     time_limit: 3200,
     request_timeout: 30,
     seed,
-    faults: crashes.map((from) => ({ from, to: from + 0.5, fault: Fault.Crash({ nodes }) }))
+    faults: crashes.map((from) => ({ from, to: from + 8, fault: Fault.Crash({ nodes }) }))
   }
   return yield* Simulation.simulate({ scenario, parts })
 })
