@@ -172,7 +172,7 @@ describe("the micro-operations of a reply", () => {
     Effect.gen(function* () {
       for (const verdict of yield* verdicts(change)) {
         assert.isFalse(verdict.valid)
-        assert.include(verdict.signature, "wrong-steps")
+        assert.include(verdict.signature ?? [], "wrong-steps")
       }
     })
   )

@@ -288,10 +288,11 @@ export const check = (
     const model = Models.models[name]
     return [...others.filter((anomaly) => model.forbids.includes(anomaly.name)), ...findGraphAnomalies(analysis, model)]
   })
-  const violations = [...findWrongSteps(transactions), ...modelViolations]
+  const wrongSteps = findWrongSteps(transactions)
+  const violations = [...wrongSteps, ...modelViolations]
   const anomalies = [...(unknown === undefined ? [] : [unknown]), ...new Set(violations)]
   return {
-    valid: unknown === undefined ? violations.length === 0 : "unknown",
+    valid: unknown === undefined || wrongSteps.length > 0 ? violations.length === 0 : "unknown",
     complete: succeeded > 0,
     consistency_models: models,
     figures: { transactions: transactions.length, succeeded, anomalies: anomalies.length },
