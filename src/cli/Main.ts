@@ -10,6 +10,7 @@ import * as CliOutput from "effect/cli/CliOutput"
 import * as Command from "effect/cli/Command"
 import manifest from "../../package.json" with { type: "json" }
 import * as Words from "../text/Words.ts"
+import * as Completion from "./Completion.ts"
 import * as Data from "./Data.ts"
 import * as Flags from "./Flags.ts"
 import * as Help from "./Help.ts"
@@ -54,13 +55,34 @@ const problem = (error: CliError.CliError): string => {
   return `${what}; did you mean ${Words.list(error.suggestions, "or")}?`
 }
 
+/** Maelstrom's `serve` takes no flags but these, with their values. */
+const isMaelstromServe = ([name, ...flags]: ReadonlyArray<string>): boolean =>
+  name === "serve" && flags.every((arg) => !arg.startsWith("-") || /^(-[bp]|--(host|port)(=|$))/.test(arg))
+
+/** Where to find what another command of Maelstrom's does, as a sentence to append; empty for other arguments. */
+const pointer = (args: ReadonlyArray<string>): string => {
+  if (isMaelstromServe(args)) {
+    return ". Here serve runs a node; to see the results of a test, run it with --out DIR and open DIR/index.html"
+  }
+  return args[0] === "analyze" ? ". To check a saved run again, use judge" : ""
+}
+
 /** Some web pages print the two dashes of a flag as another sign, and exercises are copied from there. */
 const dashed = (arg: string): string => arg.replace(/^[–—]-?(?=[a-z]{2})/, "--")
+
+/**
+ * Maelstrom's short flags may have their value attached, as in `-wecho`; Effect would read a flag in each letter. But
+ * `-nemesis` lacks a dash, and does not name a node.
+ */
+const detached = (arg: string): string =>
+  /^-(nemesis|network|no-ssh|nodes?|workload)\b/.test(arg) ? `-${arg}` : arg.replace(/^(-[wn])(?=[^=])/, "$1=")
 
 /** Maelstrom's command lines have the flags of nodes behind `--`. `simulate` takes them there, too; `test` hands them on. */
 const joined = (given: ReadonlyArray<string>): ReadonlyArray<string> => {
   const end = given.indexOf("--")
-  const args = given.map((arg, place) => (end === -1 || place < end ? dashed(arg) : arg))
+  const normalize = (arg: string) =>
+    given[0] === "test" || given[0] === "simulate" ? detached(dashed(arg)) : dashed(arg)
+  const args = given.map((arg, place) => (end === -1 || place < end ? normalize(arg) : arg))
   const isSimulated = args[0] !== "test" && args.slice(0, Math.max(0, end)).includes("simulate")
   return isSimulated ? args.toSpliced(end, 1) : args
 }
@@ -72,7 +94,8 @@ export const command = (args: ReadonlyArray<string>) =>
       // Only the first: what follows an unknown flag is mistaken for a subcommand.
       error === undefined ? Effect.void : new Process.UsageError({ message: `${problem(error)} (--help tells more)` })
     ),
-    Effect.provide([presenter, Layer.sync(CliOutput.Formatter, Help.formatter)])
+    Effect.catchTag("UsageError", ({ message }) => new Process.UsageError({ message: message + pointer(args) })),
+    Effect.provide([presenter, Completion.layer, Layer.sync(CliOutput.Formatter, Help.formatter)])
   )
 
 /** Runs the command line as this process. */

@@ -44,7 +44,18 @@ describe("a wrong flag", () => {
       says: ["--fan-out in command maelstrom-gossip; did you mean --fanout? (--help tells more)"]
     },
     { start: "simulate -w echo --bin ./node.py", says: ["maelstrom-gossip test --bin FILE"] },
-    { start: "serve", says: ["--nats"] },
+    { start: "serve", says: ["--nats", "--out", "index.html"] },
+    { start: "serve -p 8080", says: ["--out"] },
+    { start: "analyze", says: ["judge"] },
+    { start: "simulate --nemesis partition,kill", says: ["--nemesis", "kill", "crash", "amnesia"] },
+    { start: "test --bin x --nemesis crash", says: ["--nemesis", "crash", "kill"] },
+    { start: "test --bin x --nemesis amnesia", says: ["--nemesis", "amnesia", "kill"] },
+    { start: "test --bin x --nemesis clock", says: ["--nemesis", "clock", "simulate"] },
+    { start: "test --bin x --availability 3/2", says: ["--availability", "0 to 1"] },
+    { start: "test --bin x --nemesis-interval 1/0", says: ["--nemesis-interval", "86,400"] },
+    { start: "test --bin x --max-writes-per-key 0", says: ["--max-writes-per-key"] },
+    { start: "test --bin x --nodes a -n a", says: ["--nodes", "two are named a"] },
+    { start: "test --bin x --nodes-file /no/such/file", says: ["--nodes-file", "/no/such/file"] },
     { start: "gossip", says: ['"gossip"'] },
     { start: "simulat", says: ['"simulat" for "maelstrom-gossip"; did you mean simulate? (--help tells more)'] },
     { start: "MAELSTROM_GOSSIP_FANOUT=many --peers all", says: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] }
@@ -57,6 +68,16 @@ describe("a wrong flag", () => {
     )
   )
 })
+
+it.live("serve with flags of its own but without --nats is refused, and does not point to the results of a test", () =>
+  live(
+    Effect.gen(function* () {
+      const result = yield* run(["serve", "--cluster", "shop"])
+      assertRefused(result, "--nats")
+      assert.notInclude(result.stderr, "--out")
+    })
+  )
+)
 
 it.live("flags work as web pages print them, with other signs for their dashes", () =>
   live(

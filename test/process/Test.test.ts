@@ -182,6 +182,36 @@ describe("test", () => {
     )
   )
 
+  it.live.each([
+    { flag: "--log-net-send", shown: "send", hidden: "recv" },
+    { flag: "--log-net-recv", shown: "recv", hidden: "send" }
+  ])("$flag shows messages on standard error", ({ flag, hidden, shown }) =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, lines, stderr } = yield* test("shell.sh", `-w lin-kv -n a --time-limit 0 --json ${flag}`)
+        assert.match(stderr, new RegExp(`${shown} .*"init".*\n.*${shown} .*"init_ok"`))
+        assert.notInclude(stderr, hidden)
+        assert.lengthOf(lines, 1)
+        assert.strictEqual(exitCode, 0)
+      })
+    )
+  )
+
+  it.live("--service-faults loses messages to services, and without it the verdict says that they were spared", () =>
+    live(
+      Effect.gen(function* () {
+        const flags = "-w echo -n a --time-limit 1 --rate 20 --nemesis loss --loss-rate 1 --json"
+        const spared = yield* test("asks-kv.cjs", flags)
+        assert.match(JSON.parse(spared.stdout).ineffective_faults[0].text, /seq-kv.*--service-faults/)
+        const { by_type, ineffective_faults } = JSON.parse(
+          (yield* test("asks-kv.cjs", `${flags} --service-faults`)).stdout
+        )
+        assert.isUndefined(ineffective_faults)
+        assert.isAbove(by_type.write, by_type.write_ok ?? 0)
+      })
+    )
+  )
+
   it.live("--rate 0 runs the nodes without requests, as in Maelstrom", () =>
     live(
       Effect.gen(function* () {

@@ -3,18 +3,18 @@
  * flags are Maelstrom's.
  */
 import * as Console from "effect/Console"
+import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
+import * as Runtime from "effect/Runtime"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import type * as Models from "../../harness/checker/txn/Models.ts"
 import * as Report from "../../harness/checker/Report.ts"
-import type { NodeId } from "../../protocol/Message.ts"
-import { names as serviceNames } from "../../services/Services.ts"
 import { record } from "../../harness/report/recording/Recorder.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Range from "../../text/Range.ts"
@@ -26,10 +26,12 @@ import type { Workload } from "../../harness/workload/Workload.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import { processKinds } from "../../harness/faults/Fault.ts"
 import type { Operation } from "../../harness/history/History.ts"
-import * as NodeNames from "../../harness/world/NodeNames.ts"
+import * as Bin from "../input/Bin.ts"
 import * as Flags from "../Flags.ts"
 import * as Folder from "../output/Folder.ts"
 import * as Job from "../runs/Job.ts"
+import * as NetLog from "../output/NetLog.ts"
+import * as NodeNameFlags from "../input/NodeNameFlags.ts"
 import * as NodeLogs from "../output/NodeLogs.ts"
 import * as Process from "../Process.ts"
 import * as Runs from "../runs/Runs.ts"
@@ -39,8 +41,8 @@ const { defaults } = Scenario
 const { shared } = ScenarioFlags
 
 const defaultWorkload = "lin-kv"
-const defaultNodes = "n1,n2,n3,n4,n5"
 const defaultTimeLimitMs = 60_000
+const defaultMaxWrites = 16
 const defaultModel = "strict-serializable"
 
 const concurrency = (): Flags.Described<string> => {
@@ -66,24 +68,6 @@ const concurrency = (): Flags.Described<string> => {
 /** Resolves a `--concurrency` value, such as `2n`, to a number of clients. */
 const clientsOf = (text: string, nodes: number): number => Number.parseInt(text, 10) * (text.endsWith("n") ? nodes : 1)
 
-const nodeCount = (): Flags.Described<Option.Option<number>> => {
-  const range = Scenario.ranges.node_count
-  const meaning = "The number of nodes, named n0, n1 and so on; it overrides --nodes"
-  const takes = Range.describe(range)
-  const parser = Flags.number("node-count", range).pipe(Flag.optional, Flag.withDescription(`${meaning}. ${takes}`))
-  return { flag: "--node-count", meaning, takes, usual: "", parser }
-}
-
-const nodeNames = (): Flags.Described<string> => {
-  const meaning = "The names of the nodes, separated by commas"
-  const parser = Flags.last(Flag.String("nodes")).pipe(
-    Flag.withMetavar("names"),
-    Flag.withDefault(defaultNodes),
-    Flag.withDescription(`${meaning} (${defaultNodes})`)
-  )
-  return { flag: "--nodes NAMES", meaning, takes: "", usual: Flags.code(defaultNodes), parser }
-}
-
 const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
   const meaning = "The models that transactions must satisfy, separated by commas"
   const parser = ScenarioFlags.consistencyModels.pipe(
@@ -95,6 +79,27 @@ const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
 
 const positive = Range.integer(1, 1_000_000)
 
+/** It has no upper limit, because a huge number is the way to keep keys for ever. */
+const maxWritesPerKey = (): Flags.Described<number> => {
+  const meaning = "The number of writes after which a key is retired for a new one"
+  const [name, takes] = ["max-writes-per-key", "1 or more"]
+  const parser = Flags.last(Flag.String(name)).pipe(
+    Flag.withMetavar("number"),
+    Flag.map(Number),
+    Flag.mapEffect((count) =>
+      Number.isInteger(count) && count > 0
+        ? Effect.succeed(count)
+        : Effect.fail(Flags.invalid(name, `must be an integer, ${takes}`))
+    ),
+    Flag.withDefault(defaultMaxWrites),
+    Flag.withDescription(`${meaning}. ${takes} (${defaultMaxWrites})`)
+  )
+  return { flag: `--${name}`, meaning, takes, usual: String(defaultMaxWrites), parser }
+}
+
+/** Maelstrom has no limit on the rate and the time, and people use huge numbers to mean "unlimited". */
+const unlimited = Range.number(0, 1e9)
+
 /** The flags, as the documentation shows them. */
 export const described = {
   workload: ScenarioFlags.workload(Workloads.names, defaultWorkload),
@@ -103,11 +108,16 @@ export const described = {
     "The program that each node runs",
     Flags.last(Flag.String("bin")).pipe(Flag.withMetavar("file"))
   ),
-  node_count: nodeCount(),
-  nodes: nodeNames(),
-  time_limit: ScenarioFlags.numeric("time_limit", "The duration of the workload, in seconds", defaultTimeLimitMs),
+  ...NodeNameFlags.described,
+  time_limit: Flags.counted(
+    "time-limit",
+    "The duration of the workload, in seconds",
+    unlimited,
+    defaultTimeLimitMs / 1000,
+    1000
+  ),
   // Rate 0 is allowed, because Maelstrom's chapter on Raft uses it to watch elections.
-  rate: Flags.counted("rate", shared.rate.meaning, { ...Scenario.ranges.rate, minimum: 0 }, defaults.rate),
+  rate: Flags.counted("rate", shared.rate.meaning, unlimited, defaults.rate),
   concurrency: concurrency(),
   latency: shared.latency,
   latency_dist: shared.latency_dist,
@@ -126,12 +136,7 @@ export const described = {
     positive,
     4
   ),
-  max_writes_per_key: Flags.counted(
-    "max-writes-per-key",
-    "The number of writes after which a key is retired for a new one",
-    positive,
-    16
-  ),
+  max_writes_per_key: maxWritesPerKey(),
   seed: shared.seed,
   // `--test-count` is Maelstrom's name.
   runs: {
@@ -140,13 +145,22 @@ export const described = {
     parser: Flag.withAlias(shared.runs.parser, "test-count")
   },
   log_stderr: Flags.toggle("log-stderr", "Shows the nodes' standard error, each line prefixed with its node"),
+  log_net_send: Flags.toggle("log-net-send", "Shows every message on standard error when it is sent"),
+  log_net_recv: Flags.toggle("log-net-recv", "Shows every message on standard error when it is delivered"),
   out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB), node logs and an HTML report"),
   force: shared.force,
   json: shared.json
 }
 
+/** Jepsen's flags for SSH, teardown and its own log. Maelstrom inherits them; here they are accepted and ignored. */
+const ignored = [
+  ...["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"].map((name) => Flag.Boolean(name)),
+  ...["username", "password", "ssh-private-key"].map((name) => Flag.String(name))
+].map((flag: Flag.Flag<unknown>) => flag.pipe(Flag.withHidden, Flag.atLeast(0)))
+
 const flags = {
   ...Flags.parsers(described),
+  ignored,
   args: Argument.String("args").pipe(
     Argument.withDescription("Arguments for the nodes; they follow --"),
     Argument.variadic()
@@ -154,7 +168,7 @@ const flags = {
 }
 
 /** The specification of one run of executables. */
-interface ProcessJob extends Job.Spec, Pick<ProcessRun.Options<never>, "args" | "clients" | "file" | "nodes"> {
+interface ProcessJob extends Job.Spec, Pick<ProcessRun.Options<never>, "args" | "clients" | "file" | "nodes" | "tap"> {
   readonly scenario: Driver.Scenario
   readonly isLogShown: boolean
   readonly workload: Workloads.Name
@@ -195,60 +209,53 @@ const perform = Effect.fnUntraced(function* (job: ProcessJob, progress: Job.OnPr
   return { ...done, files: [...done.files, ...(yield* toNotWritten(logs.written))] }
 }, Effect.scoped)
 
-/** The node names, from `--node-count` or `--nodes`. */
-const namesOf = Effect.fnUntraced(function* (count: Option.Option<number>, list: string) {
-  const names: ReadonlyArray<NodeId> = Option.match(count, {
-    onNone: () => list.split(",").map((name) => name.trim()),
-    onSome: NodeNames.numbered
-  })
-  yield* Effect.mapError(
-    NodeNames.validate(names, serviceNames),
-    ({ message }) => new Process.UsageError({ message: `--${message}` })
-  )
-  return names
-})
-
 /** The defaults of the flags, which the command that reproduces a run omits. */
 const flagDefaults = {
   ...defaults,
   workload: defaultWorkload,
-  nodes: defaultNodes,
   time_limit: defaultTimeLimitMs,
   concurrency: "1n",
   nemesis: "",
   consistency_models: defaultModel,
   key_count: 10,
   max_txn_length: 4,
-  max_writes_per_key: 16
+  max_writes_per_key: defaultMaxWrites
 }
+
+/** `--bin` is a command instead of a file, so the nodes cannot be run: exit code 3. */
+class NotAFile extends Data.TaggedError("NotAFile")<{ readonly message: string }> {
+  override readonly [Runtime.errorExitCode] = 3
+  override readonly [Runtime.errorReported] = false
+}
+
+const printHint = (hint: string | undefined) => (hint === undefined ? Effect.void : Console.error(`hint: ${hint}`))
 
 /** The subcommand. */
 export const test = Command.make(
   "test",
   flags,
   Effect.fnUntraced(
-    function* ({ args, bin, force, json, log_stderr, out, runs, ...given }) {
+    function* ({ args, bin, force, json, log_net_recv, log_net_send, log_stderr, out, runs, ...others }) {
+      const { ignored: _, node, node_count, nodes: nodeList, nodes_file, ...given } = others
       const { concurrency: clients, consistency_models, key_count, max_txn_length, max_writes_per_key } = given
-      const nodes = yield* namesOf(given.node_count, given.nodes)
+      const cluster = yield* NodeNameFlags.resolve({ node, node_count, nodes: nodeList, nodes_file })
+      const nodes = cluster.names
+      const advice = yield* Bin.adviseOnCommand(bin, args)
+      if (advice !== undefined) return yield* new NotAFile({ message: advice })
       const file = (yield* Path.Path).resolve(bin)
       const folder = Option.getOrUndefined(out)
       const { availability, duplicate_rate, latency, latency_dist, loss_rate } = given
       const { nemesis, nemesis_interval, rate, time_limit, topology, workload } = given
-      const cluster = Option.match(given.node_count, {
-        onNone: () => ({ nodes: given.nodes }),
-        onSome: (node_count) => ({ node_count })
-      })
       const command = (seed: number, extraFlags: ScenarioFlags.FlagValues = []) => {
-        const { node_count: _count, nodes: _nodes, seed: _seed, ...rest } = given
+        const { seed: _seed, ...rest } = given
         const words = ScenarioFlags.nonDefault(
           { ...rest, nemesis: nemesis.join(), consistency_models: consistency_models.join() },
           flagDefaults
         )
-        const named = ScenarioFlags.nonDefault(cluster, { nodes: defaultNodes })
         const line = ScenarioFlags.formatCommand(`${Process.called()} test`, [
           ["bin", bin],
           ...words,
-          ...named,
+          ...cluster.flags,
           ["seed", seed],
           ...extraFlags
         ])
@@ -264,6 +271,7 @@ export const test = Command.make(
           folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, seed),
           isLogShown: log_stderr,
           nodes,
+          tap: NetLog.make({ showsSends: log_net_send, showsDeliveries: log_net_recv }),
           options: {
             consistencyModels: consistency_models,
             keyCount: key_count,
@@ -300,9 +308,9 @@ export const test = Command.make(
         start: () => Effect.succeed(perform),
         threads: 1,
         time: "real"
-      })
+      }).pipe(Effect.tapErrorTag("NotRun", () => Effect.flatMap(Bin.adviseOnArguments(bin, args), printHint)))
     },
-    Effect.tapErrorTag("NotWritten", ({ message }) => Console.error(`maelstrom-gossip: ${message}`))
+    Effect.tapErrorTag(["NotAFile", "NotWritten"], ({ message }) => Console.error(`maelstrom-gossip: ${message}`))
   )
 ).pipe(
   Command.withDescription(

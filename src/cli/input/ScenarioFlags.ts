@@ -10,11 +10,19 @@ import * as Flag from "effect/cli/Flag"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import { flagOf, msPerUnit } from "../../harness/playground/Flags.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as Issue from "../../protocol/Issue.ts"
 import * as Range from "../../text/Range.ts"
 import { quote } from "../../text/Shell.ts"
 import * as Flags from "../Flags.ts"
 
 const { defaults, ranges } = Scenario
+
+/** The range of a setting, in the unit of its flag. */
+const rangeOfFlag = (name: keyof typeof ranges): Range.Range => {
+  const { isInteger, maximum, minimum } = ranges[name]
+  const unit = msPerUnit[name] ?? 1
+  return { minimum: minimum / unit, maximum: maximum / unit, isInteger }
+}
 
 /** The flag for a numeric setting of a scenario. */
 export const numeric = (
@@ -22,15 +30,8 @@ export const numeric = (
   meaning: string,
   defaultValue: number = defaults[name]
 ): Flags.Described<number> => {
-  const { isInteger, maximum, minimum } = ranges[name]
   const unit = msPerUnit[name] ?? 1
-  return Flags.counted(
-    flagOf(name),
-    meaning,
-    { minimum: minimum / unit, maximum: maximum / unit, isInteger },
-    defaultValue / unit,
-    unit
-  )
+  return Flags.counted(flagOf(name), meaning, rangeOfFlag(name), defaultValue / unit, unit)
 }
 
 /** The flag for a setting with a fixed set of values. */
@@ -53,12 +54,24 @@ export const choice = <const Names extends ReadonlyArray<string>>(
 const none = "none"
 const splitFaults = (text: string) => (text === none ? [] : text.split(",").flatMap((fault) => fault.trim() || []))
 
+/** What to use instead of a fault that only the other of `simulate` and `test` has. */
+const counterparts = new Map([
+  ["kill", "kill is a fault of test; here it is crash, or amnesia if the nodes are to lose their disks too"],
+  ["crash", "crash is a fault of simulate; here it is kill, which sends SIGKILL and leaves the node's files"],
+  ["amnesia", "amnesia is a fault of simulate; here it is kill, after which a node has only the files that it wrote"],
+  ["clock", "clock is a fault of simulate; test cannot set the clock of a process"]
+])
+
 /** `--nemesis`, accepting these kinds of fault. */
 export const nemesis = <const Kind extends string>(
   kinds: ReadonlyArray<Kind>
 ): Flags.Described<ReadonlyArray<Kind>> => {
   const decode = Schema.decodeUnknownEffect(Schema.Array(Schema.Literals(kinds)))
   const meaning = "Faults to inject at random, separated by commas"
+  const isKind = Schema.is(Schema.Literals(kinds))
+  const explain = (text: string): string =>
+    counterparts.get(splitFaults(text).find((fault) => !isKind(fault)) ?? "") ??
+    `must be ${none}, or some of ${kinds.join(", ")}, separated by commas`
   return {
     flag: "--nemesis FAULTS",
     meaning,
@@ -68,13 +81,31 @@ export const nemesis = <const Kind extends string>(
       Flag.withMetavar("faults"),
       Flag.withDefault(none),
       Flag.mapEffect((text) =>
-        Effect.mapError(decode(splitFaults(text)), () =>
-          Flags.invalid("nemesis", `must be ${none}, or some of ${kinds.join(", ")}, separated by commas`)
-        )
+        Effect.mapError(decode(splitFaults(text)), () => Flags.invalid("nemesis", explain(text)))
       ),
       Flag.withDescription(`${meaning}: ${kinds.join(", ")} (${none})`)
     )
   }
+}
+
+/** Evaluates a ratio such as `1/2`, and leaves other text alone. Maelstrom reads some numbers as Clojure, which has them. */
+const evaluateRatio = (text: string): string =>
+  text.replace(/^(\d+)\/(\d+)$/, (_, dividend, divisor) => String(Number(dividend) / Number(divisor)))
+
+const nemesisInterval = (): Flags.Described<number> => {
+  const name = "nemesis_interval"
+  const described = numeric(name, "The mean duration of a fault, and of the gap after it, in seconds")
+  const decode = Schema.decodeEffect(Range.fromText(rangeOfFlag(name)))
+  const parser = Flags.last(Flag.String(flagOf(name))).pipe(
+    Flag.withMetavar("number"),
+    Flag.mapEffect((text) =>
+      Effect.mapError(decode(evaluateRatio(text)), ({ issue }) => Flags.invalid(flagOf(name), Issue.format(issue)))
+    ),
+    Flag.map((seconds) => 1000 * seconds),
+    Flag.withDefault(defaults[name]),
+    Flag.withDescription(`${described.meaning}. ${described.takes} (${described.usual})`)
+  )
+  return { ...described, parser }
 }
 
 const decodeFraction = Schema.decodeEffect(Range.fromText(ranges.availability))
@@ -92,10 +123,10 @@ export const availability = (): Flags.Described<number> => {
       Flag.withMetavar("ratio"),
       Flag.withDefault(String(defaults.availability)),
       Flag.mapEffect((text) =>
-        text === "total"
+        text === "total" || text === ":total"
           ? Effect.succeed(1)
-          : Effect.mapError(decodeFraction(text), () =>
-              Flags.invalid("availability", "must be total or a number from 0 to 1")
+          : Effect.mapError(decodeFraction(evaluateRatio(text)), () =>
+              Flags.invalid("availability", "must be total or a number from 0 to 1, such as 0.5 or 1/2")
             )
       ),
       Flag.withDescription(`${meaning}. ${takes} or total (${Range.format(defaults.availability)})`)
@@ -105,11 +136,28 @@ export const availability = (): Flags.Described<number> => {
 
 const decodeModels = Schema.decodeUnknownEffect(Schema.NonEmptyArray(Schema.Literals(Models.names)))
 
+/** Elle's other names for the same models, most of them Adya's. */
+const modelAliases = new Map<string, Models.Name>([
+  ["PL-1", "read-uncommitted"],
+  ["PL-2", "read-committed"],
+  ["PL-CS", "cursor-stability"],
+  ["PL-2.99", "repeatable-read"],
+  ["PL-SI", "snapshot-isolation"],
+  ["PL-3", "serializable"],
+  ["conflict-serializable", "serializable"],
+  ["PL-SS", "strict-serializable"],
+  ["strong-serializable", "strict-serializable"],
+  ["strong-session-PL-1", "strong-session-read-uncommitted"],
+  ["strong-session-PL-2", "strong-session-read-committed"],
+  ["strong-PL-1", "strong-read-uncommitted"],
+  ["strong-PL-2", "strong-read-committed"]
+])
+
 /** `--consistency-models`: a comma-separated list of model names. */
 export const consistencyModels = Flags.last(Flag.String("consistency-models")).pipe(
   Flag.withMetavar("models"),
   Flag.mapEffect((text) =>
-    Effect.mapError(decodeModels(text.split(",").map((name) => name.trim())), () =>
+    Effect.mapError(decodeModels(text.split(",").map((name) => modelAliases.get(name.trim()) ?? name.trim())), () =>
       Flags.invalid("consistency-models", `must be some of ${Models.names.join(", ")}, separated by commas`)
     )
   )
@@ -126,7 +174,7 @@ export const shared = {
     "The latency distribution; uniform is from 0 to twice the mean, and all but constant give integer ms"
   ),
   topology: choice("topology", Scenario.topologies, defaults.topology, "The topology that is suggested to the nodes"),
-  nemesis_interval: numeric("nemesis_interval", "The mean duration of a fault, and of the gap after it, in seconds"),
+  nemesis_interval: nemesisInterval(),
   loss_rate: numeric("loss_rate", "The fraction of messages that the fault loss drops"),
   duplicate_rate: numeric("duplicate_rate", "The fraction of messages that the fault duplicate delivers twice"),
   service_faults: Flags.toggle(

@@ -23,7 +23,10 @@ export interface Scenario extends Omit<Scenarios.Scenario, "nemesis"> {
 }
 
 /** The options of a run that apply to every backend. */
-export interface Options<Op extends Operation> extends Pick<World.Options<Op>, "nodes" | "clients" | "services"> {
+export interface Options<Op extends Operation> extends Pick<
+  World.Options<Op>,
+  "nodes" | "clients" | "services" | "tap"
+> {
   readonly scenario: Scenario
   readonly workload: Workload.Workload<Op>
   /**
@@ -121,6 +124,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     onUnready: onUnready === undefined ? undefined : (unready) => onUnready([unready], history()),
     takesLateAnswers: workload.takesLateAnswers ?? false,
     services,
+    tap: options.tap,
     start: backend.start,
     setClock: backend.setClock ?? constVoid,
     defects: backend.defects ?? []

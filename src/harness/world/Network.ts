@@ -41,6 +41,13 @@ export interface Router {
   readonly deliver: (transmission: Transmission) => void
 }
 
+/** Observes messages while a run is in progress. `at` is in ms since the start. */
+export interface Tap {
+  readonly onSend?: ((transmission: Transmission, at: number) => void) | undefined
+  /** Called when a message leaves the network for its receiver, which may be down or paused. */
+  readonly onDeliver?: ((transmission: Transmission, at: number) => void) | undefined
+}
+
 /** Options for a network. */
 export interface Options<P extends DeliveryQueue> {
   readonly time: Time
@@ -56,6 +63,7 @@ export interface Options<P extends DeliveryQueue> {
    * unknown name. Default: such messages are lost without consequences.
    */
   readonly isClient?: (name: NodeId) => boolean
+  readonly tap?: Tap | undefined
 }
 
 const inFlight: Fate = { _tag: "InFlight" }
@@ -122,6 +130,7 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
     // Messages that are delivered at the same moment share one object.
     if (this.#latest.at !== at) this.#latest = { _tag: "Delivered", at }
     this.delivered++
+    this.#options.tap?.onDeliver?.(transmission, at)
     transmission.fate = this.#options.receive(transmission) ? this.#latest : { _tag: "Dropped", at, why: "crash" }
     if (!this.#options.servers.has(transmission.dest)) this.#intern(transmission)
   }
@@ -168,6 +177,7 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
       ...(line === undefined ? {} : { line })
     }
     this.transmissions.push(transmission)
+    this.#options.tap?.onSend?.(transmission, transmission.sent)
     return transmission
   }
 

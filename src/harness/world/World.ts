@@ -15,7 +15,7 @@ import type { Defect, Fault, FaultPeriod, History, Operation } from "../history/
 import { Ideal } from "./Ideal.ts"
 import * as Inboxes from "./Inboxes.ts"
 import * as Latency from "./Latency.ts"
-import { type Frame, Network, type DeliveryQueue } from "./Network.ts"
+import { type Frame, Network, type DeliveryQueue, type Tap } from "./Network.ts"
 import { Nodes } from "./Nodes.ts"
 import type { Start } from "./Process.ts"
 import * as Scatter from "./Scatter.ts"
@@ -47,6 +47,7 @@ export interface Options<Op extends Operation> extends Pick<SetupOptions, "topol
   readonly takesLateAnswers: boolean
   /** Default: the services as Maelstrom documents them. */
   readonly services?: ReadonlyArray<Startable> | undefined
+  readonly tap?: Tap | undefined
   readonly start: Start
   readonly setClock: NodeControl["setClock"]
   /** The list to which the backend appends the defects of nodes. */
@@ -106,6 +107,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
         : (router, servers) => Inboxes.make(router, servers, scatter),
     latencies: (_, conditions, isExposed) => Latency.sampleLatencies(settings, conditions, isExposed, random),
     ...(settings.network === "ideal" ? {} : { isClient: (name) => clients.has(name) }),
+    tap: options.tap,
     receive: (transmission) => {
       if (isNode.has(transmission.dest)) return setup.receive(transmission)
       if (services.colocations.has(transmission.dest)) services.receive(transmission)

@@ -12,6 +12,8 @@ import { platform, tmpdir } from "node:os"
 import { join } from "node:path"
 import type { Readable, Writable } from "node:stream"
 import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
+import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 
 /** A child process, with the parent's ends of its standard streams. */
@@ -91,6 +93,11 @@ const spawnOn = (stdio: Stdio, file: string, args: ReadonlyArray<string>, option
 
 const spawnOnSockets = (file: string, args: ReadonlyArray<string>, options: SpawnOptions): Spawned => {
   const child = spawn(file, args, { ...options, stdio: ["pipe", "pipe", "pipe"] })
+  // Without free descriptors, Node.js returns a child that has no streams.
+  if (!Predicate.isObject(child.stdin)) {
+    child.on("error", constVoid)
+    throw new Error("too many files are open; raise ulimit -n, or start fewer nodes")
+  }
   return { child, stdin: child.stdin, stdout: child.stdout, stderr: child.stderr }
 }
 

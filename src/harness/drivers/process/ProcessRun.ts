@@ -17,7 +17,7 @@ import { RealTime, type Timers } from "./RealTime.ts"
 /** What to run. */
 export interface Options<Op extends Operation>
   extends
-    Pick<Driver.Options<Op>, "scenario" | "nodes" | "clients" | "workload">,
+    Pick<Driver.Options<Op>, "scenario" | "nodes" | "clients" | "workload" | "tap">,
     Pick<Executables.Options, "file" | "args" | "folder" | "log" | "maxOutputBytes"> {
   /** Called periodically. `at` counts from the start of the workload. */
   readonly progress?: (progress: Driver.Progress) => Effect.Effect<void>
@@ -72,13 +72,13 @@ const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
 
 /** Runs the executables, and returns the history. All processes have ended by then. */
 export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
-  const { clients, nodes, progress = () => Effect.void, workload } = options
+  const { clients, nodes, progress = () => Effect.void, tap, workload } = options
   // Real processes compete for the CPU anyway, so scatter is not simulated.
   const scenario = { ...options.scenario, scatter: 0 }
   const { failure, time } = yield* realTime
   const ended = yield* Deferred.make<void>()
   const driver = yield* Driver.make(
-    { clients, nodes, scenario, workload, services: Services.asImplemented, clientScheduling: "jepsen" },
+    { clients, nodes, scenario, tap, workload, services: Services.asImplemented, clientScheduling: "jepsen" },
     time,
     (control) => makeBackend(options, control),
     () => Deferred.doneUnsafe(ended, Effect.void)

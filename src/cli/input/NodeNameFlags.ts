@@ -1,0 +1,93 @@
+/**
+ * The flags that name the nodes of `test`, with Jepsen's rules: `--node-count` overrides the others, which add up.
+ */
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Option from "effect/Option"
+import * as Flag from "effect/cli/Flag"
+import * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as NodeNames from "../../harness/world/NodeNames.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import { names as serviceNames } from "../../services/Services.ts"
+import * as Range from "../../text/Range.ts"
+import * as Flags from "../Flags.ts"
+import * as Process from "../Process.ts"
+import type { FlagValues } from "./ScenarioFlags.ts"
+
+const defaultNodes = "n1,n2,n3,n4,n5"
+const countRange = Scenario.ranges.node_count
+
+const nodeCount = (): Flags.Described<Option.Option<number>> => {
+  const meaning = "The number of nodes, named n0, n1 and so on; it overrides the flags that name them"
+  const takes = Range.describe(countRange)
+  const parser = Flags.number("node-count", countRange).pipe(
+    Flag.optional,
+    Flag.withDescription(`${meaning}. ${takes}`)
+  )
+  return { flag: "--node-count", meaning, takes, usual: "", parser }
+}
+
+const nodeList = (): Flags.Described<Option.Option<string>> => {
+  const meaning = "The names of the nodes, separated by commas"
+  const parser = Flags.last(Flag.String("nodes")).pipe(
+    Flag.withMetavar("names"),
+    Flag.optional,
+    Flag.withDescription(`${meaning} (${defaultNodes})`)
+  )
+  return { flag: "--nodes NAMES", meaning, takes: "", usual: Flags.code(defaultNodes), parser }
+}
+
+/** The flags, as the documentation shows them. */
+export const described = {
+  node_count: nodeCount(),
+  nodes: nodeList(),
+  node: Flags.free(
+    "-n, --node NAME",
+    "The name of one node; may be repeated",
+    Flag.String("node").pipe(Flag.withAlias("n"), Flag.withMetavar("name"), Flag.atLeast(0))
+  ),
+  nodes_file: Flags.free(
+    "--nodes-file FILE",
+    "A file with the names of nodes, one per line",
+    Flags.last(Flag.String("nodes-file")).pipe(Flag.withMetavar("file"), Flag.optional)
+  )
+}
+
+/** The values of these flags. */
+export interface Given {
+  readonly node_count: Option.Option<number>
+  readonly nodes: Option.Option<string>
+  readonly node: ReadonlyArray<string>
+  readonly nodes_file: Option.Option<string>
+}
+
+const refuse = (message: string) => new Process.UsageError({ message })
+
+const split = (list: string): ReadonlyArray<NodeId> => list.split(",").map((name) => name.trim())
+
+const readNames = Effect.fnUntraced(function* (path: string) {
+  const text = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(path)).pipe(
+    Effect.mapError(({ reason }) => refuse(`--nodes-file: ${path} cannot be read (${reason._tag})`))
+  )
+  const names = text.split("\n").flatMap((line) => line.trim() || [])
+  return names.length === 0 ? yield* refuse(`--nodes-file: ${path} names no node`) : names
+})
+
+/** Resolves the flags to the names of the nodes, and to the shortest flags that give the same names. */
+export const resolve = Effect.fnUntraced(function* ({ node, node_count, nodes, nodes_file }: Given) {
+  if (Option.isSome(node_count)) {
+    const flags: FlagValues = [["node_count", node_count.value]]
+    return { names: NodeNames.numbered(node_count.value), flags }
+  }
+  const fromFile = Option.isSome(nodes_file) ? yield* readNames(nodes_file.value) : []
+  const given = [...fromFile, ...Option.toArray(nodes).flatMap(split), ...node.flatMap(split)]
+  if (given.length > countRange.maximum) {
+    return yield* refuse(
+      `--nodes: there are ${Range.format(given.length)}; the limit is ${Range.format(countRange.maximum)}`
+    )
+  }
+  const names = given.length === 0 ? split(defaultNodes) : given
+  yield* Effect.mapError(NodeNames.validate(names, serviceNames), ({ message }) => refuse(`--${message}`))
+  const flags: FlagValues = names.join() === defaultNodes ? [] : [["nodes", names.join()]]
+  return { names, flags }
+})
