@@ -19,12 +19,12 @@ import { maxDepth } from "./Value.ts"
  */
 const suspect = new RegExp(`\\d${"[\\d.]".repeat(15)}[\\d.eE]|9${"\\d".repeat(15)}|\\d[eE][+-]?\\d{3}`)
 
-/** The digits of a number without the zeros at either end. */
+/** The digits of a number without the zeros at either end. Without the lookbehind, a long run of zeros within takes quadratic time. */
 const digitsOf = (number: string): string =>
   number
     .replace(/e.*/i, "")
     .replaceAll(/[-.]/g, "")
-    .replaceAll(/^0+|0+$/g, "")
+    .replaceAll(/^0+|(?<!0)0+$/g, "")
 
 /** How many digits JavaScript can print of a float. */
 const maxDigits = 100

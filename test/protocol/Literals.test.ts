@@ -250,3 +250,10 @@ describe("floats as JavaScript prints them", () => {
     )
   })
 })
+
+describe("long numbers", () => {
+  // In quadratic time this would outlast the test's timeout.
+  it("a number with four million zeros within is refused", () => {
+    assert.include(flawOf(around(`1.${"0".repeat(4_000_000)}1`)), "64-bit float")
+  })
+})
