@@ -247,6 +247,12 @@ export class InvalidValue extends Data.TaggedError("InvalidValue")<{
   readonly value: unknown
   /** What is wrong, if the value is JSON. */
   readonly reason?: string
+  /**
+   * The code with which the node refuses a client's `broadcast` of it, if the value is JSON: 11, 12 or 14.
+   *
+   * @since 0.3.0
+   */
+  readonly refusalCode?: number
 }> {
   /** What a client is told if a handler fails with this. */
   readonly code = ErrorCode.malformedRequest
@@ -325,7 +331,8 @@ export class Gossip extends Context.Service<
           // The caller may change what it has handed over. `structuredClone` would refuse a proxy.
           const message = Packed.unpack(Packed.pack(value))
           const refusal = refusalOf(Status.stateIn(yield* Ref.get(node)) ?? made.initial, message)
-          if (refusal !== undefined) return yield* new InvalidValue({ value, reason: refusal.text })
+          if (refusal !== undefined)
+            return yield* new InvalidValue({ value, reason: refusal.text, refusalCode: refusal.code })
           yield* tell({ type: "broadcast", message })
         }),
         known: Effect.flatMap(state, ({ store }) => Stream.runCollect(copies(asGSet(store), 0))),

@@ -68,6 +68,16 @@ export type Change<A = Value> =
   | { readonly type: "remove" | "expire"; readonly key: string }
 
 /**
+ * Marks the end of the keys that were there when a stream began.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Synced {
+  readonly type: "synced"
+}
+
+/**
  * The options of a removal.
  *
  * @category models
@@ -125,6 +135,8 @@ export interface Api<A, E = never> {
    * the net change of each key instead, so nothing is buffered for it.
    */
   readonly watch: (prefix?: string) => Stream.Stream<Change<A>, E>
+  /** As `watch`, with one `synced` after the first puts. A reader with a copy from earlier then drops the keys that were not among them. */
+  readonly mirror: (prefix?: string) => Stream.Stream<Change<A> | Synced, E>
 }
 
 const invalid = (message: string): MapError => new MapError({ code: ErrorCode.malformedRequest, message })
@@ -135,15 +147,25 @@ const fromWire = <A extends Views.Entry>({ ttl_ms, ...entry }: A) =>
 /** How many keys a reader looks at before other fibers get their turn. */
 const keysPerChunk = 1024
 
+/** A chunk also ends after about this much, because every reader has its own copy of it. */
+const bytesPerChunk = 256 * 1024
+
+/** Roughly the heap that parsed JSON takes. */
+const bytesOf = (json: unknown): number => {
+  if (typeof json !== "object" || json === null) return typeof json === "string" ? json.length : 8
+  return Object.values(json).reduce<number>((sum, member) => sum + bytesOf(member), 32)
+}
+
 /** The elements that are defined, in chunks between which the node goes on. */
 const sliced = <A>(elements: Iterable<A | undefined>): Stream.Stream<A> =>
   Stream.paginate(elements[Symbol.iterator](), (iterator) =>
     Effect.suspend(() => {
       const found: Array<A> = []
-      for (let count = 0; count < keysPerChunk; count++) {
+      for (let count = 0, bytes = 0; count < keysPerChunk && bytes < bytesPerChunk; count++) {
         const { done, value } = iterator.next()
         if (done === true) return Effect.succeed([found, Option.none()] as const)
         if (value !== undefined) found.push(value)
+        bytes += bytesOf(value)
       }
       return Effect.as(Effect.yieldNow, [found, Option.some(iterator)] as const)
     })
@@ -193,6 +215,21 @@ const make = Effect.gen(function* () {
 
   const entries = (key: string) => Effect.map(table, (now) => Views.lookup(now, key).map(fromWire))
 
+  const mirror = (prefix = ""): Stream.Stream<Change | Synced> =>
+    changes.pipe(
+      Stream.mapEffect(tableNow),
+      Stream.mapAccum(
+        (): Table | undefined => undefined,
+        (seen, now): readonly [Table, ReadonlyArray<Stream.Stream<Views.Change | Synced>>] => {
+          if (seen?.keys.changes.next === now.keys.changes.next) return [now, []]
+          const found = sliced(Views.changesBetween(seen ?? emptyTable, now, prefix, seen === undefined))
+          return [now, seen === undefined ? [found, Stream.succeed({ type: "synced" })] : [found]]
+        }
+      ),
+      Stream.flatten(),
+      Stream.map((event): Change | Synced => (event.type === "put" ? { ...fromWire(event), type: "put" } : event))
+    )
+
   return ReplicatedMap.of({
     put: (key, value, { replaces = [], ttl } = {}) =>
       Effect.flatMap(ttlField(ttl), (field) => write({ type: "map_put", key, value, replaces, ...field })),
@@ -207,21 +244,8 @@ const make = Effect.gen(function* () {
     entries,
     list: (prefix = "", { after } = {}) =>
       Stream.unwrap(Effect.map(table, (now) => sliced(shownEntries(now, prefix, after)))),
-    watch: (prefix = "") =>
-      changes.pipe(
-        Stream.mapEffect(tableNow),
-        Stream.mapAccum(
-          (): Table | undefined => undefined,
-          (seen, now) => [
-            now,
-            seen?.keys.changes.next === now.keys.changes.next
-              ? []
-              : [sliced(Views.changesBetween(seen ?? emptyTable, now, prefix, seen === undefined))]
-          ]
-        ),
-        Stream.flatten(),
-        Stream.map((change): Change => (change.type === "put" ? { ...fromWire(change), type: "put" } : change))
-      )
+    watch: (prefix) => Stream.filter(mirror(prefix), (event) => event.type !== "synced"),
+    mirror
   })
 })
 
@@ -297,6 +321,8 @@ export const schema = <A>(map: Api<Value>, values: Schema.Codec<A, unknown>): Ap
   const encode = (key: string, value: A) => misfit(key)(encodeJson(value))
   const decode = (entry: Entry): Effect.Effect<Entry<A>, MapError> =>
     Effect.map(misfit(entry.key)(decodeJson(entry.value)), (value) => ({ ...entry, value }))
+  const decodeChange = (change: Change): Effect.Effect<Change<A>, MapError> =>
+    change.type === "put" ? Effect.map(decode(change), (entry) => ({ ...entry, type: "put" })) : Effect.succeed(change)
   return {
     put: (key, value, options) => Effect.flatMap(encode(key, value), (encoded) => map.put(key, encoded, options)),
     remove: map.remove,
@@ -307,11 +333,10 @@ export const schema = <A>(map: Api<Value>, values: Schema.Codec<A, unknown>): Ap
       ),
     entries: (key) => Effect.flatMap(map.entries(key), (found) => Effect.forEach(found, decode)),
     list: (prefix, options) => Stream.mapEffect(map.list(prefix, options), decode),
-    watch: (prefix) =>
-      Stream.mapEffect(map.watch(prefix), (change): Effect.Effect<Change<A>, MapError> =>
-        change.type === "put"
-          ? Effect.map(decode(change), (entry) => ({ ...entry, type: "put" }))
-          : Effect.succeed(change)
+    watch: (prefix) => Stream.mapEffect(map.watch(prefix), decodeChange),
+    mirror: (prefix) =>
+      Stream.mapEffect(map.mirror(prefix), (event): Effect.Effect<Change<A> | Synced, MapError> =>
+        event.type === "synced" ? Effect.succeed(event) : decodeChange(event)
       )
   }
 }
