@@ -28,7 +28,7 @@ const simulated = (page: Page, address: string) =>
       const program = new Blob([document.getElementById("engine").textContent])
       const worker = new Worker(URL.createObjectURL(program))
       worker.onmessage = ({ data }) => data._tag === "Shown" && resolve(data.run)
-      worker.postMessage(${JSON.stringify({ id: 1, ...read(address) })})
+      worker.postMessage(${JSON.stringify(read(address))})
     })`)
   )
 
@@ -251,6 +251,54 @@ browse("the playground", (it) => {
       })
       const widest = yield* Effect.promise(() => page.evaluate<number>("document.documentElement.scrollWidth"))
       assert.isAtMost(widest, 390)
+      assert.deepStrictEqual(consoleOutput, [])
+    })
+  )
+
+  it.effect.each(["", "#node-count=200&rate=0.001&time-limit=0"])(
+    "Play and the buttons that break things are on the first screen of a laptop, at %j",
+    (address) =>
+      Effect.gen(function* () {
+        const { page } = yield* visit(`${yield* dist}/playground.html${address}`, { width: 1280 })
+        yield* Effect.promise(async () => {
+          await page.locator("#cluster svg").waitFor()
+          for (const part of [
+            page.getByRole("button", { name: "Play" }),
+            page.locator(".tools"),
+            page.locator("#cluster")
+          ]) {
+            // oxlint-disable-next-line no-await-in-loop -- one page answers one query at a time
+            const { height = NaN, y = NaN } = (await part.boundingBox()) ?? {}
+            assert.isBelow(y + height, 800)
+          }
+        })
+      })
+  )
+
+  it.effect.each([
+    ["node-count=5000", "200"],
+    ["rate=100000&time-limit=86400", "10,000"]
+  ])("a link to a run that is too large is refused at once, with the limit: %s", ([address, limit = ""]) =>
+    Effect.gen(function* () {
+      const { page } = yield* visit(`${yield* dist}/playground.html#${address}`)
+      assertMentions(yield* Effect.promise(() => page.locator("#headline.alert").innerText()), limit)
+    })
+  )
+
+  it.effect("a run that would take hours ends by the Stop button, or when a scene is chosen", () =>
+    Effect.gen(function* () {
+      const endless = "node-count=200&rate=0.1&time-limit=86400&latency=100"
+      const { consoleOutput, page } = yield* visit(`${yield* dist}/playground.html#${endless}`)
+      yield* Effect.promise(async () => {
+        const stop = page.getByRole("button", { name: "Stop" })
+        await stop.click()
+        await page.locator("#headline", { hasText: "Stopped" }).waitFor()
+        await page.reload()
+        await stop.waitFor()
+        await page.getByRole("link", { name: "Cut off, and back" }).click()
+        await page.locator("#headline", { hasText: "n4 was cut off" }).waitFor()
+        assert.isFalse(await stop.isVisible())
+      })
       assert.deepStrictEqual(consoleOutput, [])
     })
   )

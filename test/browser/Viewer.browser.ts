@@ -29,7 +29,7 @@ const momentOf = (page: Page): Promise<string> => page.locator("input[type=range
 
 /** The coordinates of the timeline's dots, in the order of their values. */
 const dotsOf = async (diagram: Locator): Promise<ReadonlyArray<{ readonly x: number; readonly y: number }>> => {
-  const path = (await diagram.locator(".dots").first().getAttribute("d")) ?? ""
+  const path = (await diagram.locator(".dots.plain").first().getAttribute("d")) ?? ""
   return [...path.matchAll(/M([\d.]+) ([\d.]+)/g)].map(([, x, y]) => ({ x: Number(x), y: Number(y) }))
 }
 
@@ -226,12 +226,12 @@ browse("the diagrams of a run", (it) => {
       const { consoleOutput, page } = yield* open({}, "--workload lin-kv --latency 30 --time-limit 5")
       yield* Effect.promise(async () => {
         assert.isAbove((await dotsOf(page.locator("#timeline"))).length, 5)
-        assert.isFalse(await page.locator("#trace").isVisible())
-        // The first dots are the failed operations.
-        assert.match(
-          await page.locator("section:has(#timeline) .words").innerText(),
-          /\bn\d\b.*\d\.\d\d s.*failed.*\d+ ms.*lin-kv.*code 20/
-        )
+        assert.match(await page.locator(".heading h2").innerText(), /\bn\d\b.*\d\.\d\d s.*\d+ ms/)
+        assert.include(await page.locator("#request").innerText(), '"key"')
+        // The service has a row, and the arrow keys reach its messages.
+        assert.include(await page.locator("#trace .name").allTextContents(), "lin-kv")
+        await page.locator("#trace").press("ArrowDown")
+        assert.include(await page.locator(".message pre").innerText(), "lin-kv")
       })
       assert.deepStrictEqual(consoleOutput, [])
     })

@@ -10,8 +10,8 @@ import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import * as Verdict from "../../harness/checker/Verdict.ts"
-import * as Anomalies from "../../harness/report/Anomalies.ts"
 import * as Figures from "../../harness/report/Figures.ts"
+import * as ProblemText from "../../harness/report/ProblemText.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Words from "../../text/Words.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
@@ -124,12 +124,13 @@ const verdicts = new Map<Verdict.Judgement["valid"], string>([
 const formatProblems = (problems: ReadonlyArray<string>): ReadonlyArray<string> =>
   problems.flatMap((problem) => ["", ...Terminal.paragraph(problem)])
 
-/** The text report: statistics, and the anomalies with the operations that prove them. */
-const formatReport = ({ anomalies, figures, problems }: Verdict.Judgement): ReadonlyArray<string> => [
-  ...Record.toEntries(figures).flatMap(([name, figure]) =>
+/** The text report: statistics, problems, and the operations that prove the first of them. */
+const formatReport = (history: History, judgement: Verdict.Judgement): ReadonlyArray<string> => [
+  ...Record.toEntries(judgement.figures).flatMap(([name, figure]) =>
     Terminal.entry(`${Figures.label(name).padEnd(14)}`, Figures.format(figure))
   ),
-  ...(anomalies === undefined || anomalies.length === 0 ? formatProblems(problems) : Anomalies.format(anomalies))
+  ...ProblemText.format(ProblemText.withoutAnomalies(judgement)),
+  ...ProblemText.evidence(history, judgement)
 ]
 
 /** Names the compared models that a history satisfies. */
@@ -163,7 +164,7 @@ export const judge = Command.make(
             "workload      ",
             isTransactional(workload) ? `${workload}, ${Words.list(models)}` : workload
           ),
-          ...formatReport(judgement),
+          ...formatReport(history, judgement),
           ...formatProblems(troubles),
           "",
           ...Terminal.entry("verdict       ", verdicts.get(valid) ?? ""),

@@ -79,7 +79,7 @@ export const finish = Effect.fnUntraced(function* (
 export const perform = Effect.fnUntraced(function* (job: Job, progress: OnProgress) {
   const { explain: values, node, scenario, workload } = job
   const result = yield* Programs.simulate(workload, scenario, node, { progress })
-  return yield* finish(result, job, { flags: true }, values)
+  return yield* finish(result, job, { flags: true, evidence: true }, values)
 })
 
 /** A run did not finish, for example because it ran out of memory. The message says how to reproduce it. */

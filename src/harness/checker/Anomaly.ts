@@ -60,23 +60,24 @@ const formatMs = (ms: number): string => Words.number(ms, Number.isInteger(ms) ?
 export const formatContent = ({ reply, request }: Operation): string => formatFields({ ...request, ...reply })
 
 /** Formats an operation as one line, with its reply or the reason why it did not succeed. */
-const formatOperation = (operation: Operation): string => {
+const formatOperation = (operation: Operation, content: string): string => {
   const { client, completed, ending, f, invoked, node, reason } = operation
   const failure = ending === "ok" ? "" : ` ${ending === "fail" ? "failed" : "is in doubt"}: ${reason}`
-  const what = formatContent(operation) + failure
   // Histories recorded by other tools may omit the node.
-  return `${node === "" ? client : node}, ${formatMs(invoked)}–${formatMs(completed)} ms: ${f} ${what}`
+  return `${node === "" ? client : node}, ${formatMs(invoked)}–${formatMs(completed)} ms: ${f} ${content}${failure}`
 }
 
-/** Formats an anomaly's operations, one line each, numbered as in its text. */
-export const formatOperations = ({ requests: all }: Anomaly): ReadonlyArray<string> => [
-  ...all.slice(0, maxOperations).map((request, index) => `#${index + 1} ${formatOperation(request)}`),
+/** Formats operations, one line each, numbered from #1. `contentOf` formats their fields. */
+export const formatOperations = (all: ReadonlyArray<Operation>, contentOf = formatContent): ReadonlyArray<string> => [
+  ...all
+    .slice(0, maxOperations)
+    .map((request, index) => `#${index + 1} ${formatOperation(request, contentOf(request))}`),
   ...(all.length > maxOperations ? [`and ${Words.number(all.length - maxOperations)} more`] : [])
 ]
 
 /** Formats an anomaly and its operations as one line. */
 const formatAnomaly = (anomaly: Anomaly): string =>
-  `${anomaly.name}: ${anomaly.text}; ${formatOperations(anomaly).join("; ")}`
+  `${anomaly.name}: ${anomaly.text}; ${formatOperations(anomaly.requests).join("; ")}`
 
 /** Reports the first anomalies of each name as findings of that kind. */
 export const toFindings = (all: ReadonlyArray<Anomaly>): ReadonlyArray<Finding.Finding> =>

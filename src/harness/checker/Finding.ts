@@ -60,6 +60,17 @@ const refOf = ({ client, completed, f, invoked, node }: Operation): OperationRef
   completed
 })
 
+/** Looks up an operation in a history. */
+export const resolve = (operations: ReadonlyArray<Operation>, ref: OperationRef): Operation | undefined =>
+  operations.find(
+    ({ client, completed, f, invoked, node }) =>
+      invoked === ref.invoked &&
+      completed === ref.completed &&
+      client === ref.client &&
+      node === ref.node &&
+      f === ref.f
+  )
+
 /** Reports the first occurrences of one kind. `describe` is called for these only, so it may scan the history. */
 export const report = <A>(
   kind: string,
@@ -84,6 +95,9 @@ export const reportByKind = <A>(
 
 /** Turns a finding into a warning. */
 export const asWarning = (finding: Finding): Finding => ({ ...finding, fails: false })
+
+/** The name of a kind, without the detail that follows its colon. */
+export const nameOf = ({ kind }: Finding): string => kind.split(":", 1)[0] ?? kind
 
 /** How much of a sentence determines its kind. */
 const maxPatternChars = 200

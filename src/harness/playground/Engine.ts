@@ -13,6 +13,7 @@ import { play } from "../drivers/Script.ts"
 import { broadcast } from "../workload/Broadcast.ts"
 import type { Play } from "./Address.ts"
 import * as Flags from "./Flags.ts"
+import * as Limits from "./Limits.ts"
 import { applyScript } from "./Script.ts"
 
 /** The result of a simulation, as the page needs it. */
@@ -44,10 +45,13 @@ export const simulate = Effect.fnUntraced(function* (
   progress: (share: number) => Effect.Effect<void>
 ) {
   const { node, scenario: unscripted } = yield* Flags.read(flags)
+  yield* Limits.checkScenario(unscripted)
   const scenario = yield* applyScript(unscripted, script)
   const durationMs = scenario.time_limit + scenario.quiet
   const run = yield* Run.start({ scenario, parts: parts(node), workload: broadcast }, ({ at }) =>
     progress(at / durationMs)
   )
-  return toRunData(scenario, yield* play(run, scenario))
+  const history = yield* play(run, scenario)
+  yield* Limits.checkHistory(history)
+  return toRunData(scenario, history)
 }, Effect.scoped)

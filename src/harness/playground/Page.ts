@@ -13,6 +13,7 @@ import { document, escape } from "../report/page/Html.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import * as Address from "./Address.ts"
 import { flagOf, msPerUnit } from "./Flags.ts"
+import { maxNodes } from "./Limits.ts"
 import { type Scene, scenes } from "./Scenes.ts"
 
 const { defaults, ranges } = Scenario
@@ -44,7 +45,7 @@ const options = (values: ReadonlyArray<string>): string => values.map((value) =>
 
 const settingsForm = `<form id="settings">
 ${labelled("Profile", `<select name="profile">${options(Settings.profileNames)}</select>`)}
-${numberInput("node_count", "nodes", 200)}
+${numberInput("node_count", "nodes", maxNodes)}
 ${numberInput("latency", "ms of latency between nodes")}
 ${numberInput("rate", "requests a second, half of them reads")}
 ${numberInput("time_limit", "seconds for which clients work")}
@@ -73,7 +74,8 @@ export const page = (): string =>
 <ol id="scenes">
 ${scenes.map(sceneItem).join("\n")}
 </ol>
-<p class="headline" id="headline" role="status">Simulating</p>
+<main>
+<div class="status"><p class="headline" id="headline" role="status">Simulating</p><button id="stop" type="button" hidden>Stop</button></div>
 <div id="viewer"></div>
 <section><h2>The script of this run</h2>
 <p>Each of your actions is a line: the time in ms, the action, and the node.</p>
@@ -84,6 +86,7 @@ ${scenes.map(sceneItem).join("\n")}
 <section><h2>Another cluster</h2>
 ${settingsForm}
 </section>
+</main>
 <footer>
 <p>The page simulates real nodes in virtual time. It makes no network requests.</p>
 <details><summary>Licences</summary><pre>${escape(licences)}</pre></details>

@@ -18,3 +18,6 @@ export const meaning = (name: string): string | undefined => meanings.get(name)
 
 /** Formats a figure: an integer without decimals, anything else with two. */
 export const format = (value: number): string => number(value, Number.isInteger(value) ? 0 : 2)
+
+/** Formats a latency in ms, with a decimal below 10 ms. */
+export const formatLatency = (ms: number): string => `${number(ms, ms > 0 && ms < 10 ? 1 : 0)} ms`

@@ -9,14 +9,13 @@ import * as Record from "effect/Record"
 import * as Range from "../../text/Range.ts"
 import { key, type Value } from "../../protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
-import * as Anomaly from "../checker/Anomaly.ts"
 import * as Failures from "../checker/Failures.ts"
 import * as Forgotten from "../checker/set/Forgotten.ts"
 import * as Report from "../checker/Report.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
 import * as Verdict from "../checker/Verdict.ts"
-import * as Anomalies from "./Anomalies.ts"
-import * as Evidence from "./Evidence.ts"
+import * as ProblemText from "./ProblemText.ts"
+import { logTail, shortenSentence } from "./PlainText.ts"
 import * as Figures from "./Figures.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { left } from "../history/History.ts"
@@ -36,13 +35,14 @@ const { number, percent, plural, seconds } = Words
 export interface Options {
   /** Whether the report mentions the flags of `simulate` that show more detail. Default: false. */
   readonly flags?: boolean
-  /** Whether the report includes the evidence for the first problems. Default: false. */
+  /** Whether the report shows the messages behind the first failures, and warnings. Default: false. */
   readonly evidence?: boolean
 }
 
 const maxRows = 10
 const maxDefects = 3
 const maxLogs = 2
+const maxFaults = 12
 
 /** The column width of the propagation table. */
 const columnWidth = 8
@@ -116,7 +116,7 @@ const unacknowledged = ({ verdict }: Report.BroadcastReport): ReadonlyArray<stri
   )
 }
 
-const formatValues = (values: ReadonlyArray<Value>): string => Words.shortList(values.map(key))
+const formatValues = (values: ReadonlyArray<Value>): string => shortenSentence(Words.shortList(values.map(key)))
 
 /** Separates the missing values that amnesia explains from those that it does not. */
 const forgottenLines = ({ forgotten, verdict }: Report.BroadcastReport): ReadonlyArray<string> => {
@@ -151,7 +151,7 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
     .slice(0, maxDefects)
     .flatMap((defect) => [
       `  ${defect.node} at ${number(defect.at)} ms${defect.count === 1 ? "" : `, first of ${number(defect.count)}`}: ${formatLocation(defect)}`,
-      ...[...defect.text.split("\n"), ...defect.stack].map((line) => `    ${line}`)
+      ...[...defect.text.split("\n", maxRows), ...defect.stack].map((line) => `    ${shortenSentence(line)}`)
     ])
   const hidden = verdict.defects.length - maxDefects
   return [
@@ -171,7 +171,7 @@ const logs = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyA
       .flatMap(([node, lines]) => [
         "",
         `the last lines of ${node} on standard error:`,
-        ...lines.map((line) => `  ${line}`)
+        ...logTail(lines).map((line) => `  ${line}`)
       ]),
     ...(hidden > 0
       ? [`and of ${plural(hidden, "other node", "other nodes")}${flags ? " (--json lists them all)" : ""}`]
@@ -179,16 +179,23 @@ const logs = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyA
   ]
 }
 
-/** The evidence for the first problems. */
-const evidence = (report: Report.Report): ReadonlyArray<string> =>
-  Evidence.collect(report).flatMap(({ lines, title }) => [
-    "",
-    ...Terminal.paragraph(title),
-    ...lines.flatMap((line) => Terminal.paragraph(line, "  "))
-  ])
+/** The evidence for the first failures. Without the option, only anomalies get any, and it has no messages. */
+const evidence = ({ history, verdict }: Report.Report, options: Options): ReadonlyArray<string> => {
+  if (options.evidence === true) return ProblemText.evidence(history, verdict)
+  const findings = (verdict.findings ?? []).filter((finding) => ProblemText.isAnomaly(verdict, finding))
+  return ProblemText.evidence({ ...history, transmissions: [], faults: [] }, { ...verdict, findings })
+}
 
 const formatQuantiles = ({ "0.5": median, "1": longest }: Quantiles): string =>
   `${number(median)} ms (median), ${number(longest)} ms (at most)`
+
+/** How long the requests that succeeded took. */
+const latencyLines = ({ latencies }: Verdict.Verdict): ReadonlyArray<string> => {
+  const all = latencies?.all
+  if (all === undefined || all === null) return []
+  const [median, p95, max] = [all["0.5"], all["0.95"], all["1"]].map(Figures.formatLatency)
+  return entry("latency       ", `of requests: ${median} (median), ${p95} (95 %), ${max} (at most)`)
+}
 
 /** How long values took to reach every node, and how many never did. */
 const spreadTime = ({ spread: { partial_count, times } }: Report.BroadcastReport): ReadonlyArray<string> => {
@@ -237,31 +244,21 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
           report.history.operations
         ).flatMap((one) => entry("", one))
       : []),
-    ...Verdict.troubles(report.history, report.scenario.availability).flatMap((trouble) => entry("", trouble))
+    ...ProblemText.format(Verdict.troubles(report.history, report.scenario.availability))
   ]
 }
 
-/** The checker's figures and problems, for workloads other than broadcast. */
-const checkerLines = ({
-  verdict: { anomalies = [], figures: counted, problems }
-}: Report.Report): ReadonlyArray<string> => {
-  const anomalyProblems = new Set(Anomaly.summarize(anomalies).problems)
-  const others = problems.filter((problem) => !anomalyProblems.has(problem))
-  // The "n more" line of an anomaly goes after the anomalies that are printed.
-  const isMore = (problem: string) => anomalies.some(({ name }) => problem.startsWith(`${name}: `))
-  return [
-    ...Object.entries(counted).flatMap(([name, figure]) => {
-      const meaning = Figures.meaning(name)
-      return entry(
-        Figures.label(name).padEnd(14),
-        Figures.format(figure) + (meaning === undefined ? "" : ` (${meaning})`)
-      )
-    }),
-    ...others.filter((problem) => !isMore(problem)).flatMap((problem) => entry("", problem)),
-    ...Anomalies.format(anomalies),
-    ...others.filter(isMore).flatMap((problem) => ["", ...entry("", problem)])
-  ]
-}
+/** The checker's figures and problems, for workloads other than broadcast. Anomalies are shown with their evidence. */
+const checkerLines = ({ verdict }: Report.Report): ReadonlyArray<string> => [
+  ...Object.entries(verdict.figures).flatMap(([name, figure]) => {
+    const meaning = Figures.meaning(name)
+    return entry(
+      Figures.label(name).padEnd(14),
+      Figures.format(figure) + (meaning === undefined ? "" : ` (${meaning})`)
+    )
+  }),
+  ...ProblemText.format(ProblemText.withoutAnomalies(verdict))
+]
 
 /** How many requests of each kind clients made. */
 const requests = (report: Report.Report): string => {
@@ -283,11 +280,13 @@ const faults = ({ history }: Report.Report): ReadonlyArray<string> => {
   if (history.faults.length === 0) return []
   const lines = history.faults
     .toSorted((a, b) => a.from - b.from)
+    .slice(0, maxFaults)
     .flatMap(({ fault, from, to }) => {
       const { detail, name } = descriptorOf(fault)
       return entry(`  ${seconds(from)}–${seconds(to)} s `, `${name}: ${detail}`)
     })
-  return ["faults:", ...lines, ""]
+  const hidden = history.faults.length - maxFaults
+  return ["faults:", ...lines, ...(hidden > 0 ? [`  and ${number(hidden)} more`] : []), ""]
 }
 
 /**
@@ -320,6 +319,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
       "requests      ",
       verdict.ops === 0 ? "none" : `${requests(report)}, ${percent(verdict.availability)} succeeded`
     ),
+    ...latencyLines(verdict),
     ...entry(
       "between nodes ",
       `${number(net.servers.msgs_per_op, 2)} messages per request ` +
@@ -329,7 +329,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...(isBroadcast ? broadcastLines(report, options) : checkerLines(report))
   ]
   const hasBegun = verdict.ops > 0 || verdict.failures === undefined
-  return [
+  const lines = [
     ...entry(
       isBroadcast ? "" : `${workload}: `,
       `${plural(scenario.node_count, "node", "nodes")}, latency ${Range.format(scenario.latency)} ms ${scenario.latency_dist}, ` +
@@ -338,9 +338,9 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     "",
     ...(isBroadcast ? propagationTable(report, options) : []),
     ...faults(report),
-    ...(hasBegun ? figures : verdict.problems.flatMap((problem) => entry("", problem))),
+    ...(hasBegun ? figures : ProblemText.format(verdict.problems)),
     ...defects(report, options),
-    ...(options.evidence === true ? evidence(report) : []),
+    ...evidence(report, options),
     ...logs(report, options),
     "",
     ...(verdict.ineffective_faults ?? []).flatMap(({ text }) => entry("warning       ", text)),
@@ -349,4 +349,5 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
       verdictOf(verdict.valid, verdict.complete) + (verdict.valid === "unknown" ? `: ${whyUnknown(report)}` : "")
     )
   ]
+  return lines.map(Terminal.line)
 }

@@ -43,13 +43,13 @@ const report = Report.assess(
   ])
 )
 
-const first = ["inconsistent-offsets", "offset 0", "7", "message 0", "#1", "message 1", "#2"]
+const first = ["offset 0", "7", "message 0", "#1", "message 1", "#2"]
 
 describe("a run that breaks the rules of its workload", () => {
-  it("the text report shows the first anomalies with their requests, then how many more there are", () => {
+  it("the text report shows the first anomalies with their requests, and how many there are", () => {
     const lines = TextReport.account(report, { evidence: true })
     const operation = ["#1", "n0", "0–10 ms", "send", '{"key": "7", "msg": 0, "offset": 0}']
-    assertMentions(lines.join("\n"), ...first, ...operation, "inconsistent-offsets", "2 more")
+    assertMentions(lines.join("\n"), "inconsistent-offsets", "first of 5", ...first, ...operation)
   })
 
   it("a client that leaves is counted separately, and not as a failed request", () => {
@@ -58,11 +58,18 @@ describe("a run that breaks the rules of its workload", () => {
     assert.notInclude(text, "crash")
   })
 
+  it("the page counts requests in one way, in its headline and in its figures", () => {
+    const sent = answered({ type: "send", key: "7", msg: 1 }, { type: "send_ok", offset: 0 })
+    const polled = answered({ type: "poll", offsets: { 7: 0 } }, { type: "poll_ok", msgs: { 7: [[0, 1]] } }, { at: 50 })
+    const html = page(Report.assess(Scenario.defaults, kafka(), happened<KafkaOperation>([sent, polled, crash])))
+    assertMentions(html, "2 of 3 requests", "crash", "Availability", "66.7", "of 3 requests")
+  })
+
   it("the page begins with the first anomalies and their requests", () => {
     const html = page({ ...report, scenario: Scenario.defaults })
     const [, headline] = /<p class="headline">([^<]*)</.exec(html) ?? []
-    const [, section] = /<section class="anomalies">([^]*?)<\/section>/.exec(html) ?? []
+    const [, section] = /<section id="failure">([^]*?)<\/section>/.exec(html) ?? []
     assertMentions(headline, ...first)
-    assertMentions(section, ...first, "<li>#1", "n0", "send", "{&quot;key&quot;: &quot;7&quot;")
+    assertMentions(section, "inconsistent-offsets", "<li>#1", "n0", "send", "{&quot;key&quot;: &quot;7&quot;")
   })
 })

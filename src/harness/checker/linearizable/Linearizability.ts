@@ -58,6 +58,12 @@ const toSteps = (request: RegisterOperation): ReadonlyArray<Step> => {
 const written = ({ request }: RegisterOperation): string | undefined =>
   request.type === "read" ? undefined : canonical(request.type === "write" ? request.value : request.to)
 
+/** The value that a successful read or compare-and-set found in its register. */
+const foundBy = (operation: RegisterOperation): Value => {
+  if (operation.f === "cas") return operation.request.from
+  return operation.f === "read" && operation.ending === "ok" ? operation.reply.value : null
+}
+
 /**
  * Makes the steps in `free` optional: they may or may not have taken effect. Optional reads constrain nothing and are
  * dropped.
@@ -117,16 +123,24 @@ const toAnomaly = (
   culprit: Step
 ): Anomaly.Anomaly => {
   const { request, from: value } = culprit
-  const requests = findCounterexample(steps, culprit)
-    .toSorted((a, b) => a.begin - b.begin)
-    .map((step) => step.request)
+  const counterexample = findCounterexample(steps, culprit).toSorted((a, b) => a.begin - b.begin)
+  const requests = counterexample.map((step) => step.request)
   const anomaly = (why: string, ...others: ReadonlyArray<RegisterOperation>): Anomaly.Anomaly => {
     const found = `#${requests.indexOf(request) + 1} found the value ${value} in key ${canonical(request.request.key)}`
-    return { name: "nonlinearizable", text: `${found}, ${why}`, requests: [...requests, ...others] }
+    return {
+      name: "nonlinearizable",
+      text: `${found}, ${why}`,
+      requests: [...requests, ...others],
+      value: foundBy(request)
+    }
   }
   const writers = operations.filter((one) => one !== request && written(one) === value)
   if (requests.length > 1) {
-    const why = "which the others here exclude"
+    const [first] = counterexample
+    const why =
+      requests.length === 2 && first !== undefined && first.end < culprit.begin
+        ? `though the key held ${first.to} after #1, and no other request explains the change`
+        : "which the other requests here rule out"
     const last = writers.findLast(({ ending, invoked }) => ending !== "fail" && invoked < request.completed)
     return last === undefined || requests.includes(last)
       ? anomaly(why)

@@ -39,7 +39,7 @@ const narrate = (
   const present = clauses.flatMap(([operation, text]) => (operation === undefined ? [] : [{ operation, text }]))
   const numbered = present.map(({ operation, text }, index) => `#${index + 1} at ${operation.node} ${text}`)
   return {
-    text: `${key(value)} ${claim}: ${Words.list(numbered)}`,
+    text: `value ${key(value)} ${claim}: ${Words.list(numbered)}`,
     operations: present.map(({ operation }) => operation),
     value
   }

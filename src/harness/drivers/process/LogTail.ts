@@ -3,8 +3,8 @@
  */
 import type { NodeId } from "../../../protocol/Message.ts"
 
-/** The limits on each tail. */
-const [maxBytes, maxLines] = [4096, 10]
+/** The limits on each tail: enough for an error with its stack trace. */
+const [maxBytes, maxLines] = [4096, 25]
 
 const decoder = new TextDecoder()
 

@@ -11,9 +11,26 @@ import type { Frame } from "../../world/Network.ts"
 /** Longer lines are truncated in error messages. */
 const maxQuotedLength = 100
 
+/** The beginning of a long line, and the part around `position`. By default that is its end. */
+const excerpt = (line: string, position = line.length): string => {
+  if (line.length <= maxQuotedLength) return line
+  const [headLength, partLength] = [0.4 * maxQuotedLength, 0.6 * maxQuotedLength]
+  const from = Math.max(headLength, Math.min(position - partLength / 2, line.length - partLength))
+  const to = from + partLength
+  return `${line.slice(0, headLength)}${from > headLength ? "…" : ""}${line.slice(from, to)}${to < line.length ? "…" : ""}`
+}
+
 /** Quotes a line for an error message. Its own quotes stay unescaped, because wrong quotes are a common mistake. */
-const quote = (line: string): string =>
-  JSON.stringify(line.length > maxQuotedLength ? `${line.slice(0, maxQuotedLength)}…` : line).replaceAll('\\"', '"')
+const quote = (line: string, position?: number): string =>
+  JSON.stringify(excerpt(line, position)).replaceAll('\\"', '"')
+
+/** Where `JSON.parse` found the mistake in a line. Its error gives either the position or the text around it. */
+const positionOf = (line: string, { reason }: Lines.Unreadable): number | undefined => {
+  const [, position] = /at position (\d+)/.exec(reason) ?? []
+  const [, context] = /, (?:\.\.\.)?"(.*)"(?:\.\.\.)? is not valid JSON$/s.exec(reason) ?? []
+  if (position !== undefined) return Number(position)
+  return context === undefined ? undefined : line.indexOf(context) + context.length / 2
+}
 
 /** Why a line cannot be parsed, without the copy of the line that `JSON.parse` appends to its error. */
 const reasonOf = ({ reason }: Lines.Unreadable): string => reason.replace(/, ("|\.\.\.).* is not valid JSON$/s, "")
@@ -26,7 +43,9 @@ const parseLine = (line: Lines.Line, lineNumber: number): Result.Result<Frame, s
   if (!Predicate.isString(line)) return Result.fail(`it is ${line.reason}`)
   if (line.trim() === "") return Result.fail("it is empty")
   const envelope = Wire.envelope(line)
-  if (Result.isFailure(envelope)) return Result.fail(`${quote(line)} is ${reasonOf(envelope.failure)}`)
+  if (Result.isFailure(envelope)) {
+    return Result.fail(`${quote(line, positionOf(line, envelope.failure))} is ${reasonOf(envelope.failure)}`)
+  }
   const { body, dest, src } = envelope.success
   const extra = Object.keys(envelope.success).find((name) => !allowedMembers.has(name))
   if (extra !== undefined) {

@@ -7,7 +7,7 @@ import { mount } from "../../report/viewer/Viewer.ts"
 import { type Play, read, write } from "../Address.ts"
 import { quote } from "../../../text/Shell.ts"
 import type { RunData } from "../Engine.ts"
-import type { SimulateRequest, Reply } from "./Worker.ts"
+import type { Reply } from "./Worker.ts"
 
 const element = <Found extends HTMLElement>(id: string, kind: new () => Found): Found => {
   const found = document.getElementById(id)
@@ -21,17 +21,17 @@ const form = element("settings", HTMLFormElement)
 const lines = element("script", HTMLElement)
 const command = element("command", HTMLElement)
 
-const startWorker = (): Worker => {
-  const program = new Blob([element("engine", HTMLElement).textContent])
-  return new Worker(URL.createObjectURL(program))
-}
-const engine = startWorker()
+const stopButton = element("stop", HTMLButtonElement)
+
+const engineUrl = URL.createObjectURL(new Blob([element("engine", HTMLElement).textContent]))
+/** The worker that simulates; undefined until it is needed, and after it has been stopped. */
+let engine: Worker | undefined
+/** Whether the worker has a run in progress. */
+let isBusy = false
 
 /** The requested run; reset to the displayed run if the request was rejected. */
 let play: Play = { flags: {}, script: [] }
 let shown = play
-/** The id of the latest request to the worker. Replies to older ones are ignored. */
-let latestId = 0
 /** The message texts of the displayed run. */
 let texts: ReadonlyArray<string> = []
 /** Whether the displayed run and the requested run differ only in their latest actions. */
@@ -172,15 +172,43 @@ const show = ({ clientStartUs: startUs, columns, headline: text, texts: all }: R
   setHeadline(text)
 }
 
-engine.addEventListener("message", ({ data }: MessageEvent<Reply>) => {
-  if (data.id !== latestId) return
-  if (data._tag === "Shown") show(data.run)
-  else if (data._tag === "Refused") {
-    setHeadline(data.message, true)
-    headline.scrollIntoView({ block: "nearest" })
-    // Drop the rejected action, or every later action would be rejected too.
-    if (isSame) play = shown
-  } else setHeadline(`Simulating: ${Math.round(100 * data.share)} %`)
+const setBusy = (isNowBusy: boolean): void => {
+  isBusy = isNowBusy
+  stopButton.hidden = !isNowBusy
+}
+
+/** Ends the run in progress. Terminating its worker works however long a step of the simulation takes. */
+const stop = (): void => {
+  if (!isBusy) return
+  engine?.terminate()
+  engine = undefined
+  setBusy(false)
+}
+
+/** Says why the requested run is not shown. */
+const reject = (message: string): void => {
+  setHeadline(message, true)
+  headline.scrollIntoView({ block: "nearest" })
+  // Drop the rejected action, or every later action would be rejected too.
+  if (isSame) play = shown
+}
+
+const startEngine = (): Worker => {
+  const worker = new Worker(engineUrl)
+  worker.addEventListener("message", ({ data }: MessageEvent<Reply>) => {
+    // A terminated worker may have left a reply in the queue.
+    if (worker !== engine) return
+    if (data._tag === "Progress") return setHeadline(`Simulating: ${Math.round(100 * data.share)} %`)
+    setBusy(false)
+    if (data._tag === "Shown") show(data.run)
+    else reject(data.message)
+  })
+  return worker
+}
+
+stopButton.addEventListener("click", () => {
+  stop()
+  reject("Stopped. Choose a scene, or a smaller cluster below.")
 })
 
 /** Identifies a cluster by its flags, ignoring the script. */
@@ -200,9 +228,12 @@ const simulate = (from?: number): void => {
   for (const link of links) link.ariaCurrent = String(clusterKey(read(link.hash.slice(1))) === clusterKey(play))
   fillForm(play.flags)
   renderScript(play)
-  const request: SimulateRequest = { id: ++latestId, ...play }
+  stop()
+  engine ??= startEngine()
+  setBusy(true)
+  if (!isSame) setHeadline("Simulating")
   // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a Worker has no origins
-  engine.postMessage(request)
+  engine.postMessage(play)
 }
 
 /** Navigates to another run. If only its script differs, playback resumes at `from`. */

@@ -8,12 +8,13 @@
 import * as Crypto from "node:crypto"
 import defaultStyle from "../../../../build/page/Style.css.txt"
 import { number } from "../../../text/Words.ts"
+import { printable, shorten } from "../PlainText.ts"
 
 const entities: Readonly<Record<string, string>> = { "&": "&amp;", "<": "&lt;", ">": "&gt;", '"': "&quot;" }
 
-/** Escapes text for HTML. */
+/** Escapes text for HTML, and makes its control characters visible. */
 export const escape = (text: string): string =>
-  text.replaceAll(/[&<>"]/g, (character) => entities[character] ?? character)
+  printable(text).replaceAll(/[&<>"]/g, (character) => entities[character] ?? character)
 
 /** Escapes text, and joins each number to its unit with a non-breaking space. */
 export const sentence = (text: string): string =>
@@ -65,8 +66,12 @@ ${programs.map((program) => `<script>${program}</script>`).join("\n")}
 /** The content of a table cell. */
 export type Cell = string | number
 
+const maxCellChars = 4000
+
 const cell = (content: Cell): string =>
-  typeof content === "number" ? `<td class="number">${number(content)}</td>` : `<td>${escape(content)}</td>`
+  typeof content === "number"
+    ? `<td class="number">${number(content)}</td>`
+    : `<td>${escape(shorten(content, maxCellChars))}</td>`
 
 /** How many rows of a table are visible at first, and how many the page contains. */
 const visibleRows = 25

@@ -6,12 +6,13 @@ import licences from "../../../../build/page/Licences.txt"
 import viewing from "../../../../build/page/View.js.txt"
 import * as Figures from "../Figures.ts"
 import * as Words from "../../../text/Words.ts"
-import * as Anomaly from "../../checker/Anomaly.ts"
 import { formatLocation } from "../../checker/Defects.ts"
 import * as Range from "../../../text/Range.ts"
 import { key } from "../../../protocol/Value.ts"
 import { meaning } from "../recording/Terms.ts"
 import * as Embedded from "./Embedded.ts"
+import * as Findings from "./Findings.ts"
+import { logTail } from "../PlainText.ts"
 import { badge, document, escape, json, sentence, table } from "./Html.ts"
 import type { PageData } from "./PageData.ts"
 import type { Told } from "../../drivers/Scenario.ts"
@@ -76,6 +77,14 @@ const checkerFigures = ({ figures: found }: PageData["verdict"]): ReadonlyArray<
     )
   )
 
+const latencyFigure = ({ latencies }: PageData["verdict"]): ReadonlyArray<string> => {
+  const all = latencies?.all
+  if (all === undefined || all === null) return []
+  const [p95, max] = [all["0.95"], all["1"]].map(Figures.formatLatency)
+  const hint = `of the requests that succeeded; 95 %: ${p95}, at most ${max}`
+  return [figure("Request latency, median", Figures.formatLatency(all["0.5"]), hint)]
+}
+
 const figures = ({ values, verdict }: PageData): string => {
   const { availability, net, ops, quiet } = verdict
   const { servers } = net
@@ -86,6 +95,7 @@ const figures = ({ values, verdict }: PageData): string => {
       `${number(servers.msg_count)} between nodes, ${Words.size(servers.bytes)}`
     ),
     figure("Availability", percent(availability), `of ${number(ops)} requests succeeded`),
+    ...latencyFigure(verdict),
     ...(values === undefined ? checkerFigures(verdict) : valueFigures(values)),
     figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")
   ].join("\n")
@@ -113,7 +123,7 @@ const problems = ({ troubles, values, verdict }: PageData): string => {
       "Problems",
       ["what"],
       verdict.problems.map((problem) => [problem]),
-      "None: the rules of the workload were kept."
+      "None."
     )
   }
   return [
@@ -146,22 +156,14 @@ const problems = ({ troubles, values, verdict }: PageData): string => {
   ].join("\n")
 }
 
-/** The anomalies, with the operations that prove them. */
-const anomalies = ({ verdict }: PageData): string => {
-  const { anomalies: found = [] } = verdict
-  if (found.length === 0) return ""
-  const items = found.map((one) => {
-    const requests = Anomaly.formatOperations(one).map((request) => `<li>${sentence(request)}</li>`)
-    return `<p>${sentence(`${one.name}: ${one.text}`)}</p>\n<ul>${requests.join("\n")}</ul>`
-  })
-  return `<section class="anomalies"><h2>What is wrong</h2>\n${items.join("\n")}</section>`
+/** Says what the verdict means for this run. If it is not valid, the findings say so. */
+const terms = ({ values, verdict: { complete, valid } }: PageData): string => {
+  if (valid !== true) return ""
+  if (!complete) return "<p>The run passes Maelstrom's rules, but something is missing at the end.</p>"
+  return values === undefined
+    ? "<p>The rules of the workload were kept, and every final request was answered in full.</p>"
+    : "<p>No value was lost, and at the end every node has every value.</p>"
 }
-
-/** Explains the terms of the verdict. */
-const terms = ({ values }: PageData): string =>
-  values === undefined
-    ? "Valid: the rules of the workload were kept. Complete: every final request was answered in full."
-    : "Valid: no value was lost. Complete: at the end every node has every value."
 
 /** The page's budget for compressed message texts. */
 const maxTextBytes = 2_000_000
@@ -181,7 +183,7 @@ const logs = ({ verdict }: PageData): string =>
     : table(
         "Logs of nodes in trouble",
         ["node", "last lines"],
-        Object.entries(verdict.logs).map(([node, lines]) => [node, lines.join("\n")]),
+        Object.entries(verdict.logs).map(([node, lines]) => [node, logTail(lines).join("\n")]),
         "None."
       )
 
@@ -201,6 +203,14 @@ ${table(
     dropped,
     ...(isGossip ? [meaning(type) ?? ""] : [])
   ]),
+  "None."
+)}
+${table(
+  "Latency of the requests that succeeded",
+  ["type", "median", "95 %", "99 %", "at most"],
+  Object.entries(verdict.latencies?.by_type ?? {}).flatMap(([type, all]) =>
+    all === null ? [] : [[type, ...[all["0.5"], all["0.95"], all["0.99"], all["1"]].map(Figures.formatLatency)]]
+  ),
   "None."
 )}
 ${table(
@@ -235,10 +245,11 @@ export const page = (data: PageData): string => {
 <p class="headline">${sentence(headline)}</p>
 <p>${sentence(describeScenario(scenario))} · seed ${scenario.seed}</p>
 ${(data.verdict.ineffective_faults ?? []).map(({ text }) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
-<p>${terms(data)}</p>
+${terms(data)}
 </header>
-${anomalies(data)}
+${Findings.failures(data)}
 ${viewer(data)}
+${Findings.warnings(data)}
 <dl>
 ${figures(data)}
 </dl>

@@ -13,6 +13,7 @@ import { troubles, type Verdict } from "../../checker/Verdict.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { key, type Value } from "../../../protocol/Value.ts"
 import type { Told } from "../../drivers/Scenario.ts"
+import * as Evidence from "../evidence/Evidence.ts"
 import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
 import * as Recording from "../recording/Recording.ts"
@@ -91,6 +92,10 @@ export interface PageData {
   readonly verdict: Verdict
   /** The run in a sentence or two. */
   readonly headline: string
+  /** The evidence for the first findings. */
+  readonly evidence: ReadonlyArray<Evidence.Evidence>
+  /** The names of the nodes, and then those of the services. */
+  readonly servers: ReadonlyArray<string>
   /** The workload-independent problems. */
   readonly troubles: ReadonlyArray<string>
   /** The viewer's data; undefined if it is too large for a page. */
@@ -236,13 +241,16 @@ const diagrams = (recording: Recording.Recording, { transmissions }: History): D
 export const pageData = (report: Report.Report<Told>, command: string): PageData => {
   const { history, scenario, verdict, workload } = report
   const charts = { traffic: traffic(history), faults: faultRows(history) }
-  const recording = record(report)
+  const evidence = Evidence.collect(history, verdict.findings ?? [])
+  const recording = record(report, evidence)
   const general = {
     scenario,
     command,
     workload,
     verdict,
     headline: headline(report, recording),
+    evidence,
+    servers: [...history.nodes, ...history.services],
     troubles: troubles(history, scenario.availability),
     diagrams: diagrams(recording, history),
     types: typeCounts(history)

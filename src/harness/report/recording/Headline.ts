@@ -1,12 +1,15 @@
 /**
  * The headline of a run, in a sentence or two: its worst fault and its outcome.
  */
+import * as Record from "effect/Record"
+import { type Cause, causeOf } from "../../checker/Failures.ts"
+import { shortenSentence } from "../PlainText.ts"
 import * as Report from "../../checker/Report.ts"
 import { key } from "../../../protocol/Value.ts"
-import { capitalize, number, percent, plural, shortList } from "../../../text/Words.ts"
+import { capitalize, list, number, plural, shortList } from "../../../text/Words.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { Impact } from "../../faults/Impact.ts"
-import { type FaultPeriod, left } from "../../history/History.ts"
+import type { FaultPeriod } from "../../history/History.ts"
 import { spread, convergedAt } from "./Knowledge.ts"
 import { type Recording, truncate } from "./Recording.ts"
 
@@ -102,27 +105,44 @@ const describeRecovery = (recording: Recording, { period }: WorstFault, faults: 
   return `Every node had everything ${formatDuration(convergedMs - period.to)} after that${isDisturbed ? ", with other faults meanwhile" : ""}.`
 }
 
-const describeAvailability = ({ history: { operations } }: Report.Report): string => {
-  const asked = operations.filter(({ reason }) => reason !== left)
-  const succeeded = asked.filter(({ ending }) => ending === "ok").length
-  const requests = plural(asked.length, "request", "requests")
-  return asked.length === 0
-    ? "No client asked for anything."
-    : succeeded === asked.length
-      ? `All ${requests} succeeded.`
-      : `${percent(succeeded / asked.length)} of ${requests} succeeded.`
+const causeWords: Record<Cause, string> = {
+  error: "got an error",
+  timeout: "got no reply",
+  "malformed-reply": "got a malformed reply",
+  "client-crash": "stood for a planned crash of a client"
 }
 
-/** The verdict's first problem. An anomaly is given without its operations, which the page lists separately. */
-const firstProblem = ({ verdict: { anomalies = [], problems } }: Report.Report): string | undefined => {
-  const [problem] = problems
-  const anomaly = anomalies.find(({ name, text }) => problem?.startsWith(`${name}: ${text}`) === true)
-  return anomaly === undefined ? problem : `${anomaly.name}: ${anomaly.text}`
+/** Counts the requests as the verdict does, by outcome. */
+const describeAvailability = ({ history: { operations } }: Report.Report): string => {
+  if (operations.length === 0) return "No client asked for anything."
+  const requests = plural(operations.length, "request", "requests")
+  const failed = operations.filter(({ ending }) => ending !== "ok")
+  if (failed.length === 0) return `All ${requests} succeeded.`
+  const causes = Record.toEntries(causeWords).flatMap(([cause, words]) => {
+    const count = failed.filter((one) => causeOf(one) === cause).length
+    return count === 0 ? [] : [`${number(count)} ${words}`]
+  })
+  return `${number(operations.length - failed.length)} of ${requests} succeeded; ${list(causes)}.`
+}
+
+/** Says at its first reference that `#1` is a request. */
+export const introduce = (text: string): string =>
+  shortenSentence(text).replace(
+    /(?<!\S)#\d+( and #)?/,
+    (reference, more) => `${more === undefined ? "request" : "requests"} ${reference}`
+  )
+
+/** Describes why a run failed; undefined if it did not, or merely had too little to check. */
+const describeFailure = (report: Report.Report, recording: Recording): string | undefined => {
+  const finding = report.verdict.findings?.find(({ fails, kind }) => fails && kind !== "unknown")
+  if (finding === undefined) return undefined
+  const isAboutValues = Report.isBroadcast(report) && (finding.kind === "lost" || finding.kind === "missing")
+  return (isAboutValues ? missing(report, recording) : undefined) ?? `What is wrong: ${introduce(finding.text)}.`
 }
 
 /** Summarizes a run in a sentence or two: its worst fault and its outcome. */
 export const headline = (report: Report.Report, recording: Recording): string => {
-  const { history, verdict } = report
+  const { history } = report
   // An unacknowledged value may never reach some nodes, and the run is still complete.
   const known = [...recording.values.keys()]
     .flatMap((value) => spread(recording, value) ?? [])
@@ -135,11 +155,11 @@ export const headline = (report: Report.Report, recording: Recording): string =>
   const harm =
     forgotten.length > 0 ? valuesWiped(forgotten) : lossDuring(slowest.start / 1000, slowest.everywhere / 1000)
   const worstFault = findWorstFault(history.faults, harm)
+  const failure = describeFailure(report, recording)
+  // Among several faults, the worst need not be the one behind a failure, and naming it would mislead.
+  if (failure !== undefined && forgotten.length === 0 && worstFault?.harmfulCount !== 1) return failure
   const outcome = (): string => {
-    const lacking = Report.isBroadcast(report) ? missing(report, recording) : undefined
-    const problem = firstProblem(report)
-    if (lacking !== undefined && verdict.failures === undefined) return lacking
-    if (problem !== undefined) return `What is wrong: ${problem}.`
+    if (failure !== undefined) return failure
     if (!recording.isReadable) return describeAvailability(report)
     return worstFault === undefined
       ? describeSpread(known.map(({ everywhere, start }) => everywhere - start))

@@ -7,7 +7,17 @@ import { type Carriage, carriages } from "../../checker/propagation/Propagation.
 import { reason } from "../../checker/set/Forgotten.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type Operation, type Transmission } from "../../history/History.ts"
-import { Fate, type FaultSpan, withDeliveries, type Message, type Recording, truncate } from "./Recording.ts"
+import { timedOut } from "../../history/Unanswered.ts"
+import type { Evidence } from "../evidence/Evidence.ts"
+import {
+  Fate,
+  type FaultSpan,
+  type Suspect,
+  withDeliveries,
+  type Message,
+  type Recording,
+  truncate
+} from "./Recording.ts"
 import * as Report from "../../checker/Report.ts"
 
 const micros = (ms: number): number => Math.round(1000 * ms)
@@ -71,12 +81,36 @@ const spanOf = ({ fault, from, to }: FaultPeriod, indexOf: (name: string) => num
   return [{ from: micros(from), to: micros(to), label, nodes, isAmnesia: fault._tag === "Amnesia" }]
 }
 
-/** Builds the recording of a run. */
-export const record = (report: Report.Report): Recording => {
-  const { history } = report
-  const { lastRequestsAt, nodes, transmissions } = history
+/** The operations in the evidence of a run's failures. Those of the first failure have their labels. */
+const suspectsOf = (
+  operations: ReadonlyArray<Operation>,
+  failures: ReadonlyArray<Evidence>
+): ReadonlyArray<Suspect> => {
+  const labelled = failures[0]?.operations ?? []
+  return [...new Set(failures.flatMap((one) => one.operations))].map((operation) => ({
+    operation: operations.indexOf(operation),
+    label: labelled.includes(operation) ? `#${labelled.indexOf(operation) + 1}` : ""
+  }))
+}
+
+/** The index of the operation to open on. An update is more telling than the read that exposes it. */
+const focusOperation = (operations: ReadonlyArray<Operation>, { operations: cited }: Evidence): number => {
+  const operation = cited.findLast(({ isQuery }) => !isQuery) ?? cited[0]
+  return operation === undefined ? -1 : operations.indexOf(operation)
+}
+
+/** Builds the recording of a run, which opens on the first failure in the evidence. */
+export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> = []): Recording => {
+  const { history, verdict } = report
+  const { lastRequestsAt, nodes, operations, transmissions } = history
+  const services = history.services.filter((name) => transmissions.some(({ dest }) => dest === name))
   const isBroadcast = Report.isBroadcast(report)
-  const [names, types, keys, reasons] = [stringTable(nodes), stringTable(), stringTable(), stringTable()]
+  const [names, types, keys, reasons] = [
+    stringTable([...nodes, ...services]),
+    stringTable(),
+    stringTable(),
+    stringTable()
+  ]
 
   const carriers = new Map<Transmission, Carriage>(
     (isBroadcast ? carriages(history) : []).map((one) => [one.transmission, one])
@@ -110,18 +144,20 @@ export const record = (report: Report.Report): Recording => {
   })
 
   const faults = history.faults.flatMap((period) => spanOf(period, names.intern)).toSorted((a, b) => a.from - b.from)
-  const asked = history.operations.filter(({ final }) => !final)
   const operationOf = (one: Operation) => ({
     type: types.intern(one.f),
     node: names.intern(one.node),
     from: micros(one.invoked),
     to: micros(one.completed),
     reason: one.reason === undefined ? -1 : reasons.intern(truncate(one.reason, maxReasonChars)),
+    isTimedOut: one.reason === timedOut,
     content: Anomaly.formatContent(one)
   })
   const recording = withDeliveries({
     names: names.texts,
     nodeCount: nodes.length,
+    serviceCount: services.length,
+    suspects: [],
     types: types.texts,
     reasons: reasons.texts,
     messages,
@@ -131,16 +167,26 @@ export const record = (report: Report.Report): Recording => {
     isReadable: false,
     end: faults.reduce((latest, { to }) => Math.max(latest, to), 0)
   })
+  const isReadable = isBroadcast && explainsReads(recording, reads)
+  // The quiet time before the final reads would only squeeze the values of a run that passed.
+  const shown =
+    isReadable && verdict.valid === true && verdict.complete ? operations.filter(({ final }) => !final) : operations
   const ends = [
     ...recording.values.map(({ deliveries }) => messages[deliveries.at(-1) ?? -1]?.ended ?? 0),
-    ...asked.map(({ completed }) => micros(completed))
+    ...shown.map(({ completed }) => micros(completed))
   ]
-  const isReadable = isBroadcast && explainsReads(recording, reads)
+  const failures = evidence.filter(({ finding }) => finding.fails)
+  const [first] = failures
+  const value = first?.finding.value
+  const focusValue = value === undefined ? -1 : keys.texts.indexOf(key(value))
+  const focus = isReadable || first === undefined ? focusValue : focusOperation(operations, first)
   return {
     ...recording,
     isReadable,
     // The viewer shows operations only if it cannot trace values.
-    operations: isReadable ? [] : asked.map(operationOf),
+    ...(isReadable ? {} : { operations: operations.map(operationOf), suspects: suspectsOf(operations, failures) }),
+    ...(focus === -1 ? {} : { focus }),
+    ...(shown.some(({ final }) => final) ? { finalReadsAt: micros(lastRequestsAt) } : {}),
     end: ends.reduce((latest, at) => Math.max(latest, at), recording.end)
   }
 }

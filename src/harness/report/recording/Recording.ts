@@ -34,6 +34,8 @@ export interface Operation {
   readonly to: number
   /** Why it failed, as an index into `reasons`; −1 if it succeeded. */
   readonly reason: number
+  /** Whether its client gave up waiting. */
+  readonly isTimedOut: boolean
   /** The fields of its request and reply, as shortened JSON. */
   readonly content: string
 }
@@ -69,10 +71,20 @@ export interface FaultSpan {
   readonly isAmnesia: boolean
 }
 
+/** An operation that is evidence of a failure. */
+export interface Suspect {
+  /** Its index in the operations. */
+  readonly operation: number
+  /** How the first failure refers to it, such as "#2"; empty if it belongs to a later one. */
+  readonly label: string
+}
+
 interface Common {
   /** The names of the nodes, and then those of services and clients. */
   readonly names: ReadonlyArray<string>
   readonly nodeCount: number
+  /** How many services were sent a message. The others have no name here. */
+  readonly serviceCount: number
   /** The types of messages and requests. */
   readonly types: ReadonlyArray<string>
   /** Why requests failed. */
@@ -81,6 +93,11 @@ interface Common {
   readonly isReadable: boolean
   /** In the order in which they began. */
   readonly faults: ReadonlyArray<FaultSpan>
+  readonly suspects: ReadonlyArray<Suspect>
+  /** The value, or else the operation, that shows why the run failed; undefined if there is none. */
+  readonly focus?: number
+  /** When the final reads began; undefined if the recording does not extend to them. */
+  readonly finalReadsAt?: number
   /** The time of the last recorded event. */
   readonly end: number
 }
@@ -151,6 +168,7 @@ export interface Columns extends Common {
     readonly from: Column
     readonly took: Column
     readonly reason: Column
+    readonly isTimedOut: Column
     readonly content: ReadonlyArray<string>
   }
 }
@@ -196,6 +214,7 @@ export const pack = ({ messages, operations, values, ...common }: Recording): Co
     from: deltaEncode(operations.map(({ from }) => from)),
     took: operations.map(({ from, to }) => to - from),
     reason: operations.map(({ reason }) => reason),
+    isTimedOut: operations.map(({ isTimedOut }) => Number(isTimedOut)),
     content: operations.map(({ content }) => content)
   }
 })
@@ -221,6 +240,7 @@ export const unpack = ({ messages, operations, ...common }: Columns): Recording 
       from: from[row] ?? 0,
       to: (from[row] ?? 0) + (operations.took[row] ?? 0),
       reason: operations.reason[row] ?? -1,
+      isTimedOut: operations.isTimedOut[row] === 1,
       content: operations.content[row] ?? ""
     }))
   })

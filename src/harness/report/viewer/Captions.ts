@@ -12,7 +12,7 @@ import { maxRows } from "./SpaceTime.ts"
 
 /** The legend of the timeline. */
 export const timeline = (
-  { isReadable, operations, values }: Recording,
+  { isReadable, operations, suspects, values }: Recording,
   { bars, isAnyLate, lacking }: TimelineDiagram
 ): string => {
   const drag = "drag over a time range to see all its messages."
@@ -23,7 +23,9 @@ export const timeline = (
     isReadable
       ? "A dot is a value that a client broadcast: the higher, the longer until every node had it."
       : "A dot is a request of a client: the higher, the longer until it was answered.",
-    ...(isAnyLate ? [isReadable ? "Red: some node never had it, or lost it." : "Red: it failed."] : []),
+    ...(isReadable && isAnyLate ? ["Red: some node never had it, or lost it."] : []),
+    ...(suspects.length > 0 ? ["Red: it is evidence of a failure."] : []),
+    ...(operations.some(({ reason }) => reason !== -1) ? ["Grey: it got an error or no reply."] : []),
     ...(bars > 0 ? ["A bar is a node: the darker, the more values it has lacked for over a second."] : []),
     ...(bars < lacking ? [`These are the ${bars} of ${number(lacking)} nodes that lacked most.`] : []),
     `Click a dot, or ${drag}`
@@ -31,13 +33,14 @@ export const timeline = (
 }
 
 /** Describes an operation and its outcome. */
-const request = ({ names, operations, reasons: failureReasons, types }: Recording, dot: number): string => {
+const request = ({ names, operations, reasons: failureReasons, suspects, types }: Recording, dot: number): string => {
   const found = operations[dot]
   if (found === undefined) return "nothing"
   const { from, node, reason, to, type } = found
   const outcome =
-    reason === -1 ? `answered ${ms(to - from)} later` : `failed after ${ms(to - from)}: ${failureReasons[reason]}`
-  return `${types[type]} at ${names[node]}, ${seconds(from, 10_000)}: ${outcome}`
+    reason === -1 ? `answered ${ms(to - from)} later` : `no success after ${ms(to - from)}: ${failureReasons[reason]}`
+  const label = suspects.find(({ operation }) => operation === dot)?.label ?? ""
+  return `${label === "" ? "" : `${label} `}${types[type]} at ${names[node]}, ${seconds(from, 10_000)}: ${outcome}`
 }
 
 /** The title of the selection. */
@@ -67,9 +70,12 @@ export const terms = (recording: Recording, index: number): string => {
 }
 
 /** The legend of the space-time diagram. */
-export const spaceTime = ({ nodeCount }: Recording, { range }: ViewState): string =>
-  `Blue arrows ${range === undefined ? "delivered the value to a node that lacked it" : "carried values"}. ` +
-  "Red ones were dropped. Other messages are faint. Click one to read it." +
+export const spaceTime = ({ isReadable, nodeCount }: Recording, { range }: ViewState): string =>
+  (isReadable
+    ? `Blue arrows ${range === undefined ? "delivered the value to a node that lacked it" : "carried values"}. ` +
+      "Red ones were dropped. Other messages are faint. Click one to read it."
+    : "A bar is a client's request until its reply. Arrows are messages among nodes and services; red ones were dropped. " +
+      "Click one to read it.") +
   (nodeCount > maxRows ? ` There is room for ${maxRows} of the ${number(nodeCount)} nodes.` : "")
 
 /** The legend of the cluster diagram. */

@@ -12,20 +12,18 @@ const button = (text: string, hint: string): HTMLButtonElement => html("button",
 const slider = (id: string, name: string): HTMLDivElement =>
   html("div", { id, class: "diagram", tabindex: 0, role: "slider", "aria-label": name, "aria-valuemin": 0 })
 
-/** Creates the elements. With `tools`, the cluster diagram comes first and has the tools below it. */
+/** Creates the elements. With `tools`, the cluster diagram comes first, below the tools. */
 export const layout = (tools?: HTMLElement) => {
   const timeline = {
     caption: html("p"),
-    diagram: slider("timeline", "Selection in the run"),
-    /** The selected operation. A selected value gets the space-time diagram instead. */
-    request: html("p", { class: "words" }),
-    /** The fields of its request and reply. */
-    content: html("pre")
+    diagram: slider("timeline", "Selection in the run")
   }
   const trace = {
     title: html("h2"),
     previous: button("←", "Previous (left arrow key)"),
     next: button("→", "Next (right arrow key)"),
+    /** The fields of the selected operation's request and reply. */
+    request: html("pre", { id: "request" }),
     words: html("div", { class: "words", "aria-live": "polite" }),
     terms: html("p"),
     diagram: slider("trace", "Selected message"),
@@ -55,6 +53,7 @@ export const layout = (tools?: HTMLElement) => {
     "section",
     {},
     traceHeading,
+    trace.request,
     trace.words,
     trace.terms,
     trace.diagram,
@@ -66,20 +65,13 @@ export const layout = (tools?: HTMLElement) => {
     { class: "keys" },
     "Keys: ← → select a dot, space plays, ⇧ ← → selects a time range, Esc goes back. ↑ ↓ step through messages while the trace has the focus."
   )
-  const details = [
-    html(
-      "section",
-      {},
-      html("h2", {}, "The run"),
-      timeline.caption,
-      timeline.diagram,
-      timeline.request,
-      timeline.content
-    ),
-    traceSection
-  ]
+  const details = [html("section", {}, html("h2", {}, "The run"), timeline.caption, timeline.diagram), traceSection]
   const title = html("h2", {}, "The cluster at one moment")
-  const clusterSection = html("section", {}, title, cluster.caption, now, cluster.diagram, controls, tools ?? "", keys)
+  // Above the diagram, the buttons are in view however large it is.
+  const clusterSection =
+    tools === undefined
+      ? html("section", {}, title, cluster.caption, now, cluster.diagram, controls, keys)
+      : html("section", {}, title, controls, tools, now, cluster.diagram, cluster.caption, keys)
   const sections = tools === undefined ? [...details, clusterSection] : [clusterSection, ...details]
   return { timeline, trace: { ...trace, section: traceSection }, cluster, sections }
 }

@@ -9,8 +9,8 @@ export const widest = (names: ReadonlyArray<string>): number =>
   widthOf(names.reduce((one, other) => (other.length > one.length ? other : one), ""))
 
 /** The width of the label column at the left of a diagram that is `width` wide. */
-export const labelColumnWidth = ({ names, nodeCount }: Recording, width: number): number =>
-  Math.max(44, Math.min(widest(names.slice(0, nodeCount)), width / 4) + 14)
+export const labelColumnWidth = ({ names, nodeCount, serviceCount }: Recording, width: number): number =>
+  Math.max(56, Math.min(widest(names.slice(0, nodeCount + serviceCount)), width / 4) + 14)
 
 const truncateToWidth = (name: string, room: number): string => {
   const letters = [...name]

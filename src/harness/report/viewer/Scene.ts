@@ -99,14 +99,19 @@ export const ofValue = (recording: Recording, value: number): Scene => {
   }
 }
 
+/** More arrows than this at full strength would hide each other. */
+const maxArrows = 400
+
 /** The scene of all messages in a time range. */
 export const ofRange = (recording: Recording, from: number, to: number): Scene => {
   const during = recording.messages.flatMap((message, index) =>
     message.sent <= to && message.ended >= from ? [{ message, index }] : []
   )
   const unit = medianLatency(during.map(({ message }) => message))
+  // Without values to trace, all messages matter alike.
+  const standsOut = ({ carried }: Message) => (recording.isReadable ? carried.length > 0 : during.length <= maxArrows)
   const all = during.map(({ message, index }) =>
-    toSceneMessage(message, index, isLost(message) ? "lost" : message.carried.length > 0 ? "delivery" : "other", unit)
+    toSceneMessage(message, index, isLost(message) ? "lost" : standsOut(message) ? "delivery" : "other", unit)
   )
   const times = all.flatMap(({ sent, until }) => [sent, until]).filter((at) => at >= from && at <= to)
   const events = sortedUnique([...times, ...faultEdges(recording, from, to)])

@@ -1,6 +1,6 @@
 /**
- * The space-time (Lamport) diagram of one value, or of all messages in a time range: a row for each node, and time from
- * left to right.
+ * The space-time (Lamport) diagram of one value, or of all messages in a time range: a row for each node and service,
+ * and time from left to right.
  */
 import { holdings } from "../recording/Knowledge.ts"
 import type { Recording } from "../recording/Recording.ts"
@@ -9,6 +9,7 @@ import type { ViewState } from "./ViewState.ts"
 import * as Faults from "./Faults.ts"
 import { labelColumnWidth, nameLabel } from "./Names.ts"
 import { isDropped, type SceneMessage } from "./Scene.ts"
+import * as Suspects from "./Suspects.ts"
 import { label, type Line, lines, segment, svg, widthOf } from "./Svg.ts"
 import { duration, ms, seconds } from "./Time.ts"
 
@@ -45,13 +46,21 @@ const arrowhead = ([x1, y1, x2, y2]: Line): string => {
 const cross = ([, , x, y]: Line): string =>
   segment([x - 3.5, y - 3.5, x + 3.5, y + 3.5]) + segment([x - 3.5, y + 3.5, x + 3.5, y - 3.5])
 
-const rowsOf = ({ nodeCount }: Recording, messages: ReadonlyArray<SceneMessage>): ReadonlyArray<number> => {
-  const all = Array.from({ length: nodeCount }, (_, node) => node)
+const rowsOf = (
+  { nodeCount, serviceCount }: Recording,
+  messages: ReadonlyArray<SceneMessage>
+): ReadonlyArray<number> => {
+  const all = Array.from({ length: nodeCount + serviceCount }, (_, server) => server)
   if (nodeCount <= maxRows) return all
   const delivering = messages.filter(({ role }) => role === "delivery").toReversed()
-  const first = new Set([...delivering.map(({ from }) => from), ...delivering.map(({ to }) => to), ...all])
+  const first = new Set([
+    ...all.slice(nodeCount),
+    ...delivering.map(({ from }) => from),
+    ...delivering.map(({ to }) => to),
+    ...all
+  ])
   return [...first]
-    .filter((node) => node < nodeCount)
+    .filter((server) => server < all.length)
     .slice(0, maxRows)
     .toSorted((a, b) => a - b)
 }
@@ -99,7 +108,28 @@ const grid = (on: Axis, left: number, top: number, bottom: number): ReadonlyArra
   ]
 }
 
-/** Draws the selected value or time range. */
+/** Draws the requests in a time range as bars on the rows of their nodes. */
+const requestBars = (
+  { operations, suspects }: Recording,
+  selected: number | undefined,
+  [begin, end]: readonly [number, number],
+  x: (time: number) => number,
+  y: (node: number) => number | undefined
+): ReadonlyArray<SVGElement> => {
+  const barsOf = (indices: Iterable<number>): ReadonlyArray<Line> =>
+    [...indices].flatMap((index): ReadonlyArray<Line> => {
+      const { from = Infinity, node = -1, to = 0 } = operations[index] ?? {}
+      const at = y(node)
+      return at === undefined || to < begin || from > end ? [] : [[x(from), at, x(to), at]]
+    })
+  return [
+    lines("request", barsOf(operations.keys())),
+    lines("request chosen", barsOf(selected === undefined ? [] : [selected])),
+    lines("request suspect", barsOf(suspects.map(({ operation }) => operation)))
+  ]
+}
+
+/** Draws the selected value, request or time range. */
 export const draw = (recording: Recording, { dot, range, scene }: ViewState, width: number): SpaceTimeDiagram => {
   const { messages, segments } = scene
   const nodes = rowsOf(recording, messages)
@@ -107,7 +137,8 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
   const size = row < 14 ? "small" : ""
 
   const left = labelColumnWidth(recording, width)
-  const notes = range === undefined ? notesOn(recording, dot) : []
+  const isValue = range === undefined && recording.isReadable
+  const notes = isValue ? notesOn(recording, dot) : []
   const right = width - 12 - notes.reduce((most, { text }) => Math.max(most, widthOf(text)), 0)
   const on = fitAxis(segments, right - left, foldWidth)
   const x = (time: number): number => left + positionOf(on, time)
@@ -134,7 +165,7 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
   const linesOf = (role: SceneMessage["role"], before = Infinity) =>
     arrows.filter(({ message }) => message.role === role && message.until <= before).map(({ line }) => line)
 
-  const held = range === undefined ? holdings(recording, dot) : []
+  const held = isValue ? holdings(recording, dot) : []
   const known = held.flatMap(({ from, node, to }): ReadonlyArray<Line> => {
     const at = y(node)
     return at === undefined || from > last ? [] : [[x(from), at, x(Math.min(to, last)), at]]
@@ -162,6 +193,7 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
       "node",
       nodes.map((node) => [left, y(node) ?? 0, right, y(node) ?? 0])
     ),
+    ...requestBars(recording, range === undefined ? dot : undefined, [begin, last], x, y),
     svg(
       "g",
       { "stroke-opacity": Math.min(0.4, Math.max(0.06, 25 / linesOf("other").length)) },
@@ -173,6 +205,15 @@ export const draw = (recording: Recording, { dot, range, scene }: ViewState, wid
     ...(first === undefined ? [] : [svg("circle", { class: "selected", cx: first[0], cy: first[1], r: 5.5 })]),
     lines("delivery", linesOf("delivery")),
     svg("path", { class: "delivery", d: linesOf("delivery", last).map(arrowhead).join("") }),
+    ...Suspects.labels(
+      recording,
+      (index) => {
+        const { from = Infinity, node = -1, to = 0 } = recording.operations[index] ?? {}
+        const at = y(node)
+        return at === undefined || to < begin || from > last ? undefined : { x: x(from), y: at }
+      },
+      width
+    ),
     selectedMark,
     moment
   )

@@ -1,11 +1,13 @@
 /**
  * Helpers that create SVG and HTML elements. Data from a run always becomes text nodes, never markup.
  */
+import { printable } from "../PlainText.ts"
+
 type Attributes = Readonly<Record<string, string | number>>
 
 const fill = <E extends Element>(element: E, attributes: Attributes, children: ReadonlyArray<Node | string>): E => {
   for (const [name, value] of Object.entries(attributes)) element.setAttribute(name, String(value))
-  element.append(...children)
+  element.append(...children.map((child) => (typeof child === "string" ? printable(child) : child)))
   return element
 }
 

@@ -6,18 +6,26 @@ import type { Recording } from "../recording/Recording.ts"
 import { axis, ticksOf, positionOf, timeAt } from "./Axis.ts"
 import { type ViewState, type Dot, dots, lengthOf } from "./ViewState.ts"
 import * as Faults from "./Faults.ts"
+import * as Suspects from "./Suspects.ts"
 import { labelColumnWidth, nameLabel } from "./Names.ts"
 import { dot, label, lines, svg, widthOf } from "./Svg.ts"
 import { duration, seconds } from "./Time.ts"
 
 const margin = 12
-const dotsTop = 14
+const dotsTop = 22
 const dotsHeight = 64
 const row = 22
 const maxRows = 12
 
 /** The minimum range of the y axis. A healthy run would look slow if its slowest value were always at the top. */
-const minRangeUs = 1_000_000
+const minRangeUs = { values: 1_000_000, requests: 10_000 }
+
+/**
+ * How a dot is coloured, in the order of drawing: a request that did not succeed, which is often harmless; anything
+ * normal; a value that never reached every node; a request that is evidence of a failure.
+ */
+const tones = ["failed", "plain", "late", "suspect"] as const
+type Tone = (typeof tones)[number]
 
 /** The lag, in values, at which each shade of a bar starts. */
 const shades = [1, 2, 4, 8, 16]
@@ -49,7 +57,7 @@ export interface TimelineDiagram {
   /** How many nodes have a lag bar, and how many lagged. The bars are limited by the room. */
   readonly bars: number
   readonly lacking: number
-  /** Whether some value never reached every node, or some operation failed. */
+  /** Whether some value never reached every node, or some operation timed out. */
   readonly isAnyLate: boolean
   readonly show: (state: ViewState) => void
   /** Highlights the range between two x coordinates. */
@@ -62,7 +70,7 @@ export interface TimelineDiagram {
 
 /** Draws the timeline. */
 export const draw = (recording: Recording, width: number): TimelineDiagram => {
-  const { faults, names } = recording
+  const { faults, finalReadsAt, names } = recording
   const end = lengthOf(recording)
   const left = labelColumnWidth(recording, width)
   const right = width - margin
@@ -72,7 +80,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
   const all = dots(recording)
   const longest = all.reduce(
     (most, one) => (one === undefined || one.to === Infinity ? most : Math.max(most, one.to - one.from)),
-    minRangeUs
+    recording.isReadable ? minRangeUs.values : minRangeUs.requests
   )
   const isAnyLate = all.some((one) => one?.to === Infinity)
   const ground = dotsTop + dotsHeight
@@ -80,12 +88,19 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
   const ceiling = isAnyLate ? dotsTop + 16 : dotsTop
   const height = ({ from, to }: Dot): number =>
     to === Infinity ? dotsTop : ground - ((ground - ceiling) * (to - from)) / longest
-  const positions = all.map((one) => one && { x: x(one.from), y: height(one), isLate: one.to === Infinity })
-  const dotsOf = (isLate: boolean): SVGElement =>
-    svg("path", {
-      class: `dots ${isLate ? "late" : ""} ${all.length > 200 ? "many" : ""}`,
-      d: positions.map((one) => (one?.isLate === isLate ? dot(one.x, one.y) : "")).join("")
-    })
+  const suspects = new Set(recording.suspects.map(({ operation }) => operation))
+  const toneOf = ({ to }: Dot, index: number): Tone => {
+    if (recording.isReadable) return to === Infinity ? "late" : "plain"
+    return suspects.has(index) ? "suspect" : recording.operations[index]?.reason === -1 ? "plain" : "failed"
+  }
+  const positions = all.map((one, index) => one && { x: x(one.from), y: height(one), tone: toneOf(one, index) })
+  const dotsOf = (tone: Tone): SVGElement => {
+    // Dots on the same pixel are drawn once, which keeps the path of a long run short.
+    const distinct = new Set(
+      positions.map((one) => (one?.tone === tone ? dot(Math.round(one.x), Math.round(one.y)) : ""))
+    )
+    return svg("path", { class: `dots ${tone} ${all.length > 200 ? "many" : ""}`, d: [...distinct].join("") })
+  }
 
   const bands = Faults.draw(faults, x, ground + 8, right)
   const lacking = laggingNodes(recording)
@@ -128,7 +143,15 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
         .map(({ from, to }) => `M${x(from)} 4H${Math.max(x(from) + 1, x(to))}V${ground + 4}H${x(from)}Z`)
         .join("")
     }),
-    label(isAnyLate ? "never" : duration(longest), left - 8, dotsTop + 4, isAnyLate ? "name alert" : "name faint"),
+    isAnyLate && recording.isReadable
+      ? label("never", left - 8, dotsTop + 4, "name alert")
+      : label(isAnyLate ? "no reply" : duration(longest), left - 8, dotsTop + 4, "name faint"),
+    ...(finalReadsAt === undefined
+      ? []
+      : [
+          lines("grid", [[x(finalReadsAt), dotsTop, x(finalReadsAt), ground]]),
+          label("last reads", x(finalReadsAt) - 6, dotsTop + 16, "name faint")
+        ]),
     ...(isAnyLate ? [label(duration(longest), left - 8, ceiling + 6, "name faint")] : []),
     label("0 s", left - 8, ground + 4, "name faint"),
     lines("grid", [[left, ground, right, ground]]),
@@ -146,8 +169,8 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
     frame,
     moment,
     ...rows.flatMap(({ labels }) => labels),
-    dotsOf(false),
-    dotsOf(true),
+    ...tones.map(dotsOf),
+    ...Suspects.labels(recording, (operation) => positions[operation], width),
     selectedMark
   )
   const mark = (one: number, other: number): void => {
@@ -164,7 +187,7 @@ export const draw = (recording: Recording, width: number): TimelineDiagram => {
       const at = positions[selected]
       selectedMark.setAttribute("cx", String(at?.x ?? -99))
       selectedMark.setAttribute("cy", String(at?.y ?? -99))
-      selectedMark.classList.toggle("late", at?.isLate === true)
+      selectedMark.classList.toggle("late", at?.tone === "late" || at?.tone === "suspect")
       const [from, to] = scene.span
       mark(x(from) - 3, x(to) + 3)
       moment.style.transform = `translateX(${x(now)}px)`

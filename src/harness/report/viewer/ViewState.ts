@@ -26,7 +26,7 @@ export interface ViewState {
 /** A dot on the timeline: x is when a value or operation started, y how long it took. */
 export interface Dot {
   readonly from: number
-  /** Infinite if the value never reached every node, or the operation failed. */
+  /** Infinite if the value never reached every node, or the operation timed out. */
   readonly to: number
 }
 
@@ -37,7 +37,7 @@ const dotAt = (recording: Recording, index: number): Dot | undefined => {
     return found && { from: found.start, to: found.everywhere }
   }
   const found = recording.operations[index]
-  return found && { from: found.from, to: found.reason === -1 ? found.to : Infinity }
+  return found && { from: found.from, to: found.isTimedOut ? Infinity : found.to }
 }
 
 /** The dots of a run. A value that no node ever had has none. */
@@ -53,8 +53,8 @@ const sceneOf = (recording: Recording, dot: number): Scene.Scene => {
   if (recording.isReadable && dot in recording.values) return Scene.ofValue(recording, dot)
   const { from, to } = recording.operations[dot] ?? { from: 0, to: lengthOf(recording) }
   // Add a margin, because the messages that a request causes may come before or after it.
-  const around = Math.max(to - from, 500_000)
-  return { ...Scene.ofRange(recording, Math.max(0, from - around / 10), to + around), moment: from }
+  const around = Math.max(to - from, 100_000)
+  return { ...Scene.ofRange(recording, Math.max(0, from - around / 4), to + around / 2), moment: from }
 }
 
 /** Selects a dot. */
@@ -72,10 +72,11 @@ export const selectDot = (recording: Recording, state: Pick<ViewState, "speed">,
 }
 
 /**
- * The initial state. With faults it selects the slowest dot, which is the one worth explaining; without faults, the
- * median one.
+ * The initial state. It selects the failure, if there is one. Otherwise, with faults it selects the slowest dot, which
+ * is the one worth explaining; without faults, the median one.
  */
 export const initial = (recording: Recording): ViewState => {
+  if (recording.focus !== undefined) return selectDot(recording, { speed: 1 }, recording.focus)
   const all = dots(recording)
     .flatMap((dot, index) => (dot === undefined ? [] : [{ index, took: dot.to - dot.from }]))
     .toSorted((a, b) => (a.took === b.took ? a.index - b.index : b.took - a.took))

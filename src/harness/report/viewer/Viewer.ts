@@ -69,7 +69,7 @@ interface View {
   readonly recording: Recording
   readonly state: ViewState.ViewState
   readonly timeline: Timeline.TimelineDiagram
-  /** Undefined if the selection has no messages to trace. */
+  /** Undefined if nothing is selected. */
   readonly trace: SpaceTime.SpaceTimeDiagram | undefined
   readonly cluster: Cluster.ClusterDiagram
 }
@@ -114,7 +114,8 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     state: ViewState.ViewState,
     drawn: Timeline.TimelineDiagram | undefined
   ): void => {
-    const hasTrace = state.range !== undefined || (recording.isReadable && state.dot in recording.values)
+    const hasTrace =
+      state.range !== undefined || state.dot in (recording.isReadable ? recording.values : recording.operations)
     trace.section.hidden = !hasTrace
     const timelineDiagram = drawn ?? Timeline.draw(recording, width)
     view = {
@@ -129,13 +130,12 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     cluster.diagram.replaceChildren(view.cluster.diagram)
 
     timeline.caption.textContent = Captions.timeline(recording, timelineDiagram)
-    timeline.request.hidden = hasTrace || !(state.dot in recording.operations)
-    timeline.request.textContent = Captions.title(recording, state)
-    timeline.content.hidden = timeline.request.hidden
-    timeline.content.textContent = recording.operations[state.dot]?.content ?? ""
+    const isValue = state.range === undefined && recording.isReadable
+    trace.request.hidden = state.range !== undefined || recording.isReadable
+    trace.request.textContent = recording.operations[state.dot]?.content ?? ""
     trace.title.textContent = Captions.title(recording, state)
-    trace.words.replaceChildren(...(state.range === undefined ? sentences(formatTrace(recording, state.dot)) : []))
-    trace.terms.textContent = state.range === undefined ? Captions.terms(recording, state.dot) : ""
+    trace.words.replaceChildren(...(isValue ? sentences(formatTrace(recording, state.dot)) : []))
+    trace.terms.textContent = isValue ? Captions.terms(recording, state.dot) : ""
     trace.legend.textContent = Captions.spaceTime(recording, state)
     cluster.caption.textContent = Captions.cluster(recording, state)
     cluster.diagram.setAttribute("aria-label", Captions.cluster(recording, state))

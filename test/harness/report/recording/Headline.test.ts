@@ -103,7 +103,7 @@ describe("the headline of a run", () => {
         { name: "echo", check: () => ({ valid: problems.length === 0, complete: true, problems, figures: {} }) },
         history([read([], 0), read([], 5, { ending: "fail" })])
       )
-    assertMentions(headlineOf(judged([])), "50.0 %", "2 requests")
+    assertMentions(headlineOf(judged([])), "1 of 2 requests", "1 got no reply")
     assertMentions(headlineOf(judged(["an answer was late"])), "an answer was late")
   })
 })

@@ -103,15 +103,16 @@ describe("the recording of a run", () => {
     assert.isTrue(explained.isReadable)
     const mysterious = record(happened({ operations, transmissions: [request, hidden] }))
     assert.isFalse(mysterious.isReadable)
-    assert.deepStrictEqual(mysterious.operations, [
-      {
-        type: mysterious.types.indexOf("broadcast"),
-        node: 0,
-        from: 0,
-        to: 10_000,
-        reason: -1,
-        content: '{"message": 1}'
-      }
-    ])
+    assert.deepStrictEqual(mysterious.operations[0], {
+      type: mysterious.types.indexOf("broadcast"),
+      node: 0,
+      from: 0,
+      to: 10_000,
+      reason: -1,
+      isTimedOut: false,
+      content: '{"message": 1}'
+    })
+    // The final reads are among them, and the recording lasts until they end.
+    assert.deepStrictEqual([mysterious.operations.length, mysterious.end], [3, 100_000])
   })
 })

@@ -1,0 +1,44 @@
+/**
+ * Formats evidence for the terminal.
+ */
+import { number, plural } from "../../text/Words.ts"
+import { nameOf } from "../checker/Finding.ts"
+import type { Evidence } from "./evidence/Evidence.ts"
+import type { Step } from "./evidence/Steps.ts"
+import * as Terminal from "./Terminal.ts"
+
+/** The widest column of senders and receivers. Longer names push their own line only. */
+const maxRouteChars = 16
+
+const routeOf = (step: Step): string => (step._tag === "Message" ? `${step.src} → ${step.dest}` : "")
+
+const formatSteps = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
+  const widthOf = (cell: (step: Step) => string) => Math.max(...steps.map((step) => cell(step).length))
+  const timeWidth = widthOf(({ at }) => number(at))
+  const routeWidth = Math.min(maxRouteChars, widthOf(routeOf))
+  return steps.flatMap((step) => {
+    const time = `  ${number(step.at).padStart(timeWidth)} ms `
+    if (step._tag === "Fault") return Terminal.entry(`${time}   `, `** ${step.text}`)
+    const text = step.remark === "" ? step.text : `${step.text} ** ${step.remark}`
+    const [heading, route] = [`${time}${step.label.padEnd(2)} `, routeOf(step)]
+    return route.length > routeWidth
+      ? Terminal.entry(heading, `${route} ${text}`)
+      : Terminal.entry(`${heading}${route.padEnd(routeWidth)} `, text)
+  })
+}
+
+/** Formats the evidence for some findings as lines, with an empty line before each. */
+export const format = (all: ReadonlyArray<Evidence>): ReadonlyArray<string> =>
+  all.flatMap(({ finding, notes, omitted, requests, steps }, index) => {
+    const { count, fails, kind, text } = finding
+    const isFirst = all[index - 1]?.finding.kind !== kind
+    const title = `${fails ? "" : "warning, "}${nameOf(finding)}${isFirst && count > 1 ? ` (first of ${number(count)})` : ""}`
+    return [
+      "",
+      ...Terminal.paragraph(`${title}: ${text}`),
+      ...requests.flatMap((request) => Terminal.paragraph(request, "  ")),
+      ...notes.flatMap((note) => Terminal.paragraph(`- ${note}`, "  ")),
+      ...(steps.length === 0 ? [] : ["  messages, by time of arrival:", ...formatSteps(steps)]),
+      ...(omitted === 0 ? [] : [`  and ${plural(omitted, "related message", "related messages")}`])
+    ]
+  })

@@ -1,0 +1,47 @@
+/**
+ * Makes text from a run safe to show: nodes may send anything, at any length.
+ */
+
+/** Control characters other than tab and line feed, and the characters that reorder or break a line. */
+// oxlint-disable-next-line no-control-regex -- these are what it has to find
+const invisible = /[\0-\x08\x0b-\x1f\x7f-\x9f\u2028\u2029\u202a-\u202e\u2066-\u2069]/g
+
+/** Replaces control characters with their JSON escapes, so that a terminal or browser shows them instead of obeying. */
+export const printable = (text: string): string =>
+  text.replaceAll(invisible, (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`)
+
+/** Cuts the middle out of a text of more than `maxChars` characters. `headShare` of what remains is its beginning. */
+export const shorten = (text: string, maxChars: number, headShare = 0.5): string => {
+  if (text.length <= maxChars) return text
+  const headChars = Math.floor(maxChars * headShare)
+  // Do not keep half of a surrogate pair.
+  const head = text.slice(0, headChars).replace(/[\ud800-\udbff]$/, "")
+  const tail = text.slice(headChars - maxChars).replace(/^[\udc00-\udfff]/, "")
+  return `${head}…${tail}`
+}
+
+/** The longest sentence of a verdict that is shown in full. */
+const maxSentenceChars = 600
+
+/** Shortens a sentence of a verdict, which may quote a node or a value. */
+export const shortenSentence = (text: string): string => shorten(text, maxSentenceChars)
+
+const [maxLogLines, maxLogLineChars] = [12, 200]
+
+// oxlint-disable-next-line no-control-regex -- the escape character begins them
+const colourCodes = /\x1b\[[\d;]*m/g
+
+const isStackFrame = (line: string | undefined): boolean => line !== undefined && /^\s+at /.test(line)
+
+/**
+ * The end of a node's log, without colours. Of a long line it keeps mostly the end. Of a stack trace it keeps the top
+ * frames, because the rest would push out the error above them.
+ */
+export const logTail = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const plain = lines.map((line) => line.replaceAll(colourCodes, ""))
+  const isDeepFrame = (index: number) => [0, 1, 2, 3].every((back) => isStackFrame(plain[index - back]))
+  return plain
+    .flatMap((line, index) => (!isDeepFrame(index) ? [line] : isDeepFrame(index - 1) ? [] : ["    …"]))
+    .slice(-maxLogLines)
+    .map((line) => shorten(line, maxLogLineChars, 0.25))
+}

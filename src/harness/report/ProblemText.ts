@@ -1,0 +1,42 @@
+/**
+ * Formats what a checker found for the terminal: its problems, and the evidence for the first of them.
+ */
+import { plural } from "../../text/Words.ts"
+import type { Finding, Judgement } from "../checker/Verdict.ts"
+import type { History } from "../history/History.ts"
+import * as Evidence from "./evidence/Evidence.ts"
+import * as EvidenceText from "./EvidenceText.ts"
+import { shortenSentence } from "./PlainText.ts"
+import * as Terminal from "./Terminal.ts"
+
+const maxProblems = 25
+
+/** How many failures get evidence, unless there are more kinds than that. */
+const maxEvidence = 3
+
+/** Formats the first problems, and a count of the rest. A user's checker may report one for every request. */
+export const format = (problems: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const hidden = problems.length - maxProblems
+  return [
+    ...problems.slice(0, maxProblems).flatMap((problem) => Terminal.entry("", shortenSentence(problem))),
+    ...(hidden > 0 ? [`and ${plural(hidden, "other problem", "other problems")}`] : [])
+  ]
+}
+
+/** The problems that are not anomalies. Those are shown with their evidence instead. */
+export const withoutAnomalies = ({ anomalies = [], problems }: Judgement): ReadonlyArray<string> => {
+  const prefixes = [...new Set(anomalies.map(({ name }) => `${name}: `))]
+  return problems.filter((problem) => !prefixes.some((prefix) => problem.startsWith(prefix)))
+}
+
+/** Whether a finding is one of the checker's anomalies. */
+export const isAnomaly = ({ anomalies = [] }: Judgement, { kind }: Finding): boolean =>
+  anomalies.some(({ name }) => name === kind)
+
+/** Formats the evidence for the first findings. One that has nothing but its sentence is among the problems already. */
+export const evidence = (history: History, judgement: Judgement): ReadonlyArray<string> =>
+  EvidenceText.format(
+    Evidence.collect(history, judgement.findings ?? [], maxEvidence).filter(
+      ({ finding, requests, steps }) => isAnomaly(judgement, finding) || requests.length + steps.length > 0
+    )
+  )

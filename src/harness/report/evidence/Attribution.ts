@@ -1,0 +1,231 @@
+/**
+ * Attributes messages to the client operations that caused them.
+ *
+ * Nodes are black boxes, so this is inferred. Replies and copies are matched exactly, by `msg_id`. For any other
+ * message, each node is modelled as an event loop: a request is a task that is ready when it arrives, blocks when it
+ * calls another server, and is ready again when the reply arrives. A new message belongs to the task whose turn it is.
+ * Background traffic that coincides with a request may be attributed to it.
+ */
+import * as Arr from "effect/Array"
+import type { NodeId } from "../../../protocol/Message.ts"
+import type { History, Operation, Transmission } from "../../history/History.ts"
+import { bodyOf, callKey, isCopy, readAt } from "./Messages.ts"
+
+/** The messages of each operation, and the reverse. */
+export interface Attribution {
+  /** In the order in which they were sent. */
+  readonly messagesOf: (operation: Operation) => ReadonlyArray<Transmission>
+  readonly operationOf: (message: Transmission) => Operation | undefined
+}
+
+/** Events of one node this close together count as one burst: a real process takes a moment to respond. */
+const burstMs = 5
+
+/** The handling of one incoming message. */
+interface Task {
+  readonly operation: Operation
+  /** When it last received or sent a message. */
+  activeAt: number
+  /** The calls that it made since it last received a message. It is ready if there are none. */
+  calls: Array<Transmission>
+  /** The `key` of its latest call, or else of its request. */
+  key: unknown
+}
+
+const keyOf = ({ request }: Operation): unknown => ("key" in request ? request.key : undefined)
+
+/** The model of one node. */
+class EventLoop {
+  /** The tasks that owe a reply, in the order in which they became ready. */
+  readonly #pending = new Set<Task>()
+  /** The task that was active last; undefined if the node has received unrelated input since. */
+  #current: Task | undefined
+  /** The task that made the latest call. */
+  #caller: Task | undefined
+
+  /** Records that a task has received its request, or the reply to a call. */
+  resume(task: Task | undefined, now: number, isNewRequest: boolean): void {
+    this.#current = task
+    if (task === undefined) return
+    task.activeAt = now
+    task.calls = []
+    if (this.#pending.delete(task) || isNewRequest) this.#pending.add(task)
+  }
+
+  /** Records that a task has sent its reply. */
+  finish(task: Task, now: number): void {
+    this.#pending.delete(task)
+    this.#current = task
+    task.activeAt = now
+  }
+
+  /** Finds the task that has sent a message other than a reply, and blocks it. */
+  call(message: Transmission, key: unknown, isToService: boolean): Task | undefined {
+    for (const task of this.#pending) if (task.operation.completed < message.sent) this.#pending.delete(task)
+    const task =
+      this.#fanningOut(message) ??
+      this.#nextReady(key) ??
+      this.#followingUp(message) ??
+      this.#retrying(message, isToService)
+    this.#caller = task
+    if (task === undefined) return undefined
+    task.activeAt = message.sent
+    task.calls.push(message)
+    task.key = key ?? task.key
+    return task
+  }
+
+  /** The latest caller, if it is sending the same type of message to one peer after another. */
+  #fanningOut({ dest, sent, type }: Transmission): Task | undefined {
+    const task = this.#caller
+    if (task === undefined || sent - task.activeAt > burstMs) return undefined
+    const [first, last] = [task.calls[0], task.calls.at(-1)]
+    return last?.type === type && last.dest !== dest && first?.dest !== dest ? task : undefined
+  }
+
+  /**
+   * The first ready task of the latest burst, preferring those that work on this key. Tasks that were ready before the
+   * burst wait for a lock or a timer.
+   */
+  #nextReady(key: unknown): Task | undefined {
+    const all = [...this.#pending].filter(({ calls }) => calls.length === 0)
+    const sameKey = all.filter((task) => key !== undefined && task.key === key)
+    const ready = sameKey.length > 0 ? sameKey : all
+    const latest = ready.at(-1)?.activeAt ?? 0
+    return ready.find(({ activeAt }) => latest - activeAt <= burstMs)
+  }
+
+  /** An update that has just been active: many nodes reply first and replicate afterwards. */
+  #followingUp({ sent }: Transmission): Task | undefined {
+    const task = this.#current
+    return task !== undefined && !task.operation.isQuery && sent - task.activeAt <= burstMs ? task : undefined
+  }
+
+  /** A blocked task that has given up waiting for this server, and tries again. */
+  #retrying({ dest, type }: Transmission, isToService: boolean): Task | undefined {
+    return [...this.#pending].find(({ calls }) =>
+      calls.some((call) => call.dest === dest && (isToService || call.type === type))
+    )
+  }
+}
+
+/** Makes a function that finds the operation of each client request. It must get them in the order of sending. */
+const requestMatcher = (operations: ReadonlyArray<Operation>) => {
+  const queues = new Map(Object.entries(Arr.groupBy(operations, ({ client }) => client)))
+  const positions = new Map<NodeId, number>()
+  return ({ sent, src, type }: Transmission): Operation | undefined => {
+    const queue = queues.get(src) ?? []
+    const hasBegun = (next: Operation | undefined) =>
+      next !== undefined && (next.invoked < sent || (next.invoked === sent && next.f === type))
+    let position = positions.get(src) ?? -1
+    while (hasBegun(queue[position + 1])) position++
+    positions.set(src, position)
+    return queue[position]
+  }
+}
+
+/** Calls `onSend` and `onRead` for the events of a history's messages, in time order. */
+const replay = (
+  transmissions: ReadonlyArray<Transmission>,
+  onSend: (message: Transmission) => void,
+  onRead: (message: Transmission, at: number) => void
+): void => {
+  const reads = transmissions
+    .flatMap((message, index) => {
+      const at = readAt(message)
+      return at === undefined ? [] : [{ at, index, message }]
+    })
+    .toSorted((a, b) => a.at - b.at)
+  let next = 0
+  for (const [index, message] of transmissions.entries()) {
+    for (
+      let read = reads[next];
+      read !== undefined && read.at <= message.sent && read.index < index;
+      read = reads[++next]
+    ) {
+      onRead(read.message, read.at)
+    }
+    onSend(message)
+  }
+}
+
+/** A message among servers that expects a reply. */
+interface Call {
+  readonly message: Transmission
+  readonly caller: Task | undefined
+  /** The task that handles it, once it has been read. */
+  callee?: Task | undefined
+}
+
+/** Attributes the messages of a history, in one pass. */
+export const attribute = ({ nodes, operations, services, transmissions }: History): Attribution => {
+  const loops = new Map([...nodes, ...services].map((name) => [name, new EventLoop()]))
+  const isService = new Set(services)
+  const matchRequest = requestMatcher(operations)
+  const owners = new Map<Transmission, Operation>()
+  const messages = new Map<Operation, Array<Transmission>>()
+  const clientTasks = new Map<NodeId, Task>()
+  const calls = new Map<string, Call>()
+  /** What the receiver of a message in flight does when it reads it. */
+  const handlers = new Map<Transmission, (loop: EventLoop, at: number) => void>()
+  let previous: { readonly message: Transmission; readonly caller: Task | undefined } | undefined
+
+  const newTask = (operation: Operation | undefined): Task | undefined =>
+    operation && { operation, activeAt: 0, calls: [], key: keyOf(operation) }
+
+  const fromClient = (message: Transmission): Task | undefined => {
+    const task = newTask(matchRequest(message))
+    if (task !== undefined) clientTasks.set(message.src, task)
+    handlers.set(message, (loop, at) => loop.resume(task, at, true))
+    return task
+  }
+
+  const fromServer = (message: Transmission, sender: EventLoop): Task | undefined => {
+    const { dest, sent, src } = message
+    if (!loops.has(dest)) {
+      const task = clientTasks.get(dest)
+      if (task !== undefined) sender.finish(task, sent)
+      return task
+    }
+    const { in_reply_to: repliedId, key, msg_id: id } = bodyOf(message)
+    if (repliedId !== undefined) {
+      const { callee, caller } = calls.get(callKey(dest, src, repliedId)) ?? {}
+      if (callee !== undefined) sender.finish(callee, sent)
+      if (caller !== undefined) handlers.set(message, (loop, at) => loop.resume(caller, at, false))
+      return caller
+    }
+    const earlier = id === undefined ? previous : calls.get(callKey(src, dest, id))
+    const isRepeat = earlier !== undefined && isCopy(earlier.message, message)
+    const call: Call = { message, caller: isRepeat ? earlier.caller : sender.call(message, key, isService.has(dest)) }
+    previous = call
+    if (id !== undefined) calls.set(callKey(src, dest, id), call)
+    if (call.caller === undefined) return undefined
+    handlers.set(message, (loop, at) => {
+      const latest = calls.get(callKey(src, dest, id)) ?? call
+      latest.callee = newTask(call.caller?.operation)
+      loop.resume(latest.callee, at, id !== undefined)
+    })
+    return call.caller
+  }
+
+  replay(
+    transmissions,
+    (message) => {
+      const sender = loops.get(message.by ?? message.src)
+      const operation = (sender === undefined ? fromClient(message) : fromServer(message, sender))?.operation
+      if (operation === undefined) return
+      owners.set(message, operation)
+      const same = messages.get(operation)
+      if (same === undefined) messages.set(operation, [message])
+      else same.push(message)
+    },
+    (message, at) => {
+      const [loop, handle] = [loops.get(message.dest), handlers.get(message)]
+      handlers.delete(message)
+      if (loop === undefined) return
+      if (handle === undefined) loop.resume(undefined, at, false)
+      else handle(loop, at)
+    }
+  )
+  return { messagesOf: (operation) => messages.get(operation) ?? [], operationOf: (message) => owners.get(message) }
+}

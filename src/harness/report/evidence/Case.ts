@@ -1,0 +1,82 @@
+/**
+ * The working set for the evidence of one finding. Each analysis adds the operations, messages and faults that it found
+ * relevant, and says in a note what they show.
+ */
+import * as Finding from "../../checker/Finding.ts"
+import type { FaultPeriod, History, Operation, Transmission } from "../../history/History.ts"
+import { type Attribution, attribute } from "./Attribution.ts"
+import * as Stores from "./Stores.ts"
+
+/** A history with its indexes. Each is built on first use, because it takes a pass over all messages. */
+export interface Run {
+  readonly history: History
+  readonly attribution: () => Attribution
+  readonly accesses: () => Stores.Accesses
+}
+
+/** Prepares a history for the evidence of its findings. */
+export const index = (history: History): Run => {
+  let attribution: Attribution | undefined
+  let accesses: Stores.Accesses | undefined
+  return {
+    history,
+    attribution: () => (attribution ??= attribute(history)),
+    accesses: () => (accesses ??= Stores.replay(history))
+  }
+}
+
+/** The evidence of one finding while it is being gathered. */
+export class Case {
+  readonly run: Run
+  readonly finding: Finding.Finding
+  /** The finding's own operations, then those that analyses have cited. */
+  readonly operations: Array<Operation>
+  readonly messages = new Set<Transmission>()
+  /** The messages that matter most, each with a short remark, which may be empty. */
+  readonly highlights = new Map<Transmission, string>()
+  readonly faults = new Set<FaultPeriod>()
+  readonly notes: Array<string> = []
+
+  constructor(run: Run, finding: Finding.Finding) {
+    this.run = run
+    this.finding = finding
+    this.operations = finding.operations.flatMap((ref) => Finding.resolve(run.history.operations, ref) ?? [])
+  }
+
+  /** Returns the label of an operation, such as `#2`, and adds it to the evidence if it is new. */
+  cite(operation: Operation): string {
+    if (!this.operations.includes(operation)) this.operations.push(operation)
+    return `#${this.operations.indexOf(operation) + 1}`
+  }
+
+  /** Adds messages to the evidence. */
+  show(messages: Iterable<Transmission>): void {
+    for (const message of messages) this.messages.add(message)
+  }
+
+  /** Adds a message to the evidence, and marks it as one that matters. */
+  highlight(message: Transmission, remark = ""): void {
+    this.messages.add(message)
+    this.highlights.set(message, remark)
+  }
+
+  /** The messages that an operation caused. */
+  messagesOf(operation: Operation): ReadonlyArray<Transmission> {
+    return this.run.attribution().messagesOf(operation)
+  }
+
+  /** The messages of an operation that went between servers. */
+  serverMessagesOf(operation: Operation): ReadonlyArray<Transmission> {
+    return this.messagesOf(operation).filter(({ dest, src }) => src !== operation.client && dest !== operation.client)
+  }
+
+  /** The messages of an operation that went to or from its client. */
+  clientMessagesOf(operation: Operation): ReadonlyArray<Transmission> {
+    return this.messagesOf(operation).filter(({ dest, src }) => src === operation.client || dest === operation.client)
+  }
+
+  /** The reads and writes that an operation made at the key-value services. */
+  accessesOf(operation: Operation): ReadonlyArray<Stores.Access> {
+    return this.messagesOf(operation).flatMap((message) => this.run.accesses().get(message) ?? [])
+  }
+}

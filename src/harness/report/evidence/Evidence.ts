@@ -1,0 +1,119 @@
+/**
+ * The evidence for the findings of a run: the requests that prove each, the messages and faults behind them, and notes
+ * on what stands out. The terminal and the page show the same evidence.
+ *
+ * The requests are proof. The rest is inferred from the messages of a program that the harness cannot look into, so
+ * notes state what happened, and leave the conclusion to the reader.
+ */
+import * as Arr from "effect/Array"
+import * as Anomaly from "../../checker/Anomaly.ts"
+import * as Finding from "../../checker/Finding.ts"
+import type { History, Operation } from "../../history/History.ts"
+import { shortenSentence } from "../PlainText.ts"
+import { Case, index, type Run } from "./Case.ts"
+import * as Counter from "./Counter.ts"
+import * as Excerpt from "./Excerpt.ts"
+import { endedAt, readAt } from "./Messages.ts"
+import * as Network from "./Network.ts"
+import * as NodeFaults from "./NodeFaults.ts"
+import * as Services from "./Services.ts"
+import * as SetValue from "./SetValue.ts"
+import * as Steps from "./Steps.ts"
+
+/** The evidence for one finding. */
+export interface Evidence {
+  readonly finding: Finding.Finding
+  /** The finding's operations, then those that the notes cite: #1, #2 and so on. */
+  readonly operations: ReadonlyArray<Operation>
+  /** The operations, one line each. */
+  readonly requests: ReadonlyArray<string>
+  readonly notes: ReadonlyArray<string>
+  readonly steps: ReadonlyArray<Steps.Step>
+  /** How many related messages the steps omit. */
+  readonly omitted: number
+}
+
+/** How many messages before an event at a node are shown, in each direction. */
+const maxLastMessages = 2
+
+/** Shows the last messages that a node read and wrote before an event, such as a defect. */
+const showLastMessages = (found: Case, { at, node }: NonNullable<Finding.Finding["event"]>): void => {
+  const { transmissions } = found.run.history
+  const read = transmissions
+    .filter((one) => one.dest === node && (readAt(one) ?? Infinity) <= at)
+    .toSorted((a, b) => endedAt(a) - endedAt(b))
+  const written = transmissions.filter(({ by, sent, src }) => (by ?? src) === node && sent <= at)
+  found.show([...read.slice(-maxLastMessages), ...written.slice(-maxLastMessages)])
+}
+
+const showAllMessages = (found: Case): void => found.show(found.operations.flatMap((one) => found.messagesOf(one)))
+
+const setKinds = new Set(["lost", "missing", "duplicated", "unexpected"])
+
+/** Runs the analyses that suit the kind of a finding. */
+const analyze = (found: Case): void => {
+  const { event, kind, value } = found.finding
+  if (event !== undefined) showLastMessages(found, event)
+  if (found.operations.length === 0) return
+  if (setKinds.has(kind) && value !== undefined) {
+    SetValue.analyze(found, value)
+    return Services.noteStaleReads(found)
+  }
+  showAllMessages(found)
+  Services.noteStaleReads(found)
+  if (kind === "wrong-sum" && typeof value === "number") return Counter.analyze(found, value)
+  Services.noteOverwrites(found)
+  if (kind === "nonlinearizable" && Network.noteReplayedWrite(found)) return showAllMessages(found)
+  NodeFaults.noteCrash(found)
+  NodeFaults.notePause(found)
+  NodeFaults.noteClock(found)
+  Network.noteRepeats(found)
+  Network.noteDrops(found)
+  Network.noteSilence(found)
+  Network.noteLocalReplies(found)
+}
+
+const gather = (run: Run, finding: Finding.Finding): Evidence => {
+  const found = new Case(run, finding)
+  analyze(found)
+  const { notes, operations } = found
+  const text = shortenSentence(finding.text)
+  const focus = Excerpt.focusOf(text)
+  const formatContent = ({ reply, request }: Operation) =>
+    Excerpt.ofValue({ ...request, ...reply, type: undefined }, focus)
+  return {
+    finding: { ...finding, text },
+    operations,
+    requests: Anomaly.formatOperations(operations, formatContent).map(shortenSentence),
+    notes: notes.map(shortenSentence),
+    ...Steps.of(found, focus)
+  }
+}
+
+/** How many kinds of finding get evidence. */
+const maxKinds = 8
+
+/** Drops the findings that repeat an earlier one: a lost value is also missing, and a wrong sum often differs too. */
+const withoutRepeats = (findings: ReadonlyArray<Finding.Finding>): ReadonlyArray<Finding.Finding> => {
+  const lost = new Set(findings.flatMap(({ kind, value }) => (kind === "lost" ? [JSON.stringify(value)] : [])))
+  const hasWrongSum = findings.some(({ kind }) => kind === "wrong-sum")
+  return findings.filter(({ kind, value }) =>
+    kind === "missing" ? !lost.has(JSON.stringify(value)) : !(kind === "diverged" && hasWrongSum)
+  )
+}
+
+/**
+ * Gathers the evidence for the first findings of a run, grouped by kind. `maxCount` limits the total, except that each
+ * kind keeps its first finding.
+ */
+export const collect = (
+  history: History,
+  findings: ReadonlyArray<Finding.Finding>,
+  maxCount = Infinity
+): ReadonlyArray<Evidence> => {
+  const run = index(history)
+  const kinds = Object.values(Arr.groupBy(withoutRepeats(findings), ({ kind }) => `kind ${kind}`)).slice(0, maxKinds)
+  const failingKinds = kinds.filter(([{ fails }]) => fails).length
+  const perKind = Math.max(1, Math.floor(maxCount / failingKinds))
+  return kinds.flatMap((same) => same.slice(0, same[0].fails ? perKind : 1)).map((finding) => gather(run, finding))
+}

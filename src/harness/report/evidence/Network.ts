@@ -1,0 +1,138 @@
+/**
+ * What the network did to the messages of an operation: which arrived twice, and which never did.
+ */
+import * as Arr from "effect/Array"
+import { key } from "../../../protocol/Value.ts"
+import { list } from "../../../text/Words.ts"
+import { causeOf } from "../../checker/Failures.ts"
+import { betweenServers, type Operation, type Transmission } from "../../history/History.ts"
+import type { Case } from "./Case.ts"
+import { bodyOf, endedAt, formatDrop, ms, nameOf, readAt } from "./Messages.ts"
+
+/** How many operations of a finding get a note on each topic. */
+const maxNotes = 2
+
+/** Groups messages with their copies. */
+const groupCopies = (messages: ReadonlyArray<Transmission>) =>
+  Object.values(Arr.groupBy(messages, ({ dest, text }) => `${dest} ${text}`))
+
+/** A message that its receiver read twice. */
+export interface Repeat {
+  readonly first: Transmission
+  readonly again: Transmission
+}
+
+/** The messages of an update that were read twice. Replies do not count: their receiver has stopped waiting. */
+export const repeatsOf = (found: Case, operation: Operation): ReadonlyArray<Repeat> =>
+  groupCopies(operation.isQuery ? [] : found.serverMessagesOf(operation)).flatMap((copies) => {
+    const [first, ...others] = copies
+      .filter((one) => readAt(one) !== undefined)
+      .toSorted((a, b) => endedAt(a) - endedAt(b))
+    if (first === undefined || others.length === 0) return []
+    return first.type === "read" || "in_reply_to" in bodyOf(first) ? [] : others.map((again) => ({ first, again }))
+  })
+
+/** Highlights a repeat, and describes it. */
+export const describeRepeat = (found: Case, { again, first }: Repeat, label: string): string => {
+  found.highlight(first)
+  found.highlight(again, "the same message again")
+  // Copies that the network makes come from one line of output, or in virtual time from one instant.
+  const isDuplicate = first.line === undefined ? first.sent === again.sent : first.line === again.line
+  const cause = isDuplicate ? "the network duplicated it" : `${first.src} sent it again`
+  return `${nameOf(first)} for ${label} arrived twice, at ${ms(endedAt(first))} and at ${ms(endedAt(again))}: ${cause}`
+}
+
+/** The messages of an operation that were dropped, and of whose type none got through on that link. */
+export const dropsOf = (found: Case, operation: Operation): ReadonlyArray<Transmission> =>
+  Object.values(Arr.groupBy(found.messagesOf(operation), ({ dest, src, type }) => `${src} ${dest} ${type}`)).flatMap(
+    (same) => (same.every(({ fate }) => fate._tag === "Dropped") ? [same[0]] : [])
+  )
+
+/** Highlights a dropped message, and describes it. */
+export const describeDrop = (found: Case, message: Transmission, label: string): string => {
+  found.highlight(message)
+  return `${nameOf(message)} for ${label} was ${formatDrop(message)}`
+}
+
+/** Notes the first messages of the finding's operations that arrived twice. */
+export const noteRepeats = (found: Case): void => {
+  const all = found.operations.flatMap((operation) =>
+    repeatsOf(found, operation)
+      .slice(0, 1)
+      .map((repeat) => ({ operation, repeat }))
+  )
+  for (const { operation, repeat } of all.slice(0, maxNotes)) {
+    found.notes.push(describeRepeat(found, repeat, found.cite(operation)))
+  }
+}
+
+/** Notes the first messages of the finding's operations that never arrived. */
+export const noteDrops = (found: Case): void => {
+  const all = found.operations.flatMap((operation) => {
+    // A dropped acknowledgement is harmless unless the client was still waiting for its outcome.
+    const drop = dropsOf(found, operation).find((one) => operation.ending !== "ok" || !("in_reply_to" in bodyOf(one)))
+    return drop === undefined ? [] : [{ operation, drop }]
+  })
+  for (const { drop, operation } of all.slice(0, maxNotes))
+    found.notes.push(describeDrop(found, drop, found.cite(operation)))
+}
+
+/** Notes the requests that timed out although their node read them, and did nothing that the network shows. */
+export const noteSilence = (found: Case): void => {
+  for (const operation of found.operations.filter((one) => causeOf(one) === "timeout").slice(0, maxNotes)) {
+    const [request, ...others] = found.messagesOf(operation)
+    const at = request && readAt(request)
+    if (request === undefined || at === undefined || others.length > 0) continue
+    found.highlight(request, "never answered")
+    found.notes.push(`${operation.node} received ${found.cite(operation)} at ${ms(at)}, and sent nothing in response`)
+  }
+}
+
+/** Notes the operations that their node answered alone, if the finding needs several nodes to agree. */
+export const noteLocalReplies = (found: Case): void => {
+  const { operations, run } = found
+  if (new Set(operations.map(({ node }) => node)).size < 2 || found.messages.size === 0) return
+  if (!run.history.transmissions.some(betweenServers(run.history))) {
+    found.notes.push(
+      "no node sent a message to another node or to a service in this run: each knows only its own requests"
+    )
+    return
+  }
+  const alone = operations.filter((one) => one.ending === "ok" && found.serverMessagesOf(one).length === 0)
+  const byNode = Object.entries(Arr.groupBy(alone, ({ node }) => node)).slice(0, maxNotes)
+  const clauses = byNode.map(([node, same]) => `${node} answered ${list(same.map((one) => found.cite(one)))}`)
+  if (clauses.length > 0) found.notes.push(`${list(clauses)} without a message to another node or to a service`)
+}
+
+/** Whether an operation is a write or compare-and-set of this value to the key of `read`. */
+const writesValue = ({ request }: Operation, read: Operation, value: string): boolean => {
+  const [fields, wanted] = [request, read.request].map((body) => new Map(Object.entries(body)))
+  const written = fields?.get(request.type === "cas" ? "to" : "value")
+  return written !== undefined && key(written) === value && key(fields?.get("key")) === key(wanted?.get("key"))
+}
+
+/**
+ * Looks for a replayed write behind a value that a register should not have had: an update, within the proof or not,
+ * whose message arrived a second time during the proof. Returns whether it found one.
+ */
+export const noteReplayedWrite = (found: Case): boolean => {
+  const { finding, operations, run } = found
+  const [first] = operations
+  if (first === undefined || finding.value === undefined) return false
+  const value = key(finding.value)
+  const [from, to] = [first.invoked, Math.max(...operations.map(({ completed }) => completed))]
+  const replays = run.history.operations
+    .filter((one) => one.invoked < to && writesValue(one, first, value))
+    .flatMap((operation) =>
+      repeatsOf(found, operation).map((repeat) => ({ operation, repeat, at: endedAt(repeat.again) }))
+    )
+    .filter(({ at }) => from <= at && at <= to)
+  const latest = replays.toSorted((a, b) => a.at - b.at).at(-1)
+  if (latest === undefined) return false
+  const label = found.cite(latest.operation)
+  found.notes.push(
+    describeRepeat(found, latest.repeat, label),
+    `if ${latest.repeat.again.dest} applied ${label} the second time, that explains the value ${value}`
+  )
+  return true
+}

@@ -1,0 +1,52 @@
+/**
+ * What the key-value services did for the operations of a finding: stale reads, and writes that overwrote others.
+ */
+import type { Case } from "./Case.ts"
+import * as Excerpt from "./Excerpt.ts"
+import { ms } from "./Messages.ts"
+import { type Access, isStale } from "./Stores.ts"
+
+const maxNotes = 2
+
+const formatValue = (found: Case, { value }: Access): string =>
+  value === undefined ? "no such key" : Excerpt.ofValue(value, Excerpt.focusOf(found.finding.text))
+
+/** Notes the reads that a service answered with an outdated value, as `seq-kv` and `lww-kv` may. */
+export const noteStaleReads = (found: Case): void => {
+  const stale = found.operations.flatMap((operation) => {
+    const accesses = found.accessesOf(operation)
+    // A compare-and-set that succeeds later has checked what was read.
+    const isChecked = ({ location }: Access) =>
+      accesses.some((one) => one.location === location && one.request.type === "cas")
+    const read = accesses.findLast((one) => isStale(one) && !isChecked(one))
+    return read?.previous === undefined ? [] : [{ operation, read, write: read.previous }]
+  })
+  for (const { operation, read, write } of stale.slice(0, maxNotes)) {
+    found.highlight(write.request, "the latest write")
+    found.highlight(read.reply, `stale: the latest value is ${formatValue(found, write)}`)
+    found.notes.push(
+      `${read.reply.src} answered the read for ${found.cite(operation)} with a stale value, ${formatValue(found, read)}: ` +
+        `${write.request.src} had set ${write.location} to ${formatValue(found, write)} at ${ms(write.reply.sent)}`
+    )
+  }
+}
+
+/** Notes the first read-modify-write without compare-and-set that overwrote another write. */
+export const noteOverwrites = (found: Case): void => {
+  for (const operation of found.operations) {
+    const accesses = found.accessesOf(operation)
+    for (const [index, write] of accesses.entries()) {
+      const { location, previous, request } = write
+      const read = accesses.slice(0, index).findLast((one) => one.location === location)
+      if (request.type !== "write" || read === undefined || read.isWrite) continue
+      if (previous === undefined || previous === read.previous) continue
+      found.highlight(previous.request, "overwritten")
+      found.highlight(request, "unconditional")
+      found.notes.push(
+        `${request.src} read ${location} for ${found.cite(operation)} at ${ms(read.reply.sent)} and wrote it at ` +
+          `${ms(write.reply.sent)} without compare-and-set, overwriting what ${previous.request.src} wrote in between`
+      )
+      return
+    }
+  }
+}

@@ -1,0 +1,217 @@
+/**
+ * Follows a value of a set through the messages of any protocol: who got it, which messages with it were dropped, and
+ * who crashed with it.
+ *
+ * A message carries a value if some field holds it, at any depth. Small integers also occur as sequence numbers and the
+ * like. So a field is ignored if, early in the run, a node sent something in it that the node had never received.
+ */
+import * as Arr from "effect/Array"
+import * as Predicate from "effect/Predicate"
+import type { NodeId } from "../../../protocol/Message.ts"
+import { areValues, isComposite, key, type Value } from "../../../protocol/Value.ts"
+import { abbreviate, number } from "../../../text/Words.ts"
+import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
+import type { Case } from "./Case.ts"
+import { bodyOf, endedAt, formatDrop, ms, readAt } from "./Messages.ts"
+import { describeCrash, firstCrash } from "./NodeFaults.ts"
+
+const maxDepth = 8
+const headerFields = new Set(["type", "msg_id", "in_reply_to"])
+
+/** Calls `visit` with every part of a message's body and its field path. Integer keys count as parts: Go's sets have them. */
+const walk = (message: Transmission, visit: (part: unknown, path: string) => void): void => {
+  const descend = (part: unknown, path: string, depth: number): void => {
+    visit(part, path)
+    if (depth >= maxDepth || !Predicate.isObjectOrArray(part)) return
+    // A list within a list is a tuple, such as [sequence number, value]: each position is a field of its own.
+    if (Array.isArray(part)) {
+      return part.forEach((member, index) => descend(member, `${path}[${path.endsWith("]") ? index : ""}]`, depth + 1))
+    }
+    for (const [name, member] of Object.entries(part)) {
+      const isInteger = /^\d+$/.test(name)
+      if (isInteger) visit(Number(name), `${path}.*`)
+      if (depth > 0 || !headerFields.has(name)) descend(member, `${path}.${isInteger ? "*.value" : name}`, depth + 1)
+    }
+  }
+  descend(bodyOf(message), message.type, 0)
+}
+
+/** How many messages are sampled for fields that hold numbers other than values. */
+const sampleSize = 3000
+
+/** The field paths in which a server sent a number that it had not been sent. */
+const findOtherFields = (history: History): ReadonlySet<string> => {
+  const isBetweenServers = betweenServers(history)
+  const received = new Map([...history.nodes, ...history.services].map((name) => [name, new Set<number>()]))
+  const others = new Set<string>()
+  for (const message of history.transmissions.slice(0, sampleSize)) {
+    const [sender, receiver] = [received.get(message.src), received.get(message.dest)]
+    if (receiver === undefined) continue
+    walk(message, (part, path) => {
+      if (typeof part !== "number") return
+      if (isBetweenServers(message) && sender?.has(part) !== true) others.add(path)
+      else receiver.add(part)
+    })
+  }
+  return others
+}
+
+/** Makes a predicate for the messages that carry a value. */
+const carrying = (value: Value, otherFields: ReadonlySet<string>) => {
+  const id = key(value)
+  const isValue = (part: unknown) => {
+    const parts: ReadonlyArray<unknown> = [part]
+    return isComposite(value) ? areValues(parts) && key(parts[0] ?? null) === id : part === value
+  }
+  return (message: Transmission): boolean => {
+    if (typeof value === "number" && !message.text.includes(id)) return false
+    let isFound = false
+    walk(message, (part, path) => (isFound ||= !otherFields.has(path) && isValue(part)))
+    return isFound
+  }
+}
+
+/** Where a value went. */
+interface Flow {
+  /** The first message that brought it to each server. */
+  readonly deliveries: ReadonlyMap<NodeId, Transmission>
+  /** The messages with it that did not arrive at a server that lacked it. */
+  readonly drops: ReadonlyArray<Transmission>
+}
+
+/** Follows a value from the node that a client gave it to. */
+const follow = (history: History, origin: NodeId, since: number, carries: (message: Transmission) => boolean): Flow => {
+  const isBetweenServers = betweenServers(history)
+  const deliveries = new Map<NodeId, Transmission>()
+  const drops: Array<Transmission> = []
+  const has = (node: NodeId, at: number) => {
+    const delivery = deliveries.get(node)
+    return node === origin || (delivery !== undefined && endedAt(delivery) <= at)
+  }
+  for (const message of history.transmissions) {
+    const { dest, sent, src } = message
+    if (sent < since || !isBetweenServers(message) || !has(src, sent) || has(dest, endedAt(message))) continue
+    if (!carries(message)) continue
+    if (readAt(message) === undefined) drops.push(message)
+    else deliveries.set(dest, message)
+  }
+  return { deliveries, drops }
+}
+
+/** How many nodes get a note of their own. */
+const maxNodes = 4
+
+/** Notes why the value never reached these nodes. */
+const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, { deliveries, drops }: Flow): void => {
+  const byNode = new Map(Object.entries(Arr.groupBy(drops, ({ dest }) => dest)))
+  const attempts = nodes.flatMap((node) => {
+    const same = byNode.get(node)
+    return same === undefined ? [] : [same]
+  })
+  for (const same of attempts.slice(0, maxNodes)) {
+    const [first, last] = [same[0], Arr.lastNonEmpty(same)]
+    const again =
+      last.sent === first.sent
+        ? "and it was never sent again"
+        : `as were ${number(same.length - 1)} more, the last sent at ${ms(last.sent)}`
+    found.highlight(first)
+    found.highlight(last)
+    found.notes.push(
+      `${first.dest} never learned ${id}: the ${first.type} that ${first.src} sent at ${ms(first.sent)} was ${formatDrop(first)}, ${again}`
+    )
+  }
+  if (attempts.length > maxNodes) found.notes.push(`likewise ${number(attempts.length - maxNodes)} more nodes`)
+  const ignored = nodes.filter((node) => !byNode.has(node))
+  if (deliveries.size + drops.length === 0 && nodes.length > 0)
+    found.notes.push(`no message between nodes mentions ${id}`)
+  else if (ignored.length > 0) found.notes.push(`no message to ${abbreviate(ignored, ", ")} mentions ${id}`)
+}
+
+/** Notes the nodes that had the value and lack it in the end, and whether they crashed in between. */
+const noteHolders = (
+  found: Case,
+  id: string,
+  addition: Operation,
+  holders: ReadonlyArray<readonly [node: NodeId, since: number]>
+): void => {
+  for (const [node, since] of holders.slice(0, maxNodes)) {
+    const crash = firstCrash(found.run.history, node, since)
+    if (crash !== undefined) found.faults.add(crash)
+    const acknowledged =
+      node === addition.node && addition.ending === "ok" && addition.completed <= (crash?.from ?? Infinity)
+    const [verb, at] = acknowledged ? ["acknowledged", addition.completed] : ["received", since]
+    found.notes.push(
+      crash === undefined
+        ? `${node} ${verb} ${id} at ${ms(at)}, but its last read misses it`
+        : `${node} ${verb} ${id} at ${ms(at)} and ${describeCrash(crash)} ${ms(crash.from - at)} later; ` +
+            `it did not recover ${id} after its restart`
+    )
+  }
+}
+
+/** Whether a reply lists a value. */
+const lists = (reply: object, id: string): boolean =>
+  Object.values(reply).some((field) => Array.isArray(field) && field.some((element) => key(element) === id))
+
+/** Notes the second delivery of a value to a node that lists it twice. */
+const noteSecondDelivery = (
+  found: Case,
+  id: string,
+  node: NodeId,
+  carries: (message: Transmission) => boolean
+): void => {
+  const { transmissions } = found.run.history
+  const since = found.operations[0]?.invoked ?? 0
+  const isDelivery = (one: Transmission) =>
+    one.dest === node && one.sent >= since && readAt(one) !== undefined && carries(one)
+  const first = transmissions.find(isDelivery)
+  const second = transmissions.find((one) => one !== first && isDelivery(one))
+  if (first === undefined || second === undefined) return
+  const [early, late] = endedAt(first) <= endedAt(second) ? [first, second] : [second, first]
+  found.highlight(early)
+  found.highlight(late, `${id} again`)
+  found.notes.push(
+    `${node} received ${id} twice: from ${early.src} at ${ms(endedAt(early))}, and from ${late.src} at ${ms(endedAt(late))}`
+  )
+}
+
+/** Gathers the evidence for a value of a set that is lost, missing, duplicated or unexpected. */
+export const analyze = (found: Case, value: Value): void => {
+  const { history } = found.run
+  const id = key(value)
+  const addition = found.operations.find(({ isQuery }) => !isQuery)
+  const reads = found.operations.filter(({ isQuery }) => isQuery)
+  for (const read of reads) {
+    found.show(found.messagesOf(read))
+    const reply = found.clientMessagesOf(read).at(-1)
+    if (reply !== undefined && !lists(read.reply ?? {}, id)) found.highlight(reply, `without ${id}`)
+  }
+  if (addition === undefined || history.transmissions.length === 0) return
+  found.show(found.clientMessagesOf(addition))
+  const carries = carrying(value, findOtherFields(history))
+  if (found.finding.kind === "duplicated") return noteSecondDelivery(found, id, reads[0]?.node ?? "", carries)
+
+  const [request] = found.clientMessagesOf(addition)
+  const start = (request && readAt(request)) ?? addition.invoked
+  const flow = follow(history, addition.node, start, carries)
+  const finalReads = history.operations.flatMap(({ final, node, reply }) =>
+    final && reply !== undefined ? [{ node, hasValue: lists(reply, id) }] : []
+  )
+  const lacking = new Set(finalReads.flatMap(({ hasValue, node }) => (hasValue ? [] : [node])))
+  const isReached = (node: NodeId) => node === addition.node || flow.deliveries.has(node)
+  const arrivals = [...flow.deliveries].map(([node, message]) => [node, endedAt(message)] as const)
+  const holders = [[addition.node, start] as const, ...arrivals].filter(([node]) => lacking.has(node))
+  noteHolders(found, id, addition, holders)
+  if (finalReads.some(({ hasValue, node }) => hasValue && !isReached(node))) {
+    found.notes.push(`the messages do not show how ${id} spread: no field holds it as it is`)
+    return found.show(found.messagesOf(addition))
+  }
+  const unreached = history.nodes.filter((node) => lacking.has(node) && !isReached(node))
+  noteUnreached(found, id, unreached, flow)
+  // In a large cluster, most deliveries are beside the point.
+  const involved = new Set([
+    ...[...found.highlights.keys()].map(({ src }) => src),
+    ...holders.slice(0, maxNodes).map(([node]) => node)
+  ])
+  found.show([...flow.deliveries.values()].filter(({ dest }, index) => index < maxNodes || involved.has(dest)))
+}

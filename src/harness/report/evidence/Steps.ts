@@ -1,0 +1,119 @@
+/**
+ * The steps of a finding's evidence: its messages and faults in time order, ready to print or draw.
+ */
+import type { NodeId } from "../../../protocol/Message.ts"
+import { abbreviate } from "../../../text/Words.ts"
+import { causeOf } from "../../checker/Failures.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
+import type { FaultPeriod, Transmission } from "../../history/History.ts"
+import { shorten } from "../PlainText.ts"
+import type { Case } from "./Case.ts"
+import * as Excerpt from "./Excerpt.ts"
+import { endedAt, formatDrop, ms } from "./Messages.ts"
+import { describeCrash } from "./NodeFaults.ts"
+
+/** A message, at the time when it was read or dropped. */
+export interface MessageStep {
+  readonly _tag: "Message"
+  readonly at: number
+  /** Its id in the history. */
+  readonly id: number
+  readonly src: NodeId
+  readonly dest: NodeId
+  /** The operation that caused it, such as `#2`; empty if that is not part of the evidence. */
+  readonly label: string
+  /** Its type and an excerpt of its fields. */
+  readonly text: string
+  /** What is remarkable about it; may be empty. */
+  readonly remark: string
+  readonly isDelivered: boolean
+  readonly isHighlighted: boolean
+}
+
+/** The start or end of a fault of some nodes. */
+export interface FaultStep {
+  readonly _tag: "Fault"
+  readonly at: number
+  readonly nodes: ReadonlyArray<NodeId>
+  readonly text: string
+}
+
+export type Step = MessageStep | FaultStep
+
+const maxNameChars = 60
+const maxRemarkChars = 160
+
+const faultSteps = (period: FaultPeriod): ReadonlyArray<FaultStep> => {
+  const { detail, nodes } = descriptorOf(period.fault)
+  const [names, crash] = [abbreviate(nodes, ", "), describeCrash(period)]
+  const [start, end] =
+    crash !== undefined
+      ? [`${names} ${crash}`, `${names} restarted`]
+      : period.fault._tag === "Pause"
+        ? [`${names} paused`, `${names} resumed`]
+        : [`wrong clock: ${detail}`, `clock set right: ${names}`]
+  return [
+    { _tag: "Fault", at: period.from, nodes, text: start },
+    { _tag: "Fault", at: period.to, nodes, text: end }
+  ]
+}
+
+/** A message that took this long gets a remark, because it is listed at its arrival. */
+const slowMs = 250
+
+const messageStep = (found: Case, message: Transmission, focus: Excerpt.Focus): MessageStep => {
+  const { by, dest, id, sent, src, type } = message
+  const at = endedAt(message)
+  const operation = found.run.attribution().operationOf(message)
+  const index = operation === undefined ? -1 : found.operations.indexOf(operation)
+  // Ids are noise, unless a client has rejected or missed a reply, or the node has failed.
+  const isRejected = operation !== undefined && operation.ending !== "ok" && causeOf(operation) !== "error"
+  const showsIds = found.finding.event !== undefined || (isRejected && [src, dest].includes(operation.client))
+  const omitted = [...(type === "" ? [] : ["type"]), ...(showsIds ? [] : ["msg_id", "in_reply_to"])]
+  const remarks = [
+    formatDrop(message),
+    found.highlights.get(message),
+    by === undefined ? "" : `written by ${by}`,
+    at - sent < slowMs ? "" : `sent at ${ms(sent)}`
+  ]
+  return {
+    _tag: "Message",
+    at,
+    id,
+    src: shorten(src, maxNameChars),
+    dest: shorten(dest, maxNameChars),
+    label: index === -1 ? "" : `#${index + 1}`,
+    text: `${shorten(type, maxNameChars)} ${Excerpt.ofMessage(message.text, focus, omitted)}`.trim(),
+    remark: shorten(remarks.filter((remark = "") => remark !== "").join("; "), maxRemarkChars),
+    isDelivered: message.fate._tag === "Delivered",
+    isHighlighted: found.highlights.has(message)
+  }
+}
+
+/** How many messages the evidence of one finding shows. */
+const maxMessages = 20
+
+/** Selects the highlighted messages, then those of clients, then those closest to a highlighted one or to the end. */
+const select = (found: Case, all: ReadonlyArray<Transmission>): ReadonlyArray<Transmission> => {
+  const clients = new Set(found.operations.map(({ client }) => client))
+  const anchors = [...all.flatMap((message, index) => (found.highlights.has(message) ? [index] : [])), all.length]
+  const rankOf = (message: Transmission, index: number): number => {
+    if (found.highlights.has(message)) return -1
+    if (clients.has(message.src) || clients.has(message.dest)) return 0
+    return Math.min(...anchors.map((anchor) => Math.abs(anchor - index)))
+  }
+  const ranked = all
+    .map((message, index) => ({ message, rank: rankOf(message, index) }))
+    .toSorted((a, b) => a.rank - b.rank)
+  const kept = new Set(ranked.slice(0, maxMessages).map(({ message }) => message))
+  return all.filter((message) => kept.has(message))
+}
+
+/** The steps of a case, and how many of its messages they omit. */
+export const of = (found: Case, focus: Excerpt.Focus): { steps: ReadonlyArray<Step>; omitted: number } => {
+  const all = [...found.messages].toSorted((a, b) => endedAt(a) - endedAt(b) || a.id - b.id)
+  const messages = select(found, all).map((message) => messageStep(found, message, focus))
+  // A fault comes before the messages of the same instant: those that a paused node reads when it resumes, for example.
+  const steps = [...[...found.faults].flatMap(faultSteps), ...messages].toSorted((a, b) => a.at - b.at)
+  return { steps, omitted: all.length - messages.length }
+}

@@ -1,0 +1,57 @@
+/**
+ * Replays the requests to the key-value services, to tell what a key held at each read and write.
+ *
+ * A service replies as soon as it reads a request, so the order of its replies is the order of execution.
+ */
+import type { History, Transmission } from "../../history/History.ts"
+import { print } from "../../../protocol/JsonText.ts"
+import { ErrorCode } from "../../../protocol/Message.ts"
+import { bodyOf, callKey } from "./Messages.ts"
+
+/** A read of a key, or a write or compare-and-set that succeeded. */
+export interface Access {
+  readonly request: Transmission
+  readonly reply: Transmission
+  /** The key and its service, as in `"sum" in lin-kv`. */
+  readonly location: string
+  readonly isWrite: boolean
+  /** What was written or read; undefined if a read found no such key. */
+  readonly value: unknown
+  /** The latest write to the key before it. */
+  readonly previous: Access | undefined
+}
+
+/** The accesses of a run in the order of execution, by the service's reply. */
+export type Accesses = ReadonlyMap<Transmission, Access>
+
+/** Replays the requests to the services. */
+export const replay = ({ services, transmissions }: History): Accesses => {
+  const isService = new Set(services)
+  const requests = new Map<string, Transmission>()
+  const writes = new Map<string, Access>()
+  const accesses = new Map<Transmission, Access>()
+  for (const message of transmissions) {
+    const { dest, src, type } = message
+    if (isService.has(dest) && message.fate._tag === "Delivered") {
+      requests.set(callKey(src, dest, bodyOf(message)["msg_id"]), message)
+    }
+    if (!isService.has(src)) continue
+    const reply = bodyOf(message)
+    const request = requests.get(callKey(dest, src, reply["in_reply_to"]))
+    if (request === undefined) continue
+    const isWrite = type === "write_ok" || type === "cas_ok"
+    const isRead = request.type === "read" && (type === "read_ok" || reply["code"] === ErrorCode.keyDoesNotExist)
+    if (!isWrite && !isRead) continue
+    const asked = bodyOf(request)
+    const location = `${print(asked["key"])} in ${src}`
+    const value = isRead ? reply["value"] : asked[type === "cas_ok" ? "to" : "value"]
+    const access = { request, reply: message, location, isWrite, value, previous: writes.get(location) }
+    accesses.set(message, access)
+    if (isWrite) writes.set(location, access)
+  }
+  return accesses
+}
+
+/** Whether a read returned something other than the latest write. */
+export const isStale = ({ isWrite, previous, value }: Access): boolean =>
+  !isWrite && previous !== undefined && (value === undefined || print(value) !== print(previous.value))

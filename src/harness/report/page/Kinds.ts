@@ -1,0 +1,49 @@
+/**
+ * What each kind of finding means, for a reader who does not know Jepsen's names.
+ */
+const pollSkip = "a client's polls skipped a message of the log"
+const nonmonotonicPoll = "a client's polls went back in the log"
+
+const meanings = new Map([
+  ["node-failed", "a node could not go on, which ended the run"],
+  ["defect", "the program threw, or broke an invariant"],
+  ["never-succeeded", "no request of one type succeeded"],
+  ["unavailable", "fewer requests succeeded than --availability demands"],
+  ["final-read-failed", "a node did not show what it has at the end"],
+  ["malformed-reply", "a reply had the wrong type or fields"],
+  ["misaddressed", "a node used a name that nobody has, and was no longer read"],
+  ["unresponsive-node", "a node answered no request"],
+  ["late-reply", "a reply came after its client had given up"],
+  ["lost", "a value was known, but the newest read no longer shows it"],
+  ["missing", "a value has not reached every node in the end"],
+  ["duplicated", "a read lists a value more than once"],
+  ["unexpected", "a read shows a value that no client added"],
+  ["wrong-sum", "the counter does not end at the sum of its additions"],
+  ["diverged", "the nodes end with different sums"],
+  ["duplicate-id", "an id was generated more than once"],
+  ["wrong-echo", "a reply differs from its request"],
+  ["nonlinearizable", "no order of these requests explains their replies"],
+  ["inconsistent-offsets", "one offset of a log holds two messages"],
+  ["duplicate", "one message has two offsets"],
+  ["unseen", "no poll shows an acknowledged message"],
+  ["lost-write", "polls skipped an acknowledged message"],
+  ["poll-skip", pollSkip],
+  ["int-poll-skip", pollSkip],
+  ["nonmonotonic-poll", nonmonotonicPoll],
+  ["int-nonmonotonic-poll", nonmonotonicPoll],
+  ["nonmonotonic-send", "a client's later message got an earlier offset"],
+  ["G1a", "a read shows a write that failed"],
+  ["G1b", "a read shows the middle of another transaction"],
+  ["wrong-steps", "a reply has other steps than its transaction"],
+  ["internal", "a transaction does not see its own reads and writes"],
+  ["incompatible-order", "two reads disagree on the order of a list"],
+  ["duplicate-elements", "an append was applied twice"],
+  ["lost-update", "transactions overwrote each other's updates"]
+])
+
+/** Adya's cycles, which have suffixes such as `-realtime`. */
+const cycle = /^G(?:0|1c|2|-single|-nonadjacent)/
+
+/** Explains the name of a kind; undefined if it is not a built-in one. */
+export const meaning = (name: string): string | undefined =>
+  meanings.get(name) ?? (cycle.test(name) ? "each of these transactions must come before another of them" : undefined)

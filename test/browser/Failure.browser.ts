@@ -1,0 +1,66 @@
+/**
+ * The page of a failed run, as a newcomer sees it.
+ */
+import { assert } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import type { Page } from "playwright-core"
+import { assertMentions } from "../Mentions.ts"
+import { emptyFolder, root, run } from "../process/Executable.ts"
+import { browse, simulate, textsOf, visit } from "./Browser.ts"
+
+/** Waits for the diagrams, which the page draws after it has loaded. */
+const drawn = (page: Page) => Effect.promise(() => page.locator("#trace svg").waitFor())
+
+const strokeOf = (page: Page, selector: string) =>
+  Effect.promise(() => page.evaluate<string>(`getComputedStyle(document.querySelector("${selector}")).stroke`))
+
+browse("the page of a failed run", (it) => {
+  it.effect(
+    "the page of a node with stale reads opens on the proof, and marks its requests, not the harmless errors",
+    () =>
+      Effect.gen(function* () {
+        const folder = yield* emptyFolder
+        const flags = "-w lin-kv --node-count 1 --concurrency 2n --rate 100 --time-limit 2"
+        yield* run("", {
+          args: ["test", "--bin", `${root}/test/browser/stale.cjs`, ...flags.split(" "), "--out", folder]
+        })
+        const { consoleOutput, page } = yield* visit(`${folder}/index.html`, { width: 1280 })
+        yield* drawn(page)
+
+        const [failure] = yield* textsOf(page, "#failure")
+        assertMentions(failure, "nonlinearizable", "#1", "#2", "lin-kv", "read_ok")
+        const diagram = yield* Effect.promise(() => page.locator("#failure > .sequence").boundingBox())
+        assert.isBelow((diagram?.y ?? NaN) + 200, 800)
+
+        const labels = yield* Effect.promise(() => page.locator("#timeline .suspect-label").allTextContents())
+        assert.includeMembers(labels.join(" ").split(" "), ["#1", "#2"])
+        const [red, grey] = [yield* strokeOf(page, ".dots.suspect"), yield* strokeOf(page, ".dots.failed")]
+        assert.notStrictEqual(red, grey)
+        assert.isNotEmpty(yield* Effect.promise(() => page.locator(".dots.failed").getAttribute("d")))
+        assert.match((yield* textsOf(page, ".heading h2"))[0] ?? "", /^#\d /)
+        assert.include(yield* Effect.promise(() => page.locator("#trace .name").allTextContents()), "lin-kv")
+        assert.deepStrictEqual(consoleOutput, [])
+      })
+  )
+
+  it.effect(
+    "the page of a run that lost values traces the first of them, lasts until the last reads, and fits on a phone",
+    () =>
+      Effect.gen(function* () {
+        const folder = yield* simulate(
+          "--nemesis amnesia --nemesis-interval 2 --latency 100 --rate 20 --profile frugal"
+        )
+        const { page } = yield* visit(`${folder}/index.html`, { width: 390 })
+        yield* drawn(page)
+        const [failure = ""] = yield* textsOf(page, "#failure")
+        const [, value] = /value (\d+) is lost/.exec(failure) ?? []
+        assertMentions(failure, "acknowledged", "crashed")
+        assert.deepStrictEqual(yield* textsOf(page, ".heading h2"), [`Trace of value ${value}`])
+        assert.includeMembers(yield* Effect.promise(() => page.locator("#timeline text").allTextContents()), [
+          "last reads",
+          "20 s"
+        ])
+        assert.isAtMost(yield* Effect.promise(() => page.evaluate<number>("document.documentElement.scrollWidth")), 390)
+      })
+  )
+})

@@ -1,0 +1,261 @@
+/**
+ * The evidence for typical bugs, on handwritten histories.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import { ClockError, Fault } from "../../../../src/harness/history/History.ts"
+import { gCounter } from "../../../../src/harness/workload/Counter.ts"
+import { gSet } from "../../../../src/harness/workload/GSet.ts"
+import { kafka } from "../../../../src/harness/workload/Kafka.ts"
+import { linKv } from "../../../../src/harness/workload/LinKv.ts"
+import { uniqueIds } from "../../../../src/harness/workload/UniqueIds.ts"
+import type { Value } from "../../../../src/protocol/Value.ts"
+import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
+import { deliveredAt, evidenceOf, lost, Script } from "./Script.ts"
+
+const addOk = { type: "add_ok" }
+const read = { type: "read" }
+const readOk = (value: Value) => ({ type: "read_ok", value })
+
+/** Adds the final reads of n0, n1 and n2. */
+const endingWith = (script: Script, ...values: ReadonlyArray<Value>) =>
+  values.reduce(
+    (all: Script, value, node) => all.ask(`n${node}`, read, readOk(value), [900 + 10 * node, 905 + 10 * node]),
+    script
+  )
+
+describe("the evidence for a set", () => {
+  const adding = () => new Script().ask("n0", { type: "add", element: 7 }, addOk, [10, 11])
+
+  it("a value is followed in any field, to the message that was dropped and never sent again", () => {
+    const script = adding()
+      .send("n0", "n1", { type: "share", batch: { items: [7] } }, 20)
+      .send("n0", "n2", { type: "share", batch: { items: [7] } }, 20, lost(20))
+    const { highlighted, notes } = evidenceOf(endingWith(script, [7], [7], []).report(gSet), "lost")
+    assertEachMentions(notes, ["n2", "7", "share", "n0", "20 ms", "loss", "never sent again"])
+    assertEachMentions(highlighted, ["n0 → n2", "[7]", "dropped"], ["n2", "read_ok", "without 7"])
+  })
+
+  it("a sequence number that equals the value does not count as its delivery", () => {
+    const script = adding()
+      .send("n0", "n2", { type: "ping", seq: 6 }, 5)
+      .send("n0", "n2", { type: "ping", seq: 7 }, 30)
+      .send("n0", "n1", { type: "share", items: [7] }, 20)
+    const { notes, steps } = evidenceOf(endingWith(script, [7], [7], []).report(gSet), "lost")
+    assertEachMentions(notes, ["no message to n2", "7"])
+    assert.notInclude(steps.join(), "ping")
+  })
+
+  it("a protocol that hides its values is not accused of never sending one", () => {
+    const script = adding().send("n0", "n1", { type: "share", bitmap: "gA==" }, 20)
+    assertEachMentions(evidenceOf(endingWith(script, [7], [7], []).report(gSet), "lost").notes, ["do not show", "7"])
+  })
+
+  it("a value that was acknowledged before it was stored is shown with the kill that followed", () => {
+    const faults = [{ fault: Fault.Amnesia({ nodes: ["n0"], disks: true }), from: 16, to: 300 }]
+    const { notes, steps } = evidenceOf(endingWith(adding(), [], [], []).report(gSet, { faults }), "lost")
+    assertMentions(notes[0], "n0", "acknowledged 7", "11 ms", "killed", "5 ms")
+    assertMentions(steps.join("\n"), "add_ok", "n0 was killed", "n0 restarted", "without 7")
+  })
+
+  it("a value that is listed twice is shown with both messages that brought it", () => {
+    const script = adding()
+      .send("n0", "n1", { type: "share", item: 7 }, 20)
+      .send("n0", "n2", { type: "share", item: 7 }, 20)
+      .send("n2", "n1", { type: "share", item: 7 }, 40)
+    const { notes } = evidenceOf(endingWith(script, [7], [7, 7], [7]).report(gSet), "duplicated")
+    assertEachMentions(notes, ["n1", "7 twice", "n0", "20 ms", "n2", "40 ms"])
+  })
+})
+
+describe("the evidence for a counter", () => {
+  const cas = (from: number, to: number) => ({ type: "cas", key: "sum", from, to })
+  const casOk = { type: "cas_ok" }
+  const get = { type: "read", key: "sum" }
+  const adding = (store: string) =>
+    new Script().ask("n0", { type: "add", delta: 2 }, addOk, [10, 19]).call("n0", store, cas(0, 2), casOk, 11)
+
+  it("a stale sum is shown with what seq-kv answered, and the write that it lacks", () => {
+    const script = adding("seq-kv")
+      .ask("n1", { type: "add", delta: 3 }, addOk, [50, 59])
+      .call("n1", "seq-kv", cas(2, 5), casOk, 51)
+      .call("n2", "seq-kv", get, readOk(2), 921)
+    const { highlighted, notes } = evidenceOf(endingWith(script, 5, 5, 2).report(gCounter), "wrong-sum")
+    assertEachMentions(notes, ["seq-kv", "#1", "stale", "2", "n1", '"sum"', "5"])
+    assertEachMentions(highlighted, ["n1 → seq-kv", '"to": 5'], ["#1 seq-kv → n2", '"value": 2', "stale"])
+  })
+
+  it("a wrong stored sum is traced to the first addition that changed it by another amount", () => {
+    const script = adding("lin-kv")
+      .ask("n1", { type: "add", delta: 3 }, addOk, [5, 59])
+      .call("n1", "lin-kv", get, readOk(0), 6)
+      .call("n1", "lin-kv", cas(0, 3), { type: "error", code: 22 }, 20)
+      .call("n1", "lin-kv", get, readOk(2), 30)
+      .call("n1", "lin-kv", cas(2, 3), casOk, 40)
+    const { highlighted, notes, requests } = evidenceOf(endingWith(script, 3, 3, 3).report(gCounter), "wrong-sum")
+    assertMentions(requests[1], "#2", "n1", '"delta": 3')
+    assertMentions(notes[0], "#2", "3", "lin-kv", "from 2 to 3")
+    assertMentions(highlighted.at(-1), "#2 n1 → lin-kv", '"from": 2, "to": 3', "5")
+  })
+
+  const sharing = (...fates: ReadonlyArray<ReturnType<typeof lost>>) =>
+    fates.reduce(
+      (script, fate) => script.send("n0", "n1", { type: "delta", delta: 2 }, 12, fate),
+      new Script().ask("n0", { type: "add", delta: 2 }, addOk, [10, 11])
+    )
+
+  it("a sum that is too high is shown with the message that came twice", () => {
+    const report = endingWith(sharing(deliveredAt(20), deliveredAt(35)), 2, 4, 2).report(gCounter)
+    assertMentions(
+      evidenceOf(report, "wrong-sum").notes[0],
+      "delta",
+      "n0",
+      "n1",
+      "#2",
+      "twice",
+      "20 ms",
+      "35 ms",
+      "network"
+    )
+  })
+
+  it("a sum that is too low is shown with the message that was dropped", () => {
+    const report = endingWith(sharing(lost(12)), 2, 0, 2).report(gCounter)
+    assertMentions(evidenceOf(report, "wrong-sum").notes[0], "delta", "n0", "n1", "#2", "dropped")
+  })
+})
+
+describe("the evidence for other workloads", () => {
+  const write = (value: number) => ({ type: "write", key: 0, value })
+  const writeOk = { type: "write_ok" }
+
+  it("a register's wrong value is traced to a refused request whose message came twice", () => {
+    const cas = { type: "cas", key: 0, from: 1, to: 2 }
+    const pass = { type: "pass", request: cas, msg_id: 9 }
+    const script = new Script()
+      .ask("n1", cas, { type: "error", code: 22, text: "differs" }, [10, 25])
+      .send("n1", "n0", pass, 11, deliveredAt(20))
+      .send("n1", "n0", pass, 11, deliveredAt(60))
+      .ask("n0", write(1), writeOk, [40, 41])
+      .ask("n0", { type: "read", key: 0 }, readOk(2), [70, 71])
+    const { highlighted, notes } = evidenceOf(script.report(linKv), "nonlinearizable")
+    assertMentions(notes[0], "pass", "n1", "n0", "twice", "20 ms", "60 ms")
+    assertEachMentions(highlighted, ["n1 → n0 pass"], ["n1 → n0 pass", "again"])
+  })
+
+  it("a stale read is shown to have been answered by its node alone", () => {
+    const script = new Script()
+      .ask("n0", write(1), writeOk, [10, 15])
+      .send("n0", "n1", { type: "replicate", value: 1 }, 11)
+      .ask("n0", write(2), writeOk, [40, 45])
+      .send("n0", "n1", { type: "replicate", value: 2 }, 41, lost(41))
+      .ask("n1", { type: "read", key: 0 }, readOk(1), [70, 71])
+    assertEachMentions(
+      evidenceOf(script.report(linKv), "nonlinearizable").notes,
+      ["replicate", "n0", "n1", "#1", "dropped"],
+      ["n1 answered #2 without a message"]
+    )
+  })
+
+  it("one offset for two messages is traced to a write that overwrote another", () => {
+    const sending = (script: Script, node: string, msg: number, at: number) =>
+      script
+        .ask(node, { type: "send", key: "k", msg }, { type: "send_ok", offset: 0 }, [at, at + 30])
+        .call(node, "lin-kv", { type: "read", key: "k" }, readOk([]), at + 1)
+        .call(node, "lin-kv", { type: "write", key: "k", value: [msg] }, writeOk, at + 20)
+    const report = sending(sending(new Script(), "n0", 1, 10), "n1", 2, 15).report(kafka())
+    assertEachMentions(evidenceOf(report, "inconsistent-offsets").notes, [
+      "n1",
+      '"k" in lin-kv',
+      "#2",
+      "compare-and-set",
+      "n0"
+    ])
+  })
+
+  const sameIds = () =>
+    [100, 500].reduce(
+      (script, at) => script.ask("n0", { type: "generate" }, { type: "generate_ok", id: "a" }, [at, at + 1]),
+      new Script()
+    )
+
+  it("a duplicate id is shown with the clock that went back", () => {
+    const faults = [{ fault: Fault.Clock({ errors: [["n0", ClockError.Offset({ offset: 400 })]] }), from: 0, to: 200 }]
+    const { notes } = evidenceOf(sameIds().report(uniqueIds, { faults }), "duplicate-id")
+    assertEachMentions(notes, ["n0", "went back", "400 ms ahead", "#1", "#2"], ["same millisecond"])
+  })
+
+  it("a duplicate id is shown with the restart in between, and not with that of another node", () => {
+    const faults = ["n1", "n0"].map((node, index) => ({
+      fault: Fault.Crash({ nodes: [node] }),
+      from: 200 + index,
+      to: 300
+    }))
+    assertEachMentions(evidenceOf(sameIds().report(uniqueIds, { faults }), "duplicate-id").notes, [
+      "n0 crashed",
+      "201 ms",
+      "#1"
+    ])
+  })
+})
+
+describe("the evidence for requests that did not succeed", () => {
+  const generate = { type: "generate" }
+  const succeeding = () => new Script().ask("n0", generate, { type: "generate_ok", id: 1 }, [1, 2])
+
+  it("an error is shown with its code and text, and a silence as such", () => {
+    const report = succeeding()
+      .ask("n0", generate, { type: "error", code: 11, text: "lock is busy" }, [20, 21])
+      .ask("n0", generate, undefined, [40, 540])
+      .report(uniqueIds, {}, 1)
+    assertMentions(evidenceOf(report, "unavailable: error").steps.at(-1), "n0", "11", "lock is busy")
+    assertEachMentions(evidenceOf(report, "unavailable: timeout").notes, ["n0", "#1", "40 ms", "nothing"])
+  })
+
+  it("a timeout is shown with the call that was dropped", () => {
+    const script = succeeding()
+      .ask("n1", generate, undefined, [40, 540])
+      .send("n1", "n0", { type: "pass", msg_id: 1 }, 41, lost(41))
+    assertEachMentions(evidenceOf(script.report(uniqueIds, {}, 1), "unavailable").notes, [
+      "pass",
+      "n1",
+      "n0",
+      "#1",
+      "loss"
+    ])
+  })
+
+  it("a request type that never succeeded is shown with what the node sent instead, ids included", () => {
+    const script = new Script()
+      .ask("n0", generate, undefined, [5, 505])
+      .send("n0", "c0", { type: "hello", in_reply_to: 8 }, 6)
+    assertEachMentions(
+      evidenceOf(script.report(uniqueIds), "never-succeeded").steps,
+      ["c0 → n0 generate", '"msg_id": 1'],
+      ["n0 → c0 hello", '"in_reply_to": 8']
+    )
+  })
+
+  it("a node that answers no request is shown with its first one, though other nodes answer", () => {
+    const report = succeeding()
+      .ask("n1", generate, undefined, [20, 520])
+      .ask("n1", generate, undefined, [30, 530])
+      .report(uniqueIds)
+    assertEachMentions(evidenceOf(report, "unresponsive-node").requests, ["n1", "20"])
+  })
+
+  it("the message after which a node was no longer read is shown", () => {
+    const script = succeeding().send("n0", "n7", { type: "share" }, 20, { _tag: "Dropped", at: 20, why: "nobody" })
+    const silences = [{ node: "n0", at: 20, dest: "n7", type: "share" }]
+    assertMentions(
+      evidenceOf(script.report(uniqueIds, { silences }), "misaddressed").steps.at(-1),
+      "n0 → n7 share",
+      "dropped"
+    )
+  })
+
+  it("the last messages of a failed node are shown", () => {
+    const failures = [{ node: "n0", at: 30, text: "exited with code 1", hasRun: true }]
+    const script = succeeding().send("n1", "n0", { type: "poison" }, 29).send("n1", "n0", { type: "later" }, 31)
+    assertMentions(evidenceOf(script.report(uniqueIds, { failures }), "node-failed").steps.at(-1), "n1 → n0 poison")
+  })
+})

@@ -1,0 +1,45 @@
+/**
+ * Excerpts of long messages.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import { focusOf, ofMessage, ofValue } from "../../../../src/harness/report/evidence/Excerpt.ts"
+import { assertMentions } from "../../../Mentions.ts"
+
+const range = Array.from({ length: 50_000 }, (_, index) => index)
+
+describe("an excerpt", () => {
+  it("a short value is printed whole", () => {
+    const value = { txn: [["r", 1, [1, 2, 3]]], text: "a" }
+    assert.deepStrictEqual(JSON.parse(ofValue(value, focusOf(""))), value)
+  })
+
+  it("a long list keeps both occurrences of the value that the finding names, its length, and the fields after it", () => {
+    const list = range.toSpliced(30_000, 0, 12_345)
+    const text = ofValue({ messages: list, extra: true }, focusOf("12345 is shown twice by #2 at 700 ms"))
+    assertMentions(text, "12345", "12345", "50,001", '"extra": true')
+    assert.notInclude(text, "700")
+    assert.isBelow(text.length, 200)
+  })
+
+  it("a poll of many logs keeps the log and the message that the finding names", () => {
+    const log = range.slice(0, 300).map((offset) => [offset, 1000 + offset])
+    const msgs = Object.fromEntries(range.slice(0, 40).map((key) => [`k${key}`, log.slice(0, key === 17 ? 300 : 9)]))
+    assertMentions(ofValue({ msgs }, focusOf('#1 polled message 1150 of key "k17"')), '"k17"', "[150, 1150]")
+  })
+
+  it("a malformed reply keeps the element at the path of its mistake", () => {
+    const list = [...range.slice(0, 57), "oops", ...range.slice(0, 99)]
+    assertMentions(ofValue({ value: list }, focusOf("read_ok: value.57: Expected number")), '"oops"')
+  })
+
+  it("a message keeps the digits of a 64-bit integer", () => {
+    const line = '{"src":"n0","dest":"c0","body":{"type":"generate_ok","id":9007199254740993}}'
+    assert.strictEqual(ofMessage(line, focusOf(""), ["type"]), '{"id": 9007199254740993}')
+  })
+
+  it("deep, wide and long input stays short", () => {
+    const deep = range.slice(0, 900).reduce<unknown>((inner) => [inner], "x")
+    const wide = Object.fromEntries(range.map((index) => [`field ${index}`, "y".repeat(50)]))
+    for (const value of [deep, wide, "z".repeat(1e6)]) assert.isAtMost(ofValue(value, focusOf("")).length, 401)
+  })
+})
