@@ -54,13 +54,7 @@ const flags = {
     Flag.withDefault(false),
     Flag.withDescription("Prints the verdict as one JSON object")
   ),
-  file: Argument.String("file").pipe(
-    Argument.optional,
-    Argument.withDescription(
-      "A folder of --out or of Maelstrom's store, an operations.jsonl, or a Jepsen history as EDN or JSON; " +
-        "a file may be gzipped (standard input)"
-    )
-  )
+  file: Argument.String("file").pipe(Argument.optional, Argument.withDescription("A folder or a file (standard input)"))
 }
 
 const isTransactional = (workload: Workloads.Name): boolean => workload.startsWith("txn-")
@@ -176,6 +170,8 @@ export const judge = Command.make(
 ).pipe(
   Command.withDescription(
     "Checks a saved history with its workload's checker, and shows the operations that prove each anomaly. " +
+      "It reads a folder of --out or of Maelstrom's store, an operations.jsonl, or a Jepsen history as EDN or JSON; " +
+      "a file may be gzipped. " +
       "Exit code 0 if it is valid, 1 if not, 2 if it cannot be read."
   ),
   Command.withExamples([

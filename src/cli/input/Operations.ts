@@ -1,6 +1,8 @@
 /**
  * Loads the history that `judge` is given: a file, a run's folder or standard input. `history/` has the formats.
  */
+import { createReadStream } from "node:fs"
+import * as NodeStream from "@effect/platform-node/NodeStream"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
@@ -30,12 +32,19 @@ export interface Loaded extends Restore.Restored {
 const refuse = (source: string, error: Invalid.Invalid): Process.UsageError =>
   new Process.UsageError({ message: `${source}: ${Numbers.unseal(Invalid.format(error))}` })
 
+const unreadable = (cause: unknown): Invalid.Invalid =>
+  new Invalid.Invalid({ reason: Predicate.isError(cause) ? cause.message : String(cause) })
+
 const toInvalid = ({ reason }: PlatformError.PlatformError): Invalid.Invalid =>
-  new Invalid.Invalid({ reason: Predicate.isError(reason.cause) ? reason.cause.message : reason.message })
+  unreadable(reason.cause ?? reason.message)
+
+/** `FileSystem.stream` seeks, so it cannot read a pipe such as `/dev/stdin` or `<(zcat …)`. */
+const streamFile = (file: string): Stream.Stream<Uint8Array, Invalid.Invalid> =>
+  NodeStream.fromReadable({ evaluate: () => createReadStream(file), onError: unreadable })
 
 interface Input {
   readonly source: string
-  readonly bytes: Stream.Stream<Uint8Array, PlatformError.PlatformError>
+  readonly bytes: Stream.Stream<Uint8Array, Invalid.Invalid>
   readonly run: RunFolder.Run | undefined
   /** The workload that the folder gives. */
   readonly workload: Workloads.Name | undefined
@@ -46,7 +55,12 @@ const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
   if (!isNamed && (yield* stdinIsTerminal)) {
     return yield* new Process.UsageError({ message: `name a history, or pipe one in; ${Reader.forms}` })
   }
-  const input: Input = { source: "standard input", bytes: stdin, run: undefined, workload: undefined }
+  const input: Input = {
+    source: "standard input",
+    bytes: Stream.mapError(stdin, toInvalid),
+    run: undefined,
+    workload: undefined
+  }
   return input
 })
 
@@ -59,7 +73,7 @@ const openPath = Effect.fnUntraced(function* (path: string) {
   const usesFolder = isFolder || (type === "File" && size === 0n)
   const run = usesFolder ? yield* RunFolder.describe(file) : undefined
   const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
-  const input: Input = { source: file, bytes: fs.stream(file), run: isFolder ? run : undefined, workload }
+  const input: Input = { source: file, bytes: streamFile(file), run: isFolder ? run : undefined, workload }
   return input
 })
 
@@ -71,7 +85,7 @@ export const load = Effect.fnUntraced(function* (path: Option.Option<string>, gi
       : yield* openPath(path.value)
   const { run, source } = input
   const named = Effect.mapError((error: Invalid.Invalid) => refuse(source, error))
-  const { operations, warnings } = yield* named(Reader.read(Stream.mapError(input.bytes, toInvalid), run?.cluster))
+  const { operations, warnings } = yield* named(Reader.read(input.bytes, run?.cluster))
   const known = given ?? input.workload
   const isEmpty = operations.length === 0
   if (isEmpty && known === undefined) {

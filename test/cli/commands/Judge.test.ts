@@ -6,6 +6,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Stream from "effect/Stream"
+import * as ChildProcess from "effect/process/ChildProcess"
 import * as Workloads from "../../../src/harness/workload/Workloads.ts"
 import { histories, lines } from "../../harness/checker/Jepsen.ts"
 import { assertMentions } from "../../Mentions.ts"
@@ -323,6 +324,23 @@ describe("judge on folders", () => {
     )
   )
 
+  it.live.each([
+    { command: "simulate --workload txn-rw-register --seed 1", models: ["read-committed"] },
+    { command: "test --bin ./simulate --workload txn-rw-register --seed 1", models: ["strict-serializable"] },
+    { command: "test --bin a --consistency-models read-atomic,serializable", models: ["read-atomic", "serializable"] }
+  ])("a run of $command from before 0.3.0 gets its consistency models from its page", ({ command, models }) =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* folderWith({
+          "operations.jsonl": "",
+          "results.json": '{"workload": "txn-rw-register"}',
+          "index.html": `<h1>A run</h1>\n<pre>dist/maelstrom-gossip.cjs ${command}</pre>`
+        })
+        assert.deepStrictEqual(JSON.parse((yield* run(["judge", "--json", folder])).stdout).consistency_models, models)
+      })
+    )
+  )
+
   it.live.each(["echo", "lin-kv"])("the empty history of %s at --rate 0 gets the verdict of test", (workload) =>
     live(
       Effect.gen(function* () {
@@ -374,6 +392,16 @@ describe("the executable's judge", () => {
         assertMentions(zipped.stdout, "lin-kv", "nonlinearizable", "NOT VALID")
         assert.deepStrictEqual(yield* Executable.run(history, { args: ["judge"] }), zipped)
         assertRefused(yield* Executable.run(`${right}\nnothing`, { args: ["judge"] }), "standard input: line 2")
+      })
+    )
+  )
+
+  it.live("reads a pipe that is given by its path", () =>
+    live(
+      Effect.gen(function* () {
+        const script = 'echo "$1" | "$0" "$2"/maelstrom-gossip.cjs judge /dev/stdin'
+        const shell = yield* ChildProcess.make("sh", ["-c", script, process.execPath, right, yield* Executable.dist])
+        assertMentions(yield* Executable.text(shell.stdout), "echo", "verdict valid")
       })
     )
   )

@@ -68,6 +68,18 @@ const parseResults = (text: string): Result.Result<Run, string> => {
   })
 }
 
+/**
+ * The consistency models of a run of transactions from before 0.3.0, whose `results.json` lacks them. Its page shows the
+ * command, which omits defaults.
+ */
+const modelsInPage = (html: string, workload: Workloads.Name): ReadonlyArray<string> | undefined => {
+  const [command, subcommand] = /<pre>[^<]*? (simulate|test) --[^<]*<\/pre>/.exec(html) ?? []
+  if (command === undefined) return undefined
+  const usual = subcommand === "simulate" && workload === "txn-rw-register" ? "read-committed" : "strict-serializable"
+  const [, models = usual] = / --consistency-models ([\w,-]+)/.exec(command) ?? []
+  return models.split(",")
+}
+
 /** Jepsen logs its options first. The rest of the log, a line for each operation, may be huge. */
 const logHeadBytes = 1_000_000
 
@@ -118,11 +130,21 @@ export const describe = Effect.fnUntraced(function* (historyFile: string) {
   const file = path.join(folder, "results.json")
   const text = yield* readHead(file)
   if (Option.isNone(text)) return undefined
-  return yield* Effect.mapError(
+  const run = yield* Effect.mapError(
     Effect.fromResult(parseResults(text.value)),
     (reason) =>
       new Process.UsageError({ message: `${file}: ${reason}; to judge the history alone, name ${historyFile}` })
   )
+  const { consistencyModels, workload } = run
+  if (consistencyModels !== undefined || workload?.startsWith("txn-") !== true) return run
+  const page = yield* readHead(path.join(folder, "index.html"))
+  return {
+    ...run,
+    consistencyModels: modelsInPage(
+      Option.getOrElse(page, () => ""),
+      workload
+    )
+  }
 })
 
 /** The workload in the path of a folder of Maelstrom's: `store/<workload>/<time>`. */
