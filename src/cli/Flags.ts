@@ -35,7 +35,7 @@ export interface Described<A> extends Description {
 
 /** The error for a value that a flag does not take. */
 export const invalid = (name: string, reason: string) =>
-  new CliError.ValidationError({ message: Issue.sentence([`--${name}`], reason) })
+  new CliError.ValidationError({ message: Issue.withPath([`--${name}`], reason) })
 
 /** A flag that may be given several times, for instance where a script adds flags of its own. The last one counts. */
 export const last = <A>(flag: Flag.Flag<A>): Flag.Flag<A> =>

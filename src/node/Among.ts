@@ -1,9 +1,13 @@
 /**
- * Confines a component to the nodes that run it, in a cluster where not all do. The others would answer each of its messages with an error.
+ * Restricts a component to the nodes that run it, in a cluster where not all do. The others would answer each of its
+ * messages with an error.
  */
 import type { Env, Step } from "./Component.ts"
 
-/** Takes a transition of the component of this name as if the nodes without it were no members. A publish then goes to each peer by itself. */
+/**
+ * Runs a transition of `component` with the nodes that lack it removed from the membership. A publish then becomes one
+ * message per peer.
+ */
 export const among = <State, Body>(
   component: string,
   env: Env,

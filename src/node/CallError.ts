@@ -2,7 +2,8 @@
  * Why a call to another node or service failed.
  *
  * There is one error for each code of `Message.ErrorCode`, so that `Effect.catchTag` picks out the one that matters.
- * `definite` is part of each type: `true` says that the request was certainly not carried out, `false` that it may have been.
+ * `definite` is part of each type: `true` says that the request definitely did not take effect, `false` that it may
+ * have.
  *
  * @module
  * @since 0.1.0
@@ -16,13 +17,13 @@ import { type BodySchema, ErrorCode, ErrorReply, isDefinite, type NodeId, type T
 import type { Answer, RawBody } from "../protocol/Wire.ts"
 
 /**
- * What was called.
+ * Identifies a call in error messages.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Called {
-  /** Who was asked. */
+  /** The node or service that was called. */
   readonly dest: NodeId
   /** The `type` of the request. */
   readonly request: string
@@ -30,7 +31,7 @@ export interface Called {
 
 /** The fields of every error. */
 interface Fields extends Called {
-  /** What went wrong, as the error reply says it. */
+  /** The `text` of the error reply. */
   readonly text: string
 }
 
@@ -42,7 +43,7 @@ interface ErrorClass<Tag extends string, Code extends keyof typeof isDefinite> {
       readonly _tag: Tag
       /** The code of the error reply. */
       readonly code: Code
-      /** Whether the request was certainly not carried out. */
+      /** Whether the request definitely did not take effect. */
       readonly definite: (typeof isDefinite)[Code]
     }
 }
@@ -75,35 +76,35 @@ export class Timeout extends define("Timeout", ErrorCode.timeout) {}
  */
 export class NodeNotFound extends define("NodeNotFound", ErrorCode.nodeNotFound) {}
 /**
- * The receiver does not know requests of this type.
+ * The receiver does not support requests of this type.
  *
  * @category errors
  * @since 0.1.0
  */
 export class NotSupported extends define("NotSupported", ErrorCode.notSupported) {}
 /**
- * The receiver cannot carry out the request now, but perhaps later.
+ * The receiver cannot serve the request now. A retry may succeed.
  *
  * @category errors
  * @since 0.1.0
  */
 export class TemporarilyUnavailable extends define("TemporarilyUnavailable", ErrorCode.temporarilyUnavailable) {}
 /**
- * The receiver finds something wrong with the request.
+ * The receiver rejected the request as malformed.
  *
  * @category errors
  * @since 0.1.0
  */
 export class MalformedRequest extends define("MalformedRequest", ErrorCode.malformedRequest) {}
 /**
- * The receiver failed while it worked on the request. The request may have been carried out.
+ * The receiver failed while handling the request. The request may have taken effect.
  *
  * @category errors
  * @since 0.1.0
  */
 export class Crash extends define("Crash", ErrorCode.crash) {}
 /**
- * The receiver gave up the request, and has done nothing.
+ * The receiver aborted the request, which had no effect.
  *
  * @category errors
  * @since 0.1.0
@@ -117,7 +118,7 @@ export class Abort extends define("Abort", ErrorCode.abort) {}
  */
 export class KeyDoesNotExist extends define("KeyDoesNotExist", ErrorCode.keyDoesNotExist) {}
 /**
- * There is such a key already.
+ * The key already exists.
  *
  * @category errors
  * @since 0.1.0
@@ -139,7 +140,8 @@ export class PreconditionFailed extends define("PreconditionFailed", ErrorCode.p
 export class TxnConflict extends define("TxnConflict", ErrorCode.txnConflict) {}
 
 /**
- * The reply is neither of the kind expected nor an error, or cannot be read without loss. It counts as a crash, code 13.
+ * The reply is neither of the expected type nor an error, or cannot be parsed without loss. It counts as a crash, code
+ * 13.
  *
  * @category errors
  * @since 0.1.0
@@ -153,7 +155,7 @@ export class BadReply extends define("BadReply", ErrorCode.crash) {}
  * @since 0.1.0
  */
 export class OtherError extends Data.TaggedError("OtherError")<Fields & { readonly code: number }> {
-  /** The code does not say whether the request was carried out. */
+  /** An unknown code does not say whether the request took effect. */
   readonly definite = false
   override get message(): string {
     return `${this.request} to ${this.dest} failed: ${this.text} (code ${this.code})`
@@ -197,7 +199,7 @@ const defined = [
 ] as const
 
 /**
- * The error that an error reply stands for.
+ * Converts an error reply to the error class of its code.
  *
  * @category constructors
  * @since 0.1.0
@@ -218,7 +220,7 @@ const decodeError = Schema.decodeUnknownResult(
 const badReply = ({ dest, request }: Called, text: string) => new BadReply({ dest, request, text })
 
 /**
- * What a reply says: its body, or the error that it stands for.
+ * Returns the body of a reply, or fails if it is an error reply or cannot be parsed without loss.
  *
  * @category decoding
  * @since 0.1.0

@@ -1,10 +1,10 @@
 /**
  * A component: a part of a node with its own messages, its own state, and one pure step.
  *
- * The step is all there is to it: (state, input, env) → (state, outputs). Messages, the passing of time and the end of
- * the node's input are its inputs. It does no I/O and reads no clock. Its randomness comes from `env.random`, and it
- * changes nothing else that anybody can observe: the same state, input, time and seed give the same result. A step that
- * throws is a defect: the sender of the message gets error 13, nothing has changed, and the stack is in the log.
+ * The step is its whole behaviour: (state, input, env) → (state, outputs). Its inputs are messages, ticks and the end
+ * of the node's input. It does no I/O, reads no clock, takes its randomness from `env.random`, and has no observable
+ * side effects: the same state, input, time and seed give the same result. A step that throws is a defect: the sender
+ * of the message gets error 13, the state is unchanged, and the stack is logged.
  *
  * @module
  * @since 0.1.0
@@ -42,23 +42,23 @@ export type { Fact } from "./Journal.ts"
 export type { Ended, Env, Kept, Tick } from "./Registry.ts"
 
 /**
- * A call of the component has ended: it was answered, or it failed. If the node crashes, calls that wait are lost and
- * never return.
+ * The result of a call that the component made: a reply or a failure. Calls that are pending when the node crashes are
+ * lost and never return.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Returned<Body, Reply> {
   readonly _tag: "Returned"
-  /** Who was called. */
+  /** The node or service that was called. */
   readonly to: NodeId
-  /** What it was asked. */
+  /** The request that was sent. */
   readonly request: Body
   readonly result: Result.Result<Reply, CallError.CallError>
 }
 
-/** `What` for a component that makes calls; `never` for others. */
-type IfCalling<Reply, What> = [Reply] extends [never] ? never : What
+/** `T` for a component that makes calls; `never` for others. */
+type IfCalling<Reply, T> = [Reply] extends [never] ? never : T
 
 /**
  * The input of a component's step. A component that makes calls names three unions: its requests, what it sends, and
@@ -86,11 +86,11 @@ export type Step<State, Body, Reply = never> = readonly [
 ]
 
 /**
- * A function on a state that has no say in what the state is. That is up to `initial` and `step`, in whatever order the fields
- * are written. The type is that of a method, because the compiler may know no more than `initial` when it reads the function: a
- * `Map<any, any>`, say, where `step` has a `ReadonlyMap<string, number>`.
+ * A callback that takes no part in inferring `State`. Only `initial` and `step` do, in whatever order the fields are
+ * written. It is typed as a method (bivariant), because the compiler may know only `initial` when it checks the
+ * callback: a `Map<any, any>`, say, where `step` has a `ReadonlyMap<string, number>`.
  */
-type About<Args extends ReadonlyArray<unknown>, Result> = NoInfer<{ of(...args: Args): Result }["of"]>
+type Callback<Args extends ReadonlyArray<unknown>, Result> = NoInfer<{ of(...args: Args): Result }["of"]>
 
 /**
  * A component. `Request`, `Body` and `Reply` are unions of messages tagged by `type`: what it handles, what it sends, and
@@ -106,62 +106,66 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly requests: Bodies<Request>
   /** The bodies of all its replies, messages and calls: `Message.union(…)`. */
   readonly sends: Bodies<Body>
-  /** The replies to its calls: `Message.union(…)`. Errors are no part of it. Left out: it makes no calls. */
+  /** The replies to its calls, without error replies: `Message.union(…)`. Default: it makes no calls. */
   readonly returns?: Bodies<Reply>
   /** The state that it starts with. */
   readonly initial: State
   readonly step: (
     state: State,
-    // The unions say what `Body` and `Reply` are. An `Input` that leaves them out must not make them `never`.
+    // `Body` and `Reply` are inferred from the schemas. An `Input` annotation that omits them must not narrow them to
+    // `never`.
     input: Input<Request, NoInfer<Body>, NoInfer<Reply>>,
     env: Env
   ) => Step<State, Body, NoInfer<Reply>>
   /**
-   * When it wants a `Tick`, in ms of `env.now`; undefined: not before the state changes. After a tick it must name a
-   * later time. `awake` is when the node handled its first message other than `init`, or the `init` itself if it had been awake before
-   * it was restarted; before that nobody is ticked.
-   * Left out: it never wants one.
+   * The time of its next `Tick`, in ms of `env.now`; undefined for none until the state changes. After a tick it must
+   * return a later time. `awake` is when the node handled its first message other than `init`, or the `init` itself if
+   * the node was awake before a restart; there are no ticks before that. Default: no ticks.
    */
-  readonly due?: About<[state: State, awake: number], number | undefined>
+  readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
-   * What of its state survives a simulated crash, except for what is `kept`. Left out: all of it, as if every step were on disk before its
-   * replies.
+   * Returns the state that survives a simulated crash, apart from what `kept` persists. Default: all of it, as if every
+   * step were synced to disk before its replies.
    */
-  readonly recover?: About<[state: State], State>
+  readonly recover?: Callback<[state: State], State>
   /**
-   * What it does when its transport says who all nodes are: `env.nodes`. A node whose `init` says it once is never told. Left
-   * out: nothing.
+   * Handles a membership update from the transport; the members are in `env.nodes`. Never called on a node that learns
+   * its members from `init`. Default: nothing.
    */
-  readonly members?: About<[state: State, env: Env], Step<State, NoInfer<Body>, NoInfer<Reply>>>
+  readonly members?: Callback<[state: State, env: Env], Step<State, NoInfer<Body>, NoInfer<Reply>>>
   /**
-   * What it does when a graceful shutdown begins. The node goes on reading while `health` says that the component is draining. `isDurable`
-   * says whether the node has a journal. Default: nothing.
+   * Handles the start of a graceful shutdown. The node keeps reading while `health` reports that the component is
+   * draining. `isDurable` says whether the node has a journal. Default: nothing.
    *
    * @since 0.3.0
    */
-  readonly drain?: About<[state: State, env: Env, isDurable: boolean], Step<State, NoInfer<Body>, NoInfer<Reply>>>
+  readonly drain?: Callback<[state: State, env: Env, isDurable: boolean], Step<State, NoInfer<Body>, NoInfer<Reply>>>
   /**
-   * Whether it is current, and what a shutdown would lose. A node with a link asks after every step. Default: it is, and nothing.
+   * Reports whether the component is up to date, and what a shutdown would lose. A node with a link calls it after
+   * every step. Default: up to date, with nothing to lose.
    *
    * @since 0.3.0
    */
-  readonly health?: About<[state: State], Health>
-  /** What of its state is on disk, where the node has one, and how it is restored. Left out: nothing. */
+  readonly health?: Callback<[state: State], Health>
+  /**
+   * Persistence: which part of its state is journaled, if the node has a disk, and how it is restored. Default: nothing
+   * is persisted.
+   */
   readonly kept?: NoInfer<Kept<State>>
   /**
-   * Invariants that a step has broken, one sentence each. The simulator asks after every step; a node in production never
-   * does.
+   * Returns the invariants that a step has violated, one sentence each. The simulator calls it after every step; a node
+   * in production never does.
    */
-  readonly violations?: About<[before: State, after: State], ReadonlyArray<string>>
+  readonly violations?: Callback<[before: State, after: State], ReadonlyArray<string>>
 }
 
-/** A part that answers at once. */
+/** A part that handles messages synchronously. */
 interface StepPart extends Part {
   receive(slices: Slices.Slices, received: Received<Tagged>, env: Env): Stepped
 }
 
-/** The same functions for the slices of a whole node. */
-const keptInSlot = <State>(kept: Kept<State>, slot: Slices.Slot<State>): Kept<Slices.Slices> => {
+/** Lifts a component's persistence functions from its own state to the slices of the whole node. */
+const liftPersistence = <State>(kept: Kept<State>, slot: Slices.Slot<State>): Kept<Slices.Slices> => {
   const { liveBytes, snapshot } = kept
   return {
     added: (before, after) => kept.added(Slices.get(before, slot), Slices.get(after, slot)),
@@ -182,7 +186,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   const encodeOutput = Output.encoder(encodeBody)
   const encode = (output: Output.Output<Body> | Output.Call<Body>) =>
     output._tag === "Call" ? toCalling(output) : encodeOutput(output)
-  /** Takes a transition on the state in these slices. */
+  /** Runs a transition on this component's slice. */
   const lift = (slices: Slices.Slices, transition: (state: State) => Step<State, Body, Reply>): Stepped => {
     const before = Slices.get(slices, component)
     const [after, outputs] = transition(before)
@@ -196,7 +200,8 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   const isInput = (input: Returned<Body, Reply> | Input<Request, Body, Reply>): input is Input<Request, Body, Reply> =>
     input._tag !== "Returned" || returns !== undefined
   const toCalling = ({ body, timeout = callTimeout, to }: Output.Call<Body>): Calling => {
-    if (returns === undefined) throw new Error(`${name} calls ${to}, but does not declare what returns`)
+    if (returns === undefined)
+      throw new Error(`${name} calls ${to}, but does not declare its replies: add \`returns\` to the component`)
     const read = (raw: RawBody) => CallError.decode({ dest: to, request: body.type }, returns, raw)
     return {
       _tag: "Call",
@@ -222,15 +227,15 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
       ...(drain && { drain: (slices, env, isDurable) => lift(slices, (state) => drain(state, env, isDurable)) }),
       ...(health && { health: (slices) => health(Slices.get(slices, component)) })
     },
-    ...(kept === undefined ? {} : { kept: keptInSlot(kept, component) }),
+    ...(kept === undefined ? {} : { kept: liftPersistence(kept, component) }),
     violations: (before, after) =>
       violations === undefined ? [] : violations(Slices.get(before, component), Slices.get(after, component))
   }
 }
 
 /**
- * Adds a component to a node. With `override`, it takes the place of the components and handlers that otherwise handle
- * its messages.
+ * Adds a component to a node. With `override`, it replaces the components and handlers that otherwise handle its
+ * messages.
  *
  * @example
  * ```ts
@@ -274,15 +279,15 @@ export const layer = <State, Request extends Tagged, Body extends Tagged, Reply 
 ): Layer.Layer<never, never, NodeState | Registry | Self> => Layer.effectDiscard(register(component, options))
 
 /**
- * Adds a component to a node as {@link layer} does, and returns what the rest of a layer needs to work with it:
+ * Adds a component to a node as {@link layer} does, and returns a handle for the rest of the layer:
  *
- * - `state`: the state of the component now, as soon as all of it that the node keeps is on disk.
- * - `changes`: a stream of its state, first as it is, then after each step that changed it. A slow reader gets only the
- *   latest.
- * - `tell`: steps the component with a request from the node itself. The request is not checked with its schema and gets
- *   no reply. `tell` waits until the node is awake, and is done when everything that follows is sent. If the step throws,
- *   `tell` dies, and nothing has changed.
- * - `ask`: the same, and returns the body of the step's reply, encoded, if there is one.
+ * - `state`: the component's current state, once its persistent part is synced to disk.
+ * - `changes`: a stream of its state: the current one, then one after each step that changed it. A slow reader gets
+ *   only the latest.
+ * - `tell`: dispatches a local request to the component. The request is not validated against its schema and gets no
+ *   reply. `tell` waits until the node is awake, and completes when the step's messages are sent. If the step throws,
+ *   `tell` dies and the state is unchanged.
+ * - `ask`: the same, but returns the encoded body of the step's reply, if there is one.
  *
  * @category layers
  * @since 0.1.0
@@ -297,7 +302,8 @@ export const register = Effect.fnUntraced(function* <
   const self = yield* Self
   const journal = yield* Journal
   const { kept, recover = identity<State> } = component
-  // A slot that is filled already was filled before a crash. What is on disk comes from there.
+  // A slot that is already filled dates from before a crash. Its persistent part is dropped here and replayed from the
+  // journal.
   const recovered = (slices: Slices.Slices): State => {
     const before = Slices.get(slices, component)
     if (!Slices.has(slices, component)) return before
@@ -308,7 +314,7 @@ export const register = Effect.fnUntraced(function* <
   yield* Registry.use(({ register: add }) => add(part))
 
   const state = Effect.flatMap(Ref.get(ref), ({ slices }) => Effect.as(journal.synced, Slices.get(slices, component)))
-  // A change is announced before the loop carries out the step that made it. So let the loop go on first.
+  // A change is announced before the loop applies the effects of its step, so yield to the loop first.
   const latest = Effect.andThen(Effect.yieldNow, state)
   const changes = changesOf(self).pipe(
     Stream.mapEffect(() => latest),

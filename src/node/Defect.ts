@@ -1,5 +1,5 @@
 /**
- * A defect: a bug that has shown itself, because something threw that must not.
+ * A defect: an unexpected exception, which means a bug.
  *
  * A node survives its defects. They are logged with their stacks, and a simulated run that has one is not valid.
  */
@@ -7,13 +7,13 @@ import * as Cause from "effect/Cause"
 import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../protocol/Message.ts"
 
-/** What was thrown in one line, whatever it is. */
+/** Formats any thrown value as one line. */
 export const textOf = (thrown: unknown): string => {
   const [error] = Cause.prettyErrors(Cause.die(thrown))
   return `${error?.name}: ${error?.message}`
 }
 
-/** The frames of the stack of what was thrown, then those of its cause. */
+/** The stack frames of a thrown value, followed by those of its cause. */
 export const stackOf = (thrown: unknown): ReadonlyArray<string> => {
   if (!Predicate.isError(thrown)) return []
   const { cause, stack = "" } = thrown
@@ -24,13 +24,13 @@ export const stackOf = (thrown: unknown): ReadonlyArray<string> => {
   ]
 }
 
-/** Something threw that must not. */
+/** An unexpected exception, and where it was thrown. */
 export class Defect {
   readonly _tag = "Defect"
   /** Which part of the node threw, and the type of the message or the event that it handled. */
   readonly what: string
   readonly thrown: unknown
-  /** Who sent the message that the part handled, if known. */
+  /** The sender of the message being handled, if known. */
   readonly from: NodeId | undefined
   constructor(what: string, thrown: unknown, from?: NodeId) {
     this.what = what

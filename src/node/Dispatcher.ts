@@ -57,13 +57,13 @@ export const make = Effect.fnUntraced(function* (
         Effect.map(tasks.fork(apply(taken)), (fiber) => ({ turn: taken.turn, carriedOut: Fiber.join(fiber) }))
       )
     )
-  const timer = yield* Timer.make(nowMs, (alarmMs) =>
-    Effect.flatMap(forkStep({ _tag: "Tick" }, alarmMs), ({ carriedOut }) => carriedOut)
+  const timer = yield* Timer.make(nowMs, (tickAtMs) =>
+    Effect.flatMap(forkStep({ _tag: "Tick" }, tickAtMs), ({ carriedOut }) => carriedOut)
   )
 
-  const call = ({ body, name, step: stepOn, timeout, to }: Calling) =>
+  const call = ({ body, name, step: onResult, timeout, to }: Calling) =>
     Effect.flatMap(Effect.result(ask(to, body, timeout)), (result) =>
-      dispatch({ _tag: "Own", what: `${name}, Returned`, step: (slices, env) => stepOn(slices, result, env) })
+      dispatch({ _tag: "Own", what: `${name}, Returned`, step: (slices, env) => onResult(slices, result, env) })
     )
 
   const perform = (action: Action): Effect.Effect<unknown> => {
@@ -92,10 +92,12 @@ export const make = Effect.fnUntraced(function* (
   const apply = (taken: Taken): Effect.Effect<void> => {
     const { after, before, turn } = taken
     observe(before, turn, after, parts)
-    // Counted without an Effect for each, because nearly every message between nodes counts something.
+    // Updated directly rather than through one Effect each, because nearly every message between nodes increments a
+    // counter.
     for (const { by, metric } of turn.counts) metric.updateUnsafe(by, metrics)
     if (after.health !== before.health && after.health !== undefined) transport.onHealth?.(after.health, components)
-    // If a message cannot be printed, the node goes on. Whether those sent with it are lost is up to the transport.
+    // The node survives a message that cannot be serialized. Whether the rest of the batch is lost depends on the
+    // transport.
     const sent =
       turn.messages.length === 0
         ? Effect.void
@@ -103,7 +105,8 @@ export const make = Effect.fnUntraced(function* (
     const isOnlySend = turn.actions.length === 0 && !wakes(taken) && after.alarm >= before.alarm
     const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
     const durable = journal === Journal.none ? applied : Effect.andThen(journal.synced, applied)
-    // The unsafe way fails while one subscriber has not taken the last notice. That must not hold up the others.
+    // `publishUnsafe` fails while any subscriber has not taken the previous notification. That must not delay the
+    // others.
     const isNotified = after.slices === before.slices || PubSub.publishUnsafe(self.changed, undefined)
     return isNotified ? durable : Effect.andThen(PubSub.publish(self.changed, undefined), durable)
   }

@@ -1,9 +1,9 @@
 /**
  * A handler: an Effect that a node runs for each message of one type.
  *
- * A handler may need services; its layer then needs them too. It runs beside the node, which goes on reading meanwhile. If
- * a handler fails, the sender of the message gets an error with the code of the failure. If it dies, that is error 13, and the
- * stack is in the log.
+ * A handler may need services; its layer then needs them too. It runs in its own fiber while the node keeps reading. If
+ * a handler fails, the sender of the message gets an error with the failure's code. If it dies, the sender gets error
+ * 13 and the stack is logged.
  *
  * @module
  * @since 0.1.0
@@ -17,13 +17,13 @@ import { type Env, type Part, Registry } from "./Registry.ts"
 import { type Refusal, RequestError } from "./RequestError.ts"
 
 /**
- * What a handler is told besides the message, and how it says what to send.
+ * The context of a handler: the node's environment, the message's header, and the constructors of its outputs.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Context<Request, Body> extends Env, Pick<Output.Outputs<Body>, "reply" | "send"> {
-  /** What the machine's clock shows, in ms since the epoch. A handler names no time at which it wants to be woken. */
+  /** The wall clock, in ms since the epoch. Handlers schedule no ticks, so they need no monotonic time. */
   readonly now: number
   /** Who sent the message, and the id that a reply refers to. */
   readonly received: Received<Request>
@@ -35,7 +35,7 @@ const byType = (schemas: ReadonlyArray<MessageSchema>): { readonly [type: string
 /**
  * Adds a handler to a node. It handles messages of the schema `request`; `sends` has the schemas of all bodies that it
  * sends. It returns what is to be sent, replies and messages in their order; it may return nothing. With `override`, it
- * takes the place of the component or handler that otherwise handles this type.
+ * replaces the component or handler that otherwise handles this type.
  *
  * @example
  * ```ts

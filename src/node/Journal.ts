@@ -20,7 +20,7 @@ import type { NodeId } from "../protocol/Message.ts"
  * @since 0.2.0
  */
 export interface Fact {
-  /** The kind of record. {@link anew} is reserved. */
+  /** The kind of record. {@link anew} (reset) is reserved. */
   readonly kind: string
   /** When it was learned, in ms since the epoch. A node that starts again begins at this time or later. */
   readonly at: number
@@ -47,7 +47,8 @@ export interface Entry extends Fact {
 export const anew = "anew"
 
 /**
- * A component whose records compaction may replace by a snapshot. Both functions describe the state after all records noted so far.
+ * A component whose records compaction may replace by a snapshot. Both functions describe the state after all records
+ * appended so far.
  *
  * @category models
  * @since 0.3.0
@@ -62,7 +63,7 @@ export interface SnapshotSource {
 }
 
 /**
- * A journal writer.
+ * A journal writer: replay, append and fsync.
  *
  * @category models
  * @since 0.2.0
@@ -70,11 +71,11 @@ export interface SnapshotSource {
 export interface Keeper {
   /** Opens the journal of the node of this name, and replays its records, oldest first. */
   readonly open: <A>(node: NodeId, start: A, restore: (before: A, entry: Entry) => A) => Effect.Effect<A>
-  /** Queues records for the next group commit. */
+  /** Appends records: they are queued for the next group commit. */
   readonly note: (entries: ReadonlyArray<Entry>) => void
   /**
-   * Waits until all that was noted so far is on disk. If that is impossible, it waits until it is interrupted, even where the node
-   * cannot be interrupted otherwise.
+   * Waits for the fsync of all records appended so far. If that cannot succeed, it blocks until it is interrupted, and
+   * is interruptible even in an uninterruptible region.
    */
   readonly synced: Effect.Effect<void>
   /**
@@ -87,7 +88,7 @@ export interface Keeper {
 }
 
 /**
- * No disk: nothing is kept.
+ * No disk: nothing is persisted, and nothing waits.
  *
  * @category constants
  * @since 0.2.0

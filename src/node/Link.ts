@@ -1,5 +1,6 @@
 /**
- * What a transport with a connection and a membership of its own tells a node's parts, and what they tell it.
+ * What a transport with its own connection and membership reports to a node's parts (`Link`), and what they report back
+ * (`Health`).
  */
 import type { NodeId } from "../protocol/Message.ts"
 
@@ -11,9 +12,11 @@ import type { NodeId } from "../protocol/Message.ts"
  */
 export interface Link {
   readonly isConnected: boolean
-  /** How many times the node has connected. Whenever this changes, it has missed what was sent meanwhile. */
+  /**
+   * How many times the node has connected. A change means that it missed whatever was sent while it was disconnected.
+   */
   readonly connects: number
-  /** Whether every node that is there has had the time to announce itself since the last connect. */
+  /** Whether discovery is complete: every live node has had time to announce itself since the last connect. */
   readonly isDiscovered: boolean
   /** Whether a peer has timed out without a goodbye and has not returned. It may be dead, or this node may be partitioned from it. */
   readonly hasLostPeers: boolean
@@ -23,21 +26,21 @@ export interface Link {
   readonly peersWithout?: ReadonlyMap<string, ReadonlySet<NodeId>>
   /** The address at which one message reaches all other nodes; undefined if the transport has none. */
   readonly all: NodeId | undefined
-  /** How many bytes the printed body of a message may have at present. */
+  /** The current size limit for a serialized message body. */
   readonly maxBytes: number
 }
 
 /**
- * What a part says about its state.
+ * A part's readiness and delivery status.
  *
  * @category models
  * @since 0.3.0
  */
 export interface Health {
-  /** Why the part may lack something that its cluster has; undefined if it is current. */
+  /** Why the part may be behind its cluster; undefined if it is up to date. */
   readonly notCurrent: string | undefined
   /** How many acknowledged writes would be lost if the node ended now without a disk. */
   readonly undelivered: number
-  /** Whether it still hands writes to its peers, after it was asked to drain. */
+  /** Whether it is still handing writes to its peers after it was asked to drain. */
   readonly isDraining: boolean
 }

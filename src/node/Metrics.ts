@@ -1,5 +1,5 @@
 /**
- * What a node counts besides its gossip statistics, as Effect metrics, and their report.
+ * A node's Effect metrics other than the gossip statistics, and a report of all counters.
  *
  * @module
  * @since 0.1.0
@@ -10,12 +10,12 @@ import * as Metric from "effect/Metric"
 const counter = (name: string, description: string) => Metric.counter(name, { description, incremental: true })
 
 /**
- * Lines that were skipped because they were malformed, misaddressed or asked for nothing that could be answered.
+ * Lines skipped because they were malformed, misaddressed, or an invalid request that could not be answered.
  *
  * @category metrics
  * @since 0.1.0
  */
-export const linesSkipped = counter("node_lines_skipped", "Lines that were skipped with a complaint")
+export const linesSkipped = counter("node_lines_skipped", "Lines that were skipped with a warning")
 
 /**
  * Requests that were answered with an error.
@@ -26,7 +26,7 @@ export const linesSkipped = counter("node_lines_skipped", "Lines that were skipp
 export const errorsReplied = counter("node_errors_replied", "Requests that were answered with an error")
 
 /**
- * Replies that nobody waited for any more, or ever.
+ * Replies that matched no pending call.
  *
  * @category metrics
  * @since 0.1.0
@@ -34,7 +34,7 @@ export const errorsReplied = counter("node_errors_replied", "Requests that were 
 export const repliesLate = counter("replies_late", "Replies that came too late to be used")
 
 /**
- * Messages that were neither handled nor sent: too many waited, or the network was away.
+ * Messages dropped because a queue was full or the network was down.
  *
  * @category metrics
  * @since 0.2.0
@@ -74,7 +74,7 @@ export const messagesIn = counter("node_messages_in", "Messages read")
 export const messagesOut = counter("node_messages_out", "Messages written")
 
 /**
- * Every counter that was touched, by name. One that was counted apart by anything is the sum.
+ * The value of every counter that was updated, by name. Series of one name with different attributes are summed.
  *
  * @category metrics
  * @since 0.1.0

@@ -1,8 +1,8 @@
 /**
  * The node's loop: a Stream of lines from its transport, one step and one write a chunk.
  *
- * Stepper changes the one `Ref`, and Dispatcher applies what a step leaves to be done. Handlers run beside the loop; when the input ends the
- * node waits for them, so that everything that was read is answered.
+ * Stepper updates the one `Ref`, and Dispatcher applies each step's effects. Handlers run concurrently with the loop;
+ * when the input ends the node waits for them, so that every request that was read is answered.
  *
  * @module
  * @since 0.1.0
@@ -27,14 +27,15 @@ import * as Stepper from "./Stepper.ts"
 import { type InputFailed, type OutputClosed, Transport } from "./Transport.ts"
 
 /**
- * How long after it has read a request a node may answer it. Unless you set it, a node takes its time.
+ * The reply deadline: how long after reading a request a node may still answer it. Default: no deadline.
  *
- * Clients in Maelstrom wait for 5 seconds. A later answer goes to a client that has gone, and Maelstrom reads nothing
- * more of what that node prints. So a node says 4 seconds there, because a request may have been on its way for a while.
+ * Maelstrom's clients time out after 5 seconds. A later reply is addressed to a client that no longer exists, and
+ * Maelstrom then stops reading that node's output. So under Maelstrom the node uses 4 seconds, which leaves time for
+ * the request's transit.
  *
- * When the time is up, the sender gets error 0, which leaves open whether the request was carried out, and the handler is
- * interrupted. `Effect.uninterruptible` lets it finish what must not stay half done; what it returns is then dropped. A reply
- * that a component gives to a message from earlier is not sent if it comes too late.
+ * At the deadline the sender gets error 0, which leaves open whether the request took effect, and the handler is
+ * interrupted. `Effect.uninterruptible` lets it finish work that must not stay half done; its outputs are then dropped.
+ * A component's deferred reply is dropped too if it misses the deadline.
  *
  * @example
  * ```ts
@@ -72,7 +73,7 @@ const loop = Effect.gen(function* () {
 
   const onLines = (lines: ReadonlyArray<Line>) => dispatcher.dispatch({ _tag: "Lines", lines })
 
-  /** The journal goes by the node's name, so it is replayed just before the step that learns the name. */
+  /** The journal is opened by node name, so it is replayed just before the step that handles `init`. */
   const recoverThenOnLines = Effect.fnUntraced(function* (lines: ReadonlyArray<Line>) {
     const name = (yield* Ref.get(state)).identity === undefined ? Step.findInit(lines, parts) : undefined
     if (name !== undefined) yield* stepper.recover(name)
@@ -93,14 +94,14 @@ const loop = Effect.gen(function* () {
           Effect.andThen(Stream.runForEach(members, onMembers), Effect.never),
           Effect.andThen(Deferred.await(awake), lines)
         )
-  // One race for all of the input: `Stream.interruptWhen` hands every chunk from fiber to fiber.
+  // One race for the whole input, because `Stream.interruptWhen` would pass every chunk between fibers.
   const reading = closed === undefined ? inputs : Effect.raceFirst(inputs, closed)
   yield* farewell === undefined ? reading : Shutdown.gracefully(reading, dispatcher, farewell)
   yield* dispatcher.end
 }).pipe(Effect.scoped)
 
 /**
- * What a node provides to its parts.
+ * The services that a node provides to its parts.
  *
  * @category models
  * @since 0.1.0
@@ -108,7 +109,7 @@ const loop = Effect.gen(function* () {
 export type Provided = Registry | NodeState | Self | Rpc.Rpc
 
 /**
- * What a node that starts with this state provides to its parts.
+ * The layer of the {@link Provided} services, for a node that starts with the given state.
  *
  * @category layers
  * @since 0.1.0

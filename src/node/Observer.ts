@@ -1,5 +1,5 @@
 /**
- * Observes every step of a running node. The simulator checks the steps this way; by default nobody observes.
+ * A hook that sees every step of a running node. The simulator checks invariants through it; the default does nothing.
  */
 import * as Context from "effect/Context"
 import { constVoid } from "effect/Function"
@@ -7,7 +7,7 @@ import type { Resolved } from "./Registry.ts"
 import type { State } from "./State.ts"
 import type { Turn } from "./Turn.ts"
 
-/** Is told of every step of a node, right after it was taken. It changes nothing. */
+/** Called right after each step. It must not change anything. */
 export type Observer = (before: State, turn: Turn, after: State, parts: Resolved) => void
 
 /** The observer of a node. */

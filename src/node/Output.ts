@@ -1,5 +1,5 @@
 /**
- * What a step leaves to be done, as data: replies, messages to others, calls, metrics to increment, notes in the log.
+ * The effects of a step, as data: replies, messages, calls, metric increments and log lines.
  *
  * A step returns bodies as typed members of their union. {@link of} makes constructors that know the union, so that a
  * misspelt type or field does not compile. As soon as the step has returned, {@link encoder} encodes each body with its
@@ -22,7 +22,7 @@ import type { Header } from "../protocol/Wire.ts"
 export interface Reply<Body> {
   readonly _tag: "Reply"
   readonly body: Body
-  /** The message that is answered; left out, it is the one that the step was about. */
+  /** The message to answer. Default: the one that the step is handling. */
   readonly received?: Header
 }
 
@@ -39,8 +39,8 @@ export interface Send<Body> {
 }
 
 /**
- * Calls a node or a service: sends it a request, and steps on the reply or on the failure later. The request leaves after
- * the other messages of the step.
+ * Calls a node or a service. The reply or the failure comes back later as a `Returned` input. The request is sent after
+ * the step's other messages.
  *
  * @category models
  * @since 0.1.0
@@ -49,7 +49,7 @@ export interface Call<Body> {
   readonly _tag: "Call"
   readonly to: NodeId
   readonly body: Body
-  /** How long to wait for the reply; undefined for what `Rpc.CallTimeout` says. */
+  /** How long to wait for the reply. Default: `Rpc.CallTimeout`. */
   readonly timeout: Duration.Input | undefined
 }
 
@@ -66,7 +66,7 @@ export interface Count {
 }
 
 /**
- * Writes a text to the node's log.
+ * Writes a line to the node's log.
  *
  * @category models
  * @since 0.1.0
@@ -79,7 +79,7 @@ export interface Note {
 }
 
 /**
- * What a step or a handler leaves to be done. Messages leave in the order of the list, each with the next `msg_id`.
+ * An effect of a step or a handler. Messages are sent in list order, each with the next `msg_id`.
  *
  * @category models
  * @since 0.1.0
@@ -94,12 +94,12 @@ export type Output<Body> = Reply<Body> | Send<Body> | Count | Note
  */
 export interface Outputs<Body> {
   /**
-   * Answers the message that the step is about, or another one that was kept from earlier: a component answers its client
-   * that way when a call has returned.
+   * Answers the message being handled, or an earlier one whose header the component saved. That is how a component
+   * answers its client after a call has returned.
    */
   readonly reply: (body: Body, received?: Header) => Output<Body>
   readonly send: (to: NodeId, body: Body) => Output<Body>
-  /** Only for components that declare what `returns`. */
+  /** Only for components that declare `returns`. */
   readonly call: (to: NodeId, body: Body, options?: { readonly timeout?: Duration.Input }) => Call<Body>
 }
 
@@ -138,7 +138,7 @@ export const of = <Body>(): Outputs<Body> => ({
 export const count = (metric: Metric.Counter<number>, by: number): Count => ({ _tag: "Count", metric, by })
 
 /**
- * Writes a text to the node's log, at level debug unless another one is given.
+ * Writes a line to the node's log. Default level: `Debug`.
  *
  * @category constructors
  * @since 0.1.0

@@ -1,8 +1,9 @@
 /**
- * What a node is made of: parts that layers have registered, each with the types of messages that it handles.
+ * The registry of a node's parts: the components and handlers that layers have registered, with the message types that
+ * each handles.
  *
- * A {@link Part} is a component or a handler as the node sees it: the types of its own state and messages are closed over
- * by its functions. {@link resolve} settles who handles which type and makes the one decoder for all of them.
+ * A {@link Part} is a component or a handler as the node sees it: the types of its own state and messages are closed
+ * over by its functions. {@link resolve} assigns each type to a part and builds the one decoder for all of them.
  *
  * @module
  * @since 0.1.0
@@ -27,7 +28,7 @@ import type { RequestError } from "./RequestError.ts"
 import type { Slices } from "./Slices.ts"
 
 /**
- * What a step may know besides its state and its input.
+ * The environment of a step: everything it may read besides its state and its input.
  *
  * @category models
  * @since 0.1.0
@@ -38,20 +39,20 @@ export interface Env {
   /** All nodes of the cluster, this one included. */
   readonly nodes: ReadonlyArray<NodeId>
   /**
-   * The time in ms since the epoch. It never jumps: it is what the machine's clock showed when the node started, and the time since
-   * then.
+   * Monotonic time, in ms since the epoch: the wall clock at the node's start, plus the time elapsed since. It never
+   * jumps.
    */
   readonly now: number
   /**
-   * What the machine's clock shows, in ms since the epoch. It jumps when somebody sets it. So it is good for agreeing with others on
-   * a time, but not for waiting. Left out, as in a step that a test takes by hand: the same as `now`.
+   * The wall clock, in ms since the epoch. It jumps when it is set, so use it to agree on a time with other nodes,
+   * never for timeouts. Default, as when a test calls a step directly: `now`.
    */
   readonly wall?: number
   /** The source of all randomness. */
   readonly random: Random.Random
   /**
-   * Whether more messages have arrived together with this one, which the node handles next. So what is to be sent may wait for them,
-   * until a tick at the latest. Left out: there are none, or the transport has not asked for `batches`.
+   * Whether more messages of the same chunk follow this one. If so, the step may defer its sends to batch them, until
+   * its next tick at the latest. Absent or false if none follow, or if the transport has not enabled `batches`.
    */
   readonly more?: boolean
   /**
@@ -63,7 +64,7 @@ export interface Env {
 }
 
 /**
- * The time that a component's `due` named has come.
+ * The timer fired: the time that the component's `due` returned has come.
  *
  * @category models
  * @since 0.1.0
@@ -94,14 +95,14 @@ export interface Work {
 }
 
 /**
- * A call that a part makes, and how the part steps on its result.
+ * An outgoing call of a part, with the continuation that handles its result.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Calling {
   readonly _tag: "Call"
-  /** Which part it is. */
+  /** The name of the calling part. */
   readonly name: string
   readonly to: NodeId
   readonly body: WireBody
@@ -110,7 +111,7 @@ export interface Calling {
 }
 
 /**
- * What comes of an input at once: the next slices, and what is to be sent.
+ * The synchronous result of an input: the next slices, and the outputs.
  *
  * @category models
  * @since 0.1.0
@@ -122,7 +123,7 @@ export interface Stepped {
 }
 
 /**
- * What comes of a message: something at once, or work that runs beside the node.
+ * The result of handling a message: a synchronous step, or work to run in its own fiber.
  *
  * @category models
  * @since 0.1.0
@@ -130,22 +131,22 @@ export interface Stepped {
 export type Outcome = Stepped | Work
 
 /**
- * What of a state is on disk, where a node has one, and how it is restored.
+ * Persistence: which part of a state is journaled, if the node has a disk, and how it is restored.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Kept<State> {
-  /** What a step has added to it. */
+  /** The journal records for what a step has added to the state. */
   readonly added: (before: State, after: State) => ReadonlyArray<Fact>
-  /** The state with what was added once. It throws if it does not know facts of this kind. */
+  /** Replays one record into the state. Throws on an unknown kind of record. */
   readonly restore: (state: State, fact: Fact) => State
-  /** The state without anything that is on disk. */
+  /** The state without its persistent part. */
   readonly without: (state: State) => State
   /**
-   * Facts from which `restore` rebuilds the state, starting from `without`. With this and `liveBytes`, compaction replaces the
-   * component's records by them. They are iterated in slices while the node steps on, so use a generator, and keep each fact below
-   * about 100 kB. Default: all records stay.
+   * Records from which `restore` rebuilds the state, starting from `without`. With this and `liveBytes`, compaction
+   * replaces the component's records by them. They are iterated in slices while the node keeps running, so use a
+   * generator, and keep each record below about 100 kB. Default: all records stay.
    *
    * @since 0.3.0
    */
@@ -169,35 +170,38 @@ export interface Part {
   readonly name: string
   /** The schema of each type of message that it handles. */
   readonly requests: { readonly [type: string]: BodySchema }
-  /** Whether it takes the place of other parts for these types. */
+  /** Whether it replaces other parts for these types. */
   readonly override: boolean
   /**
-   * What it does with a message. A method, so that a part may name the type of its requests: it gets only messages that were decoded
-   * by one of their schemas.
+   * Handles a message. Declared as a method so that a part may narrow the request type: it only receives messages that
+   * one of its own schemas decoded.
    */
   receive(slices: Slices, received: Wire.Received<Tagged>, env: Env): Outcome
-  /** What it does when time has passed or the input has ended; undefined for handlers, which only answer. */
+  /**
+   * Lifecycle hooks: ticks, membership updates, shutdown and health. Undefined for handlers, which only answer
+   * requests.
+   */
   readonly unasked:
     | {
-        /** When it wants a tick, in ms of `Env.now`; undefined: not before its state changes. */
+        /** The time of its next tick, in ms of `Env.now`; undefined for none until its state changes. */
         readonly due: (slices: Slices, awake: number) => number | undefined
         readonly step: (slices: Slices, input: Tick | Ended, env: Env) => Stepped
-        /** What it does when it is told who all nodes are. Left out: nothing. */
+        /** Handles a membership update. Default: nothing. */
         readonly members?: (slices: Slices, env: Env) => Stepped
-        /** What it does when a graceful shutdown begins. Default: nothing. */
+        /** Handles the start of a graceful shutdown. Default: nothing. */
         readonly drain?: (slices: Slices, env: Env, isDurable: boolean) => Stepped
-        /** Default: it is current, and has nothing to deliver. */
+        /** Its readiness and delivery status. Default: up to date, with nothing to deliver. */
         readonly health?: (slices: Slices) => Health
       }
     | undefined
-  /** What of its state is on disk, where the node has one. Left out: nothing. */
+  /** Persistence: which part of its state is journaled, if the node has a disk. Default: nothing. */
   readonly kept?: Kept<Slices>
-  /** What is broken in a state that followed another, one sentence each. Costs time: only the simulator asks. */
+  /** The invariants that a step has violated, one sentence each. Expensive, so only the simulator calls it. */
   readonly violations: (before: Slices, after: Slices) => ReadonlyArray<string>
 }
 
 /** The node itself answers `init`: no part may. */
-const ownType = "init"
+const initType = "init"
 
 /**
  * Two parts for one type of message, both or neither of them an override. The node does not start.
@@ -210,8 +214,8 @@ export class DuplicateHandler extends Data.TaggedError("DuplicateHandler")<{
   readonly names: ReadonlyArray<string>
 }> {
   override get message(): string {
-    return this.type === ownType
-      ? `${this.names.join()}: messages of type "${ownType}" are answered by the node itself; remove the handler`
+    return this.type === initType
+      ? `${this.names.join()}: messages of type "${initType}" are answered by the node itself; remove the handler`
       : `two handlers for messages of type "${this.type}" (${this.names.join(", ")}): remove one, or declare one with override: true`
   }
 }
@@ -229,7 +233,7 @@ export class DuplicateName extends Data.TaggedError("DuplicateName")<{ readonly 
 }
 
 /**
- * Why parts do not go together.
+ * Why a set of parts cannot form a node.
  *
  * @category errors
  * @since 0.1.0
@@ -237,7 +241,7 @@ export class DuplicateName extends Data.TaggedError("DuplicateName")<{ readonly 
 export type Conflict = DuplicateHandler | DuplicateName
 
 /**
- * The parts of a node, settled.
+ * The parts of a node, with each message type assigned to one of them.
  *
  * @category models
  * @since 0.1.0
@@ -250,7 +254,7 @@ export interface Resolved {
   readonly read: (line: Line) => Wire.Reading
 }
 
-const settle = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, Part>, Conflict> => {
+const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, Part>, Conflict> => {
   const [plain, overrides] = [new Map<string, Part>(), new Map<string, Part>()]
   const names = new Set<string>()
   for (const part of parts) {
@@ -259,7 +263,7 @@ const settle = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, P
     const byType = part.override ? overrides : plain
     for (const type of Object.keys(part.requests)) {
       const other = byType.get(type)
-      if (type === ownType) return Effect.fail(new DuplicateHandler({ type, names: [part.name] }))
+      if (type === initType) return Effect.fail(new DuplicateHandler({ type, names: [part.name] }))
       if (other !== undefined) return Effect.fail(new DuplicateHandler({ type, names: [other.name, part.name] }))
       byType.set(type, part)
     }
@@ -268,18 +272,18 @@ const settle = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, P
 }
 
 /**
- * Settles which part handles which type.
+ * Assigns each message type to a part, or fails with a {@link Conflict}.
  *
  * @category constructors
  * @since 0.1.0
  */
 export const resolve = (parts: ReadonlyArray<Part>): Effect.Effect<Resolved, Conflict> =>
-  Effect.zipWith(settle(parts), ReaderFactory, (byType, makeReader) => {
+  Effect.zipWith(assignTypes(parts), ReaderFactory, (byType, makeReader) => {
     const requests = [...byType].flatMap(([type, part]) => {
       const schema = part.requests[type]
       return schema === undefined ? [] : [[type, schema] as const]
     })
-    return { parts, byType, read: makeReader(Object.fromEntries([[ownType, Init], ...requests])) }
+    return { parts, byType, read: makeReader(Object.fromEntries([[initType, Init], ...requests])) }
   })
 
 /**

@@ -1,5 +1,6 @@
 /**
- * Between a node's state and its journal: the records of a step, their replay into a state, and snapshots for compaction.
+ * Connects a node's state to its journal: the records of a step, their replay into a state, and snapshots for
+ * compaction.
  */
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
@@ -17,7 +18,7 @@ export const recordsOf = (before: State, after: State, { parts }: Resolved): Rea
       )
 
 /** Makes the function that applies a record to a state. A record of a component that the node lacks only advances its time. */
-const applier = ({ parts }: Resolved) => {
+const makeRecordApplier = ({ parts }: Resolved) => {
   const byName = new Map(parts.map(({ kept, name }) => [name, kept]))
   return (state: State, { set, ...fact }: Entry): State => {
     const kept = byName.get(set)
@@ -46,7 +47,7 @@ export const replay = Effect.fnUntraced(function* (
   state: Ref.Ref<State>,
   resolved: Resolved
 ) {
-  const replayed = yield* journal.open(node, yield* Ref.get(state), applier(resolved))
+  const replayed = yield* journal.open(node, yield* Ref.get(state), makeRecordApplier(resolved))
   yield* Ref.set(state, replayed)
   journal.enableCompaction?.(snapshotSources(state, resolved))
   return replayed

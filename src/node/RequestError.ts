@@ -1,5 +1,5 @@
 /**
- * Why a request was not carried out, as its sender is told.
+ * The failure of a request, as reported to its sender.
  *
  * @module
  * @since 0.1.0
@@ -22,8 +22,8 @@ export interface Refusal {
 }
 
 /**
- * The failure of a handler: it becomes an `error` reply. `code` is one of `Message.ErrorCode` or your own, from 1000 on;
- * `text` says what was wrong and what to do.
+ * The failure of a handler: it becomes an `error` reply. `code` is one of `Message.ErrorCode` or your own, 1000 or
+ * above; `text` says what was wrong and what to do.
  *
  * @category errors
  * @since 0.1.0

@@ -1,8 +1,8 @@
 /**
- * Calls: a request to another node or to a service, and its reply.
+ * RPC: a request to another node or to a service, and its reply.
  *
- * A call sends a message like any other and waits for the message that names it in `in_reply_to`. The node keeps the calls
- * that wait in its state. A call that ends, in whatever way, is forgotten at once; a reply that comes later is counted in
+ * A call sends an ordinary message and waits for the one that refers to it in `in_reply_to`. Pending calls are part of
+ * the node's state. A call is removed as soon as it ends, for whatever reason; a later reply is counted in
  * `Metrics.repliesLate` and dropped.
  *
  * @module
@@ -23,8 +23,7 @@ import * as CallError from "./CallError.ts"
 import { type Running, running, Self } from "./Self.ts"
 
 /**
- * How long a call waits for its reply if it says nothing else: one second. Provide another time to one call, to a layer of
- * parts, or to a whole node.
+ * The default timeout of a call: one second. Override it for one call, for a layer of parts, or for a whole node.
  *
  * @example
  * ```ts
@@ -49,8 +48,8 @@ export const CallTimeout = Context.Reference<Duration.Input>("maelstrom-gossip/n
 })
 
 /**
- * Runs an Effect that only waits. A node lets a limited number of handlers work at a time; one that waits in this way
- * does not count.
+ * Wraps an Effect that only waits. A node limits how many handlers run at a time; a handler releases its permit while
+ * it waits in this way.
  *
  * @category references
  * @since 0.1.0
@@ -98,7 +97,7 @@ export class Rpc extends Context.Service<
     readonly ask: (dest: NodeId, body: WireBody, timeout: Duration.Input) => Effect.Effect<RawBody, CallError.CallError>
   }
 >()("maelstrom-gossip/node/Rpc") {
-  /** Calls by messages of this node. A node provides this to its parts. */
+  /** The real implementation, which sends calls as messages of this node. A node provides it to its parts. */
   static readonly layer = Layer.effect(
     Rpc,
     Effect.map(Self, (self) => ({
@@ -108,7 +107,7 @@ export class Rpc extends Context.Service<
   )
 
   /**
-   * Calls that a function answers, without a node: for tests of code that makes calls. A call that it does not answer
+   * A stub for testing code that makes calls: a function answers them, without a node. A call that it does not answer
    * in time fails with `Timeout`, like any other.
    */
   static readonly layerTest = (
@@ -142,7 +141,7 @@ export class Rpc extends Context.Service<
  * const Read = Message.body("read", { key: Schema.String })
  * const ReadOk = Message.body("read_ok", { value: Schema.Json })
  *
- * // Reading twice does no harm, so it may be tried again whatever went wrong.
+ * // A read is idempotent, so it may be retried after any error.
  * const read = (key: string) =>
  *   Rpc.call("seq-kv", { type: "read", key }, { sends: Read, reply: ReadOk, timeout: "500 millis" }).pipe(
  *     Effect.retry(Schedule.max([Schedule.exponential("100 millis"), Schedule.recurs(3)]))

@@ -1,10 +1,10 @@
 /**
- * The running node as its own parts reach it, other than by messages from outside.
+ * A part's handle on its own running node.
  *
- * A node is awake once it has handled its first message other than `init`. One that starts again from what it has kept wakes with its
- * `init`. Before that it must send nothing. `awake` is a
- * `Deferred` that the node's loop completes then. A layer that awaits it while it is built waits for ever, because the node
- * starts only when its layers are built. Such work belongs in a fiber of its own (`Effect.forkScoped`).
+ * A node is awake once it has handled its first message other than `init`; a node that restarts from saved state wakes
+ * with its `init`. Before that it must send nothing. The node's loop then completes the `awake` Deferred. A layer that
+ * awaits it while being built deadlocks, because the node starts only after its layers are built. Fork such work
+ * instead (`Effect.forkScoped`).
  *
  * @module
  * @since 0.1.0
@@ -28,8 +28,8 @@ import type { Turn } from "./Turn.ts"
  */
 export interface Running {
   /**
-   * Steps on an input and begins to carry out what the step leaves. Both happen even if the caller is interrupted
-   * meanwhile. `carriedOut` waits until everything is sent.
+   * Takes a step on an input and starts applying its effects. Both happen even if the caller is interrupted.
+   * `carriedOut` waits until all its messages are sent.
    */
   readonly step: (input: Input) => Effect.Effect<{ readonly turn: Turn; readonly carriedOut: Effect.Effect<void> }>
   /**
@@ -51,9 +51,7 @@ export class Self extends Context.Service<
   {
     /** Completed once the node is awake. */
     readonly awake: Deferred.Deferred<Running>
-    /**
-     * Says that the state of a part has changed, but not how. Several changes may come as one message.
-     */
+    /** Signals that the state of some part has changed. Several changes may be coalesced into one signal. */
     readonly changed: PubSub.PubSub<void>
   }
 >()("maelstrom-gossip/node/Self") {
@@ -77,12 +75,12 @@ export const changesOf = ({ changed }: Self["Service"]): Stream.Stream<void> =>
     )
   )
 
-/** How long somebody waits for the node to wake before the log says so. */
+/** How long a caller waits for the node to wake before a warning is logged. */
 const wakeWarningDelay = "1 second"
 
 /**
- * The running node, once it is awake. If `what` has to wait for longer than a second, the log says so: a node that nobody writes to
- * never wakes.
+ * Waits until the node is awake and returns it. After a second it logs a warning that names the caller, `what`: a node
+ * that receives no messages never wakes.
  *
  * @category accessors
  * @since 0.2.0
@@ -91,15 +89,15 @@ export const running = ({ awake }: Self["Service"], what: string): Effect.Effect
   const node = Deferred.await(awake)
   if (Deferred.isDoneUnsafe(awake)) return node
   const warning = Effect.logWarning(
-    `${what} waits for the node to wake. A node wakes with its first message other than init, or when its transport says who the ` +
-      "nodes are. A layer that waits for that while it is built waits for ever."
+    `${what} waits for the node to wake. A node wakes with its first message other than init, or when its transport reports the ` +
+      "members. A layer that waits for this while it is being built deadlocks: use Effect.forkScoped."
   )
   return Effect.timeoutOrElse(node, { duration: wakeWarningDelay, orElse: () => Effect.andThen(warning, node) })
 }
 
 /**
- * Who the node is and who all nodes are, for work beside the node's loop. Handlers and steps get the same as arguments.
- * This waits until the node is awake.
+ * The node's name and the cluster's members, for fibers outside the node's loop. Handlers and steps get them as
+ * arguments. Waits until the node is awake.
  *
  * @category accessors
  * @since 0.1.0

@@ -21,8 +21,11 @@ export class Undelivered extends Data.TaggedError("Undelivered")<{ readonly coun
 
 const pollInterval = "2 millis"
 
-/** Runs an effect in a fiber that is not interrupted yet, until `limit` ends. */
-const detached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknown>): Effect.Effect<void> =>
+/**
+ * Runs an effect in a detached fiber, which the caller's pending interruption does not reach, until it or `limit`
+ * completes.
+ */
+const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknown>): Effect.Effect<void> =>
   Effect.flatMap(Effect.forkDetach(effect), (fiber) =>
     Effect.andThen(Effect.raceFirst(Fiber.await(fiber), limit), Fiber.interrupt(fiber))
   )
@@ -43,9 +46,9 @@ export const gracefully = Effect.fnUntraced(function* <E>(
     while ((yield* Ref.get(state)).health?.isDraining === true) yield* Effect.sleep(pollInterval)
   })
   const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
-    yield* detached(drain, isDurable ? Effect.sleep(grace) : Fiber.await(reader))
+    yield* runDetached(drain, isDurable ? Effect.sleep(grace) : Fiber.await(reader))
     yield* Fiber.interrupt(reader)
-    yield* detached(end, Effect.sleep(grace))
+    yield* runDetached(end, Effect.sleep(grace))
     const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
     if (undelivered > 0 && isDurable)
       yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)

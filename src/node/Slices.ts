@@ -1,11 +1,11 @@
 /**
- * The states of a node's components, side by side, each in a slot of its own.
+ * The states of a node's components, each in its own slot.
  *
- * Nobody but its component reads or writes a slot, so a node holds components of any kind without knowing what their
- * states are. Slots are told apart by name, because a node that starts after a crash makes its components anew.
+ * Only its component reads or writes a slot, so a node can hold any components without knowing their state types. Slots
+ * are keyed by name rather than identity, because a node that restarts after a crash creates new component objects.
  */
 
-/** Where the state of a component is kept. */
+/** The key under which a component's state is stored. */
 export interface Slot<Slice> {
   /** Unique among the components of a node. */
   readonly name: string
@@ -19,13 +19,13 @@ interface Filled<Slice> {
   readonly others: Slices
 }
 
-/** The states of all components of a node, as a linked list. A value: {@link set} makes another. */
+/** The states of all components of a node, as an immutable linked list: {@link set} returns a new one. */
 export type Slices = Filled<unknown> | typeof empty
 
 /** No components. */
 export const empty = "empty"
 
-// Whoever fills a slot of this name has the same kind of state: the same component, or the one in its place after a crash.
+// Slots of the same name hold the same state type: they belong to one component, or to its successor after a crash.
 const isIn = <Slice>(filled: Filled<unknown>, slot: Slot<Slice>): filled is Filled<Slice> =>
   filled.slot.name === slot.name
 
@@ -41,7 +41,7 @@ export const has = (slices: Slices, slot: Slot<unknown>): boolean => {
   return slices.slot.name === slot.name || has(slices.others, slot)
 }
 
-/** The same states, but with this one in the slot. */
+/** Returns the slices with `slice` in the slot. */
 export const set = <Slice>(slices: Slices, slot: Slot<Slice>, slice: Slice): Slices => {
   if (slices === empty) return { slot, slice, others: empty }
   return isIn(slices, slot)

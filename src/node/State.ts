@@ -1,9 +1,9 @@
 /**
- * All that a node knows: one value, in one `Ref`.
+ * The state of a node: one immutable value, in one `Ref`.
  *
- * Beside what every node has (who it is, the id of its next message) there is one slice for each component. Nothing but
- * `Ref.modify` and `Ref.update` ever changes the `Ref`, and nothing changes a value that was in it: whoever keeps an old
- * state and steps from it again gets the same outputs again.
+ * Besides what every node has (its identity, its next message id) there is one slice per component. Only `Ref.modify`
+ * and `Ref.update` change the `Ref`, and no value in it is ever mutated: stepping again from an old state gives the
+ * same outputs.
  *
  * @module
  * @since 0.1.0
@@ -16,12 +16,12 @@ import * as Ref from "effect/Ref"
 import type { MessageId, NodeId } from "../protocol/Message.ts"
 import type { Answer } from "../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
-import * as Complaints from "./Complaints.ts"
+import * as LogRateLimit from "./LogRateLimit.ts"
 import type { Health, Link } from "./Link.ts"
 import * as Slices from "./Slices.ts"
 
 /**
- * Who the node is, and who all nodes are. An `init` says it once, or the transport says it again after each change.
+ * The node's name and the cluster's members. They come from `init`, once, or from the transport, after each change.
  *
  * @category models
  * @since 0.1.0
@@ -38,16 +38,16 @@ export interface Identity {
   readonly link?: Link | undefined
 }
 
-/** A call that waits for its reply. */
-interface Pending {
-  /** Who was asked. Nobody else's reply counts. */
+/** A pending call. */
+interface PendingCall {
+  /** The callee. Replies from any other node are ignored. */
   readonly dest: NodeId
-  /** Who waits. The state only keeps it; the node's loop hands it the reply. */
+  /** The state only stores the waiter; the node's loop completes it. */
   readonly waiter: Waiter
 }
 
 /**
- * Takes the reply to a call, or fails when no reply came in time.
+ * Completed with the reply to a call, or failed when the call times out.
  *
  * @category models
  * @since 0.1.0
@@ -55,50 +55,54 @@ interface Pending {
 export type Waiter = Deferred.Deferred<Answer, CallError>
 
 /**
- * The calls that wait for their replies, by the ids of their messages.
+ * The pending calls, by `msg_id`.
  *
  * @category models
  * @since 0.1.0
  */
-export type Calls = HashMap.HashMap<MessageId, Pending>
+export type Calls = HashMap.HashMap<MessageId, PendingCall>
 
 /**
- * All that a node knows.
+ * The whole state of a node.
  *
  * @category models
  * @since 0.1.0
  */
 export interface State {
-  /** Undefined until `init`, or until the transport has said it. */
+  /** Undefined until `init`, or until the transport's first membership update. */
   readonly identity: Identity | undefined
-  /** The `msg_id` of the next message sent that is no call. */
+  /** The `msg_id` of the next outgoing message other than a call. */
   readonly nextId: MessageId
-  /** The `msg_id` of the next call; 0 before the first, whose id chance draws. */
+  /** The `msg_id` of the next call; 0 before the first call, which gets a random id. */
   readonly nextCallId: MessageId
   readonly calls: Calls
   /** How many lines were read. */
   readonly lines: number
-  /** The time of the last step, in ms of `Env.now`; 0 before the first. A node that starts with this state goes on from there. */
+  /**
+   * The time of the last step, in ms of `Env.now`; 0 before the first. A node that starts with this state continues
+   * from that time.
+   */
   readonly time: number
   /**
-   * When the node first handled a message other than `init`, or was told by its transport who all nodes are, in ms of
-   * `Env.now`; undefined before. Until then it sends nothing unasked, because Maelstrom takes a peer that has not started yet
-   * for an address that does not exist. A node that starts again after that has peers: it is awake as soon as it knows who it is.
+   * When the node became active, in ms of `Env.now`: at its first message other than `init`, or its first membership
+   * update; undefined before. Until then it only replies, because Maelstrom treats a peer that has not started yet as a
+   * nonexistent address. A node that restarts later already has running peers, so it is awake as soon as it knows its
+   * identity.
    */
   readonly awake: number | undefined
-  /** When the node has asked to be woken, in ms of `Env.now`; infinite if it has not. */
+  /** The time of the next tick, in ms of `Env.now`; `Infinity` if none is scheduled. */
   readonly alarm: number
   /**
-   * Until when a component rests after a tick or a `due` that was a defect, in ms of `Env.now`. Otherwise it would fail again
-   * at once, and for ever.
+   * Suspended components: until when each gets no ticks, in ms of `Env.now`, after a defect in its tick or its `due`.
+   * Without the pause it would fail in a busy loop.
    */
   readonly resting: ReadonlyMap<string, number>
-  /** How many bad lines were complained about in the current second. */
-  readonly complaints: Complaints.Complaints
+  /** The log rate limit for warnings about skipped lines. */
+  readonly complaints: LogRateLimit.LogRateLimit
   /** The states of the components. */
   readonly slices: Slices.Slices
   /**
-   * The health of all components together. Undefined without a link.
+   * The combined health of all components. Undefined without a link.
    *
    * @since 0.3.0
    */
@@ -106,7 +110,7 @@ export interface State {
 }
 
 /**
- * Before the first line.
+ * The state before the first line.
  *
  * @category constants
  * @since 0.1.0
@@ -121,17 +125,17 @@ export const initial: State = {
   awake: undefined,
   alarm: Infinity,
   resting: new Map(),
-  complaints: Complaints.none,
+  complaints: LogRateLimit.initial,
   slices: Slices.empty,
   health: undefined
 }
 
-/** New values for some parts of a state. What a node has learned of itself never becomes undefined again. */
+/** New values for some fields of a state. No field can be reset to undefined. */
 type Changes = { readonly [Name in keyof State]?: NonNullable<State[Name]> }
 
 /**
- * A state with some parts replaced. Spelled out, because Node 20 takes 300 ns for a spread that replaces a part of an
- * object, and 10 ns for this.
+ * Returns the state with some fields replaced. Written out, because on Node 20 a spread that overrides a field takes
+ * 300 ns, and this takes 10 ns.
  *
  * @category transforming
  * @since 0.1.0
@@ -152,9 +156,9 @@ export const update = (state: State, changes: Changes): State => ({
 })
 
 /**
- * The state that a node starts with after a crash. Its time and its message ids go on, so that none is used twice; its calls get ids of
- * their own, and nobody waits for replies any more; who it is comes with the next `init`; what survives of a slice is up to its
- * component.
+ * The state that a node restarts with after a crash. Its time and message ids continue, so that none is reused. Pending
+ * calls are dropped, and new calls get fresh ids. Its identity comes with the next `init`. Each component decides what
+ * survives of its slice.
  *
  * @category transforming
  * @since 0.1.0

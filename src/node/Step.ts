@@ -1,9 +1,8 @@
 /**
- * The step of a node: (state, input, env) → (next state, what is to be done).
+ * The pure step of a node: (state, input, env) → (next state, effects).
  *
- * Identity, the order of checks and the error codes live here; what a message means is the business of the component or
- * handler that it is for. No line ends the node, and no input that ends in an error changes a component's
- * state.
+ * Identity, the order of checks and the error codes live here; what a message means is up to the component or handler
+ * of its type. No line can crash the node, and an input that ends in an error leaves every component's state unchanged.
  */
 import * as Result from "effect/Result"
 import type { Line } from "../protocol/Lines.ts"
@@ -17,7 +16,7 @@ import {
   type WireBody
 } from "../protocol/Message.ts"
 import type { Header, Received, Refused } from "../protocol/Wire.ts"
-import * as Complaints from "./Complaints.ts"
+import * as LogRateLimit from "./LogRateLimit.ts"
 import { Defect, textOf } from "./Defect.ts"
 import * as Metrics from "./Metrics.ts"
 import * as Output from "./Output.ts"
@@ -27,13 +26,13 @@ import type { Slices } from "./Slices.ts"
 import type { Identity, State, Waiter } from "./State.ts"
 import { Draft, type Task, type Turn, wantsNoError } from "./Turn.ts"
 
-/** Lines that have arrived together. */
+/** A chunk of lines from the transport. */
 export interface Lines {
   readonly _tag: "Lines"
   readonly lines: ReadonlyArray<Line>
 }
 
-/** The transport says who the node is and who all nodes are. The node is awake from then on. */
+/** A membership update from the transport. The node is awake from then on. */
 export interface Members {
   readonly _tag: "Members"
   readonly identity: Identity
@@ -46,14 +45,14 @@ export interface Drain {
   readonly isDurable: boolean
 }
 
-/** The work of a handler is done. */
+/** A handler has finished. */
 export interface Done {
   readonly _tag: "Done"
   readonly task: Task
   readonly result: Result.Result<ReadonlyArray<Output.Output<WireBody>>, RequestError | Defect>
 }
 
-/** Calls another node or service: the message leaves, and `waiter` gets the answer. The node must know who it is. */
+/** Starts a call: sends the request and registers `waiter` for the reply. The node must know its identity. */
 export interface Ask {
   readonly _tag: "Ask"
   readonly to: NodeId
@@ -61,33 +60,33 @@ export interface Ask {
   readonly waiter: Waiter
 }
 
-/** Nobody waits for the answer to this call any more. */
+/** Cancels a pending call, after a timeout or an interruption. */
 export interface Forget {
   readonly _tag: "Forget"
   readonly id: MessageId
 }
 
-/** One part steps on what comes from the node itself, such as the result of a call. The node must be awake. */
+/** A step of one part on a local event, such as the result of a call. The node must be awake. */
 export interface Own {
   readonly _tag: "Own"
-  /** Which part it is, and which event it handles. */
+  /** The part and the event, for defect reports. */
   readonly what: string
   readonly step: (slices: Slices, env: Env) => Stepped
 }
 
-/** What a node steps on. A defect comes from what the node does besides its steps. */
+/** The input of a step. A `Defect` input reports an exception thrown outside any step. */
 export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | Own | Defect
 
-/** What a step may know besides its state and its input. */
+/** The environment of a node's step: everything it may read besides its state and its input. */
 export interface StepEnv extends Omit<Env, "self" | "nodes"> {
   readonly parts: Resolved
-  /** For how many ms a message may be answered after it was read; left out: for ever. */
-  readonly latestReply?: number
-  /** Whether parts are told that more lines follow. */
+  /** The reply deadline, counted from when a request is read. Default: none. */
+  readonly latestReplyMs?: number
+  /** Whether parts get `env.more` when more lines of the chunk follow. */
   readonly batches?: boolean
 }
 
-/** Since when a node has been awake; undefined if it is not, or does not know yet who it is. */
+/** When the node woke; undefined if it is not awake or does not know its identity yet. */
 export const awakeSince = ({ awake, identity }: State): number | undefined =>
   identity === undefined ? undefined : awake
 
@@ -95,26 +94,26 @@ const initType = Init.fields.type.schema.literal
 // The decoder has checked its fields.
 const isInit = (body: Tagged): body is typeof Init.Type => body.type === initType
 const initOk = Output.of<typeof InitOk.Type>().reply({ type: "init_ok" })
-const skipped = Output.count(Metrics.linesSkipped, 1)
+const countSkipped = Output.count(Metrics.linesSkipped, 1)
 
-/** How long a part rests after a tick or a `due` that was a defect, in ms. */
-const restTime = 1000
+/** How long a part gets no ticks after a defect in its tick or its `due`. */
+const suspensionMs = 1000
 
-/** Skips the line of this number, with a complaint unless the reason is empty. */
-const skip = (next: Draft, line: number, reason: string): void => {
+/** Skips a line. Unless the reason is empty, it is counted, and logged within the rate limit. */
+const skip = (next: Draft, lineNumber: number, reason: string): void => {
   if (reason === "") return
-  next.counts.push(skipped)
+  next.counts.push(countSkipped)
   const { complaints, time } = next.state
-  const [told, after] = Complaints.add(complaints, `line ${line} skipped: ${reason}`, time)
-  for (const text of told) next.log("Warn", text)
+  const [warnings, after] = LogRateLimit.add(complaints, `line ${lineNumber} skipped: ${reason}`, time)
+  for (const text of warnings) next.log("Warn", text)
   next.state.complaints = after
 }
 
-/** Answers a message with an error. If its sender wants none, the line is skipped with a complaint. */
-const refuse = (next: Draft, read: Header, { code, text }: Pick<Refused, "code" | "text">, line: number): void =>
-  wantsNoError(read) ? skip(next, line, text) : next.refuse(read, code, text)
+/** Answers a message with an error. If the message cannot take one, skips the line with a warning instead. */
+const refuse = (next: Draft, read: Header, { code, text }: Pick<Refused, "code" | "text">, lineNumber: number): void =>
+  wantsNoError(read) ? skip(next, lineNumber, text) : next.refuse(read, code, text)
 
-/** The name that a node gets from these lines if it has none; undefined if none of them is an `init`. */
+/** The node name in the first `init` among these lines; undefined if there is none. */
 export const findInit = (lines: ReadonlyArray<Line>, { read }: Resolved): NodeId | undefined => {
   for (const line of lines) {
     const reading = read(line)
@@ -123,8 +122,8 @@ export const findInit = (lines: ReadonlyArray<Line>, { read }: Resolved): NodeId
   return undefined
 }
 
-/** Handles a message to a node that does not know who it is. Only an `init` is of use to it. */
-const introduce = (next: Draft, read: Received<Tagged> | Refused, line: number): void => {
+/** Handles a message that arrives before the node knows its identity: accepts `init`, and refuses everything else. */
+const onMessageBeforeInit = (next: Draft, read: Received<Tagged> | Refused, lineNumber: number): void => {
   if (read._tag === "Received" && isInit(read.message)) {
     const { node_id: self, node_ids: nodes } = read.message
     next.state.identity = { self, nodes }
@@ -134,34 +133,34 @@ const introduce = (next: Draft, read: Received<Tagged> | Refused, line: number):
   }
   const type = read._tag === "Received" ? read.message.type : read.type
   const isBrokenInit = read._tag === "Refused" && (type === undefined || type === initType)
-  const text = `${type}: this node waits for its init; send that first`
-  refuse(next, read, isBrokenInit ? read : { code: ErrorCode.temporarilyUnavailable, text }, line)
+  const text = `${type}: this node is not initialized yet; send init first`
+  refuse(next, read, isBrokenInit ? read : { code: ErrorCode.temporarilyUnavailable, text }, lineNumber)
 }
 
-/** Handles an `init` to a node that knows who it is. The same names are acknowledged again, others are refused. */
-const introduceAgain = (
+/** Handles a repeated `init`: acknowledges it if the name and the members are the same, and refuses it otherwise. */
+const onRepeatedInit = (
   next: Draft,
   read: Header,
   { node_id, node_ids }: typeof Init.Type,
   { nodes, self }: Identity,
-  line: number
+  lineNumber: number
 ): void => {
   const [ours, theirs] = [new Set(nodes), new Set(node_ids)]
   if (node_id === self && ours.size === theirs.size && node_ids.every((node) => ours.has(node))) {
     return next.post(read, [initOk])
   }
-  const text = `init: this node is ${self} of ${nodes.join()} already and stays so`
-  refuse(next, read, { code: ErrorCode.malformedRequest, text }, line)
+  const text = `init: this node is already initialized as ${self} of ${nodes.join()}`
+  refuse(next, read, { code: ErrorCode.malformedRequest, text }, lineNumber)
 }
 
-/** Tells the sender of a message about the defect that it has met. */
-const fail = (next: Draft, received: Header, defect: Defect): void => {
+/** Reports a defect, and answers the message that caused it with error 13. */
+const failWithDefect = (next: Draft, received: Header, defect: Defect): void => {
   next.actions.push(defect)
-  next.refuse(received, ErrorCode.crash, `the node failed over this request: ${textOf(defect.thrown)}`)
+  next.refuse(received, ErrorCode.crash, `the node failed while handling this request: ${textOf(defect.thrown)}`)
 }
 
-/** What parts of this node may know. */
-const known = ({ link, nodes, self }: Identity, { more = false, now, random, wall = now }: StepEnv): Env => ({
+/** The `Env` that parts get. */
+const envForParts = ({ link, nodes, self }: Identity, { more = false, now, random, wall = now }: StepEnv): Env => ({
   self,
   nodes,
   now,
@@ -173,16 +172,18 @@ const known = ({ link, nodes, self }: Identity, { more = false, now, random, wal
 
 /** Hands a message to the part that handles its type. If the part throws, its state stays as it was. */
 const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Identity, env: StepEnv): void => {
-  const { latestReply = Infinity, now } = env
+  const { latestReplyMs = Infinity, now } = env
   const { from, id, isReply, message, to } = read
-  // Spelled out, because a spread would take as long as all else that a node does with a message.
+  // Written out, because a spread would cost as much as all the other handling of a message.
   const received: Received<Tagged> =
-    latestReply === Infinity ? read : { _tag: "Received", from, to, id, isReply, message, replyBy: now + latestReply }
+    latestReplyMs === Infinity
+      ? read
+      : { _tag: "Received", from, to, id, isReply, message, replyBy: now + latestReplyMs }
   let outcome: Outcome
   try {
-    outcome = part.receive(next.state.slices, received, known(identity, env))
+    outcome = part.receive(next.state.slices, received, envForParts(identity, env))
   } catch (thrown) {
-    return fail(next, received, new Defect(`${part.name}, ${message.type}`, thrown, from))
+    return failWithDefect(next, received, new Defect(`${part.name}, ${message.type}`, thrown, from))
   }
   next.state.awake ??= now
   if (outcome._tag === "Work") {
@@ -193,64 +194,71 @@ const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Iden
   }
 }
 
-/** Handles what a line says. */
-const takeLine = (next: Draft, text: Line, line: number, env: StepEnv): void => {
+/** Decodes a line and routes it. */
+const onLine = (next: Draft, text: Line, lineNumber: number, env: StepEnv): void => {
   const { identity } = next.state
   const read = env.parts.read(text)
-  if (read._tag === "Unreadable") return skip(next, line, read.reason)
+  if (read._tag === "Unreadable") return skip(next, lineNumber, read.reason)
   if (identity !== undefined && read.to !== identity.self) {
-    return skip(next, line, `it is for ${read.to}, and this is ${identity.self}`)
+    return skip(next, lineNumber, `it is for ${read.to}, and this is ${identity.self}`)
   }
-  if (read._tag === "Answer") return next.take(read)
-  if (identity === undefined) return introduce(next, read, line)
+  if (read._tag === "Answer") return next.completeCall(read)
+  if (identity === undefined) return onMessageBeforeInit(next, read, lineNumber)
   if (read._tag === "Refused") {
-    // A reply that answers no call, and that no part of this node knows, is too late.
-    return read.isReply && read.code === ErrorCode.notSupported ? next.tooLate() : refuse(next, read, read, line)
+    // A reply that matches no call and that no part handles counts as late.
+    return read.isReply && read.code === ErrorCode.notSupported
+      ? next.countLate()
+      : refuse(next, read, read, lineNumber)
   }
   const { message } = read
   const part = env.parts.byType.get(message.type)
   if (part !== undefined) return deliver(next, part, read, identity, env)
-  // The node answers it itself.
-  if (isInit(message)) introduceAgain(next, read, message, identity, line)
+  // No part handles `init`: the node answers it itself.
+  if (isInit(message)) onRepeatedInit(next, read, message, identity, lineNumber)
 }
 
-/** Sends what the work of a handler has left. */
-const finish = (next: Draft, { result, task: { received } }: Done): void =>
+/** Sends a finished handler's outputs, or its error. */
+const onHandlerDone = (next: Draft, { result, task: { received } }: Done): void =>
   Result.match(result, {
     onSuccess: (outputs) => next.post(received, outputs),
     onFailure: (failure) =>
-      failure._tag === "Defect" ? fail(next, received, failure) : next.refuse(received, failure.code, failure.text)
+      failure._tag === "Defect"
+        ? failWithDefect(next, received, failure)
+        : next.refuse(received, failure.code, failure.text)
   })
 
-/** Reports a defect of a part, and lets the part rest: it is not ticked for a second. Returns until when. */
-const rest = ({ actions, state }: Draft, part: Part, defect: Defect): number => {
-  const until = state.time + restTime
+/** Reports a defect of a part and suspends its ticks for {@link suspensionMs}. Returns when they resume. */
+const suspend = ({ actions, state }: Draft, part: Part, defect: Defect): number => {
+  const until = state.time + suspensionMs
   actions.push(defect)
   state.resting = new Map([...state.resting, [part.name, until]])
   return until
 }
 
-/** When a part wants to be ticked, in ms since the epoch; infinite for never. One that rests is asked when it has rested. */
+/**
+ * The time of a part's next tick, in ms of `Env.now`; `Infinity` for none. A suspended part is due when its suspension
+ * ends.
+ */
 const dueOf = (next: Draft, part: Part): number => {
   const { resting, slices, time } = next.state
   const awake = awakeSince(next.state)
   if (part.unasked === undefined || awake === undefined) return Infinity
-  const rested = resting.get(part.name)
-  if (rested !== undefined && time < rested) return rested
+  const suspendedUntil = resting.get(part.name)
+  if (suspendedUntil !== undefined && time < suspendedUntil) return suspendedUntil
   try {
     const due = part.unasked.due(slices, awake) ?? Infinity
     if (Number.isNaN(due)) throw new Error("due is not a number")
     return due
   } catch (thrown) {
-    return rest(next, part, new Defect(`${part.name}, due`, thrown))
+    return suspend(next, part, new Defect(`${part.name}, due`, thrown))
   }
 }
 
-/** The header for steps that no message from outside has caused. A reply to it is not sent. */
-const nobody = (self: NodeId): Header => ({ from: self, to: self, id: undefined, isReply: false })
+/** The header for steps on local events. It has no `msg_id`, so replies to it are dropped. */
+const localHeader = (self: NodeId): Header => ({ from: self, to: self, id: undefined, isReply: false })
 
-/** A part steps on something else than a message from outside. If that throws, its state stays as it was. Returns the defect. */
-const stepUnasked = (
+/** Runs a part's step on a local event. If it throws, the state is unchanged and the defect is returned. */
+const stepLocally = (
   next: Draft,
   what: string,
   identity: Identity,
@@ -259,38 +267,38 @@ const stepUnasked = (
   const outcome = Result.try(step)
   if (Result.isFailure(outcome)) return new Defect(what, outcome.failure)
   next.state.slices = outcome.success.slices
-  next.post(nobody(identity.self), outcome.success.outputs)
+  next.post(localHeader(identity.self), outcome.success.outputs)
   return undefined
 }
 
-/** Tells parts that time has passed, who all nodes are, or that the input has ended. */
-const tell = (next: Draft, input: Tick | Members | Drain | Ended, env: StepEnv): void => {
+/** Delivers a tick, a membership update, a drain request or the end of input to the components. */
+const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, env: StepEnv): void => {
   const { awake, identity } = next.state
   if (identity === undefined || awake === undefined) return
   for (const part of env.parts.parts) {
     const { name, unasked } = part
     if (unasked === undefined || (input._tag === "Tick" && dueOf(next, part) > env.now)) continue
-    const defect = stepUnasked(next, `${name}, ${input._tag}`, identity, () => {
+    const defect = stepLocally(next, `${name}, ${input._tag}`, identity, () => {
       const { slices } = next.state
-      const partEnv = known(identity, env)
+      const partEnv = envForParts(identity, env)
       if (input._tag === "Tick" || input._tag === "Ended") return unasked.step(slices, input, partEnv)
       const stepped =
         input._tag === "Drain" ? unasked.drain?.(slices, partEnv, input.isDurable) : unasked.members?.(slices, partEnv)
       return stepped ?? { slices, outputs: [] }
     })
-    if (defect !== undefined) rest(next, part, defect)
+    if (defect !== undefined) suspend(next, part, defect)
     else if (input._tag === "Tick" && dueOf(next, part) <= env.now) {
-      // Otherwise it would be ticked again and again, and no time would pass.
-      rest(next, part, new Defect(`${name}, due`, new Error("after a tick, due is not later than that tick")))
+      // Otherwise it would be ticked in a busy loop, and virtual time would never advance.
+      suspend(next, part, new Defect(`${name}, due`, new Error("after a tick, due is not later than that tick")))
     }
   }
 }
 
-/** One part steps on what comes from the node itself. */
-const takeOwn = (next: Draft, { step, what }: Own, env: StepEnv): void => {
+/** Runs an {@link Own} input, unless the node is not awake. */
+const onLocalEvent = (next: Draft, { step, what }: Own, env: StepEnv): void => {
   const { awake, identity, slices } = next.state
   if (identity === undefined || awake === undefined) return
-  const defect = stepUnasked(next, what, identity, () => step(slices, known(identity, env)))
+  const defect = stepLocally(next, what, identity, () => step(slices, envForParts(identity, env)))
   if (defect !== undefined) next.actions.push(defect)
 }
 
@@ -298,40 +306,44 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
   const { state } = next
   switch (input._tag) {
     case "Lines": {
-      let left = input.lines.length
-      const early = env.batches === true ? { ...env, more: true } : env
-      for (const line of input.lines) takeLine(next, line, ++state.lines, --left > 0 ? early : env)
+      let remaining = input.lines.length
+      const envWithMore = env.batches === true ? { ...env, more: true } : env
+      for (const line of input.lines) onLine(next, line, ++state.lines, --remaining > 0 ? envWithMore : env)
       return
     }
     case "Members":
       next.log("Debug", `nodes: ${input.identity.nodes.join()}`)
       state.awake = awakeSince(state) ?? env.now
       state.identity = input.identity
-      return tell(next, input, env)
+      return notifyComponents(next, input, env)
     case "Drain":
-      return tell(next, input, env)
+      return notifyComponents(next, input, env)
     case "Done":
-      return finish(next, input)
+      return onHandlerDone(next, input)
     case "Ask":
-      if (state.identity !== undefined) next.ask(state.identity.self, input.to, input.body, input.waiter, env.random)
+      if (state.identity !== undefined)
+        next.startCall(state.identity.self, input.to, input.body, input.waiter, env.random)
       return
     case "Forget":
-      return next.forget(input.id)
+      return next.removeCall(input.id)
     case "Own":
-      return takeOwn(next, input, env)
+      return onLocalEvent(next, input, env)
     case "Defect":
       next.actions.push(input)
       return
     case "Tick":
       state.alarm = Infinity
-      return tell(next, input, env)
+      return notifyComponents(next, input, env)
     case "Ended":
-      for (const text of Complaints.summary(state.complaints)) next.log("Warn", text)
-      return tell(next, input, env)
+      for (const text of LogRateLimit.summary(state.complaints)) next.log("Warn", text)
+      return notifyComponents(next, input, env)
   }
 }
 
-/** Combines the health of all parts. It stays the same object while nothing changes, so that the transport is told of changes only. */
+/**
+ * Combines the health of all parts. The object is reused while nothing changes, so that the transport is notified of
+ * changes only.
+ */
 const updateHealth = (next: Draft, { parts }: Resolved): void => {
   const { health, identity, slices } = next.state
   let notCurrent = identity?.link?.isConnected === false ? "not connected" : undefined
@@ -353,8 +365,8 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
 }
 
 /**
- * The step of a node. It changes neither the state nor the input. The next state's `alarm` says when the node wants a
- * `Tick`; after `Ended` it wants none.
+ * The step of a node. It mutates neither the state nor the input. The next state's `alarm` is the time of the next
+ * `Tick`; after `Ended` there is none.
  */
 export const step = (state: State, input: Input, env: StepEnv): readonly [state: State, turn: Turn] => {
   const next = new Draft(state, env.now)

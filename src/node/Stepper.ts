@@ -28,7 +28,10 @@ export interface Taken {
 export interface Stepper {
   /** The step's time is not before `notBeforeMs`, nor before that of the last step. */
   readonly step: (input: Step.Input, notBeforeMs?: number) => Effect.Effect<Taken>
-  /** Replays the journal of the node of this name. It does nothing without a journal, or once the node knows who it is. */
+  /**
+   * Replays the journal of the node of this name. It does nothing without a journal, or once the node knows its
+   * identity.
+   */
   readonly recover: (node: NodeId) => Effect.Effect<void>
   /** The node's monotonic time, with fractions of a ms. */
   readonly nowMs: () => number
@@ -49,7 +52,7 @@ export const make = Effect.fnUntraced(function* (
 
   /** Derives the next `msg_id` from the clock, so that a restarted node never reuses an id. */
   const seedMessageIds = Ref.update(state, (before) =>
-    update(before, { nextId: Math.max(before.nextId, CallIds.from(Math.max(before.time, time.read().now))) })
+    update(before, { nextId: Math.max(before.nextId, CallIds.seedFromClock(Math.max(before.time, time.read().now))) })
   )
   if (hasJournal || members !== undefined) yield* seedMessageIds
 
@@ -62,7 +65,7 @@ export const make = Effect.fnUntraced(function* (
           now: Math.max(now, before.time, notBeforeMs),
           wall,
           random,
-          latestReply: latestReplyMs,
+          latestReplyMs,
           batches
         })
         // In the same `Ref.modify`, because a reader of the new state must find its records waiting for the fsync.

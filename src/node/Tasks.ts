@@ -1,6 +1,4 @@
-/**
- * Runs handlers beside the node's loop: a bounded number at a time, each until its reply is due.
- */
+/** Runs handlers concurrently with the node's loop: a bounded number at a time, each until its reply deadline. */
 import * as Cause from "effect/Cause"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
@@ -19,7 +17,7 @@ import type { Task } from "./Turn.ts"
 /** Beyond this many running handlers the node reads no further: backpressure. */
 const maxConcurrentHandlers = 1024
 
-/** The fibers beside a node's loop. */
+/** The fibers that run concurrently with a node's loop. */
 export interface Tasks {
   /** Starts a fiber that the node waits for when its input ends. */
   readonly fork: <A>(effect: Effect.Effect<A>) => Effect.Effect<Fiber.Fiber<A>>
@@ -41,13 +39,16 @@ export const make = Effect.fnUntraced(function* (
   onDone: (done: Done) => Effect.Effect<void>
 ): Effect.fn.Return<Tasks, never, Scope.Scope> {
   const fibers = yield* FiberSet.make()
-  // When a node is killed, its fibers are interrupted one by one. A handler that waits for an earlier one has no defect.
+  // When a node is killed, its fibers are interrupted one by one. A handler that was waiting for an earlier one must
+  // not be reported as a defect.
   let isClosed = false
   yield* Effect.addFinalizer(() => Effect.sync(() => void (isClosed = true)))
   const permits = yield* Semaphore.make(maxConcurrentHandlers)
   const fork = <A>(effect: Effect.Effect<A>) => FiberSet.run(fibers, effect, { startImmediately: true })
 
-  /** A handler that waits gives its permit back, because the node must read on to get what the handler waits for. */
+  /**
+   * A waiting handler releases its permit, because the node must keep reading to receive what the handler waits for.
+   */
   const withoutPermit = <A, E, R>(wait: Effect.Effect<A, E, R>) =>
     Effect.acquireUseRelease(
       permits.release(1),

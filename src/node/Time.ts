@@ -1,12 +1,12 @@
 /**
  * The monotonic time of a node.
  *
- * It starts at the wall clock, and is counted on by a clock that never jumps. So a timeout lasts as long as it was meant to, whatever
- * happens to the wall clock meanwhile. Not even a restart sets it back: a recovered state may name times at which it wants a tick.
+ * It starts at the wall clock and advances with the monotonic clock, so timeouts keep their length when the wall clock
+ * is set. Not even a restart sets it back, because a recovered state may contain tick times.
  */
 import type * as Clock from "effect/Clock"
 
-/** What a node's clocks show, in ms since the epoch. */
+/** A reading of a node's clocks, in ms since the epoch. */
 export interface Reading {
   /** The monotonic time, with fractions of a ms. */
   readonly exact: number

@@ -1,6 +1,4 @@
-/**
- * A node's one timer: it sleeps until the state's `alarm`, and then ticks.
- */
+/** A node's one timer: it sleeps until the next tick (`State.alarm`), and then fires. */
 import * as Clock from "effect/Clock"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
@@ -9,17 +7,17 @@ import * as Ref from "effect/Ref"
 import type * as Scope from "effect/Scope"
 import { NodeState } from "./State.ts"
 
-/** Ticks for as long as the state has an alarm. */
+/** Fires for as long as the state schedules ticks. */
 export interface Timer {
-  /** Reads the alarm again. It is needed when a step has made the alarm earlier. */
+  /** Rereads the time of the next tick. Call it when a step has moved that time earlier. */
   readonly restart: Effect.Effect<void>
   readonly stop: Effect.Effect<void>
 }
 
-/** Makes a timer. It may wake a fraction of a ms early, so `tick` is told the time of the alarm. */
+/** Makes a timer. It may fire a fraction of a ms early, so `tick` gets the scheduled time. */
 export const make = Effect.fnUntraced(function* (
   nowMs: () => number,
-  tick: (alarmMs: number) => Effect.Effect<void>
+  tick: (tickAtMs: number) => Effect.Effect<void>
 ): Effect.fn.Return<Timer, never, NodeState | Scope.Scope> {
   const state = yield* NodeState
   const clock = yield* Clock.Clock

@@ -1,8 +1,8 @@
 /**
- * How a node is connected to the world: lines come in, messages go out.
+ * A node's transport: lines come in, messages go out.
  *
- * What carries them is a layer: standard input and output, memory in tests, a simulated network. The transport is the edge:
- * it prints what the node sends, so that every message is text on its way, wherever a node runs.
+ * Each transport is a layer: standard input and output, memory in tests, a simulated network. The transport serializes
+ * what the node sends, so every message travels as text, wherever the node runs.
  *
  * @module
  * @since 0.1.0
@@ -20,23 +20,23 @@ import type { Identity } from "./State.ts"
 export type { Health, Link } from "./Link.ts"
 
 /**
- * Nobody reads what the node writes any more.
+ * The node's output was closed by its reader.
  *
  * @category errors
  * @since 0.1.0
  */
 export class OutputClosed extends Data.TaggedError("OutputClosed")<{ readonly cause: unknown }> {
-  override readonly message = "what this node sends cannot be written any more"
+  override readonly message = "the node's output is closed"
 }
 
 /**
- * What the node should read cannot be read.
+ * Reading the node's input failed.
  *
  * @category errors
  * @since 0.1.0
  */
 export class InputFailed extends Data.TaggedError("InputFailed")<{ readonly cause: unknown }> {
-  override readonly message = "what others send to this node cannot be read any more"
+  override readonly message = "the node's input cannot be read"
 }
 
 /**
@@ -52,7 +52,7 @@ export class InputFailed extends Data.TaggedError("InputFailed")<{ readonly caus
  * const init = '{"src": "c1", "dest": "n1", "body": {"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"]}}'
  * const sent: Array<string> = []
  *
- * // Brings one line, then ends, and keeps what the node sends.
+ * // Delivers one line, then ends, and records what the node sends.
  * const transport = Transport.Transport.of({
  *   incoming: Stream.make(init),
  *   send: (messages) => Effect.sync(() => sent.push(...messages.map(Wire.printer())))
@@ -71,29 +71,30 @@ export class Transport extends Context.Service<
   {
     /** The lines that arrive, in chunks as they arrive. Ends when no more will come. */
     readonly incoming: Stream.Stream<Line, InputFailed>
-    /** Prints and sends messages, together and in this order. Suspends while the reader lags behind. */
+    /** Serializes and sends a batch of messages, in order. Suspends while the reader lags behind (backpressure). */
     readonly send: (messages: ReadonlyArray<Outgoing>) => Effect.Effect<void>
     /**
-     * Who this node is and who all nodes are: at once, and again after each change. Left out: an `init` says it, once. The node
-     * reads nothing before it knows.
+     * Membership updates: the node's identity at once, and again after each change. The node reads no lines before the
+     * first. Default: the identity comes from `init`, once.
      */
     readonly members?: Stream.Stream<Identity>
-    /** Fails when nobody reads what is sent any more. Left out: that never happens. */
+    /** Fails when the output is closed. Default: never. */
     readonly closed?: Effect.Effect<void, OutputClosed>
-    /** How many bytes the printed body of a message may have. Left out: any number. */
+    /** The size limit for a serialized message body. Default: none. */
     readonly maxBytes?: number
     /**
-     * Whether parts may batch what they send for lines that arrive together (`env.more`). A busy node then sends fewer messages. Left
-     * out: they may not, so what a node sends does not depend on how its input is cut into chunks.
+     * Whether parts may batch their sends across the lines of one chunk (`env.more`), so that a busy node sends fewer
+     * messages. Default: false, so that a node's output does not depend on how its input is chunked.
      */
     readonly batches?: boolean
     /**
-     * How long a node that is interrupted may take for what it still has to do and to say. Left out: it says nothing more, as if it
-     * had been killed.
+     * The grace period of a shutdown: how long an interrupted node may take to drain and to send its last messages.
+     * Default: none; it stops as if it had been killed.
      */
     readonly farewell?: Duration.Input
     /**
-     * Is told whenever the health of the node's parts changes, if `members` come with a `link`. `components` names those that have one.
+     * Called whenever the health of the node's parts changes, if `members` come with a `link`. `components` names the
+     * parts that report health.
      *
      * @since 0.3.0
      */

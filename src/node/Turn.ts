@@ -1,9 +1,8 @@
 /**
- * What comes of a step: the next state, and what is left to be done. That is messages to send, metrics to increment, and now and
- * then something else.
+ * The effects of a step: messages to send, metrics to increment, and occasionally other actions.
  *
- * A step puts its {@link Draft} together and hands it over as a state and a {@link Turn}, which never change. Here messages get
- * their ids.
+ * A step accumulates them in a mutable {@link Draft}, which it returns as an immutable state and {@link Turn}. Message
+ * ids are assigned here.
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
@@ -17,49 +16,49 @@ import * as Output from "./Output.ts"
 import type { Calling, Work } from "./Registry.ts"
 import type { State, Waiter } from "./State.ts"
 
-/** Writes a text to the node's log. */
+/** Writes a line to the node's log. */
 export interface Log {
   readonly _tag: "Log"
   readonly level: "Warn" | "Info" | "Debug"
   readonly text: string
 }
 
-/** Runs the work of a handler beside the node. */
+/** Runs a handler in its own fiber. */
 export interface Task {
   readonly _tag: "Task"
-  /** The message that it is about. */
+  /** The message being handled. */
   readonly received: Received<Tagged>
   readonly effect: Work["effect"]
 }
 
-/** Hands the answer to a call to the one who waits for it. */
+/** Completes a pending call with its reply. */
 export interface Deliver {
   readonly _tag: "Deliver"
   readonly answer: Answer
   readonly waiter: Waiter
 }
 
-/** What may be left to be done besides messages. A defect is to be logged. */
+/** An effect other than a message or a metric increment. A `Defect` is logged. */
 export type Action = Log | Defect | Task | Calling | Deliver
 
-/** What a step leaves to be done. */
+/** The effects of one step, still to be applied. */
 export interface Turn {
-  /** What is sent, in order. */
+  /** The messages to send, in order. */
   readonly messages: ReadonlyArray<Outgoing>
   readonly counts: ReadonlyArray<Output.Count>
-  /** What is done after the messages are sent, in order. Most steps leave nothing of the kind. */
+  /** Performed in order, after the messages are sent. Most steps have none. */
   readonly actions: ReadonlyArray<Action>
 }
 
-const refused = Output.count(Metrics.errorsReplied, 1)
-const late = Output.count(Metrics.repliesLate, 1)
+const countErrorReply = Output.count(Metrics.errorsReplied, 1)
+const countLateReply = Output.count(Metrics.repliesLate, 1)
 
 const errorType = ErrorReply.fields.type.schema.literal
 
 /** Whether a message must not be answered with an error: it has no `msg_id`, or is itself a reply. */
 export const wantsNoError = ({ id, isReply }: Header): boolean => id === undefined || isReply
 
-/** What comes of a step, in the making. Every step makes its own, and nobody else sees it before the step is done. */
+/** The mutable builder of a step's result. Each step makes its own, and it does not escape before the step returns. */
 export class Draft implements Turn {
   /** The next state. */
   readonly state: { -readonly [Name in keyof State]: State[Name] }
@@ -75,8 +74,8 @@ export class Draft implements Turn {
   }
 
   /**
-   * Adds outputs, each message with the next id. Replies go to the message with this header, unless they name another
-   * one. A message that is itself a reply is not answered with an error, and one that was kept for too long is not answered.
+   * Adds outputs, giving each message the next id. Replies answer `header`, unless they name another message. An error
+   * in reply to a reply is dropped, and so is any reply past its deadline.
    */
   post(header: Header, outputs: ReadonlyArray<Output.Output<WireBody> | Calling>): void {
     const src = header.to
@@ -92,52 +91,52 @@ export class Draft implements Turn {
         const { from: dest, id, isReply } = received ?? header
         if (id === undefined || (isReply && body.type === errorType)) continue
         if (this.state.time > (received?.replyBy ?? Infinity)) {
-          this.log("Warn", `${body.type} to ${dest} comes too late and is not sent`)
+          this.log("Warn", `${body.type} to ${dest} missed its reply deadline and is not sent`)
         } else this.messages.push({ src, dest, body, in_reply_to: id, msg_id: this.state.nextId++ })
       }
     }
   }
 
-  /** Answers a message with an error, if its sender wants one. */
+  /** Answers a message with an error, unless it has no `msg_id` or is itself a reply. */
   refuse(header: Header, code: number, text: string): void {
     if (wantsNoError(header)) return
     const body: typeof ErrorReply.Type = { type: errorType, code, text }
-    this.counts.push(refused)
+    this.counts.push(countErrorReply)
     this.post(header, [{ _tag: "Reply", body }])
   }
 
-  /** Adds a text for the log. */
+  /** Adds a log line. */
   log(level: Log["level"], text: string): void {
     this.actions.push({ _tag: "Log", level, text })
   }
 
-  /** Adds a call: a message, and who waits for its answer. */
-  ask(src: NodeId, dest: NodeId, body: WireBody, waiter: Waiter, random: Random.Random): void {
+  /** Sends the request of a call, and registers the waiter for its reply. */
+  startCall(src: NodeId, dest: NodeId, body: WireBody, waiter: Waiter, random: Random.Random): void {
     const { state } = this
-    const id = state.nextCallId === 0 ? CallIds.first(random) : state.nextCallId
+    const id = state.nextCallId === 0 ? CallIds.randomFirstCallId(random) : state.nextCallId
     state.nextCallId = id + 1
     state.calls = HashMap.set(state.calls, id, { dest, waiter })
     this.messages.push({ src, dest, body, in_reply_to: undefined, msg_id: id })
   }
 
   /**
-   * Hands the answer to whoever waits for it. It counts as too late if the call was given up, or if somebody else was
-   * called.
+   * Completes the pending call that a reply refers to. The reply counts as late if the call was cancelled or went to
+   * another node.
    */
-  take(answer: Answer): void {
+  completeCall(answer: Answer): void {
     const call = HashMap.get(this.state.calls, answer.id)
-    if (Option.isNone(call) || call.value.dest !== answer.from) return this.tooLate()
+    if (Option.isNone(call) || call.value.dest !== answer.from) return this.countLate()
     this.actions.push({ _tag: "Deliver", answer, waiter: call.value.waiter })
-    this.forget(answer.id)
+    this.removeCall(answer.id)
   }
 
-  /** Counts a reply for which nobody waits. */
-  tooLate(): void {
-    this.counts.push(late)
+  /** Counts a reply that matches no pending call. */
+  countLate(): void {
+    this.counts.push(countLateReply)
   }
 
-  /** Nobody waits for the answer to this call any more. */
-  forget(id: MessageId): void {
+  /** Removes a pending call. */
+  removeCall(id: MessageId): void {
     this.state.calls = HashMap.remove(this.state.calls, id)
   }
 }

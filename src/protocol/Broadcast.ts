@@ -1,5 +1,5 @@
 /**
- * What Maelstrom's broadcast workload asks of a node, and the replies that it expects.
+ * The messages of Maelstrom's broadcast workload: its requests, and the replies that it expects.
  *
  * @module
  * @since 0.1.0
@@ -16,8 +16,8 @@ const NeighboursRecord = Schema.Record(Schema.String, Schema.Array(Schema.String
 const areNeighbours = Compiled.is(NeighboursRecord)
 const decodeNeighbours = SchemaParser.decodeUnknownEffect(NeighboursRecord)
 
-// A topology is checked but not copied. In a cluster of 1,000 nodes, each one gets a topology of all 1,000, and copying
-// them would take most of the time that the cluster needs to start.
+// A topology is validated but not copied. In a cluster of 1,000 nodes each gets a topology of all 1,000, and copying
+// would dominate the cluster's startup time.
 const CheckedNeighbours = Schema.declareConstructor<typeof NeighboursRecord.Type, unknown>()(
   [],
   () => (input, _declaration, options) =>
@@ -25,8 +25,8 @@ const CheckedNeighbours = Schema.declareConstructor<typeof NeighboursRecord.Type
   { toCodec: () => Schema.link<typeof NeighboursRecord.Type>()(NeighboursRecord, SchemaTransformation.passthrough()) }
 )
 
-// Effect compiles no union that contains a declaration. Decoded from `Unknown`, this one counts as a mapping, and
-// `Compiled` keeps mappings out of the union of the other messages.
+// Effect does not compile a union that contains a declaration. Decoding from `Unknown` makes this schema a
+// transformation, which `Compiled` keeps out of the union of the other messages.
 const Neighbours = Schema.Unknown.pipe(Schema.decodeTo(CheckedNeighbours))
 
 /**
@@ -52,7 +52,7 @@ export const TopologyOk = body("topology_ok", {})
  */
 export const Broadcast = body("broadcast", { message: Value })
 /**
- * Says that a value is stored and on its way.
+ * Acknowledges a broadcast: the value is stored and will be spread.
  *
  * @category schemas
  * @since 0.1.0

@@ -1,25 +1,28 @@
 /**
- * Which ids messages have.
+ * The ranges of `msg_id`.
  *
- * - **Ordinary messages** count from 0. A node that must not use an id again after a restart begins at its clock in ms times 100
- *   instead: that stays below 10^15 until the year 2286.
- * - **Calls** count from a number that chance draws between 10^15 and 9 · 10^15, anew for each process. So a reply shows by its
- *   `in_reply_to` that it answers a call, however late it comes, and a node need not remember the calls that it has given up.
- *   And a reply to a process that was killed names no call of the next process of that name.
+ * - **Ordinary messages** count from 0. A node that must not reuse an id after a restart starts at its clock in ms
+ *   times 100 instead, which stays below 10^15 until the year 2286.
+ * - **Calls** count from a random number between 10^15 and 9 · 10^15, drawn again by each process. So `in_reply_to`
+ *   alone shows that a reply answers a call, however late it is, and a node need not remember cancelled calls. A reply
+ *   to a killed process also matches no call of its successor.
  *
- * All of them are below 2^53, so that readers of JSON in any language keep them as they are.
+ * All ids are below 2^53, so that JSON parsers in any language keep them exact.
  */
 import type * as Random from "effect/Random"
 
-/** The least id of a call. No ordinary message has such an id. */
-export const callIds = 1e15
+/** The lowest id of a call. All ordinary messages have lower ids. */
+export const minCallId = 1e15
 
-/** The first id of ordinary messages of a process that starts at this time, in ms, if others of its name came before. */
-export const from = (time: number): number => (Math.ceil(time) * 100) % callIds
+/**
+ * Derives the first ordinary `msg_id` of a process from its start time, so that it reuses no id of an earlier process
+ * of its name.
+ */
+export const seedFromClock = (startMs: number): number => (Math.ceil(startMs) * 100) % minCallId
 
-/** The greatest id with which the calls of a process begin. There are 7 · 10^12 more below 2^53. */
-const lastStart = 9e15
+/** The upper bound for the first call id of a process. It leaves 7 · 10^12 ids below 2^53. */
+const maxFirstCallId = 9e15
 
-/** Draws the id of the first call of a process. */
-export const first = (random: Random.Random): number =>
-  callIds + Math.floor(random.nextDoubleUnsafe() * (lastStart - callIds))
+/** Draws a random id for the first call of a process. */
+export const randomFirstCallId = (random: Random.Random): number =>
+  minCallId + Math.floor(random.nextDoubleUnsafe() * (maxFirstCallId - minCallId))

@@ -1,9 +1,9 @@
 /**
- * The one place that chooses which schemas are compiled.
+ * The one place that chooses which schemas are JIT-compiled.
  *
- * Effect can compile a schema to a function when it is first used. That pays for schemas that every message passes, and
- * only for those. Where the runtime forbids compiling (no `new Function`), Effect interprets the schema as usual. The
- * compiled function is kept with the schema, so all nodes of a process share it.
+ * Effect can compile a schema to a function on first use. That pays only for schemas on the path of every message.
+ * Where the runtime forbids it (no `new Function`), Effect interprets the schema as usual. The compiled function is
+ * cached on the schema, so all nodes of a process share it.
  */
 import { memoize } from "effect/Function"
 import * as Predicate from "effect/Predicate"
@@ -22,53 +22,56 @@ const enable = <S extends Schema.Constraint>(schema: S): S => {
 /** {@link Schema.is}, compiled. */
 export const is = <S extends Schema.Constraint>(schema: S) => Schema.is(enable(schema))
 
-/** What a schema has found wrong. */
-export class Misfit {
+/** A body did not match its schema. */
+export class DecodeFailure {
   readonly issue: SchemaIssue.Issue
   constructor(issue: SchemaIssue.Issue) {
     this.issue = issue
   }
 }
 
-/** What a decoder has thrown. Effect's decoder that throws is the fastest for messages that fit, because it makes the fewest objects. */
-const toMisfit = (thrown: unknown): Misfit => {
-  if (Predicate.isError(thrown) && SchemaIssue.isIssue(thrown.cause)) return new Misfit(thrown.cause)
+/**
+ * Converts a decoder's exception. Effect's throwing decoder is the fastest for valid messages, because it allocates
+ * least.
+ */
+const toFailure = (thrown: unknown): DecodeFailure => {
+  if (Predicate.isError(thrown) && SchemaIssue.isIssue(thrown.cause)) return new DecodeFailure(thrown.cause)
   throw thrown
 }
 
-/** Makes a decoder of one body. It is compiled unless the schema maps the body to another form. */
+/** Makes a decoder for one body. It is compiled unless the schema has a transformation. */
 export const decode = <Body extends Tagged>(schema: BodySchema<Body>, options?: SchemaAST.ParseOptions) => {
   const decodeBody = SchemaParser.decodeUnknownSync(enable(schema), options)
-  return (input: unknown): Body | Misfit => {
+  return (input: unknown): Body | DecodeFailure => {
     try {
       return decodeBody(input)
     } catch (thrown) {
-      return toMisfit(thrown)
+      return toFailure(thrown)
     }
   }
 }
 
-/** Whether a schema maps what the wire says to another form. */
-const isMapped = ({ ast }: BodySchema): boolean => SchemaAST.toType(ast) !== ast
+/** Whether a schema has a transformation: its decoded type differs from its wire form. */
+const hasTransformation = ({ ast }: BodySchema): boolean => SchemaAST.toType(ast) !== ast
 
 const makeDecoder = (members: ReadonlyArray<BodySchema>) => {
-  const mapped = union(...members.filter(isMapped))
-  const mappedTypes = new Set<unknown>(Object.keys(mapped.cases))
-  const decodeMapped = SchemaParser.decodeUnknownSync(enable(mapped))
-  const decodePlain = SchemaParser.decodeUnknownSync(enable(union(...members.filter((member) => !isMapped(member)))))
-  return (body: { readonly type?: unknown }): Tagged | Misfit => {
+  const transformed = union(...members.filter(hasTransformation))
+  const transformedTypes = new Set<unknown>(Object.keys(transformed.cases))
+  const decodeTransformed = SchemaParser.decodeUnknownSync(enable(transformed))
+  const decodePlain = SchemaParser.decodeUnknownSync(
+    enable(union(...members.filter((member) => !hasTransformation(member))))
+  )
+  return (body: { readonly type?: unknown }): Tagged | DecodeFailure => {
     try {
-      return mappedTypes.has(body.type) ? decodeMapped(body) : decodePlain(body)
+      return transformedTypes.has(body.type) ? decodeTransformed(body) : decodePlain(body)
     } catch (thrown) {
-      return toMisfit(thrown)
+      return toFailure(thrown)
     }
   }
 }
 
-/**
- * A list of schemas and its decoder. It remembers each longer list made from it, so that a list has one decoder only.
- */
-class Members {
+/** A trie node that memoizes decoders: a list of schemas, its decoder, and the lists that extend it by one schema. */
+class DecoderCache {
   readonly #members: ReadonlyArray<BodySchema>
   #decode: ReturnType<typeof makeDecoder> | undefined
 
@@ -80,19 +83,18 @@ class Members {
     return (this.#decode ??= makeDecoder(this.#members))
   }
 
-  readonly with = memoize((member: BodySchema): Members => new Members([...this.#members, member]))
+  readonly with = memoize((member: BodySchema): DecoderCache => new DecoderCache([...this.#members, member]))
 }
 
-const noMembers = new Members([])
+const rootCache = new DecoderCache([])
 
 /**
- * A decoder of bodies that are members of the union of these schemas. The same list of schemas gives the same decoder.
+ * The decoder for the union of these schemas, memoized by the list.
  *
- * Effect compiles no part of a union if one member maps what the wire says to another form. So the members that do are
- * in a union of their own.
+ * Effect compiles no part of a union if any member has a transformation, so those members form a separate union.
  */
 export const decodeUnion = (members: ReadonlyArray<BodySchema>) =>
-  members.reduce((found, member) => found.with(member), noMembers).decode
+  members.reduce((found, member) => found.with(member), rootCache).decode
 
 /** An encoder of a body, compiled. It throws if the body does not fit its schema. */
 export const encode: (schema: BodySchema) => (body: unknown) => WireBody = memoize((schema) => {

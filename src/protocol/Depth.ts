@@ -1,8 +1,12 @@
 /**
- * How deep a value nests. Most walks over a value are recursive, and one that nests many thousands deep would exhaust the stack.
+ * The nesting depth of a value. Most traversals are recursive, so a value nested many thousands deep would overflow the
+ * stack.
  */
 
-/** Whether arrays and objects nest at most this deep in a value: `[]` has depth 1. It recurses no deeper than that itself. */
+/**
+ * Whether arrays and objects nest at most `depth` deep in a value: `[]` has depth 1. The check itself recurses no
+ * deeper than that.
+ */
 export const nestsWithin = (value: unknown, depth: number): boolean => {
   if (typeof value !== "object" || value === null) return true
   if (depth === 0) return false

@@ -1,6 +1,4 @@
-/**
- * What is wrong with a message, as one line that a person can act upon: the field, then what was expected of it.
- */
+/** Formats a schema issue as one actionable line: the field, then what was expected of it. */
 import * as SchemaIssue from "effect/SchemaIssue"
 
 const toStandard = SchemaIssue.makeFormatterStandardSchemaV1({
@@ -8,13 +6,13 @@ const toStandard = SchemaIssue.makeFormatterStandardSchemaV1({
 })
 
 /** Joins the path of a field and what is wrong with it. */
-export const sentence = (path: ReadonlyArray<PropertyKey>, reason: string): string =>
+export const withPath = (path: ReadonlyArray<PropertyKey>, reason: string): string =>
   path.length === 0 ? reason : `${path.map(String).join(".")}: ${reason}`
 
-/** The first problem that a schema found, in a value that stands at this path. */
+/** Formats the first problem that a schema found. `at` is the path of the value that was checked. */
 export const format = (issue: SchemaIssue.Issue, at: ReadonlyArray<PropertyKey> = []): string => {
   const [problem] = toStandard(issue).issues
   if (problem === undefined) return String(issue)
   const path = (problem.path ?? []).map((segment) => (typeof segment === "object" ? segment.key : segment))
-  return sentence([...at, ...path], problem.message)
+  return withPath([...at, ...path], problem.message)
 }

@@ -1,13 +1,13 @@
 /**
- * JSON as Maelstrom's own nodes print it: `", "` and `": "` between members at every depth, non-ASCII characters as they
- * are. An integer beyond ±(2^53 − 1) is printed with an exponent, because a reader that is careful about precision (our
- * own is) refuses the bare literal.
+ * JSON as Maelstrom's own nodes print it: `", "` and `": "` between members at every depth, non-ASCII characters as
+ * they are. An integer beyond ±(2^53 − 1) is printed with an exponent, because a parser that guards precision, such as
+ * ours, refuses the bare literal.
  */
 import * as Predicate from "effect/Predicate"
 
 /**
- * Part of a message that its sender can print faster than value by value, such as the list of all values that a node
- * knows. It is printed when the message is written, not before.
+ * A lazily serialized part of a message, for data that its sender can print faster than value by value, such as the
+ * list of all values. It is printed only when the message is written.
  */
 export class Printed {
   /** Prints the part, in this module's format. */
@@ -20,13 +20,13 @@ export class Printed {
 const encoder = new TextEncoder()
 const ascii = /^[\0-\x7f]*$/
 
-/** How many bytes a text has in UTF-8. */
+/** The UTF-8 length of a string. */
 export const byteLength = (text: string): number => (ascii.test(text) ? text.length : encoder.encode(text).length)
 
 /**
  * Prints a value. Members that are `undefined` are left out, as `JSON.stringify` does.
  *
- * Recursive: a value nested more than a few thousand deep, or within itself, overflows the stack.
+ * Recursive: a value nested more than a few thousand deep, or a cyclic one, overflows the stack.
  */
 export const print = (value: unknown): string => {
   switch (typeof value) {

@@ -1,13 +1,13 @@
 /**
- * Bytes → lines of text.
+ * Line framing: bytes → lines of text.
  *
- * Bytes arrive in chunks that end anywhere, also within a character. Only whole lines are decoded, so no character is
- * ever cut; what is left of the last line waits for the next chunk. Bytes that are not UTF-8 are never replaced in
- * silence: their line is reported as unreadable. A line may begin with a byte order mark, because files that begin with one
- * are joined; it is left out.
+ * A chunk of bytes may end anywhere, even inside a character. Only complete lines are decoded, so no character is
+ * split; the partial last line waits for the next chunk. Invalid UTF-8 is never silently replaced: its line is reported
+ * as unreadable. A byte order mark is stripped from the start of any line, because files that begin with one get
+ * concatenated.
  */
 
-/** A line that is no message, and why. The reason is empty if the line is blank: nothing is wrong with that. */
+/** A line that is not a message, and why. The reason is empty for a blank line, which needs no warning. */
 export class Unreadable {
   readonly _tag = "Unreadable"
   readonly reason: string
@@ -19,41 +19,41 @@ export class Unreadable {
 /** A line without its line feed; {@link Unreadable} if its bytes are not text. */
 export type Line = string | Unreadable
 
-/** The beginning of a line whose end has not arrived. */
-export interface Rest {
-  /** How many bytes of the line have arrived; none of them are kept once the line is too long. */
+/** The buffered start of a line whose end has not arrived. */
+export interface PartialLine {
+  /** How many bytes of the line have arrived. Past {@link maxBytes} they are counted but not buffered. */
   readonly size: number
-  /** The latest chunk of it, linked to those before. */
-  readonly last?: Part
-  /** Whether a line in UTF-16 has come before. Only the first is named. */
+  /** The latest chunk, linked to the earlier ones. */
+  readonly last?: Fragment
+  /** Whether a UTF-16 line was already seen. Only the first is reported. */
   readonly isUtf16: boolean
 }
 
-interface Part {
+interface Fragment {
   readonly bytes: Uint8Array
-  readonly before?: Part
+  readonly before?: Fragment
 }
 
-/** Where a stream begins. */
-export const start: Rest = { size: 0, isUtf16: false }
+/** The state at the start of a stream. */
+export const start: PartialLine = { size: 0, isUtf16: false }
 
-/** The length of the longest line that is read, in bytes. JavaScript's strings and a node's memory have limits. */
+/** The line length limit. JavaScript's strings and a node's memory are both limited. */
 export const maxBytes = 128 * 1024 * 1024
 
 const lineFeed = 0x0a
 
-// It keeps byte order marks. Otherwise, it would leave out the first one of each chunk.
+// `ignoreBOM` keeps byte order marks in the text. Otherwise the decoder would strip the first one of each chunk.
 const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true })
 const byteOrderMark = "\uFEFF"
 
-const join = (rest: Rest): Uint8Array => {
-  const whole = new Uint8Array(rest.size)
-  let end = rest.size
-  for (let part = rest.last; part !== undefined; part = part.before) {
-    end -= part.bytes.length
-    whole.set(part.bytes, end)
+const join = (partial: PartialLine): Uint8Array => {
+  const joined = new Uint8Array(partial.size)
+  let end = partial.size
+  for (let fragment = partial.last; fragment !== undefined; fragment = fragment.before) {
+    end -= fragment.bytes.length
+    joined.set(fragment.bytes, end)
   }
-  return whole
+  return joined
 }
 
 /** The text of these bytes; undefined if they are not UTF-8. */
@@ -66,10 +66,13 @@ const decode = (bytes: Uint8Array): string | undefined => {
 }
 
 const notUtf8 = new Unreadable("not UTF-8")
-const utf16 = new Unreadable("UTF-16, as may be more lines; text must be UTF-8")
+const utf16 = new Unreadable("UTF-16, but text must be UTF-8; further UTF-16 lines are not reported")
 const utf16Again = new Unreadable("")
 
-/** Whether a line begins with a byte order mark of UTF-16, with ASCII in UTF-16, or with what is left of its line feed. */
+/**
+ * Whether a line starts like UTF-16: with its byte order mark, with an ASCII character, or with the second byte of its
+ * line feed.
+ */
 const isUtf16 = ([first, second]: Uint8Array): boolean =>
   first === 0 || second === 0 || (first === 0xff && second === 0xfe) || (first === 0xfe && second === 0xff)
 
@@ -81,7 +84,7 @@ const decodeLine = (bytes: Uint8Array): Line => {
   return text === undefined ? notUtf8 : withoutMark(text)
 }
 
-/** Decodes bytes that consist of whole lines, the last one without its line feed. */
+/** Decodes complete lines. The last one comes without its line feed. */
 const decodeLines = (bytes: Uint8Array): ReadonlyArray<Line> => {
   const text = decode(bytes)
   if (text !== undefined && !text.includes("\0")) {
@@ -98,48 +101,56 @@ const decodeLines = (bytes: Uint8Array): ReadonlyArray<Line> => {
   return lines
 }
 
-const keep = (rest: Rest, bytes: Uint8Array): Rest => {
-  const { isUtf16: isNamed, last } = rest
-  const size = rest.size + bytes.length
-  if (size > maxBytes) return { size, isUtf16: isNamed }
-  return { size, last: last === undefined ? { bytes } : { bytes, before: last }, isUtf16: isNamed }
+const append = (partial: PartialLine, bytes: Uint8Array): PartialLine => {
+  const { isUtf16: isReported, last } = partial
+  const size = partial.size + bytes.length
+  if (size > maxBytes) return { size, isUtf16: isReported }
+  return { size, last: last === undefined ? { bytes } : { bytes, before: last }, isUtf16: isReported }
 }
 
 const tooLong = new Unreadable(`longer than ${maxBytes} bytes`)
 
-const close = (rest: Rest): ReadonlyArray<Line> => (rest.size > maxBytes ? [tooLong] : decodeLines(join(rest)))
+const decodePartial = (partial: PartialLine): ReadonlyArray<Line> =>
+  partial.size > maxBytes ? [tooLong] : decodeLines(join(partial))
 
-/** Leaves only the first line in UTF-16 with a reason. */
-const nameOnce = (lines: ReadonlyArray<Line>, isNamed: boolean): ReadonlyArray<Line> => {
-  const first = isNamed ? -1 : lines.indexOf(utf16)
+/** Blanks the reason of every UTF-16 line but the stream's first, so that it is reported once. */
+const reportUtf16Once = (lines: ReadonlyArray<Line>, isReported: boolean): ReadonlyArray<Line> => {
+  const first = isReported ? -1 : lines.indexOf(utf16)
   return lines.map((line, index) => (line === utf16 && index !== first ? utf16Again : line))
 }
 
-/** The lines that a chunk completes, and what is left. */
-export const push = (rest: Rest, chunk: Uint8Array): readonly [rest: Rest, lines: ReadonlyArray<Line>] => {
+/** Feeds a chunk. Returns the new partial line, and the lines that the chunk completes. */
+export const push = (
+  partial: PartialLine,
+  chunk: Uint8Array
+): readonly [rest: PartialLine, lines: ReadonlyArray<Line>] => {
   const end = chunk.lastIndexOf(lineFeed)
-  if (end === -1) return [keep(rest, chunk), []]
-  const first = rest.size === 0 ? -1 : chunk.indexOf(lineFeed)
+  if (end === -1) return [append(partial, chunk), []]
+  const first = partial.size === 0 ? -1 : chunk.indexOf(lineFeed)
   const lines = [
-    ...(first === -1 ? [] : close(keep(rest, chunk.subarray(0, first)))),
+    ...(first === -1 ? [] : decodePartial(append(partial, chunk.subarray(0, first)))),
     ...(first === end ? [] : decodeLines(chunk.subarray(first + 1, end)))
   ]
-  const begun = { size: 0, isUtf16: rest.isUtf16 || lines.includes(utf16) }
-  const next = end === chunk.length - 1 ? begun : keep(begun, chunk.subarray(end + 1))
-  return [next, next.isUtf16 ? nameOnce(lines, rest.isUtf16) : lines]
+  const fresh = { size: 0, isUtf16: partial.isUtf16 || lines.includes(utf16) }
+  const next = end === chunk.length - 1 ? fresh : append(fresh, chunk.subarray(end + 1))
+  return [next, next.isUtf16 ? reportUtf16Once(lines, partial.isUtf16) : lines]
 }
 
-/** The line that the end of the stream completes, if any. */
-export const end = (rest: Rest): ReadonlyArray<Line> => (rest.size === 0 ? [] : nameOnce(close(rest), rest.isUtf16))
+/** The unterminated last line of a stream, if any. */
+export const end = (partial: PartialLine): ReadonlyArray<Line> =>
+  partial.size === 0 ? [] : reportUtf16Once(decodePartial(partial), partial.isUtf16)
 
-/** All lines of a file. Only lines in several chunks are measured, so no chunk is longer than a line may be. */
+/**
+ * All lines of a file. Only lines that span chunks are checked for length, so the file is fed in chunks of at most
+ * {@link maxBytes}.
+ */
 export const all = (bytes: Uint8Array): ReadonlyArray<Line> => {
   const chunks: Array<ReadonlyArray<Line>> = []
-  let rest = start
+  let partial = start
   for (let from = 0; from < bytes.length; from += maxBytes) {
-    const [next, lines] = push(rest, bytes.subarray(from, from + maxBytes))
+    const [next, lines] = push(partial, bytes.subarray(from, from + maxBytes))
     chunks.push(lines)
-    rest = next
+    partial = next
   }
-  return [...chunks, end(rest)].flat()
+  return [...chunks, end(partial)].flat()
 }

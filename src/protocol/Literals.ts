@@ -1,10 +1,10 @@
 /**
- * What in a message cannot be carried unaltered.
+ * Finds what a message would lose in parsing: imprecise numbers, and nesting beyond the limit.
  *
- * JavaScript's numbers are 64-bit floats, and `JSON.parse` takes the nearest one in silence. So a number is refused unless
- * a float holds it to its last digit. 0.1 passes; 1e-400 does not. Digits alone that say an integer beyond ±(2^53 − 1) are refused in
- * any case, because most integers there are lost.
- * Only few texts can have such a number, and only these are read number by number.
+ * JavaScript's numbers are 64-bit floats, and `JSON.parse` silently rounds to the nearest one. So a number is refused
+ * unless a float preserves all its digits: 0.1 passes, 1e-400 does not. A plain integer literal beyond ±(2^53 − 1) is
+ * always refused, because most integers there cannot be represented. Few texts can contain such a number, and only
+ * those are scanned number by number.
  */
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
@@ -14,44 +14,44 @@ import * as Issue from "./Issue.ts"
 import { maxDepth } from "./Value.ts"
 
 /**
- * Finds each text with a number that a float may not hold: 16 digits, or an exponent of three. It may find others. With each digit
- * spelled out, Node skips most of a text; with `{15}` it looks at every character.
+ * Prefilter: matches every text with a number that may be imprecise (16 digits, or a three-digit exponent), and some
+ * others. The digits are written out because V8 then skips most of a text; with `{15}` it looks at every character.
  */
-const suspect = new RegExp(`\\d${"[\\d.]".repeat(15)}[\\d.eE]|9${"\\d".repeat(15)}|\\d[eE][+-]?\\d{3}`)
+const mayBeImprecise = new RegExp(`\\d${"[\\d.]".repeat(15)}[\\d.eE]|9${"\\d".repeat(15)}|\\d[eE][+-]?\\d{3}`)
 
-/** The digits of a number without the zeros at either end. Without the lookbehind, a long run of zeros within takes quadratic time. */
+/** The significant digits of a number literal. Without the lookbehind, a long inner run of zeros takes quadratic time. */
 const digitsOf = (number: string): string =>
   number
     .replace(/e.*/i, "")
     .replaceAll(/[-.]/g, "")
     .replaceAll(/^0+|(?<!0)0+$/g, "")
 
-/** How many digits JavaScript can print of a float. */
+/** The most digits that JavaScript can print of a float. */
 const maxDigits = 100
 
-/** Whether a float holds a number to its last digit: no other number with as many digits is nearer to the float. */
-export const isHeld = (literal: string): boolean => {
+/** Whether a float preserves all digits of a literal: no other number with as many digits is nearer to the float. */
+export const isPreserved = (literal: string): boolean => {
   const digits = digitsOf(literal)
   if (digits === "") return true
   if (digits.length > maxDigits) return false
-  const held = (count: number) => digitsOf(Number(literal).toExponential(count - 1))
+  const printed = (count: number) => digitsOf(Number(literal).toExponential(count - 1))
   // Below a power of two, floats are closer together, so the shortest form of one may not be the nearest with its digits.
   if (digitsOf(String(Number(literal))) === digits) return true
-  // Of two that are equally near, JavaScript prints the greater one, and others may print the lesser.
-  return held(digits.length) === digits || held(maxDigits) === `${digits}5`
+  // On a tie JavaScript rounds up, while other languages may round down.
+  return printed(digits.length) === digits || printed(maxDigits) === `${digits}5`
 }
 
-const reasonAgainst = (literal: string): string | undefined => {
+const precisionProblem = (literal: string): string | undefined => {
   if (/^-?\d+$/.test(literal) && !Number.isSafeInteger(Number(literal))) return "the integer is beyond ±(2^53 − 1)"
-  return isHeld(literal) ? undefined : "a 64-bit float cannot hold the number to its last digit"
+  return isPreserved(literal) ? undefined : "a 64-bit float cannot hold the number to its last digit"
 }
 
-/** Stands before the reason, in the place of a number that is refused. */
+/** Marks a string that replaces a refused number. The reason follows it. */
 const mark = "\u0000refused: "
 
-/** Where a value has a text that begins with the mark. */
+/** Finds the first marked string in a value, and formats its path and its reason. */
 const findMark = (value: unknown, path: ReadonlyArray<string>): string | undefined => {
-  if (Predicate.isString(value) && value.startsWith(mark)) return Issue.sentence(path, value.slice(mark.length))
+  if (Predicate.isString(value) && value.startsWith(mark)) return Issue.withPath(path, value.slice(mark.length))
   if (!Predicate.isObjectOrArray(value)) return undefined
   for (const [name, member] of Object.entries(value)) {
     const found = findMark(member, [...path, name])
@@ -60,73 +60,82 @@ const findMark = (value: unknown, path: ReadonlyArray<string>): string | undefin
   return undefined
 }
 
-/** Puts a text in the place of each number against which there is a reason; left out, those that a float does not hold. */
+/** Replaces each number literal that `findProblem` objects to. Default: those that a float does not preserve. */
 const replaceNumbers = (
   text: string,
-  put: (literal: string, reason: string, at: number) => string,
-  against = reasonAgainst
+  replace: (literal: string, reason: string, at: number) => string,
+  findProblem = precisionProblem
 ): string => {
-  // As long as the text, but a quotation mark ends a string in any case.
-  const plain = text.replaceAll(/\\./g, "__")
-  return plain.replaceAll(/"[^"]*"|-?\d[\d.eE+-]*/g, (token, at: number) => {
-    const reason = token.startsWith('"') ? undefined : against(token)
-    return reason === undefined ? text.slice(at, at + token.length) : put(token, reason, at)
+  // Masks escapes, keeping all offsets, so that every remaining quotation mark delimits a string.
+  const masked = text.replaceAll(/\\./g, "__")
+  return masked.replaceAll(/"[^"]*"|-?\d[\d.eE+-]*/g, (token, at: number) => {
+    const reason = token.startsWith('"') ? undefined : findProblem(token)
+    return reason === undefined ? text.slice(at, at + token.length) : replace(token, reason, at)
   })
 }
 
 /**
- * What is wrong with the first number in the body of a message that a float does not hold. What stands beside the body is not
- * carried on, so its numbers do no harm.
+ * Describes the first imprecise number in a message's body. Fields outside the body are not forwarded, so their numbers
+ * are harmless.
  */
-const wrongNumber = (text: string): string | undefined => {
+const findImpreciseNumber = (text: string): string | undefined => {
   const marked = replaceNumbers(text, (_, reason) => JSON.stringify(mark + reason))
   return marked === text ? undefined : findMark(JSON.parse(marked).body, [])
 }
 
-/** Finds each text with an integer that is written as another kind of number. It may find others. */
-const suspectInteger = /\.0|\d[eE]/
-
-/** What is against a number if 1 and 1.0 are two: in many languages they are, and in Maelstrom's. */
-const reasonToKeep = (literal: string): string | undefined =>
-  /[.eE]/.test(literal) && /^-?\d+$/.test(String(Number(literal))) ? "the integer is a float" : reasonAgainst(literal)
+/** Prefilter: matches every text with an integer written as a float, such as 1.0 or 1e0, and some others. */
+const mayHaveIntegralFloat = /\.0|\d[eE]/
 
 /**
- * The text of a message in which a number is a string of its digits if JavaScript would take it for another: one that a float does
- * not hold, or 1.0 for 1. So two of them stay two. An integer `msg_id` stays a number, because nobody compares it.
+ * Like {@link precisionProblem}, but also objects to 1.0, which Clojure (Maelstrom) and many other languages
+ * distinguish from 1.
+ */
+const identityProblem = (literal: string): string | undefined =>
+  /[.eE]/.test(literal) && /^-?\d+$/.test(String(Number(literal)))
+    ? "the integer is a float"
+    : precisionProblem(literal)
+
+/**
+ * Quotes the number literals that JavaScript would confuse with others: imprecise ones, and 1.0 for 1. So distinct
+ * numbers stay distinct after parsing. An integer `msg_id` stays a number, because it is never compared.
  */
 export const keepDigits = (text: string): string =>
-  suspect.test(text) || suspectInteger.test(text)
+  mayBeImprecise.test(text) || mayHaveIntegralFloat.test(text)
     ? replaceNumbers(
         text,
         (literal, _, at) =>
           /"msg_id"\s*:\s*$/.test(text.slice(Math.max(0, at - 20), at)) && !/[.eE]/.test(literal)
             ? literal
             : JSON.stringify(literal),
-        reasonToKeep
+        identityProblem
       )
     : text
 
-/** Stands before the digits of a number that is carried as a string. */
+/** Marks a number that is carried as a string. Its digits follow. */
 const seal = "\u0000number: "
 
-/** Like {@link keepDigits}, but {@link unseal} makes numbers of the strings again, in whatever message they are. */
+/** Like {@link keepDigits}, but reversible: {@link unseal} restores the numbers, in whichever message they end up. */
 export const sealNumbers = (text: string): string =>
-  suspect.test(text) ? replaceNumbers(text, (literal) => JSON.stringify(seal + literal)) : text
+  mayBeImprecise.test(text) ? replaceNumbers(text, (literal) => JSON.stringify(seal + literal)) : text
 
-/** The text of a message with the numbers that were sealed. */
+/** Restores the numbers that {@link sealNumbers} turned into strings. */
 export const unseal = (text: string): string => text.replaceAll(/"\\u0000number: ([^"]*)"/g, "$1")
 
-/** What in a message cannot be carried unaltered, the field first. The text must be JSON, and the body what it says. */
+/**
+ * Describes what a message would lose in parsing, field first; undefined if nothing. `text` must be valid JSON, and
+ * `body` its parsed body.
+ */
 export const findFlaw = (text: string, body: { readonly [name: string]: unknown }): string | undefined => {
-  // Brackets come in pairs. A field may be a list of values.
+  // Each level takes two brackets, so a short text cannot be too deep. One extra level, because a field may be a list
+  // of values.
   const deep = text.length > 2 * maxDepth && Object.keys(body).find((name) => !nestsWithin(body[name], maxDepth + 1))
-  if (Predicate.isString(deep)) return Issue.sentence([deep], `nested deeper than ${maxDepth} levels`)
-  return suspect.test(text) ? wrongNumber(text) : undefined
+  if (Predicate.isString(deep)) return Issue.withPath([deep], `nested deeper than ${maxDepth} levels`)
+  return mayBeImprecise.test(text) ? findImpreciseNumber(text) : undefined
 }
 
 /**
- * Reads a value that somebody has typed. Fails with `hint` if it is no JSON, or says what in it cannot be carried unaltered;
- * `name` is how that calls the value.
+ * Parses a value that a user typed. Fails with `hint` if it is not JSON, or with what it would lose in parsing; that
+ * message calls the value `name`.
  */
 export const readValue = (text: string, name: string, hint: string): Result.Result<Schema.Json, string> =>
   Result.flatMap(Result.try({ try: (): Schema.Json => JSON.parse(text), catch: () => hint }), (value) => {

@@ -4,7 +4,7 @@
  *
  * {@link body} makes the schema of one member, for the messages of this package and for those that users add.
  * {@link union} makes the tagged union of several. The ids of messages (`msg_id`, `in_reply_to`) are no part of a body:
- * `Wire` reads them off a line and the node adds them to what it sends.
+ * `Wire` reads them from a line and the node adds them to what it sends.
  *
  * @module
  * @since 0.1.0
@@ -61,7 +61,7 @@ export const body = <const Type extends string, Fields extends Schema.Struct.Fie
   Schema.Struct({ type: Schema.tag(type), ...fields })
 
 /**
- * A body in the form that the wire has it.
+ * A body in its wire form.
  *
  * @category models
  * @since 0.1.0
@@ -71,7 +71,7 @@ export interface WireBody extends Tagged {
 }
 
 /**
- * The schema of one body. It may map what the wire says to another form with the same `type`.
+ * The schema of one body. It may transform the wire form to another form with the same `type`.
  *
  * @category models
  * @since 0.1.0
@@ -131,7 +131,7 @@ export const union = <const Members extends ReadonlyArray<BodySchema>>(...member
   Schema.Union(members).pipe(Schema.toTaggedUnion("type"))
 
 /**
- * Tells a node its own name and everybody's, before anything else.
+ * The first message to a node: its own name, and the names of all nodes.
  *
  * @category schemas
  * @since 0.1.0
@@ -146,7 +146,7 @@ export const Init = body("init", { node_id: NodeId, node_ids: Schema.Array(NodeI
 export const InitOk = body("init_ok", {})
 
 /**
- * What may go wrong with a request, as Maelstrom numbers it. Codes from 1000 on are free for users.
+ * Maelstrom's error codes. Codes of 1000 and above are free for users.
  *
  * @category constants
  * @since 0.1.0
@@ -166,7 +166,8 @@ export const ErrorCode = {
 } as const
 
 /**
- * Whether an error with this code says that the request was certainly not carried out. Codes that are not here leave it open.
+ * Whether an error code is definite: the request certainly did not take effect. Codes that are not listed are
+ * indefinite.
  *
  * @category constants
  * @since 0.1.0
@@ -186,7 +187,7 @@ export const isDefinite = {
 } as const
 
 /**
- * Says why a request was not carried out.
+ * The error reply to a request.
  *
  * @category schemas
  * @since 0.1.0

@@ -1,9 +1,9 @@
 /**
- * The values that are spread: any JSON, carried unaltered or refused.
+ * The values that gossip spreads: any JSON, either carried unaltered or refused.
  *
  * Two values are the same if they are equal as JSON: the order of an object's keys does not matter, and 1, 1.0 and 1e0
  * are one number, as are 0 and −0. So a set of values stores each one under its {@link key}: equal values have the same
- * key. How deep a value nests is bounded, so that no walk over one can exhaust the stack.
+ * key. Nesting depth is bounded, so that no traversal can overflow the stack.
  *
  * @module
  * @since 0.1.0
@@ -12,7 +12,7 @@ import * as Schema from "effect/Schema"
 import { nestsWithin } from "./Depth.ts"
 
 /**
- * A JSON value as clients hand it over.
+ * A JSON value from a client.
  *
  * @category models
  * @since 0.1.0
@@ -60,7 +60,7 @@ const isValue = (u: unknown): u is Value => {
 }
 
 /**
- * Any JSON value that nests at most {@link maxDepth} deep. Most values are scalars, which need no walk.
+ * Any JSON value that nests at most {@link maxDepth} deep. Most values are scalars, which need no traversal.
  *
  * @category schemas
  * @since 0.1.0
@@ -76,14 +76,14 @@ export const Value = Schema.Unknown.pipe(
  * @since 0.1.0
  */
 export const areValues = (list: ReadonlyArray<unknown>): list is ReadonlyArray<Value> => {
-  // A read lists everything, and V8 takes ten times as long for `every`.
-  for (let place = 0; place < list.length; place++) if (!isValue(list[place])) return false
+  // An index loop, because a read lists all values and `every` takes ten times as long in V8.
+  for (let index = 0; index < list.length; index++) if (!isValue(list[index])) return false
   return true
 }
 
 /**
- * A list of {@link Value}s. It is checked as a whole, because a schema for each element would cost as much as
- * everything else about a message.
+ * A list of {@link Value}s. It is checked as a whole, because running a schema per element would cost as much as all
+ * the other handling of a message.
  *
  * @category schemas
  * @since 0.1.0
@@ -93,8 +93,8 @@ export const Values = Schema.Array(Schema.Unknown).pipe(
 )
 
 /**
- * One text for all values that are equal as JSON: keys sorted by UTF-16 code units, no white space, numbers in
- * JavaScript's shortest form (after RFC 8785, JSON Canonicalization Scheme).
+ * The canonical form of a value, the same for all values that are equal as JSON: keys sorted by UTF-16 code units, no
+ * white space, numbers in JavaScript's shortest form (after RFC 8785, JSON Canonicalization Scheme).
  *
  * @category converting
  * @since 0.1.0
@@ -103,7 +103,7 @@ export const key = (value: Value): string => {
   if (typeof value === "number") return String(value)
   if (!isComposite(value)) return JSON.stringify(value)
   if (isArray(value)) return `[${value.map(key).join()}]`
-  // A loop, because every node does this for every value.
+  // A plain loop, because this is a hot path: every node runs it for every value.
   let text = ""
   for (const name of Object.keys(value).toSorted()) text += `,${JSON.stringify(name)}:${key(value[name] ?? null)}`
   return `{${text.slice(1)}}`

@@ -1,16 +1,17 @@
 /**
- * One line of text ↔ one message.
+ * The wire format: one line of text ↔ one message.
  *
- * {@link reader} parses a line as JSON and decodes it with one schema, whose body is the union of all requests. It returns
- * {@link Received}, or the reason why there is no such message. {@link encoder} and {@link printer} are the way back: a
- * body is encoded with the schema of its type, and a message is printed in the key order of Maelstrom's own nodes.
+ * {@link reader} parses a line as JSON and decodes it with one schema, whose body is the union of all requests. It
+ * returns {@link Received}, or the reason why there is no such message. {@link encoder} and {@link printer} do the
+ * reverse: a body is encoded with the schema of its type, and a message is printed in the key order of Maelstrom's own
+ * nodes.
  *
  * @module
  * @since 0.1.0
  */
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import { callIds } from "./CallIds.ts"
+import { minCallId } from "./CallIds.ts"
 import * as Compiled from "./Compiled.ts"
 import * as Issue from "./Issue.ts"
 import { print, printOpen } from "./JsonText.ts"
@@ -29,9 +30,9 @@ export interface Header {
   readonly to: NodeId
   /** The message's `msg_id`; undefined if its sender wants no reply. */
   readonly id: MessageId | undefined
-  /** Whether the message is itself a reply. Nobody answers a reply with an error. */
+  /** Whether the message is itself a reply. A reply is never answered with an error. */
   readonly isReply: boolean
-  /** Until when a reply to it may leave, in ms of `Env.now`. Left out: for ever. `Node.LatestReply` sets it. */
+  /** The reply deadline, in ms of `Env.now`; set from `Node.LatestReply`. Default: none. */
   readonly replyBy?: number
 }
 
@@ -59,7 +60,7 @@ export class Refused implements Header {
   readonly to: NodeId
   readonly id: MessageId | undefined
   readonly isReply: boolean
-  /** The body's `type`; undefined if it is missing or no string. */
+  /** The body's `type`; undefined if it is missing or not a string. */
   readonly type: string | undefined
   /** One of `Message.ErrorCode`. */
   readonly code: number
@@ -77,7 +78,7 @@ export class Refused implements Header {
 }
 
 /**
- * A message on its way out.
+ * An outgoing message.
  *
  * @category models
  * @since 0.1.0
@@ -122,45 +123,49 @@ export type Envelope = typeof Envelope.Type
 
 const isName = (u: unknown): u is NodeId => typeof u === "string" && u !== ""
 
-/** Whether JSON is an {@link Envelope}. The schema would take as long for it as for the body. */
+/** Whether JSON is an {@link Envelope}. Written by hand, because the schema would take as long as decoding the body. */
 const isEnvelope = (json: unknown): json is Envelope =>
   isRawBody(json) && isRawBody(json["body"]) && isName(json["src"]) && isName(json["dest"])
 
 const decodeEnvelope = Schema.decodeUnknownResult(Envelope)
 
-/** What is wrong with JSON that is no {@link Envelope}. */
-const flawOf = (json: unknown): string =>
+/** Describes why JSON is not an {@link Envelope}. */
+const describeBadEnvelope = (json: unknown): string =>
   Result.match(decodeEnvelope(json), { onFailure: ({ issue }) => Issue.format(issue), onSuccess: () => "" })
 
-/** Reads a line as a message, and leaves its body as it is. */
-const read = (line: string): Envelope | Unreadable => {
+/** Parses a line as an envelope, without checking its body. */
+const parseEnvelope = (line: string): Envelope | Unreadable => {
   try {
     const json: unknown = JSON.parse(line)
-    return isEnvelope(json) ? json : new Unreadable(`not an envelope: ${flawOf(json)}`)
+    return isEnvelope(json) ? json : new Unreadable(`not an envelope: ${describeBadEnvelope(json)}`)
   } catch (thrown) {
-    // JSON.parse reports what is not JSON by an exception.
     return new Unreadable(line.trim() === "" ? "" : `not JSON: ${thrown instanceof Error ? thrown.message : thrown}`)
   }
 }
 
 /**
- * Reads a line as a message, whatever its body. The body is left as it is.
+ * Parses a line as an envelope, without checking its body.
  *
  * @category decoding
  * @since 0.1.0
  */
 export const envelope = (line: string): Result.Result<Envelope, Unreadable> => {
-  const message = read(line)
+  const message = parseEnvelope(line)
   return message instanceof Unreadable ? Result.fail(message) : Result.succeed(message)
 }
 
 /** Refuses a message. `issue` is what is wrong with it, if its type is known. */
 const refuse = (header: Header, type: unknown, isKnown: (type: string) => boolean, issue: string): Refused => {
   if (typeof type !== "string") {
-    return new Refused(header, undefined, ErrorCode.malformedRequest, "type: must be there and be a string")
+    return new Refused(header, undefined, ErrorCode.malformedRequest, "type: is required and must be a string")
   }
   if (!isKnown(type)) {
-    return new Refused(header, type, ErrorCode.notSupported, `${type}: this node does not know messages of this type`)
+    return new Refused(
+      header,
+      type,
+      ErrorCode.notSupported,
+      `${type}: this node does not support messages of this type`
+    )
   }
   return new Refused(header, type, ErrorCode.malformedRequest, `${type}: ${issue}`)
 }
@@ -178,12 +183,12 @@ export interface Answer {
   /** The `msg_id` of the call. */
   readonly id: MessageId
   readonly body: RawBody
-  /** What in the body cannot be carried unaltered; undefined if all of it can. */
+  /** What the body would lose in parsing; undefined if nothing. */
   readonly flaw: string | undefined
 }
 
 /**
- * What a line says: a message that a node can handle, one that it must refuse, the reply to a call, or none at all.
+ * The result of reading a line: a message to handle, one to refuse, the reply to a call, or no message.
  *
  * @category models
  * @since 0.1.0
@@ -213,12 +218,12 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
   const isKnown = (type: string) => Object.hasOwn(cases, type)
   return (line) => {
     if (typeof line !== "string") return line
-    const message = read(line)
+    const message = parseEnvelope(line)
     if (message instanceof Unreadable) return message
     const { body, dest: to, src: from } = message
     const { in_reply_to, msg_id, type } = body
     const flaw = findFlaw(line, body)
-    if (typeof in_reply_to === "number" && in_reply_to >= callIds && Number.isSafeInteger(in_reply_to)) {
+    if (typeof in_reply_to === "number" && in_reply_to >= minCallId && Number.isSafeInteger(in_reply_to)) {
       return { _tag: "Answer", from, to, id: in_reply_to, body, flaw }
     }
     const id = typeof msg_id === "number" && Number.isSafeInteger(msg_id) ? msg_id : undefined
@@ -226,15 +231,15 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
     const header = { from, to, id, isReply }
     if (flaw !== undefined) return refuse(header, type, isKnown, flaw)
     const decoded = decode(body)
-    if (decoded instanceof Compiled.Misfit) return refuse(header, type, isKnown, Issue.format(decoded.issue))
+    if (decoded instanceof Compiled.DecodeFailure) return refuse(header, type, isKnown, Issue.format(decoded.issue))
     if (id === undefined && msg_id !== undefined) return refuse(header, type, isKnown, "msg_id: must be a safe integer")
     return { _tag: "Received", from, to, id, isReply, message: decoded }
   }
 }
 
 /**
- * Makes the function that turns typed bodies into what the wire has. It remembers the last body, because one body often
- * goes to many nodes. It throws if a body does not fit its schema.
+ * Makes the function that encodes typed bodies to their wire form. It caches the last body, because one body often goes
+ * to many nodes. It throws if a body does not fit its schema.
  *
  * @category encoding
  * @since 0.1.0
@@ -246,7 +251,7 @@ export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => Wir
   return (body) => {
     if (body === last) return encoded
     const encode = encoders.get(body.type)
-    if (encode === undefined) throw new Error(`a body of type "${body.type}" is not among those declared as sent`)
+    if (encode === undefined) throw new Error(`a body of type "${body.type}" is not declared in \`sends\``)
     encoded = encode(body)
     last = body
     return encoded
@@ -254,7 +259,8 @@ export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => Wir
 }
 
 /**
- * Makes the function that prints messages. It remembers the text of the last body, because one body often goes to many nodes.
+ * Makes the function that serializes messages. It caches the text of the last body, because one body often goes to many
+ * nodes.
  *
  * @category encoding
  * @since 0.1.0

@@ -1,8 +1,9 @@
 /**
  * The transport of nodes on several machines: they talk over [NATS](https://nats.io), and find each other by heartbeats.
  *
- * What NATS loses, for instance while its server is away, is lost without an error. Anti-entropy finds that and repairs it. Not only nodes
- * may write to a node: a plain NATS request to `gossip.<cluster>.<node>.<your name>`, with the body of a message, is answered.
+ * NATS drops messages silently, for instance while its server is down. Anti-entropy detects and repairs such losses.
+ * Clients may also write to a node: a plain NATS request to `gossip.<cluster>.<node>.<your name>`, with the body of a
+ * message, is answered.
  *
  * @module
  * @since 0.2.0
@@ -20,7 +21,7 @@ import { ErrorCode, ErrorReply } from "../protocol/Message.ts"
 import type { Outgoing } from "../protocol/Wire.ts"
 import * as Connection from "./nats/Connection.ts"
 import * as Inbox from "./nats/Inbox.ts"
-import * as Letters from "./nats/Letters.ts"
+import * as Codec from "./nats/Codec.ts"
 import * as Presence from "./nats/Presence.ts"
 import * as Subjects from "./nats/Subjects.ts"
 import * as Traffic from "./nats/Traffic.ts"
@@ -36,7 +37,7 @@ export { NatsError } from "./nats/Connection.ts"
 export interface Options extends Omit<Connection.Options, "name"> {
   /** The name of the cluster. Several may share their servers. */
   readonly cluster: string
-  /** The name of this node, which no other living node of the cluster may have. Default: that of the machine. */
+  /** The name of this node, unique among the live nodes of the cluster. Default: the host name. */
   readonly node?: string | undefined
   /**
    * Whether the node fails if no server answers at its start. Otherwise it starts without one, and connects in the background. Default: true.
@@ -47,7 +48,7 @@ export interface Options extends Omit<Connection.Options, "name"> {
 }
 
 /**
- * Why a node could not stay in its cluster: another one has taken its name, or the server does not let it in any more.
+ * Why a node had to leave its cluster: another node took its name, or the server denied it access.
  *
  * @category errors
  * @since 0.2.0
@@ -59,12 +60,12 @@ export const reasonOf = ({ cause }: OutputClosed): Connection.NatsError =>
 const windowBytes = 4 * 1024 * 1024
 
 /** How long each phase of a graceful shutdown may take. */
-const farewell = "450 millis"
+const shutdownGrace = "450 millis"
 
 /** A message that is too large for the server is logged at most once in this time. */
 const warningIntervalMs = 10_000
 
-/** Makes the function that publishes a node's messages. `onDrop` is called for each that does not leave. */
+/** Makes the function that publishes a node's messages. `onDrop` is called for each one that is not sent. */
 const makeSender = Effect.fnUntraced(function* (
   connection: Connection.Connection,
   cluster: string,
@@ -75,13 +76,16 @@ const makeSender = Effect.fnUntraced(function* (
   let unflushedBytes = 0
   let warnedMs = -Infinity
 
-  /** Returns why the message is too large, if it is and nobody else is told. */
+  /**
+   * An oversized reply is replaced by an error reply. Any other oversized message is dropped, and the reason returned
+   * for the log.
+   */
   const publish = (message: Outgoing, print: (message: Outgoing) => string): string | undefined => {
     const { body, dest, in_reply_to, src } = message
     const text = print(message)
     const [bytes, maxBytes] = [byteLength(text), connection.maxBytes()]
     if (bytes > maxBytes) {
-      const reason = `${body.type} has ${bytes} bytes, and no message here has more than ${maxBytes}`
+      const reason = `${body.type} has ${bytes} bytes, and the server's max_payload is ${maxBytes}`
       if (in_reply_to === undefined || body.type === "error") {
         onDrop()
         return reason
@@ -104,7 +108,7 @@ const makeSender = Effect.fnUntraced(function* (
 
   return (messages: ReadonlyArray<Outgoing>): Effect.Effect<void> =>
     Effect.suspend(() => {
-      const print = Letters.printer()
+      const print = Codec.printer()
       let tooLarge: string | undefined
       for (const message of messages) tooLarge = publish(message, print) ?? tooLarge
       const warned = tooLarge === undefined ? Effect.void : warn(tooLarge)
@@ -120,7 +124,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
   if (/^$|\s/.test(self)) {
     return yield* new Connection.NatsError({ message: `"${self}" cannot be the name of a node: it has white space` })
   }
-  // A subject has no empty tokens, so the server would carry nothing.
+  // A subject cannot have an empty token, so the server would deliver nothing.
   if (cluster === "") return yield* new Connection.NatsError({ message: "the name of the cluster is empty" })
   const name = `maelstrom-gossip ${cluster} ${self}`
   const connection = yield* Connection.open({ ...options, name }, { waitForServer })
@@ -137,11 +141,11 @@ const make = Effect.fnUntraced(function* (options: Options) {
 
   const decode = ({ payload, reply, subject }: Connection.Message): Line => {
     const from = Subjects.senderOf(subject)
-    if (from === undefined || (reply !== undefined && !Subjects.isInbox(reply))) {
+    if (from === undefined || (reply !== undefined && !Subjects.isSafeInbox(reply))) {
       onDrop()
       return ""
     }
-    const line = Letters.line(
+    const line = Codec.toLine(
       payload,
       reply === undefined ? from : Subjects.atInbox(from, reply),
       self,
@@ -154,7 +158,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
   let leaveQueueGroup: (() => void) | undefined
   const onServing = (isServing: boolean): void => {
     if (isServing) {
-      leaveQueueGroup ??= connection.subscribe(Subjects.ofSome(cluster, Subjects.anyNode), enqueue, "nodes")
+      leaveQueueGroup ??= connection.subscribe(Subjects.groupWildcard(cluster, Subjects.anyNode), enqueue, "nodes")
     } else {
       leaveQueueGroup?.()
       leaveQueueGroup = undefined
@@ -165,9 +169,9 @@ const make = Effect.fnUntraced(function* (options: Options) {
     members: presence.members,
     incoming: Stream.unwrap(
       Effect.gen(function* () {
-        // Not before, because a node may take a while to replay its journal.
-        connection.subscribe(Subjects.of(cluster, self), enqueue)
-        connection.subscribe(Subjects.ofSome(cluster, Subjects.allNodes), enqueue)
+        // Subscribe only when the node starts reading, because replaying its journal may take a while.
+        connection.subscribe(Subjects.wildcard(cluster, self), enqueue)
+        connection.subscribe(Subjects.groupWildcard(cluster, Subjects.allNodes), enqueue)
         yield* Scope.provide(presence.join(onServing), scope)
         return Stream.map(inbox.messages, decode)
       })
@@ -182,7 +186,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
       return connection.maxBytes()
     },
     batches: true,
-    farewell
+    farewell: shutdownGrace
   })
 })
 

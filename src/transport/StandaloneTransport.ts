@@ -1,5 +1,5 @@
 /**
- * The transport of a cluster of one: nothing arrives, and nothing leaves. The node is reached through its own services.
+ * The transport of a cluster of one: it receives and sends nothing. The node is reached through its own services.
  *
  * @module
  * @since 0.3.0
@@ -10,7 +10,9 @@ import * as Effect from "effect/Effect"
 import type { Link } from "../node/Link.ts"
 import { Transport } from "../node/Transport.ts"
 
-/** The default of a NATS server, so that what a node stores alone can be spread if it joins a cluster later. */
+/**
+ * NATS's default `max_payload`, so that whatever a node stores alone can still be spread if it joins a cluster later.
+ */
 const maxBytes = 1024 * 1024
 
 const link: Link = {
@@ -24,7 +26,7 @@ const link: Link = {
 }
 
 /**
- * Makes the node of this name a cluster by itself. It runs until it is interrupted.
+ * Runs the named node as a cluster of one, until it is interrupted.
  *
  * @category layers
  * @since 0.3.0

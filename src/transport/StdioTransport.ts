@@ -1,8 +1,8 @@
 /**
- * The transport of a node that is a process of its own: lines on standard input and output.
+ * The stdio transport, as Maelstrom uses it: one message per line on standard input and output.
  *
- * A writer fiber takes what is sent from a short queue. If the reader of standard output lags behind, the queue fills
- * up. Then the node can send nothing, and stops reading standard input. So memory stays bounded.
+ * A writer fiber drains a short queue. If the reader of standard output lags behind, the queue fills up, sends block,
+ * and the node stops reading standard input. This backpressure keeps memory bounded.
  *
  * @module
  * @since 0.1.0
@@ -23,14 +23,11 @@ import { textOf } from "../node/Defect.ts"
 import * as Metrics from "../node/Metrics.ts"
 import { InputFailed, OutputClosed, Transport } from "../node/Transport.ts"
 
-/** How many batches of messages may wait for the reader. */
-const maxWaiting = 4
+/** The capacity of the output queue. */
+const maxQueuedBatches = 4
 
-/**
- * A batch ends when it has so many characters. In one piece, the replies to a chunk of requests might not fit into
- * memory.
- */
-const batchLength = 1024 * 1024
+/** A batch is closed at this length. The replies to a whole chunk of requests might not fit into memory at once. */
+const maxBatchChars = 1024 * 1024
 
 /** How long an interrupted node waits for its reader to take what was sent. */
 const flushTimeout = "500 millis"
@@ -38,13 +35,16 @@ const flushTimeout = "500 millis"
 const encoder = new TextEncoder()
 
 const encode = (text: string): Uint8Array => {
-  // Nearly every text is ASCII, one byte a character. To encode it into an array of that size takes half the time.
+  // Nearly all text is ASCII, one byte per character. Encoding into a preallocated array of that size takes half the
+  // time.
   const bytes = new Uint8Array(text.length)
   return encoder.encodeInto(text, bytes).read === text.length ? bytes : encoder.encode(text)
 }
 
-/** Tells the sender of a request why there is no reply, for instance because it is longer than a string can be. */
-const unprintable = (reply: Outgoing, thrown: unknown): Outgoing => {
+/**
+ * The error that replaces a reply that cannot be serialized, for instance because it exceeds the maximum string length.
+ */
+const toPrintError = (reply: Outgoing, thrown: unknown): Outgoing => {
   const isTooLong = thrown instanceof RangeError && thrown.message === "Invalid string length"
   const advice = isTooLong ? "; a read may ask for a part" : ""
   const text = `${reply.body.type} cannot be printed: ${textOf(thrown)}${advice}`
@@ -52,21 +52,24 @@ const unprintable = (reply: Outgoing, thrown: unknown): Outgoing => {
 }
 
 /**
- * Prints messages in batches, each only when the one before has been taken. A reply that cannot be printed becomes an error,
- * any other such message is left out, and what the first of them has thrown is thrown after the last batch.
+ * Serializes messages lazily, one batch at a time. A reply that cannot be serialized becomes an error reply; any other
+ * such message is dropped. The first exception is rethrown after the last batch.
  */
-function* print(messages: ReadonlyArray<Outgoing>, printLine: (message: Outgoing) => string): Iterable<Uint8Array> {
+function* printBatches(
+  messages: ReadonlyArray<Outgoing>,
+  printLine: (message: Outgoing) => string
+): Iterable<Uint8Array> {
   const failures: Array<unknown> = []
   let text = ""
   for (const message of messages) {
     try {
       text += `${printLine(message)}\n`
     } catch (thrown) {
-      // The body may be anybody's, and the other messages may be replies to others.
+      // The body may come from any handler, and must not cost other clients their replies.
       failures.push(thrown)
-      if (message.in_reply_to !== undefined) text += `${printLine(unprintable(message, thrown))}\n`
+      if (message.in_reply_to !== undefined) text += `${printLine(toPrintError(message, thrown))}\n`
     }
-    if (text.length >= batchLength) {
+    if (text.length >= maxBatchChars) {
       yield encode(text)
       text = ""
     }
@@ -76,7 +79,7 @@ function* print(messages: ReadonlyArray<Outgoing>, printLine: (message: Outgoing
 }
 
 /**
- * Standard input and output.
+ * The transport on standard input and output.
  *
  * @category layers
  * @since 0.1.0
@@ -85,7 +88,7 @@ export const layer = Layer.effect(
   Transport,
   Effect.gen(function* () {
     const stdio = yield* Stdio.Stdio
-    const batches = yield* Queue.bounded<Uint8Array, Cause.Done>(maxWaiting)
+    const batches = yield* Queue.bounded<Uint8Array, Cause.Done>(maxQueuedBatches)
     const writer = yield* Stream.fromQueue(batches).pipe(
       Stream.run(stdio.stdout()),
       Effect.mapError((cause) => new OutputClosed({ cause })),
@@ -93,11 +96,16 @@ export const layer = Layer.effect(
       Effect.ensuring(Queue.shutdown(batches)),
       Effect.forkDetach
     )
-    const hurry = Fiber.await(writer).pipe(Effect.timeoutOption(flushTimeout), Effect.andThen(Fiber.interrupt(writer)))
+    const flushWithinTimeout = Fiber.await(writer).pipe(
+      Effect.timeoutOption(flushTimeout),
+      Effect.andThen(Fiber.interrupt(writer))
+    )
     yield* Effect.addFinalizer((exit) =>
       Effect.andThen(
         Queue.end(batches),
-        Exit.isSuccess(exit) ? Effect.interruptible(Fiber.await(writer)).pipe(Effect.onInterrupt(() => hurry)) : hurry
+        Exit.isSuccess(exit)
+          ? Effect.interruptible(Fiber.await(writer)).pipe(Effect.onInterrupt(() => flushWithinTimeout))
+          : flushWithinTimeout
       )
     )
     return Transport.of({
@@ -121,7 +129,7 @@ export const layer = Layer.effect(
       ),
       send: (messages) =>
         Effect.forEach(
-          print(messages, printer()),
+          printBatches(messages, printer()),
           (bytes) => Effect.andThen(Metric.update(Metrics.bytesOut, bytes.length), Queue.offer(batches, bytes)),
           { discard: true }
         ),

@@ -449,7 +449,7 @@ describe("Gossip", () => {
           assert.deepStrictEqual(error?.body, {
             type: "error",
             code: 13,
-            text: "the node failed over this request: Error: no peers today",
+            text: "the node failed while handling this request: Error: no peers today",
             in_reply_to: 7,
             msg_id: 1
           })

@@ -209,7 +209,7 @@ describe("messages of gossip", () => {
     [{ type: "gossip", messages: [], confirmed: { count: 1, sum: 1 } }, /^gossip: confirmed\.up_to: /],
     [{ type: "gossip", messages: [], confirmed: { up_to: 1, count: 1.5, sum: 1 } }, /^gossip: confirmed\.count: /],
     [{ type: "gossip", messages: [], confirmed: { up_to: 1, count: 1 } }, /^gossip: confirmed\.sum: /],
-    [{ type: "gossip_ok", messages: [1] }, /^gossip_ok: this node does not know messages of this type$/],
+    [{ type: "gossip_ok", messages: [1] }, /^gossip_ok: this node does not support messages of this type$/],
     [{ type: "gossip_sketch", part: -1, parts: 1, hashes: [] }, /^gossip_sketch: part: /],
     [{ type: "gossip_sketch", part: 0, parts: 0, hashes: [] }, /^gossip_sketch: parts: /],
     [{ type: "gossip_sketch", part: 0, parts: 1 }, /^gossip_sketch: cells: neither cells nor hashes are there$/],
@@ -221,7 +221,7 @@ describe("messages of gossip", () => {
     [{ type: "configure", fanout: -1 }, /^configure: fanout: must be an integer from 0 to 1,000,000$/],
     [{ type: "configure", fanout: 2.5 }, /^configure: fanout: /],
     [{ type: "configure", meeting_ms: 3_600_001 }, /^configure: meeting_ms: /],
-    [{ type: "read_ok", messages: [] }, /^read_ok: this node does not know messages of this type$/]
+    [{ type: "read_ok", messages: [] }, /^read_ok: this node does not support messages of this type$/]
   ] as const)("the message of gossip %j is refused, and the field is named", (body, text) => {
     assert.match(refusal(body), text)
   })

@@ -128,7 +128,7 @@ describe("Component", () => {
             [5, 6]
           ]
         )
-        assert.strictEqual(sent[1]?.body["text"], "the node failed over this request: Error: unlucky")
+        assert.strictEqual(sent[1]?.body["text"], "the node failed while handling this request: Error: unlucky")
         assert.lengthOf(log, 2)
         assert.match(String(log[0]), /^a defect in add, add from c1\n.*unlucky\n.*Component\.test\.ts/)
         assert.match(String(log[1]), /^a defect in add, add from c1\n.*\n.* at /)

@@ -188,7 +188,7 @@ describe("Handler", () => {
           assert.deepStrictEqual(sent[0]?.body, {
             type: "error",
             code: ErrorCode.crash,
-            text: "the node failed over this request: Error: broken",
+            text: "the node failed while handling this request: Error: broken",
             in_reply_to: 2,
             msg_id: 1
           })

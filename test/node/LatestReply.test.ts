@@ -108,7 +108,7 @@ describe("a node with a latest reply", () => {
             answered
           )
         }
-        assert.deepStrictEqual(log, ["ask_ok to c1 comes too late and is not sent"])
+        assert.deepStrictEqual(log, ["ask_ok to c1 missed its reply deadline and is not sent"])
       }).pipe(Effect.provide(node(asker, log)))
     })
   )

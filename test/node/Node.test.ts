@@ -87,7 +87,7 @@ describe("Node", () => {
             body: {
               type: "error",
               code: 12,
-              text: "init: this node is n1 of n1,n2 already and stays so",
+              text: "init: this node is already initialized as n1 of n1,n2",
               in_reply_to: 9,
               msg_id: 1 + index
             }

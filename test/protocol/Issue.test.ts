@@ -16,8 +16,8 @@ const issueOf = (input: unknown) => {
 
 describe("Issue", () => {
   it("a problem is told as the path of the field, then the reason", () => {
-    assert.strictEqual(Issue.sentence(["a", 0, "b"], "bad"), "a.0.b: bad")
-    assert.strictEqual(Issue.sentence([], "bad"), "bad")
+    assert.strictEqual(Issue.withPath(["a", 0, "b"], "bad"), "a.0.b: bad")
+    assert.strictEqual(Issue.withPath([], "bad"), "bad")
   })
 
   it("the first field that is wrong is named, with its place in lists", () => {

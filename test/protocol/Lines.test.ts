@@ -3,14 +3,14 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
-import { all, end, type Line, maxBytes, push, type Rest, start, Unreadable } from "../../src/protocol/Lines.ts"
+import { all, end, type Line, maxBytes, push, type PartialLine, start, Unreadable } from "../../src/protocol/Lines.ts"
 
 const encoder = new TextEncoder()
 
 /** All lines of these chunks, and of the end after them. */
 const linesOf = (chunks: ReadonlyArray<Uint8Array>): ReadonlyArray<Line> => {
   const lines: Array<Line> = []
-  let rest: Rest = start
+  let rest: PartialLine = start
   for (const chunk of chunks) {
     const [next, completed] = push(rest, chunk)
     lines.push(...completed)
@@ -33,7 +33,7 @@ const cut = (bytes: Uint8Array, sizes: ReadonlyArray<number>): ReadonlyArray<Uin
   return chunks
 }
 
-const utf16 = new Unreadable("UTF-16, as may be more lines; text must be UTF-8")
+const utf16 = new Unreadable("UTF-16, but text must be UTF-8; further UTF-16 lines are not reported")
 
 /** The lines by the letter: split at line feeds, each decoded alone without a byte order mark. */
 const expected = (bytes: Uint8Array): ReadonlyArray<Line> => {
@@ -149,7 +149,7 @@ describe("Lines", () => {
 
   it("a line that is too long is refused without being kept, and the next line is read", () => {
     const chunk = new Uint8Array(1024 * 1024).fill(0x61)
-    let rest: Rest = start
+    let rest: PartialLine = start
     for (let size = 0; size <= maxBytes; size += chunk.length) [rest] = push(rest, chunk)
     assert.isUndefined(rest.last)
     const [next, lines] = push(rest, encoder.encode("a\nb\nc"))
@@ -166,7 +166,7 @@ describe("Lines", () => {
 
   it("a line as long as the limit is read", () => {
     const chunk = new Uint8Array(1024 * 1024).fill(0x61)
-    let rest: Rest = start
+    let rest: PartialLine = start
     for (let size = 0; size < maxBytes; size += chunk.length) [rest] = push(rest, chunk)
     const [, [line]] = push(rest, encoder.encode("\n"))
     assert.strictEqual(typeof line === "string" ? line.length : line, maxBytes)

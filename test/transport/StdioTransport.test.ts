@@ -45,13 +45,10 @@ it.effect("a node whose output or input fails ends with an error that says which
       )
     const stdin = Stream.concat(Stream.encodeText(Stream.succeed(`${print(init(1))}\n`)), Stream.never)
     assert.deepStrictEqual(yield* end({ stdin, stdout: () => Sink.fail(cause) }), [
-      "what this node sends cannot be written any more",
+      "the node's output is closed",
       cause
     ])
-    assert.deepStrictEqual(yield* end({ stdin: Stream.fail(cause) }), [
-      "what others send to this node cannot be read any more",
-      cause
-    ])
+    assert.deepStrictEqual(yield* end({ stdin: Stream.fail(cause) }), ["the node's input cannot be read", cause])
   })
 )
 

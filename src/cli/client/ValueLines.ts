@@ -57,7 +57,7 @@ export interface NumberedLine {
 }
 
 interface Position {
-  readonly rest: Lines.Rest
+  readonly rest: Lines.PartialLine
   readonly count: number
 }
 

@@ -50,7 +50,7 @@ const open = Effect.fnUntraced(function* (path: string) {
 
 /** Prints the nodes' stderr line by line, prefixed with the node's name. */
 const makePrinter = () => {
-  const rests = new Map<NodeId, Lines.Rest>()
+  const rests = new Map<NodeId, Lines.PartialLine>()
   return (node: NodeId, bytes: Uint8Array): void => {
     const [rest, lines] = Lines.push(rests.get(node) ?? Lines.start, bytes)
     rests.set(node, rest)

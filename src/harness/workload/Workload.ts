@@ -173,7 +173,7 @@ const makeRestore = <Request extends Message.Tagged, Reply extends Message.Tagge
   return (saved: Saved): Result.Result<Operation<Request, Reply>, string> | undefined => {
     if (saved.request["type"] !== type) return undefined
     const request = decode(saved.request)
-    if (request instanceof Compiled.Misfit) return Result.fail(Issue.format(request.issue, ["request"]))
+    if (request instanceof Compiled.DecodeFailure) return Result.fail(Issue.format(request.issue, ["request"]))
     return Result.map(end(saved), (ended) => Object.assign(invocation(request, isQuery, saved), ended))
   }
 }
@@ -201,7 +201,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
     const { in_reply_to: _, msg_id = 0, ...fields } = raw
     if (!Number.isInteger(msg_id)) return failed(`${replyType}: msg_id: must be an integer`)
     const reply = decode(fields)
-    return reply instanceof Compiled.Misfit
+    return reply instanceof Compiled.DecodeFailure
       ? failed(`${replyType}: ${Issue.format(reply.issue)}`)
       : { ending: "ok", reply, reason: undefined }
   }
@@ -234,7 +234,7 @@ const call = <Request extends Message.Tagged, Reply extends Message.Tagged>(
     restore: makeRestore<Request, Reply>(requestSchema, isQuery, ({ ending, reason = "no answer", reply }) => {
       if (ending !== "ok") return Result.succeed({ ending, reply: undefined, reason })
       const decoded = decode({ ...reply, type: replyType })
-      return decoded instanceof Compiled.Misfit
+      return decoded instanceof Compiled.DecodeFailure
         ? Result.fail(Issue.format(decoded.issue, ["reply"]))
         : Result.succeed({ ending, reply: decoded, reason: undefined })
     })

@@ -6,7 +6,7 @@
 import type { Resolved } from "../../node/Registry.ts"
 import type { State } from "../../node/State.ts"
 import type { Turn } from "../../node/Turn.ts"
-import { callIds } from "../../protocol/CallIds.ts"
+import { minCallId } from "../../protocol/CallIds.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { names } from "../../services/Services.ts"
 
@@ -25,7 +25,7 @@ export const violations = (
   let { nextCallId, nextId } = before
   for (const { body, dest, in_reply_to, msg_id, src } of messages) {
     const what = `${body.type} to ${dest}`
-    const isCall = msg_id >= callIds
+    const isCall = msg_id >= minCallId
     const next = isCall ? nextCallId || msg_id : nextId
     if (msg_id !== next) violated.push(`${what} has msg_id ${msg_id} instead of ${next}`)
     if (isCall) nextCallId = next + 1

@@ -1,6 +1,6 @@
 /**
- * A `Session` on NATS's own client. Nothing loads this module before somebody connects: the client's package is optional, and the
- * executable keeps it in a bundle of its own.
+ * A `Session` on the official NATS client. This module is loaded only on connect, because the client's package is
+ * optional and the executable keeps it in a separate bundle.
  */
 import { readFile } from "node:fs/promises"
 import { isIP, type Socket } from "node:net"
@@ -26,11 +26,11 @@ export const host = hostname
 
 const handshakeTimeoutMs = 5000
 
-/** A file of the options cannot be read, or does not hold what it should. */
+/** A credentials or TLS file cannot be read, or has invalid contents. */
 class FileError extends Error {}
 
-/** Runs `load`, and puts the names of its files before its error. */
-const naming = async <A>(files: ReadonlyArray<string | undefined>, load: () => Promise<A>): Promise<A> => {
+/** Runs `load`, and prefixes its error with the file names. */
+const withFileNames = async <A>(files: ReadonlyArray<string | undefined>, load: () => Promise<A>): Promise<A> => {
   try {
     return await load()
   } catch (error) {
@@ -40,23 +40,23 @@ const naming = async <A>(files: ReadonlyArray<string | undefined>, load: () => P
 }
 
 const readCredentials = (file: string): Promise<Authenticator> =>
-  naming([file], async () => {
+  withFileNames([file], async () => {
     const authenticator = credsAuthenticator(await readFile(file))
-    // It parses the file only when it is called.
+    // The authenticator parses the file only when it is called, so call it now to fail early.
     await authenticator("")
     return authenticator
   })
 
 const readTlsFiles = async ({ ca, certificate, key }: NonNullable<Options["tls"]>) => {
-  const read = (file: string) => naming([file], () => readFile(file, "utf8"))
+  const read = (file: string) => withFileNames([file], () => readFile(file, "utf8"))
   const pems = {
     ...(ca === undefined ? {} : { ca: await read(ca) }),
     ...(certificate === undefined ? {} : { cert: await read(certificate) }),
     ...(key === undefined ? {} : { key: await read(key) })
   }
-  // A key that does not fit its certificate is an error even while no server answers.
+  // Report a key that does not match its certificate even while no server answers.
   if (certificate !== undefined || key !== undefined) {
-    await naming([certificate, key], async () => createSecureContext(pems))
+    await withFileNames([certificate, key], async () => createSecureContext(pems))
   }
   return pems
 }
@@ -93,13 +93,15 @@ const clientOptions = async (endpoint: Endpoint, { credentials, name, tls }: Opt
   noRandomize: endpoint.tlsNames[0] === "localhost",
   // The client's own reconnect loop stalls when the wall clock goes back, and has one login for all servers.
   reconnect: false,
-  // Its own heartbeat takes a busy link for a dead one.
+  // The client's own heartbeat mistakes a busy link for a dead one.
   maxPingOut: Infinity
 })
 
 const codeOf = (error: unknown): string => (error instanceof Error && "code" in error ? String(error.code) : "")
 
-/** Whether an attempt has failed because of the configuration (a file, a password, a certificate) and not of the network. */
+/**
+ * Whether an attempt failed because of the configuration (a file, a password, a certificate) rather than the network.
+ */
 export const isMisconfiguration = (error: unknown): boolean =>
   error instanceof FileError ||
   /CERT|^ERR_(?:SSL|TLS|OSSL)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/.test(codeOf(error)) ||
@@ -165,7 +167,7 @@ const toSession = (connection: NatsConnection, socket: Socket | undefined): Sess
         pendingPings.add(settle)
         connection.flush().then(settle, settle)
       }),
-    // A runtime that does not announce sockets still shows whole messages and pongs.
+    // On a runtime that does not expose the socket, fall back to counting complete messages and pongs.
     bytesReceived: () => socket?.bytesRead ?? connection.stats().inBytes + pongs,
     bytesSent: () => connection.stats().outBytes,
     close: async () => {
@@ -206,7 +208,8 @@ export const open = async (endpoint: Endpoint, options: Options, signal: AbortSi
   try {
     return await handshake(await clientOptions(endpoint, options), signal)
   } catch (error) {
-    // The server has switched to TLS unasked, so the client has checked the certificate against a name of its own choice.
+    // The server upgraded to TLS on its own, so the client checked the certificate against a name of its own choice.
+    // Retry with ours.
     if (endpoint.requiresTls || codeOf(error) !== "ERR_TLS_CERT_ALTNAME_INVALID") throw error
     return open({ ...endpoint, requiresTls: true }, options, signal)
   }

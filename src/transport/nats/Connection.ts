@@ -22,7 +22,7 @@ export type { Message } from "./Session.ts"
 
 /** A connection, which may be without a server at any time. */
 export interface Connection {
-  /** The `max_payload` of the present server. Without one: that of the last, or NATS's default. */
+  /** The `max_payload` of the current server. While disconnected: that of the last one, or NATS's default. */
   readonly maxBytes: () => number
   readonly isConnected: () => boolean
   /** How many times a session was established. It shows a reconnect that was too quick for `isConnected`. */
@@ -35,19 +35,19 @@ export interface Connection {
   /** Sends a message. Returns false, and buffers nothing, if there is no server, a subject is invalid or the payload too large. */
   readonly publish: (subject: string, payload: string, reply?: string) => boolean
   /**
-   * Calls `take` with each message on a subject, in this session and all later ones, until the returned function is called. Of those
-   * who name the same `queue`, one gets each message.
+   * Calls `onMessage` with each message on a subject, in this session and all later ones, until the returned function
+   * is called. Within a queue group (`queue`), only one subscriber gets each message.
    */
-  readonly subscribe: (subject: string, take: (message: Message) => void, queue?: string) => () => void
+  readonly subscribe: (subject: string, onMessage: (message: Message) => void, queue?: string) => () => void
   /** Sends a request and waits for one reply. Without a server, it first waits up to `timeout` for one. */
   readonly request: (subject: string, payload: string, timeout: Duration.Input) => Effect.Effect<Uint8Array, NatsError>
-  /** Sends a request to many, and collects replies until they are enough, or for three seconds. */
+  /** Scatter-gather: sends one request, and collects replies until `areEnough` accepts them, or for three seconds. */
   readonly requestAll: (
     subject: string,
     payload: string,
     areEnough: (replies: ReadonlyArray<Uint8Array>) => boolean
   ) => Effect.Effect<ReadonlyArray<Uint8Array>, NatsError>
-  /** Waits until the server has read what was sent so far, or is gone. */
+  /** Waits until the server has read everything sent so far, or the session ends. */
   readonly flush: Effect.Effect<void>
   /** Fails when the server denies a subscription. */
   readonly refused: Effect.Effect<never, NatsError>
@@ -81,7 +81,7 @@ const requestError = (error: unknown): NatsError => {
 const subscribe = (
   { active, refusal, subscriptions }: Reconnect.State,
   subject: string,
-  take: (message: Message) => void,
+  onMessage: (message: Message) => void,
   queue: string | undefined
 ): (() => void) => {
   const subscription: Subscription = {
@@ -89,9 +89,9 @@ const subscribe = (
     queue,
     onMessage: (message) => {
       try {
-        take(message)
+        onMessage(message)
       } catch (thrown) {
-        // Otherwise the client would read nothing more, and the process would live on.
+        // An exception would silently end the client's read loop while the process lives on.
         Deferred.doneUnsafe(refusal, Effect.die(thrown))
       }
     },
@@ -107,7 +107,7 @@ const subscribe = (
   }
 }
 
-/** Sends a request in the present session, or in the next if that begins within `timeout`. */
+/** Sends a request in the current session, or in the next if that begins within `timeout`. */
 const withSession = <A>(
   state: Reconnect.State,
   timeout: Duration.Input,
@@ -122,7 +122,7 @@ const withSession = <A>(
     }
     const reply = request(active.session)
     active.heartbeat.onSend()
-    // An interrupted fiber leaves the promise behind.
+    // If the fiber is interrupted, the promise must not become an unhandled rejection.
     reply.catch(constVoid)
     return Effect.tryPromise({ try: () => reply, catch: requestError })
   })
@@ -135,12 +135,12 @@ const fromState = (state: Reconnect.State): Connection => ({
   publish: (subject, payload, reply) => {
     const { active } = state
     if (active === undefined) return false
-    // A reply subject may come from anybody, and be invalid.
+    // A reply subject is untrusted input, and may be invalid.
     const sent = Result.try(() => active.session.publish(subject, payload, reply))
     active.heartbeat.onSend()
     return Result.isSuccess(sent)
   },
-  subscribe: (subject, take, queue) => subscribe(state, subject, take, queue),
+  subscribe: (subject, onMessage, queue) => subscribe(state, subject, onMessage, queue),
   request: (subject, payload, timeout) =>
     withSession(state, timeout, (session) => session.request(subject, payload, Duration.toMillis(timeout))),
   requestAll: (subject, payload, areEnough) =>
@@ -161,14 +161,14 @@ const fromState = (state: Reconnect.State): Connection => ({
   refused: Deferred.await(state.refusal)
 })
 
-/** How long `open` waits for a server if it can do without one. */
+/** How long `open` waits for a server when `waitForServer` is false. */
 const startTimeout = "1 second"
 
 /**
  * Connects, and closes the connection with the scope. It fails if the first attempt at every server has failed.
  *
- * With `waitForServer: false` it returns within about a second, and goes on connecting in the background. It then fails only for a
- * misconfiguration that has shown by then: an invalid URL, an unreadable file, a refused password or certificate.
+ * With `waitForServer: false` it returns within about a second, and goes on connecting in the background. It then fails
+ * only for a misconfiguration detected by then: an invalid URL, an unreadable file, a refused password or certificate.
  */
 export const open = Effect.fnUntraced(function* (
   options: Options,

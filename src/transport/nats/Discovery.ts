@@ -1,8 +1,8 @@
 /**
- * Discovery: when a node that has just connected may believe that it knows all others, or that there are none.
+ * Discovery: decides when a newly connected node may assume that it knows all its peers, or that it has none.
  *
- * It asks everybody for a heartbeat. If nobody subscribes to that subject, the server says so, which is better evidence than any silence.
- * All functions are pure; times are in ms of a monotonic clock.
+ * The node asks all others for a heartbeat. If nobody subscribes to that subject, the server answers "no responders",
+ * which is better evidence than silence. All functions are pure; times are in ms of a monotonic clock.
  */
 
 /** What a node has found out since it last connected. */
@@ -20,22 +20,25 @@ export const askIntervalMs = 250
 /** After a server has restarted, its other clients take this long to reconnect. Until then, having no responders proves nothing. */
 const reconnectGraceMs = 700
 
-/** Once a peer has answered, the others get this long from the connect: more than the interval of their heartbeats. */
+/** Once a peer has answered, discovery ends this long after the connect: more than one heartbeat interval. */
 const settleMs = 1500
 
-/** Somebody subscribes and sends no heartbeat: a stalled node, or a tool that watches the subjects. */
+/**
+ * Ends discovery when there is a subscriber that sends no heartbeat: a stalled node, or a tool that watches the
+ * subjects.
+ */
 const silenceTimeoutMs = 5000
 
 /** A connection was established. */
 export const start = (nowMs: number): Discovery => ({ connectedMs: nowMs, askedMs: nowMs, noRespondersMs: -Infinity })
 
-/** The server has said that nobody subscribes. */
+/** The server answered the latest request with "no responders". */
 export const onNoResponders = (discovery: Discovery): Discovery => ({ ...discovery, noRespondersMs: discovery.askedMs })
 
-/** Whether the server has said at some time that nobody subscribes. */
+/** Whether any request since the connect had no responders. */
 export const hadNoResponders = ({ noRespondersMs }: Discovery): boolean => noRespondersMs !== -Infinity
 
-/** Whether the node knows all others by now. */
+/** Whether the node may assume by now that it knows all its peers. */
 export const isComplete = ({ connectedMs, noRespondersMs }: Discovery, hasPeers: boolean, nowMs: number): boolean =>
   hasPeers
     ? nowMs - connectedMs >= settleMs

@@ -15,7 +15,7 @@ export interface Login {
 export interface Endpoint {
   /** `host:port`. */
   readonly address: string
-  /** The host names and IP addresses of which the server's certificate must have one. */
+  /** The server's certificate must match one of these host names or IP addresses. */
   readonly tlsNames: ReadonlyArray<string>
   readonly requiresTls: boolean
   readonly login: Login | undefined
@@ -27,7 +27,7 @@ const parseUrl = (text: string): Endpoint | undefined =>
   Result.getOrUndefined(
     Result.try(() => {
       const url = new URL(text.includes("://") ? text : `nats://${text}`)
-      // An unencoded "/" in a password makes a host of the user, and a path of the rest.
+      // With an unencoded "/" in a password, the user is parsed as the host and the rest as the path.
       if (url.hostname === "" || `${url.pathname}${url.search}${url.hash}`.includes("@")) return undefined
       const login = { user: decodeURIComponent(url.username), password: decodeURIComponent(url.password) }
       return {
@@ -47,7 +47,7 @@ export const parse = ({ servers, tls }: Options): Result.Result<ReadonlyArray<En
   const parsed = urlsOf(servers).map(parseUrl)
   const endpoints = parsed.filter((endpoint) => endpoint !== undefined)
   if (endpoints.length === 0 || endpoints.length < parsed.length) {
-    // The URL is not quoted, because nobody can tell which part of it is a password.
+    // The URL is not quoted, because any part of it might be a password.
     const which = parsed.length > 1 ? `URL ${parsed.indexOf(undefined) + 1} of ${parsed.length}` : "the URL"
     const hint = "write nats://host:4222 or tls://user:password@host, and percent-encode , / ? # % in a password"
     return Result.fail(new NatsError({ message: `cannot connect to NATS: ${which} is not valid; ${hint}` }))
@@ -57,15 +57,16 @@ export const parse = ({ servers, tls }: Options): Result.Result<ReadonlyArray<En
   return Result.succeed(endpoints.map((endpoint) => ({ ...endpoint, requiresTls, login: endpoint.login ?? fallback })))
 }
 
-/** Valid URLs as one text, without passwords. */
+/** Formats valid URLs for a message, without their logins. */
 export const describe = (servers: Options["servers"]): string =>
   urlsOf(servers)
     .map((url) => url.replace(/^(?<scheme>\w+:\/\/)?.*@/, "$<scheme>"))
     .join(", ")
 
 /**
- * The configured servers, and the others that the server `source` has advertised. These get its login. Servers advertise IP
- * addresses while certificates mostly have names, so a certificate for a configured server is good for them, too.
+ * The configured servers, and the others that the server `source` has advertised. These get its login. Servers
+ * advertise IP addresses while certificates mostly have names, so a certificate for a configured server is accepted for
+ * them too.
  */
 export const withAdvertised = (
   configured: ReadonlyArray<Endpoint>,

@@ -1,5 +1,5 @@
 /**
- * Tells a dead link from a slow one.
+ * The connection's heartbeat, which distinguishes a dead link from a slow one.
  *
  * Any byte that arrives proves the link alive. In the other direction a ping queues behind all that was sent before it. So pings are
  * interleaved with the data, and the timeout grows with the bytes ahead of the oldest unanswered one.

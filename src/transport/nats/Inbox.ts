@@ -9,10 +9,10 @@ import * as MutableList from "effect/MutableList"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 
-/** How much may wait. */
+/** The queue's limits. */
 const capacity = { bytes: 64 * 1024 * 1024, messages: 50_000 }
 
-/** How much the node handles in one step, so that timers and heartbeats get their turn. */
+/** The limits of one chunk, which the node handles in one step, so that timers and heartbeats get their turn. */
 const maxChunk = { bytes: 128 * 1024, messages: 1024 }
 
 /** A queue of messages. */

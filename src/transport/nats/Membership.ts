@@ -1,14 +1,14 @@
 /**
  * Membership by heartbeats, with a timeout as the failure detector. A node that shuts down says goodbye.
  *
- * A node that was paused has heard nobody for a while, and so has one without a server. Neither takes its peers for failed. All functions
- * are pure; times are in ms of a monotonic clock.
+ * A node that was paused or disconnected has received no heartbeats meanwhile, and does not declare its peers failed
+ * for that. All functions are pure; times are in ms of a monotonic clock.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 
 /** What a heartbeat says about its sender. */
 export interface Heartbeat {
-  /** Distinguishes a process from others of its name, before or after it. */
+  /** The incarnation: distinguishes this process from earlier and later ones of the same name. */
   readonly process: string
   /** Whether it has caught up with its cluster. Nodes before 0.3.0 do not say. */
   readonly current?: boolean
@@ -27,11 +27,11 @@ export interface Membership {
   readonly lost: ReadonlyArray<NodeId>
   /** When timeouts were last checked. */
   readonly checkedMs: number
-  /** Grows with every change that the node is to be told of. */
+  /** Incremented on every change that the node must be notified of. */
   readonly version: number
 }
 
-/** No peer was heard yet. */
+/** The membership before the first heartbeat. */
 export const empty = (nowMs: number): Membership => ({ peers: new Map(), lost: [], checkedMs: nowMs, version: 0 })
 
 /** A node receives about this many heartbeats a second at most. */
@@ -47,14 +47,17 @@ const missedHeartbeats = 4
 /** Instances with generated names never return, so the list of lost peers needs a bound. */
 const maxLost = 1024
 
-/** A heartbeat has arrived. Another process under a known name is a change, because it may know less than the one before. */
+/**
+ * Records a heartbeat. A new process under a known name counts as a change, because it may know less than its
+ * predecessor.
+ */
 export const onHeartbeat = (before: Membership, name: NodeId, heartbeat: Heartbeat, nowMs: number): Membership => {
   const peers = new Map(before.peers).set(name, { ...heartbeat, seenMs: nowMs })
   if (before.peers.get(name)?.process === heartbeat.process) return { ...before, peers }
   return { ...before, peers, lost: before.lost.filter((other) => other !== name), version: before.version + 1 }
 }
 
-/** A process says goodbye. That does not concern another one that has taken its name. */
+/** Removes a peer that said goodbye, unless another process has taken its name since. */
 export const onGoodbye = (before: Membership, name: NodeId, process: string): Membership => {
   if (before.peers.get(name)?.process !== process) return before
   const peers = new Map(before.peers)
@@ -62,7 +65,10 @@ export const onGoodbye = (before: Membership, name: NodeId, process: string): Me
   return { ...before, peers, version: before.version + 1 }
 }
 
-/** Restarts every peer's timeout, after this node could not listen. What the peers know may have changed meanwhile. */
+/**
+ * Restarts every peer's timeout after this node was paused or disconnected. It counts as a change, because the peers
+ * may have learned something meanwhile.
+ */
 export const resetTimeouts = ({ lost, peers, version }: Membership, nowMs: number): Membership => ({
   peers: new Map([...peers].map(([name, peer]) => [name, { ...peer, seenMs: nowMs }])),
   lost,
@@ -70,7 +76,7 @@ export const resetTimeouts = ({ lost, peers, version }: Membership, nowMs: numbe
   version: version + 1
 })
 
-/** Removes the peers that have timed out. It is called once in a heartbeat interval. */
+/** Removes the peers that have timed out. It is called once per heartbeat interval. */
 export const expire = (before: Membership, nowMs: number): Membership => {
   const intervalMs = heartbeatIntervalMs(before)
   // This node was paused: the heartbeats of that time are still to be read.
@@ -88,7 +94,7 @@ export const nodes = ({ peers }: Membership, self: NodeId): ReadonlyArray<NodeId
 export const legacyPeers = ({ peers }: Membership): ReadonlySet<NodeId> =>
   new Set([...peers].flatMap(([name, { current }]) => (current === undefined ? [name] : [])))
 
-/** All that nodes before 0.3.0 replicate is the set. */
+/** Nodes before 0.3.0 replicate only the set. */
 const legacyComponents = ["gossip"]
 
 /** For each of these components, the peers that do not run it, if there are any. */
@@ -103,6 +109,6 @@ export const peersWithout = (
     })
   )
 
-/** Whether some peer answers reads with all that the cluster has, as far as it says. */
+/** Whether any peer reports that it has caught up with the cluster. Peers before 0.3.0 are assumed to have. */
 export const hasCurrentPeer = ({ peers }: Membership): boolean =>
   [...peers.values()].some(({ current }) => current !== false)

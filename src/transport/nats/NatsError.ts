@@ -1,6 +1,4 @@
-/**
- * The errors of NATS, as users read them.
- */
+/** NATS errors, with messages for users. */
 import * as Data from "effect/Data"
 import * as Predicate from "effect/Predicate"
 
@@ -12,10 +10,10 @@ import * as Predicate from "effect/Predicate"
  */
 export class NatsError extends Data.TaggedError("NatsError")<{ readonly message: string }> {}
 
-/** Nobody subscribes to the subject of a request, so it was certainly not carried out. */
+/** Nobody subscribes to the subject of a request, so it definitely did not take effect. */
 export class NoResponders extends NatsError {}
 
-/** Why something failed, in words. Network errors often have no message but that of their cause. */
+/** Describes an error. For network errors, often only the cause has a useful message. */
 export const reasonOf = (error: unknown): string => {
   if (!Predicate.isError(error)) return String(error)
   const inner = error instanceof AggregateError ? error.errors[0] : error.cause

@@ -1,12 +1,10 @@
-/**
- * How to connect to NATS, and the environment variables that say so. They have the names that NATS's own tools use.
- */
+/** NATS connection options, and their environment variables, which have the names that NATS's own tools use. */
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import { NatsError } from "./NatsError.ts"
 
 /**
- * Where the servers are, and who connects.
+ * The servers to connect to, and the client's credentials.
  *
  * @category models
  * @since 0.2.0
@@ -17,16 +15,16 @@ export interface Options {
    * own user and password, or token: `nats://user:password@host`. A URL with neither uses those of the last URL that has them.
    */
   readonly servers: string | ReadonlyArray<string>
-  /** The file with credentials that NATS's own tools write. It is read again for every connection attempt. */
+  /** A `.creds` file, as NATS's own tools write it. It is read again for every connection attempt. */
   readonly credentials?: string | undefined
   /**
-   * Files for TLS: the authority that has signed the server's certificate, and the client's own certificate with its key. They are
-   * read again for every connection attempt.
+   * Files for TLS: the certificate authority (CA) of the server, and the client's own certificate with its key. They
+   * are read again for every connection attempt.
    */
   readonly tls?:
     | { readonly ca?: string | undefined; readonly certificate?: string | undefined; readonly key?: string | undefined }
     | undefined
-  /** How the connection is named in the server's reports. */
+  /** The connection's name in the server's monitoring. */
   readonly name?: string | undefined
 }
 
@@ -66,7 +64,7 @@ export const withEnvironment = Effect.fnUntraced(function* <A extends Given>(giv
   const filled: Omit<Options, "name"> = {
     servers,
     credentials: yield* orVariable(given.credentials, variables.credentials),
-    // Even an empty `tls` asks for TLS.
+    // Even an empty `tls` object requires TLS.
     tls: Object.values(files).some((file) => file !== undefined) ? files : given.tls
   }
   return { ...given, ...filled }

@@ -1,5 +1,6 @@
 /**
- * Runs membership over NATS: sends this node's heartbeats, takes those of its peers, and reports every change of members or connection.
+ * Runs membership over NATS: sends this node's heartbeats, receives those of its peers, and reports every change of
+ * members or connection.
  */
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
@@ -19,7 +20,7 @@ import * as Discovery from "./Discovery.ts"
 import * as Membership from "./Membership.ts"
 import * as Subjects from "./Subjects.ts"
 
-/** What a node publishes on the subject of members. */
+/** What a node publishes on the membership subject. */
 const Announcement = Schema.Union([
   /** A heartbeat. */
   Schema.Struct({
@@ -27,12 +28,12 @@ const Announcement = Schema.Union([
     process: Schema.String,
     current: Schema.optionalKey(Schema.Boolean),
     components: Schema.optionalKey(Schema.Array(Schema.String)),
-    /** For how many ms the process has been a member. */
+    /** How long the process has been a member, in ms. */
     age: Schema.optionalKey(Schema.Finite)
   }),
   /** A goodbye. */
   Schema.Struct({ type: Schema.tag("gone"), process: Schema.String }),
-  /** Asks everybody for a heartbeat. */
+  /** Asks all nodes for a heartbeat. */
   Schema.Struct({ type: Schema.tag("who") })
 ]).pipe(Schema.toTaggedUnion("type"))
 type Announcement = typeof Announcement.Type
@@ -43,32 +44,32 @@ const decoder = new TextDecoder()
 /** After one change of members, others are likely to follow: when a server is back, nodes return one by one. */
 const debounce = "100 millis"
 
-/** All who ask within this time get one heartbeat. */
+/** All requests for a heartbeat within this time are answered by a single one. */
 const minHeartbeatSpacing = "50 millis"
 
 const goodbyeTimeout = "300 millis"
 
-/** Ages that differ by less may be the same but for the latency. */
+/** Ages that differ by less than this may differ only by latency. */
 const ageToleranceMs = 2000
 
 type Description = Required<Pick<Membership.Heartbeat, "components" | "current">>
 
 /** A node's membership in its cluster. */
 export interface Presence {
-  /** Who all nodes are and how the connection stands: at once, and after each change. */
+  /** The members and the state of the link: at once, and after each change. */
   readonly members: Stream.Stream<Identity>
   /** Fails if another process has this node's name. */
   readonly nameTaken: Effect.Effect<never, NatsError>
   /**
-   * Makes this node a member until the scope closes. `onServing` is told whether it should take requests that are for any node: if it is
-   * current, or if no other node is.
+   * Makes this node a member until the scope closes. `onServing` is called with whether it should serve requests
+   * addressed to any node: it should if it has caught up, or if no other node has.
    */
   readonly join: (onServing: (isServing: boolean) => void) => Effect.Effect<void, never, Scope.Scope>
   /** Sets what this node's heartbeats say about it. */
   readonly describe: (description: Description) => void
 }
 
-/** Finds out who is there, and that nobody has this node's name. The others do not know of it before it joins. */
+/** Starts discovery, and checks that no other node has this name. Peers do not learn of this node until it joins. */
 export const make = Effect.fnUntraced(function* (
   connection: Connection,
   cluster: string,
@@ -99,7 +100,7 @@ export const make = Effect.fnUntraced(function* (
     updateServing()
   }
   const announce = (announcement: Announcement, reply?: string): void =>
-    void connection.publish(Subjects.toSome(cluster, Subjects.members, self), JSON.stringify(announcement), reply)
+    void connection.publish(Subjects.toGroup(cluster, Subjects.members, self), JSON.stringify(announcement), reply)
   const sendHeartbeat = Effect.sync(() =>
     announce({ type: "here", process, ...description, age: Math.round(nowMs() - (joinedMs ?? 0)) })
   )
@@ -108,8 +109,8 @@ export const make = Effect.fnUntraced(function* (
     announce({ type: "who" }, Subjects.probe(cluster, self))
   }
 
-  /** Of two processes with one name, the younger leaves. Wall clocks decide only where ages cannot. */
-  const onNamesake = (other: string, ageMs: number | undefined): void => {
+  /** Resolves a name conflict: the younger of the two processes leaves. Wall clocks only break ties between ages. */
+  const onNameConflict = (other: string, ageMs: number | undefined): void => {
     if (other === process) return
     if (joinedMs !== undefined) {
       const olderByMs = ageMs === undefined ? 0 : nowMs() - joinedMs - ageMs
@@ -125,7 +126,7 @@ export const make = Effect.fnUntraced(function* (
     Announcement.match(announcement.value, {
       here: (heartbeat) =>
         from === self
-          ? onNamesake(heartbeat.process, heartbeat.age)
+          ? onNameConflict(heartbeat.process, heartbeat.age)
           : updateMembership(Membership.onHeartbeat(membership, from, heartbeat, nowMs())),
       gone: (goodbye) => updateMembership(Membership.onGoodbye(membership, from, goodbye.process)),
       who: () => void Queue.offerUnsafe(heartbeatWanted, undefined)
@@ -157,7 +158,7 @@ export const make = Effect.fnUntraced(function* (
     yield* Queue.offer(linkChanged, undefined)
   })
 
-  connection.subscribe(Subjects.ofSome(cluster, Subjects.members), onAnnouncement)
+  connection.subscribe(Subjects.groupWildcard(cluster, Subjects.members), onAnnouncement)
   connection.subscribe(Subjects.probe(cluster, self), ({ isNoResponders }) => {
     if (isNoResponders) discovery = Discovery.onNoResponders(discovery)
     updateServing()
@@ -169,7 +170,7 @@ export const make = Effect.fnUntraced(function* (
   yield* Effect.timeoutOption(Effect.raceFirst(Deferred.await(nameTaken), connection.refused), debounce)
 
   const heartbeats = Effect.suspend(() => {
-    // Without a server, nobody can be heard.
+    // While disconnected no heartbeats can arrive, so no peer may time out.
     if (connection.isConnected()) updateMembership(Membership.expire(membership, nowMs()))
     return Effect.andThen(sendHeartbeat, Effect.sleep(Membership.heartbeatIntervalMs(membership)))
   })

@@ -1,6 +1,6 @@
 /**
- * The reconnect loop: dials a server, restores the subscriptions, and begins again when the session ends. It never gives up, not even
- * on a refused password, which may be in the middle of being changed.
+ * The reconnect loop: dials a server, restores the subscriptions, and starts over when the session ends. It never gives
+ * up, not even on a refused password, which may be in the middle of being changed.
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -21,7 +21,7 @@ const defaultMaxBytes = 1024 * 1024
 /** A server that accepts and then drops each session is dialled no more often than this. */
 const minSessionSpacing = "250 millis"
 
-/** The session that is up. */
+/** The current session. */
 export interface Active {
   readonly session: Session
   readonly heartbeat: Heartbeat.Heartbeat
@@ -32,9 +32,9 @@ export interface State {
   active: Active | undefined
   maxBytes: number
   connects: number
-  /** Whether the log has said that there is no server. Until then, `open` reports failed attempts, not the log. */
+  /** Whether an outage was logged yet. Until then, failed attempts are reported by `open` rather than logged. */
   hasLoggedOutage: boolean
-  /** Each subscription, with the function that cancels it in the present session. */
+  /** Each subscription, with the function that cancels it in the current session. */
   readonly subscriptions: Map<Subscription, () => void>
   /** Open while there is a session. */
   readonly connected: Latch.Latch

@@ -1,6 +1,4 @@
-/**
- * Requests of a client to a cluster on NATS: to one node, to any, or to all.
- */
+/** A client's requests to a cluster on NATS: to one node, to any node, or to all. */
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schedule from "effect/Schedule"
@@ -9,7 +7,7 @@ import { byteLength, print } from "../../protocol/JsonText.ts"
 import type { BodySchema, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
 import { envelope } from "../../protocol/Wire.ts"
 import type { Connection } from "./Connection.ts"
-import * as Letters from "./Letters.ts"
+import * as Codec from "./Codec.ts"
 import { NatsError, NoResponders } from "./NatsError.ts"
 import * as Subjects from "./Subjects.ts"
 
@@ -17,7 +15,10 @@ import * as Subjects from "./Subjects.ts"
 export interface Call<Reply extends Tagged> {
   readonly request: WireBody
   readonly reply: BodySchema<Reply>
-  /** Whether it is for the process that has answered before. If that is gone, nobody waits for another one of its name. */
+  /**
+   * Whether it must reach the process that answered an earlier request. If that one is gone, the request fails without
+   * waiting for a successor.
+   */
   readonly isFollowUp?: boolean
 }
 
@@ -33,11 +34,11 @@ const untilSubscribed = {
 /** Of several nodes, the server may pick one that has just died or is stopped. A retry is likely to reach another. */
 const failover = { while: (error: NatsError) => !(error instanceof NoResponders), times: 2 }
 
-/** Makes the functions that send requests to a cluster in the name of `self`. */
+/** Makes the request functions for a cluster, with `self` as the sender. */
 export const make = (connection: Connection, cluster: string, self: NodeId) => {
   const decode = <Reply extends Tagged>(node: NodeId, { reply, request }: Call<Reply>, payload: Uint8Array) => {
     const called = { dest: node, request: request.type }
-    const line = Letters.line(payload, node, self, false)
+    const line = Codec.toLine(payload, node, self, false)
     const body = Result.getOrUndefined(envelope(typeof line === "string" ? line : ""))?.body ?? {}
     const answer = { _tag: "Answer", from: node, to: self, id: 0, body, flaw: undefined } as const
     return Result.flatMap(CallError.read(called, answer), (raw) => CallError.decode(called, reply, raw))
@@ -55,7 +56,7 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
     /** Asks a node, or any if none is named. */
     ask: Effect.fnUntraced(function* <Reply extends Tagged>(node: NodeId | undefined, call: Call<Reply>) {
       const subject =
-        node === undefined ? Subjects.toSome(cluster, Subjects.anyNode, self) : Subjects.to(cluster, node, self)
+        node === undefined ? Subjects.toGroup(cluster, Subjects.anyNode, self) : Subjects.to(cluster, node, self)
       const text = print(call.request)
       const bytes = byteLength(text)
       if (bytes > connection.maxBytes()) {
@@ -74,12 +75,12 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
       )
       return yield* Effect.fromResult(decode(node ?? cluster, call, payload))
     }),
-    /** Asks all nodes, and waits until their replies are enough, or for a few seconds. */
+    /** Asks all nodes, and collects replies until `areEnough` accepts them, or for a few seconds. */
     askAll: Effect.fnUntraced(function* <Reply extends Tagged>(
       call: Call<Reply>,
       areEnough: (replies: ReadonlyArray<Reply>) => boolean
     ) {
-      const subject = Subjects.toSome(cluster, Subjects.allNodes, self)
+      const subject = Subjects.toGroup(cluster, Subjects.allNodes, self)
       const decodeAll = (payloads: ReadonlyArray<Uint8Array>) =>
         Result.all(payloads.map((payload) => decode(cluster, call, payload)))
       const payloads = yield* connection

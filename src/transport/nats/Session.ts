@@ -9,13 +9,13 @@
 export interface Message {
   readonly subject: string
   readonly payload: Uint8Array
-  /** The subject on which its sender waits for a reply, if it does. */
+  /** The reply subject, if the sender waits for a reply. */
   readonly reply: string | undefined
   /** Whether this is the server's notice (status 503) that nobody subscribes to what was published with this reply subject. */
   readonly isNoResponders: boolean
 }
 
-/** What a subscriber wants. */
+/** A subscription and its callbacks. */
 export interface Subscription {
   readonly subject: string
   readonly queue: string | undefined
@@ -24,14 +24,14 @@ export interface Subscription {
   readonly onDenied: (error: Error) => void
 }
 
-/** What the server has last said of itself. */
+/** The server's latest `INFO`. */
 export interface ServerInfo {
   readonly maxBytes: number
   /** `host:port` of the servers of its cluster. */
   readonly advertised: ReadonlyArray<string>
 }
 
-/** What a server says besides messages. */
+/** A notification from the server other than a message. */
 export type ServerEvent = { readonly _tag: "Info" } | { readonly _tag: "Error"; readonly error: Error }
 
 /** An established connection. */

@@ -1,8 +1,8 @@
 /**
- * Finds the sockets that NATS's client opens, which it does not show.
+ * Captures the sockets that the NATS client opens, which it does not expose.
  *
- * Without them, a connection attempt cannot be cancelled, one that times out leaks its socket (client 3.4), and a large message on a
- * slow link looks like silence until its last byte.
+ * Without them, a connection attempt cannot be cancelled, one that times out leaks its socket (client 3.4), and a large
+ * message on a slow link looks like silence until its last byte.
  */
 import { AsyncLocalStorage } from "node:async_hooks"
 import { subscribe, unsubscribe } from "node:diagnostics_channel"

@@ -1,79 +1,88 @@
 /**
- * Who writes to whom, as subjects of NATS: `gossip.<cluster>.<to>.<from>`.
+ * The layout of NATS subjects: `gossip.<cluster>.<to>.<from>`.
  *
- * The receiver takes the sender from the subject, not from the message. So the permissions of a server, which are about subjects, stop
- * whoever writes in the name of another.
+ * The receiver takes the sender from the subject, not from the payload. So the server's subject permissions prevent
+ * spoofing.
  */
 import * as Result from "effect/Result"
 import type { NodeId } from "../../protocol/Message.ts"
 
-/** Receivers that are no single node. No name is encoded like that. */
+/**
+ * The group address at which any one node gets the message. No encoded name starts with `@`, so groups cannot collide
+ * with nodes.
+ */
 export const anyNode = "@any"
-/** Every node gets what is sent to this receiver. */
+/** The group address at which every node gets the message. */
 export const allNodes = "@all"
-/** Heartbeats go to this receiver. */
+/** The group address of heartbeats. */
 export const members = "@members"
 
-/** What a node's parts call {@link allNodes}. It begins with a space, so it is neither a node nor a client's inbox. */
+/**
+ * The address under which a node's parts know {@link allNodes}. It begins with a space, so it is neither a node nor a
+ * client's inbox.
+ */
 export const everybody: NodeId = " all"
 
-/** A name as one token of a subject. Letters, digits, `-` and `_` stay as they are. */
+/** Encodes a name as one subject token. Letters, digits, `-` and `_` stay as they are. */
 export const encode = (name: string): string =>
   encodeURIComponent(name.replaceAll(/\p{Surrogate}/gu, "\uFFFD"))
     .replaceAll(".", "%2E")
     .replaceAll("*", "%2A")
 
 /**
- * The name that a token stands for; undefined if it is none. A name with white space is none: it would be taken for that of somebody
- * who waits for a reply at an inbox.
+ * Decodes a subject token; undefined if it is not a valid name. White space is invalid, because it would be mistaken
+ * for the separator of {@link atInbox}.
  */
 const decode = (token: string): string | undefined => {
   const name = Result.getOrUndefined(Result.try(() => decodeURIComponent(token)))
   return name === undefined || /^$|\s/.test(name) ? undefined : name
 }
 
-/** The subject of messages from one to another in a cluster. The receiver may be one of those above, or `*`. */
-const between = (cluster: string, to: string, from: string): string => `gossip.${encode(cluster)}.${to}.${from}`
+/** Builds a subject from encoded tokens. */
+const subject = (cluster: string, to: string, from: string): string => `gossip.${encode(cluster)}.${to}.${from}`
 
-/** Where somebody writes to a node or a client. */
+/** The subject on which `sender` writes to a node or a client. */
 export const to = (cluster: string, receiver: NodeId, sender: NodeId): string =>
-  between(cluster, encode(receiver), encode(sender))
+  subject(cluster, encode(receiver), encode(sender))
 
-/** Where somebody writes to several nodes, or to any. */
-export const toSome = (cluster: string, receivers: typeof anyNode | typeof allNodes | typeof members, sender: NodeId) =>
-  between(cluster, receivers, encode(sender))
+/** The subject on which `sender` writes to a group address. */
+export const toGroup = (cluster: string, group: typeof anyNode | typeof allNodes | typeof members, sender: NodeId) =>
+  subject(cluster, group, encode(sender))
 
-/** All subjects on which somebody is written to. */
-export const of = (cluster: string, receiver: NodeId): string => between(cluster, encode(receiver), "*")
+/** The wildcard subject of all messages to a node or a client. */
+export const wildcard = (cluster: string, receiver: NodeId): string => subject(cluster, encode(receiver), "*")
 
-/** All subjects on which several nodes are written to. */
-export const ofSome = (cluster: string, receivers: typeof anyNode | typeof allNodes | typeof members): string =>
-  between(cluster, receivers, "*")
-
-/** The reply subject at which the server tells a node that nobody subscribes to heartbeats. It is among the node's own subjects. */
-export const probe = (cluster: string, node: NodeId): string => between(cluster, encode(node), "@probe")
-
-/** The subject of a message from a node to one of the names that its parts know. */
-export const route = (cluster: string, dest: NodeId, sender: NodeId): string =>
-  dest === everybody ? toSome(cluster, allNodes, sender) : (inboxOf(dest) ?? to(cluster, dest, sender))
-
-/** Who wrote on a subject; undefined if that is nobody's name. */
-export const senderOf = (subject: string): NodeId | undefined => decode(subject.slice(subject.lastIndexOf(".") + 1))
+/** The wildcard subject of all messages to a group address. */
+export const groupWildcard = (cluster: string, group: typeof anyNode | typeof allNodes | typeof members): string =>
+  subject(cluster, group, "*")
 
 /**
- * The name of somebody who waits for the reply to a request at an inbox of its own. NATS's clients do that. What is sent to this name
- * goes to the inbox.
+ * The reply subject of discovery requests, at which the server reports "no responders". It matches the node's own
+ * wildcard, so it needs no extra permission.
+ */
+export const probe = (cluster: string, node: NodeId): string => subject(cluster, encode(node), "@probe")
+
+/** The subject for a message's `dest`: all nodes, a client's inbox, or one node. */
+export const route = (cluster: string, dest: NodeId, sender: NodeId): string =>
+  dest === everybody ? toGroup(cluster, allNodes, sender) : (inboxOf(dest) ?? to(cluster, dest, sender))
+
+/** The sender in a subject; undefined if its last token is not a valid name. */
+export const senderOf = (text: string): NodeId | undefined => decode(text.slice(text.lastIndexOf(".") + 1))
+
+/**
+ * The address of a client that waits for its reply at an inbox, as NATS's request-reply does. Messages to this address
+ * go to the inbox.
  */
 export const atInbox = (sender: NodeId, inbox: string): NodeId => `${sender} ${inbox}`
 
-/** The inbox in a name; undefined if the name has none. */
+/** The inbox in an address; undefined if it has none. */
 const inboxOf = (name: NodeId): string | undefined => {
   const at = name.indexOf(" ")
   return at === -1 ? undefined : name.slice(at + 1)
 }
 
 /**
- * Whether a reply may go to an inbox. Otherwise, a client could let a node write to others of the cluster, or to the server, in its
- * name.
+ * Whether a reply subject is safe to publish to. Without this check, a client could make a node write under its own
+ * name to other nodes or to the server's system subjects.
  */
-export const isInbox = (inbox: string): boolean => !/^(gossip\.|\$)/.test(inbox)
+export const isSafeInbox = (inbox: string): boolean => !/^(gossip\.|\$)/.test(inbox)

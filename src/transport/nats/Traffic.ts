@@ -1,6 +1,4 @@
-/**
- * Counts messages and their bytes by type, for those who watch a node.
- */
+/** Traffic metrics: counts messages and their bytes by direction and type. */
 import type * as Context from "effect/Context"
 import * as Metric from "effect/Metric"
 import * as Metrics from "../../node/Metrics.ts"
@@ -10,10 +8,12 @@ const directions = {
   out: [Metrics.messagesOut, Metrics.bytesOut]
 } as const
 
-/** Bounds the cardinality: further types count as `other`. Anybody may invent types, and each takes memory for ever. */
+/**
+ * Bounds the cardinality: further types count as `other`. Any sender can invent types, and each series stays in memory.
+ */
 const maxSeries = 50
 
-/** The type of a message, as far as the beginning of its body tells. */
+/** The type of a message, from the first 100 characters of its line; `other` if it is not there. */
 export const typeOf = (line: string): string =>
   /"type"\s*:\s*"(?<type>\w{1,40})"/.exec(line.slice(0, 100))?.groups?.["type"] ?? "other"
 

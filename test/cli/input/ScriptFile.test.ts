@@ -32,7 +32,7 @@ describe("--script", () => {
     live(
       Effect.gen(function* () {
         const { file, ...result } = yield* runScript(Buffer.from(`\uFEFF${script}`, "utf16le"))
-        const why = "cannot be read: line 1: UTF-16, as may be more lines; text must be UTF-8"
+        const why = "cannot be read: line 1: UTF-16, but text must be UTF-8; further UTF-16 lines are not reported"
         assertRefused(result, `--script: ${file} ${why}`)
       })
     )

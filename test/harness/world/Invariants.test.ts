@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import type { Part, Resolved } from "../../../src/node/Registry.ts"
 import * as State from "../../../src/node/State.ts"
 import type { Turn } from "../../../src/node/Turn.ts"
-import { callIds } from "../../../src/protocol/CallIds.ts"
+import { minCallId } from "../../../src/protocol/CallIds.ts"
 import type { Outgoing } from "../../../src/protocol/Wire.ts"
 import * as Invariants from "../../../src/harness/world/Invariants.ts"
 import { assertEachMentions } from "../../Mentions.ts"
@@ -65,9 +65,9 @@ describe("the invariants of a step", () => {
   })
 
   it("call ids that are not consecutive are a violation", () => {
-    const calls = [callIds + 8, callIds + 9, callIds + 8].map((id) => hello(id))
+    const calls = [minCallId + 8, minCallId + 9, minCallId + 8].map((id) => hello(id))
     assert.deepStrictEqual(violations(calls, { nextId: 5 }), [
-      `hello to n1 has msg_id ${callIds + 8} instead of ${callIds + 10}`
+      `hello to n1 has msg_id ${minCallId + 8} instead of ${minCallId + 10}`
     ])
   })
 

@@ -6,7 +6,7 @@
  * prints it as a number again.
  */
 import * as Predicate from "effect/Predicate"
-import { isHeld } from "../../../protocol/Literals.ts"
+import { isPreserved } from "../../../protocol/Literals.ts"
 
 /** A Unicode noncharacter: these are reserved for a program's internal use, and JSON prints them unescaped. */
 const marker = "\uFDD0"
@@ -31,7 +31,7 @@ const normalize = (literal: string): string => {
 /** Reads numbers by their mathematical value: 1 and 1.0 are equal. */
 export const byValue: ReadNumber = (literal) => {
   const number = Number(literal)
-  const isExact = Math.abs(number) <= Number.MAX_SAFE_INTEGER && (String(number) === literal || isHeld(literal))
+  const isExact = Math.abs(number) <= Number.MAX_SAFE_INTEGER && (String(number) === literal || isPreserved(literal))
   return isExact ? number : marker + normalize(literal)
 }
 

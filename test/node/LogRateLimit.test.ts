@@ -3,12 +3,12 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
-import { add, maxPerSecond, none, summary } from "../../src/node/Complaints.ts"
+import { add, maxPerSecond, initial, summary } from "../../src/node/LogRateLimit.ts"
 
 /** Everything that is told of one complaint at each of these times. */
 const toldAt = (times: ReadonlyArray<number>) => {
   const told: Array<string> = []
-  let complaints = none
+  let complaints = initial
   for (const [index, now] of times.entries()) {
     const [tell, next] = add(complaints, `#${index}`, now)
     told.push(...tell)
