@@ -109,7 +109,9 @@ export const due = (state: State, awakeMs: number): number | undefined => {
 const members = (before: State, cluster: Env): Step =>
   run(before, cluster, (state, env) => {
     const known = new Set(env.link?.connects === state.gossip.link?.connects ? state.nodes : [])
-    const asked: Step = [state, Announcements.askPeers(Outbound.peersOf(env).filter((peer) => !known.has(peer)))]
+    // Before a node has joined, it gets no answers, and has not been told which peers have no map.
+    const peers = env.link?.isConnected === false ? [] : Outbound.peersOf(env)
+    const asked: Step = [state, Announcements.askPeers(peers.filter((peer) => !known.has(peer)))]
     return andThen(asked, (next) => lift(next, Protocol.onMembers(next.gossip, env)))
   })
 

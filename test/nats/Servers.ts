@@ -35,7 +35,7 @@ export const freePort = Effect.callback<number>((resume) => {
 export const patiently = Schedule.max([Schedule.spaced("50 millis"), Schedule.recurs(2400)])
 
 /** A node is not where a test waits for it to be. */
-class NotYet extends Data.TaggedError("NotYet")<{ readonly message: string }> {}
+export class NotYet extends Data.TaggedError("NotYet")<{ readonly message: string }> {}
 
 /** A process has ended that should have gone on. The message is its log. */
 class Ended extends Data.TaggedError("Ended")<{ readonly message: string }> {}
