@@ -19,6 +19,10 @@ import { plan } from "./commands/Plan.ts"
 import { play } from "./commands/Play.ts"
 import * as Process from "./Process.ts"
 import { broadcast } from "./commands/Broadcast.ts"
+import { get } from "./commands/Get.ts"
+import { list } from "./commands/List.ts"
+import { put } from "./commands/Put.ts"
+import { remove } from "./commands/Remove.ts"
 import { read } from "./commands/Read.ts"
 import { status } from "./commands/Status.ts"
 import { watch } from "./commands/Watch.ts"
@@ -36,7 +40,22 @@ const root = Command.make(
     "Gossip broadcast for Maelstrom: a node that forwards values to random peers and brings them to meetings. " +
       "Messages come in on standard input and go out on standard output, one JSON object a line; logs go to standard error."
   ),
-  Command.withSubcommands([serve, broadcast, read, watch, status, simulate, test, plan, judge, play])
+  Command.withSubcommands([
+    serve,
+    broadcast,
+    read,
+    put,
+    get,
+    remove,
+    list,
+    watch,
+    status,
+    simulate,
+    test,
+    plan,
+    judge,
+    play
+  ])
 )
 
 // Only a person who asks for help gets it on standard output: a peer may be reading there.

@@ -46,6 +46,12 @@ export class Failed extends Data.TaggedError("Failed")<{ readonly message: strin
   override readonly [Runtime.errorReported] = false
 }
 
+/** A command whose exit code 1 means "no" could not find out: exit code 3. */
+export class NoResult extends Data.TaggedError("NoResult")<{ readonly message: string }> {
+  override readonly [Runtime.errorExitCode] = 3
+  override readonly [Runtime.errorReported] = false
+}
+
 /** What a process has to write cannot be written: exit code 3. For standard output, that does not include that its reader has left. */
 export class OutputFailed extends Data.TaggedError("OutputFailed")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 3
@@ -55,7 +61,12 @@ export class OutputFailed extends Data.TaggedError("OutputFailed")<{ readonly me
 /** Reports on standard error why a program failed. The runtime's own report would go to standard output. */
 const report = (cause: Cause.Cause<unknown>) => {
   const error = Cause.squash(cause)
-  if (error instanceof UsageError || error instanceof OutputFailed || error instanceof Failed) {
+  if (
+    error instanceof UsageError ||
+    error instanceof OutputFailed ||
+    error instanceof Failed ||
+    error instanceof NoResult
+  ) {
     return Console.error(`maelstrom-gossip: ${error.message}`)
   }
   return Cause.hasInterruptsOnly(cause) || !Runtime.getErrorReported(error) ? Effect.void : Effect.logFatal(cause)

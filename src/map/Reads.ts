@@ -35,6 +35,12 @@ const fitting = (state: State, reservedBytes = 0): ((element: object) => boolean
 
 const cursorOf = ({ process }: State, next: number): string => `${process?.id}-${next}`
 
+/** The process that a cursor is of, and the number of its next change; undefined if the text is no cursor. */
+export const parseCursor = (cursor: string): { readonly process: string; readonly next: number } | undefined => {
+  const [, process, digits] = /^(\w+)-(\d{1,15})$/.exec(cursor) ?? []
+  return process === undefined ? undefined : { process, next: Number(digits) }
+}
+
 /** `map_get`. */
 export const onGet = (state: State, { key }: typeof Get.Type): Step => {
   const table = tableOf(state)
@@ -89,11 +95,12 @@ export const onWatch = (
   request: Header,
   env: Env
 ): Step => {
-  const [, process, digits] = /^(\w+)-(\d{1,15})$/.exec(cursor) ?? []
-  if (process !== state.process?.id) return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null })]]
+  const from = parseCursor(cursor)
+  if (from === undefined || from.process !== state.process?.id)
+    return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null })]]
   const waitMs = state.watchers.length < maxWatchers ? wait_ms : 0
   const deadlineMs = Math.min(env.now + waitMs, (request.replyBy ?? Infinity) - replyMarginMs)
-  return [{ ...state, watchers: [...state.watchers, { request, prefix, next: Number(digits), deadlineMs }] }, []]
+  return [{ ...state, watchers: [...state.watchers, { request, prefix, next: from.next, deadlineMs }] }, []]
 }
 
 const dueOf = (state: State, { deadlineMs, next }: Watcher): number => {

@@ -9,7 +9,7 @@ import * as Stream from "effect/Stream"
 import { Fingerprints } from "../../src/cli/client/Fingerprints.ts"
 import { parse, split } from "../../src/cli/client/ValueLines.ts"
 import { key } from "../../src/protocol/Value.ts"
-import { parseArgument } from "../../src/cli/commands/Broadcast.ts"
+import { parseArgument } from "../../src/cli/client/ValueInput.ts"
 
 describe("the value of broadcast", () => {
   it.effect("the value of broadcast is any JSON", () =>

@@ -5,6 +5,7 @@ import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
+import { Printed } from "../../protocol/JsonText.ts"
 import * as Lines from "../../protocol/Lines.ts"
 import { readValue } from "../../protocol/Literals.ts"
 import type { Value } from "../../protocol/Value.ts"
@@ -31,6 +32,16 @@ export const forNodes = (json: string): string =>
       )
     : json
 
+/** A value as the field of a request. */
+export const forRequest = (value: Value): Printed => new Printed(() => forNodes(JSON.stringify(value)))
+
+/** JSON on one line. It also escapes what JSON need not and a terminal would obey: DEL, C1 controls, and changes of direction. */
+export const format = (value: Value): string =>
+  JSON.stringify(value).replaceAll(
+    /[\u007F-\u009F\u202A-\u202E\u2066-\u2069]/g,
+    (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
+  )
+
 /** The value of a line, or why it has none that a node could carry unaltered. */
 export const parse = (line: Lines.Line): Result.Result<Value, string> =>
   typeof line === "string" ? readValue(forNodes(line), "value", "not JSON") : Result.fail(line.reason || "not UTF-8")
@@ -39,7 +50,7 @@ export const parse = (line: Lines.Line): Result.Result<Value, string> =>
 export const print = Effect.fnUntraced(function* <E, R>(pages: Stream.Stream<ReadonlyArray<Value>, E, R>) {
   const stdio = yield* Stdio.Stdio
   const write = (values: ReadonlyArray<Value>) =>
-    Stream.run(Stream.make(`${values.map((value) => JSON.stringify(value)).join("\n")}\n`), stdio.stdout()).pipe(
+    Stream.run(Stream.make(`${values.map(format).join("\n")}\n`), stdio.stdout()).pipe(
       // `outputClosed` ends the race, and `Process` reports the error unless the reader has simply left.
       Effect.catch(() => Effect.never)
     )

@@ -10,29 +10,15 @@ import * as Stream from "effect/Stream"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import { BroadcastOk } from "../../protocol/Broadcast.ts"
-import { Printed } from "../../protocol/JsonText.ts"
-import { readValue } from "../../protocol/Literals.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Words from "../../text/Words.ts"
 import * as Cluster from "../client/Cluster.ts"
+import * as ValueInput from "../client/ValueInput.ts"
 import * as ValueLines from "../client/ValueLines.ts"
 import * as Process from "../Process.ts"
 
-/** How a string is written so that the shell hands over JSON. */
-const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
-
-/** The value that an argument stands for. */
-export const parseArgument = (text: string): Effect.Effect<Value, Process.UsageError> =>
-  Effect.fromResult(
-    readValue(
-      ValueLines.forNodes(text),
-      "VALUE",
-      `VALUE: must be JSON, quoted for the shell; a text is written as ${quoted(text)}`
-    )
-  ).pipe(Effect.mapError((message) => new Process.UsageError({ message })))
-
 const callFor = (value: Value) => ({
-  request: { type: "broadcast", message: new Printed(() => ValueLines.forNodes(JSON.stringify(value))) },
+  request: { type: "broadcast", message: ValueLines.forRequest(value) },
   reply: BroadcastOk
 })
 
@@ -105,7 +91,7 @@ export const broadcast = Command.make(
   },
   Effect.fnUntraced(function* ({ node, text, ...options }) {
     if (text === "-") return yield* Cluster.withClient(options, (client) => addLines(client, node))
-    const value = yield* parseArgument(text)
+    const value = yield* ValueInput.parseArgument(text)
     yield* Cluster.withClient(options, ({ ask }) => ask(node, callFor(value)))
   })
 ).pipe(

@@ -5,21 +5,10 @@ import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
 import * as Settings from "../../gossip/Settings.ts"
-import { GossipStatusOk } from "../../gossip/Status.ts"
 import * as Words from "../../text/Words.ts"
 import * as Cluster from "../client/Cluster.ts"
+import { getStatus, isComplete, type Status, unanswered } from "../client/Statuses.ts"
 import * as Flags from "../Flags.ts"
-
-const getStatus = { request: { type: "gossip_status" }, reply: GossipStatusOk }
-
-type Status = typeof GossipStatusOk.Type
-
-/** The nodes that others know, and that have not answered. */
-const unanswered = (found: ReadonlyArray<Status>): ReadonlyArray<string> => {
-  const names = new Set(found.flatMap(({ nodes }) => nodes))
-  for (const { node } of found) names.delete(node)
-  return [...names]
-}
 
 const describeMeeting = ({ meeting: { confirmed } }: Status, now: number): string =>
   confirmed === null ? "none" : `${Words.seconds(Math.max(0, now - confirmed))} s ago`
@@ -46,7 +35,7 @@ export const status = Command.make(
   Effect.fnUntraced(function* ({ json, node, ...options }) {
     const found = yield* Cluster.withClient(options, ({ ask, askAll }) =>
       node === undefined
-        ? askAll(getStatus, (all) => unanswered(all).length === 0)
+        ? Effect.map(askAll(getStatus, isComplete), ({ replies }) => replies)
         : Effect.map(ask(node, getStatus), (one) => [one])
     )
     const all = found.toSorted((a, b) => (a.node < b.node ? -1 : 1))
@@ -54,10 +43,11 @@ export const status = Command.make(
     const now = yield* Effect.clockWith((clock) => clock.currentTimeMillis)
     yield* Console.log(
       alignColumns([
-        ["node", "values", "unconfirmed", "lag", "last meeting", "settings"],
+        ["node", "values", "keys", "unconfirmed", "lag", "last meeting", "settings"],
         ...all.map((one) => [
           one.node,
           Words.number(one.values),
+          one.map === undefined ? "no map" : Words.number(one.map.keys),
           Words.number(one.unconfirmed),
           `${Words.number(one.lag)} ms`,
           describeMeeting(one, now),
@@ -70,7 +60,7 @@ export const status = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Shows the nodes of a cluster on NATS: how many values each knows, of how many it is not sure that everybody was told, and for " +
+    "Shows the nodes of a cluster on NATS: how many values and keys each has, of how many writes it is not sure that everybody was told, and for " +
       "how long (lag), when a meeting last confirmed values, and the settings that are not the default."
   )
 )

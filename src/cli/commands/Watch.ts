@@ -1,65 +1,65 @@
 /**
- * `watch`: prints the values of a cluster on NATS, and then follows it by long polling.
+ * `watch`: prints the values or the keys of a cluster on NATS, and then follows it by long polling.
  */
-import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
 import * as Random from "effect/Random"
 import * as Stream from "effect/Stream"
 import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
 import * as Cluster from "../client/Cluster.ts"
 import { Fingerprints } from "../client/Fingerprints.ts"
+import * as LongPoll from "../client/LongPoll.ts"
+import * as MapWatch from "../client/map/Watch.ts"
 import * as ValueLines from "../client/ValueLines.ts"
-
-/** How long a node holds a request while it has nothing new. It is well below the timeout of a request. */
-const longPollMs = 3000
-
-/** The pause before the next request to a node that does not hold requests (before 0.3.0), or after a failure. */
-const pollInterval = "200 millis"
+import * as Flags from "../Flags.ts"
+import * as Process from "../Process.ts"
 
 /** The pages of one node's values, for as long as it answers. */
 const follow = (client: Cluster.Client, node: string) =>
   Stream.unfold(
     0,
     Effect.fnUntraced(function* (after) {
-      const [elapsed, { messages, next }] = yield* Effect.timed(
-        Cluster.readPage(client, node, { after, wait_ms: longPollMs })
+      const { messages, next } = yield* LongPoll.paced(
+        Cluster.readPage(client, node, { after, wait_ms: LongPoll.waitMs }),
+        (page) => page.messages.length === 0
       )
       // A node that has fewer values than before has restarted, and may have another order.
-      if (next < after) return [[], 0] as const
-      if (messages.length === 0 && Duration.toMillis(elapsed) < longPollMs / 2) yield* Effect.sleep(pollInterval)
-      return [messages, next] as const
+      return next < after ? ([[], 0] as const) : ([messages, next] as const)
     })
   )
 
-/** The pages of one node after another. Each begins with its first value. */
-const followAny = (client: Cluster.Client, node: string | undefined) => {
-  let lastWarning: string | undefined
-  const warn = ({ message }: { readonly message: string }) => {
-    const isRepeat = message === lastWarning
-    lastWarning = message
-    return isRepeat ? Effect.void : Effect.logWarning(message)
-  }
-  return Stream.unwrap(Effect.map(Cluster.pickNode(client, node), (name) => follow(client, name))).pipe(
-    Stream.tap(() => Effect.sync(() => (lastWarning = undefined))),
-    Stream.catch((error) => Stream.fromEffectDrain(Effect.andThen(warn(error), Effect.sleep(pollInterval)))),
-    Stream.forever
-  )
-}
+const watchValues = Effect.fnUntraced(function* (client: Cluster.Client, node: string | undefined) {
+  const pick = Cluster.pickNode(client, node)
+  // A cluster that is not there at the start is an error; later, it is waited for.
+  yield* pick
+  const printed = new Fingerprints(`${yield* Random.nextInt} `)
+  const pages = LongPoll.forever(Stream.unwrap(Effect.map(pick, (name) => follow(client, name))))
+  yield* ValueLines.print(Stream.map(pages, (page) => page.filter((value) => printed.add(value))))
+})
 
 /** The subcommand. */
-export const watch = Command.make("watch", Cluster.flags, ({ node, ...options }) =>
-  Cluster.withClient(
-    options,
-    Effect.fnUntraced(function* (client) {
-      // A cluster that is not there at the start is an error; later, it is waited for.
-      yield* Cluster.pickNode(client, node)
-      const printed = new Fingerprints(`${yield* Random.nextInt} `)
-      yield* ValueLines.print(Stream.map(followAny(client, node), (page) => page.filter((value) => printed.add(value))))
-    })
-  )
+export const watch = Command.make(
+  "watch",
+  {
+    ...Cluster.flags,
+    prefix: Flags.last(Flag.String("prefix")).pipe(
+      Flag.withMetavar("text"),
+      Flag.withDescription(`Watches the keys that begin with this, and not the set; "" for all keys`),
+      Flag.optional
+    )
+  },
+  ({ node, prefix, ...options }) =>
+    Cluster.withClient(options, (client) =>
+      Option.isSome(prefix) ? ValueLines.print(MapWatch.changes(client, node, prefix.value)) : watchValues(client, node)
+    )
 ).pipe(
   Command.withDescription(
     "Prints the values of a cluster on NATS, one a line, as JSON, and then each new one when a node has learned it. " +
-      "If that node ends, another one is asked."
-  )
+      "With --prefix it prints keys: a put for each that is there, and then puts, removals and expiries. " +
+      "If the node ends, another one is asked."
+  ),
+  Command.withExamples([
+    { command: `${Process.called()} watch --nats nats://m1 --cluster shop --prefix block/`, description: "a blocklist" }
+  ])
 )

@@ -1,4 +1,5 @@
 /** A client's requests to a cluster on NATS: to one node, to any node, or to all. */
+import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schedule from "effect/Schedule"
@@ -20,6 +21,13 @@ export interface Call<Reply extends Tagged> {
    * waiting for a successor.
    */
   readonly isFollowUp?: boolean
+}
+
+/** What the nodes have said to a request for all. */
+export interface Answers<Reply> {
+  readonly replies: ReadonlyArray<Reply>
+  /** An error does not say which node it is from. */
+  readonly errors: ReadonlyArray<CallError.CallError>
 }
 
 const requestTimeout = "5 seconds"
@@ -45,13 +53,13 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
   }
   const noAnswer =
     (node: NodeId | undefined) =>
-    ({ message }: NatsError) =>
-      new NatsError({
-        message:
-          node === undefined
-            ? `no node of the cluster ${cluster} answers: ${message}`
-            : `the node ${node} of the cluster ${cluster} does not answer: ${message}`
-      })
+    (error: NatsError): NatsError => {
+      const message =
+        node === undefined
+          ? `no node of the cluster ${cluster} answers: ${error.message}`
+          : `the node ${node} of the cluster ${cluster} does not answer: ${error.message}`
+      return error instanceof NoResponders ? new NoResponders({ message }) : new NatsError({ message })
+    }
   return {
     /** Asks a node, or any if none is named. */
     ask: Effect.fnUntraced(function* <Reply extends Tagged>(node: NodeId | undefined, call: Call<Reply>) {
@@ -75,20 +83,25 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
       )
       return yield* Effect.fromResult(decode(node ?? cluster, call, payload))
     }),
-    /** Asks all nodes, and collects replies until `areEnough` accepts them, or for a few seconds. */
+    /** Asks all nodes, and collects answers until `areEnough` accepts them, or for a few seconds. It fails if all are errors. */
     askAll: Effect.fnUntraced(function* <Reply extends Tagged>(
       call: Call<Reply>,
-      areEnough: (replies: ReadonlyArray<Reply>) => boolean
+      areEnough: (answers: Answers<Reply>) => boolean
     ) {
       const subject = Subjects.toGroup(cluster, Subjects.allNodes, self)
-      const decodeAll = (payloads: ReadonlyArray<Uint8Array>) =>
-        Result.all(payloads.map((payload) => decode(cluster, call, payload)))
+      const decodeAll = (payloads: ReadonlyArray<Uint8Array>): Answers<Reply> => {
+        const results = payloads.map((payload) => decode(cluster, call, payload))
+        return { replies: Arr.getSuccesses(results), errors: Arr.getFailures(results) }
+      }
       const payloads = yield* connection
-        .requestAll(subject, print(call.request), (some) =>
-          Result.match(decodeAll(some), { onFailure: () => true, onSuccess: areEnough })
-        )
+        .requestAll(subject, print(call.request), (some) => {
+          const answers = decodeAll(some)
+          return answers.replies.length > 0 && areEnough(answers)
+        })
         .pipe(Effect.retry(untilSubscribed), Effect.mapError(noAnswer(undefined)))
-      return yield* Effect.fromResult(decodeAll(payloads))
+      const answers = decodeAll(payloads)
+      const [error] = answers.errors
+      return answers.replies.length === 0 && error !== undefined ? yield* error : answers
     })
   }
 }

@@ -1,0 +1,49 @@
+/**
+ * One value as a command gets it: in an argument, or as all of standard input.
+ */
+import * as Effect from "effect/Effect"
+import * as Stdio from "effect/Stdio"
+import * as Stream from "effect/Stream"
+import { readValue } from "../../protocol/Literals.ts"
+import type { Value } from "../../protocol/Value.ts"
+import * as Words from "../../text/Words.ts"
+import * as Process from "../Process.ts"
+import * as ValueLines from "./ValueLines.ts"
+
+/** How a string is written so that the shell hands over JSON. */
+const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
+
+/** The value that an argument stands for. */
+export const parseArgument = (text: string): Effect.Effect<Value, Process.UsageError> =>
+  Effect.fromResult(
+    readValue(
+      ValueLines.forNodes(text),
+      "VALUE",
+      `VALUE: must be JSON, quoted for the shell; a text is written as ${quoted(text)}`
+    )
+  ).pipe(Effect.mapError((message) => new Process.UsageError({ message })))
+
+/** No NATS server takes a larger message. */
+const maxInputBytes = 64 * 1024 * 1024
+
+const invalidInput = (reason: string) => new Process.UsageError({ message: `standard input: ${reason}` })
+
+/** The value on standard input, which may span lines. */
+export const readInput = Effect.gen(function* () {
+  const { stdin } = yield* Stdio.Stdio
+  let size = 0
+  const chunks = yield* stdin.pipe(
+    Stream.mapError(({ message }) => new Process.Failed({ message: `standard input cannot be read (${message})` })),
+    Stream.takeWhile(({ length }) => (size += length) <= maxInputBytes),
+    Stream.runCollect
+  )
+  if (size > maxInputBytes) return yield* invalidInput(`is longer than ${Words.number(maxInputBytes)} bytes`)
+  const text = yield* Effect.try({
+    try: () => new TextDecoder("utf-8", { fatal: true }).decode(Buffer.concat(chunks)),
+    catch: () => invalidInput("is not UTF-8")
+  })
+  return yield* Effect.mapError(
+    Effect.fromResult(readValue(ValueLines.forNodes(text), "VALUE", "must be one JSON value")),
+    invalidInput
+  )
+})

@@ -1,0 +1,159 @@
+/**
+ * `put`, `get`, `remove`, `list` and `watch --prefix` against a real server and real nodes.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as ChildProcess from "effect/process/ChildProcess"
+import { assertMentions } from "../Mentions.ts"
+import { assertRefused, live, run as runExecutable, start, text } from "../process/Executable.ts"
+import { eventually, libraryNode, mapClient } from "./Keys.ts"
+import { cluster, node, run, server } from "./Servers.ts"
+
+/** A server with these nodes, all current. */
+const clusterOf = Effect.fnUntraced(function* (names: ReadonlyArray<string>, ...flags: ReadonlyArray<string>) {
+  const { url } = yield* server()
+  const nodes = yield* Effect.forEach(names, (name) => node(url, name, ...flags))
+  const requests = yield* mapClient(url)
+  yield* requests.ready(...names)
+  return { nodes, requests, url }
+})
+
+/** Runs a command that must succeed, and returns its lines. */
+const linesOf = (url: string, command: string, ...args: ReadonlyArray<string>) =>
+  Effect.map(run(url, command, ...args), ({ exitCode, lines, stderr }) => {
+    assert.strictEqual(exitCode, 0, stderr)
+    return lines
+  })
+
+const parse = (line: string) => JSON.parse(line)
+
+describe.concurrent("put, get, remove, list and watch", () => {
+  it.live("each command sees the one before it at another node, where writes spread only by meetings", () =>
+    live(
+      Effect.gen(function* () {
+        const { requests, url } = yield* clusterOf(["a", "b"], "--fanout", "0")
+        assert.isEmpty(yield* linesOf(url, "put", "--node", "a", "flag", '{"on": true}'))
+        assert.deepStrictEqual(yield* requests.contents("b"), { flag: { on: true } })
+        yield* linesOf(url, "put", "flag", "null", "--ttl", "1h")
+        assert.deepStrictEqual(yield* linesOf(url, "get", "flag"), ["null"])
+        const [entry, ...conflicts] = (yield* linesOf(url, "get", "flag", "--conflicts")).map(parse)
+        assert.deepInclude(entry, { key: "flag", version: (yield* requests.get("a", "flag")).entry?.version })
+        assert.closeTo(entry.ttl_ms, 3_300_000, 300_000)
+        assert.isEmpty(conflicts)
+        assert.match((yield* linesOf(url, "status")).join("\n"), /values +keys .*\na +0 +1 /)
+        yield* linesOf(url, "remove", "--node", "b", "flag")
+        assert.deepInclude(yield* run(url, "get", "--node", "a", "flag"), { exitCode: 1, stdout: "" })
+      })
+    )
+  )
+
+  it.live("put takes any key and a value on standard input, and list prints both without control characters", () =>
+    live(
+      Effect.gen(function* () {
+        const { requests, url } = yield* clusterOf(["a"])
+        const key = "-\u001B[2J\u009B\n東京"
+        const put = (input: string) =>
+          runExecutable(input, { args: ["put", "--nats", url, "--cluster", cluster, "--", key, "-"] })
+        assert.strictEqual((yield* put('\uFEFF{\n  "ns": 1798000000000000000,\n  "text": "\\u0085"\n}\n')).exitCode, 0)
+        assertRefused(yield* put("1\n2\n"), "standard input")
+        const tooLarge = yield* put(`"${"x".repeat(2_000_000)}"`)
+        assert.strictEqual(tooLarge.exitCode, 1)
+        assertMentions(tooLarge.stderr, "max_payload")
+        const [line = "", ...more] = yield* linesOf(url, "list")
+        assert.notMatch(line, /\p{Cc}/u)
+        assert.deepInclude(parse(line), { key, value: { ns: 1.798e18, text: "\u0085" } })
+        assert.isEmpty(more)
+        yield* requests.announce("a", "web", 1)
+        const announced = yield* run(url, "remove", "web")
+        assert.strictEqual(announced.exitCode, 1)
+        assertMentions(announced.stderr, "announced", "a")
+      })
+    )
+  )
+
+  it.live("list prints all pages of a prefix in order, and ends quietly when its reader leaves", () =>
+    live(
+      Effect.gen(function* () {
+        const { requests, url } = yield* clusterOf(["a"])
+        const keys = Array.from({ length: 2500 }, (_, index) => `k/${1000 + index}`)
+        yield* Effect.forEach(["j", ...keys.toReversed(), "l"], (key) => requests.put("a", key, "v".repeat(100)), {
+          concurrency: 100
+        })
+        assert.deepStrictEqual(
+          (yield* linesOf(url, "list", "k/")).map((line) => parse(line).key),
+          keys
+        )
+        for (const command of ["list", "watch --prefix ''"]) {
+          const script = `set -o pipefail; "$0" dist/maelstrom-gossip.cjs ${command} --nats ${url} --cluster ${cluster} | head -1`
+          const shell = yield* ChildProcess.make("bash", ["-c", script, process.execPath])
+          const [stdout, stderr, exitCode] = yield* Effect.all(
+            [text(shell.stdout), text(shell.stderr), shell.exitCode],
+            {
+              concurrency: "unbounded"
+            }
+          )
+          assert.deepStrictEqual([parse(stdout).key, stderr, Number(exitCode)], ["j", "", 0])
+        }
+      })
+    )
+  )
+
+  it.live("watch goes on after its node is killed, and prints only what has changed meanwhile", () =>
+    live(
+      Effect.gen(function* () {
+        const { nodes, requests, url } = yield* clusterOf(["a"])
+        for (const key of ["k/changed", "k/removed", "k/same", "other"]) yield* requests.put("a", key, 0)
+        const watching = yield* start({ args: ["watch", "--nats", url, "--cluster", cluster, "--prefix", "k/"] })
+        const next = (count: number) =>
+          Effect.replicateEffect(
+            Effect.map(Effect.map(watching.next, parse), ({ key, type }) => `${type} ${key}`),
+            count
+          )
+        assert.deepStrictEqual(yield* next(3), ["put k/changed", "put k/removed", "put k/same"])
+        yield* node(url, "b")
+        yield* requests.ready("a", "b")
+        yield* Effect.forEach(nodes, ({ kill }) => kill)
+        yield* requests.put("b", "k/changed", 1)
+        yield* requests.remove("b", "k/removed")
+        assert.sameMembers(yield* next(2), ["put k/changed", "remove k/removed"])
+        yield* requests.put("b", "k/brief", 0, 100)
+        assert.deepStrictEqual(yield* next(2), ["put k/brief", "expire k/brief"])
+      })
+    )
+  )
+
+  it.live("the commands say that no node has a map, and work once one has, even without the set", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        const requests = yield* mapClient(url)
+        yield* libraryNode(url, "set", "set")
+        yield* requests.ready("set")
+        const failed = yield* Effect.all(
+          [run(url, "get", "k"), run(url, "put", "k", "1"), run(url, "watch", "--prefix", "", "--node", "set")],
+          { concurrency: "unbounded" }
+        )
+        assert.deepStrictEqual(
+          failed.map(({ exitCode }) => exitCode),
+          [3, 1, 1]
+        )
+        for (const { stderr } of failed) assert.match(stderr, /no node has a map|set has no map/)
+        yield* libraryNode(url, "map", "map")
+        yield* eventually(requests.status("set"), ({ nodes }) => assert.include(nodes, "map"))
+        yield* linesOf(url, "put", "k", "1")
+        assert.deepStrictEqual(yield* linesOf(url, "get", "k"), ["1"])
+        assert.match((yield* linesOf(url, "status"))[1] ?? "", /^set +0 +no map /)
+      })
+    )
+  )
+
+  it.live("get exits with 3, not 1, if no server answers", () =>
+    live(
+      Effect.gen(function* () {
+        const { kill, url } = yield* server()
+        yield* kill
+        assert.deepInclude(yield* run(url, "get", "k"), { exitCode: 3, stdout: "" })
+      })
+    )
+  )
+})
