@@ -3,6 +3,7 @@
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import { assertMentions } from "../Mentions.ts"
 import { live, root, run } from "./Executable.ts"
 
 const nodes = `${root}/test/harness/drivers/process/nodes`
@@ -28,7 +29,7 @@ it.live("a reply after six seconds is reported with its line even if the workloa
   live(
     Effect.gen(function* () {
       const { stdout } = yield* test("late.cjs", "-w unique-ids --node-count 1 --rate 20 --time-limit 7 -- 6000")
-      assert.match(stdout, /^n0 answered too late, after [\d,]+ ms, in line 2 of its output:\n.*c0 → n0/m)
+      assertMentions(stdout, "n0", "too late", "line 2", "c0 → n0", "n0 → c0")
     })
   )
 )
