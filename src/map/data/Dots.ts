@@ -46,8 +46,10 @@ export interface Removal {
 /** Mutable. To keep a version, change only its forks. */
 export class Dots {
   #segments = SortedMap.make<Segment>(compareSegments)
-  /** The same segments by their hashes. This object owns what it has changed since it was forked. */
+  /** The same segments by their hashes. */
   trie: HashTrie.HashTrie<Segment> = HashTrie.empty
+  /** Owns what this fork has changed in the trie. Were that the fork itself, each node of the trie would keep a whole earlier version alive. */
+  readonly #owner: HashTrie.Owner = {}
   #weight = 0
   rangeCount = 0
 
@@ -109,14 +111,14 @@ export class Dots {
   /** Adds a segment that overlaps no other. */
   add(segment: Segment): void {
     this.#segments.set(segment, true)
-    this.trie = HashTrie.insert(this.trie, hashOf(segment), segment, this)
+    this.trie = HashTrie.insert(this.trie, hashOf(segment), segment, this.#owner)
     this.#weight += weightOf(segment)
     if (isRange(segment)) this.rangeCount++
   }
 
   #delete(segment: Segment): void {
     this.#segments.delete(segment)
-    this.trie = HashTrie.remove(this.trie, hashOf(segment), segment, this)
+    this.trie = HashTrie.remove(this.trie, hashOf(segment), segment, this.#owner)
     this.#weight -= weightOf(segment)
     if (isRange(segment)) this.rangeCount--
   }

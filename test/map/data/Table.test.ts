@@ -1,6 +1,8 @@
 /**
  * A table is a CRDT: the facts that it has decide what it holds, whatever their order, and old tables stay as they were.
  */
+import { setFlagsFromString } from "node:v8"
+import { runInNewContext } from "node:vm"
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Schema from "effect/Schema"
@@ -138,5 +140,20 @@ describe("the table of the map", () => {
       { type: "remove", key: "gone" }
     ])
     assert.lengthOf(changes, 2)
+  })
+
+  it("a table keeps no earlier table in memory", async () => {
+    setFlagsFromString("--expose-gc")
+    let table = emptyTable
+    const earlier = Arr.range(0, 999).map((seq) => {
+      table = merge(table, put("w", seq, `k${seq}`))
+      return new WeakRef(table.dots)
+    })
+    // A weak reference holds its target until the present job ends.
+    await new Promise((resolve) => setImmediate(resolve))
+    runInNewContext("gc")()
+    // The engine's caches may hold a few.
+    assert.isBelow(earlier.filter((dots) => dots.deref() !== undefined).length, 10)
+    assert.strictEqual(table.size, 1000)
   })
 })
