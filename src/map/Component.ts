@@ -48,7 +48,10 @@ const onRequest = (state: State, received: Component.Received<Request>, env: Env
 
 const onTick = (state: State, env: Env): Step =>
   andThen(
-    andThen(lift(state, Protocol.onTick(state.gossip, env)), (next) => Upkeep.onTick(next, env)),
+    // What is due depends on whether the node is alone, and after a restart no earlier step has found that out.
+    andThen(lift(state, Protocol.onTick(state.gossip, env)), (next) =>
+      Upkeep.onTick({ ...next, isAlone: Protocol.isAlone(next.gossip, env) }, env)
+    ),
     (next) => Announcements.onTick(next, env)
   )
 

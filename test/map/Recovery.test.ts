@@ -1,0 +1,33 @@
+/**
+ * The first steps of a map that was replayed from its journal.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { Peers } from "../../src/gossip/Peers.ts"
+import * as Settings from "../../src/gossip/Settings.ts"
+import { component, due, step } from "../../src/map/Component.ts"
+import { tableOf } from "../../src/map/State.ts"
+import { seeded } from "../gossip/Seeded.ts"
+
+it.effect(
+  "a lone node lifts the masks from its journal in its first tick, and does not ask for another one at once",
+  () =>
+    Effect.gen(function* () {
+      const { initial, kept } = component(Settings.defaults, yield* Peers)
+      const records = [
+        { uptime: 0, facts: [{ put: ["writer", 0, 1, "key"], value: 1 }] },
+        { uptime: 0, facts: [{ range: ["writer", 0, 1] }] },
+        { uptime: 4000, facts: [] }
+      ]
+      const replayed = records.reduce(
+        (state, record) => kept!.restore(state, { kind: "merge", at: 1, ...record }),
+        initial
+      )
+      assert.strictEqual(tableOf(replayed).keys.masks.size, 1)
+
+      const now = 10_000
+      const [state] = step(replayed, { _tag: "Tick" }, { self: "n0", nodes: ["n0"], now, random: yield* seeded(1) })
+      assert.isAbove(due(state, now) ?? Infinity, now)
+      assert.strictEqual(tableOf(state).keys.masks.size, 0)
+    }).pipe(Effect.provide(Peers.layer))
+)
