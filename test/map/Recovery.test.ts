@@ -20,7 +20,7 @@ it.effect(
         { uptime: 4000, facts: [] }
       ]
       const replayed = records.reduce(
-        (state, record) => kept!.restore(state, { kind: "merge", at: 1, ...record }),
+        (state, record) => kept?.restore(state, { kind: "merge", at: 1, ...record }) ?? state,
         initial
       )
       assert.strictEqual(tableOf(replayed).keys.masks.size, 1)
