@@ -8,23 +8,26 @@ import type { Packed } from "./data/Packed.ts"
 import { mebibyte } from "./Options.ts"
 import { maxMessageBytes, type State } from "./State.ts"
 
-/** Why a write is refused. The code is definite. */
+/** Why a write is refused. The error code is definite: the write had no effect. */
 export interface Refusal {
   readonly code: number
   readonly text: string
 }
 
-/** Up to where peers' facts are taken. That is above the limit for clients: nodes accept writes concurrently, and each must have room for all. */
+/**
+ * The heap limit for facts from peers. It is above the limit for clients, because nodes accept writes concurrently and
+ * each must have room for all of them.
+ */
 export const maxPeerHeapBytes = ({ options }: State): number => 1.5 * options.maxHeapBytes
 
 /** About what V8 takes for each array, object and member of a parsed value. */
 const bytesPerNode = 64
 
-/** How much heap a value takes while it is handled. A megabyte of `{},` is twenty when it is parsed. */
+/** Estimates the heap that a value takes while it is parsed. A megabyte of `{},` becomes twenty. */
 const parsedBytes = (packed: Packed): number =>
   typeof packed === "string" && packed.length > 4096 ? bytesPerNode * (packed.match(/[[{:]/g)?.length ?? 0) : 0
 
-/** JSON as messages print it takes at most this many bytes for each character of the compact text. */
+/** The wire form takes at most this many bytes per character of the compact JSON text. */
 const maxBytesPerCharacter = 3
 
 /** Whether one message can carry a fact. */

@@ -48,10 +48,10 @@ const broadcastOk = [reply({ type: "broadcast_ok" })]
 
 /** `broadcast`: a new value is stored and spread; a known one is only acknowledged. */
 const onBroadcast = (state: State, value: Value, from: NodeId, env: Component.Env): Step => {
-  // What the node's own parts add gets no reply, so `add` has asked for admission itself.
+  // Local writes (`Gossip.add`) get no reply, so `add` checks admission itself.
   const refusal = from === env.self ? undefined : refusalOf(state, value)
   if (refusal !== undefined) return [state, [reply({ type: "error", ...refusal })]]
-  // A peer may forward by `broadcast`. It is no client, so this is no operation to count.
+  // A peer may forward values by `broadcast`. That does not count as a client operation.
   const isPeer = from !== env.self && env.nodes.includes(from)
   const [next, outputs] = isPeer
     ? Fanout.originate(state, [value], from, env)
@@ -78,7 +78,7 @@ const onStats = (state: State): Step => {
   return [state, [stats]]
 }
 
-/** `configure`: the settings given replace those of the profile that is given, or else the present ones. */
+/** `configure`: the given settings override those of the given profile, or else the current ones. */
 const onConfigure = (
   state: State,
   { profile, ...changes }: typeof Configure.Type,
@@ -90,7 +90,7 @@ const onConfigure = (
     return [state, [reply({ type: "error", code: ErrorCode.notSupported, text })]]
   }
   const settings = Settings.change(profile === undefined ? state.settings : Settings.profiles[profile], changes)
-  // As at the start, a profile or a fanout asks for gossip among random peers.
+  // As at startup, naming a profile or a fanout switches from publishing to gossip among random peers.
   const publishes = state.options.publishes && profile === undefined && changes.fanout === undefined
   const next = Protocol.reconfigure(state, settings, publishes, env)
   const changed = [
@@ -175,7 +175,7 @@ export const due = (state: State, awake: number): number | undefined => {
   return dueMs === Infinity ? undefined : dueMs
 }
 
-/** The record of the journal: values that a node has learned. */
+/** The journal record: values that the node has learned. */
 const decodeAdd = Schema.decodeUnknownSync(Schema.Struct({ kind: Schema.tag("add"), values: Values }))
 
 const recordBounds = { message_values: 4096, message_bytes: 64 * 1024 }
@@ -183,11 +183,12 @@ const recordBounds = { message_values: 4096, message_bytes: 64 * 1024 }
 const kept: Component.Kept<State> = {
   added: ({ store: before }, { clock, store }) =>
     store === before ? [] : [{ kind: "add", at: clock.timeMs, values: asGSet(store).slice(before.size) }],
-  // What was stored opens whole, whatever the limit is now.
+  // Everything that was stored is restored, even if the memory limit is lower now.
   restore: (state, record) =>
     State.update(state, { store: state.store.merge(decodeAdd(record).values, Infinity).replica }),
   without: ({ options, selection, settings }) => State.initial(GSet.empty, settings, selection, options),
-  // Nothing in a set is ever obsolete, but a record for each value takes more room than a small value does.
+  // Nothing in a set becomes obsolete, but compaction still pays: one record per value takes more room than a small
+  // value itself.
   snapshot: function* ({ clock, store }) {
     for (const values of Batches.chunkLazily(asGSet(store).valuesFrom(0), recordBounds)) {
       yield { kind: "add", at: Math.max(0, clock.timeMs), values }
@@ -245,7 +246,7 @@ export const component = (
  */
 export class InvalidValue extends Data.TaggedError("InvalidValue")<{
   readonly value: unknown
-  /** What is wrong, if the value is JSON. */
+  /** Why the value was refused, if it is valid JSON. */
   readonly reason?: string
   /**
    * The code with which the node refuses a client's `broadcast` of it, if the value is JSON: 11, 12 or 14.
@@ -254,7 +255,7 @@ export class InvalidValue extends Data.TaggedError("InvalidValue")<{
    */
   readonly refusalCode?: number
 }> {
-  /** What a client is told if a handler fails with this. */
+  /** The error code that a client gets if a handler fails with this. */
   readonly code = ErrorCode.malformedRequest
   override get message(): string {
     if (this.reason !== undefined) return this.reason
@@ -263,7 +264,7 @@ export class InvalidValue extends Data.TaggedError("InvalidValue")<{
 }
 
 /**
- * Gossip as a part that others stand on: a set that grows, and that is the same at all nodes sooner or later.
+ * Gossip as a service for other parts of a node: a grow-only set that eventually converges at all nodes.
  *
  * @example
  * ```ts
@@ -305,8 +306,8 @@ export class Gossip extends Context.Service<
   Gossip,
   {
     /**
-     * Stores a value and spreads it, exactly as if a client had asked for it; done when it is stored. Waits until the node
-     * is awake, so a layer must not wait for it while it is built.
+     * Stores a value and spreads it, exactly like a client's `broadcast`. Completes when the value is stored. It waits
+     * until the node is awake, so a layer must not await it while being built.
      */
     readonly add: (value: Value) => Effect.Effect<void, InvalidValue>
     /** Copies of all values known, oldest first. */
@@ -322,15 +323,15 @@ export class Gossip extends Context.Service<
     NodeState | Registry | Self | Peers | Settings.Settings
   > = Layer.unwrap(
     Effect.gen(function* () {
-      const made = componentWith(yield* Settings.Settings, yield* Peers, yield* Options.read)
-      const { changes, state, tell } = yield* Component.register(made)
+      const gossipComponent = componentWith(yield* Settings.Settings, yield* Peers, yield* Options.read)
+      const { changes, state, tell } = yield* Component.register(gossipComponent)
       const node = yield* NodeState
       const gossip = Gossip.of({
         add: Effect.fnUntraced(function* (value) {
           if (!areValues([value])) return yield* new InvalidValue({ value })
-          // The caller may change what it has handed over. `structuredClone` would refuse a proxy.
+          // Copied, because the caller may mutate the value later. `structuredClone` would throw on a proxy.
           const message = Packed.unpack(Packed.pack(value))
-          const refusal = refusalOf(Status.stateIn(yield* Ref.get(node)) ?? made.initial, message)
+          const refusal = refusalOf(Status.stateIn(yield* Ref.get(node)) ?? gossipComponent.initial, message)
           if (refusal !== undefined)
             return yield* new InvalidValue({ value, reason: refusal.text, refusalCode: refusal.code })
           yield* tell({ type: "broadcast", message })
@@ -349,8 +350,8 @@ export class Gossip extends Context.Service<
   )
 
   /**
-   * Adds gossip broadcast to a node, with everybody as peers and the default settings. Where the transport can reach all nodes with one message,
-   * it publishes.
+   * Adds gossip broadcast to a node, with all nodes as peers and the default settings. If the transport can reach all
+   * nodes with one message, it publishes instead of forwarding.
    */
   static readonly layer = this.layerNoDeps.pipe(
     Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])

@@ -1,9 +1,11 @@
 /**
- * Who hosts a meeting, by rendezvous hashing: the nodes with the highest scores.
+ * Chooses the hosts of a meeting (the coordinators of a round) by rendezvous hashing: the nodes with the highest
+ * scores.
  *
- * Each node's score is a hash of the meeting's beginning and the node's name. So everybody finds the same hosts without a
- * message, each node is host equally often in random order, and a node that is missing from somebody's list changes only the
- * meetings that it would have hosted. Thaler, Ravishankar: Using Name-Based Mappings to Increase Hit Rates (1998).
+ * A node's score is a hash of the meeting's start time and the node's name. So all nodes find the same hosts without a
+ * message, each node hosts equally often in pseudo-random order, and a node that is missing from a peer's membership
+ * changes only the meetings that it would have hosted. Thaler, Ravishankar: Using Name-Based Mappings to Increase Hit
+ * Rates (1998).
  *
  * @module
  * @since 0.1.0
@@ -12,7 +14,7 @@ import type { NodeId } from "../protocol/Message.ts"
 import * as Digest from "./data/Digest.ts"
 
 /**
- * The `count` hosts of the meeting that begins at `begin`, the highest first; all nodes if there are fewer.
+ * The `count` hosts of the meeting that begins at time `begin`, highest score first; all nodes if there are fewer.
  *
  * @category algorithms
  * @since 0.1.0

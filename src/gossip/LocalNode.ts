@@ -1,6 +1,4 @@
-/**
- * What a program can ask its own node: whether it is connected and current, and what it has.
- */
+/** A program's view of its own node: connection, readiness and contents. */
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -15,7 +13,7 @@ import type { State } from "./State.ts"
 import { lagMs, mapStateIn, unconfirmedCount } from "./Status.ts"
 
 /**
- * How a node stands.
+ * The status of the local node.
  *
  * @category models
  * @since 0.3.0
@@ -32,7 +30,7 @@ export interface Status {
   readonly reason: string | undefined
   /** How many values it knows. */
   readonly values: number
-  /** How many keys its map shows; 0 if it has none. */
+  /** How many live keys its map has; 0 if it has no map. */
   readonly keys: number
   /** How many writes to the set and the map may not have reached another node, and for how long the oldest of these has been waiting. */
   readonly unconfirmed: number
@@ -74,7 +72,7 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<LocalNode, nev
         const node = yield* Ref.get(ref)
         const { health, identity, time } = node
         const map = mapStateIn(node)?.store
-        // Read second: it waits until all that the health speaks of is on disk.
+        // Read after the health, because this waits for the fsync of everything that the health covers.
         const state = yield* current
         return {
           node: identity?.self ?? "",

@@ -25,34 +25,37 @@ const Time = Schema.Finite.check(
   Schema.isBetween({ minimum: -MeetingClock.horizonMs, maximum: MeetingClock.horizonMs })
 )
 
-/** How many ms one time is after another; negative if it is before. */
+/** A signed difference of two times, in ms. */
 const Difference = Schema.Finite.check(
   Schema.isBetween({ minimum: -2 * MeetingClock.horizonMs, maximum: 2 * MeetingClock.horizonMs })
 )
 
-/** How many ms something takes. */
+/** A duration in ms. */
 const Millis = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 * MeetingClock.horizonMs }))
 
-/** What was confirmed at the sender up to a time. */
+/** The digest of the values that were confirmed at the sender up to a time. */
 const Confirmed = Schema.Struct({ up_to: Time, ...Digest.fields })
 
 /** Asks one receiver for a `gossip_ack` once it has stored the values. */
 const AckRequest = Schema.Struct({ id: Schema.Int, by: Schema.String })
 
-/** What all variants with values have. */
-const carrying = { type: Schema.tag("gossip"), values: Values, ack: Schema.optional(AckRequest) }
+/** The fields of all variants that carry values. */
+const valueFields = { type: Schema.tag("gossip"), values: Values, ack: Schema.optional(AckRequest) }
 
 /** New values, to be stored and forwarded. Third-party peers send nothing but the values. */
 const Forward = Schema.Struct({
-  ...carrying,
+  ...valueFields,
   kind: Schema.tag("forward"),
-  /** When their meeting begins, from which on they are only stored; undefined if forwarding does not end. */
+  /**
+   * When forwarding ends: the start of their meeting, after which they are only stored. Undefined if forwarding does
+   * not end.
+   */
   until: Schema.optional(Time)
 })
 
 /** Values that the sender brings to a meeting. The receiver is its host. */
 const Arrival = Schema.Struct({
-  ...carrying,
+  ...valueFields,
   kind: Schema.tag("arrival"),
   /** When the meeting begins. */
   meeting: Time,
@@ -60,9 +63,9 @@ const Arrival = Schema.Struct({
   needed: Schema.optional(Millis)
 })
 
-/** Values that all nodes are sent: those of a meeting, from its host, or a node's own in a publish. */
+/** Values that are sent to all nodes: those of a meeting, from its host, or a node's own in a publish. */
 const List = Schema.Struct({
-  ...carrying,
+  ...valueFields,
   kind: Schema.tag("list"),
   /** When the meeting begins. */
   meeting: Time,
@@ -92,14 +95,17 @@ const GossipBody = Message.body("gossip", {
   needed: Schema.optionalKey(Millis),
   confirmed: Schema.optionalKey(Confirmed),
   ack: Schema.optionalKey(AckRequest),
-  /** The first of three fields that are `earlier` in a list. They are inlined to save bytes, because most messages have them. */
+  /**
+   * `ago`, `count` and `sum` are the `earlier` of a list. They are inlined to save bytes, because most messages have
+   * them.
+   */
   ago: Schema.optionalKey(Difference),
   ...Struct.map(Digest.fields, Schema.optionalKey)
 }).check(
   Schema.makeFilter(
     (gossip) =>
       gossip.messages !== undefined ||
-      gossip.message !== undefined || { path: ["messages"], issue: "neither messages nor message is there" }
+      gossip.message !== undefined || { path: ["messages"], issue: "either messages or message is required" }
   )
 )
 
@@ -171,12 +177,12 @@ export type Compare = typeof Compare.Type
 export const matchGossip = GossipVariant.match
 
 /** A summary covers the hashes with the remainder `part` modulo `parts`. */
-const ofPart = {
+const partFields = {
   part: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
   parts: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))
 }
 
-const ofSender = {
+const senderFields = {
   /** The sender's own digest, if the summary answers the digest in a host's list. */
   confirmed: Schema.optional(Confirmed),
   /** Whether the sender speaks `gossip_pull`, as nodes do from 0.3.0 on. */
@@ -195,24 +201,24 @@ const Hashes = Schema.Array(Schema.Int)
 const Sketched = Schema.Struct({
   type: Schema.tag("gossip_sketch"),
   kind: Schema.tag("sketch"),
-  ...ofPart,
-  ...ofSender,
+  ...partFields,
+  ...senderFields,
   cells: Cells
 })
 
-/** A summary that has every hash. */
+/** A summary as a plain list of hashes. */
 const Listed = Schema.Struct({
   type: Schema.tag("gossip_sketch"),
   kind: Schema.tag("hashes"),
-  ...ofPart,
-  ...ofSender,
+  ...partFields,
+  ...senderFields,
   hashes: Hashes
 })
 
 const SummaryVariant = Schema.Union([Sketched, Listed]).pipe(Schema.toTaggedUnion("kind"))
 
 const SummaryBody = Message.body("gossip_sketch", {
-  ...ofPart,
+  ...partFields,
   confirmed: Schema.optionalKey(Confirmed),
   pulls: Schema.optionalKey(Schema.Boolean),
   cells: Schema.optionalKey(Cells),
@@ -220,11 +226,11 @@ const SummaryBody = Message.body("gossip_sketch", {
 }).check(
   Schema.makeFilter(
     ({ cells, hashes }) =>
-      cells !== undefined || hashes !== undefined || { path: ["cells"], issue: "neither cells nor hashes are there" }
+      cells !== undefined || hashes !== undefined || { path: ["cells"], issue: "either cells or hashes is required" }
   )
 )
 
-/** Which values are confirmed at the sender, of a part of all values. */
+/** A summary of the sender's confirmed values in one part of the hash space: an IBLT or a list of hashes. */
 export const GossipSketch = SummaryBody.pipe(
   Schema.decodeTo(
     Schema.toType(SummaryVariant),
@@ -314,12 +320,12 @@ export const GossipStatsOk = Message.body("gossip_stats_ok", {
 })
 
 const configurable = {
-  /** All settings as this profile has them, but for those that are given beside it. */
+  /** Resets all settings to this profile's, except those given in the same message. */
   profile: Schema.Literals(Settings.profileNames),
   ...Settings.fields
 }
 
-/** Changes settings of a running node. Without a profile, the others stay. */
+/** Changes settings of a running node. Without a profile, the other settings are kept. */
 export const Configure = Message.body("configure", Struct.map(configurable, Schema.optionalKey)).check(
   Schema.makeFilter(
     (configure) =>
@@ -329,7 +335,7 @@ export const Configure = Message.body("configure", Struct.map(configurable, Sche
       }
   )
 )
-/** Says that the new settings hold from now on. */
+/** Acknowledges `configure`: the new settings are in effect. */
 export const ConfigureOk = Message.body("configure_ok", {})
 
 /** The longest that a `read` may wait for a value. */
@@ -347,19 +353,19 @@ export const Read = Message.body("read", {
 /** The answer to `read`: values, printed by the store. */
 export const ReadOk = Message.body("read_ok", {
   messages: Schema.instanceOf(Printed),
-  /** The `after` that asks for what follows. Only where a page was asked for. */
+  /** The cursor: the `after` for the next page. Present only if a page was requested. */
   next: Schema.optionalKey(Schema.Int)
 })
 
-const amongPeers = [Gossip, GossipSketch, GossipRepair, GossipPull, GossipOffer, GossipAck] as const
+const peerMessages = [Gossip, GossipSketch, GossipRepair, GossipPull, GossipOffer, GossipAck] as const
 
 /** The messages that nodes exchange among themselves. */
-export const PeerMessage = Message.union(...amongPeers, GossipPage)
+export const PeerMessage = Message.union(...peerMessages, GossipPage)
 /** A message from one node to another. */
 export type PeerMessage = typeof PeerMessage.Type
 
 /** Every message that a gossiping node handles. */
-export const Request = Message.union(Topology, Broadcast, Read, GossipStats, Configure, ...amongPeers, GossipPage)
+export const Request = Message.union(Topology, Broadcast, Read, GossipStats, Configure, ...peerMessages, GossipPage)
 /** A message that a gossiping node handles. */
 export type Request = typeof Request.Type
 
@@ -371,7 +377,7 @@ export const Sent = Message.union(
   GossipStatsOk,
   ConfigureOk,
   Message.ErrorReply,
-  ...amongPeers,
+  ...peerMessages,
   PrintedPage
 )
 /** A body that a gossiping node sends. */

@@ -53,9 +53,9 @@ export const meetings = Metric.counter("gossip_meetings_hosted", {
   incremental: true
 })
 
-/** How late the guests of meetings were. */
+/** How long after a meeting's start its guests arrived. */
 export const lateness = Metric.histogram("gossip_meeting_lateness_seconds", {
-  description: "How long after the beginning of a meeting its guests came to this node",
+  description: "How long after the start of a meeting its guests arrived at this node",
   boundaries: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5]
 })
 

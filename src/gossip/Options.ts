@@ -8,14 +8,16 @@ import { Transport } from "../node/Transport.ts"
 import * as Settings from "./Settings.ts"
 import type { Options } from "./State.ts"
 
-/** The MB of `--max-memory-mb`, as of Node's own flags. */
+/** The "MB" of `--max-memory-mb`, as in Node's own flags. */
 export const mebibyte = 1024 * 1024
 
-/** V8's young generation, which its heap limit includes, and what a node takes before it has any values. */
+/**
+ * What is not available for values: V8's young generation, which its heap limit includes, and an empty node's baseline.
+ */
 const youngGenerationBytes = 48 * mebibyte
 const baselineBytes = 32 * mebibyte
 
-/** What is read of Node's `process`. A browser has none, nor its types. */
+/** The part of Node's `process` that is used here. A browser has neither it nor its types. */
 interface Host {
   readonly env: Readonly<Record<string, string | undefined>>
   readonly execArgv: ReadonlyArray<string>
@@ -26,7 +28,10 @@ interface Host {
 
 const isNode = (host: Partial<Host> | undefined): host is Host => host?.getBuiltinModule !== undefined
 
-/** The old generation that a flag asks for. Later versions of V8 add a larger young generation to it than Node 20 does. */
+/**
+ * The old generation size that `--max-old-space-size` sets. It is read directly, because later versions of V8 add a
+ * larger young generation to the heap limit than Node 20 does.
+ */
 const requestedHeapBytes = ({ env, execArgv }: Host): number => {
   const flags = [...`${env["NODE_OPTIONS"] ?? ""} ${execArgv.join(" ")}`.matchAll(/max[-_]old[-_]space[-_]size=(\d+)/g)]
   return Number(flags.at(-1)?.[1] ?? Infinity) * mebibyte || Infinity

@@ -12,7 +12,7 @@ export const peerChoices = ["all", "topology"] as const
 /** What a node is started with. */
 export interface Options {
   readonly profile: Settings.Profile
-  /** What replaces the settings of the profile. */
+  /** Overrides of the profile's settings. */
   readonly settings: Settings.Changes
   readonly peers: (typeof peerChoices)[number]
   /** Default: false. See `Settings.Publish`. */

@@ -1,8 +1,8 @@
 /**
- * Peer sampling, as a service: whom a node sends to.
+ * Peer sampling, as a service: it chooses the peers that a node sends to.
  *
  * By default any node may send to any other, and a shuffled ring makes the choice random. To choose otherwise, provide
- * another layer. A selection is a value in the node's state, so it must not change.
+ * another layer. A selection is part of the node's state, so it must be immutable.
  *
  * @module
  * @since 0.1.0
@@ -15,7 +15,7 @@ import * as Hosts from "./Hosts.ts"
 import * as Ring from "./data/Ring.ts"
 
 /**
- * Who neighbours whom, as a `topology` message says it.
+ * Each node's neighbours, as in a `topology` message.
  *
  * @category models
  * @since 0.1.0
@@ -23,15 +23,15 @@ import * as Ring from "./data/Ring.ts"
 export type Topology = Readonly<Record<string, ReadonlyArray<NodeId>>>
 
 /**
- * The choices still to come. Immutable.
+ * The state of a peer sampler. Immutable: each choice returns the next state.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Selection {
   /**
-   * Chooses `count` different peers, never the node itself and never `except`; fewer only if there are no more. Also
-   * returns the selection after that. All randomness comes from `env.random`.
+   * Chooses `count` distinct peers, never the node itself and never `except`; fewer only if there are no more. Also
+   * returns the next selection. All randomness comes from `env.random`.
    */
   readonly take: (
     count: number,
@@ -40,23 +40,26 @@ export interface Selection {
   ) => readonly [peers: ReadonlyArray<NodeId>, selection: Selection]
   /** The selection once the topology is known. */
   readonly withTopology: (topology: Topology, env: Env) => Selection
-  /** The selection once `env.nodes` are other nodes than before. Default: it stays the same. */
+  /** The selection after a membership change; the new members are in `env.nodes`. Default: unchanged. */
   readonly withMembers?: (env: Env) => Selection
   /**
-   * Who hosts the meeting that begins at `begin`: `count` nodes, the node itself perhaps among them, and the same at every
-   * node. Undefined: this node takes no part in meetings.
+   * Chooses the hosts (coordinators) of the meeting that begins at time `begin`: `count` nodes, which may include this
+   * one, and the same at every node. Undefined: this node takes no part in meetings.
    */
   readonly hosts?: ((begin: number, count: number, env: Env) => ReadonlyArray<NodeId>) | undefined
 }
 
 const rendezvousHosts: Selection["hosts"] = (begin, count, { nodes }) => Hosts.of(nodes, begin, count)
 
-/** Chooses the next on a ring. A class, because a new one is made for nearly every message sent. */
-class FromRing implements Selection {
-  /** Undefined until the first choice, which is among everybody: a node does not know its peers when it is made. */
+/** Samples peers from a shuffled ring. A class, because a new instance is made for nearly every message sent. */
+class RingSelection implements Selection {
+  /**
+   * Undefined until the first choice, because a node does not know its peers when it is created. That choice is among
+   * all nodes.
+   */
   readonly ring: Ring.Ring | undefined
   readonly followsTopology: boolean
-  /** Those whom the topology names; undefined before there is one, and where it is ignored. */
+  /** The topology's neighbours; undefined before there is a topology, or if it is ignored. */
   readonly neighbours: ReadonlySet<NodeId> | undefined
   readonly hosts: Selection["hosts"]
 
@@ -64,18 +67,18 @@ class FromRing implements Selection {
     this.ring = ring
     this.followsTopology = followsTopology
     this.neighbours = neighbours
-    // A node that may send to its neighbours alone cannot meet all others.
+    // A node that may send only to its neighbours cannot take part in meetings, which need all-to-all links.
     this.hosts = followsTopology ? undefined : rendezvousHosts
   }
 
   take(count: number, except: NodeId | undefined, env: Env) {
     const [peers, next] = Ring.take(this.ring ?? Ring.make(env.nodes, env.self), count, except, env.random)
-    return [peers, next === this.ring ? this : new FromRing(next, this.followsTopology, this.neighbours)] as const
+    return [peers, next === this.ring ? this : new RingSelection(next, this.followsTopology, this.neighbours)] as const
   }
 
   withTopology(topology: Topology, env: Env): Selection {
     if (!this.followsTopology) return this
-    return new FromRing(
+    return new RingSelection(
       undefined,
       true,
       new Set(Object.hasOwn(topology, env.self) ? topology[env.self] : [])
@@ -84,13 +87,13 @@ class FromRing implements Selection {
 
   withMembers(env: Env): Selection {
     const { followsTopology, neighbours } = this
-    const among = neighbours === undefined ? env.nodes : env.nodes.filter((node) => neighbours.has(node))
-    return new FromRing(Ring.make(among, env.self), followsTopology, neighbours)
+    const candidates = neighbours === undefined ? env.nodes : env.nodes.filter((node) => neighbours.has(node))
+    return new RingSelection(Ring.make(candidates, env.self), followsTopology, neighbours)
   }
 }
 
 /**
- * The selection that a node starts with, before it knows who it is.
+ * The peer sampler that a node starts with, before it knows its identity.
  *
  * @example
  * ```ts
@@ -126,12 +129,12 @@ class FromRing implements Selection {
  * @since 0.1.0
  */
 export class Peers extends Context.Service<Peers, Selection>()("maelstrom-gossip/gossip/Peers") {
-  /** Everybody, in the order of a shuffled ring; the topology is ignored. */
-  static readonly layer = Layer.succeed(Peers, new FromRing(undefined, false))
+  /** Samples all nodes, from a shuffled ring; the topology is ignored. */
+  static readonly layer = Layer.succeed(Peers, new RingSelection(undefined, false))
 
   /**
-   * The topology's neighbours, in the order of a shuffled ring; everybody until a topology is known. Names that are not
-   * nodes of the cluster are left out.
+   * Samples the topology's neighbours, from a shuffled ring; all nodes until a topology is known. Names that are not
+   * members of the cluster are ignored.
    */
-  static readonly layerTopology = Layer.succeed(Peers, new FromRing(undefined, true))
+  static readonly layerTopology = Layer.succeed(Peers, new RingSelection(undefined, true))
 }

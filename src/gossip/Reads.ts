@@ -12,13 +12,13 @@ import { asGSet } from "./data/GSet.ts"
 import { type Read, reply, type Sent } from "./Messages.ts"
 import { boundsOf, maxMessageBytes, type Reader, type State, type Step, update } from "./State.ts"
 
-/** Further long polls are answered at once, and their clients poll. */
+/** Long polls beyond this many are answered at once, so their clients fall back to polling. */
 const maxReaders = 1024
 
 /** A long poll ends this long before the node's deadline for replies, because its timer may be late. */
 const replyMarginMs = 250
 
-/** The values from an index on, as many as fit the bounds. It looks at no more than these. */
+/** The values from index `from` on, as many as fit the bounds. It reads no further than that. */
 const firstBatch = (state: State, from: number, bounds: Batches.Bounds): ReadonlyArray<Value> => {
   const [values = []] = Batches.chunkLazily(asGSet(state.store).valuesFrom(from), bounds)
   return values
@@ -33,7 +33,7 @@ const readPage = (state: State, after: number, limit = Infinity): Sent => {
 
 const readAll = (state: State): Sent => {
   const maxBytes = maxMessageBytes(state)
-  // The transport would find out too, but only after all values have been printed.
+  // Fail early: the transport would reject the reply too, but only after all values have been printed.
   const bounds = { message_values: Infinity, message_bytes: 2 * maxBytes }
   if (maxBytes === Infinity || firstBatch(state, 0, bounds).length === state.store.size) {
     return { type: "read_ok", messages: asGSet(state.store).printed() }
@@ -42,7 +42,7 @@ const readAll = (state: State): Sent => {
   return { type: "error", code: ErrorCode.crash, text }
 }
 
-/** `read`. */
+/** `read`: answers at once, or registers a long poll. */
 export const onRead = (state: State, { after, limit, wait_ms }: typeof Read.Type, request: Header, env: Env): Step => {
   if (after === undefined && limit === undefined && wait_ms === undefined) return [state, [reply(readAll(state))]]
   const deadlineMs = Math.min(env.now + (wait_ms ?? 0), (request.replyBy ?? Infinity) - replyMarginMs)

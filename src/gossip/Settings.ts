@@ -1,8 +1,8 @@
 /**
- * The numbers that shape a node's gossip.
+ * The tuning parameters of gossip.
  *
- * {@link descriptions} is the one place that describes them. Flags, environment variables, the fields of `configure`, the
- * profiles, the help and the README's table are made from it.
+ * {@link descriptions} is their single definition. Flags, environment variables, the fields of `configure`, the
+ * profiles, the help and the tables in the docs are generated from it.
  *
  * @module
  * @since 0.1.0
@@ -14,7 +14,7 @@ import * as Record from "effect/Record"
 import * as Range from "../text/Range.ts"
 
 /**
- * The names of the profiles: named settings that trade messages for time. The README says what each costs.
+ * The names of the profiles: presets that trade message count against latency. The README says what each costs.
  *
  * @category constants
  * @since 0.1.0
@@ -29,13 +29,13 @@ export const profileNames = ["default", "fast", "frugal"] as const
 export type Profile = (typeof profileNames)[number]
 
 /**
- * What there is to say of a setting.
+ * The definition of a setting.
  *
  * @category models
  * @since 0.1.0
  */
 export interface Description {
-  /** What the setting means, and its symbol in the documentation where it has one. */
+  /** The help text, beginning with the setting's symbol in the documentation if it has one. */
   readonly meaning: string
   readonly range: Range.Range
   /** The environment variable that sets it. */
@@ -56,50 +56,49 @@ const describe = <const Names extends string>(
  */
 export const descriptions = describe({
   fanout: {
-    meaning: "K: to how many random peers a new value is forwarded at once; with 0 it waits for the next meeting",
+    meaning: "K: how many random peers a new value is forwarded to at once; 0 leaves it to the next meeting",
     range: Range.integer(0, 1_000_000),
     variable: "MAELSTROM_GOSSIP_FANOUT",
     values: { default: 2, fast: 0, frugal: 0 }
   },
   meeting_ms: {
-    meaning: "T: the time between two meetings, in ms; with 0 there are none",
+    meaning: "T: the interval between meetings (gossip rounds), in ms; 0 disables them",
     range: Range.integer(0, 3_600_000),
     variable: "MAELSTROM_GOSSIP_MEETING_MS",
     values: { default: 150, fast: 460, frugal: 1750 }
   },
   hosts: {
-    meaning: "H: how many hosts a meeting has",
+    meaning: "H: how many hosts (coordinators) a meeting has",
     range: Range.integer(1, 1_000_000),
     variable: "MAELSTROM_GOSSIP_HOSTS",
     values: { default: 1, fast: 1, frugal: 1 }
   },
   attendance: {
-    meaning: "Q: which share of those who come to a meeting its host waits for; the others wait for the next meeting",
+    meaning: "Q: the share of a meeting's guests that its host waits for; late guests wait for the next meeting",
     range: Range.number(0.1, 1),
     variable: "MAELSTROM_GOSSIP_ATTENDANCE",
     values: { default: 1, fast: 1, frugal: 1 }
   },
   rounds: {
-    meaning:
-      "R: to how many meetings a node brings a value that no host confirms; after that it is left to comparisons",
+    meaning: "R: how many meetings a node brings an unconfirmed value to, before it leaves it to anti-entropy",
     range: Range.integer(1, 1000),
     variable: "MAELSTROM_GOSSIP_ROUNDS",
     values: { default: 10, fast: 10, frugal: 10 }
   },
   repair_interval_ms: {
-    meaning: "A: the shortest time between two comparisons with a peer, in ms; with 0 there are none, and no repair",
+    meaning: "A: the base interval of anti-entropy (comparing digests with a peer), in ms; 0 disables repair",
     range: Range.integer(0, 3_600_000),
     variable: "MAELSTROM_GOSSIP_REPAIR_INTERVAL_MS",
     values: { default: 1000, fast: 700, frugal: 2000 }
   },
   message_values: {
-    meaning: "How many values a message carries at most; the others go into further messages",
+    meaning: "The maximum number of values in a message; the rest go into further messages",
     range: Range.integer(1, 1_000_000),
     variable: "MAELSTROM_GOSSIP_MESSAGE_VALUES",
     values: { default: 10_000, fast: 10_000, frugal: 10_000 }
   },
   message_bytes: {
-    meaning: "How many bytes a message has at most, unless a single value takes more",
+    meaning: "The maximum size of a message in bytes, unless a single value is larger",
     range: Range.integer(4000, 1_000_000_000),
     variable: "MAELSTROM_GOSSIP_MESSAGE_BYTES",
     values: { default: 1_000_000, fast: 1_000_000, frugal: 1_000_000 }
@@ -122,7 +121,7 @@ export type Name = keyof typeof descriptions
 export const names = Record.keys(descriptions)
 
 /**
- * The settings of a node. A running node changes them by `configure`.
+ * The settings of a node. `configure` changes them at runtime.
  *
  * @category models
  * @since 0.1.0
@@ -154,11 +153,11 @@ const ofProfile = (profile: Profile): SettingsShape => Record.map(descriptions, 
  * @since 0.1.0
  */
 export const profiles: Readonly<Record<Profile, SettingsShape>> = {
-  /** Forwards at once to two peers, as the exercise asks; meetings reach the nodes that this leaves out. */
+  /** Forwards at once to two peers, as the exercise asks; meetings reach the nodes that forwarding misses. */
   default: ofProfile("default"),
-  /** Meetings alone, twice a second: everybody knows a value within half a second. */
+  /** Meetings only, twice a second: all nodes know a value within half a second. */
   fast: ofProfile("fast"),
-  /** Meetings alone, every second or two: the fewest messages. */
+  /** Meetings only, every second or two: the fewest messages. */
   frugal: ofProfile("frugal")
 }
 
@@ -212,11 +211,11 @@ export const profileConfig = Config.Literals(profileNames, profileVariable).pipe
  * @since 0.1.0
  */
 export class Settings extends Context.Service<Settings, SettingsShape>()("maelstrom-gossip/gossip/Settings") {
-  /** The settings of a profile, some of them changed. */
+  /** The settings of a profile, with overrides. */
   static readonly layer = (changes: Changes = {}, profile: Profile = "default") =>
     Layer.succeed(Settings, change(profiles[profile], changes))
 
-  /** The settings of the profile that the environment names, changed by every other variable that is set. */
+  /** The settings from the environment: the profile that it names, overridden by every other variable that is set. */
   static readonly layerConfig = Layer.effect(
     Settings,
     Config.all({ profile: profileConfig, changes: Config.all(config) }).pipe(
@@ -247,7 +246,7 @@ export const MaxMemoryMb = Context.Reference<number | undefined>("maelstrom-goss
 })
 
 /**
- * The values that {@link MaxMemoryMb} takes.
+ * The valid range of {@link MaxMemoryMb}.
  *
  * @category constants
  * @since 0.3.0
@@ -255,7 +254,7 @@ export const MaxMemoryMb = Context.Reference<number | undefined>("maelstrom-goss
 export const maxMemoryRange = Range.integer(1, 1_000_000)
 
 /**
- * Whether a node takes the message `configure`. Default: true.
+ * Whether a node accepts `configure` messages. Default: true.
  *
  * @category references
  * @since 0.3.0

@@ -33,15 +33,15 @@ export interface Statistics {
 export interface Options {
   /** Whether new facts are published to all, where the transport can do that. Otherwise they go to K random peers. */
   readonly publishes: boolean
-  /** Whether the node takes `configure`. */
+  /** Whether the node accepts `configure`. */
   readonly isConfigurable: boolean
   /** How much of the heap the replica may take before clients' writes are refused. */
   readonly maxHeapBytes: number
-  /** The limit of a transport without a {@link Link}, which has its own. */
+  /** The message size limit of a transport without a {@link Link}. A link reports its own. */
   readonly maxMessageBytes: number
 }
 
-/** Those of a node under Maelstrom. */
+/** The options of a node under Maelstrom. */
 export const defaultOptions: Options = {
   publishes: false,
   isConfigurable: true,
@@ -56,12 +56,12 @@ export interface Guest {
   readonly latenessMs: number
 }
 
-/** A meeting that this node hosts at present: from the first arrival until it sends the list. */
+/** The meeting that this node is hosting: from the first arrival until it sends the list. */
 export interface Hosting {
   readonly beginMs: number
   /** How long after the beginning it sends the list. */
   readonly waitMs: number
-  /** Whether that is a guess: the latencies are unknown, or they have changed. */
+  /** Whether `waitMs` is a guess: the latencies are unknown, or they have changed. */
   readonly isGuess: boolean
   readonly guests: ReadonlyArray<Guest>
   /** Confirmed facts that guests have brought: no list that names them has reached these guests. */
@@ -88,7 +88,7 @@ export const neverHosted: Hosted = { beginMs: -Infinity, lists: 0, inTime: 0, la
 
 /** What a node knows about meetings. */
 export interface Meetings {
-  /** When the next meeting begins that this node goes to; undefined while it has nothing to bring. */
+  /** When the next meeting that this node attends begins; undefined while it has nothing to bring. */
   readonly dueMs: number | undefined
   /** Whether it was too late for the meeting before that one. */
   readonly hasMissed: boolean
@@ -99,7 +99,10 @@ export interface Meetings {
   readonly confirmed: Confirmed.Confirmed
 }
 
-/** Peers whose digests differ from that in this host's list, and are equal. They all lack what the first of them lacks. */
+/**
+ * Peers that have the same digest, which differs from the one in this host's list. They all lack what the first of them
+ * lacks.
+ */
 export interface Group {
   /** Their digest, as of the time of the host's. */
   readonly confirmed: Digest.AsOf
@@ -115,14 +118,14 @@ export interface Group {
 export interface Repair {
   /** Undefined until something was received or sent. */
   readonly backoff: Backoff | undefined
-  /** Other differences are ignored until then: most likely they show the same loss. */
+  /** Other digest mismatches are ignored until then, because they most likely show the same loss. */
   readonly busyUntilMs: number
   /** The host whose digest showed the difference. What it sends was listed to everybody else. */
   readonly host: NodeId | undefined
   readonly groups: ReadonlyArray<Group>
 }
 
-/** Many values that a node before 0.3.0 lacks. It cannot pull, so they are pushed, a page a tick. */
+/** A bulk transfer to a node before 0.3.0. Such a node cannot pull, so the values are pushed, one page per tick. */
 export interface Push {
   readonly peer: NodeId
   readonly hashes: ReadonlyArray<number>
@@ -139,7 +142,7 @@ export interface PullTarget {
   readonly upToMs: number | undefined
   /** Set if the peer waits for an acknowledgement of the complete pull. */
   readonly ackId: number | undefined
-  /** Whether this node then offers the peer to pull in turn, if they still differ. */
+  /** Whether this node then invites the peer to pull in turn, if their digests still differ. */
   readonly mayOffer: boolean
 }
 
@@ -177,7 +180,10 @@ export interface Pulls {
   readonly timeoutMs: number
   /** Undefined once the node has caught up, and always without a link. */
   readonly catchUp: CatchUp | undefined
-  /** The node has all that some peer had at this time, in ms of `Env.now`: a pull or an equal digest has shown that. */
+  /**
+   * The node has everything that some peer had at this time, in ms of `Env.now`, as a pull or an equal digest has
+   * shown.
+   */
   readonly verifiedMs: number
 }
 
@@ -197,12 +203,12 @@ export interface Delivery {
   /** How many retransmissions in a row went unanswered. */
   readonly retries: number
   readonly hasHadPeers: boolean
-  /** Since when it cannot be sure to be the only node, in ms of `Env.now`; undefined while it can. */
+  /** Since when it cannot be sure that it is the only node, in ms of `Env.now`; undefined while it is sure. */
   readonly expectsPeersSinceMs: number | undefined
   readonly drain: Drain | undefined
 }
 
-/** New facts that wait for the rest of the messages that arrived with them, to be forwarded together. */
+/** New facts that wait for the rest of their input chunk, to be forwarded in one batch. */
 export interface Unforwarded {
   readonly facts: Chunk.Chunk<Fact>
   /** The peer that they came from; undefined for a client. */
@@ -216,7 +222,7 @@ export interface Publishing {
   /** The next batch. */
   readonly facts: Chunk.Chunk<Fact>
   readonly bytes: number
-  /** It is not sent earlier, unless it is full. */
+  /** The batch is not sent before this time, unless it is full. */
   readonly notBeforeMs: number
   /** Lengthens this node's comparison interval by this share, so that one node compares first and the others need not. */
   readonly jitter: number
@@ -241,7 +247,7 @@ export interface State {
   readonly statistics: Statistics
   /** Chooses the peers that are sent to next. */
   readonly selection: Selection
-  /** What the transport has last said about its connection; undefined under Maelstrom. */
+  /** The transport's latest report on its connection; undefined under Maelstrom. */
   readonly link: Link | undefined
   readonly clock: MeetingClock.MeetingClock
   readonly unforwarded: ReadonlyArray<Unforwarded>
@@ -324,8 +330,8 @@ export const initial = (
 })
 
 /**
- * A state with some fields replaced. Spelled out, because Node 20 takes 300 ns for a spread that replaces a field, and 10 ns for
- * this; a busy node does it several times a message.
+ * A state with some fields replaced. Written out, because Node 20 takes 300 ns for a spread that replaces a field, and
+ * 10 ns for this; a busy node does it several times a message.
  */
 export const update = (state: State, changes: Partial<State>): State => ({
   store: changes.store ?? state.store,
@@ -381,7 +387,7 @@ export const boundsOf = (state: State): Bounds => {
 export const publishAddress = ({ link, options }: State): NodeId | undefined =>
   options.publishes ? link?.all : undefined
 
-/** The facts that this node has, but that not everybody was sent yet. Comparisons leave them out. */
+/** The facts that this node has, but that have not been sent to all nodes yet. Comparisons exclude them. */
 export const inFlight = ({ publishing, unconfirmed }: State): ReadonlyArray<Fact> => [
   ...Unconfirmed.facts(unconfirmed),
   ...publishing.facts

@@ -48,9 +48,9 @@ export const GossipStatus = Message.body("gossip_status", {})
 
 /** What a node knows about its meetings. Times are in ms since the epoch by the meeting clock; null where there was none. */
 const Meeting = Schema.Struct({
-  /** How long hosts wait, as far as this node knows, in ms. */
+  /** How long hosts wait for guests, as far as this node knows, in ms. */
   wait: Schema.NullOr(Schema.Finite),
-  /** When the next meeting begins that the node goes to. */
+  /** When the next meeting that the node attends begins. */
   due: Schema.NullOr(Schema.Finite),
   /** When the last meeting began that confirmed anything. A publish counts as a meeting. */
   confirmed: Schema.NullOr(Schema.Finite),
@@ -61,7 +61,7 @@ const Meeting = Schema.Struct({
       meeting: Schema.Finite,
       /** How many arrivals came before the list was sent. */
       in_time: Schema.Int,
-      /** How many came in all. */
+      /** How many arrivals came in total. */
       arrivals: Schema.Int
     })
   )
@@ -80,7 +80,7 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   values: Schema.Int,
   /** How many writes to the set and the map may not have reached another node. */
   unconfirmed: Schema.Int,
-  /** For how many ms the oldest of these has been unconfirmed; 0 if there is none. */
+  /** How long the oldest of these has been unconfirmed, in ms; 0 if there is none. */
   lag: Schema.Finite,
   meeting: Meeting,
   /** How it sends its clients' values. */
@@ -89,7 +89,7 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   current: Schema.optionalKey(Schema.Boolean),
   /** How much of the heap its values take, and may take; null if there is no limit. */
   memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) })),
-  /** How many keys its map shows, and how much of the heap that takes, if it has one. The limit is the same. */
+  /** How many live keys its map has, and how much of the heap that takes, if it has one. The limit is the same. */
   map: Schema.optionalKey(Schema.Struct({ keys: Schema.Int, bytes: Schema.Int }))
 })
 

@@ -136,7 +136,7 @@ describe("messages of gossip", () => {
     ({ message, messages, ...fields }) => {
       const body = { type: "gossip", messages, message, ...fields }
       if (messages === undefined && message === undefined) {
-        assert.strictEqual(refusal(body), "gossip: messages: neither messages nor message is there")
+        assert.strictEqual(refusal(body), "gossip: messages: either messages or message is required")
         return
       }
       const all = [...(messages ?? []), ...(message === undefined ? [] : [message])]
@@ -186,7 +186,7 @@ describe("messages of gossip", () => {
   })
 
   it.each([
-    [{ type: "gossip" }, /^gossip: messages: neither messages nor message is there$/],
+    [{ type: "gossip" }, /^gossip: messages: either messages or message is required$/],
     [{ type: "gossip", messages: 1 }, /^gossip: messages: Expected array$/],
     [{ type: "gossip", messages: null }, /^gossip: messages: /],
     [{ type: "gossip", messages: { 0: 1 } }, /^gossip: messages: /],
@@ -212,7 +212,7 @@ describe("messages of gossip", () => {
     [{ type: "gossip_ok", messages: [1] }, /^gossip_ok: this node does not support messages of this type$/],
     [{ type: "gossip_sketch", part: -1, parts: 1, hashes: [] }, /^gossip_sketch: part: /],
     [{ type: "gossip_sketch", part: 0, parts: 0, hashes: [] }, /^gossip_sketch: parts: /],
-    [{ type: "gossip_sketch", part: 0, parts: 1 }, /^gossip_sketch: cells: neither cells nor hashes are there$/],
+    [{ type: "gossip_sketch", part: 0, parts: 1 }, /^gossip_sketch: cells: either cells or hashes is required$/],
     [{ type: "gossip_sketch", part: 0, parts: 1, cells: [1, 2, 3] }, /^gossip_sketch: cells: must be three tables /],
     [{ type: "gossip_sketch", part: 0, parts: 1, cells: [] }, /^gossip_sketch: cells: must be three tables /],
     [{ type: "gossip_repair", messages: [] }, /^gossip_repair: want: /],

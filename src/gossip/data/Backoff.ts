@@ -24,7 +24,7 @@ export const maxFactor = 32
  */
 export const silenceIntervals = 8 * maxFactor
 
-/** The base interval, from now on. */
+/** Starts at the base interval. */
 export const start = (nowMs: number, baseMs: number): Backoff => ({
   factor: 1,
   dueMs: nowMs + baseMs,
@@ -37,11 +37,11 @@ export const reset = (backoff: Backoff, nowMs: number, baseMs: number): Backoff 
   return backoff.factor === 1 && backoff.dueMs === dueMs ? backoff : { ...backoff, factor: 1, dueMs }
 }
 
-/** A host's list had an equal digest. While there is news, that replaces a comparison of this node's own. */
+/** A host's list had an equal digest. At the base interval, that replaces this node's own comparison. */
 export const onEqualList = (backoff: Backoff, nowMs: number, baseMs: number): Backoff =>
   backoff.factor === 1 ? start(nowMs, baseMs) : backoff
 
-/** The base interval, but the next comparison comes within `delayMs`. */
+/** Resets to the base interval, with the next comparison within `delayMs`. */
 export const startWithin = (nowMs: number, baseMs: number, delayMs: number): Backoff =>
   start(nowMs, Math.min(baseMs, delayMs))
 

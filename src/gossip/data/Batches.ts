@@ -1,7 +1,7 @@
 /**
  * Splits values into batches that fit into a message.
  *
- * Transports drop messages that are too large for them, often in silence, so a node never sends one.
+ * Transports drop messages that are too large for them, often silently, so a node never sends one.
  */
 import { byteLength, print } from "../../protocol/JsonText.ts"
 import type { Value } from "../../protocol/Value.ts"
@@ -22,7 +22,7 @@ const separatorBytes = 2
 
 const maxNumberBytes = 25
 
-/** As in \u0000. */
+/** The longest JSON escape, such as \u0000. */
 const maxBytesPerCharacter = 6
 
 /** How many bytes of a message are left for values. */
@@ -72,7 +72,7 @@ export const chunk = <A extends Value>(values: ReadonlyArray<A>, bounds: Bounds)
   return fitsAtOnce ? [values] : [...chunkLazily(values, bounds)]
 }
 
-/** Whether both batches are there and fit into one message together. */
+/** Whether both batches exist and fit into one message together. */
 export const fitTogether = (
   a: ReadonlyArray<Value> | undefined,
   b: ReadonlyArray<Value> | undefined,

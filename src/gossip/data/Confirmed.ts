@@ -47,7 +47,7 @@ export const asOf = (confirmed: Confirmed, all: Digest.Digest, timeMs: number): 
         all
       )
 
-/** Gives up all digests as of a time before this one. */
+/** Invalidates all digests as of a time before `timeMs`. */
 export const invalidateBefore = ({ meetings, validFromMs }: Confirmed, timeMs: number): Confirmed => ({
   meetings,
   validFromMs: Math.max(validFromMs, timeMs)

@@ -51,7 +51,7 @@ export const hashText = (text: string): number => {
   return finalize(high, low)
 }
 
-/** Maelstrom's values are all of this kind, and they can be hashed without being printed. */
+/** Maelstrom's values are all 32-bit integers, which can be hashed without being printed. */
 const isInt32 = (value: Value): value is number => typeof value === "number" && (value | 0) === value
 
 /** The 52-bit hash of a value. Values that are equal as JSON have the same hash. It is part of the wire protocol. */

@@ -180,8 +180,8 @@ export class GSet implements Replica {
   }
 }
 
-/** The set that the gossip component has put into its state, which knows it as a replica only. */
+/** Narrows the replica in the gossip component's state, which is always a set. */
 export const asGSet = (replica: Replica): GSet => {
   if (replica instanceof GSet) return replica
-  throw new TypeError("the replica of the gossip component is no set")
+  throw new TypeError("the replica of the gossip component is not a set")
 }

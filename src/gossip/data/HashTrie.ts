@@ -36,7 +36,7 @@ export const split = (bucket: Bucket): ReadonlyArray<Bucket> => {
   return Array.from({ length: arity }, (_, digit) => (arity + digit) * modulus + (bucket - modulus))
 }
 
-/** Identifies one series of updates, whose intermediate versions nobody keeps. */
+/** A token for one series of in-place updates, whose intermediate versions are not retained. */
 export type Owner = object
 
 /** Items by their hashes. Several items may have the same hash. */
@@ -54,7 +54,7 @@ export interface HashTrie<A> {
 /** A leaf with more hashes is split. Smaller leaves would take more memory than their items, larger ones longer to copy. */
 const maxLeafSize = 128
 
-/** No items. Nobody owns it, so it never changes. */
+/** The empty trie. It has no owner, so it is never mutated. */
 export const empty: HashTrie<never> = { owner: undefined, count: 0, sum: 0, children: undefined, hashes: [], items: [] }
 
 /** The child that a hash belongs to, in a node that stands for a remainder modulo `modulus`. */
@@ -83,7 +83,7 @@ const insertAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, item: A, 
   return branch
 }
 
-/** Adds an item, also if another one has its hash. */
+/** Adds an item, even if another one has the same hash. */
 export const insert = <A>(trie: HashTrie<A>, hash: number, item: A, owner: Owner): HashTrie<A> =>
   insertAt(trie, 1, hash, item, owner)
 
@@ -117,7 +117,7 @@ const removeAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, index: nu
   return node
 }
 
-/** Removes this very item, if it is there. */
+/** Removes an item by identity, if it is present. */
 export const remove = <A>(trie: HashTrie<A>, hash: number, item: A, owner: Owner): HashTrie<A> => {
   const index = descend(trie, hash, Digest.modulus).items.indexOf(item)
   return index === -1 ? trie : removeAt(trie, 1, hash, index, owner)

@@ -19,7 +19,7 @@ export interface Difference {
 
 /** Decodes a difference of 30 nineteen times out of twenty. */
 export const smallCellCount = 60
-/** Decodes a difference of 1,000 nearly always. It is 80 kB in print. */
+/** Decodes a difference of 1,000 nearly always. It is 80 kB as JSON. */
 export const largeCellCount = 1920
 /** The sizes that nodes send, unless their messages are too small. */
 export const cellCounts: ReadonlyArray<number> = [smallCellCount, largeCellCount]

@@ -1,12 +1,13 @@
 /**
- * The time by which nodes meet: a hybrid logical clock (Kulkarni, Demirbas et al. 2014). It follows the wall clock, and is put
- * forward whenever a message shows that a peer's is ahead.
+ * The clock that schedules meetings: a hybrid logical clock (Kulkarni, Demirbas et al. 2014). It follows the wall
+ * clock, and is advanced whenever a message shows that a peer's is ahead.
  *
- * No message comes from its future, and it does not go back when the wall clock is set back. So the messages that are sent anyway bring
- * skewed clocks to within about a latency of the fastest one. Its logical part is its lead on the node's monotonic time. Leads do not
- * add up: the meeting clock is never ahead of the furthest time that any machine has shown.
+ * No received message is in its future, and it does not go back when the wall clock is set back. So the messages that
+ * are sent anyway bring skewed clocks to within about a latency of the fastest one. Its logical part is its lead on the
+ * node's monotonic time. Leads do not add up: the meeting clock is never ahead of the furthest time that any machine
+ * has shown.
  *
- * A clock that is more than a day ahead is broken. Nobody follows it, and it goes back once the wall clock is right.
+ * A clock that is more than a day ahead is broken. No peer follows it, and it goes back once the wall clock is right.
  */
 
 /** A reading of the clock. */

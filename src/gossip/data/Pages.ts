@@ -37,7 +37,10 @@ const splitBytes = 500
 /** How many buckets a request has at most. Their splits fill a page. */
 export const maxBuckets = 256
 
-/** A bucket is sent whole if the puller has at most this share of it. Finding that share would take more bytes than it has. */
+/**
+ * A bucket is sent whole if the puller has at most this share of it: identifying that share would cost more bytes than
+ * resending it.
+ */
 const maxRedundancy = 1 / 4
 
 /** The bounds of a page, for a node with these bounds for a message. */
@@ -57,7 +60,10 @@ export const request = (
     return [bucket, count, sum]
   })
 
-/** If this replica has exactly one fact more than another in a bucket, the difference of their sums is its hash. */
+/**
+ * If this replica has exactly one fact more than the peer in a bucket, the difference of their sums is that fact's
+ * hash.
+ */
 const soleSurplus = (replica: Replica, ours: Digest.Digest, theirs: Digest.Digest): number | undefined => {
   const { count, sum } = Digest.without(ours, theirs)
   return count === 1 && replica.select([sum]).length > 0 ? sum : undefined

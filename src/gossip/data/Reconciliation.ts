@@ -24,7 +24,7 @@ export type Summary = Part &
     | { readonly kind: "hashes"; readonly hashes: ReadonlyArray<number> }
   )
 
-/** The hashes that are compared: those of a replica, without those that are still in flight. */
+/** One side of a reconciliation: the hashes of a replica, except those still in flight. */
 export interface Side {
   readonly replica: Replica
   readonly excluded: ReadonlySet<number>

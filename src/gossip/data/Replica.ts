@@ -45,9 +45,9 @@ export interface Replica {
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged
   /** The digest of the facts in a bucket, of those that make up the present state. O(log n). */
   digestOf(bucket: Bucket): Digest
-  /** The hashes of these facts. */
+  /** The hashes of the facts in a bucket. */
   hashesIn(bucket: Bucket): ReadonlyArray<number>
-  /** Those of these facts that have these hashes, in the order in which a peer should merge them. */
+  /** The facts with these hashes, in the order in which a peer should merge them. */
   select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed>
   /** An IBLT of all hashes. Only a replica that never drops a fact has one; the others repair by pull alone. */
   iblt?(cellCount: number): Cells

@@ -15,13 +15,13 @@ export interface Ring {
   readonly nodes: ReadonlyArray<NodeId>
   /** The node itself, which is no peer. */
   readonly self: NodeId | undefined
-  /** How many peers there are. */
+  /** How many peers there are, not counting the node itself. */
   readonly size: number
   /** The indices of the peers in `nodes`, in the shuffled order of the current lap. */
   readonly lap: Uint32Array
   /** How many peers of the lap have been passed. */
   readonly position: number
-  /** Peers that were skipped because they were excepted or taken already; they come first next time. */
+  /** Peers that were skipped because they were excluded or already chosen; they come first next time. */
   readonly skipped: ReadonlyArray<NodeId>
 }
 
@@ -29,17 +29,17 @@ const distinct = memoize((nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =
 
 const noLap = new Uint32Array()
 
-/** A ring of these nodes but for the node itself, before its first lap. Peers named twice count once. */
+/** A ring of these nodes except `self`, before its first lap. Duplicates count once. */
 export const make = (named: ReadonlyArray<NodeId>, self?: NodeId): Ring => {
   const nodes = distinct(named)
   const size = self !== undefined && nodes.includes(self) ? nodes.length - 1 : nodes.length
   return { nodes, self, size, lap: noLap, position: 0, skipped: [] }
 }
 
-/** A lap around more peers would hardly ever end, and shuffling them would take longer than all else that a node does. */
+/** A lap around more peers would hardly ever end, and shuffling them would dominate the node's running time. */
 const maxShuffledPeers = 1000
 
-/** In such a cluster, each lap is a new random sample of this size. */
+/** In a larger cluster, each lap is a new random sample of this size. */
 const sampleSize = 100
 
 /** The indices of the peers that the next lap has. */

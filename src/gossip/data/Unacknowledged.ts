@@ -1,8 +1,8 @@
 /**
- * The writes of this node's clients of which no peer has acknowledged a copy.
+ * The writes of this node's clients that no peer has acknowledged yet.
  *
- * Recent ones are tracked one by one, so that they can be retransmitted. Beyond a limit they are only counted, as a backlog: a peer
- * acknowledges that by pulling all that it lacks. Times are in ms of `Env.now`.
+ * Recent ones are tracked individually, so that they can be retransmitted. Beyond a limit they are only counted, as a
+ * backlog, which a peer acknowledges by pulling all that it lacks. Times are in ms of `Env.now`.
  */
 import * as HashTrie from "./HashTrie.ts"
 import type { Fact } from "./Replica.ts"
@@ -29,7 +29,7 @@ interface Backlog {
   readonly offer: { readonly id: number; readonly count: number; readonly sentMs: number } | undefined
 }
 
-/** Immutable. */
+/** The unacknowledged writes, and the outstanding requests for acknowledgement. Immutable. */
 export interface Unacknowledged {
   readonly tracked: HashTrie.HashTrie<Write>
   readonly requests: ReadonlyArray<Request>
@@ -106,7 +106,7 @@ export const offer = (before: Unacknowledged, nowMs: number): readonly [id: numb
   return [id, { ...before, lastId: id, backlog: { ...backlog, offer: { id, count: backlog.count, sentMs: nowMs } } }]
 }
 
-/** A peer has the facts with these hashes. */
+/** Removes the tracked writes with these hashes, because a peer has them. */
 export const removeHashes = (before: Unacknowledged, hashes: Iterable<number>): Unacknowledged => {
   const owner = {}
   let { tracked } = before

@@ -12,16 +12,16 @@ export const initialWaitMs = 250
 export const marginMs = 2
 /** A guest that takes this many times the wait, and longer than the initial wait, has a clock that is behind. */
 const outlierFactor = 4
-/** After each guest, a host that knows nothing of the latencies waits this much longer, … */
+/** After each guest, a host that knows nothing of the latencies extends its wait by this much. */
 const extensionMs = 20
-/** … and for this share of the time since the beginning. */
+/** Such a host also extends its wait by this share of the time since the meeting began. */
 const extensionShare = 0.25
 /**
  * After a meeting the wait goes this share of the way to a shorter one. It goes all the way to a longer one, because a late guest costs
  * more than waiting. So at constant latency the wait is what is needed; at varying latency it is near the longest of recent meetings.
  */
 const decayRate = 0.07
-/** The same if less than half of the wait was needed: the latencies have changed. */
+/** The decay rate if less than half of the wait was needed, which means that the latencies have changed. */
 const fastDecayRate = 0.5
 
 /** With attendance 1, the host sends its list only after this long without an arrival. */
@@ -38,11 +38,14 @@ export const slackMs = (waitMs: number): number => Math.max(minSlackMs, slackSha
 /** Until when a guest may still send its arrival. After that, the next meeting is sooner. */
 export const latestArrivalMs = (waitMs: number): number => Math.max(minSlackMs, waitMs)
 
-/** The wait after a guest has arrived. If the wait was over by then, the host has stalled, and nobody else need wait for it. */
+/**
+ * The wait after a guest has arrived. If the wait was already over, the host has stalled, and it does not extend the
+ * wait.
+ */
 export const extend = (waitMs: number, latenessMs: number, attendance: number): number =>
   attendance < 1 || latenessMs > waitMs ? waitMs : Math.max(waitMs, latenessMs + quietGapMs)
 
-/** The same at a host that knows nothing of the latencies. */
+/** Like {@link extend}, for a host that knows nothing of the latencies. */
 export const extendInitial = (latenessMs: number): number => Math.ceil(latenessMs * (1 + extensionShare)) + extensionMs
 
 /**

@@ -19,7 +19,7 @@ import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
 import * as Sketches from "./Sketches.ts"
 
-/** If hosts wait for everybody, nearly all lists have arrived after this many waits. */
+/** With attendance 1, nearly all lists have arrived after this many host waits. */
 const waitsUntilSettled = 2.2
 
 /** A peer was heard from. */
@@ -44,7 +44,7 @@ export const settledDigest = (state: State, nowMs: number, waitedMs = 0): Digest
   return digestAsOf(state, Math.floor(nowMs - lagMs))
 }
 
-/** A list has compared this node with its host, or this node as a host with everybody. */
+/** A list has served as a comparison: of this node with its host, or of this host with all nodes. */
 export const onListCompared = (state: State): State => {
   const { backoff } = state.repair
   if (backoff === undefined) return state

@@ -27,15 +27,15 @@ import {
 } from "../State.ts"
 import * as Outbound from "./Outbound.ts"
 
-/** The backoff of retransmissions ends at 2 to the power of this. */
+/** The retransmission timeout doubles at most this many times. */
 const maxBackoffExponent = 3
 
 /** A draining node retransmits at this interval, each time to a random peer. */
 const drainRetryMs = 250
-/** It gives up after this long without progress if leaving would lose writes, … */
+/** A drain gives up after this long without progress, if leaving would lose writes. */
 const drainTimeoutMs = 3000
-/** … and after this long if it would not. */
-const courtesyTimeoutMs = 400
+/** A drain gives up after this long if leaving would lose nothing. */
+const losslessDrainTimeoutMs = 400
 
 const updateDelivery = (state: State, changes: Partial<Delivery>): State =>
   update(state, { delivery: { ...state.delivery, ...changes } })
@@ -44,7 +44,7 @@ const updateDelivery = (state: State, changes: Partial<Delivery>): State =>
 const ackTimeoutMs = (state: State): number =>
   initialTimeoutMs + (publishAddress(state) === undefined ? state.settings.meeting_ms : 0)
 
-/** Whether the node is connected, and no other node is there or may be. */
+/** Whether the node is connected and certain that it has no peers. */
 export const isAlone = ({ link }: State, { nodes }: Env): boolean =>
   link !== undefined && link.isConnected && link.isDiscovered && !link.hasLostPeers && nodes.length === 1
 
@@ -65,7 +65,7 @@ export const acknowledge = (state: State, { ack }: Forward | Arrival | List, sen
   ack?.by === env.self && mayAcknowledge(state) ? [send(sender, { type: "gossip_ack", id: ack.id })] : []
 ]
 
-/** A peer is taking what this node has. A drain without a disk waits for as long as that goes on. */
+/** A peer is receiving this node's data. A drain without a disk extends its deadline for as long as that goes on. */
 export const onProgress = (state: State, env: Env): State => {
   const { drain } = state.delivery
   if (drain?.deadlineMs === undefined || drain.isDurable) return state
@@ -95,7 +95,7 @@ const settle = (state: State, unacknowledged: Unacknowledged.Unacknowledged, env
   )
 }
 
-/** `gossip_ack`. */
+/** `gossip_ack`: the writes of that request or offer are delivered. */
 export const onAck = (state: State, id: number, env: Env): State =>
   settle(state, Unacknowledged.acknowledge(state.delivery.unacknowledged, id), env)
 
@@ -119,7 +119,7 @@ const firstPage = (state: State, facts: ReadonlyArray<Fact>): ReadonlyArray<Fact
   let bytes = 0
   for (const fact of facts) {
     if (bytes > Batches.roomBytes(bounds) || page.length === bounds.message_values) break
-    // One that the transport does not carry any more must not hold up the others.
+    // A fact that exceeds the transport's current size limit must not block the others.
     bytes += Math.min(Packed.heapBytes(fact.packed), Batches.roomBytes(bounds) / 8)
     page.push(fact)
   }
@@ -129,7 +129,7 @@ const firstPage = (state: State, facts: ReadonlyArray<Fact>): ReadonlyArray<Fact
 const resend = (state: State, facts: ReadonlyArray<Fact>, peer: NodeId, env: Env): Step => {
   if (facts.length === 0) return [state, []]
   if (Outbound.isLegacy(state, peer)) {
-    // It hosts a meeting for whoever arrives, and answers with a list.
+    // A legacy peer hosts a meeting for any arrival, and answers with a list.
     const meeting = state.clock.timeMs
     return Outbound.sendFacts(state, [peer], facts, env, (values) => ({
       type: "gossip",
@@ -205,8 +205,8 @@ export const onMembers = (before: State, env: Env): State => {
 }
 
 /**
- * Begins a graceful shutdown. Without a disk, the node also has a peer pull from it: peers that it counts on may have left, and those that
- * are there may still be joining.
+ * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the
+ * peers that acknowledged its writes may have left, and the remaining ones may still be catching up.
  */
 export const beginDrain = (before: State, isDurable: boolean, env: Env): Step => {
   const { link, store } = before
@@ -214,7 +214,7 @@ export const beginDrain = (before: State, isDurable: boolean, env: Env): Step =>
   const handsOff = !isDurable && link?.isConnected === true && hasModernPeer && store.digest.count > 0
   const pending = isAlone(before, env) ? Unacknowledged.none : before.delivery.unacknowledged
   const unacknowledged = handsOff ? Unacknowledged.offer(pending, env.now)[1] : pending
-  const timeoutMs = !isDurable && Unacknowledged.size(pending) > 0 ? drainTimeoutMs : courtesyTimeoutMs
+  const timeoutMs = !isDurable && Unacknowledged.size(pending) > 0 ? drainTimeoutMs : losslessDrainTimeoutMs
   const state = updateDelivery(before, { unacknowledged, drain: { isDurable, deadlineMs: env.now + timeoutMs } })
   return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(state, env)
 }

@@ -1,7 +1,7 @@
 /**
  * Gossip fanout, the exercise: a value that is new to a node goes to K random peers, who do the same. See {@link gossip}.
  *
- * This never reaches all nodes for sure: what it misses is up to meetings and anti-entropy.
+ * Fanout alone may miss nodes: meetings and anti-entropy reach those.
  */
 import * as Chunk from "effect/Chunk"
 import type { Env } from "../../node/Component.ts"
@@ -21,7 +21,7 @@ export interface Rumor {
   readonly sender: NodeId | undefined
   /** When forwarding ends, in ms of the meeting clock. */
   readonly untilMs: number
-  /** They are brought to no earlier meeting. */
+  /** The values are not brought to a meeting that begins before this time. */
   readonly notBeforeMs: number
 }
 
@@ -74,7 +74,7 @@ const enqueue = (state: State, batch: Unforwarded): State => {
   })
 }
 
-/** Forwards what has waited for the messages that arrived with it. */
+/** Forwards the batches that were held back until the end of their input chunk. */
 export const flush = (state: State, env: Env): Step =>
   state.unforwarded.length === 0
     ? [state, []]

@@ -1,8 +1,8 @@
 /**
  * Merges facts into the replica, and records how far they have spread.
  *
- * Facts that everybody was sent together with this node are confirmed. Others are unconfirmed, and the node brings them to meetings. A
- * node that takes no part in meetings keeps nothing unconfirmed: it forwards and compares.
+ * Facts that were sent to all nodes at once are confirmed. Others are unconfirmed, and the node brings them to
+ * meetings. A node that takes no part in meetings tracks nothing as unconfirmed: it only forwards and compares.
  */
 import * as Metric from "effect/Metric"
 import type { Env } from "../../node/Component.ts"
@@ -22,7 +22,7 @@ export type Stored = readonly [state: State, merged: Merged]
 /** Something new was learned, which peers may not have yet: comparisons go back to their base interval. */
 export const resetBackoff = (state: State): State => {
   const { backoff } = state.repair
-  // Nearly all news comes while there is other news.
+  // The common case under load: the backoff is already reset.
   if (backoff?.factor === 1) return state
   const [nowMs, baseMs] = [state.clock.timeMs, Schedule.comparisonIntervalMs(state)]
   return updateRepair(state, {
@@ -48,7 +48,7 @@ export const markUnconfirmed = (state: State, facts: ReadonlyArray<Fact>, notBef
   })
 }
 
-/** Stores a peer's facts that, as far as this node knows, not everybody was sent. */
+/** Stores a peer's facts that, as far as this node knows, have not been sent to all nodes. */
 export const storeUnconfirmed = (
   before: State,
   values: ReadonlyArray<Value>,
@@ -60,8 +60,8 @@ export const storeUnconfirmed = (
 }
 
 /**
- * Stores a peer's facts that everybody was sent: in the meeting that began at `beginMs`, or long ago if that is undefined. Also returns
- * those that were not confirmed before.
+ * Stores a peer's facts that were sent to all nodes: in the meeting that began at `beginMs`, or long ago if that is
+ * undefined. Also returns those that were not confirmed before.
  */
 export const storeConfirmed = (
   before: State,

@@ -37,7 +37,7 @@ import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
-/** Puts the meeting clock forward to the time at which a peer has sent a message, or later. */
+/** Advances the meeting clock to at least the time at which a peer sent a message. */
 export const observeClock = (state: State, sentMs: number): State => {
   const clock = MeetingClock.observe(state.clock, sentMs)
   return clock === state.clock ? state : update(state, { clock })
@@ -65,8 +65,8 @@ export const advanceClock = (state: State, env: Env): State => {
 }
 
 /**
- * A host that does not know the latencies takes no guest who is this late: the guest's clock is behind. Otherwise a clock that shows 1970
- * would keep its meeting open for years.
+ * A host that does not know the latencies admits no guest that is this late: the guest's clock is behind. Otherwise a
+ * clock that shows 1970 would keep its meeting open for years.
  */
 const maxLatenessMs = 20 * Wait.initialWaitMs
 
@@ -148,12 +148,12 @@ const attendIfDue = (state: State, env: Env): Step => {
 /** The meeting that a guest joins; undefined if its list has gone, or the guest's clock is wrong. */
 const meetingFor = ({ meetings, settings }: State, beginMs: number, latenessMs: number): Hosting | undefined => {
   const { hosted, hosting, waitMs } = meetings
-  // A guest is early if its clock is so far ahead that nobody follows it.
+  // A guest is early only if its clock is so far ahead that no peer follows it.
   if (latenessMs < 0 || beginMs < hosted.beginMs) return undefined
   const isListed = beginMs === hosted.beginMs
   // If more guests are late than were in time, the latencies have changed.
   const hasLatencyChanged = isListed && hosted.inTime < (settings.attendance / 2) * (hosted.latenessesMs.length + 1)
-  // A host that waits for everybody reopens the meeting once, for those who have just missed the list.
+  // With attendance 1, the host reopens the meeting once, for guests that just missed the list.
   const isClosed = isListed && (settings.attendance < 1 || hosted.lists > 1)
   if (isClosed && !hasLatencyChanged) return undefined
   const meeting = hosting ?? open(beginMs, hasLatencyChanged ? undefined : isListed ? latenessMs : waitMs)
@@ -305,7 +305,7 @@ export const flush = (state: State, env: Env): Step => {
 export const onList = (received: State, list: List, host: NodeId, env: Env): Step => {
   const { earlier, meeting, needed, values, wait } = list
   const before = observeClock(received, meeting + wait)
-  // A meeting in the future is that of a clock that nobody follows.
+  // A meeting in the future comes from a broken clock, which no peer follows.
   const [stored, merged] = Ingest.storeConfirmed(before, values, Math.min(meeting, before.clock.timeMs))
   const state =
     needed === undefined ? stored : updateMeetings(stored, { waitMs: Wait.adapt(stored.meetings.waitMs, needed) })

@@ -17,11 +17,11 @@ export const peersOf = ({ nodes, self }: Env): ReadonlyArray<NodeId> => nodes.fi
 /** Whether a peer runs a version before 0.3.0, which neither pulls nor acknowledges. */
 export const isLegacy = ({ link }: State, peer: NodeId): boolean => link?.legacyPeers.has(peer) === true
 
-/** A random one of these peers, and no legacy peer if there is another. */
+/** Chooses a random peer, and a legacy one only if there is no other. */
 export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
   const modern = peers.filter((peer) => !isLegacy(state, peer))
-  const among = modern.length > 0 ? modern : peers
-  return among[Math.floor(random.nextDoubleUnsafe() * among.length)]
+  const candidates = modern.length > 0 ? modern : peers
+  return candidates[Math.floor(random.nextDoubleUnsafe() * candidates.length)]
 }
 
 type Carrier = Forward | Arrival | List
@@ -78,8 +78,8 @@ export const publish = (state: State, all: NodeId, facts: ReadonlyArray<Fact>, e
 }
 
 /**
- * Makes a legacy peer send an IBLT of its values, which shows what either side lacks. It answers only a digest that differs from its own,
- * so this one is of no set.
+ * Makes a legacy peer send an IBLT of its values, which shows what either side lacks. It answers only a digest that
+ * differs from its own, so this one matches no set.
  */
 export const probe = (state: State, peer: NodeId): Output<Sent> =>
   send(peer, {

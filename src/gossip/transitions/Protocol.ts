@@ -29,7 +29,10 @@ export const write = (state: State, values: ReadonlyArray<Value>, env: Env): Ste
     ? Fanout.originate(state, values, undefined, env)
     : [Publish.enqueue(state, values, env), []]
 
-/** A write that every node would come to by itself, such as an expiry. It is spread, but nothing is lost if no peer gets it. */
+/**
+ * A write that every node would derive by itself, such as an expiry. It is spread, but nothing is lost if no peer gets
+ * it.
+ */
 export const derive = (state: State, values: ReadonlyArray<Value>, env: Env): Step => {
   const [next, outputs] = write(state, values, env)
   return [update(next, { delivery: state.delivery }), outputs]

@@ -37,7 +37,10 @@ export const enqueue = (before: State, values: ReadonlyArray<Value>, env: Env): 
   })
 }
 
-/** Publishes the batch now. Also without a known peer: one may have subscribed whose heartbeat is still on its way. */
+/**
+ * Publishes the batch now. It does so even without a known peer, because one may have subscribed while its heartbeat is
+ * still in transit.
+ */
 export const flush = (before: State, env: Env): Step => {
   const { link, meetings, publishing } = before
   if (publishing.facts.length === 0 || link?.all === undefined) return [before, []]

@@ -57,7 +57,7 @@ export const markVerified = (state: State, { up_to }: Digest.AsOf): State =>
 
 const noProgress: CatchUp = { pulled: [], failed: [] }
 
-/** A reason for not being current that waiting does not cure. */
+/** The one reason for not being current that does not go away with time. */
 export const outOfMemory = "no room for its peers' values: raise --max-memory-mb (maxMemoryMb)"
 
 /** Why this node may lack something that its cluster has; undefined if it is current. */
@@ -154,7 +154,7 @@ export const enqueue = (state: State, target: PullTarget, env: Env): Step => {
     target.ackId === undefined ? ackId !== undefined : peer !== target.peer
   )
   if (isRepeat || others.length >= maxQueued) return [state, []]
-  // A peer that has just been heard is a better bet than one that has never answered.
+  // Prefer a peer that has just sent a message to one that has never answered.
   const isStuck = active !== undefined && active.pages === 0 && active.timeouts > 0 && active.peer !== target.peer
   return advance(updatePulls(state, { active: isStuck ? undefined : active, queue: [...others, target] }), env)
 }
@@ -235,7 +235,7 @@ export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId
 /** When the outstanding request times out, in ms of `Env.now`. */
 export const dueMs = ({ pulls }: State): number => pulls.active?.deadlineMs ?? Infinity
 
-/** Repeats a request that has timed out, or gives the peer up. */
+/** Retries a request that has timed out, or gives up on the peer. */
 export const onTick = (state: State, env: Env): Step => {
   const { active, catchUp, timeoutMs } = state.pulls
   if (active === undefined || active.deadlineMs > env.now) return [state, []]

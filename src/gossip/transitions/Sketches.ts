@@ -133,7 +133,7 @@ const putGroup = (state: State, group: Omit<Group, "expiresMs">): State =>
     ]
   })
 
-/** Repairs a peer, and everybody who lacks the same. */
+/** Repairs a peer, and the others of its group, which lack the same values. */
 const repairGroup = (
   state: State,
   peer: NodeId,
@@ -198,7 +198,7 @@ const onRepaired = (state: State, peer: NodeId): State => {
   return updateRepair(state, { backoff, busyUntilMs: -Infinity })
 }
 
-/** Lists what the first of a group has sent to everybody outside the group. */
+/** Sends the values from a group's first peer to all nodes outside the group, as a list. */
 const listToOthers = (
   state: State,
   { confirmed, first, others }: Group,
