@@ -17,7 +17,7 @@ const membership = Object.entries(heartbeats).reduce(
   Membership.empty(0)
 )
 
-/** The members that a component sees, and to whom its publish goes. */
+/** The members that a component sees, and the receivers of its publish. */
 const publish = Effect.fnUntraced(function* (component: string) {
   const link = {
     isConnected: true,
@@ -41,7 +41,7 @@ const publish = Effect.fnUntraced(function* (component: string) {
   return { nodes, receivers: outputs.map((output) => output._tag === "Send" && output.to) }
 })
 
-describe("a component in a cluster of unequal nodes", () => {
+describe("a cluster whose nodes run different components", () => {
   it.effect("a component that some peers lack sees and sends to the others only", () =>
     Effect.map(publish("map"), (seen) => assert.deepStrictEqual(seen, { nodes: ["both", "self"], receivers: ["both"] }))
   )

@@ -1,6 +1,4 @@
-/**
- * What tests of nodes share: messages, a gossip node, what a node logs, and a node's steps without its loop.
- */
+/** Shared fixtures for node tests: messages, a gossip node, log capture, and stepping a node without its loop. */
 import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -25,18 +23,18 @@ import { seeded } from "../gossip/Seeded.ts"
 /** Layers of components and handlers that need nothing else. */
 export type Parts = Layer.Layer<never, never, Node.Provided>
 
-/** n1, n2, … */
+/** The node names n1, n2, … */
 export const names = (count: number): ReadonlyArray<string> =>
   Array.from({ length: count }, (_, index) => `n${index + 1}`)
 
-/** A message to n1, from a client if nothing else is said. */
+/** Builds a message. Default: from the client c1 to n1. */
 export const message = (body: RawBody, src = "c1", dest = "n1"): Envelope => ({ src, dest, body })
 
-/** Tells n1 that it is one of so many nodes. The reply has `in_reply_to` 1 and `msg_id` 0. */
+/** The `init` for n1 in a cluster of `count` nodes. The reply has `in_reply_to` 1 and `msg_id` 0. */
 export const init = (count: number): Envelope =>
   message({ type: "init", msg_id: 1, node_id: "n1", node_ids: names(count) }, "c0")
 
-/** Puts what is logged into `log`, and nowhere else: the message, and the stack where there is a cause. */
+/** Captures the log in `log`: each message, with the stack if it has a cause. */
 export const layerLog = (log: Array<string>): Layer.Layer<never> =>
   Logger.layer([
     Logger.make(({ cause, message: text }) =>
@@ -44,7 +42,7 @@ export const layerLog = (log: Array<string>): Layer.Layer<never> =>
     )
   ])
 
-/** A gossip node under test; its complaints go to `log`. */
+/** A gossip node under test; its log is captured in `log`. */
 export const layerGossip = (
   options: {
     readonly seed?: string | number
@@ -58,16 +56,16 @@ export const layerGossip = (
     { seed: options.seed ?? 1 }
   ).pipe(Layer.provide(layerLog(options.log ?? [])))
 
-/** Lines that arrive together. */
+/** One input chunk with these lines. */
 export const lines = (...messages: ReadonlyArray<Envelope | string>): Step.Lines => ({
   _tag: "Lines",
   lines: messages.map((one) => (typeof one === "string" ? one : print(one)))
 })
 
-/** The messages of a turn as the wire has them. */
+/** The messages of a turn, serialized. */
 export const printed = ({ messages }: Turn): ReadonlyArray<string> => messages.map(printer())
 
-/** What a turn leaves to be done of this kind, besides messages. */
+/** The actions of a turn that have this tag. */
 export const actionsOf = <Tag extends Action["_tag"]>({ actions }: Turn, tag: Tag) =>
   actions.filter((action): action is Extract<Action, { readonly _tag: Tag }> => action._tag === tag)
 
@@ -76,8 +74,8 @@ export const counted = ({ counts }: Turn, metric: Metric.Counter<number>): numbe
   counts.reduce((sum, count) => (count.metric === metric ? sum + count.by : sum), 0)
 
 /**
- * A node of these parts without its loop: the state that it starts with, and its step. By default the time is 0 and the
- * seed is 1. The random numbers begin anew with each step.
+ * Builds a node from these parts without its loop: its initial state and its step. Defaults: time 0, seed 1. The RNG is
+ * reseeded for each step.
  */
 export const assemble = <A, E>(parts: Layer.Layer<A, E, Node.Provided>) =>
   Effect.gen(function* () {

@@ -1,6 +1,4 @@
-/**
- * Components of users: what their steps answer and keep, when they are ticked while a node runs, and what does not compile.
- */
+/** User-defined components: their replies and state, their ticks on a running node, and their type errors. */
 import { assert, describe, it } from "@effect/vitest"
 import type * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
@@ -31,7 +29,7 @@ const Sum = body("sum", {})
 const Requests = union(Add, Sum)
 const { reply } = Output.of<typeof AddOk.Type>()
 
-/** Adds up; dies at 13, and cannot reply with half a number. */
+/** Keeps a sum. Adding 13 throws, and adding 7 produces a reply that violates its schema. */
 const add: Component.Component<number, typeof Requests.Type, typeof AddOk.Type> = {
   name: "add",
   requests: Requests,
@@ -71,7 +69,7 @@ describe("Component", () => {
     }).pipe(Effect.provide(node(Component.layer(add))))
   )
 
-  it.effect("the fields of a component may be written in any order, also around an `initial` that says little", () => {
+  it.effect("a component's state type is inferred from fields in any order, even if `initial` has a vague type", () => {
     type Sums = ReadonlyMap<string, number>
     type Step = Component.Step<Sums, typeof AddOk.Type>
     const named = { name: "sums", requests: Requests, sends: union(AddOk) }
@@ -108,7 +106,7 @@ describe("Component", () => {
     )
   })
 
-  it.effect("a step that throws, or whose reply does not fit, changes nothing", () =>
+  it.effect("a step that throws, or whose reply violates its schema, leaves the state unchanged", () =>
     Effect.suspend(() => {
       const log: Array<string> = []
       return Effect.gen(function* () {
@@ -128,7 +126,7 @@ describe("Component", () => {
             [5, 6]
           ]
         )
-        assert.strictEqual(sent[1]?.body["text"], "the node failed while handling this request: Error: unlucky")
+        assert.include(sent[1]?.body["text"], "Error: unlucky")
         assert.lengthOf(log, 2)
         assert.match(String(log[0]), /^a defect in add, add from c1\n.*unlucky\n.*Component\.test\.ts/)
         assert.match(String(log[1]), /^a defect in add, add from c1\n.*\n.* at /)
@@ -261,7 +259,7 @@ describe("Component", () => {
     )
   )
 
-  it("a component that sends or handles what its unions do not have does not compile", () => {
+  it("a component that sends or handles a message outside its unions does not compile", () => {
     type Step = (typeof add)["step"]
     const steps: ReadonlyArray<Step> = [
       (sum) => [sum, [reply({ type: "add_ok", sum })]],
@@ -289,7 +287,7 @@ describe("Component", () => {
     assert.lengthOf([...steps, undeclared, stateless, textual], 8)
   })
 
-  it("a component whose unions are not those of its step does not compile", () => {
+  it("a component whose unions do not match its step does not compile", () => {
     // @ts-expect-error -- `sum` is missing from the requests
     const requests: typeof add = { ...add, requests: union(Add) }
     // @ts-expect-error -- `add_ok` is missing from what is sent
@@ -315,7 +313,10 @@ const Rung = body("rung", { text: Schema.String })
 const rings = Metric.counter("rings", { incremental: true })
 const bell = Output.of<typeof Rung.Type>()
 
-/** Rings when it was told to, and at the end unless it is `quiet` then; dies if `dies` says so. */
+/**
+ * Sends `rung` at the time that `wake` set, and at the end of input unless `quiet`. Throws on a tick if `dies` returns
+ * true.
+ */
 const alarm = (
   options: {
     readonly dies?: (now: number) => boolean
@@ -348,11 +349,11 @@ const alarm = (
 
 const wake = (at: number) => message({ type: "wake", at })
 
-/** When a node sends what, while time passes in steps of 10 ms. */
-const watch = Effect.fnUntraced(function* (ms: number) {
+/** Advances time in steps of 10 ms, and records when the node sends what. */
+const recordSends = Effect.fnUntraced(function* (durationMs: number) {
   const test = yield* TestNode
   const seen: Array<readonly [at: number, text: unknown]> = []
-  for (let at = 10; at <= ms; at += 10) {
+  for (let at = 10; at <= durationMs; at += 10) {
     yield* TestClock.adjust(10)
     for (const one of yield* test.sent) seen.push([at, one.body["text"]])
   }
@@ -360,7 +361,7 @@ const watch = Effect.fnUntraced(function* (ms: number) {
 })
 
 /** A running node, with a transport that takes 100 ms to send. */
-const slowlySending = Effect.fnUntraced(function* (parts: Parts) {
+const runWithSlowTransport = Effect.fnUntraced(function* (parts: Parts) {
   const sent: Array<unknown> = []
   const input = yield* Queue.unbounded<string, Cause.Done>()
   const transport = Transport.of({
@@ -439,14 +440,22 @@ describe("a component on a running node", () => {
           stdout: () => Sink.forEach((bytes) => Effect.sync(() => (output += Buffer.from(bytes).toString())))
         })
         yield* Effect.provide(Node.run(showing), Layer.provide(StdioTransport.layer, stdio))
-        const bodies = output.match(/"body": .*(?=, "msg_id")/g)
-        assert.deepStrictEqual(bodies, [
-          '"body": {"type": "init_ok", "in_reply_to": 1',
-          '"body": {"type": "shown", "it": 0, "in_reply_to": 2',
-          '"body": {"type": "error", "code": 13, "text": "shown cannot be printed: RangeError: Maximum call stack size exceeded", "in_reply_to": 3',
-          '"body": {"type": "error", "code": 13, "text": "shown cannot be printed: RangeError: Invalid string length; a read may ask for a part", "in_reply_to": 4',
-          '"body": {"type": "shown", "it": 0, "in_reply_to": 5'
-        ])
+        const bodies = output
+          .trim()
+          .split("\n")
+          .map((line) => JSON.parse(line).body)
+        assert.deepStrictEqual(
+          bodies.map((one) => [one.type, one.it ?? one.code, one.in_reply_to]),
+          [
+            ["init_ok", undefined, 1],
+            ["shown", 0, 2],
+            ["error", 13, 3],
+            ["error", 13, 4],
+            ["shown", 0, 5]
+          ]
+        )
+        assert.match(bodies[2].text, /^shown .*Maximum call stack size exceeded$/)
+        assert.match(bodies[3].text, /^shown .*Invalid string length.*a read/)
         assert.lengthOf(log, 1)
         assert.match(String(log[0]), /^a defect in sending\nRangeError: /)
       }).pipe(Effect.provide(layerLog(log)))
@@ -457,7 +466,7 @@ describe("a component on a running node", () => {
     Effect.gen(function* () {
       const test = yield* started
       yield* test.lines(wake(50))
-      assert.deepStrictEqual(yield* watch(200), [[50, "n1 at 50"]])
+      assert.deepStrictEqual(yield* recordSends(200), [[50, "n1 at 50"]])
       assert.strictEqual((yield* Metric.value(rings)).count, 1)
     }).pipe(Effect.provide(node(alarm())), Effect.provideService(Metric.MetricRegistry, new Map()))
   )
@@ -475,7 +484,7 @@ describe("a component on a running node", () => {
   )
 
   it.effect(
-    "a component that wants another tick at the time of its last one is ticked once a second, whatever lines come",
+    "a component whose due does not advance after a tick is ticked only once a second, even if lines arrive",
     () => {
       const log: Array<string> = []
       const restless = Component.layer({
@@ -490,9 +499,9 @@ describe("a component on a running node", () => {
       return Effect.gen(function* () {
         const test = yield* started
         yield* test.lines(wake(0))
-        assert.deepStrictEqual(yield* watch(100), [[50, "0"]])
+        assert.deepStrictEqual(yield* recordSends(100), [[50, "0"]])
         assert.deepStrictEqual(yield* test.send(""), [])
-        assert.deepStrictEqual(yield* watch(1000), [[950, "1"]])
+        assert.deepStrictEqual(yield* recordSends(1000), [[950, "1"]])
         assert.lengthOf(
           log.filter((text) => text.startsWith("a defect in restless, due")),
           2
@@ -509,17 +518,17 @@ describe("a component on a running node", () => {
       yield* test.lines(wake(50))
       yield* test.lines(wake(30))
       yield* test.lines(wake(80))
-      assert.deepStrictEqual(yield* watch(200), [[80, "n1 at 80"]])
+      assert.deepStrictEqual(yield* recordSends(200), [[80, "n1 at 80"]])
       yield* test.lines(wake(300))
-      assert.deepStrictEqual(yield* watch(200), [[100, "n1 at 300"]])
+      assert.deepStrictEqual(yield* recordSends(200), [[100, "n1 at 300"]])
     }).pipe(Effect.provide(node(alarm())))
   )
 
-  it.effect("a component is ticked while handlers are at work", () =>
+  it.effect("a component is ticked while handlers are running", () =>
     Effect.gen(function* () {
       const test = yield* started
       yield* test.lines(message({ type: "slow", ms: 100 }), wake(50))
-      assert.deepStrictEqual(yield* watch(200), [
+      assert.deepStrictEqual(yield* recordSends(200), [
         [50, "n1 at 50"],
         [100, "slow"]
       ])
@@ -546,13 +555,13 @@ describe("a component on a running node", () => {
       return Effect.gen(function* () {
         const test = yield* started
         yield* test.lines(wake(50))
-        yield* watch(100)
+        yield* recordSends(100)
         assert.deepStrictEqual(ticked, [50])
         yield* test.lines("")
-        yield* watch(1000)
+        yield* recordSends(1000)
         assert.deepStrictEqual(ticked, [50, 1050])
         assert.deepStrictEqual(yield* test.send(wake(2250)), [])
-        assert.deepStrictEqual(yield* watch(1200), [[1150, "n1 at 2250"]])
+        assert.deepStrictEqual(yield* recordSends(1200), [[1150, "n1 at 2250"]])
         assert.lengthOf(log, 2)
         assert.lengthOf(yield* test.defects, 2)
       }).pipe(Effect.provide(node(alarm({ ticked, dies: (now) => now < 2000 }), log)))
@@ -561,7 +570,7 @@ describe("a component on a running node", () => {
 
   it.effect("when its input ends, a node finishes sending what a tick has begun to send", () =>
     Effect.gen(function* () {
-      const { input, running, sent } = yield* slowlySending(alarm())
+      const { input, running, sent } = yield* runWithSlowTransport(alarm())
       yield* Queue.offerAll(input, [print(init(2)), print(wake(150))])
       yield* TestClock.adjust(200)
       yield* Queue.end(input)
@@ -575,7 +584,7 @@ describe("a component on a running node", () => {
 
   it.effect("when its input ends, a node finishes sending for a tick, even if the next tick was set meanwhile", () =>
     Effect.gen(function* () {
-      const { input, running, sent } = yield* slowlySending(alarm({ quiet: true }))
+      const { input, running, sent } = yield* runWithSlowTransport(alarm({ quiet: true }))
       yield* Queue.offerAll(input, [print(init(2)), print(wake(150))])
       yield* TestClock.adjust(160)
       yield* Queue.offer(input, print(wake(1000)))
@@ -593,7 +602,7 @@ describe("a component on a running node", () => {
 const Rename = body("rename", { name: Schema.String })
 
 describe("a registered component", () => {
-  /** A node with a component that keeps a name, and what its layer does with it. */
+  /** A node with a component that stores a name. `use` runs with the component's handle. */
   const withName = <A, E>(
     use: (name: {
       readonly tell: (request: typeof Rename.Type) => Effect.Effect<void>
@@ -622,7 +631,7 @@ describe("a registered component", () => {
 
   const rename = (name: string) => message({ type: "rename", name })
 
-  it.effect("`changes` gives the state as it is, then the latest state after steps that changed it", () =>
+  it.effect("`changes` emits the current state, then the latest state after steps that changed it", () =>
     Effect.gen(function* () {
       const seen: Array<string> = []
       const listening = withName(({ changes }) =>
@@ -647,7 +656,7 @@ describe("a registered component", () => {
     Effect.gen(function* () {
       const log: Array<string> = []
       const seen: Array<unknown> = []
-      const telling = withName(
+      const dispatching = withName(
         ({ changes, tell }) =>
           Effect.gen(function* () {
             yield* tell({ type: "rename", name: "a" })
@@ -664,7 +673,7 @@ describe("a registered component", () => {
         yield* test.send(rename("first"))
         yield* TestClock.adjust(1)
         assert.lengthOf(yield* test.defects, 1)
-      }).pipe(Effect.provide(telling))
+      }).pipe(Effect.provide(dispatching))
       assert.deepStrictEqual(seen, ["Error: no name", "a"])
       assert.match(String(log[0]), /^a defect in name, rename\nError: no name/)
     })

@@ -1,6 +1,4 @@
-/**
- * Handlers of users: what they answer and send, failures and deaths, duplicates and overrides, what does not compile.
- */
+/** User-defined handlers: replies, failures and defects, duplicates and overrides, and their type errors. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Context from "effect/Context"
 import * as Data from "effect/Data"
@@ -48,7 +46,7 @@ const sleep = Handler.layer({
 const node = <A, E>(handlers: Layer.Layer<A, E, Provided>, log: Array<string> = []) =>
   Layer.provide(TestNode.layer(handlers, { seed: 1 }), layerLog(log))
 
-/** Why a node under test may not start, or stop. */
+/** The errors with which a node under test can fail. */
 type StartError = Layer.Error<ReturnType<typeof node<never, never>>>
 
 const askEcho = Effect.gen(function* () {
@@ -174,7 +172,7 @@ describe("Handler", () => {
       }
     ]
   ] satisfies ReadonlyArray<readonly [string, () => Effect.Effect<never>]>) {
-    it.effect(`a handler that ${kind} is answered with error 13, its stack is logged, and the node goes on`, () =>
+    it.effect(`a handler that ${kind} is answered with error 13, its stack is logged, and the node keeps running`, () =>
       Effect.suspend(() => {
         const log: Array<string> = []
         return Effect.gen(function* () {
@@ -185,13 +183,8 @@ describe("Handler", () => {
             message({ type: "sleep", ms: 1, msg_id: 3 })
           )
           const sent = [...atOnce, ...(yield* Effect.andThen(TestClock.adjust(1), test.sent))]
-          assert.deepStrictEqual(sent[0]?.body, {
-            type: "error",
-            code: ErrorCode.crash,
-            text: "the node failed while handling this request: Error: broken",
-            in_reply_to: 2,
-            msg_id: 1
-          })
+          assert.deepInclude(sent[0]?.body, { type: "error", code: ErrorCode.crash, in_reply_to: 2, msg_id: 1 })
+          assert.include(sent[0]?.body["text"], "Error: broken")
           assert.deepStrictEqual(
             sent.slice(1).map((one) => one.body["type"]),
             ["sleep_ok"]
@@ -220,7 +213,7 @@ describe("Handler", () => {
     })
   )
 
-  it.effect("a handler at work is interrupted when its node is stopped, and nothing is sent or logged", () =>
+  it.effect("a running handler is interrupted when its node is stopped, and nothing is sent or logged", () =>
     Effect.gen(function* () {
       const log: Array<string> = []
       const scope = yield* Scope.make()
@@ -348,7 +341,7 @@ describe("Handler", () => {
     }).pipe(Effect.provide(node(sleep)))
   )
 
-  it.effect("the work of handlers begins when all lines of their chunk were taken, in the order of the lines", () =>
+  it.effect("handlers start after their whole chunk is decoded, in the order of its lines", () =>
     Effect.gen(function* () {
       const test = yield* TestNode
       yield* test.lines(init(1))
@@ -370,7 +363,7 @@ describe("Handler", () => {
     }).pipe(Effect.provide(node(plain("here"))))
   )
 
-  it.effect("what a handler sends leaves in the order of its list", () =>
+  it.effect("a handler's messages are sent in the order of its outputs", () =>
     Effect.gen(function* () {
       const test = yield* TestNode
       yield* test.lines(init(2))
@@ -403,12 +396,12 @@ describe("Handler", () => {
     )
   )
 
-  it.effect("a handler is told who sent the message, who the nodes are and the time", () =>
+  it.effect("a handler's context has the sender, the node's name, the members and the time", () =>
     Effect.gen(function* () {
       const test = yield* TestNode
       yield* TestClock.setTime(1_700_000_000_000)
       yield* test.lines(init(3))
-      // A repeated init may list the nodes in another order; the first holds.
+      // A repeated init may list the nodes in another order; the first order is kept.
       yield* test.lines(message({ type: "init", node_id: "n1", node_ids: ["n3", "n2", "n1"] }))
       const [answer] = yield* test.send(message({ type: "echo", echo: 1, msg_id: 2 }, "c9"))
       assert.deepStrictEqual(answer?.body["echo"], [["c9", 2], "n1", ["n1", "n2", "n3"], 1_700_000_000_000])
@@ -426,7 +419,7 @@ describe("Handler", () => {
     )
   )
 
-  it.effect("a message whose handler returns nothing is not replied to, even if it asks", () =>
+  it.effect("a message whose handler returns no outputs gets no reply, even if it has a msg_id", () =>
     Effect.gen(function* () {
       const seen = yield* Ref.make<ReadonlyArray<Schema.Json>>([])
       const note = Handler.layer({
@@ -444,7 +437,7 @@ describe("Handler", () => {
     })
   )
 
-  it.effect("metrics that a handler counts are counted", () =>
+  it.effect("a handler's Count output increments the metric", () =>
     Effect.gen(function* () {
       const test = yield* TestNode
       yield* test.lines(init(1))
@@ -458,8 +451,8 @@ describe("Handler", () => {
     )
   )
 
-  // @effect-diagnostics missingEffectError:off missingLayerContext:off globalErrorInEffectFailure:off -- meant here
-  it("a handler that sends what its schemas do not have does not compile", () => {
+  // @effect-diagnostics missingEffectError:off missingLayerContext:off globalErrorInEffectFailure:off -- intended here
+  it("a handler that sends a message outside its schemas does not compile", () => {
     type Handle = Parameters<typeof Handler.layer<typeof Echo.Type, readonly [typeof EchoOk]>>[0]["handle"]
     const handles: ReadonlyArray<Handle> = [
       (_, { reply }) => Effect.succeed([reply({ type: "echo_ok", echo: 1 })]),

@@ -1,5 +1,6 @@
 /**
- * What a node keeps: nothing that it has learned shows outside before it is on disk, and the next process takes it up.
+ * Persist, then send: nothing that a node has learned is visible outside before the fsync, and the next process replays
+ * it.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
@@ -23,41 +24,43 @@ import type { Envelope, Outgoing } from "../../src/protocol/Wire.ts"
 import { layerRandom } from "../../src/harness/drivers/testing/TestNode.ts"
 import { init, message } from "./Cluster.ts"
 
-/** Lets all fibers go on until they wait. */
-const othersFirst = Effect.repeat(Effect.yieldNow, { times: 20 })
+/** Lets all other fibers run until they block. */
+const yieldToOthers = Effect.repeat(Effect.yieldNow, { times: 20 })
 
-/** A disk that syncs when it is told to. */
+/** A journal whose fsync completes only when the test calls `sync`. */
 const slowDisk = (entries: ReadonlyArray<Journal.Entry> = []) => {
-  const kept = [...entries]
+  const records = [...entries]
   const opened: Array<string> = []
-  // Undefined if everything is on disk.
-  let missing: Deferred.Deferred<void> | undefined
-  const keeper: Journal.Keeper = {
+  // The pending fsync; undefined if everything is on disk.
+  let pendingSync: Deferred.Deferred<void> | undefined
+  const journal: Journal.Keeper = {
     open: (node, start, restore) =>
       Effect.sync(() => {
         opened.push(node)
-        return kept.reduce(restore, start)
+        return records.reduce(restore, start)
       }),
     note: (more) => {
-      kept.push(...more)
-      if (more.length > 0) missing ??= Deferred.makeUnsafe<void>()
+      records.push(...more)
+      if (more.length > 0) pendingSync ??= Deferred.makeUnsafe<void>()
     },
-    synced: Effect.interruptible(Effect.suspend(() => (missing === undefined ? Effect.void : Deferred.await(missing))))
+    synced: Effect.interruptible(
+      Effect.suspend(() => (pendingSync === undefined ? Effect.void : Deferred.await(pendingSync)))
+    )
   }
-  /** Lets whoever waits go on. */
+  /** Completes the pending fsync. */
   const sync = Effect.suspend(() => {
-    const done = missing
-    missing = undefined
-    return Effect.andThen(done === undefined ? Effect.void : Deferred.succeed(done, undefined), othersFirst)
+    const done = pendingSync
+    pendingSync = undefined
+    return Effect.andThen(done === undefined ? Effect.void : Deferred.succeed(done, undefined), yieldToOthers)
   })
-  /** Makes those who ask from now on wait for this fsync. */
-  const hold = (fsync: Deferred.Deferred<void> | undefined) => void (missing = fsync)
-  return { hold, kept, keeper, opened, sync }
+  /** Makes later callers of `synced` wait for this fsync. */
+  const hold = (fsync: Deferred.Deferred<void> | undefined) => void (pendingSync = fsync)
+  return { hold, records, journal, opened, sync }
 }
 
 /** Runs a gossip node on this disk, and returns the test's end of its transport. */
-const running = Effect.fnUntraced(function* (
-  keeper: Journal.Keeper,
+const runNode = Effect.fnUntraced(function* (
+  journal: Journal.Keeper,
   parts: Layer.Layer<never, never, Gossip | Node.Provided> = Layer.empty
 ) {
   const incoming = yield* Queue.unbounded<string>()
@@ -68,15 +71,15 @@ const running = Effect.fnUntraced(function* (
   })
   yield* Node.run(Layer.provideMerge(parts, Gossip.layer)).pipe(
     Effect.provideService(Transport, transport),
-    Effect.provideService(Journal.Journal, keeper),
+    Effect.provideService(Journal.Journal, journal),
     Effect.provide(layerRandom(1)),
     Effect.forkScoped
   )
   return {
-    /** Hands over messages that arrive together. */
+    /** Delivers messages as one chunk. */
     write: (...messages: ReadonlyArray<Envelope>) =>
-      Effect.andThen(Queue.offerAll(incoming, messages.map(print)), othersFirst),
-    /** What was sent since this was last asked. */
+      Effect.andThen(Queue.offerAll(incoming, messages.map(print)), yieldToOthers),
+    /** Takes the messages sent since the last call. */
     sent: Ref.getAndSet(sent, [])
   }
 })
@@ -89,10 +92,10 @@ const added = (values: ReadonlyArray<Value>, at = 0): Journal.Entry => ({ set: "
 describe("a node with a disk", () => {
   it.effect("a node with a journal answers a broadcast when the value is on disk, not before", () =>
     Effect.gen(function* () {
-      const { keeper, kept, sync } = slowDisk()
-      const { sent, write } = yield* running(keeper)
+      const { journal, records, sync } = slowDisk()
+      const { sent, write } = yield* runNode(journal)
       yield* write(init(2), broadcast("x"))
-      assert.deepStrictEqual(kept, [added(["x"])])
+      assert.deepStrictEqual(records, [added(["x"])])
       assert.deepStrictEqual(yield* sent, [])
       yield* sync
       assert.deepStrictEqual(
@@ -102,7 +105,7 @@ describe("a node with a disk", () => {
     })
   )
 
-  it.effect("a node with a journal tells its other parts of a value when it is on disk, not before", () =>
+  it.effect("a node with a journal notifies its other parts of a value when it is on disk, not before", () =>
     Effect.gen(function* () {
       const learned: Array<Value> = []
       const listening = Layer.effectDiscard(
@@ -110,8 +113,8 @@ describe("a node with a disk", () => {
           Effect.forkScoped(Stream.runForEach(gossip.learned, (value) => Effect.sync(() => learned.push(value))))
         )
       )
-      const { keeper, sync } = slowDisk()
-      const { write } = yield* running(keeper, listening)
+      const { journal, sync } = slowDisk()
+      const { write } = yield* runNode(journal, listening)
       yield* write(init(1), broadcast("x"))
       assert.deepStrictEqual(learned, [])
       yield* sync
@@ -119,46 +122,46 @@ describe("a node with a disk", () => {
     })
   )
 
-  it.effect("a node takes up what its name has kept, and goes on from there", () =>
+  it.effect("a node replays the journal of its name, and continues its message ids from the last record's time", () =>
     Effect.gen(function* () {
       const other: Journal.Entry = { set: "another", kind: "unheard-of", at: 7000 }
-      const { keeper, opened } = slowDisk([added(["a", "b"], 5000), other, added(["c"], 6000)])
-      const { sent, write } = yield* running(keeper)
+      const { journal, opened } = slowDisk([added(["a", "b"], 5000), other, added(["c"], 6000)])
+      const { sent, write } = yield* runNode(journal)
       yield* write(read, init(1), read, broadcast("a"))
       assert.deepStrictEqual(opened, ["n1"])
       const [refused, welcome, answer] = yield* sent
       assert.deepInclude(refused?.body, { code: 11 })
       assert.strictEqual(welcome?.body.type, "init_ok")
       assert.include(print(answer?.body), `["a", "b", "c"]`)
-      // The clock of this machine shows 0, but the last process of this name has been at 7000.
+      // The wall clock shows 0, but the previous process of this name reached 7000.
       assert.deepStrictEqual([refused?.msg_id, answer?.msg_id], [700_000, 700_002])
     })
   )
 
-  it.effect("a node forgets what came before a new beginning of its records", () =>
+  it.effect("replay discards a component's records before a reset record", () =>
     Effect.gen(function* () {
-      const { keeper } = slowDisk([added(["a"]), { set: "gossip", kind: Journal.anew, at: 0 }, added(["b"])])
-      const { sent, write } = yield* running(keeper)
+      const { journal } = slowDisk([added(["a"]), { set: "gossip", kind: Journal.anew, at: 0 }, added(["b"])])
+      const { sent, write } = yield* runNode(journal)
       yield* write(init(1), read)
       assert.include(print((yield* sent)[1]?.body), `["b"]`)
     })
   )
 
-  it.effect("a node keeps a value on disk once, however often it comes", () =>
+  it.effect("a node journals a value once, however often it arrives", () =>
     Effect.gen(function* () {
-      const { keeper, kept, sync } = slowDisk()
-      const { write } = yield* running(keeper)
+      const { journal, records, sync } = slowDisk()
+      const { write } = yield* runNode(journal)
       yield* write(init(2), broadcast("x"), broadcast("x"))
       yield* sync
       yield* TestClock.adjust("1 second")
       yield* write(message({ type: "gossip", messages: ["x", "y"] }, "n2"))
-      assert.deepStrictEqual(kept, [added(["x"]), added(["y"], 1000)])
+      assert.deepStrictEqual(records, [added(["x"]), added(["y"], 1000)])
     })
   )
 })
 
 describe("a tick that waits for the fsync", () => {
-  it.effect("the messages of a tick are sent, though another step makes the timer earlier before the fsync", () =>
+  it.effect("the messages of a tick are sent even if another step resets the timer before the fsync", () =>
     Effect.gen(function* () {
       const Rang = Message.body("rang", {})
       const alarmClock = Component.layer({
@@ -173,7 +176,7 @@ describe("a tick that waits for the fsync", () => {
         due: (at) => at
       })
       const disk = slowDisk()
-      const node = yield* running(disk.keeper, alarmClock)
+      const node = yield* runNode(disk.journal, alarmClock)
       yield* node.write(init(1), message({ type: "set", at: 10 }))
       const gate = Deferred.makeUnsafe<void>()
       disk.hold(gate)
@@ -181,7 +184,7 @@ describe("a tick that waits for the fsync", () => {
       disk.hold(undefined)
       yield* node.write(message({ type: "set", at: 20 }))
       yield* Deferred.succeed(gate, undefined)
-      yield* othersFirst
+      yield* yieldToOthers
       assert.include(
         (yield* node.sent).map(({ body }) => body.type),
         "rang"

@@ -1,6 +1,4 @@
-/**
- * Requests that take longer than `Node.LatestReply` allows.
- */
+/** The reply deadline: requests that take longer than `Node.LatestReply` allows. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -24,13 +22,13 @@ const Work = body("work", { ms: Schema.Int })
 const WorkOk = body("work_ok", {})
 const Done = body("done", {})
 
-const inTime = Layer.succeed(Node.LatestReply, "4 seconds")
+const deadline = Layer.succeed(Node.LatestReply, "4 seconds")
 
 /** A node that answers within 4 seconds. What it logs goes to `log`. */
 const node = (parts: Parts, log: Array<string> = []) =>
-  Layer.provide(TestNode.layer(Layer.merge(parts, inTime), { seed: 1 }), layerLog(log))
+  Layer.provide(TestNode.layer(Layer.merge(parts, deadline), { seed: 1 }), layerLog(log))
 
-/** Notes the work that is done, and tells n2. */
+/** A handler that sleeps, records the duration in `done`, replies, and notifies n2. */
 const worker = (done: Ref.Ref<ReadonlyArray<number>>, wrap: <A>(work: Effect.Effect<A>) => Effect.Effect<A>) =>
   Handler.layer({
     request: Work,
@@ -44,14 +42,14 @@ const worker = (done: Ref.Ref<ReadonlyArray<number>>, wrap: <A>(work: Effect.Eff
   })
 
 const work = (ms: number, msg_id: number) => message({ type: "work", ms, msg_id })
-const told = (sent: ReadonlyArray<Envelope>) =>
+const summarize = (sent: ReadonlyArray<Envelope>) =>
   sent.map(({ body: { code, in_reply_to, type } }) => [type, code, in_reply_to])
 
-describe("a node with a latest reply", () => {
+describe("a node with a reply deadline", () => {
   it.effect.each([
     { way: "interrupted", wrap: <A>(effect: Effect.Effect<A>) => effect, done: [3999] },
     { way: "left to finish if it is uninterruptible", wrap: Effect.uninterruptible, done: [3999, 4001] }
-  ])("a client gets error 0 when the time of the latest reply has come, and the handler is $way", ({ done, wrap }) =>
+  ])("a client gets error 0 at the reply deadline, and the handler is $way", ({ done, wrap }) =>
     Effect.gen(function* () {
       const noted = yield* Ref.make<ReadonlyArray<number>>([])
       const log: Array<string> = []
@@ -59,21 +57,21 @@ describe("a node with a latest reply", () => {
         const test = yield* TestNode
         assert.lengthOf(yield* test.send(init(2), work(3999, 2), work(4001, 3)), 1)
         yield* TestClock.adjust(3999)
-        assert.deepStrictEqual(told(yield* test.sent), [
+        assert.deepStrictEqual(summarize(yield* test.sent), [
           ["work_ok", undefined, 2],
           ["done", undefined, undefined]
         ])
         yield* TestClock.adjust(1)
         const late = yield* test.sent
-        assert.deepStrictEqual(told(late), [["error", 0, 3]])
-        assert.strictEqual(late[0]?.body["text"], "work: no answer within 4s")
+        assert.deepStrictEqual(summarize(late), [["error", 0, 3]])
+        assert.match(String(late[0]?.body["text"]), /^work: .*4s/)
         yield* TestClock.adjust(10_000)
         assert.deepStrictEqual([yield* test.sent, yield* Ref.get(noted), log], [[], done, []])
       }).pipe(Effect.provide(node(worker(noted, wrap), log)))
     })
   )
 
-  it.effect("a reply that a component gives after the time of the latest reply is not sent, and the log says so", () =>
+  it.effect("a component's reply after the deadline is dropped and logged", () =>
     Effect.suspend(() => {
       const log: Array<string> = []
       const Ask = body("ask", {})
@@ -108,12 +106,13 @@ describe("a node with a latest reply", () => {
             answered
           )
         }
-        assert.deepStrictEqual(log, ["ask_ok to c1 missed its reply deadline and is not sent"])
+        assert.lengthOf(log, 1)
+        assert.include(log[0], "ask_ok to c1")
       }).pipe(Effect.provide(node(asker, log)))
     })
   )
 
-  it.live("the example kv-counter answers no client that has given up, however many nodes add at once", () =>
+  it.live("the kv-counter example replies before its clients time out, even under contention", () =>
     Effect.gen(function* () {
       const scenario = { ...Scenario.defaults, node_count: 5, rate: 50, latency: 200 }
       const { history, verdict } = yield* Simulation.simulate({

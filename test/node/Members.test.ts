@@ -1,6 +1,4 @@
-/**
- * A node whose transport says who all nodes are, and says it again when that changes.
- */
+/** A node that gets its membership from its transport instead of from `init`. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -23,7 +21,7 @@ import { layerRandom } from "../../src/harness/drivers/testing/TestNode.ts"
 import { layerLog, message, type Parts } from "./Cluster.ts"
 
 /** Runs a node of these parts, and returns the test's end of its transport. */
-const running = Effect.fnUntraced(function* (parts: Parts) {
+const runNode = Effect.fnUntraced(function* (parts: Parts) {
   const members = yield* Queue.unbounded<Identity>()
   const incoming = yield* Queue.unbounded<string>()
   const sent = yield* Queue.unbounded<Outgoing>()
@@ -39,7 +37,7 @@ const running = Effect.fnUntraced(function* (parts: Parts) {
   )
   return {
     node,
-    are: (...nodes: ReadonlyArray<string>) => Queue.offer(members, { self: "n1", nodes }),
+    setMembers: (...nodes: ReadonlyArray<string>) => Queue.offer(members, { self: "n1", nodes }),
     write: (body: Parameters<typeof message>[0]) => Queue.offer(incoming, print(message(body))),
     next: Queue.take(sent)
   }
@@ -48,8 +46,8 @@ const running = Effect.fnUntraced(function* (parts: Parts) {
 const Seen = Message.body("seen", { nodes: Schema.Array(Schema.String) })
 const { send } = Output.of<typeof Seen.Type>()
 
-/** Tells c1 who all nodes are, whenever it is told. */
-const telling = Component.layer({
+/** Sends c1 the members on every membership update. */
+const reporter = Component.layer({
   name: "telling",
   requests: Message.union(Message.body("ping", {})),
   sends: Message.union(Seen),
@@ -58,47 +56,45 @@ const telling = Component.layer({
   members: (state, { nodes }) => [state + 1, [send("c1", { type: "seen", nodes })]]
 })
 
-describe("a node whose transport says who all nodes are", () => {
-  it.effect(
-    "a node that learns its name from its transport needs no init, and no message before its parts may send",
-    () =>
-      Effect.gen(function* () {
-        const adding = Layer.effectDiscard(Effect.forkScoped(Gossip.use(({ add }) => add("x"))))
-        const { are, next } = yield* running(Layer.provideMerge(adding, Gossip.layer))
-        yield* are("n1", "n2")
-        const sent = [yield* next, yield* next]
-        assert.deepStrictEqual(
-          sent.map(({ body, dest }) => [dest, body["messages"]]),
-          // First it looks whether the other one knows something that it has missed.
-          [
-            ["n2", []],
-            ["n2", ["x"]]
-          ]
-        )
-      })
+describe("a node whose transport reports the membership", () => {
+  it.effect("a node that gets its name from its transport needs no init, and its parts may send at once", () =>
+    Effect.gen(function* () {
+      const adding = Layer.effectDiscard(Effect.forkScoped(Gossip.use(({ add }) => add("x"))))
+      const { setMembers, next } = yield* runNode(Layer.provideMerge(adding, Gossip.layer))
+      yield* setMembers("n1", "n2")
+      const sent = [yield* next, yield* next]
+      assert.deepStrictEqual(
+        sent.map(({ body, dest }) => [dest, body["messages"]]),
+        // It first compares digests with the peer, to find what it has missed.
+        [
+          ["n2", []],
+          ["n2", ["x"]]
+        ]
+      )
+    })
   )
 
-  it.effect("a node reads nothing before its transport has said who it is, and answers then", () =>
+  it.effect("a node reads nothing until its transport has reported its identity, and answers then", () =>
     Effect.gen(function* () {
-      const { are, next, write } = yield* running(Gossip.layer)
+      const { setMembers, next, write } = yield* runNode(Gossip.layer)
       yield* write({ type: "read", msg_id: 5 })
       yield* Effect.yieldNow
-      yield* are("n1")
+      yield* setMembers("n1")
       assert.deepInclude(yield* next, { dest: "c1", in_reply_to: 5 })
     })
   )
 
-  it.effect("a node tells its components of each change of who the nodes are", () =>
+  it.effect("a node notifies its components of each membership change", () =>
     Effect.gen(function* () {
-      const { are, next } = yield* running(telling)
+      const { setMembers, next } = yield* runNode(reporter)
       for (const nodes of [["n1"], ["n1", "n2"], ["n1", "n3"]]) {
-        yield* are(...nodes)
+        yield* setMembers(...nodes)
         assert.deepInclude((yield* next).body, { nodes })
       }
     })
   )
 
-  it.effect("a node goes on after a component has thrown over a change", () =>
+  it.effect("a node keeps running after a component throws on a membership change", () =>
     Effect.gen(function* () {
       const failing = Component.layer({
         name: "failing",
@@ -111,14 +107,14 @@ describe("a node whose transport says who all nodes are", () => {
         }
       })
       const log: Array<string> = []
-      const { are, next } = yield* Effect.provide(running(Layer.merge(failing, telling)), layerLog(log))
-      yield* are("n1", "n2")
+      const { setMembers, next } = yield* Effect.provide(runNode(Layer.merge(failing, reporter)), layerLog(log))
+      yield* setMembers("n1", "n2")
       assert.deepInclude((yield* next).body, { nodes: ["n1", "n2"] })
       assert.match(log.join(), /failing, Members\n.*no/s)
     })
   )
 
-  it.effect("a node ends when its input does, though the transport might say more", () =>
+  it.effect("a node ends with its input, even if the membership stream is still open", () =>
     Effect.gen(function* () {
       const transport = Transport.of({
         members: Stream.concat(Stream.succeed({ self: "n1", nodes: ["n1"] }), Stream.never),
@@ -132,21 +128,19 @@ describe("a node whose transport says who all nodes are", () => {
     })
   )
 
-  it.effect(
-    "a node begins the ids of its messages at its clock, because others of its name may have been there before",
-    () =>
-      Effect.gen(function* () {
-        yield* TestClock.setTime(5000)
-        const { are, next, write } = yield* running(Gossip.layer)
-        yield* are("n1")
-        yield* write({ type: "read", msg_id: 5 })
-        assert.strictEqual((yield* next).msg_id, 500_000)
-        yield* write({ type: "read", msg_id: 6 })
-        assert.strictEqual((yield* next).msg_id, 500_001)
-      })
+  it.effect("a node derives its message ids from its clock, so that it reuses none of an earlier process", () =>
+    Effect.gen(function* () {
+      yield* TestClock.setTime(5000)
+      const { setMembers, next, write } = yield* runNode(Gossip.layer)
+      yield* setMembers("n1")
+      yield* write({ type: "read", msg_id: 5 })
+      assert.strictEqual((yield* next).msg_id, 500_000)
+      yield* write({ type: "read", msg_id: 6 })
+      assert.strictEqual((yield* next).msg_id, 500_001)
+    })
   )
 
-  it.effect("a node says its last words when it is interrupted, if its transport has the time", () =>
+  it.effect("an interrupted node takes its last step and flushes only if its transport gives a grace period", () =>
     Effect.gen(function* () {
       const parting = Component.layer({
         name: "parting",
@@ -155,7 +149,7 @@ describe("a node whose transport says who all nodes are", () => {
         initial: 0,
         step: (state, { _tag }, { nodes }) => [state, _tag === "Ended" ? [send("c1", { type: "seen", nodes })] : []]
       })
-      const lastWords = Effect.fnUntraced(function* (farewell: "1 second" | undefined) {
+      const sentOnShutdown = Effect.fnUntraced(function* (farewell: "1 second" | undefined) {
         const sent: Array<Outgoing> = []
         const started = yield* Deferred.make<void>()
         const transport = Transport.of({
@@ -174,8 +168,8 @@ describe("a node whose transport says who all nodes are", () => {
         yield* Fiber.interrupt(node)
         return sent.map(({ body }) => body.type)
       })
-      assert.deepStrictEqual(yield* lastWords("1 second"), ["seen"])
-      assert.deepStrictEqual(yield* lastWords(undefined), [])
+      assert.deepStrictEqual(yield* sentOnShutdown("1 second"), ["seen"])
+      assert.deepStrictEqual(yield* sentOnShutdown(undefined), [])
     })
   )
 })

@@ -1,13 +1,11 @@
-/**
- * What a node has counted, as one report.
- */
+/** The report of a node's counters. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
 import * as Metrics from "../../src/node/Metrics.ts"
 
 describe("Metrics", () => {
-  it.effect("a counter that counts each type of message apart is reported as the sum", () =>
+  it.effect("a counter with a series per message type is reported as the sum", () =>
     Effect.gen(function* () {
       yield* Metric.update(Metric.withAttributes(Metrics.messagesIn, { type: "read" }), 2)
       yield* Metric.update(Metric.withAttributes(Metrics.messagesIn, { type: "gossip" }), 3)

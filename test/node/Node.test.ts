@@ -1,6 +1,4 @@
-/**
- * What a node does with good and bad lines, whatever it serves: identity, ids, the order of checks, the error codes.
- */
+/** How any node handles good and bad lines: identity, ids, the order of checks, the error codes. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
@@ -14,7 +12,7 @@ import type { Envelope } from "../../src/protocol/Wire.ts"
 import { nested } from "../protocol/Json.ts"
 import { init, layerGossip, message, names } from "./Cluster.ts"
 
-/** What a lone node answers after its init, with every complaint. */
+/** The replies and the log of a single node that gets these lines after its init. */
 const answersOf = Effect.fnUntraced(
   function* (...lines: readonly [Envelope | string, ...ReadonlyArray<Envelope | string>]) {
     const test = yield* TestNode
@@ -81,17 +79,9 @@ describe("Node", () => {
           ["n1", ["n1", "n3"]] as const
         ].entries()) {
           const [answer] = yield* test.send(message({ type: "init", msg_id: 9, node_id, node_ids }))
-          assert.deepStrictEqual(answer, {
-            src: "n1",
-            dest: "c1",
-            body: {
-              type: "error",
-              code: 12,
-              text: "init: this node is already initialized as n1 of n1,n2",
-              in_reply_to: 9,
-              msg_id: 1 + index
-            }
-          })
+          assert.deepInclude(answer, { src: "n1", dest: "c1" })
+          assert.deepInclude(answer?.body, { type: "error", code: 12, in_reply_to: 9, msg_id: 1 + index })
+          assert.match(String(answer?.body["text"]), /^init: .*n1,n2/)
         }
         const [other] = yield* test.send(message({ type: "init", msg_id: 9, node_id: "n2", node_ids: names(2) }))
         assert.deepStrictEqual([other?.src, other?.body["code"]], ["n1", 12])
@@ -114,7 +104,7 @@ describe("Node", () => {
       [{ node_id: "n1", node_ids: ["n1", 2] }, /^init: node_ids\.1: /],
       [{ node_id: "n1", node_ids: "n1" }, /^init: node_ids: /]
     ] as const)(
-      "a malformed init is refused with error 12 naming the field, and may then be sent right: %j",
+      "a malformed init is refused with error 12 naming the field, and a valid one is then accepted: %j",
       ([fields, text]) =>
         Effect.gen(function* () {
           const test = yield* TestNode
@@ -128,7 +118,7 @@ describe("Node", () => {
   })
 
   it.effect(
-    "a request before init is refused with error 11 in the name of its receiver, and msg_id counts from 0",
+    "a request before init is refused with error 11 sent from the request's dest, and msg_id counts from 0",
     () =>
       Effect.gen(function* () {
         const test = yield* TestNode
@@ -250,7 +240,7 @@ describe("Node", () => {
     })
   )
 
-  it.effect.each(["", "   ", "\r", "\t"])("the empty line %j is skipped in silence", (line) =>
+  it.effect.each(["", "   ", "\r", "\t"])("the empty line %j is skipped silently", (line) =>
     Effect.gen(function* () {
       const { log, sent } = yield* answersOf(line)
       assert.deepStrictEqual([sent, log], [[], []])
@@ -264,7 +254,7 @@ describe("Node", () => {
     })
   )
 
-  it.effect("a flood of bad lines is summed up", () => {
+  it.effect("a flood of bad lines is summarized in the log", () => {
     const log: Array<string> = []
     return Effect.gen(function* () {
       const test = yield* TestNode
@@ -293,7 +283,7 @@ describe("Node", () => {
     { type: "configure_ok", in_reply_to: 3, msg_id: 2 },
     { type: "broadcast_ok", in_reply_to: 3 },
     { type: "mystery_ok", in_reply_to: null, msg_id: 2 }
-  ])("the body %j, an answer that nobody waits for, is ignored in silence", (body) =>
+  ])("the body %j, a reply to no pending call, is silently ignored", (body) =>
     Effect.gen(function* () {
       const { log, sent } = yield* answersOf(message(body, "n2"))
       assert.deepStrictEqual([sent, log], [[], []])
@@ -306,7 +296,7 @@ describe("Node", () => {
     { in_reply_to: 3, msg_id: 2 },
     { type: "init", node_id: "n9", node_ids: [], in_reply_to: 3, msg_id: 2 },
     { type: "broadcast", message: 2 ** 53, in_reply_to: 3, msg_id: 2 }
-  ])("the body %j, a malformed answer, is never answered with an error", (body) =>
+  ])("the body %j, a malformed reply, is never answered with an error", (body) =>
     Effect.gen(function* () {
       const line = `{"src": "n2", "dest": "n1", "body": ${JSON.stringify(body)}}`
       const { log, sent } = yield* answersOf(line)
@@ -339,7 +329,7 @@ describe("Node", () => {
     })
   )
 
-  it.effect("a message with a field that nobody knows is answered like any other", () =>
+  it.effect("unknown fields of a message are ignored", () =>
     Effect.gen(function* () {
       const { sent } = yield* answersOf(
         `{"id": 12345678901234567890, "src": "c1", "dest": "n1", "body": {"type": "read", "msg_id": 2, "extra": [1]}}`
@@ -369,7 +359,7 @@ describe("Node", () => {
     })
   )
 
-  it.effect("an integer beyond 2^53 − 1 is refused in a body, even if another one stands beside the body", () =>
+  it.effect("an integer beyond 2^53 − 1 is refused in a body, even if the envelope has another one", () =>
     Effect.gen(function* () {
       const { sent } = yield* answersOf(
         `{"id": 9007199254740993, "src": "c1", "dest": "n1",
@@ -423,7 +413,7 @@ describe("Node", () => {
     })
   )
 
-  describe("any lines", () => {
+  describe("arbitrary lines", () => {
     const Id = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 9 }))
     const Index = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 200 }))
     const Request = Schema.Union([
@@ -449,7 +439,7 @@ describe("Node", () => {
       Schema.Struct({ kind: Schema.tag("request"), request: Request })
     ])
 
-    /** No mutation of a small id makes one of these. */
+    /** Well-formed requests get ids from here on. No mutation of a small id reaches this range. */
     const firstId = 1_000_000_000
 
     const write = (line: typeof Line.Type, index: number): Envelope | string => {

@@ -1,6 +1,4 @@
-/**
- * An observer sees every step of a node: the state before it, what was done, and the state after it.
- */
+/** An observer sees every step of a node: the state before it, its effects, and the state after it. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"

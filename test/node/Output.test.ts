@@ -1,6 +1,4 @@
-/**
- * Outputs as data: what their constructors make, what does not compile, and how bodies become what the wire has.
- */
+/** Outputs as data: their constructors, their type errors, and the encoding of bodies. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
@@ -59,11 +57,11 @@ describe("Output", () => {
       reply({ type: "okay", n: 1 }),
       // @ts-expect-error -- the field is misspelt
       reply({ type: "ok", m: 1 }),
-      // @ts-expect-error -- the field is of another type
+      // @ts-expect-error -- the field belongs to another message type
       reply({ type: "ok", text: "a" }),
       // @ts-expect-error -- a field is missing
       reply({ type: "ok" }),
-      // @ts-expect-error -- there is a field too many
+      // @ts-expect-error -- there is an extra field
       reply({ type: "ok", n: 1, m: 1 }),
       // @ts-expect-error -- the node adds the ids
       reply({ type: "ok", n: 1, in_reply_to: 1 }),
@@ -84,7 +82,7 @@ describe("Output", () => {
       Gossip.send("n2", { type: "gosip", kind: "forward", values: [1] }),
       // @ts-expect-error -- the field is misspelt
       Gossip.send("n2", { type: "gossip", kind: "forward", vals: [1] }),
-      // @ts-expect-error -- `messages` is what the wire says
+      // @ts-expect-error -- `messages` is the name on the wire only
       Gossip.send("n2", { type: "gossip", kind: "forward", messages: [1] }),
       // @ts-expect-error -- the kind is misspelt
       Gossip.send("n2", { type: "gossip", kind: "forwards", values: [1] }),

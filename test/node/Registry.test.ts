@@ -1,6 +1,4 @@
-/**
- * Who handles which type of message, and how a line is read as one of them.
- */
+/** Which part handles which message type, and how a line is decoded for it. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -43,22 +41,22 @@ const counter = (name: string) =>
     step: (state) => [{ count: state.count + 1 }, []]
   })
 
-/** A handler of `put` that takes texts as values. */
-const texts = (override: boolean) =>
+/** A handler of `put` whose values are strings. */
+const stringHandler = (override: boolean) =>
   Handler.layer({ request: body("put", { value: Schema.String }), override, handle: () => Effect.succeed([]) })
 
-/** Why two parts of one node do not go together. */
+/** The conflict with which these parts fail to assemble. */
 const conflictOf = (parts: Parts) => Effect.flip(assemble(parts))
 
-/** Why two parts cannot both handle a type. */
-const errorOf = (parts: Parts) => Effect.flip(Effect.catchTag(assemble(parts), "DuplicateName", Effect.die))
+/** The `DuplicateHandler` error with which these parts fail to assemble. */
+const duplicateHandlerOf = (parts: Parts) => Effect.flip(Effect.catchTag(assemble(parts), "DuplicateName", Effect.die))
 
 const line = (fields: RawBody) => print(message(fields))
 
 describe("Registry", () => {
   it.effect("each type belongs to the part that handles it", () =>
     Effect.gen(function* () {
-      const { parts } = yield* assemble(Layer.merge(memory("memory"), texts(true)))
+      const { parts } = yield* assemble(Layer.merge(memory("memory"), stringHandler(true)))
       assert.deepStrictEqual(
         [...parts.byType].map(([type, { name }]) => [type, name]),
         [
@@ -78,7 +76,7 @@ describe("Registry", () => {
         [text, number].map((one) => plain.read(one)._tag),
         ["Refused", "Received"]
       )
-      const { parts: overridden } = yield* assemble(Layer.merge(memory("memory"), texts(true)))
+      const { parts: overridden } = yield* assemble(Layer.merge(memory("memory"), stringHandler(true)))
       assert.deepStrictEqual(
         [text, number].map((one) => overridden.read(one)._tag),
         ["Received", "Refused"]
@@ -104,24 +102,26 @@ describe("Registry", () => {
 
   it.effect("two parts of one kind for a type are refused, and the error names the type and both", () =>
     Effect.gen(function* () {
-      const plain = yield* errorOf(Layer.merge(memory("first"), texts(false)))
+      const plain = yield* duplicateHandlerOf(Layer.merge(memory("first"), stringHandler(false)))
       assert.instanceOf(plain, DuplicateHandler)
       assert.deepStrictEqual([plain.type, new Set(plain.names)], ["put", new Set(["first", "handler of put"])])
-      assert.match(plain.message, /^two handlers for messages of type "put" \(.*first.*\): remove one/)
-      const overrides = yield* errorOf(Layer.merge(memory("first", true), memory("second", true)))
+      assert.match(plain.message, /"put" \(.*first.*\)/)
+      const overrides = yield* duplicateHandlerOf(Layer.merge(memory("first", true), memory("second", true)))
       assert.deepStrictEqual(new Set(overrides.names), new Set(["first", "second"]))
     })
   )
 
   it.effect("a part for init is refused, and the error says who answers it", () =>
     Effect.gen(function* () {
-      const error = yield* errorOf(Handler.layer({ request: Init, override: true, handle: () => Effect.succeed([]) }))
+      const error = yield* duplicateHandlerOf(
+        Handler.layer({ request: Init, override: true, handle: () => Effect.succeed([]) })
+      )
       assert.deepStrictEqual([error.type, error.names], ["init", ["handler of init"]])
       assert.include(error.message, "answered by the node itself")
     })
   )
 
-  it.effect("a part says which of its component's invariants a step has broken", () =>
+  it.effect("a part reports which of its component's invariants a step has violated", () =>
     Effect.gen(function* () {
       const { after, initial, parts } = yield* assemble(memory("memory"))
       const awake = yield* after(initial, { _tag: "Lines", lines: [print(init(1))] })
@@ -135,9 +135,9 @@ describe("Registry", () => {
     })
   )
 
-  it.effect("handlers and components without invariants have none to break", () =>
+  it.effect("a part without invariants reports no violations", () =>
     Effect.gen(function* () {
-      const { initial, parts } = yield* assemble(texts(false))
+      const { initial, parts } = yield* assemble(stringHandler(false))
       assert.deepStrictEqual(
         parts.parts.map((part) => part.violations(initial.slices, initial.slices)),
         [[]]

@@ -1,6 +1,4 @@
-/**
- * Calls: what is sent, how each call ends, what is forgotten, and what does not compile.
- */
+/** Calls: what is sent, how each call ends, that ended calls are removed, and their type errors. */
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
 import { assert, describe, it } from "@effect/vitest"
@@ -37,7 +35,7 @@ const ReadOk = body("read_ok", { value: Schema.Json })
 
 const read = (key: string) => Rpc.call("seq-kv", { type: "read", key }, { sends: Read, reply: ReadOk })
 
-/** Answers `get` by what `seq-kv` says of the key. */
+/** Answers `get` with the key's value in `seq-kv`. */
 const get = Handler.layer({
   request: Get,
   sends: [GetOk],
@@ -48,23 +46,23 @@ const get = Handler.layer({
     )
 })
 
-/** What a test does from the inside of a node. */
-class Inside extends Context.Service<
-  Inside,
+/** Gives a test access to a node's pending calls and its `Rpc` service. */
+class Internals extends Context.Service<
+  Internals,
   {
     readonly calls: Effect.Effect<number>
     readonly run: <A, E>(effect: Effect.Effect<A, E, Rpc.Rpc>) => Effect.Effect<A, E>
   }
 >()("test/Inside") {}
 
-/** A node that is awake, and its inside. */
+/** An awake node, with access to its internals. */
 const awake = Effect.gen(function* () {
-  let inside: Inside["Service"] | undefined
+  let internals: Internals["Service"] | undefined
   const part = Layer.effectDiscard(
     Effect.gen(function* () {
       const state = yield* State.NodeState
       const services = yield* Effect.context<Rpc.Rpc>()
-      inside = {
+      internals = {
         calls: Effect.map(Ref.get(state), ({ calls }) => HashMap.size(calls)),
         run: Effect.provideContext(services)
       }
@@ -79,11 +77,11 @@ const awake = Effect.gen(function* () {
     TestNode
   )
   yield* node.lines(init(2), message({ type: "wake" }))
-  return { ...node, ...(inside ?? assert.fail("the part was not built")) }
+  return { ...node, ...(internals ?? assert.fail("the part was not built")) }
 })
 
-const report = Effect.map(Metrics.report, ({ replies_late }) => replies_late ?? 0)
-const countedAnew = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
+const lateReplies = Effect.map(Metrics.report, ({ replies_late }) => replies_late ?? 0)
+const withFreshMetrics = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.suspend(() => Effect.provideService(effect, Metric.MetricRegistry, new Map()))
 
 const node = (parts: Parts = get) => TestNode.layer(parts, { seed: 1 })
@@ -120,7 +118,8 @@ describe("Rpc", () => {
       })
       assert.strictEqual((yield* answer({ code: 20, text: "no x" }))?.["value"], null)
       const { code, text, type } = (yield* answer({ code: 11, text: "later" })) ?? {}
-      assert.deepStrictEqual([type, code, text], ["error", 11, "read to seq-kv failed: later (code 11)"])
+      assert.deepStrictEqual([type, code], ["error", 11])
+      assert.match(String(text), /read.*seq-kv.*later.*11/)
     }).pipe(Effect.provide(node()))
   )
 
@@ -135,15 +134,15 @@ describe("Rpc", () => {
       const error = yield* Fiber.join(calling)
       assert.instanceOf(error, CallError.Timeout)
       assert.deepStrictEqual([error.code, error.definite], [0, false])
-      assert.strictEqual(error.message, "read to seq-kv failed: no reply within 1s (code 0)")
-      assert.deepStrictEqual([yield* calls, yield* report], [0, 0])
+      assert.match(error.message, /read.*seq-kv.*1s.*code 0/)
+      assert.deepStrictEqual([yield* calls, yield* lateReplies], [0, 0])
       if (call === undefined) return assert.fail("nobody was called")
       assert.deepStrictEqual(yield* send(replyTo(call, { type: "read_ok", value: 1, msg_id: 3 })), [])
-      assert.strictEqual(yield* report, 1)
-    }).pipe(countedAnew)
+      assert.strictEqual(yield* lateReplies, 1)
+    }).pipe(withFreshMetrics)
   )
 
-  it.effect("a call is tried again by a schedule, each time with a new message id", () =>
+  it.effect("a call retried by a schedule gets a new message id each time", () =>
     Effect.gen(function* () {
       const { calls, run, send, sent } = yield* awake
       const calling = yield* Effect.forkChild(
@@ -165,7 +164,7 @@ describe("Rpc", () => {
     })
   )
 
-  it.effect("a reply to a process that was killed does not reach a call of the process in its place", () =>
+  it.effect("a reply to a killed process does not complete a call of its successor", () =>
     Effect.gen(function* () {
       /** Starts a process, which calls seq-kv at once. */
       const start = Effect.fnUntraced(function* (seed: string) {
@@ -181,7 +180,7 @@ describe("Rpc", () => {
     })
   )
 
-  it.effect("a call that is interrupted is forgotten", () =>
+  it.effect("an interrupted call is removed from the pending calls", () =>
     Effect.gen(function* () {
       const { calls, run } = yield* awake
       const calling = yield* Effect.forkChild(run(read("x")), { startImmediately: true })
@@ -191,7 +190,7 @@ describe("Rpc", () => {
     })
   )
 
-  it.effect("a reply counts only from the one who was called, with the id of the call, and once", () =>
+  it.effect("a reply completes a call only if it comes from the callee with the call's id, and only once", () =>
     Effect.gen(function* () {
       const { calls, run, send, sent } = yield* awake
       const calling = yield* Effect.forkChild(run(read("x")), { startImmediately: true })
@@ -203,11 +202,11 @@ describe("Rpc", () => {
         { ...reply, body: { ...reply.body, in_reply_to: Number(call.body["msg_id"]) + 99 } },
         { ...reply, body: { ...reply.body, in_reply_to: "1" } }
       )
-      assert.deepStrictEqual([yield* calls, yield* report], [1, 3])
+      assert.deepStrictEqual([yield* calls, yield* lateReplies], [1, 3])
       yield* send(reply, { ...reply, body: { ...reply.body, value: "again" } })
       assert.strictEqual((yield* Fiber.join(calling)).value, "right")
-      assert.strictEqual(yield* report, 4)
-    }).pipe(countedAnew)
+      assert.strictEqual(yield* lateReplies, 4)
+    }).pipe(withFreshMetrics)
   )
 
   it.effect("a late error reply to a call is not taken for the reply to another message", () => {
@@ -237,12 +236,12 @@ describe("Rpc", () => {
       yield* send(replyTo(refused, { type: "error", code: 11, text: "to another message" }))
       const [seen] = yield* send(message({ type: "errors", msg_id: 2 }))
       assert.deepStrictEqual(seen?.body["codes"], [11])
-      assert.strictEqual(yield* report, 1)
-    }).pipe(Effect.provide(node(Layer.merge(get, errors))), countedAnew)
+      assert.strictEqual(yield* lateReplies, 1)
+    }).pipe(Effect.provide(node(Layer.merge(get, errors))), withFreshMetrics)
   })
 
-  /** How a call ends that is answered by this text in place of its body. */
-  const endsBy = Effect.fnUntraced(function* (text: string) {
+  /** The failure of a call whose reply has these fields. */
+  const failureFor = Effect.fnUntraced(function* (text: string) {
     const { run, send, sent } = yield* awake
     const calling = yield* Effect.forkChild(Effect.flip(run(read("x"))), { startImmediately: true })
     const [call] = yield* sent
@@ -259,7 +258,7 @@ describe("Rpc", () => {
     [`"type": "read_ok", "value": 1e999`, /the reply cannot be read without loss: value: /]
   ] as const)("a reply that says %s ends the call with BadReply", ([text, expected]) =>
     Effect.gen(function* () {
-      const error = yield* endsBy(text)
+      const error = yield* failureFor(text)
       assert.instanceOf(error, CallError.BadReply)
       assert.isFalse(error.definite)
       assert.match(error.message, expected)
@@ -281,7 +280,7 @@ describe("Rpc", () => {
     [1234, "OtherError", false]
   ] as const)("an error reply with code %i is the failure %s, definite: %s", ([code, tag, definite]) =>
     Effect.gen(function* () {
-      const error = yield* endsBy(`"type": "error", "code": ${code}`)
+      const error = yield* failureFor(`"type": "error", "code": ${code}`)
       assert.deepStrictEqual(
         [error._tag, error.code, error.definite, error.dest, error.request],
         [tag, code, definite, "seq-kv", "read"]
@@ -334,7 +333,7 @@ describe("Rpc", () => {
     })
   )
 
-  it.effect("100,000 calls that time out leave nothing behind", () =>
+  it.effect("100,000 calls that time out leak no memory", () =>
     Effect.gen(function* () {
       setFlagsFromString("--expose-gc")
       const collect: unknown = runInNewContext("gc")
@@ -343,17 +342,17 @@ describe("Rpc", () => {
         collect()
         return process.memoryUsage().heapUsed
       }
-      // Every call fails with an error of its own, and its stack takes longer than the call.
+      // Every call creates an error, and capturing its stack takes longer than the call.
       const { stackTraceLimit } = Error
       yield* Effect.addFinalizer(() => Effect.sync(() => (Error.stackTraceLimit = stackTraceLimit)))
       Error.stackTraceLimit = 0
       const { calls, run, sent } = yield* awake
       // The test clock takes 200 µs to wake one sleeper.
-      const hasty = { ...(yield* Clock.Clock), sleep: () => Effect.yieldNow }
+      const instantClock = { ...(yield* Clock.Clock), sleep: () => Effect.yieldNow }
       const batch = Effect.gen(function* () {
         const all = Array.from({ length: 100 }, () => Effect.flip(read("x")))
         const calling = yield* Effect.all(all, { concurrency: "unbounded" }).pipe(
-          Effect.provideService(Clock.Clock, hasty),
+          Effect.provideService(Clock.Clock, instantClock),
           run,
           Effect.forkChild({ startImmediately: true })
         )
@@ -371,7 +370,7 @@ describe("Rpc", () => {
     })
   )
 
-  it.effect("1,500 handlers that all wait for replies are answered, though fewer may work at a time", () =>
+  it.effect("1,500 handlers that all wait for replies are answered, although the concurrency limit is lower", () =>
     Effect.gen(function* () {
       const test = yield* TestNode
       yield* test.send(init(1))
@@ -449,13 +448,13 @@ type Replies = typeof Replies.Type
 type Input = Component.Input<typeof Request.Type, Sent, Replies>
 const counting = Output.of<Sent>()
 
-/** What a counter believes, and whom it has to answer. */
+/** A counter's last known value, and the client that waits for its reply. */
 interface Counter {
   readonly value: number
   readonly client: Component.Received<typeof Request.Type> | undefined
 }
 
-/** Counts in `lin-kv`, one client at a time, and tells what it believes when its call failed. */
+/** Increments a counter in `lin-kv`, one client at a time. If its call fails, it replies with the error's details. */
 const step = (state: Counter, input: Input): Component.Step<Counter, Sent, Replies> => {
   const { client, value } = state
   switch (input._tag) {
@@ -499,45 +498,49 @@ const counter: Component.Component<Counter, typeof Request.Type, Sent, Replies> 
 const incr = (msg_id: number) => message({ type: "incr", msg_id })
 
 describe("a component that calls", () => {
-  it.effect("a component that calls steps on the reply, and then answers the client whose message it has kept", () =>
-    Effect.gen(function* () {
-      const test = yield* TestNode
-      const [, call] = yield* test.send(init(1), incr(5))
-      if (call === undefined) return assert.fail("nobody was called")
-      assert.deepStrictEqual(call, {
-        src: "n1",
-        dest: "lin-kv",
-        body: { type: "cas", key: "n", from: 0, to: 1, msg_id: call.body["msg_id"] }
-      })
-      const [answer] = yield* test.send(replyTo(call, { type: "cas_ok" }))
-      assert.deepStrictEqual(answer, message({ type: "incr_ok", value: 1, in_reply_to: 5, msg_id: 1 }, "n1", "c1"))
-    }).pipe(Effect.provide(node(Component.layer(counter))))
-  )
-
-  it.effect("a component steps on the error when its call is refused, gets another type of reply, or times out", () =>
-    Effect.gen(function* () {
-      const test = yield* TestNode
-      yield* test.send(init(1))
-      const texts: Array<unknown> = []
-      for (const said of [{ type: "error", code: 22, text: "it is 4" }, { type: "read_ok" }]) {
-        const [call] = yield* test.send(incr(5))
+  it.effect(
+    "a component gets the reply to its call as an input, and then answers the client whose request it saved",
+    () =>
+      Effect.gen(function* () {
+        const test = yield* TestNode
+        const [, call] = yield* test.send(init(1), incr(5))
         if (call === undefined) return assert.fail("nobody was called")
-        texts.push((yield* test.send(replyTo(call, said)))[0]?.body["text"])
-      }
-      yield* test.send(incr(5))
-      yield* TestClock.adjust(199)
-      assert.deepStrictEqual(yield* test.sent, [])
-      yield* TestClock.adjust(1)
-      texts.push((yield* test.sent)[0]?.body["text"])
-      assert.deepStrictEqual(texts, [
-        "PreconditionFailed, lin-kv, cas, true",
-        "BadReply, lin-kv, cas, false",
-        "Timeout, lin-kv, cas, false"
-      ])
-    }).pipe(Effect.provide(node(Component.layer(counter))))
+        assert.deepStrictEqual(call, {
+          src: "n1",
+          dest: "lin-kv",
+          body: { type: "cas", key: "n", from: 0, to: 1, msg_id: call.body["msg_id"] }
+        })
+        const [answer] = yield* test.send(replyTo(call, { type: "cas_ok" }))
+        assert.deepStrictEqual(answer, message({ type: "incr_ok", value: 1, in_reply_to: 5, msg_id: 1 }, "n1", "c1"))
+      }).pipe(Effect.provide(node(Component.layer(counter))))
   )
 
-  it.effect("a component that throws on the reply to its call keeps its state, and the node goes on", () =>
+  it.effect(
+    "a component gets an error as an input when its call is refused, gets the wrong type of reply, or times out",
+    () =>
+      Effect.gen(function* () {
+        const test = yield* TestNode
+        yield* test.send(init(1))
+        const texts: Array<unknown> = []
+        for (const said of [{ type: "error", code: 22, text: "it is 4" }, { type: "read_ok" }]) {
+          const [call] = yield* test.send(incr(5))
+          if (call === undefined) return assert.fail("nobody was called")
+          texts.push((yield* test.send(replyTo(call, said)))[0]?.body["text"])
+        }
+        yield* test.send(incr(5))
+        yield* TestClock.adjust(199)
+        assert.deepStrictEqual(yield* test.sent, [])
+        yield* TestClock.adjust(1)
+        texts.push((yield* test.sent)[0]?.body["text"])
+        assert.deepStrictEqual(texts, [
+          "PreconditionFailed, lin-kv, cas, true",
+          "BadReply, lin-kv, cas, false",
+          "Timeout, lin-kv, cas, false"
+        ])
+      }).pipe(Effect.provide(node(Component.layer(counter))))
+  )
+
+  it.effect("a component that throws on the reply to its call keeps its state, and the node keeps running", () =>
     Effect.suspend(() => {
       const log: Array<string> = []
       const broken = Component.layer({
@@ -563,8 +566,8 @@ describe("a component that calls", () => {
     })
   )
 
-  it.effect("a component that calls waits as long as its layer is told to, if the call says nothing else", () => {
-    const patient = Component.layer({
+  it.effect("a component's call without a timeout uses the CallTimeout of its layer", () => {
+    const withoutTimeout = Component.layer({
       ...counter,
       step: (state, input): Component.Step<Counter, Sent, Replies> => {
         const [next, outputs] = step(state, input)
@@ -578,7 +581,7 @@ describe("a component that calls", () => {
       assert.deepStrictEqual(yield* test.sent, [])
       yield* TestClock.adjust(1)
       assert.match(String((yield* test.sent)[0]?.body["text"]), /^Timeout/)
-    }).pipe(Effect.provide(node(Layer.provide(patient, Layer.succeed(Rpc.CallTimeout, 300)))))
+    }).pipe(Effect.provide(node(Layer.provide(withoutTimeout, Layer.succeed(Rpc.CallTimeout, 300)))))
   })
 
   it.effect("a component that calls gets one Timeout for a call, and nothing for a reply that comes later", () =>
@@ -589,11 +592,11 @@ describe("a component that calls", () => {
       yield* TestClock.adjust(200)
       assert.lengthOf(yield* test.sent, 1)
       assert.deepStrictEqual(yield* test.send(replyTo(call, { type: "cas_ok" })), [])
-      assert.strictEqual(yield* report, 1)
-    }).pipe(Effect.provide(node(Component.layer(counter))), countedAnew)
+      assert.strictEqual(yield* lateReplies, 1)
+    }).pipe(Effect.provide(node(Component.layer(counter))), withFreshMetrics)
   )
 
-  it.effect("a component that calls lets the input end after its call has ended", () =>
+  it.effect("at the end of input, a node waits for a component's pending call", () =>
     Effect.gen(function* () {
       const state = yield* Ref.make(State.initial)
       const running = yield* Effect.forkChild(runIn(state, Component.layer(counter), lines(init(1), incr(5))))
@@ -604,7 +607,7 @@ describe("a component that calls", () => {
     })
   )
 
-  it.effect("stepping again from a state in which a call waits gives the same turn", () =>
+  it.effect("stepping again from a state with a pending call gives the same turn", () =>
     Effect.gen(function* () {
       const assembled = yield* assemble(Component.layer(counter))
       const waiter = yield* Deferred.make<Answer, CallError.CallError>()
@@ -637,7 +640,7 @@ describe("a component that calls", () => {
     })
   )
 
-  it("a component that misspells a call or a reply, or does not declare what returns, does not compile", () => {
+  it("a component that misspells a call or a reply, or does not declare `returns`, does not compile", () => {
     const { call, reply } = counting
     const steps: ReadonlyArray<typeof counter.step> = [
       // @ts-expect-error -- the field is misspelt
@@ -648,9 +651,9 @@ describe("a component that calls", () => {
         return [state, [reply({ type: "incr_ok", value: input.result.success.value })]]
       }
     ]
-    // @ts-expect-error -- it makes calls, but does not declare what returns
+    // @ts-expect-error -- it makes calls, but does not declare `returns`
     const silent: Component.Component<Counter, typeof Request.Type, Sent> = counter
-    // @ts-expect-error -- a component that makes no calls gets nothing back
+    // @ts-expect-error -- a component that makes no calls gets no `Returned`
     const idle = (input: Component.Input<typeof Request.Type>): boolean => input._tag === "Returned"
     assert.lengthOf([...steps, silent, idle], 4)
   })

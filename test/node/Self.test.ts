@@ -11,7 +11,7 @@ import { TestNode } from "../../src/harness/drivers/testing/TestNode.ts"
 import * as Echo from "../../docs/examples/echo.ts"
 import { init, layerLog, message } from "./Cluster.ts"
 
-it.effect("work beside the loop learns who the node is when the node handles its first message", () =>
+it.effect("Self.identity completes when the node handles its first message other than init", () =>
   Effect.gen(function* () {
     const learned = yield* Deferred.make<Identity>()
     const asking = Layer.effectDiscard(
@@ -31,12 +31,12 @@ it.effect("work beside the loop learns who the node is when the node handles its
 )
 
 it.effect.each([
-  { what: "Gossip.add", work: Gossip.use(({ add }) => add(1)), told: "gossip, broadcast" },
-  { what: "a call", work: Rpc.Rpc.use(({ ask }) => ask("n2", { type: "hi" }, 1)), told: "a call of n2, hi," },
-  { what: "Self.identity", work: Self.identity, told: "Self.identity" }
+  { what: "Gossip.add", work: Gossip.use(({ add }) => add(1)), caller: "gossip, broadcast" },
+  { what: "a call", work: Rpc.Rpc.use(({ ask }) => ask("n2", { type: "hi" }, 1)), caller: "a call of n2, hi," },
+  { what: "Self.identity", work: Self.identity, caller: "Self.identity" }
 ])(
-  "$what that waits for a node to wake says so after a second, once, and not if the node wakes before",
-  ({ told, work }) =>
+  "$what logs one warning after waiting a second for the node to wake, and none if it wakes earlier",
+  ({ caller, work }) =>
     Effect.gen(function* () {
       const log: Array<string> = []
       const part = Layer.effectDiscard(Effect.forkScoped(Effect.ignore(work))).pipe(Layer.provideMerge(Gossip.layer))
@@ -51,6 +51,6 @@ it.effect.each([
       assert.deepStrictEqual(log, [])
       yield* TestClock.adjust("10 seconds").pipe(node, Effect.provide(layerLog(log)))
       assert.lengthOf(log, 1)
-      assert.include(log[0], `${told} waits for the node to wake. `)
+      assert.include(log[0], `${caller} waits for the node to wake. `)
     })
 )

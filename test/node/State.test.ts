@@ -1,6 +1,4 @@
-/**
- * All state of a node is in one Ref: it can be kept, looked at, and started from again.
- */
+/** All state of a node is in one Ref: it can be saved, inspected, and restarted from. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -36,7 +34,7 @@ const adding: Component.Component<Sum, typeof Add.Type, typeof AddOk.Type> = {
   }
 }
 
-/** The same; a crash takes the number of steps with it. */
+/** Like `adding`, but a crash resets the number of steps. */
 const forgetful = { ...adding, recover: ({ sum }: Sum): Sum => ({ sum, steps: 0 }) }
 
 const add = (delta: number, msg_id: number) => message({ type: "add", delta, msg_id })
@@ -47,14 +45,14 @@ const sliceOf = (state: State.State) => Slices.get(state.slices, adding)
 const bodies = (sent: ReadonlyArray<string>) => sent.map((line) => line.slice(line.indexOf(`"body": `) + 8, -1))
 
 describe("State", () => {
-  it("replacing parts of a state keeps the others, and setting a part to undefined does not compile", () => {
+  it("State.update keeps the other fields, and setting a field to undefined does not compile", () => {
     const known = State.update(State.initial, { identity: { self: "n1", nodes: names(2) }, nextId: 1 })
     assert.deepStrictEqual(known, { ...State.initial, identity: { self: "n1", nodes: names(2) }, nextId: 1 })
-    // @ts-expect-error -- a node never forgets who it is
+    // @ts-expect-error -- a node's identity cannot be reset
     State.update(known, { identity: undefined })
   })
 
-  it.effect("all that a running node knows is in the Ref that it was given", () =>
+  it.effect("the whole state of a running node is in the Ref that it was given", () =>
     Effect.gen(function* () {
       const ref = yield* Ref.make(State.initial)
       yield* runIn(ref, Component.layer(adding), lines(init(2), add(2, 2)), lines("nonsense", add(3, 3)))
@@ -66,23 +64,25 @@ describe("State", () => {
     })
   )
 
-  it.effect("a node on a recovered state has what its component recovers, and its message ids go on", () =>
-    Effect.gen(function* () {
-      const parts = Component.layer(forgetful)
-      const first = yield* Ref.make(State.initial)
-      yield* runIn(first, parts, lines(init(2), add(2, 2), add(3, 3)))
-      const old = yield* Ref.get(first)
-      const second = yield* Ref.make(State.recover(old))
-      const sent = yield* runIn(second, parts, lines(init(2), add(1, 4)))
-      assert.deepStrictEqual(bodies(sent), [
-        `{"type": "init_ok", "in_reply_to": 1, "msg_id": 3}`,
-        `{"type": "add_ok", "sum": 6, "steps": 1, "in_reply_to": 4, "msg_id": 4}`
-      ])
-      assert.deepStrictEqual([sliceOf(old), (yield* Ref.get(first)).nextId], [{ sum: 5, steps: 2 }, 3])
-    })
+  it.effect(
+    "a node restarted on a recovered state has what its component recovers, and continues its message ids",
+    () =>
+      Effect.gen(function* () {
+        const parts = Component.layer(forgetful)
+        const first = yield* Ref.make(State.initial)
+        yield* runIn(first, parts, lines(init(2), add(2, 2), add(3, 3)))
+        const old = yield* Ref.get(first)
+        const second = yield* Ref.make(State.recover(old))
+        const sent = yield* runIn(second, parts, lines(init(2), add(1, 4)))
+        assert.deepStrictEqual(bodies(sent), [
+          `{"type": "init_ok", "in_reply_to": 1, "msg_id": 3}`,
+          `{"type": "add_ok", "sum": 6, "steps": 1, "in_reply_to": 4, "msg_id": 4}`
+        ])
+        assert.deepStrictEqual([sliceOf(old), (yield* Ref.get(first)).nextId], [{ sum: 5, steps: 2 }, 3])
+      })
   )
 
-  it.effect("a component that does not say what it recovers keeps all of its state", () =>
+  it.effect("a component without `recover` keeps all of its state through a crash", () =>
     Effect.gen(function* () {
       const parts = Component.layer(adding)
       const first = yield* Ref.make(State.initial)
@@ -134,7 +134,7 @@ describe("State", () => {
     })
   )
 
-  it.effect("a recovered node knows that it was awake, but not who it is", () =>
+  it.effect("a recovered node remembers that it was awake, but not its identity", () =>
     Effect.gen(function* () {
       const ref = yield* Ref.make(State.initial)
       yield* runIn(ref, Component.layer(adding), lines(init(2), add(2, 2), "nonsense"))

@@ -1,6 +1,4 @@
-/**
- * The step of a node without its loop: what it sends, which components it ticks when, and what a defect leaves behind.
- */
+/** The step of a node without its loop: what it sends, when it ticks which components, and how it handles defects. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -39,22 +37,22 @@ const Hint = body("hint", { text: Schema.String })
 
 const Sent = union(Ok, Hint, ErrorReply)
 const { reply, send } = Output.of<typeof Sent.Type>()
-type Said = Output.Output<typeof Sent.Type>
+type Out = Output.Output<typeof Sent.Type>
 
 /** A node that is awake since 100, whose next message has the id 5. */
 const awake = (initial: State.State): State.State =>
   State.update(initial, { identity: { self: "n1", nodes: names(2) }, awake: 100, nextId: 5 })
 
-/** A component that answers `do` by these outputs. */
-const doing = (...outputs: ReadonlyArray<Said>) =>
+/** A component that answers `do` with these outputs. */
+const returning = (...outputs: ReadonlyArray<Out>) =>
   Component.layer({ name: "doing", requests: union(Do), sends: Sent, initial: 0, step: (state) => [state, outputs] })
 
 const ask = (fields: { readonly [name: string]: unknown } = { msg_id: 9 }, src = "c1") =>
   lines(message({ type: "do", what: "", ...fields }, src))
 
-/** The lines that a node sends which answers by these outputs. */
-const answersBy = Effect.fnUntraced(function* (outputs: ReadonlyArray<Said>, input = ask()) {
-  const { initial, step } = yield* assemble(doing(...outputs))
+/** The lines that a node sends if its component returns these outputs. */
+const sentFor = Effect.fnUntraced(function* (outputs: ReadonlyArray<Out>, input = ask()) {
+  const { initial, step } = yield* assemble(returning(...outputs))
   const [state, turn] = yield* step(awake(initial), input)
   assert.strictEqual(state.nextId, 5 + turn.messages.length)
   return printed(turn)
@@ -65,9 +63,9 @@ const ok = (n: number) => reply({ type: "ok", n })
 const error = reply({ type: "error", code: 1000, text: "no" })
 
 describe("Step: messages", () => {
-  it.effect("messages leave in the order of the outputs, each with the next id", () =>
+  it.effect("messages are sent in the order of the outputs, each with the next id", () =>
     Effect.gen(function* () {
-      assert.deepStrictEqual(yield* answersBy([hint("n2", "a"), ok(1), hint("n3", "b"), ok(2)]), [
+      assert.deepStrictEqual(yield* sentFor([hint("n2", "a"), ok(1), hint("n3", "b"), ok(2)]), [
         `{"src": "n1", "dest": "n2", "body": {"type": "hint", "text": "a", "msg_id": 5}}`,
         `{"src": "n1", "dest": "c1", "body": {"type": "ok", "n": 1, "in_reply_to": 9, "msg_id": 6}}`,
         `{"src": "n1", "dest": "n3", "body": {"type": "hint", "text": "b", "msg_id": 7}}`,
@@ -78,30 +76,30 @@ describe("Step: messages", () => {
 
   it.effect("a message without msg_id gets no reply, and the reply that is not sent takes no id", () =>
     Effect.gen(function* () {
-      assert.deepStrictEqual(yield* answersBy([ok(1), hint("n2", "a")], ask({})), [
+      assert.deepStrictEqual(yield* sentFor([ok(1), hint("n2", "a")], ask({})), [
         `{"src": "n1", "dest": "n2", "body": {"type": "hint", "text": "a", "msg_id": 5}}`
       ])
     })
   )
 
-  it.effect("a message that is itself a reply is not answered with an error, but with anything else", () =>
+  it.effect("a message that is itself a reply may be answered, but not with an error", () =>
     Effect.gen(function* () {
-      assert.lengthOf(yield* answersBy([error], ask({ msg_id: 9, in_reply_to: 1 })), 0)
-      assert.lengthOf(yield* answersBy([error]), 1)
-      assert.lengthOf(yield* answersBy([ok(1)], ask({ msg_id: 9, in_reply_to: 1 })), 1)
+      assert.lengthOf(yield* sentFor([error], ask({ msg_id: 9, in_reply_to: 1 })), 0)
+      assert.lengthOf(yield* sentFor([error]), 1)
+      assert.lengthOf(yield* sentFor([ok(1)], ask({ msg_id: 9, in_reply_to: 1 })), 1)
     })
   )
 
   it.effect("names of receivers are printed as JSON", () =>
     Effect.gen(function* () {
-      assert.include((yield* answersBy([ok(1)], ask({ msg_id: 9 }, `"\n`)))[0], String.raw`"dest": "\"\n"`)
+      assert.include((yield* sentFor([ok(1)], ask({ msg_id: 9 }, `"\n`)))[0], String.raw`"dest": "\"\n"`)
     })
   )
 
-  it.effect("message ids count up over the lines of a chunk, and a metric that is counted takes none", () =>
+  it.effect("message ids count up over the lines of a chunk, and a Count output uses none", () =>
     Effect.gen(function* () {
       const metric = Metric.counter("step_test", { incremental: true })
-      const { initial, step } = yield* assemble(doing(Output.count(metric, 3), ok(1)))
+      const { initial, step } = yield* assemble(returning(Output.count(metric, 3), ok(1)))
       const [state, turn] = yield* step(
         awake(initial),
         lines(...[1, 2, 3].map((msg_id) => message({ type: "do", what: "", msg_id })))
@@ -124,9 +122,9 @@ describe("Step: messages", () => {
 })
 
 describe("Step: lines", () => {
-  it.effect("lines are numbered over all chunks, and what is wrong with one is told with its number", () =>
+  it.effect("lines are numbered across chunks, and a bad line is logged with its number", () =>
     Effect.gen(function* () {
-      const { after, initial, step } = yield* assemble(doing())
+      const { after, initial, step } = yield* assemble(returning())
       const state = yield* after(initial, lines(init(1), "", " "), lines(""))
       const [, turn] = yield* step(state, { _tag: "Lines", lines: [new Unreadable("not UTF-8"), "", "["] })
       assert.strictEqual(counted(turn, Metrics.linesSkipped), 2)
@@ -139,9 +137,9 @@ describe("Step: lines", () => {
     })
   )
 
-  it.effect("a node is awake from its first message for a component on; init and what is refused do not wake it", () =>
+  it.effect("a node wakes with its first message for a component, not with init or a refused message", () =>
     Effect.gen(function* () {
-      const { after, initial, step } = yield* assemble(doing())
+      const { after, initial, step } = yield* assemble(returning())
       const asleep = yield* after(initial, lines(init(1)), lines(message({ type: "mystery", msg_id: 1 }), "x"))
       assert.isUndefined(asleep.awake)
       const [woken] = yield* step(asleep, ask(), { now: 70 })
@@ -150,7 +148,7 @@ describe("Step: lines", () => {
     })
   )
 
-  it.effect("a message for a handler leaves a task, and what its work leaves gets the next ids when it is done", () =>
+  it.effect("a message for a handler yields a task, whose outputs get the next ids when it finishes", () =>
     Effect.gen(function* () {
       const work = Handler.layer({
         request: Do,
@@ -183,7 +181,7 @@ describe("Step: lines", () => {
 
 const boom = () => new Error("boom")
 
-/** A component that waits for a time and says when it came, or dies. */
+/** A component that is due at `until` and reports its ticks, or throws where `dies` says. */
 const waiting = (
   name: string,
   until: number | undefined,
@@ -210,7 +208,7 @@ const textsOf = ({ messages }: Turn) => messages.map((one) => one.body["text"])
 const tick: Step.Input = { _tag: "Tick" }
 const ended: Step.Input = { _tag: "Ended" }
 
-/** What a node that is awake does on an input at 50. */
+/** Steps an awake node on an input at time 50. */
 const stepAt50 = Effect.fnUntraced(function* (
   input: Step.Input,
   ...components: readonly [Parts, ...ReadonlyArray<Parts>]
@@ -220,23 +218,23 @@ const stepAt50 = Effect.fnUntraced(function* (
 })
 
 describe("Step: time", () => {
-  it.effect("the alarm is set for the component that wants to be ticked first", () =>
+  it.effect("the next tick is scheduled for the component that is due first", () =>
     Effect.gen(function* () {
       const [state] = yield* stepAt50(lines(""), waiting("a", 30), waiting("b", undefined), waiting("c", 20))
       assert.strictEqual(state.alarm, 20)
     })
   )
 
-  it.effect("no alarm is set if no component wants to be ticked", () =>
+  it.effect("no tick is scheduled if no component is due", () =>
     Effect.gen(function* () {
-      assert.strictEqual((yield* stepAt50(lines(""), doing()))[0].alarm, Infinity)
+      assert.strictEqual((yield* stepAt50(lines(""), returning()))[0].alarm, Infinity)
       assert.strictEqual((yield* stepAt50(lines(""), waiting("a", undefined)))[0].alarm, Infinity)
     })
   )
 
-  it.effect("no alarm is set before the first message other than init", () =>
+  it.effect("no tick is scheduled before the first message other than init", () =>
     Effect.gen(function* () {
-      const { initial, step } = yield* assemble(Layer.merge(doing(), waiting("a", 1)))
+      const { initial, step } = yield* assemble(Layer.merge(returning(), waiting("a", 1)))
       const [asleep] = yield* step(initial, lines(init(2)))
       assert.strictEqual(asleep.alarm, Infinity)
       const [woken] = yield* step(asleep, ask())
@@ -244,7 +242,7 @@ describe("Step: time", () => {
     })
   )
 
-  it.effect("a component that says when it is due is told when the node woke up", () =>
+  it.effect("a component's due gets the time at which the node woke", () =>
     Effect.gen(function* () {
       const later = Component.layer({
         name: "later",
@@ -258,7 +256,7 @@ describe("Step: time", () => {
     })
   )
 
-  it.effect("components that are due are ticked in their order, and the alarm is set for the others", () =>
+  it.effect("components that are due are ticked in order, and the next tick is scheduled for the others", () =>
     Effect.gen(function* () {
       const components = [waiting("b", 51), waiting("c", 10), waiting("d", undefined)]
       const [state, turn] = yield* stepAt50(tick, waiting("a", 50), ...components)
@@ -274,7 +272,7 @@ describe("Step: time", () => {
     })
   )
 
-  it.effect("all components step on the end of the input, due or not, and no alarm is set any more", () =>
+  it.effect("all components get Ended, due or not, and no further tick is scheduled", () =>
     Effect.gen(function* () {
       const [state, turn] = yield* stepAt50(ended, waiting("a", 500), waiting("b", undefined), waiting("c", 1))
       assert.deepStrictEqual(textsOf(turn), ["a Ended at 50", "b Ended at 50", "c Ended at 50"])
@@ -282,7 +280,7 @@ describe("Step: time", () => {
     })
   )
 
-  it.effect("no component steps on a tick or the end of the input before the node is awake", () =>
+  it.effect("no component gets Tick or Ended before the node is awake", () =>
     Effect.gen(function* () {
       const { after, initial, step } = yield* assemble(waiting("a", 1))
       for (const asleep of [initial, yield* after(initial, lines(init(2)))]) {
@@ -295,7 +293,7 @@ describe("Step: time", () => {
   )
 })
 
-/** Adds up what it is sent. It throws over "die", and cannot reply with half a number. */
+/** Counts its messages. It throws on "die", and on "half" its reply violates the schema. */
 const fragile = Component.layer({
   name: "fragile",
   requests: union(Do),
@@ -351,7 +349,7 @@ describe("Step: defects", () => {
     )
   }
 
-  it.effect("a component may throw a value that has no text: the sender gets error 13 all the same", () =>
+  it.effect("a component that throws a value without toString still yields error 13", () =>
     Effect.gen(function* () {
       const { initial, step } = yield* assemble(
         Component.layer({
@@ -386,7 +384,7 @@ describe("Step: defects", () => {
   )
 
   it.effect(
-    "a component that throws at a tick leaves the others alone, and rests for a second, whatever lines come",
+    "a component that throws at a tick is suspended for a second, even if lines arrive, and the others are unaffected",
     () =>
       Effect.gen(function* () {
         const { initial, step } = yield* assemble(
@@ -401,9 +399,9 @@ describe("Step: defects", () => {
         )
         assert.match(actionsOf(turn, "Defect").map(stackOf).join("\n"), /^Error: boom\n.*Step\.test\.ts/)
         assert.strictEqual(state.alarm, 70)
-        const [rested, again] = yield* step(state, tick, { now: 60 })
-        assert.deepStrictEqual([actionsOf(again, "Defect"), again.messages, rested.alarm], [[], [], 70])
-        const [up] = yield* step(rested, lines(""), { now: 60 })
+        const [suspended, again] = yield* step(state, tick, { now: 60 })
+        assert.deepStrictEqual([actionsOf(again, "Defect"), again.messages, suspended.alarm], [[], [], 70])
+        const [up] = yield* step(suspended, lines(""), { now: 60 })
         const [still, third] = yield* step(up, tick, { now: 1049 })
         assert.deepStrictEqual([actionsOf(third, "Defect"), still.alarm], [[], 1050])
         const [, fourth] = yield* step(still, tick, { now: 1050 })
@@ -440,14 +438,14 @@ describe("Step: defects", () => {
     })
   )
 
-  it.effect("a component whose due throws still steps on the end of the input", () =>
+  it.effect("a component whose due throws still gets Ended", () =>
     Effect.gen(function* () {
       const [, turn] = yield* stepAt50(ended, waiting("a", 1, { due: true }))
       assert.deepStrictEqual(textsOf(turn), ["a Ended at 50"])
     })
   )
 
-  it.effect("a component that throws at the end leaves the others alone and keeps its state", () =>
+  it.effect("a component that throws on Ended keeps its state, and the others are unaffected", () =>
     Effect.gen(function* () {
       const { initial, step } = yield* assemble(Layer.mergeAll(waiting("a", 1, { Ended: true }), waiting("b", 20)))
       const before = awake(initial)
@@ -464,7 +462,7 @@ describe("Step: defects", () => {
     })
   )
 
-  it.effect("a handler that dies at work changes nothing, and the sender gets error 13", () =>
+  it.effect("a handler that dies changes no state, and the sender gets error 13", () =>
     Effect.gen(function* () {
       const dying = Handler.layer({ request: Do, handle: () => Effect.die(boom()) })
       const { initial, step } = yield* assemble(Layer.merge(dying, waiting("a", undefined)))
@@ -481,22 +479,22 @@ describe("Step: defects", () => {
     })
   )
 
-  const inLog: ReadonlyArray<readonly [where: string, parts: Parts, told: RegExp]> = [
+  const inLog: ReadonlyArray<readonly [where: string, parts: Parts, expected: RegExp]> = [
     ["a message", fragile, /^a defect in fragile, do from c1\n.*boom\n.*Step\.test\.ts/],
-    ["due", Layer.merge(doing(), waiting("a", 1, { due: true })), /^a defect in a, due\n.*boom\n.*Step\.test\.ts/],
+    ["due", Layer.merge(returning(), waiting("a", 1, { due: true })), /^a defect in a, due\n.*boom\n.*Step\.test\.ts/],
     [
       "a tick",
-      Layer.merge(doing(), waiting("a", -1, { Tick: true })),
+      Layer.merge(returning(), waiting("a", -1, { Tick: true })),
       /^a defect in a, Tick\n.*boom\n.*Step\.test\.ts/
     ],
     [
       "the end",
-      Layer.merge(doing(), waiting("a", 1, { Ended: true })),
+      Layer.merge(returning(), waiting("a", 1, { Ended: true })),
       /^a defect in a, Ended\n.*boom\n.*Step\.test\.ts/
     ]
   ]
-  for (const [where, parts, told] of inLog) {
-    it.effect(`a defect over ${where} is logged with its stack, and the node goes on`, () =>
+  for (const [where, parts, expected] of inLog) {
+    it.effect(`a defect in ${where} is logged with its stack, and the node keeps running`, () =>
       Effect.gen(function* () {
         const log: Array<string> = []
         const state = yield* Ref.make(State.initial)
@@ -508,7 +506,7 @@ describe("Step: defects", () => {
           2
         )
         assert.isNotEmpty(log)
-        for (const text of log) assert.match(text, told)
+        for (const text of log) assert.match(text, expected)
       })
     )
   }

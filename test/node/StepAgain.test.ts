@@ -1,8 +1,8 @@
 /**
- * The state of a node is a value: whoever keeps an old one and steps from it again gets the same again.
+ * The state of a node is an immutable value: stepping again from a saved one gives the same result.
  *
- * The node of these tests runs gossip and a component of a user. Its inputs are all messages that it knows, right and wrong,
- * ticks, and at last the end.
+ * The node under test runs gossip and a user-defined component. Its inputs are valid and invalid messages of every
+ * type, ticks, and finally the end of input.
  */
 import { deepStrictEqual } from "node:assert/strict"
 import { assert, describe, it } from "@effect/vitest"
@@ -32,7 +32,7 @@ const Roll = body("roll", { sides: Schema.Int })
 const RollOk = body("roll_ok", { rolled: Schema.Int })
 const user = Output.of<typeof RollOk.Type>()
 
-/** Rolls dice, tells a peer the sum every 70 ms after a roll, and throws if dice have no sides. */
+/** Rolls dice, sends a peer the sum every 70 ms after the first roll, and throws if a die has no sides. */
 const dice: Component.Component<
   { readonly sum: number; readonly due: number | undefined },
   typeof Roll.Type,
@@ -68,7 +68,7 @@ const nodeOf = Effect.fnUntraced(function* ({ heedsTopology, profile }: typeof S
   const assembled = yield* assemble(Layer.merge(Component.layer(gossip), Component.layer(dice)))
 
   const env = { self: "n1", nodes: names(4), now: 0, random: { nextIntUnsafe: () => 0, nextDoubleUnsafe: () => 0 } }
-  /** All that is in a state, as data that compares by content. */
+  /** A snapshot of a state, as data that compares by content. */
   const view = (state: State) => {
     const { slices, ...rest } = state
     const known = Slices.get(slices, gossip)
@@ -90,15 +90,15 @@ const nodeOf = Effect.fnUntraced(function* ({ heedsTopology, profile }: typeof S
   return { ...assembled, view }
 })
 
-/** All that a turn leaves to be done, as data that compares by content. */
-const told = (turn: Turn) => ({
+/** A snapshot of a turn's effects, as data that compares by content. */
+const effects = (turn: Turn) => ({
   sent: printed(turn),
   counts: turn.counts.map(({ by, metric }) => [metric.id, by]),
   logged: actionsOf(turn, "Log"),
   defects: actionsOf(turn, "Defect").map(({ thrown, where }) => [where, String(thrown)])
 })
 
-// Few values, so that a node often hears of what it knows.
+// Few distinct values, so that a node often receives duplicates.
 const Value = Schema.Literals([0, 1, 2, 3, 4, "a", "b"])
 const Values = Schema.Array(Value)
 /** When meetings begin. The runs of these tests begin at 1000 ms. */
@@ -137,7 +137,7 @@ const Request = Schema.Union([
   Schema.Struct({ type: Schema.tag("mystery") })
 ]).pipe(Schema.toTaggedUnion("type"))
 
-/** What `configure` asks for; the last asks for nothing, which is refused. */
+/** The settings that `configure` sets; the last is empty, which is refused. */
 const changes: ReadonlyArray<RawBody> = [
   { fanout: 1 },
   { fanout: 3, meeting_ms: 40 },
@@ -151,7 +151,7 @@ const digestOf = (values: ReadonlyArray<typeof Value.Type> | undefined) =>
 
 const hashesOf = (values: ReadonlyArray<typeof Value.Type>) => [...new Set(values.map(Digest.hash))]
 
-/** A request as the wire has it. */
+/** A request in its wire form. */
 const bodyOf = (request: typeof Request.Type): RawBody =>
   Request.match(request, {
     init: () => ({ ...init(4).body }),
@@ -182,7 +182,10 @@ const Line = Schema.Struct({
   request: Request,
   id: Schema.optionalKey(Id),
   in_reply_to: Schema.optionalKey(Id),
-  /** 1: the line is cut short; 2: it is blank; 3: it is for another node; 4: its fields are wrong; else it is right. */
+  /**
+   * 1: the line is truncated; 2: it is blank; 3: it is for another node; 4: its fields are wrong; otherwise it is
+   * valid.
+   */
   flaw: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 11 }))
 })
 
@@ -217,13 +220,13 @@ const Inputs = Schema.Array(Schema.Struct({ input: Input, wait: Wait })).check(
 const toInput = ({ input }: (typeof Inputs.Type)[number]): Step.Input =>
   input.kind === "tick" ? { _tag: "Tick" } : lines(...input.lines.map(write))
 
-/** A step that was taken: what went in, what came out, and what the state after it said then. */
+/** A recorded step: its input, its result, and snapshots of both taken at the time. */
 interface Taken {
   readonly before: State
   readonly input: Step.Input
   readonly env: { readonly now: number; readonly seed: string }
   readonly after: State
-  readonly told: ReturnType<typeof told>
+  readonly effects: ReturnType<typeof effects>
   readonly seen: unknown
 }
 
@@ -238,19 +241,19 @@ const shuffled = <A>(elements: ReadonlyArray<A>, seed: number) =>
 
 describe("a step that is taken again", () => {
   it.effect.prop(
-    "stepping again from any kept state, in any order, gives the same outputs and states, and no kept state has changed",
+    "stepping again from any saved state, in any order, gives the same outputs and states, and no saved state has changed",
     { setup: Setup, inputs: Inputs, seed: Schema.Int },
     Effect.fnUntraced(function* ({ inputs, seed, setup }) {
       const { initial, step, view } = yield* nodeOf(setup)
       const seenAtFirst = view(initial)
       let state = initial
       let now = 1000
-      const kept: Array<Taken> = []
+      const history: Array<Taken> = []
       const go = Effect.fnUntraced(function* (input: Step.Input) {
         if (input._tag === "Tick" && state.alarm < Infinity) now = Math.max(now, state.alarm)
-        const env = { now, seed: `${seed}/${kept.length}` }
+        const env = { now, seed: `${seed}/${history.length}` }
         const [after, turn] = yield* step(state, input, env)
-        kept.push({ before: state, input, env, after, told: told(turn), seen: view(after) })
+        history.push({ before: state, input, env, after, effects: effects(turn), seen: view(after) })
         state = after
       })
 
@@ -261,14 +264,14 @@ describe("a step that is taken again", () => {
       }
       yield* go({ _tag: "Ended" })
 
-      for (const { before, env, input, ...first } of yield* shuffled(kept, seed)) {
+      for (const { before, env, input, ...first } of yield* shuffled(history, seed)) {
         const [after, turn] = yield* step(before, input, env)
-        // The assertion of vitest takes five times as long.
-        deepStrictEqual([told(turn), view(after)], [first.told, first.seen])
+        // Node's own assertion, because vitest's takes five times as long.
+        deepStrictEqual([effects(turn), view(after)], [first.effects, first.seen])
       }
       deepStrictEqual(
-        [view(initial), ...kept.map(({ after }) => view(after))],
-        [seenAtFirst, ...kept.map(({ seen }) => seen)]
+        [view(initial), ...history.map(({ after }) => view(after))],
+        [seenAtFirst, ...history.map(({ seen }) => seen)]
       )
     }),
     { arbitrary: { runs: 120, seed: 1 } }
@@ -282,7 +285,7 @@ describe("a step that is taken again", () => {
   const broadcast = (value: string) => lines(message({ type: "broadcast", message: value, msg_id: 1 }))
   const read = lines(message({ type: "read", msg_id: 2 }))
 
-  it.effect("a broadcast that is stepped on twice is forwarded twice, by the same messages", () =>
+  it.effect("a broadcast handled twice from the same state is forwarded by the same messages both times", () =>
     Effect.gen(function* () {
       const { state, step } = yield* started
       const [, first] = yield* step(state, broadcast("a"))

@@ -1,6 +1,4 @@
-/**
- * The time of a node: it goes on whatever happens to the clock of its machine, and so do the parts that wait for it.
- */
+/** A node's monotonic time: it keeps advancing however the wall clock is set, and so do its components' timers. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Clock from "effect/Clock"
 import * as Context from "effect/Context"
@@ -15,27 +13,27 @@ import * as Time from "../../src/node/Time.ts"
 import { body, union } from "../../src/protocol/Message.ts"
 import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
 
-const year = 365 * 86_400_000
+const yearMs = 365 * 86_400_000
 
-/** The clock of the test as a machine shows it whose clock can be set. */
-const machine = Effect.map(Clock.Clock, (clock) => {
-  let off = 0
+/** Wraps the test clock in one whose wall time can be offset. */
+const settableClock = Effect.map(Clock.Clock, (clock) => {
+  let offsetMs = 0
   const shown: Clock.Clock = {
     sleep: (duration) => clock.sleep(duration),
     monotonicTimeNanosUnsafe: () => clock.monotonicTimeNanosUnsafe(),
     monotonicTimeNanos: clock.monotonicTimeNanos,
-    currentTimeMillisUnsafe: () => clock.currentTimeMillisUnsafe() + off,
+    currentTimeMillisUnsafe: () => clock.currentTimeMillisUnsafe() + offsetMs,
     currentTimeMillis: Effect.sync(() => shown.currentTimeMillisUnsafe()),
     currentTimeNanosUnsafe: () => BigInt(Math.round(shown.currentTimeMillisUnsafe() * 1e6)),
     currentTimeNanos: Effect.sync(() => shown.currentTimeNanosUnsafe())
   }
-  return { clock: shown, set: (ms: number) => void (off = ms) }
+  return { clock: shown, set: (ms: number) => void (offsetMs = ms) }
 })
 
 const Hello = body("hello", {})
 const { send } = Output.of<typeof Hello.Type>()
 
-/** Says hello every 200 ms. Like many a component, it keeps when it last did so, through crashes too. */
+/** Says hello every 200 ms. Like many components, it stores the time of its last tick, which survives crashes. */
 const greeting = Component.layer({
   name: "greeting",
   requests: union(Hello),
@@ -46,26 +44,26 @@ const greeting = Component.layer({
     input._tag === "Tick" ? [now, [send("n1", { type: "hello" })]] : [last, []]
 })
 
-/** What happens a second after the last event: the machine's clock is set, and perhaps the node starts again. */
+/** One event per second: the wall clock is set, and the node may restart. */
 const Event = Schema.Struct({
-  off: Schema.Int.check(Schema.isBetween({ minimum: -50 * year, maximum: 50 * year })),
+  offsetMs: Schema.Int.check(Schema.isBetween({ minimum: -50 * yearMs, maximum: 50 * yearMs })),
   restarts: Schema.Boolean
 })
 
 describe("the time of a node", () => {
   it.effect.prop(
-    "a component that acts every 200 ms does so however often and far the machine's clock jumps, restarts included",
+    "a component that acts every 200 ms does so however often and far the wall clock jumps, restarts included",
     { events: Schema.Array(Event).check(Schema.isMaxLength(6)) },
     Effect.fnUntraced(function* ({ events }) {
-      yield* TestClock.setTime(60 * year)
-      const { clock, set } = yield* machine
+      yield* TestClock.setTime(60 * yearMs)
+      const { clock, set } = yield* settableClock
       const cluster = yield* Layer.build(TestCluster.layer(greeting, { nodes: ["n0", "n1"], seed: 1 })).pipe(
         Effect.provideService(Clock.Clock, clock)
       )
       const { request, restart, sent } = Context.get(cluster, TestCluster)
       yield* request("n0", { type: "hello" })
-      for (const { off, restarts } of events) {
-        set(off)
+      for (const { offsetMs, restarts } of events) {
+        set(offsetMs)
         if (restarts) {
           yield* restart("n0")
           yield* request("n0", { type: "hello" })
@@ -79,10 +77,10 @@ describe("the time of a node", () => {
     { arbitrary: { runs: 50, seed: 1 } }
   )
 
-  it.effect("the time of a node never jumps, and the machine's time beside it shows by how much that was set", () =>
+  it.effect("a node's monotonic time never jumps, while its wall time follows the clock when that is set", () =>
     Effect.gen(function* () {
       yield* TestClock.setTime(5000)
-      const { clock, set } = yield* machine
+      const { clock, set } = yield* settableClock
       const time = Time.start(clock, 0)
       assert.deepInclude(time.read(), { now: 5000, wall: 5000 })
       set(-3000)
@@ -91,25 +89,25 @@ describe("the time of a node", () => {
     })
   )
 
-  it.effect("the time of a node begins no earlier than the last step of the process before", () =>
+  it.effect("a node's monotonic time starts no earlier than the last step of the previous process", () =>
     Effect.gen(function* () {
       yield* TestClock.setTime(5000)
       assert.deepInclude(Time.start(yield* Clock.Clock, 7000).read(), { now: 7000, wall: 5000 })
     })
   )
 
-  it.effect("handlers are told the machine's time, not that of the node, because they wait for none", () => {
+  it.effect("a handler's `now` is the wall clock, not the node's monotonic time", () => {
     const Ask = body("ask", {})
     const Now = body("now", { now: Schema.Int })
-    const telling = Handler.layer({
+    const clockHandler = Handler.layer({
       request: Ask,
       sends: [Now],
       handle: (_, { now, reply }) => Effect.succeed([reply({ type: "now", now })])
     })
     return Effect.gen(function* () {
       yield* TestClock.setTime(5000)
-      const { clock, set } = yield* machine
-      const cluster = yield* Layer.build(TestCluster.layer(telling, { nodes: 1, seed: 1 })).pipe(
+      const { clock, set } = yield* settableClock
+      const cluster = yield* Layer.build(TestCluster.layer(clockHandler, { nodes: 1, seed: 1 })).pipe(
         Effect.provideService(Clock.Clock, clock)
       )
       set(-3000)

@@ -1,6 +1,4 @@
-/**
- * What Maelstrom's broadcast workload asks, and which of it is taken without a copy.
- */
+/** The schemas of Maelstrom's broadcast workload: what they accept, and that a topology is not copied. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
@@ -30,7 +28,7 @@ describe("Broadcast", () => {
     [{ type: "topology", topology: [] }, /^topology: /],
     [{ type: "topology", topology: { n1: "n2" } }, /^topology\.n1: /],
     [{ type: "topology", topology: { n1: ["n2", 3] } }, /^topology\.n1\.1: /]
-  ])("the topology %j is refused, and the error names the place that is wrong", (input, reason) => {
+  ])("the topology %j is refused, and the error names the path of the wrong field", (input, reason) => {
     assert.match(String(reasonOf(input)), reason)
   })
 

@@ -1,6 +1,4 @@
-/**
- * What is wrong is told in one sentence that begins with the field.
- */
+/** A schema issue is formatted as one sentence that begins with the field. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
@@ -15,16 +13,16 @@ const issueOf = (input: unknown) => {
 }
 
 describe("Issue", () => {
-  it("a problem is told as the path of the field, then the reason", () => {
+  it("a problem is formatted as the path of the field, then the reason", () => {
     assert.strictEqual(Issue.withPath(["a", 0, "b"], "bad"), "a.0.b: bad")
     assert.strictEqual(Issue.withPath([], "bad"), "bad")
   })
 
-  it("the first field that is wrong is named, with its place in lists", () => {
+  it("the first wrong field is named, with its index in lists", () => {
     assert.match(Issue.format(issueOf({ body: { list: [1, "x"], name: 2 } })), /^body\.list\.1: /)
   })
 
-  it("a value that is wrong as a whole is told without a path", () => {
+  it("a value that is wrong as a whole is reported without a path", () => {
     assert.notInclude(Issue.format(issueOf(3)), ": undefined")
     assert.match(Issue.format(issueOf(3)), /expected/i)
   })

@@ -1,10 +1,8 @@
-/**
- * JSON for tests: deep values, and values as JSON would hand them back.
- */
+/** JSON helpers for tests: deeply nested values, and normalization of −0. */
 import * as Predicate from "effect/Predicate"
 import type { Value } from "../../src/protocol/Value.ts"
 
-/** Arrays around `core`, this many. */
+/** Wraps `core` in arrays until it is `depth` levels deep. */
 export const nested = (depth: number, core: Value = []): Value => {
   let value = core
   for (let level = Predicate.isObjectOrArray(core) ? 1 : 0; level < depth; level++) value = [value]
@@ -21,7 +19,7 @@ export const depthOf = (text: string): number => {
   return deepest
 }
 
-/** The same with 0 for every −0, which JSON does not tell apart; all else untouched. */
+/** Replaces every −0 by 0, because JSON does not distinguish them. */
 export const withoutNegativeZero = (value: unknown): unknown => {
   if (value === 0) return 0
   if (Array.isArray(value)) return value.map(withoutNegativeZero)

@@ -68,12 +68,12 @@ describe("JsonText", () => {
     assert.strictEqual(print([undefined, Symbol("s"), 1n]), "[null, null, null]")
   })
 
-  it("the text of a part that prints itself is taken as it is, wherever it stands", () => {
+  it("the text of a Printed is inserted as it is, at any depth", () => {
     assert.strictEqual(print({ messages: new Printed(() => "[1,  2]") }), `{"messages": [1,  2]}`)
     assert.strictEqual(print(new Printed(() => "x")), "x")
   })
 
-  it("a part that prints itself does so each time its message is printed, and not before", () => {
+  it("a Printed is evaluated each time its message is printed, and not before", () => {
     let asked = 0
     const body = { messages: new Printed(() => String(++asked)) }
     assert.strictEqual(asked, 0)
@@ -86,7 +86,7 @@ describe("JsonText", () => {
   })
 
   it.each(["", "plain", "größe", "日本語", "🦄", "\ud800", "a\u0000b"])(
-    "the bytes of %j are counted as UTF-8 has them",
+    "byteLength gives the UTF-8 length of %j",
     (text) => {
       assert.strictEqual(byteLength(text), Buffer.byteLength(text))
     }

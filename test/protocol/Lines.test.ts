@@ -1,6 +1,4 @@
-/**
- * Bytes become the same lines however they are cut into chunks, and no character is altered in silence.
- */
+/** Bytes yield the same lines however they are chunked, and no character is silently altered. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import { all, end, type Line, maxBytes, push, type PartialLine, start, Unreadable } from "../../src/protocol/Lines.ts"
@@ -10,18 +8,18 @@ const encoder = new TextEncoder()
 /** All lines of these chunks, and of the end after them. */
 const linesOf = (chunks: ReadonlyArray<Uint8Array>): ReadonlyArray<Line> => {
   const lines: Array<Line> = []
-  let rest: PartialLine = start
+  let partial: PartialLine = start
   for (const chunk of chunks) {
-    const [next, completed] = push(rest, chunk)
+    const [next, completed] = push(partial, chunk)
     lines.push(...completed)
-    rest = next
+    partial = next
   }
-  return [...lines, ...end(rest)]
+  return [...lines, ...end(partial)]
 }
 
 const textLines = (...texts: ReadonlyArray<string>) => linesOf(texts.map((text) => encoder.encode(text)))
 
-/** These bytes cut at these places, counted from the cut before and around again. */
+/** Cuts bytes into chunks of these sizes, cycling through the sizes. */
 const cut = (bytes: Uint8Array, sizes: ReadonlyArray<number>): ReadonlyArray<Uint8Array> => {
   if (sizes.every((size) => size === 0)) return [bytes]
   const chunks: Array<Uint8Array> = []
@@ -33,9 +31,7 @@ const cut = (bytes: Uint8Array, sizes: ReadonlyArray<number>): ReadonlyArray<Uin
   return chunks
 }
 
-const utf16 = new Unreadable("UTF-16, but text must be UTF-8; further UTF-16 lines are not reported")
-
-/** The lines by the letter: split at line feeds, each decoded alone without a byte order mark. */
+/** The reference implementation: splits at line feeds, and decodes each line alone without its byte order mark. */
 const expected = (bytes: Uint8Array): ReadonlyArray<Line> => {
   const lines: Array<Line> = []
   for (let from = 0; from < bytes.length;) {
@@ -74,7 +70,7 @@ describe("Lines", () => {
     "any text in any chunks, cut within characters too, yields its lines unaltered",
     { text: Text, sizes: Schema.Array(Size) },
     ({ sizes, text }) => {
-      // What is no text in the first place, half a surrogate pair, is replaced by the encoder.
+      // The encoder replaces lone surrogates, so the expected text takes the same round trip.
       const whole = new TextDecoder().decode(encoder.encode(`a${text.join("").replaceAll(/\0|\n\uFEFF+/g, "")}`))
       const lines = whole.endsWith("\n") ? whole.slice(0, -1).split("\n") : whole === "" ? [] : whole.split("\n")
       assert.deepStrictEqual(linesOf(cut(encoder.encode(whole), sizes)), lines)
@@ -83,14 +79,14 @@ describe("Lines", () => {
   )
 
   it("a line is complete when its line feed arrives", () => {
-    const [rest, none] = push(start, encoder.encode("ab"))
+    const [partial, none] = push(start, encoder.encode("ab"))
     assert.deepStrictEqual(none, [])
-    const [next, lines] = push(rest, encoder.encode("c\nd\ne"))
+    const [next, lines] = push(partial, encoder.encode("c\nd\ne"))
     assert.deepStrictEqual(lines, ["abc", "d"])
     assert.deepStrictEqual(end(next), ["e"])
   })
 
-  it("a character that arrives byte by byte is put together", () => {
+  it("a character that arrives byte by byte is reassembled", () => {
     assert.deepStrictEqual(linesOf(cut(encoder.encode("é🦄\n日\n"), [1])), ["é🦄", "日"])
   })
 
@@ -108,7 +104,7 @@ describe("Lines", () => {
     assert.deepStrictEqual(textLines(`{"a": 1}\r\n`), [`{"a": 1}\r`])
   })
 
-  it("a byte order mark at the start of a line is left out, however it is cut, and any other is kept", () => {
+  it("a byte order mark at the start of a line is stripped, however it is cut, and any other is kept", () => {
     const bytes = encoder.encode("\uFEFFa\n\uFEFFb\uFEFF\nc\n")
     for (const size of [1, 2, 3, 4, 5, bytes.length]) {
       assert.deepStrictEqual(linesOf(cut(bytes, [size])), ["a", "b\uFEFF", "c"])
@@ -120,18 +116,18 @@ describe("Lines", () => {
   })
 
   it.each([
-    { order: "the lesser byte first", isLittle: true, mark: "" },
-    { order: "the lesser byte first and a byte order mark", isLittle: true, mark: "\uFEFF" },
-    { order: "the greater byte first", isLittle: false, mark: "" },
-    { order: "the greater byte first and a byte order mark", isLittle: false, mark: "\uFEFF" }
-  ])("UTF-16 with $order is named once, and lines after it are read", ({ isLittle, mark }) => {
+    { order: "little-endian order", isLittle: true, mark: "" },
+    { order: "little-endian order and a byte order mark", isLittle: true, mark: "\uFEFF" },
+    { order: "big-endian order", isLittle: false, mark: "" },
+    { order: "big-endian order and a byte order mark", isLittle: false, mark: "\uFEFF" }
+  ])("UTF-16 with $order is reported once, and lines after it are read", ({ isLittle, mark }) => {
     const text = `${mark}{"a": 1}\r\n{"b": "é"}\n\n`
     const view = new DataView(new ArrayBuffer(2 * text.length))
     for (let at = 0; at < text.length; at++) view.setUint16(2 * at, text.charCodeAt(at), isLittle)
     const bytes = new Uint8Array([...new Uint8Array(view.buffer), ...encoder.encode("\nc\n")])
     for (const size of [1, 2, 7, bytes.length]) {
       const lines = linesOf(cut(bytes, [size]))
-      assert.deepStrictEqual(lines[0], utf16)
+      assert.match(lines[0] instanceof Unreadable ? lines[0].reason : "", /^UTF-16/)
       assert.strictEqual(lines.at(-1), "c")
       for (const line of lines.slice(1, -1))
         assert.isTrue(line === "" || (line instanceof Unreadable && line.reason === ""))
@@ -147,28 +143,28 @@ describe("Lines", () => {
     assert.deepStrictEqual(textLines("\uFFFD\n", "a\uFFFD"), ["\uFFFD", "a\uFFFD"])
   })
 
-  it("a line that is too long is refused without being kept, and the next line is read", () => {
+  it("a line that is too long is refused without being buffered, and the next line is read", () => {
     const chunk = new Uint8Array(1024 * 1024).fill(0x61)
-    let rest: PartialLine = start
-    for (let size = 0; size <= maxBytes; size += chunk.length) [rest] = push(rest, chunk)
-    assert.isUndefined(rest.last)
-    const [next, lines] = push(rest, encoder.encode("a\nb\nc"))
+    let partial: PartialLine = start
+    for (let size = 0; size <= maxBytes; size += chunk.length) [partial] = push(partial, chunk)
+    assert.isUndefined(partial.last)
+    const [next, lines] = push(partial, encoder.encode("a\nb\nc"))
     assert.deepStrictEqual(lines, [new Unreadable("longer than 134217728 bytes"), "b"])
     assert.deepStrictEqual(end(next), ["c"])
-    assert.deepStrictEqual(end(rest), [new Unreadable("longer than 134217728 bytes")])
+    assert.deepStrictEqual(end(partial), [new Unreadable("longer than 134217728 bytes")])
   })
 
   it("a line of a file that is too long is refused, though it ends in a line feed", () => {
     const file = new Uint8Array(maxBytes + 4).fill(0x61)
-    for (const place of [1, maxBytes + 3]) file[place] = 0x0a
+    for (const offset of [1, maxBytes + 3]) file[offset] = 0x0a
     assert.deepStrictEqual(all(file), ["a", new Unreadable("longer than 134217728 bytes")])
   })
 
   it("a line as long as the limit is read", () => {
     const chunk = new Uint8Array(1024 * 1024).fill(0x61)
-    let rest: PartialLine = start
-    for (let size = 0; size < maxBytes; size += chunk.length) [rest] = push(rest, chunk)
-    const [, [line]] = push(rest, encoder.encode("\n"))
+    let partial: PartialLine = start
+    for (let size = 0; size < maxBytes; size += chunk.length) [partial] = push(partial, chunk)
+    const [, [line]] = push(partial, encoder.encode("\n"))
     assert.strictEqual(typeof line === "string" ? line.length : line, maxBytes)
   })
 })

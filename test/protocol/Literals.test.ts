@@ -1,6 +1,4 @@
-/**
- * What reading would alter in silence is found in the text, wherever it stands, and nothing else is.
- */
+/** Numbers and nesting that parsing would silently alter are found anywhere in a body, with no false positives. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import { print } from "../../src/protocol/JsonText.ts"
@@ -10,12 +8,12 @@ import { nested } from "./Json.ts"
 const property = { arbitrary: { runs: 300, seed: 1 } }
 
 /** A message with this text as its `message`. */
-const around = (text: string) => `{"src": "c1", "dest": "n1", "body": {"type": "broadcast", "message": ${text}}}`
+const inMessage = (text: string) => `{"src": "c1", "dest": "n1", "body": {"type": "broadcast", "message": ${text}}}`
 
 const flawOf = (text: string) => findFlaw(text, JSON.parse(text).body)
 
 const tooLarge = "the integer is beyond ±(2^53 − 1)"
-const notHeld = "a 64-bit float cannot hold the number to its last digit"
+const imprecise = "a 64-bit float cannot hold the number to its last digit"
 const tooDeep = "nested deeper than 1000 levels"
 
 /** The integers m and e for which m · 2^e is exactly this positive float. */
@@ -26,12 +24,12 @@ const fractionOf = (float: number): readonly [m: bigint, e: bigint] => {
 }
 
 /**
- * Whether the float nearest to `digits` · 10^`exponent` differs from it by at most half a unit of the last digit that is no 0.
- * All of this is done with integers.
+ * The oracle, in exact integer arithmetic: whether the float nearest to `digits` · 10^`exponent` differs from it by at
+ * most half a unit of the last nonzero digit.
  */
-const isHeld = (digits: bigint, exponent: bigint): boolean => {
+const isPreserved = (digits: bigint, exponent: bigint): boolean => {
   if (digits === 0n) return true
-  if (digits % 10n === 0n) return isHeld(digits / 10n, exponent + 1n)
+  if (digits % 10n === 0n) return isPreserved(digits / 10n, exponent + 1n)
   const float = Number(`${digits}e${exponent}`)
   if (!Number.isFinite(float)) return false
   const [m, e] = fractionOf(float)
@@ -42,12 +40,12 @@ const isHeld = (digits: bigint, exponent: bigint): boolean => {
   return 2n * (difference < 0n ? -difference : difference) <= unit
 }
 
-/** A step of a path into a value: the name of a member, or how many elements stand before. */
+/** One step of a path into a value: a key, or an array index. */
 const Step = Schema.Union([Schema.String, Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 20 }))])
 const Digits = Schema.Array(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 9 }))).check(Schema.isMinLength(1))
 
-/** The literal at the end of a path, with harmless members before and after each step. */
-const place = (steps: ReadonlyArray<string | number>, literal: string, harmless: string): string =>
+/** JSON text with the literal at this path, and harmless members before and after it at each level. */
+const atPath = (steps: ReadonlyArray<string | number>, literal: string, harmless: string): string =>
   steps.reduceRight<string>(
     (inner, step) =>
       typeof step === "number"
@@ -69,7 +67,7 @@ describe("Literals", () => {
       // Beyond 2^53 − 1 by what is added to it.
       const distance = BigInt(digits.join("")) + 1n
       const literal = String((negative ? -1n : 1n) * (BigInt(Number.MAX_SAFE_INTEGER) + distance))
-      const text = around(place(steps, literal, print(harmless)))
+      const text = inMessage(atPath(steps, literal, print(harmless)))
       assert.strictEqual(flawOf(text), `${["message", ...steps].join(".")}: ${tooLarge}`)
     },
     property
@@ -91,8 +89,8 @@ describe("Literals", () => {
       const fraction = all.slice(point)
       const literal = `${negative ? "-" : ""}${whole}${fraction === "" ? "" : `.${fraction}`}e${power}`
       assert.strictEqual(
-        flawOf(around(literal)),
-        isHeld(BigInt(all), BigInt(power - fraction.length)) ? undefined : `message: ${notHeld}`,
+        flawOf(inMessage(literal)),
+        isPreserved(BigInt(all), BigInt(power - fraction.length)) ? undefined : `message: ${imprecise}`,
         literal
       )
     },
@@ -106,7 +104,7 @@ describe("Literals", () => {
       // oxlint-disable-next-line oxc/number-arg-out-of-range -- ES2018 raised the limit from 20 digits to 100.
       for (const literal of [String(float), float.toExponential(16), float.toExponential(99)]) {
         // An integer that is written without an exponent has a limit of its own.
-        if (/[.e]/.test(literal)) assert.isUndefined(flawOf(around(literal)), literal)
+        if (/[.e]/.test(literal)) assert.isUndefined(flawOf(inMessage(literal)), literal)
       }
     },
     property
@@ -115,7 +113,7 @@ describe("Literals", () => {
   it.prop(
     "nothing is found in a message that was printed from JSON",
     { value: Schema.Json, steps: Schema.Array(Step) },
-    ({ steps, value }) => assert.isUndefined(flawOf(around(place(steps, "9007199254740991", print(value))))),
+    ({ steps, value }) => assert.isUndefined(flawOf(inMessage(atPath(steps, "9007199254740991", print(value))))),
     property
   )
 
@@ -145,7 +143,7 @@ describe("Literals", () => {
     `["\\\\", "9007199254740993 \\\\\\" 9007199254740993"]`,
     `{"9007199254740993": 1}`
   ])("nothing is wrong with the value %s", (text) => {
-    assert.isUndefined(flawOf(around(text)))
+    assert.isUndefined(flawOf(inMessage(text)))
   })
 
   it.each([
@@ -157,25 +155,25 @@ describe("Literals", () => {
     [`{"q\\"uote": 9007199254740993}`, [`q"uote`], tooLarge],
     [`{"__proto__": 9007199254740993}`, ["__proto__"], tooLarge],
     ["9".repeat(400), [], tooLarge],
-    ["9007199254740993.0", [], notHeld],
-    ["9007199254740993e0", [], notHeld],
-    ["3.14159265358979323846", [], notHeld],
-    [`0.${"1".repeat(101)}`, [], notHeld],
-    ["1e-400", [], notHeld],
-    ["1.5e-324", [], notHeld],
-    ["1e999", [], notHeld],
-    ["[-1E+309]", ["0"], notHeld],
-    [`{"a": 2.5e308}`, ["a"], notHeld]
-  ])("the value %s is refused, and its place is named", (text, path, reason) => {
-    assert.strictEqual(flawOf(around(text)), `${["message", ...path].join(".")}: ${reason}`)
+    ["9007199254740993.0", [], imprecise],
+    ["9007199254740993e0", [], imprecise],
+    ["3.14159265358979323846", [], imprecise],
+    [`0.${"1".repeat(101)}`, [], imprecise],
+    ["1e-400", [], imprecise],
+    ["1.5e-324", [], imprecise],
+    ["1e999", [], imprecise],
+    ["[-1E+309]", ["0"], imprecise],
+    [`{"a": 2.5e308}`, ["a"], imprecise]
+  ])("the value %s is refused, and its path is named", (text, path, reason) => {
+    assert.strictEqual(flawOf(inMessage(text)), `${["message", ...path].join(".")}: ${reason}`)
   })
 
   it("the first of several flaws of a line is named", () => {
-    assert.strictEqual(flawOf(around(`[1e999, 9007199254740993]`)), `message.0: ${notHeld}`)
+    assert.strictEqual(flawOf(inMessage(`[1e999, 9007199254740993]`)), `message.0: ${imprecise}`)
   })
 
   it.each([`"id": 9007199254740993`, `"id": [[1e999]]`, `"id": ${print(nested(2000))}`])(
-    "a flaw is found in the body, but not beside it: %.30s",
+    "a flaw is found in the body, but not in the envelope: %.30s",
     (beside) => {
       const clean = `{${beside}, "src": "c1", "dest": "n1", "body": {"type": "read"}, "b": {"body": 9007199254740993}}`
       assert.isUndefined(flawOf(clean))
@@ -195,21 +193,21 @@ describe("Literals", () => {
   })
 
   it("nothing is wrong with a value as deep as the limit, alone or in a list of values", () => {
-    assert.isUndefined(flawOf(around(print(nested(1000)))))
+    assert.isUndefined(flawOf(inMessage(print(nested(1000)))))
     assert.isUndefined(flawOf(`{"body": {"type": "gossip", "messages": [1, ${print(nested(1000))}]}}`))
   })
 
   it.each([1100, 100_000])("a field that nests %d deep is named", (depth) => {
-    assert.strictEqual(flawOf(around("[".repeat(depth) + "]".repeat(depth))), `message: ${tooDeep}`)
-    assert.strictEqual(flawOf(around(`${`{"x":`.repeat(depth)}1${"}".repeat(depth)}`)), `message: ${tooDeep}`)
+    assert.strictEqual(flawOf(inMessage("[".repeat(depth) + "]".repeat(depth))), `message: ${tooDeep}`)
+    assert.strictEqual(flawOf(inMessage(`${`{"x":`.repeat(depth)}1${"}".repeat(depth)}`)), `message: ${tooDeep}`)
   })
 
   it("a text with millions of escapes before a number is read", () => {
-    assert.strictEqual(flawOf(around(`["${"\\n".repeat(4_000_000)}", 9007199254740993]`)), `message.1: ${tooLarge}`)
+    assert.strictEqual(flawOf(inMessage(`["${"\\n".repeat(4_000_000)}", 9007199254740993]`)), `message.1: ${tooLarge}`)
   })
 
   it("a number that no float holds is kept as a string of its digits, and everything else as it is", () => {
-    const kept = (text: string) => JSON.parse(keepDigits(around(text))).body.message
+    const kept = (text: string) => JSON.parse(keepDigits(inMessage(text))).body.message
     assert.strictEqual(kept("7407910854844219393"), "7407910854844219393")
     assert.deepStrictEqual(kept('[1, -9007199254740993, "9007199254740993 \\" 1"]'), [
       1,
@@ -220,8 +218,8 @@ describe("Literals", () => {
     assert.strictEqual(kept("0.8444218515250481"), 0.8444218515250481)
   })
 
-  it("an integer that is written as a float is another number", () => {
-    const kept = (text: string) => JSON.parse(keepDigits(around(text))).body.message
+  it("keepDigits distinguishes an integer from the same number written as a float", () => {
+    const kept = (text: string) => JSON.parse(keepDigits(inMessage(text))).body.message
     assert.deepStrictEqual(kept('[1, 1.0, -2.00, 1e3, 1.5, 1.50, 1e+21, 0.01, "1.0"]'), [
       1,
       "1.0",
@@ -235,17 +233,17 @@ describe("Literals", () => {
     ])
   })
 
-  it("a msg_id stays a number, however large", () => {
+  it("keepDigits leaves a msg_id a number, however large", () => {
     const text = '{"body": {"msg_id": 1766183580123456789, "id": 1766183580123456789}}'
     assert.strictEqual(keepDigits(text), '{"body": {"msg_id": 1766183580123456789, "id": "1766183580123456789"}}')
   })
 })
 
 describe("floats as JavaScript prints them", () => {
-  it("every power of two that a node prints is taken by its peers", () => {
+  it("every power of two that a node prints is accepted by its peers", () => {
     const powers = Array.from({ length: 2098 }, (_, index) => print(2 ** (index - 1074)))
     assert.deepStrictEqual(
-      powers.filter((text) => flawOf(around(text)) !== undefined),
+      powers.filter((text) => flawOf(inMessage(text)) !== undefined),
       []
     )
   })
@@ -254,6 +252,6 @@ describe("floats as JavaScript prints them", () => {
 describe("long numbers", () => {
   // In quadratic time this would outlast the test's timeout.
   it("a number with four million zeros within is refused", () => {
-    assert.include(flawOf(around(`1.${"0".repeat(4_000_000)}1`)), "64-bit float")
+    assert.include(flawOf(inMessage(`1.${"0".repeat(4_000_000)}1`)), "64-bit float")
   })
 })

@@ -1,6 +1,4 @@
-/**
- * Every message survives its way over the wire: encoded, printed, read and decoded it is what it was.
- */
+/** Every message survives a round trip: encoded, printed, parsed and decoded, it is unchanged. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
@@ -37,12 +35,12 @@ const encode = Wire.encoder<Body>(Body.cases)
 const read = Wire.reader(Body.cases)
 const accepts = (body: unknown) => Result.isSuccess(Schema.decodeUnknownResult(Body)(body))
 
-/** A body as it compares: without members that are undefined, with 0 for −0. */
+/** Normalizes a body for comparison: no undefined members, and 0 for −0. */
 const comparable = (body: unknown): unknown => withoutNegativeZero(JSON.parse(JSON.stringify(body)))
 
 describe("Message", () => {
   it.prop(
-    "a message of any type that is encoded, printed and read again is the message that it was",
+    "a message of any type survives encoding, printing and reading unchanged",
     {
       src: Message.NodeId,
       dest: Message.NodeId,
@@ -97,7 +95,7 @@ describe("Message", () => {
     const Few = Message.union(Broadcast.Read, Message.ErrorReply)
     // @ts-expect-error -- `error` is missing
     assert.isFunction(Few.match({ read: () => 1 }))
-    // @ts-expect-error -- `reed` is no type of the union
+    // @ts-expect-error -- `reed` is not a type of the union
     assert.isFunction(Few.match({ reed: () => 1, error: () => 2 }))
   })
 
@@ -158,7 +156,7 @@ describe("Message", () => {
     const type: Add = { type: "ad", delta: 1 }
     // @ts-expect-error -- the field is misspelt
     const field: Add = { type: "add", delt: 1 }
-    // @ts-expect-error -- the ids of a message are no part of its body
+    // @ts-expect-error -- the ids of a message are not part of its body
     const id: Add = { type: "add", delta: 1, in_reply_to: 1 }
     assert.deepStrictEqual([right, type, field, id].map(accepts), [false, false, false, false])
   })

@@ -1,6 +1,4 @@
-/**
- * Which values are one: equality as JSON, and how deep a value may nest.
- */
+/** When two values are equal as JSON, and how deep a value may nest. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import { isComposite, key, maxDepth, Value, Values } from "../../src/protocol/Value.ts"
@@ -33,7 +31,7 @@ describe("Value", () => {
     [`{"n": [0]}`, `{"n": [-0.0]}`],
     [`"\\u00e9"`, `"é"`],
     ["0.1", "0.1000000000000000055"]
-  ])("%s and %s are one value", (a, b) => {
+  ])("%s and %s are the same value", (a, b) => {
     assert.strictEqual(key(parsed(a)), key(parsed(b)))
   })
 
@@ -53,7 +51,7 @@ describe("Value", () => {
     [`{"__proto__": 1}`, "{}"],
     [`"é"`, `"e\u0301"`],
     ["1e20", "100000000000000020000"]
-  ])("%s and %s are two values", (a, b) => {
+  ])("%s and %s are different values", (a, b) => {
     assert.notStrictEqual(key(parsed(a)), key(parsed(b)))
   })
 
@@ -65,7 +63,7 @@ describe("Value", () => {
   )
 
   it.prop(
-    "two values have one key only if they are equal as JSON",
+    "two values have the same key only if they are equal as JSON",
     { values: Schema.Array(Schema.Json) },
     ({ values }) => {
       const byKey = new Map<string, unknown>()
@@ -107,6 +105,6 @@ describe("Value", () => {
   })
 })
 
-it("a list of values is an array to tools that read schemas", () => {
+it("the schema of a list of values exports to JSON Schema as an array", () => {
   assert.include(Schema.toJsonSchemaDocument(Values).schema, { type: "array" })
 })

@@ -1,6 +1,4 @@
-/**
- * One line of text ↔ one message, and the reasons for which a line is none.
- */
+/** The wire format: one line of text ↔ one message, and the reasons why a line is not a message. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
@@ -13,7 +11,7 @@ import * as Wire from "../../src/protocol/Wire.ts"
 
 const Put = Message.body("put", { value: Value })
 const Get = Message.body("get", {})
-/** Says `n` on the wire and `count` inside, which is not negative. */
+/** A schema with a transformation: `n` on the wire, a non-negative `count` when decoded. */
 const Add = Message.body("add", { n: Schema.Int }).pipe(
   Schema.decodeTo(
     Schema.toType(Message.body("add", { count: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)) })),
@@ -72,7 +70,7 @@ describe("Wire", () => {
       assert.isUndefined(body["type"])
     })
 
-    it.each(noMessage)("the line %s has no envelope, and the reason is told", (line, reason) => {
+    it.each(noMessage)("the line %s is not an envelope, and the reason is given", (line, reason) => {
       assert.match(Result.getOrThrow(Result.flip(Wire.envelope(line))).reason, reason)
     })
 
@@ -111,12 +109,12 @@ describe("Wire", () => {
       })
     })
 
-    it("a body is decoded to the form that its schema has inside", () => {
+    it("a body is decoded through its schema's transformation", () => {
       const reading = read(lineOf(`{"type": "add", "n": 3}`))
       assert.deepStrictEqual<unknown>(reading._tag === "Received" && reading.message, { type: "add", count: 3 })
     })
 
-    it.each(noMessage)("the line %s is not decoded, and the reason is told", (line, reason) => {
+    it.each(noMessage)("the line %s is not decoded, and the reason is given", (line, reason) => {
       const failure = read(line)
       assert.isTrue(failure instanceof Unreadable && reason.test(failure.reason))
     })
@@ -125,7 +123,7 @@ describe("Wire", () => {
       assert.deepStrictEqual(read(line), new Unreadable(""))
     })
 
-    it("a line that was unreadable before stays so, with its reason", () => {
+    it("an unreadable line is passed through with its reason", () => {
       const line = new Unreadable("not UTF-8")
       assert.strictEqual(read(line), line)
     })
@@ -169,13 +167,13 @@ describe("Wire", () => {
   })
 
   describe("encoder", () => {
-    it("a body is encoded to the form that the wire has", () => {
+    it("a body is encoded to its wire form", () => {
       const encode = Wire.encoder<Request>(Request.cases)
       assert.deepStrictEqual(encode({ type: "add", count: 3 }), { type: "add", n: 3 })
       assert.deepStrictEqual(encode({ type: "get" }), { type: "get" })
     })
 
-    it("a body that goes to many is encoded once", () => {
+    it("a body that goes to many nodes is encoded once", () => {
       const encode = Wire.encoder<Request>(Request.cases)
       const body: Request = { type: "put", value: [1] }
       assert.strictEqual(encode(body), encode(body))
@@ -222,7 +220,7 @@ describe("Wire", () => {
       }
     })
 
-    it("a body that goes to many is printed once", () => {
+    it("a body that goes to many nodes is printed once", () => {
       let asked = 0
       const messages = new Printed(() => {
         asked++

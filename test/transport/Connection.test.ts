@@ -18,7 +18,7 @@ import * as Dialer from "../../src/transport/nats/Dialer.ts"
 import { withEnvironment } from "../../src/transport/nats/Options.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 
-/** A server that accepts connections, and leaves the rest to the test. */
+/** A bare TCP server that hands each accepted socket to the test. */
 const listener = Effect.gen(function* () {
   const accepted = yield* Queue.unbounded<Socket>()
   const sockets: Array<Socket> = []
@@ -42,13 +42,13 @@ const listener = Effect.gen(function* () {
 const event = (socket: Socket, name: string) =>
   Effect.callback<string>((resume) => void socket.once(name, (data) => resume(Effect.succeed(String(data)))))
 
-/** The address of a server that has ended. */
+/** A loopback address at which nothing listens any more. */
 const absent = Effect.map(Effect.scoped(listener), ({ servers }) => servers)
 
 const info = (maxBytes: number) => `INFO {"version":"2.9.10","proto":1,"nonce":"n","max_payload":${maxBytes}}\r\n`
 
 describe("a connection to NATS", () => {
-  it.live("waiting for a server that says nothing can be interrupted, and leaves no socket open", () =>
+  it.live("connecting to a silent server can be interrupted, and leaves no socket open", () =>
     Effect.gen(function* () {
       const { accept, servers } = yield* listener
       const opening = yield* Effect.forkScoped(Effect.scoped(Connection.open({ servers })))
@@ -70,7 +70,7 @@ describe("a connection to NATS", () => {
       })
   )
 
-  it.live("a file that cannot be read is an error even for those who do not wait for a server", () =>
+  it.live("an unreadable credentials or CA file is an error even with waitForServer: false", () =>
     live(
       Effect.gen(function* () {
         const [servers, file] = [yield* absent, `${yield* emptyFolder}/missing`]
@@ -82,7 +82,7 @@ describe("a connection to NATS", () => {
     )
   )
 
-  it.live("each attempt reads the credentials again, and a max_payload that the server announces later counts", () =>
+  it.live("each attempt rereads the credentials, and a max_payload that the server announces later takes effect", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -110,16 +110,18 @@ describe("a connection to NATS", () => {
 })
 
 describe("dialling", () => {
-  it.effect("a server is tried at least twice a second for as long as it takes, even while another one hangs", () =>
-    Effect.gen(function* () {
-      const times: Array<number> = []
-      const failing = Effect.clockWith((clock) => Effect.fail(times.push(clock.currentTimeMillisUnsafe())))
-      yield* Effect.forkScoped(Dialer.dial([Effect.never, failing], (attempt) => attempt))
-      yield* TestClock.adjust("10 minutes")
-      const gaps = [...times, 600_000].map((time, index) => time - (times[index - 1] ?? 0))
-      assert.isAtMost(Math.max(...gaps), 500)
-      assert.isBelow(times.length, 2000)
-    })
+  it.effect(
+    "the dialer's backoff retries a server at least twice a second indefinitely, even while another one hangs",
+    () =>
+      Effect.gen(function* () {
+        const times: Array<number> = []
+        const failing = Effect.clockWith((clock) => Effect.fail(times.push(clock.currentTimeMillisUnsafe())))
+        yield* Effect.forkScoped(Dialer.dial([Effect.never, failing], (attempt) => attempt))
+        yield* TestClock.adjust("10 minutes")
+        const gaps = [...times, 600_000].map((time, index) => time - (times[index - 1] ?? 0))
+        assert.isAtMost(Math.max(...gaps), 500)
+        assert.isBelow(times.length, 2000)
+      })
   )
 })
 
@@ -127,7 +129,7 @@ describe("the options of a connection", () => {
   const inEnvironment = (env: Record<string, string>) =>
     Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnv({ env }))
 
-  it.effect("variables fill what is not given", () =>
+  it.effect("environment variables fill the connection options that are not given", () =>
     Effect.gen(function* () {
       const env = { NATS_URL: "nats://m1", NATS_CA: "other.pem", NATS_KEY: "my.key", NATS_CREDS: "" }
       assert.deepStrictEqual(yield* inEnvironment(env)(withEnvironment({ cluster: "shop", tls: { ca: "ca.pem" } })), {

@@ -1,13 +1,11 @@
-/**
- * Messages that wait for a node.
- */
+/** The bounded queue of incoming NATS messages. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
 import * as Inbox from "../../src/transport/nats/Inbox.ts"
 
 describe("Inbox", () => {
-  it.effect("when more waits than there is room for, the oldest messages are dropped and counted", () =>
+  it.effect("when the inbox overflows, the oldest messages are dropped and counted", () =>
     Effect.gen(function* () {
       let dropped = 0
       const { messages, offer } = yield* Inbox.make<{ payload: Uint8Array; index: number }>(() => dropped++)

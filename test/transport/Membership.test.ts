@@ -1,6 +1,4 @@
-/**
- * Who is taken for gone, and when a node may believe that it is the first.
- */
+/** Failure detection by heartbeats, and when a node may assume that it is the first of its cluster. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Discovery from "../../src/transport/nats/Discovery.ts"
 import * as Membership from "../../src/transport/nats/Membership.ts"
@@ -28,7 +26,7 @@ describe("membership", () => {
     assert.deepStrictEqual([Membership.nodes(left, "a"), left.lost], [["a"], []])
   })
 
-  it("a node that was paused takes no peer for failed", () => {
+  it("a node that was paused declares no peer failed", () => {
     assert.deepStrictEqual(Membership.nodes(Membership.expire(withPeer, 60_000), "a"), ["a", "b"])
   })
 
@@ -48,7 +46,7 @@ describe("discovery", () => {
     assert.isTrue(Discovery.isComplete(noRespondersAt(750), false, 760))
   })
 
-  it("a node waits for seconds while somebody subscribes and sends no heartbeat", () => {
+  it("discovery times out after five seconds if there is a subscriber that sends no heartbeat", () => {
     assert.isFalse(Discovery.isComplete(Discovery.start(0), false, 4000))
     assert.isTrue(Discovery.isComplete(Discovery.start(0), false, 5000))
   })

@@ -15,44 +15,43 @@ import * as StdioTransport from "../../src/transport/StdioTransport.ts"
 import { print } from "../../src/protocol/JsonText.ts"
 import { init, message } from "../node/Cluster.ts"
 
-it.effect("a burst of reads is answered in pieces, because all answers together may exceed what a string holds", () =>
-  Effect.gen(function* () {
-    const value = "v".repeat(100_000)
-    const reads = Array.from({ length: 100 }, (_, id) => message({ type: "read", msg_id: id }))
-    const input = [init(1), message({ type: "broadcast", message: value }), ...reads].map(print).join("\n")
-    const pieces: Array<number> = []
-    const stdio = Stdio.layerTest({
-      stdin: Stream.encodeText(Stream.succeed(input)),
-      stdout: () => Sink.forEach((piece: string | Uint8Array) => Effect.sync(() => pieces.push(piece.length)))
+it.effect(
+  "a burst of reads is written in batches, because all replies together may exceed the maximum string length",
+  () =>
+    Effect.gen(function* () {
+      const value = "v".repeat(100_000)
+      const reads = Array.from({ length: 100 }, (_, id) => message({ type: "read", msg_id: id }))
+      const input = [init(1), message({ type: "broadcast", message: value }), ...reads].map(print).join("\n")
+      const pieces: Array<number> = []
+      const stdio = Stdio.layerTest({
+        stdin: Stream.encodeText(Stream.succeed(input)),
+        stdout: () => Sink.forEach((piece: string | Uint8Array) => Effect.sync(() => pieces.push(piece.length)))
+      })
+      yield* Node.run(Gossip.layer).pipe(Effect.provide(Layer.provide(StdioTransport.layer, stdio)))
+      assert.isAbove(
+        pieces.reduce((sum, length) => sum + length, 0),
+        reads.length * value.length
+      )
+      for (const length of pieces) assert.isBelow(length, 2 ** 20 + 2 * value.length)
     })
-    yield* Node.run(Gossip.layer).pipe(Effect.provide(Layer.provide(StdioTransport.layer, stdio)))
-    assert.isAbove(
-      pieces.reduce((sum, length) => sum + length, 0),
-      reads.length * value.length
-    )
-    for (const length of pieces) assert.isBelow(length, 2 ** 20 + 2 * value.length)
-  })
 )
 
-it.effect("a node whose output or input fails ends with an error that says which, and has the reason", () =>
+it.effect("a node whose output or input fails ends with OutputClosed or InputFailed, which has the cause", () =>
   Effect.gen(function* () {
     const cause = PlatformError.systemError({ _tag: "Unknown", module: "Stdio", method: "read or write" })
     const end = (stdio: Parameters<typeof Stdio.layerTest>[0]) =>
       Node.run(Gossip.layer).pipe(
         Effect.provide(Layer.provide(StdioTransport.layer, Stdio.layerTest(stdio))),
         Effect.flip,
-        Effect.map((error) => [error.message, "cause" in error && error.cause])
+        Effect.map((error) => [error._tag, "cause" in error && error.cause])
       )
     const stdin = Stream.concat(Stream.encodeText(Stream.succeed(`${print(init(1))}\n`)), Stream.never)
-    assert.deepStrictEqual(yield* end({ stdin, stdout: () => Sink.fail(cause) }), [
-      "the node's output is closed",
-      cause
-    ])
-    assert.deepStrictEqual(yield* end({ stdin: Stream.fail(cause) }), ["the node's input cannot be read", cause])
+    assert.deepStrictEqual(yield* end({ stdin, stdout: () => Sink.fail(cause) }), ["OutputClosed", cause])
+    assert.deepStrictEqual(yield* end({ stdin: Stream.fail(cause) }), ["InputFailed", cause])
   })
 )
 
-it.effect("a body that has changed since it was last sent is printed as it is now", () =>
+it.effect("a body that was mutated since it was last sent is printed with its current contents", () =>
   Effect.gen(function* () {
     const counts: Array<unknown> = []
     const stdio = Stdio.layerTest({
