@@ -1,6 +1,4 @@
-/**
- * A node refuses what it has no room for, with a definite error, and goes on.
- */
+/** Admission control: a node refuses what it has no room for with a definite error, and keeps running. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -33,7 +31,7 @@ const cluster = (options: Partial<Parts.Options>, nodes = 1) =>
 
 const text = (index: number) => `${index} `.padEnd(100_000, "x")
 
-/** The answer to a request; empty if there is none. */
+/** The reply to a request; empty if there is none. */
 const answer = (node: string, body: RawBody) =>
   TestCluster.use(({ ask }) => Effect.orElseSucceed(ask(node, body), (): RawBody => ({})))
 

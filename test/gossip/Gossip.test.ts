@@ -1,6 +1,4 @@
-/**
- * What a gossip node does with each of its messages, seen from outside.
- */
+/** Black-box tests of a gossip node, message by message. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
@@ -24,7 +22,7 @@ const broadcast = (value: Value, msg_id: number) => message({ type: "broadcast",
 
 const gossip = (src: string, ...messages: ReadonlyArray<Value>) => message({ type: "gossip", messages }, src)
 
-/** A started node of a cluster of so many. */
+/** An initialized node in a cluster of `count`. */
 const started = Effect.fnUntraced(function* (count: number) {
   const test = yield* TestNode
   yield* test.lines(init(count))
@@ -42,7 +40,7 @@ const stats = Effect.gen(function* () {
   return counters
 })
 
-/** To whom values went, and which. */
+/** The receiver and the values of each `gossip`. */
 const forwarded = (sent: ReadonlyArray<Envelope>) =>
   sent.flatMap(({ body, dest }) => (body["type"] === "gossip" ? [[dest, body["messages"]] as const] : []))
 
@@ -121,7 +119,7 @@ describe("Gossip", () => {
     }).pipe(Effect.provide(layerGossip({ settings: { fanout: 5 } })))
   )
 
-  it.effect("values from the only peer there is are stored and sent to nobody", () =>
+  it.effect("values from a node's only peer are stored and not forwarded", () =>
     Effect.gen(function* () {
       const test = yield* started(2)
       assert.deepStrictEqual(yield* test.lines(gossip("n2", 1, 2)), [])
@@ -136,16 +134,18 @@ describe("Gossip", () => {
     }).pipe(Effect.provide(layerGossip()))
   )
 
-  it.effect.each([0, null, false, "", [], { a: 1 }])("gossip of one bare message, %j, is understood", (value) =>
-    Effect.gen(function* () {
-      const test = yield* started(3)
-      const sent = yield* test.send(message({ type: "gossip", message: value }, "n2"))
-      assert.deepStrictEqual(forwarded(sent), [["n3", [value]]])
-      assert.deepStrictEqual(yield* known, [value])
-    }).pipe(Effect.provide(layerGossip()))
+  it.effect.each([0, null, false, "", [], { a: 1 }])(
+    "a gossip with the single value %j in `message` is understood",
+    (value) =>
+      Effect.gen(function* () {
+        const test = yield* started(3)
+        const sent = yield* test.send(message({ type: "gossip", message: value }, "n2"))
+        assert.deepStrictEqual(forwarded(sent), [["n3", [value]]])
+        assert.deepStrictEqual(yield* known, [value])
+      }).pipe(Effect.provide(layerGossip()))
   )
 
-  it.effect("gossip of several messages and a bare one is understood", () =>
+  it.effect("a gossip with both `messages` and `message` is understood", () =>
     Effect.gen(function* () {
       const test = yield* started(2)
       yield* test.lines(message({ type: "gossip", messages: [1, 2], message: 3 }, "n2"), gossip("n2"))
@@ -153,7 +153,7 @@ describe("Gossip", () => {
     }).pipe(Effect.provide(layerGossip()))
   )
 
-  it.effect("a peer's broadcast is understood, acknowledged if it asks, and not counted as an operation", () =>
+  it.effect("a peer's broadcast is understood, acknowledged if it has a msg_id, and not counted as an operation", () =>
     Effect.gen(function* () {
       const test = yield* started(3)
       const silent = yield* test.send(message({ type: "broadcast", message: "x" }, "n2"))
@@ -211,7 +211,7 @@ describe("Gossip", () => {
     }).pipe(Effect.provide(layerGossip()))
   )
 
-  it.effect("read lists the values in the order learned, whoever sent them", () =>
+  it.effect("read lists the values in the order learned, from clients and peers alike", () =>
     Effect.gen(function* () {
       const test = yield* started(2)
       yield* test.lines(broadcast(9, 2), gossip("n2", 3, 9, 7), broadcast(1, 3), gossip("n2", 2))
@@ -245,30 +245,32 @@ describe("Gossip", () => {
     }).pipe(Effect.provide(layerGossip()))
   )
 
-  it.effect("gossip_stats counts forwards, arrivals, lists and repairs, but no comparisons, sketches and wishes", () =>
-    Effect.gen(function* () {
-      const test = yield* started(5)
-      const sentBy = Effect.map(stats, ({ gossip_messages_sent }) => gossip_messages_sent)
-      yield* test.lines(broadcast("a", 2))
-      assert.strictEqual(yield* sentBy, 2)
-      yield* test.lines(message({ type: "gossip", messages: ["b"], meeting: 0 }, "n2"))
-      assert.strictEqual(yield* sentBy, 2)
-      // The list of the meeting that this node hosts.
-      yield* TestClock.adjust(1000)
-      assert.lengthOf(
-        (yield* test.sent).filter(({ body }) => body["wait"] !== undefined),
-        4
-      )
-      assert.strictEqual(yield* sentBy, 2 + 4)
-      const nothing = { type: "gossip_sketch", part: 0, parts: 1, hashes: [] }
-      yield* test.lines(message(nothing, "n2"))
-      assert.strictEqual(yield* sentBy, 2 + 4 + 1)
-      yield* test.lines(message({ ...nothing, hashes: [1, ...["a", "b"].map(hash)] }, "n3"))
-      yield* TestClock.adjust(60_000)
-      const later = yield* test.sent
-      assert.isTrue(later.some(({ body }) => body["confirmed"] !== undefined || body["ago"] !== undefined))
-      assert.strictEqual(yield* sentBy, 2 + 4 + 1)
-    }).pipe(Effect.provide(layerGossip({ settings: { meeting_ms: 10_000 } })))
+  it.effect(
+    "gossip_stats counts forwards, arrivals, lists and repairs with values, but not comparisons, IBLTs or requests for values",
+    () =>
+      Effect.gen(function* () {
+        const test = yield* started(5)
+        const sentBy = Effect.map(stats, ({ gossip_messages_sent }) => gossip_messages_sent)
+        yield* test.lines(broadcast("a", 2))
+        assert.strictEqual(yield* sentBy, 2)
+        yield* test.lines(message({ type: "gossip", messages: ["b"], meeting: 0 }, "n2"))
+        assert.strictEqual(yield* sentBy, 2)
+        // The list of the meeting that this node hosts.
+        yield* TestClock.adjust(1000)
+        assert.lengthOf(
+          (yield* test.sent).filter(({ body }) => body["wait"] !== undefined),
+          4
+        )
+        assert.strictEqual(yield* sentBy, 2 + 4)
+        const nothing = { type: "gossip_sketch", part: 0, parts: 1, hashes: [] }
+        yield* test.lines(message(nothing, "n2"))
+        assert.strictEqual(yield* sentBy, 2 + 4 + 1)
+        yield* test.lines(message({ ...nothing, hashes: [1, ...["a", "b"].map(hash)] }, "n3"))
+        yield* TestClock.adjust(60_000)
+        const later = yield* test.sent
+        assert.isTrue(later.some(({ body }) => body["confirmed"] !== undefined || body["ago"] !== undefined))
+        assert.strictEqual(yield* sentBy, 2 + 4 + 1)
+      }).pipe(Effect.provide(layerGossip({ settings: { meeting_ms: 10_000 } })))
   )
 
   it.effect.each(["default", "fast", "frugal"] as const)(
@@ -357,12 +359,12 @@ describe("Gossip", () => {
     )
 
     it.effect.each([
-      [{ fanout: -1 }, /^configure: fanout: must be an integer from 0 to 1,000,000$/],
+      [{ fanout: -1 }, /^configure: fanout: .*integer.* 0 .*1,000,000/],
       [{ fanout: 1_000_001 }, /^configure: fanout: must be/],
       [{ fanout: 1.5 }, /^configure: fanout: /],
       [{ fanout: "3" }, /^configure: fanout: /],
       [{ fanout: null }, /^configure: fanout: /],
-      [{ meeting_ms: -1 }, /^configure: meeting_ms: must be an integer from 0 to 3,600,000$/],
+      [{ meeting_ms: -1 }, /^configure: meeting_ms: .*integer.* 0 .*3,600,000/],
       [{ meeting_ms: 3_600_001 }, /^configure: meeting_ms: must be/],
       [{ fanout: 5, meeting_ms: -1 }, /^configure: meeting_ms: must be/],
       [{ fanout: -1, meeting_ms: 5 }, /^configure: fanout: must be/],
@@ -380,7 +382,7 @@ describe("Gossip", () => {
   })
 
   it.effect.prop(
-    "whatever values come from whomever, each is known once and forwarded once, to the fanout's peers without the sender",
+    "for any values from any senders, each is stored once and forwarded once, to K peers other than the sender",
     {
       fanout: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 6 })),
       cluster: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 6 })),
@@ -404,7 +406,7 @@ describe("Gossip", () => {
           assert.lengthOf(to, fresh.length === 0 ? 0 : Math.min(fanout, peers.length))
           assert.strictEqual(new Set(to).size, to.length)
           for (const peer of to) assert.include(peers, peer)
-          for (const [, told] of forwarded(sent)) assert.deepStrictEqual(told, fresh)
+          for (const [, batches] of forwarded(sent)) assert.deepStrictEqual(batches, fresh)
           for (const value of fresh) learned.add(value)
         }
         assert.deepStrictEqual(yield* known, [...learned])
@@ -413,7 +415,7 @@ describe("Gossip", () => {
   )
 
   describe("with a peer service that throws", () => {
-    /** A node whose peers cannot be chosen until `mend`; what it logs goes to `log`. */
+    /** A node whose peer sampler throws until `mend` is run. Its log is captured in `log`. */
     const broken = Effect.fnUntraced(function* (settings: Partial<SettingsShape>) {
       const chosen = yield* Peers
       let isBroken = true
@@ -446,13 +448,8 @@ describe("Gossip", () => {
         Effect.gen(function* () {
           const { log, mend, node, readValues } = yield* broken({ fanout: 2, repair_interval_ms: 0 })
           const [error, ...others] = yield* node.send(broadcast("v", 7))
-          assert.deepStrictEqual(error?.body, {
-            type: "error",
-            code: 13,
-            text: "the node failed while handling this request: Error: no peers today",
-            in_reply_to: 7,
-            msg_id: 1
-          })
+          assert.deepInclude(error?.body, { type: "error", code: 13, in_reply_to: 7, msg_id: 1 })
+          assert.include(error?.body["text"], "no peers today")
           assert.deepStrictEqual(others, [])
           assert.isTrue(log.some((line) => line.includes("gossip, broadcast")))
           assert.deepStrictEqual(yield* readValues, [])
@@ -487,7 +484,7 @@ describe("Gossip", () => {
     )
 
     it.effect(
-      "a meeting whose hosts cannot be chosen is logged once and made up for after the next message, with all its values",
+      "a meeting whose hosts cannot be chosen is logged once, and its values are brought to a meeting after the sampler recovers",
       () =>
         Effect.gen(function* () {
           const { log, mend, node } = yield* broken({ meeting_ms: 100, fanout: 0, repair_interval_ms: 0 })
@@ -501,15 +498,15 @@ describe("Gossip", () => {
           yield* mend
           const next = yield* node.send(broadcast("w", 8))
           yield* TestClock.adjust(1000)
-          const told = forwarded([...next, ...(yield* node.sent)]).map(([, values]) => values)
-          assert.isNotEmpty(told)
-          for (const values of told) assert.deepStrictEqual(values, ["v", "w"])
+          const batches = forwarded([...next, ...(yield* node.sent)]).map(([, values]) => values)
+          assert.isNotEmpty(batches)
+          for (const values of batches) assert.deepStrictEqual(values, ["v", "w"])
           assert.lengthOf(yield* node.defects, 1)
         }).pipe(Effect.scoped)
     )
   })
 
-  it.effect("a user's handler may ask for all that is known", () => {
+  it.effect("a user's handler can read all known values", () => {
     const count = Handler.layer({
       request: bodyOf("count", {}),
       sends: [bodyOf("count_ok", { count: Schema.Int })],

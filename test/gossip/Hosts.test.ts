@@ -1,6 +1,4 @@
-/**
- * Everybody finds the same hosts of a meeting without a word, and everybody is host equally often.
- */
+/** Rendezvous hashing: all nodes find the same hosts of a meeting without a message, and each hosts equally often. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
@@ -10,7 +8,7 @@ import { chiSquare, quantile, seeded } from "./Seeded.ts"
 
 const start = 1_700_000_000_000
 
-/** The beginnings of this many meetings, one every `interval` ms. */
+/** The start times of `count` meetings, one every `interval` ms. */
 const meetings = (count: number, interval = 460) =>
   Array.from({ length: count }, (_, index) => start - (start % interval) + index * interval)
 
@@ -38,7 +36,7 @@ describe("the hosts of a meeting", () => {
   )
 
   it.prop(
-    "the hosts of a meeting are the first of those of whom more are asked for: the highest come first",
+    "the hosts of a meeting are ordered by score, so asking for fewer gives a prefix",
     { size: Size, count: Count, begin: Begin },
     ({ begin, count, size }) =>
       assert.deepStrictEqual(Hosts.of(names(size), begin, count), Hosts.of(names(size), begin, size).slice(0, count)),
@@ -46,7 +44,7 @@ describe("the hosts of a meeting", () => {
   )
 
   it.prop(
-    "the hosts of a meeting stay the same when another node goes; if one of them goes, the next highest steps in",
+    "the hosts of a meeting stay the same when another node leaves; if a host leaves, the next highest replaces it",
     { size: Size, count: Count, begin: Begin },
     ({ begin, count, size }) => {
       const [hosts, next] = [Hosts.of(names(size), begin, count), Hosts.of(names(size), begin, count + 1)]
@@ -88,7 +86,7 @@ describe("the hosts of a meeting", () => {
     { arbitrary: { runs: 100, seed: 1 } }
   )
 
-  it("the hosts of a meeting are nobody among no nodes", () => {
+  it("a meeting of no nodes has no hosts", () => {
     assert.deepStrictEqual(Hosts.of([], start, 3), [])
   })
 })

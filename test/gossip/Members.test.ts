@@ -1,6 +1,4 @@
-/**
- * Gossip where nodes come and go.
- */
+/** Gossip with a changing membership. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { Gossip } from "../../src/gossip/Gossip.ts"
@@ -10,12 +8,12 @@ import { print } from "../../src/protocol/JsonText.ts"
 import { actionsOf, assemble, lines, message, names } from "../node/Cluster.ts"
 import { seeded } from "./Seeded.ts"
 
-const are = (...nodes: ReadonlyArray<string>) => ({ _tag: "Members", identity: { self: "n1", nodes } }) as const
+const members = (...nodes: ReadonlyArray<string>) => ({ _tag: "Members", identity: { self: "n1", nodes } }) as const
 
 const node = assemble(Gossip.layer)
 
-describe("gossip where nodes come and go", () => {
-  it.effect("a node compares itself with a peer as soon as another one has come or gone, and not again at once", () =>
+describe("gossip with a changing membership", () => {
+  it.effect("a node compares digests as soon as a peer joins or leaves, and not again at once", () =>
     Effect.gen(function* () {
       const { after, initial, step } = yield* node
       const compared = Effect.fnUntraced(function* (before: State, now: number) {
@@ -26,18 +24,18 @@ describe("gossip where nodes come and go", () => {
         )
         return state
       })
-      const alone = yield* after(initial, are("n1"), { _tag: "Tick" })
-      const [joined] = yield* step(alone, are("n1", "n2"), { now: 500 })
+      const alone = yield* after(initial, members("n1"), { _tag: "Tick" })
+      const [joined] = yield* step(alone, members("n1", "n2"), { now: 500 })
       assert.strictEqual(joined.alarm, 500)
       const later = yield* compared(joined, 500)
       assert.isAbove(later.alarm, 1000)
-      const [left] = yield* step(later, are("n1", "n3"), { now: 600 })
+      const [left] = yield* step(later, members("n1", "n3"), { now: 600 })
       assert.strictEqual(left.alarm, 600)
       yield* compared(left, 600)
     })
   )
 
-  it.effect("a node forwards to the peers that are there now", () =>
+  it.effect("a node forwards to the current members", () =>
     Effect.gen(function* () {
       const { after, initial, step } = yield* node
       const broadcast = lines(message({ type: "broadcast", message: 1, msg_id: 1 }))
@@ -50,30 +48,30 @@ describe("gossip where nodes come and go", () => {
         )
       const before = yield* after(
         initial,
-        are("n1", "n2"),
+        members("n1", "n2"),
         lines(message({ type: "broadcast", message: 2, msg_id: 1 }))
       )
       assert.deepStrictEqual(yield* receivers(before), ["n2"])
-      assert.deepStrictEqual(yield* receivers(yield* after(before, are("n1", "n3", "n4"))), ["n3", "n4"])
+      assert.deepStrictEqual(yield* receivers(yield* after(before, members("n1", "n3", "n4"))), ["n3", "n4"])
     })
   )
 
-  it.effect("a node leaves to comparisons what it has told nobody before it was alone", () =>
+  it.effect("values that were unconfirmed when a node lost all its peers are left to anti-entropy", () =>
     Effect.gen(function* () {
       const { after, initial, step } = yield* node
       const broadcast = lines(message({ type: "broadcast", message: 1, msg_id: 1 }))
-      const [alone] = yield* step(yield* after(initial, are("n1", "n2"), broadcast), are("n1"), { now: 100 })
-      const [joined] = yield* step(alone, are("n1", "n3"), { now: 5000 })
+      const [alone] = yield* step(yield* after(initial, members("n1", "n2"), broadcast), members("n1"), { now: 100 })
+      const [joined] = yield* step(alone, members("n1", "n3"), { now: 5000 })
       const [, { messages }] = yield* step(joined, { _tag: "Tick" }, { now: 5000 })
       assert.lengthOf(messages, 1)
       assert.include(print(messages[0]), `"count": 1`)
     })
   )
 
-  it.effect("a node whose clock is behind learns from a comparison what time it is, and then what it lacks", () =>
+  it.effect("a node whose clock is behind advances it from a comparison, and then starts a repair", () =>
     Effect.gen(function* () {
       const { after, initial, step } = yield* node
-      const joined = yield* after(initial, are("n1", "n2"))
+      const joined = yield* after(initial, members("n1", "n2"))
       const hour = 3_600_000
       const compare = { type: "gossip", messages: [], confirmed: { up_to: hour, count: 1, sum: 7 } }
       const [, turn] = yield* step(joined, lines(message(compare, "n2")))
@@ -86,8 +84,8 @@ describe("gossip where nodes come and go", () => {
   )
 })
 
-describe("a selection of peers", () => {
-  it.effect("a node has those neighbours of the topology that are there now", () =>
+describe("peer sampling", () => {
+  it.effect("a node's neighbours are those of the topology that are current members", () =>
     Effect.gen(function* () {
       const random = yield* seeded(1)
       const env = (nodes: ReadonlyArray<string>) => ({ self: "n1", nodes, now: 0, random })

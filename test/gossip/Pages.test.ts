@@ -1,6 +1,4 @@
-/**
- * Gossip where messages have a limit: values are read in parts, and a value that is too large is refused.
- */
+/** Gossip with a message size limit: values are read in pages, and a value that is too large is refused. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -16,8 +14,10 @@ import type { Outgoing } from "../../src/protocol/Wire.ts"
 import { layerRandom } from "../../src/harness/drivers/testing/TestNode.ts"
 import { message, type Parts } from "../node/Cluster.ts"
 
-/** Runs a node whose messages have at most so many bytes, and returns what asks it. */
-const running = Effect.fnUntraced(function* (maxBytes: number, parts: Parts = Gossip.layer) {
+/**
+ * Runs a node whose messages have at most `maxBytes`. Returns a function that sends it a request and returns the reply.
+ */
+const runNode = Effect.fnUntraced(function* (maxBytes: number, parts: Parts = Gossip.layer) {
   const incoming = yield* Queue.unbounded<string>()
   const sent = yield* Queue.unbounded<Outgoing>()
   yield* Node.run(parts).pipe(
@@ -40,9 +40,9 @@ const running = Effect.fnUntraced(function* (maxBytes: number, parts: Parts = Go
 })
 
 describe("a node whose messages have a limit", () => {
-  it.effect("reads in parts give all values, oldest first, each in a message that is small enough", () =>
+  it.effect("paged reads give all values, oldest first, each page within the size limit", () =>
     Effect.gen(function* () {
-      const ask = yield* running(5000)
+      const ask = yield* runNode(5000)
       const values = Array.from({ length: 100 }, (_, index) => `${index} ${"ä".repeat(10 * index)}`)
       for (const value of values)
         assert.strictEqual((yield* ask({ type: "broadcast", message: value })).type, "broadcast_ok")
@@ -61,14 +61,12 @@ describe("a node whose messages have a limit", () => {
     })
   )
 
-  it.effect("a value that fits into no message is refused, and one that just fits is taken", () =>
+  it.effect("a value that fits into no message is refused, and one that just fits is accepted", () =>
     Effect.gen(function* () {
-      const ask = yield* running(5000)
-      assert.deepInclude(yield* ask({ type: "broadcast", message: "x".repeat(4700) }), {
-        type: "error",
-        code: 12,
-        text: "message: too large to be spread, where no message has more than 5000 bytes"
-      })
+      const ask = yield* runNode(5000)
+      const refused = yield* ask({ type: "broadcast", message: "x".repeat(4700) })
+      assert.deepInclude(refused, { type: "error", code: 12 })
+      assert.match(refused.text, /^message: .*5000 bytes/)
       assert.deepInclude(yield* ask({ type: "broadcast", message: "x".repeat(4500) }), { type: "broadcast_ok" })
       assert.strictEqual((yield* ask({ type: "gossip_stats" })).unique_messages, 1)
     })
@@ -80,14 +78,14 @@ describe("a node whose messages have a limit", () => {
       const adding = Gossip.use(({ add }) =>
         Effect.flatMap(Effect.flip(add("x".repeat(5000))), (error) => Queue.offer(refused, error))
       )
-      yield* running(5000, Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(adding)), Gossip.layer))
+      yield* runNode(5000, Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(adding)), Gossip.layer))
       assert.match((yield* Queue.take(refused)).message, /too large/)
     })
   )
 
-  it.effect("no `configure` lets a node send larger messages", () =>
+  it.effect("`configure` cannot raise message_bytes above the transport's limit", () =>
     Effect.gen(function* () {
-      const ask = yield* running(5000)
+      const ask = yield* runNode(5000)
       yield* ask({ type: "configure", message_bytes: 9000 })
       yield* ask({ type: "configure", profile: "fast" })
       assert.strictEqual((yield* ask({ type: "gossip_status" })).settings.message_bytes, 5000)

@@ -1,6 +1,4 @@
-/**
- * Whom a node sends to: everybody or the topology's neighbours, never itself.
- */
+/** Peer sampling: among all nodes or the topology's neighbours, and never the node itself. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
@@ -10,7 +8,7 @@ import type { Env } from "../../src/node/Component.ts"
 import { names } from "../node/Cluster.ts"
 import { chiSquare, quantile, seeded } from "./Seeded.ts"
 
-/** What `self`, one of these nodes, knows when it chooses. */
+/** The `Env` of the node `self` among these nodes. */
 const envOf = (self: string, nodes: ReadonlyArray<string>, random: Random.Random): Env => ({
   self,
   nodes,
@@ -18,10 +16,10 @@ const envOf = (self: string, nodes: ReadonlyArray<string>, random: Random.Random
   random
 })
 
-/** What n1, one of five, knows when it chooses. */
+/** The `Env` of n1 in a cluster of five. */
 const oneOfFive = Effect.map(seeded(1), (random) => envOf("n1", names(5), random))
 
-/** Everybody whom a selection would ever choose. */
+/** All peers that a selection can choose. */
 const everybody = (selection: Selection, env: Env) => selection.take(1000, undefined, env)[0].toSorted()
 
 const Index = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 12 }))
@@ -32,7 +30,7 @@ describe("Peers", () => {
     ["neighbours", Peers.layerTopology]
   ] as const) {
     it.effect.prop(
-      `${name}: a selection gives as many different peers as asked for, never the node itself and never the excepted`,
+      `${name}: a selection gives as many different peers as asked for, never the node itself and never the excluded one`,
       { size: Index, self: Index, except: Index, counts: Schema.Array(Index), seed: Schema.Int },
       ({ counts, except, seed, self, size }) =>
         Effect.gen(function* () {
@@ -52,7 +50,7 @@ describe("Peers", () => {
     )
 
     it.effect.prop(
-      `${name}: a selection that was taken from before gives the same peers again with the same randomness`,
+      `${name}: a selection is immutable, and gives the same peers again with the same seed`,
       { size: Index, counts: Schema.Array(Index), seed: Schema.Int },
       ({ counts, seed, size }) =>
         Effect.gen(function* () {
@@ -100,7 +98,7 @@ describe("Peers", () => {
     }).pipe(Effect.provide(Peers.layer))
   )
 
-  it.effect("with everybody as peers the topology changes nothing, not even whose turn it is", () =>
+  it.effect("with all nodes as peers, a topology changes nothing, not even the position on the ring", () =>
     Effect.gen(function* () {
       const env = envOf("n1", names(9), yield* seeded(1))
       const [taken, next] = (yield* Peers).take(3, undefined, env)
@@ -113,7 +111,7 @@ describe("Peers", () => {
   describe("neighbours", () => {
     const cases: ReadonlyArray<readonly [what: string, topology: Topology, neighbours: ReadonlyArray<string>]> = [
       ["those that the topology names", { n1: ["n4", "n2"], n2: ["n1", "n3"] }, ["n2", "n4"]],
-      ["without names that are no nodes", { n1: ["n2", "n77", "c1", ""] }, ["n2"]],
+      ["without names that are not members", { n1: ["n2", "n77", "c1", ""] }, ["n2"]],
       ["without the node itself", { n1: ["n1", "n3"] }, ["n3"]],
       ["each once", { n1: ["n2", "n2"] }, ["n2"]],
       ["nobody for an empty list", { n1: [] }, []],
@@ -128,13 +126,13 @@ describe("Peers", () => {
       )
     }
 
-    it.effect("everybody is a neighbour until a topology is known", () =>
+    it.effect("all nodes are neighbours until a topology is known", () =>
       Effect.gen(function* () {
         assert.deepStrictEqual(everybody(yield* Peers, yield* oneOfFive), names(5).slice(1))
       }).pipe(Effect.provide(Peers.layerTopology))
     )
 
-    it.effect("the latest topology is the one that holds", () =>
+    it.effect("a new topology replaces the previous one", () =>
       Effect.gen(function* () {
         const env = yield* oneOfFive
         const [, walked] = (yield* Peers).withTopology({ n1: ["n2"] }, env).take(1, undefined, env)
@@ -142,7 +140,7 @@ describe("Peers", () => {
       }).pipe(Effect.provide(Peers.layerTopology))
     )
 
-    it.effect("a node named like a method that every object has gets no neighbours from it", () =>
+    it.effect("a node named constructor gets no neighbours from Object.prototype", () =>
       Effect.gen(function* () {
         const env = envOf("constructor", ["constructor", "n2"], yield* seeded(1))
         assert.deepStrictEqual(everybody((yield* Peers).withTopology({}, env), env), [])

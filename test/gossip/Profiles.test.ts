@@ -1,8 +1,8 @@
 /**
- * What the profiles promise, held to in the standard run: 25 nodes, 100 ms from node to node, 100 requests a second.
+ * The message and latency bounds of the profiles in the standard run: 25 nodes, 100 ms latency, 100 requests a second.
  *
- * These are means over some seeds: so many that every limit is at least four standard errors from what is measured.
- * `npm run figures` tells the same figures for other clusters and settings, over more seeds.
+ * The figures are means over enough seeds that every limit is at least four standard errors from what is measured.
+ * `npm run figures` reports the same figures for other clusters and settings, over more seeds.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -11,16 +11,16 @@ import * as Sample from "../tools/figures/Sample.ts"
 
 const runsOf = (profile: Profile, seeds: number) => Sample.measure({ profile, seeds }, Sample.run)
 
-/** Made once, because two tests look at them. */
+/** Cached, because two tests use them. */
 const runsOfDefault = Effect.runSync(Effect.cached(runsOf("default", 1)))
 
-describe("in the standard run nothing is lost, everybody is silent soon, and the profile", () => {
+describe("the profiles in the standard run", () => {
   it.live.each([
     { profile: "default", messages: 4, median: 300, slowest: 450, runs: runsOfDefault },
     { profile: "fast", messages: 1, median: 400, slowest: 600, runs: runsOf("fast", 7) },
     { profile: "frugal", messages: 0.33, median: 1000, slowest: 2000, runs: runsOf("frugal", 3) }
   ] as const)(
-    "the profile $profile takes at most $messages messages per request, $median ms in the median and $slowest ms",
+    "the profile $profile loses nothing, and takes at most $messages messages per request, a median of $median ms and at worst $slowest ms",
     (promise) =>
       Effect.gen(function* () {
         const sample = Sample.of(yield* promise.runs)
@@ -34,7 +34,7 @@ describe("in the standard run nothing is lost, everybody is silent soon, and the
 })
 
 it.live(
-  "in the standard run the meetings of default alone are sooner than with forwarding, for two thirds of the messages at most",
+  "in the standard run, the default profile without forwarding has lower latency, for at most two thirds of the messages",
   () =>
     Effect.gen(function* () {
       const forwarding = Sample.of(yield* runsOfDefault)

@@ -1,6 +1,4 @@
-/**
- * A long poll is answered when there is news, and readers inside a node do not hold each other up.
- */
+/** A long poll is answered when there is a new value, and subscribers inside a node do not block each other. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -49,7 +47,7 @@ describe("a long poll", () => {
 })
 
 describe("learned", () => {
-  it.effect("a reader of learned that has stopped reading does not hold up another one", () =>
+  it.effect("a stalled subscriber of Gossip.learned does not block another one", () =>
     Effect.gen(function* () {
       let reader: Fiber.Fiber<ReadonlyArray<unknown>> | undefined
       const readers = Effect.gen(function* () {

@@ -1,6 +1,4 @@
-/**
- * A whole cluster that starts again, while nobody asks it anything.
- */
+/** A restart of the whole cluster, with no client requests afterwards. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -26,7 +24,7 @@ const journal = (values: ReadonlyArray<string>): Journal.Keeper => ({
   open: (_, start, restore) => Effect.succeed(restore(start, { set: "gossip", kind: "add", at: 0, values }))
 })
 
-/** Starts all nodes with what is on their disks. They hear who they are from an `init`, or from their transport. */
+/** Starts all nodes from their disks. They get their identity from `init`, or from their transport. */
 const restarted = Effect.fnUntraced(function* (by: "init" | "members") {
   const inboxes = new Map(
     yield* Effect.forEach(Object.keys(disks), (name) =>
@@ -65,9 +63,9 @@ const restarted = Effect.fnUntraced(function* (by: "init" | "members") {
   )
 })
 
-describe("a cluster whose nodes have all been restarted, and that nobody asks anything", () => {
+describe("a fully restarted cluster without client requests", () => {
   it.effect.each(["init", "members"] as const)(
-    "a restarted cluster brings everybody what only one node has on disk, if nodes hear who they are by %s",
+    "a restarted cluster spreads what only one node has on disk, with identities from %s",
     (by) =>
       Effect.gen(function* () {
         const nodes = yield* restarted(by)
@@ -76,7 +74,7 @@ describe("a cluster whose nodes have all been restarted, and that nobody asks an
       })
   )
 
-  it.effect("a restarted cluster brings everybody what only one node has kept, in a test cluster", () =>
+  it.effect("a restarted TestCluster spreads what only one node had stored", () =>
     Effect.gen(function* () {
       const { ask, crash, heal, partition, restart } = yield* TestCluster
       yield* partition([["n1"], ["n2", "n3"]])
@@ -89,7 +87,7 @@ describe("a cluster whose nodes have all been restarted, and that nobody asks an
     }).pipe(Effect.provide(TestCluster.layer(Gossip.layer, { nodes: names(3), seed: 1 })))
   )
 
-  it.effect("a node that has never been awake says nothing, though it was restarted", () =>
+  it.effect("a node that has never been awake sends nothing after a restart", () =>
     Effect.gen(function* () {
       const { restart, sent } = yield* TestCluster
       yield* Effect.forEach(names(2), restart)

@@ -4,49 +4,49 @@
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Settings from "../../src/gossip/Settings.ts"
-import { type Crossing, gather, type Gathering, type Options } from "./Gathering.ts"
+import { type SentMessage, makeCluster, type StepCluster, type Options } from "./StepCluster.ts"
 
 /** A cluster of nodes that publish, none of which has connected yet. */
 export const service = (options: Options = {}) =>
-  gather({
+  makeCluster({
     ...options,
     settings: { ...Settings.defaults, ...options.settings },
     options: { publishes: true, ...options.options }
   })
 
 /** Connects these nodes, and waits until they are current. */
-export const connect = (cluster: Gathering, names: ReadonlyArray<string> = cluster.names): void => {
+export const connect = (cluster: StepCluster, names: ReadonlyArray<string> = cluster.names): void => {
   for (const name of names) cluster.announce(name, names)
-  passUntil(cluster, () => names.every((name) => isCurrent(cluster, name)))
+  advanceUntil(cluster, () => names.every((name) => isCurrent(cluster, name)))
 }
 
 /** A cluster of nodes that are connected and current. */
 export const connected = (options: Options = {}) =>
   Effect.tap(service(options), (cluster) => Effect.sync(() => connect(cluster)))
 
-/** Whether a node says that it is current. */
-export const isCurrent = (cluster: Gathering, name: string): boolean => cluster.health(name).notCurrent === undefined
+/** Whether a node reports that it has caught up. */
+export const isCurrent = (cluster: StepCluster, name: string): boolean => cluster.health(name).notCurrent === undefined
 
 /** Whether all these nodes have the same values. */
-export const hasConverged = (cluster: Gathering, names: ReadonlyArray<string> = cluster.names): boolean =>
+export const hasConverged = (cluster: StepCluster, names: ReadonlyArray<string> = cluster.names): boolean =>
   new Set(names.map((name) => JSON.stringify(cluster.state(name).store.digest))).size === 1
 
-/** Lets time pass until something is so; returns how many ms that took. */
-export const passUntil = (cluster: Gathering, isDone: () => boolean, maxMs = 120_000): number => {
+/** Advances time until `isDone` holds; returns how many ms that took. */
+export const advanceUntil = (cluster: StepCluster, isDone: () => boolean, maxMs = 120_000): number => {
   const fromMs = cluster.now()
   while (!isDone()) {
-    assert.isBelow(cluster.now() - fromMs, maxMs, "waited in vain")
-    cluster.pass(10)
+    assert.isBelow(cluster.now() - fromMs, maxMs, "timed out waiting for the condition")
+    cluster.advance(10)
   }
   return cluster.now() - fromMs
 }
 
 /** The bytes of these messages. */
-export const bytesOf = (crossings: ReadonlyArray<Crossing>): number =>
-  crossings.reduce((sum, { bytes }) => sum + bytes, 0)
+export const bytesOf = (messages: ReadonlyArray<SentMessage>): number =>
+  messages.reduce((sum, { bytes }) => sum + bytes, 0)
 
 /** Whether a message is part of a repair. */
-export const isRepair = ({ kind }: Crossing): boolean => /^gossip_(offer|pull|page|sketch|repair)$/.test(kind)
+export const isRepair = ({ kind }: SentMessage): boolean => /^gossip_(offer|pull|page|sketch|repair)$/.test(kind)
 
 /** What steps have cost. */
 export interface Work {
@@ -56,7 +56,7 @@ export interface Work {
   unpacked: number
 }
 
-/** Counts the work of steps, in all and of the most expensive one. */
+/** Counts the work of steps: in total, and of the most expensive one. */
 export const meter = () => {
   const total: Work = { multiplications: 0, unpacked: 0 }
   const maxStep: Work = { multiplications: 0, unpacked: 0 }

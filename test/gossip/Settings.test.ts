@@ -16,7 +16,7 @@ import {
   Settings
 } from "../../src/gossip/Settings.ts"
 
-/** The settings that these variables make. */
+/** The settings that result from these environment variables. */
 const from = (env: Record<string, string>) =>
   Settings.pipe(
     Effect.provide(Settings.layerConfig),

@@ -1,6 +1,4 @@
-/**
- * `gossip_status` tells everything about a node.
- */
+/** The reply to `gossip_status`. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
@@ -21,7 +19,7 @@ const status = Effect.gen(function* () {
 })
 
 describe("gossip_status", () => {
-  it.effect("gossip_status says of a node that it knows nothing, with null where there was no meeting", () =>
+  it.effect("gossip_status of a new node reports no values, and null for its meetings", () =>
     Effect.gen(function* () {
       yield* (yield* TestNode).lines(init(3))
       const { memory, ...rest } = yield* status
@@ -42,7 +40,7 @@ describe("gossip_status", () => {
     }).pipe(Effect.provide(layerGossip()), Effect.provideService(Metric.MetricRegistry, new Map()))
   )
 
-  it.effect("gossip_status tells counters, metrics, the present settings, and how many values are unconfirmed", () =>
+  it.effect("gossip_status reports counters, metrics, the current settings, and how many values are unconfirmed", () =>
     Effect.gen(function* () {
       const test = yield* TestNode
       yield* test.lines(
@@ -78,7 +76,7 @@ describe("gossip_status", () => {
     }).pipe(Effect.provide(layerGossip()), Effect.provideService(Metric.MetricRegistry, new Map()))
   )
 
-  it.effect("after configure with a profile it tells that profile's settings, but for those given beside it", () =>
+  it.effect("after configure with a profile, gossip_status reports that profile's settings and the overrides", () =>
     Effect.gen(function* () {
       const test = yield* TestNode
       yield* test.lines(init(3), message({ type: "configure", rounds: 3 }))
@@ -87,25 +85,28 @@ describe("gossip_status", () => {
     }).pipe(Effect.provide(layerGossip()))
   )
 
-  it.effect("gossip_status tells how many came to the last meeting that the node hosted, and how many in time", () =>
-    Effect.gen(function* () {
-      const test = yield* TestNode
-      const brings = (value: string, from: string) => message({ type: "gossip", messages: [value], meeting: 0 }, from)
-      yield* test.lines(init(5))
-      yield* TestClock.adjust(40)
-      yield* test.lines(brings("a", "n2"), brings("b", "n3"))
-      yield* TestClock.adjust(60)
-      const told = { wait: 42, due: null, confirmed: 0, hosted: { meeting: 0, in_time: 2, arrivals: 2 } }
-      assert.deepStrictEqual((yield* status).meeting, told)
-      yield* test.lines(brings("c", "n4"))
-      yield* TestClock.adjust(7)
-      const { lag, meeting, unconfirmed, values } = yield* status
-      assert.deepStrictEqual([values, unconfirmed, lag], [3, 1, 7])
-      assert.deepStrictEqual(meeting, { ...told, due: 10_000, hosted: { meeting: 0, in_time: 2, arrivals: 3 } })
-    }).pipe(Effect.provide(layerGossip({ settings: { meeting_ms: 10_000, attendance: 0.9 } })))
+  it.effect(
+    "gossip_status reports how many guests came to the last meeting that the node hosted, and how many in time",
+    () =>
+      Effect.gen(function* () {
+        const test = yield* TestNode
+        const arrival = (value: string, from: string) =>
+          message({ type: "gossip", messages: [value], meeting: 0 }, from)
+        yield* test.lines(init(5))
+        yield* TestClock.adjust(40)
+        yield* test.lines(arrival("a", "n2"), arrival("b", "n3"))
+        yield* TestClock.adjust(60)
+        const expected = { wait: 42, due: null, confirmed: 0, hosted: { meeting: 0, in_time: 2, arrivals: 2 } }
+        assert.deepStrictEqual((yield* status).meeting, expected)
+        yield* test.lines(arrival("c", "n4"))
+        yield* TestClock.adjust(7)
+        const { lag, meeting, unconfirmed, values } = yield* status
+        assert.deepStrictEqual([values, unconfirmed, lag], [3, 1, 7])
+        assert.deepStrictEqual(meeting, { ...expected, due: 10_000, hosted: { meeting: 0, in_time: 2, arrivals: 3 } })
+      }).pipe(Effect.provide(layerGossip({ settings: { meeting_ms: 10_000, attendance: 0.9 } })))
   )
 
-  it.effect("every node of a test cluster counts for itself in gossip_status, and anew after a crash", () =>
+  it.effect("every node of a test cluster has its own counters in gossip_status, which a crash resets", () =>
     Effect.gen(function* () {
       const { ask, nodes, restart } = yield* TestCluster
       const counters = Effect.forEach(nodes, (node) =>

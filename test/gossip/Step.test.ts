@@ -1,6 +1,6 @@
 /**
- * The step of gossip is a function: the same state, input and chance give the same outputs and an equal state, and the
- * state that it was given stays as it was.
+ * The step of gossip is pure: the same state, input and seed give the same outputs and an equal state, and the given
+ * state is not mutated.
  */
 import { deepStrictEqual } from "node:assert/strict"
 import { assert, describe, it } from "@effect/vitest"
@@ -11,7 +11,7 @@ import type { Request, Sent } from "../../src/gossip/Messages.ts"
 import { update, violations } from "../../src/gossip/State.ts"
 import type { Input } from "../../src/node/Component.ts"
 import { names } from "../node/Cluster.ts"
-import { first, look, say, take, type Taken, walk } from "./Steps.ts"
+import { initialState, snapshotState, snapshotOutputs, takeStep, type Taken, walk } from "./Steps.ts"
 
 const received = (message: Request, from = "c1"): Input<Request> => ({
   _tag: "Received",
@@ -22,7 +22,7 @@ const received = (message: Request, from = "c1"): Input<Request> => ({
   message
 })
 
-/** The type of a message, or what a `gossip` says. */
+/** The `kind` of a `gossip`, or else the type of the message. */
 const kindOf = (body: Request | Sent): string => (body.type === "gossip" ? body.kind : body.type)
 
 const env = { self: "n1", nodes: names(5), now: 1000 }
@@ -30,36 +30,36 @@ const env = { self: "n1", nodes: names(5), now: 1000 }
 describe("the step of gossip", () => {
   it.effect("a broadcast that is handled twice from the same state sends the same messages twice", () =>
     Effect.gen(function* () {
-      const state = yield* first({ fanout: 2 })
-      const seen = look(state)
-      const once = take(state, received({ type: "broadcast", message: "v" }), env, "chance")
-      const twice = take(state, received({ type: "broadcast", message: "v" }), env, "chance")
+      const state = yield* initialState({ fanout: 2 })
+      const seen = snapshotState(state)
+      const once = takeStep(state, received({ type: "broadcast", message: "v" }), env, "seed")
+      const twice = takeStep(state, received({ type: "broadcast", message: "v" }), env, "seed")
       assert.deepStrictEqual(
         once.outputs.map(({ _tag }) => _tag),
         ["Send", "Send", "Reply"]
       )
       assert.deepStrictEqual(twice.outputs, once.outputs)
-      assert.deepStrictEqual(look(twice.after), look(once.after))
-      assert.deepStrictEqual(look(state), seen)
-      assert.deepStrictEqual(look(state).store.values, [])
+      assert.deepStrictEqual(snapshotState(twice.after), snapshotState(once.after))
+      assert.deepStrictEqual(snapshotState(state), seen)
+      assert.deepStrictEqual(snapshotState(state).store.values, [])
     })
   )
 
   it.effect("different broadcasts from the same state do not see each other", () =>
     Effect.gen(function* () {
-      const state = yield* first()
-      const a = take(state, received({ type: "broadcast", message: "a" }), env, "chance")
-      const b = take(state, received({ type: "broadcast", message: "b" }), env, "chance")
-      assert.deepStrictEqual([look(a.after).store.values, look(b.after).store.values], [["a"], ["b"]])
-      const both = take(a.after, received({ type: "broadcast", message: "b" }), env, "chance")
-      assert.deepStrictEqual(look(both.after).store.values, ["a", "b"])
+      const state = yield* initialState()
+      const a = takeStep(state, received({ type: "broadcast", message: "a" }), env, "seed")
+      const b = takeStep(state, received({ type: "broadcast", message: "b" }), env, "seed")
+      assert.deepStrictEqual([snapshotState(a.after).store.values, snapshotState(b.after).store.values], [["a"], ["b"]])
+      const both = takeStep(a.after, received({ type: "broadcast", message: "b" }), env, "seed")
+      assert.deepStrictEqual(snapshotState(both.after).store.values, ["a", "b"])
     })
   )
 
   it.effect("gossip_stats reports no messages per operation when there were no operations", () =>
     Effect.gen(function* () {
-      const state = update(yield* first(), { statistics: { broadcasts: 0, gossipSent: 4 } })
-      const { after, outputs } = take(state, received({ type: "gossip_stats" }), env, "chance")
+      const state = update(yield* initialState(), { statistics: { broadcasts: 0, gossipSent: 4 } })
+      const { after, outputs } = takeStep(state, received({ type: "gossip_stats" }), env, "seed")
       assert.strictEqual(after.store, state.store)
       assert.deepStrictEqual(after.statistics, state.statistics)
       assert.deepStrictEqual(outputs, [
@@ -79,8 +79,8 @@ describe("the step of gossip", () => {
 
   it.effect("gossip_stats divides messages by operations", () =>
     Effect.gen(function* () {
-      const state = update(yield* first(), { statistics: { broadcasts: 4, gossipSent: 6 } })
-      const { outputs } = take(state, received({ type: "gossip_stats" }), env, "chance")
+      const state = update(yield* initialState(), { statistics: { broadcasts: 4, gossipSent: 6 } })
+      const { outputs } = takeStep(state, received({ type: "gossip_stats" }), env, "seed")
       const [answer] = outputs
       assert.include(answer?._tag === "Reply" ? answer.body : {}, { type: "gossip_stats_ok", messages_per_op: 1.5 })
     })
@@ -91,37 +91,40 @@ describe("the step of gossip", () => {
 const walks = Effect.runSync(Effect.cached(Effect.forEach(Arr.range(1, 150), (seed) => walk(seed, 80))))
 
 describe("in random runs of the step of gossip", () => {
-  it.effect("any step can be taken again, whatever was done meanwhile from its old state or from later ones", () =>
-    Effect.gen(function* () {
-      for (const taken of yield* walks) {
-        // Every state but the first is also what an earlier step led to.
-        const see = (all: ReadonlyArray<Taken>) => all.map(({ after, outputs }) => [look(after), say(outputs)])
-        const seen = see(taken)
-        const again = taken.map(({ before, chance, env: same, input }) => take(before, input, same, chance))
-        // The assertion of vitest takes five times as long.
-        deepStrictEqual(see(again), seen)
-        deepStrictEqual(see(taken), seen)
-      }
-    })
+  it.effect(
+    "any step can be repeated with the same result, whatever steps were taken from its state or later ones meanwhile",
+    () =>
+      Effect.gen(function* () {
+        for (const taken of yield* walks) {
+          // Every state but the first is also the result of an earlier step.
+          const see = (all: ReadonlyArray<Taken>) =>
+            all.map(({ after, outputs }) => [snapshotState(after), snapshotOutputs(outputs)])
+          const seen = see(taken)
+          const again = taken.map(({ before, seed, env: same, input }) => takeStep(before, input, same, seed))
+          // Node's own assertion, because vitest's takes five times as long.
+          deepStrictEqual(see(again), seen)
+          deepStrictEqual(see(taken), seen)
+        }
+      })
   )
 
-  it.effect("no step breaks an invariant", () =>
+  it.effect("no step violates an invariant", () =>
     Effect.gen(function* () {
       const broken = (yield* walks)
         .flat()
-        .flatMap(({ after, before, chance }) => violations(before, after).map((violation) => `${chance}: ${violation}`))
+        .flatMap(({ after, before, seed }) => violations(before, after).map((violation) => `${seed}: ${violation}`))
       assert.deepStrictEqual(broken, [])
     })
   )
 
   it.effect("after a tick, the next one is due later, whatever fractions of a ms clocks and messages have", () =>
     Effect.gen(function* () {
-      for (const { after, chance, env: at, input } of (yield* walks).flat())
-        if (input._tag === "Tick") assert.isAbove(Gossip.due(after, 1000) ?? Infinity, at.now, chance)
+      for (const { after, seed, env: at, input } of (yield* walks).flat())
+        if (input._tag === "Tick") assert.isAbove(Gossip.due(after, 1000) ?? Infinity, at.now, seed)
     })
   )
 
-  it.effect("random runs of the step of gossip have all messages, meetings, comparisons, and last words", () =>
+  it.effect("the random runs cover all messages, meetings, comparisons, and the flush at the end of input", () =>
     Effect.gen(function* () {
       const kinds = new Map<string, number>()
       for (const { input, outputs } of (yield* walks).flat()) {

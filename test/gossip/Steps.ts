@@ -1,5 +1,6 @@
 /**
- * Random runs of the step of gossip: all messages, ticks and the end of input, also from earlier states.
+ * Random runs of the step of gossip: all messages, ticks and the end of input, sometimes branching from an earlier
+ * state.
  */
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
@@ -24,34 +25,34 @@ import * as Sets from "./Sets.ts"
 export interface Taken {
   readonly before: State
   readonly input: Input<Request>
-  /** Without `random`, which every step gets anew from the `chance`. */
+  /** Without `random`, which each step derives from its `seed`. */
   readonly env: Omit<Env, "random">
-  readonly chance: string
+  readonly seed: string
   readonly after: State
   readonly outputs: ReadonlyArray<Output<Sent>>
 }
 
-/** The first state of a node with these settings. */
-export const first = (settings: Partial<Settings.SettingsShape> = {}) =>
+/** The initial state of a node with these settings. */
+export const initialState = (settings: Partial<Settings.SettingsShape> = {}) =>
   Effect.gen(function* () {
     return initial(GSet.empty, Settings.change(Settings.defaults, settings), yield* Peers)
   }).pipe(Effect.provide(Peers.layer))
 
-/** A source that a text repeats. Effect's own takes longer to begin than most steps take. */
-const sourceOf = (chance: string): Random.Random => {
+/** A cheap seeded RNG. Effect's own takes longer to initialize than most steps take. */
+const randomOf = (seed: string): Random.Random => {
   let draws = 0
-  const next = () => Digest.hash(`${chance} ${draws++}`) / 2 ** 52
+  const next = () => Digest.hash(`${seed} ${draws++}`) / 2 ** 52
   return { nextDoubleUnsafe: next, nextIntUnsafe: () => Math.floor(next() * 2 ** 53) }
 }
 
-/** Takes a step. Equal texts give equal chances. */
-export const take = (before: State, input: Input<Request>, env: Omit<Env, "random">, chance: string): Taken => {
-  const [after, outputs] = Gossip.step(before, input, { ...env, random: sourceOf(chance) })
-  return { before, input, env, chance, after, outputs }
+/** Takes a step. Equal seeds give equal random numbers. */
+export const takeStep = (before: State, input: Input<Request>, env: Omit<Env, "random">, seed: string): Taken => {
+  const [after, outputs] = Gossip.step(before, input, { ...env, random: randomOf(seed) })
+  return { before, input, env, seed, after, outputs }
 }
 
-/** All that can be seen of a state. */
-export const look = (state: State) => ({
+/** A snapshot of a state, as data that compares by content. */
+export const snapshotState = (state: State) => ({
   ...state,
   // A Chunk caches its array, so equal ones may differ inside.
   unconfirmed: JSON.stringify(state.unconfirmed),
@@ -65,8 +66,8 @@ export const look = (state: State) => ({
   }
 })
 
-/** All that can be seen of outputs: bodies as they are printed, metrics by their names. */
-export const say = (outputs: ReadonlyArray<Output<Sent>>) =>
+/** A snapshot of outputs: bodies as they are printed, metrics by name. */
+export const snapshotOutputs = (outputs: ReadonlyArray<Output<Sent>>) =>
   outputs.map((output) =>
     output._tag === "Count"
       ? { count: output.metric.id, by: output.by }
@@ -103,8 +104,8 @@ const inputs = [
   "end"
 ] as const
 
-/** Draws from a random source. */
-const dice = (next: () => number) => {
+/** Generators on top of an RNG. */
+const generators = (next: () => number) => {
   const below = (limit: number) => Math.floor(next() * limit)
   const pick = <A>(choices: readonly [A, ...ReadonlyArray<A>]): A => choices[below(choices.length)] ?? choices[0]
   const value = (): Value => {
@@ -115,10 +116,10 @@ const dice = (next: () => number) => {
   return { below, pick, value, values, fraction: next }
 }
 
-type Dice = ReturnType<typeof dice>
+type Generators = ReturnType<typeof generators>
 
-/** What a node has confirmed up to about now, or something else. */
-const asOf = (state: State, now: number, { below, pick, values }: Dice): Digest.AsOf => {
+/** A random digest: the node's own as of about now, or a wrong one. */
+const asOf = (state: State, now: number, { below, pick, values }: Generators): Digest.AsOf => {
   const up_to = now - below(400) + pick([0, 0, 100_000_000, -1000])
   const { count, sum } = pick([
     digestAsOf(state, up_to) ?? Sets.digestOf([]),
@@ -128,12 +129,17 @@ const asOf = (state: State, now: number, { below, pick, values }: Dice): Digest.
   return { up_to, count, sum }
 }
 
-/** The same as a list has it. */
+/** A digest in the form of a list's `earlier`. */
 const before = (begin: number, { count, sum, up_to }: Digest.AsOf) => ({ ago: begin - up_to, count, sum })
 
-const draw = (kind: (typeof inputs)[number], state: State, now: number, random: Dice): Request | "tick" | "end" => {
+const draw = (
+  kind: (typeof inputs)[number],
+  state: State,
+  now: number,
+  random: Generators
+): Request | "tick" | "end" => {
   const { below, pick, value, values } = random
-  // Beginnings of meetings in the past, the next one, and some that nobody goes to.
+  // Start times of meetings: in the past, the next one, and some that no node attends.
   const meeting = () => pick([100 * Math.floor((now - below(500)) / 100), now + 50, now + 200_000_000, -7])
   const needed = () => pick([undefined, below(300)])
   switch (kind) {
@@ -162,13 +168,13 @@ const draw = (kind: (typeof inputs)[number], state: State, now: number, random: 
       return { type: "gossip", kind, confirmed: asOf(state, now, random) }
     case "gossip_sketch": {
       const theirs = Sets.addTo(pick([GSet.empty, asGSet(state.store)]), values()).slice()
-      // A sketch of three cells seldom tells enough.
+      // An IBLT of three cells seldom decodes.
       const cells = Iblt.make(theirs.map(Digest.hash), 3)
       const summary = pick([
         { type: kind, ...Reconciliation.begin(Sets.sideOf(theirs), below(60), pick([4000, 1_000_000])) },
         { type: kind, kind: "sketch" as const, part: 0, parts: 1, cells }
       ])
-      // Several peers find the same difference now and then.
+      // Sometimes several peers report the same difference.
       const known = state.repair.groups.map(({ confirmed }) => confirmed)
       return { ...summary, confirmed: pick([undefined, asOf(state, now, random), ...known]) }
     }
@@ -197,14 +203,12 @@ const draw = (kind: (typeof inputs)[number], state: State, now: number, random: 
   }
 }
 
-/**
- * Takes this many steps. Most of them go on from the last state, some from any earlier one.
- */
+/** Takes `steps` random steps. Most continue from the last state, some from an earlier one. */
 export const walk = Effect.fnUntraced(function* (seed: number, steps: number) {
   const source = yield* seeded(`walk ${seed}`)
-  const random = dice(() => source.nextDoubleUnsafe())
+  const random = generators(() => source.nextDoubleUnsafe())
   const { below, pick } = random
-  const start = yield* first({
+  const start = yield* initialState({
     meeting_ms: pick([0, 100, 100, 100]),
     hosts: 1 + below(2),
     attendance: pick([0.5, 1, 1]),
@@ -216,7 +220,7 @@ export const walk = Effect.fnUntraced(function* (seed: number, steps: number) {
   const nodes = names(pick([1, 2, 5]))
   const taken: Array<Taken> = []
   let now = 1000
-  let off = 0
+  let offsetMs = 0
   for (let index = 0; index < steps; index++) {
     const previous = below(10) === 0 ? taken[below(taken.length)] : taken.at(-1)
     const state = previous?.after ?? start
@@ -231,12 +235,12 @@ export const walk = Effect.fnUntraced(function* (seed: number, steps: number) {
           : { _tag: "Received", from, to: "n1", id, isReply: false, message }
     const due = message === "tick" ? Gossip.due(state, 1000) : undefined
     now += below(40) + pick([0, 0, random.fraction()])
-    // Now and then somebody sets the machine's clock.
-    if (below(40) === 0) off = pick([0, -below(300), below(300), 3_600_000, -100_000_000, 100_000_000])
+    // The wall clock is set now and then.
+    if (below(40) === 0) offsetMs = pick([0, -below(300), below(300), 3_600_000, -100_000_000, 100_000_000])
     if (due !== undefined) now = Math.max(now, due)
     // The node ticks a component only when it is due.
     if (message === "tick" && due === undefined) continue
-    taken.push(take(state, input, { self: "n1", nodes, now, wall: now + off }, `${seed} ${index}`))
+    taken.push(takeStep(state, input, { self: "n1", nodes, now, wall: now + offsetMs }, `${seed} ${index}`))
   }
   return taken
 })

@@ -1,6 +1,6 @@
 /**
- * Nodes that may send only to the neighbours that a topology names hold no meetings. They leave no neighbour out, because a
- * whole part of the cluster may be behind it.
+ * Nodes that may send only to their topology neighbours hold no meetings. They forward to every neighbour, because each
+ * may be the only path to a part of the cluster.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"

@@ -1,6 +1,4 @@
-/**
- * Values are dealt to messages that keep within their bounds, in order, and none is left out.
- */
+/** Values are split into batches that fit their bounds, in order, and none is lost. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import { chunk, fitTogether } from "../../../src/gossip/data/Batches.ts"
@@ -10,7 +8,7 @@ import { printer } from "../../../src/protocol/Wire.ts"
 
 const bytesOf = (text: string): number => Buffer.byteLength(text)
 
-const dealt = (values: ReadonlyArray<Value>, message_values: number, message_bytes: number) =>
+const batched = (values: ReadonlyArray<Value>, message_values: number, message_bytes: number) =>
   chunk(values, { message_values, message_bytes })
 
 const largest = Number.MAX_SAFE_INTEGER
@@ -27,18 +25,18 @@ const longestLine = (messages: ReturnType<typeof chunk>[number]) =>
   })
 
 describe("Batches", () => {
-  it("no values are dealt to one empty list", () => {
-    assert.deepStrictEqual(dealt([], 1, 1000), [[]])
+  it("no values give one empty batch", () => {
+    assert.deepStrictEqual(batched([], 1, 1000), [[]])
   })
 
-  it("a list has no more values than its bound", () => {
-    assert.deepStrictEqual(dealt([1, 2, 3, 4, 5], 2, 1000), [[1, 2], [3, 4], [5]])
-    assert.deepStrictEqual(dealt([1, 2, 3, 4], 2, 1000), [
+  it("a batch has no more values than its bound", () => {
+    assert.deepStrictEqual(batched([1, 2, 3, 4, 5], 2, 1000), [[1, 2], [3, 4], [5]])
+    assert.deepStrictEqual(batched([1, 2, 3, 4], 2, 1000), [
       [1, 2],
       [3, 4]
     ])
-    assert.deepStrictEqual(dealt([1, 2, 3], 1, 1000), [[1], [2], [3]])
-    assert.deepStrictEqual(dealt([1, 2, 3], 3, 1000), [[1, 2, 3]])
+    assert.deepStrictEqual(batched([1, 2, 3], 1, 1000), [[1], [2], [3]])
+    assert.deepStrictEqual(batched([1, 2, 3], 3, 1000), [[1, 2, 3]])
   })
 
   it.each([
@@ -50,30 +48,30 @@ describe("Batches", () => {
   ])("a line has no more bytes than its bound, and hardly fewer, whatever it consists of: %s", (_, character) => {
     const values = Array.from({ length: 1000 }, (_value, index) => character.repeat(index % 9))
     const message_bytes = 2000
-    const lists = chunk(values, { message_values: 1_000_000, message_bytes })
-    for (const list of lists) assert.isAtMost(bytesOf(longestLine(list)) + 1, message_bytes)
-    for (const list of lists.slice(0, -1)) assert.isAtLeast(bytesOf(print(list)), message_bytes - 450)
-    assert.deepStrictEqual(lists.flat(), values)
+    const batches = chunk(values, { message_values: 1_000_000, message_bytes })
+    for (const batch of batches) assert.isAtMost(bytesOf(longestLine(batch)) + 1, message_bytes)
+    for (const batch of batches.slice(0, -1)) assert.isAtLeast(bytesOf(print(batch)), message_bytes - 450)
+    assert.deepStrictEqual(batches.flat(), values)
   })
 
   it("a value that is too large has a message of its own, and those before and after it share theirs", () => {
     const large = "漢".repeat(400)
-    assert.deepStrictEqual(dealt([1, 2, large, 3, 4], 100, 1000), [[1, 2], [large], [3, 4]])
-    assert.deepStrictEqual(dealt([large, large], 100, 1000), [[large], [large]])
-    assert.deepStrictEqual(dealt([large], 100, 1000), [[large]])
+    assert.deepStrictEqual(batched([1, 2, large, 3, 4], 100, 1000), [[1, 2], [large], [3, 4]])
+    assert.deepStrictEqual(batched([large, large], 100, 1000), [[large], [large]])
+    assert.deepStrictEqual(batched([large], 100, 1000), [[large]])
   })
 
-  it("values are dealt unchanged, however they are printed", () => {
+  it("values are batched unchanged, however they are printed", () => {
     const values: ReadonlyArray<Value> = [1e20, "é\u0000", { b: [1, null], a: true }]
-    assert.deepStrictEqual(dealt(values, 10, 1000), [values])
+    assert.deepStrictEqual(batched(values, 10, 1000), [values])
     assert.deepStrictEqual(
-      dealt(values, 1, 1000),
+      batched(values, 1, 1000),
       values.map((value) => [value])
     )
   })
 
   it.prop(
-    "any values within any bounds are all dealt in their order, and no list exceeds its bounds unless it is one value",
+    "any values are batched completely and in order, and only a batch of one value may exceed the bounds",
     {
       values: Schema.Array(Schema.Json),
       copies: Schema.Literals([1, 3, 40]),
@@ -82,19 +80,19 @@ describe("Batches", () => {
     },
     ({ copies, message_bytes, message_values, values: few }) => {
       const values = Array.from({ length: copies }, () => few).flat()
-      const lists = chunk(values, { message_values, message_bytes })
-      assert.deepStrictEqual(lists.flat(), values)
-      for (const list of lists) {
-        const { length } = list
+      const batches = chunk(values, { message_values, message_bytes })
+      assert.deepStrictEqual(batches.flat(), values)
+      for (const batch of batches) {
+        const { length } = batch
         assert.isAtMost(length, message_values)
-        if (length > 1) assert.isAtMost(bytesOf(longestLine(list)) + 1, message_bytes)
+        if (length > 1) assert.isAtMost(bytesOf(longestLine(batch)) + 1, message_bytes)
         else if (values.length > 0) assert.strictEqual(length, 1)
       }
     },
     { arbitrary: { runs: 300, seed: 1 } }
   )
 
-  it("two lists fit if both are there and a message with both keeps within its bound", () => {
+  it("two batches fit together if both exist and a message with both is within its bound", () => {
     const bounds = { message_values: 100, message_bytes: 1000 }
     const [large] = chunk(["é".repeat(290)], bounds)
     const [small] = chunk([123_456], bounds)

@@ -1,6 +1,4 @@
-/**
- * What was confirmed up to a time is the same at all nodes that have the same lists, in whatever order these came.
- */
+/** The digest as of a time is the same at all nodes that received the same lists, in any order. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
@@ -10,13 +8,13 @@ import { seeded } from "../Seeded.ts"
 import * as Sets from "../Sets.ts"
 
 /** The list of a meeting. */
-interface Told {
+interface Listed {
   readonly begin: number
   readonly values: ReadonlyArray<number>
 }
 
-/** What the meetings have confirmed at a node that has these lists, in this order, after values that are known for long. */
-const tell = (lists: ReadonlyArray<Told>, old: ReadonlyArray<number> = []) => {
+/** The state of a node that has had the `old` values for long, and then receives these lists in this order. */
+const receive = (lists: ReadonlyArray<Listed>, old: ReadonlyArray<number> = []) => {
   const known = new Set(old)
   let confirmed = Confirmed.none
   for (const { begin, values } of lists) {
@@ -29,7 +27,7 @@ const tell = (lists: ReadonlyArray<Told>, old: ReadonlyArray<number> = []) => {
 }
 
 /** The digest of all values whose first meeting began by this time. */
-const model = (lists: ReadonlyArray<Told>, time: number, old: ReadonlyArray<number> = []): Digest.Digest =>
+const model = (lists: ReadonlyArray<Listed>, time: number, old: ReadonlyArray<number> = []): Digest.Digest =>
   Sets.digestOf([...new Set([...old, ...lists.filter(({ begin }) => begin <= time).flatMap(({ values }) => values)])])
 
 const shuffled = <A>(elements: ReadonlyArray<A>, next: () => number) =>
@@ -41,7 +39,7 @@ const shuffled = <A>(elements: ReadonlyArray<A>, next: () => number) =>
 const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
 const List = Schema.Struct({ begin: below(12), values: Schema.UniqueArray(below(15)) })
 
-describe("what is confirmed", () => {
+describe("Confirmed", () => {
   it.effect.prop(
     "what is confirmed as of a time is what the meetings up to it have listed, in whatever order",
     { lists: Schema.Array(List), old: Schema.UniqueArray(below(3)), seed: Schema.Int },
@@ -49,11 +47,11 @@ describe("what is confirmed", () => {
       const random = yield* seeded(seed)
       const next = () => random.nextDoubleUnsafe()
       const again = lists.filter(() => next() < 0.3)
-      const { asOf } = tell(shuffled([...lists, ...again], next), old)
+      const { asOf } = receive(shuffled([...lists, ...again], next), old)
       for (let time = -1; time <= 12; time++) {
         const found = asOf(time)
         if (found !== undefined) assert.deepStrictEqual(found, model(lists, time, old), `as of ${time}, seed ${seed}`)
-        // Twelve different meetings are within what is kept, however often their lists come.
+        // Twelve distinct meetings are all retained, however often their lists arrive.
         else assert.isAbove(lists.length, 16)
       }
       assert.deepStrictEqual(asOf(Infinity), model(lists, Infinity, old))
@@ -69,15 +67,15 @@ describe("what is confirmed", () => {
       [second, first],
       [second, first, second]
     ]) {
-      const { asOf } = tell(lists)
+      const { asOf } = receive(lists)
       assert.deepStrictEqual(asOf(1), Sets.digestOf([7]))
       assert.deepStrictEqual(asOf(2), Sets.digestOf([7, 8]))
     }
   })
 
-  it("what is confirmed as of a time before the meetings that are kept is unknown", () => {
+  it("the digest as of a time before the retained meetings is unknown", () => {
     const lists = Array.from({ length: 200 }, (_, index) => ({ begin: 150 * index, values: [index] }))
-    const { asOf, confirmed } = tell(lists)
+    const { asOf, confirmed } = receive(lists)
     assert.isUndefined(asOf(0))
     const known = lists.filter(({ begin }) => asOf(begin) !== undefined)
     assert.deepStrictEqual(known, lists.slice(-known.length))
@@ -87,22 +85,22 @@ describe("what is confirmed", () => {
     assert.deepStrictEqual(asOf(Infinity), model(lists, Infinity))
   })
 
-  it("what a meeting that is too old to be kept has listed counts as confirmed before", () => {
+  it("the values of a meeting that is too old to be retained count as confirmed earlier", () => {
     const lists = Array.from({ length: 40 }, (_, index) => ({ begin: index, values: [index] }))
     const late = { begin: 3, values: [3, 100] }
-    const { asOf } = tell([...lists, late])
+    const { asOf } = receive([...lists, late])
     assert.deepStrictEqual(asOf(39), model([...lists, late], 39))
     assert.deepStrictEqual(asOf(30), model([...lists, late], 30))
   })
 
-  it("what no meeting has listed counts as of every time", () => {
-    const { asOf } = tell([{ begin: 5, values: [1] }], [2, 3])
+  it("values that no meeting has listed count as confirmed at every time", () => {
+    const { asOf } = receive([{ begin: 5, values: [1] }], [2, 3])
     assert.deepStrictEqual(asOf(-1_000_000), Sets.digestOf([2, 3]))
     assert.deepStrictEqual(asOf(5), Sets.digestOf([1, 2, 3]))
   })
 
-  it("what is confirmed stays the same value if a meeting has listed nothing new", () => {
-    const { confirmed } = tell([{ begin: 5, values: [1] }])
+  it("Confirmed.add returns the same object if a meeting has listed nothing new", () => {
+    const { confirmed } = receive([{ begin: 5, values: [1] }])
     assert.strictEqual(Confirmed.add(confirmed, 6, [], new Set()), confirmed)
     assert.strictEqual(Confirmed.add(confirmed, 6, [], new Set([Digest.hash(1)])), confirmed)
     assert.strictEqual(Confirmed.add(Confirmed.none, 6, [], new Set()), Confirmed.none)

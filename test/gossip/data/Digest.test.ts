@@ -1,6 +1,4 @@
-/**
- * A digest tells sets of values apart, and only by what is in them.
- */
+/** A digest distinguishes sets of values, and depends on nothing but their contents. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import * as Digest from "../../../src/gossip/data/Digest.ts"
@@ -12,12 +10,12 @@ const limit = 2 ** 52
 const digestOf = (values: ReadonlyArray<Value>): Digest.Digest => Sets.setOf(values).digest
 
 /** The same value, its members in the opposite order. */
-const turned = (value: Value): Value => {
+const reverseKeys = (value: Value): Value => {
   if (!isComposite(value)) return value
-  if (Array.isArray(value)) return value.map(turned)
+  if (Array.isArray(value)) return value.map(reverseKeys)
   return Object.fromEntries(
     Object.entries(value)
-      .map(([name, member]) => [name, turned(member)] as const)
+      .map(([name, member]) => [name, reverseKeys(member)] as const)
       .toReversed()
   )
 }
@@ -104,7 +102,7 @@ describe("Digest", () => {
     { value: Schema.Json },
     ({ value }) => {
       assertInRange(Digest.hash(value))
-      assert.strictEqual(Digest.hash(turned(value)), Digest.hash(value))
+      assert.strictEqual(Digest.hash(reverseKeys(value)), Digest.hash(value))
     },
     { arbitrary: { runs: 500, seed: 1 } }
   )
@@ -136,7 +134,7 @@ describe("Digest", () => {
     ({ values }) => {
       const digest = digestOf(values)
       assertInRange(digest.sum)
-      assert.isTrue(Digest.equals(digestOf(values.toReversed().map(turned)), digest))
+      assert.isTrue(Digest.equals(digestOf(values.toReversed().map(reverseKeys)), digest))
       const keys = new Set(values.map(key))
       assert.strictEqual(digest.count, keys.size)
       for (const left of keys) {

@@ -1,6 +1,6 @@
 /**
- * A store keeps each value once, in the order learned, prints as its values would, and never changes, whatever was added
- * to it or to stores made from it.
+ * A set holds each value once, in the order learned, prints as its values would, and is unaffected by later merges into
+ * it or its descendants.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
@@ -47,8 +47,8 @@ const digestOf = (model: Model): Digest.Digest => ({
   sum: model.map(Digest.hash).reduce(Digest.plus, 0)
 })
 
-/** That a store shows what its model does. Printing comes last, because it changes what the log keeps. */
-const assertShows = (store: GSet, model: Model, from: number, to: number) => {
+/** Asserts that a set matches its model. Printing comes last, because it changes the log's cache. */
+const assertMatches = (store: GSet, model: Model, from: number, to: number) => {
   assert.strictEqual(store.size, model.length)
   assert.deepStrictEqual(store.digest, digestOf(model))
   assert.deepStrictEqual(store.slice(), model)
@@ -59,7 +59,7 @@ const assertShows = (store: GSet, model: Model, from: number, to: number) => {
 
 const upTo = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))
 
-/** What is added to which of the stores so far, and which of them is looked at afterwards. */
+/** One random operation: what is added to which earlier set, and which set is checked afterwards. */
 const Growth = Schema.Struct({
   to: upTo(1000),
   few: Schema.Array(Few),
@@ -71,14 +71,14 @@ const Growth = Schema.Struct({
 })
 
 describe("GSet", () => {
-  it("the empty store has no values, also after others were made from it", () => {
+  it("the empty set stays empty after others are derived from it", () => {
     storeOf(1, 2)
     storeOf("a")
-    assertShows(GSet.empty, [], 0, 0)
+    assertMatches(GSet.empty, [], 0, 0)
     assert.strictEqual(GSet.empty.printed().print(), "[]")
   })
 
-  it("a store tells values apart just as JSON does", () => {
+  it("a set distinguishes values exactly as JSON does", () => {
     let store = GSet.empty
     const isNew = (value: Value) => {
       const { size } = store
@@ -91,7 +91,7 @@ describe("GSet", () => {
     )
   })
 
-  it("adding what is known already gives the very same store", () => {
+  it("adding known values returns the same set object", () => {
     const store = storeOf(1, { a: 1, b: 2 }, "x")
     assert.strictEqual(Sets.addTo(store, []), store)
     assert.strictEqual(Sets.addTo(store, [{ b: 2, a: 1 }, 1, "x", 1]), store)
@@ -99,7 +99,7 @@ describe("GSet", () => {
     assert.strictEqual(Sets.addTo(store, ["x"]), store)
   })
 
-  it("a slice of a store has the values from one place up to another, and never those of a newer store", () => {
+  it("a slice of a set has the values between two indices, and never those of a newer set", () => {
     const old = storeOf("a", "b", "c")
     const newer = Sets.addTo(old, ["d", "e"])
     assert.deepStrictEqual(old.slice(1), ["b", "c"])
@@ -110,7 +110,7 @@ describe("GSet", () => {
     assert.deepStrictEqual(newer.slice(3), ["d", "e"])
   })
 
-  it("a place in a store before the first value is taken for the first, however much newer stores have", () => {
+  it("a negative slice index is clamped to 0, whatever newer sets hold", () => {
     const old = storeOf("a", "b", "c")
     const before = old.slice(-1)
     Sets.addTo(old, ["d", "e"])
@@ -118,7 +118,7 @@ describe("GSet", () => {
   })
 
   it.prop(
-    "every store of a tree shows what a plain list would, in whatever order its relatives are added to and printed",
+    "every set in a tree of versions matches a plain list, in whatever order the others are merged into and printed",
     { growths: Schema.Array(Growth).check(Schema.isMinLength(1), Schema.isMaxLength(12)) },
     ({ growths }) => {
       const tree: Array<{ readonly store: GSet; readonly model: Model; readonly printed: Printed }> = [
@@ -131,23 +131,23 @@ describe("GSet", () => {
         const store = Sets.addTo(asGSet(base.store), values)
         tree.push({ store, model: addTo(base.model, values), printed: store.printed() })
         const seen = pick(look)
-        assertShows(seen.store, seen.model, from, until)
+        assertMatches(seen.store, seen.model, from, until)
       }
       for (const { model, printed, store } of tree) {
-        assertShows(store, model, model.length >> 1, model.length)
+        assertMatches(store, model, model.length >> 1, model.length)
         assert.strictEqual(printed.print(), print(model))
       }
     },
     { arbitrary: { runs: 200, seed: 1 } }
   )
 
-  it.each([0, 1, 2, 511, 512, 513, 1023, 1024, 1025, 1536, 3000])("a store prints %d values as a list", (count) => {
+  it.each([0, 1, 2, 511, 512, 513, 1023, 1024, 1025, 1536, 3000])("a set prints %d values as a list", (count) => {
     const store = storeOf(...numbered(count))
     assert.strictEqual(store.printed().print(), print(numbered(count)))
     assert.strictEqual(store.size, count)
   })
 
-  it("a store prints the same however often its predecessors were printed", () => {
+  it("a set prints the same however often its predecessors were printed", () => {
     let store = GSet.empty
     for (let count = 1; count <= 1100; count++) {
       store = Sets.addTo(store, [`value ${count}`])
@@ -157,7 +157,7 @@ describe("GSet", () => {
     }
   })
 
-  it("old stores print what they show after a newer one was printed, at and around the block size", () => {
+  it("old sets print their own values after a newer one was printed, at and around the block size", () => {
     const values = numbered(1600)
     const views: Array<GSet> = [GSet.empty]
     for (const value of values) views.push(Sets.addTo(views.at(-1) ?? GSet.empty, [value]))
@@ -168,7 +168,7 @@ describe("GSet", () => {
     }
   })
 
-  it("what is to be printed stays as it was, whatever is added before it is printed", () => {
+  it("a lazily printed set is unaffected by values added before it is printed", () => {
     const store = storeOf(...numbered(600))
     const printed = store.printed()
     const text = printed.print()
@@ -181,7 +181,7 @@ describe("GSet", () => {
 
 describe("membership in a set", () => {
   it.prop(
-    "a set has a value just if one with the same key was added, whatever newer sets have",
+    "a set has a value exactly if one with the same key was added, whatever newer sets have",
     { added: Schema.Array(Schema.Json), others: Schema.Array(Schema.Json) },
     ({ added, others }) => {
       const set = Sets.setOf(added)
@@ -198,7 +198,7 @@ describe("membership in a set", () => {
     assert.deepStrictEqual(set.select([]), [])
   })
 
-  it("a reader that writes into a value changes nothing in the set", () => {
+  it("mutating a value that was read changes nothing in the set", () => {
     const set = storeOf({ hosts: ["h2", "h1"] })
     Object.assign(set.slice()[0] ?? {}, { seen: true })
     assert.deepStrictEqual(set.slice(), [{ hosts: ["h2", "h1"] }])
@@ -211,10 +211,13 @@ describe("membership in a set", () => {
     assert.deepStrictEqual(replica.slice(), ["a", "b", "c"])
   })
 
-  it.each([100, 4095, 4096, 6000])("the IBLT of a set of %d values is that of its hashes, kept or not", (count) => {
-    const values = numbered(count)
-    for (const cellCount of [...Iblt.cellCounts, 117]) {
-      assert.deepStrictEqual(Sets.setOf(values).iblt(cellCount), Iblt.make(values.map(Digest.hash), cellCount))
+  it.each([100, 4095, 4096, 6000])(
+    "the IBLT of a set of %d values is that of its hashes, whether cached or computed on demand",
+    (count) => {
+      const values = numbered(count)
+      for (const cellCount of [...Iblt.cellCounts, 117]) {
+        assert.deepStrictEqual(Sets.setOf(values).iblt(cellCount), Iblt.make(values.map(Digest.hash), cellCount))
+      }
     }
-  })
+  )
 })

@@ -1,6 +1,4 @@
-/**
- * A trie shows what a plain list of hashes would, and old versions stay as they were.
- */
+/** A trie matches a plain list of hashes, and old versions are never changed. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Schema from "effect/Schema"
@@ -20,7 +18,7 @@ const isIn = (bucket: HashTrie.Bucket) => {
   return (hash: number) => hash % modulus === bucket - modulus
 }
 
-const assertShows = (trie: HashTrie.HashTrie<number>, items: ReadonlySet<number>) => {
+const assertMatches = (trie: HashTrie.HashTrie<number>, items: ReadonlySet<number>) => {
   assert.sameMembers([...HashTrie.values(trie)], [...items])
   const hashes = [...items].map(Digest.hash)
   for (const bucket of bucketsAround(hashes[0] ?? 0)) {
@@ -55,7 +53,7 @@ describe("HashTrie", () => {
         }
         versions.push([trie, new Set(items)])
       }
-      for (const [version, expected] of versions) assertShows(version, expected)
+      for (const [version, expected] of versions) assertMatches(version, expected)
     },
     { arbitrary: { runs: 30, seed: 1 } }
   )

@@ -1,6 +1,4 @@
-/**
- * Two sketches tell the difference of their sets, or that it is too large for them. They never tell a wrong one.
- */
+/** Two IBLTs decode to the difference of their sets, or fail if it is too large. They never decode to a wrong one. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
@@ -41,12 +39,12 @@ describe("Iblt", () => {
     [60, 60],
     [119, 117],
     [1920, 1920]
-  ])("a sketch of about %d cells has %d, whatever is in it", (asked, count) => {
+  ])("an IBLT asked for %d cells has %d, whatever is in it", (asked, count) => {
     assert.strictEqual(Iblt.cellCount(Iblt.make([], asked)), count)
     assert.strictEqual(Iblt.cellCount(Iblt.make([1, 2, 3, 4, 5, 6, 7], asked)), count)
   })
 
-  it.effect("a sketch does not depend on the order of hashes and consists of integers", () =>
+  it.effect("an IBLT does not depend on the order of hashes and consists of integers", () =>
     Effect.gen(function* () {
       const hashes = drawHashes(5000, yield* seeded(1))
       const cells = Iblt.make(hashes, 60)
@@ -58,7 +56,7 @@ describe("Iblt", () => {
     })
   )
 
-  it.effect("sketches of equal sets tell no difference", () =>
+  it.effect("IBLTs of equal sets decode to no difference", () =>
     Effect.gen(function* () {
       const sets = drawSets(yield* seeded(1), 3000, 0, 0)
       for (const cellCount of [3, 60, 1920])
@@ -67,7 +65,7 @@ describe("Iblt", () => {
   )
 
   it.effect.prop(
-    "the difference is found exactly whenever it is at most half as large as there are cells, 1,920 of them",
+    "IBLTs of 1,920 cells decode any difference of up to 960 hashes exactly",
     { common: upTo(3000), ours: upTo(480), theirs: upTo(480), seed: Schema.Int },
     Effect.fnUntraced(function* ({ common, ours, seed, theirs }) {
       const sets = drawSets(yield* seeded(seed), common, ours, theirs)
@@ -76,7 +74,7 @@ describe("Iblt", () => {
     { arbitrary: { runs: 60, seed: 1 } }
   )
 
-  it.effect("a difference half as large as there are cells is found in 100,000 hashes, on one side or on both", () =>
+  it.effect("IBLTs of 1,920 cells decode a difference of 960 among 100,000 hashes, on one side or on both", () =>
     Effect.gen(function* () {
       for (const [ours, theirs] of [
         [960, 0],
@@ -115,7 +113,7 @@ describe("Iblt", () => {
   }
 
   it.effect.prop(
-    "too small a sketch says so and never tells a wrong difference",
+    "an IBLT that is too small fails to decode, and never gives a wrong difference",
     {
       cellCount: Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 60 })),
       common: upTo(200),
@@ -132,7 +130,7 @@ describe("Iblt", () => {
     { arbitrary: { runs: 500, seed: 1 } }
   )
 
-  it.effect("a sketch that is much too small for its difference says so", () =>
+  it.effect("an IBLT that is much too small for its difference fails to decode", () =>
     Effect.gen(function* () {
       for (const [ours, theirs] of [
         [5000, 0],
@@ -144,11 +142,11 @@ describe("Iblt", () => {
     })
   )
 
-  it("numbers that are no sketch tell no difference, even if peeling them would go on for ever", () => {
+  it("malformed cells fail to decode, even if peeling them would never end", () => {
     const hash = 123_456_789_012
     const cells = Iblt.make([hash], 60)
     const first = cells.findIndex((number) => number !== 0)
-    // The hash in one of its three cells only: taking it out there puts it into the others, and so on.
+    // The hash is in only one of its three cells: peeling it there puts it into the others, and so on.
     const torn = cells.map((number, index) => (index >= first && index < first + 3 ? number : 0))
     assert.isUndefined(Iblt.difference(torn, Iblt.make([], 60)))
     assert.isUndefined(Iblt.difference(Iblt.make([], 60), torn))
@@ -161,7 +159,7 @@ describe("Iblt", () => {
   })
 
   it.effect.prop(
-    "any integers in place of a sketch are read in time",
+    "decoding terminates for any integers in the cells",
     { cells: Schema.Array(Schema.Int), seed: Schema.Int },
     Effect.fnUntraced(function* ({ cells, seed }) {
       const random = yield* seeded(seed)

@@ -1,6 +1,4 @@
-/**
- * The clock by which nodes meet goes back only when it was more than a day ahead, and is never behind a peer's message.
- */
+/** The meeting clock goes back only if it was more than a day ahead, and is never behind a peer's message. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import * as MeetingClock from "../../../src/gossip/data/MeetingClock.ts"
@@ -12,12 +10,12 @@ const clockAt = (now: number) => MeetingClock.read(MeetingClock.unread, now)
 
 const upTo = (most: number) => Schema.Int.check(Schema.isBetween({ minimum: -most, maximum: most }))
 
-/** What happens to a clock, each a second after the last. */
+/** Events at a clock, one per second. */
 const events = (most: number) =>
   Schema.Array(
     Schema.Struct({
       what: Schema.Literals(["read", "message"]),
-      /** How wrong the machine's clock is, or that of the peer. */
+      /** The offset of the wall clock, or of the peer's clock, in ms. */
       off: upTo(most)
     })
   )
@@ -35,7 +33,7 @@ const after = (all: Events, fraction = 0) => {
 }
 
 describe("the meeting clock", () => {
-  it("the meeting clock shows the machine's time at first", () => {
+  it("the meeting clock starts at the wall clock", () => {
     assert.strictEqual(clockAt(start).timeMs, start)
     assert.strictEqual(MeetingClock.read(clockAt(start), start + 70).timeMs, start + 70)
   })
@@ -54,7 +52,7 @@ describe("the meeting clock", () => {
   )
 
   it.prop(
-    "the meeting clock is right to within a day whenever the machine's clock is, whatever was wrong before",
+    "the meeting clock is right to within a day whenever the wall clock is, whatever was wrong before",
     { all: events(50 * 365 * day) },
     ({ all }) => {
       const [last = clockAt(start)] = after([...all, { what: "read", off: 0 }]).slice(-1)
@@ -75,7 +73,7 @@ describe("the meeting clock", () => {
   )
 
   it.prop(
-    "the meeting clock counts whole ms, whatever fractions the machine's clock and the messages of peers have",
+    "the meeting clock counts whole ms, whatever fractions the wall clock and the messages of peers have",
     { all: events(3 * day), fraction: Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })) },
     ({ all, fraction }) => {
       for (const clock of after(all, fraction)) {
@@ -96,7 +94,7 @@ describe("the meeting clock", () => {
     assert.strictEqual(MeetingClock.read(clock, start + 1000).timeMs, start + 1300)
   })
 
-  it("the meeting clock does not add up errors when a machine that was behind its peers is put right", () => {
+  it("the meeting clock does not accumulate leads when a wall clock that was behind its peers is corrected", () => {
     const behind = MeetingClock.observe(clockAt(start), start + 5000)
     assert.strictEqual(MeetingClock.read(behind, start + 100, start + 5100).timeMs, start + 5100)
   })

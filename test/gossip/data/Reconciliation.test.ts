@@ -19,13 +19,13 @@ const storeOf = (values: ReadonlyArray<Value>): GSet => Sets.setOf(values)
 
 const integers = (from: number, to: number): ReadonlyArray<number> => Arr.range(from, to - 1)
 
-/** A side of a conversation: what it knows, and how large its messages may be. */
+/** One side of a reconciliation: its values, and its message size limit. */
 interface Side {
   readonly values: ReadonlyArray<Value>
   readonly messageBytes: number
 }
 
-/** A few words for the kind of a summary. */
+/** A short description of a summary. */
 const kindOf = (summary: Reconciliation.Summary): string => {
   const what = summary.kind === "sketch" ? `${Iblt.cellCount(summary.cells)} cells` : `${summary.hashes.length} hashes`
   return summary.parts === 1 ? what : `${what} of a part`
@@ -33,10 +33,12 @@ const kindOf = (summary: Reconciliation.Summary): string => {
 
 const sorted = (values: ReadonlyArray<Value>) => values.toSorted()
 
-/** Lets two sides exchange summaries to the end. Returns the summaries, and what each side is given. */
-const converse = (first: Side, second: Side, about: number) => {
+/**
+ * Lets two sides exchange summaries until they are done. Returns the summaries, and the values that each side receives.
+ */
+const exchange = (first: Side, second: Side, about: number) => {
   const summaries: Array<Reconciliation.Summary> = []
-  const gifts: readonly [Array<Value>, Array<Value>] = [[], []]
+  const received: readonly [Array<Value>, Array<Value>] = [[], []]
   const sides = [Sets.sideOf(first.values), Sets.sideOf(second.values)] as const
   const pending: Array<readonly [to: 0 | 1, summary: Reconciliation.Summary]> = [
     [1, Reconciliation.begin(sides[0], about, first.messageBytes)]
@@ -44,22 +46,22 @@ const converse = (first: Side, second: Side, about: number) => {
   for (let next = pending.shift(); next !== undefined; next = pending.shift()) {
     const [to, summary] = next
     summaries.push(summary)
-    assert.isAtMost(summaries.length, 1200, "the conversation ends")
+    assert.isAtMost(summaries.length, 1200, "the exchange terminates")
     const from = to === 1 ? 0 : 1
     const found = Reconciliation.difference(sides[to], summary)
     if (found === undefined) {
       const finer = Reconciliation.refine(sides[to], summary, (to === 1 ? second : first).messageBytes)
       pending.push(...finer.map((answer) => [from, answer] as const))
     } else {
-      gifts[from].push(...sides[to].replica.select(found.ours).map(unpack))
-      gifts[to].push(...sides[from].replica.select(found.theirs).map(unpack))
+      received[from].push(...sides[to].replica.select(found.ours).map(unpack))
+      received[to].push(...sides[from].replica.select(found.theirs).map(unpack))
     }
   }
   return {
     kinds: summaries.map(kindOf),
     summaries,
     bytes: summaries.map((summary) => Buffer.byteLength(print(summary))),
-    gifts
+    received
   }
 }
 
@@ -71,15 +73,15 @@ const reconcile = (
   theirs: ReadonlyArray<Value>,
   { about = 0, ourBytes = large, theirBytes = large } = {}
 ) => {
-  const talk = converse({ values: ours, messageBytes: ourBytes }, { values: theirs, messageBytes: theirBytes }, about)
+  const result = exchange({ values: ours, messageBytes: ourBytes }, { values: theirs, messageBytes: theirBytes }, about)
   const [known, knownThere] = [Sets.setOf(ours), Sets.setOf(theirs)]
-  assert.deepStrictEqual(sorted(talk.gifts[0]), sorted(theirs.filter((value) => !known.has(value))))
-  assert.deepStrictEqual(sorted(talk.gifts[1]), sorted(ours.filter((value) => !knownThere.has(value))))
-  return talk
+  assert.deepStrictEqual(sorted(result.received[0]), sorted(theirs.filter((value) => !known.has(value))))
+  assert.deepStrictEqual(sorted(result.received[1]), sorted(ours.filter((value) => !knownThere.has(value))))
+  return result
 }
 
 describe("Reconciliation", () => {
-  it("a small sketch tells a difference of a few values on either side", () => {
+  it("a small IBLT decodes a difference of a few values on either side", () => {
     const { bytes, kinds } = reconcile(integers(0, 10_005), [...integers(5, 10_000), ...integers(20_000, 20_005)])
     assert.deepStrictEqual(kinds, ["60 cells"])
     assert.isBelow(bytes[0] ?? 0, 3000)
@@ -88,28 +90,28 @@ describe("Reconciliation", () => {
   it.each([
     [integers(0, 10_000), integers(0, 10_005)],
     [integers(0, 10_005), integers(0, 10_000)]
-  ])("a small sketch tells a difference of a few values if only one side lacks anything", (ours, theirs) => {
+  ])("a small IBLT decodes a difference of a few values that only one side lacks", (ours, theirs) => {
     assert.deepStrictEqual(reconcile(ours, theirs).kinds, ["60 cells"])
   })
 
-  it("a difference that is too large for a small sketch is told by a large one in the answer", () => {
+  it("a difference too large for a small IBLT is decoded from a large one in the answer", () => {
     const { bytes, kinds } = reconcile(integers(0, 10_500), integers(500, 11_000))
     assert.deepStrictEqual(kinds, ["60 cells", "1920 cells"])
     assert.isBelow(bytes[1] ?? 0, 85_000)
   })
 
-  it("a node that expects a large difference begins with a large sketch", () => {
+  it("a node that expects a large difference begins with a large IBLT", () => {
     assert.deepStrictEqual(reconcile(integers(0, 10_000), integers(500, 10_500), { about: 31 }).kinds, ["1920 cells"])
     assert.deepStrictEqual(reconcile(integers(0, 10_000), integers(2, 10_002), { about: 30 }).kinds, ["60 cells"])
   })
 
-  it("a difference that is too large for a large sketch is told by a list of all hashes, in one message if it fits", () => {
+  it("a difference too large for a large IBLT is found from a list of all hashes, in one message if it fits", () => {
     const { bytes, kinds } = reconcile(integers(0, 30_000), integers(3000, 33_000))
     assert.deepStrictEqual(kinds, ["60 cells", "1920 cells", "30000 hashes"])
     for (const size of bytes) assert.isBelow(size, large)
   })
 
-  it("a list of all hashes that has no room in one message is cut into as few parts as it takes", () => {
+  it("a list of all hashes that does not fit one message is split into as few parts as needed", () => {
     const bounds = { ourBytes: 90_000, theirBytes: 90_000 }
     const { bytes, kinds } = reconcile(integers(0, 30_000), integers(3000, 33_000), bounds)
     assert.deepStrictEqual(kinds.slice(0, 2), ["60 cells", "1920 cells"])
@@ -124,7 +126,7 @@ describe("Reconciliation", () => {
     { differing: 1000, most: 2, mostBytes: 90_000 },
     { differing: 10_000, most: 5, mostBytes: 2_200_000 }
   ])(
-    "sets of 100,000 that differ in $differing are told apart by $most summaries of $mostBytes bytes in all",
+    "sets of 100,000 that differ in $differing are reconciled by at most $most summaries of $mostBytes bytes in total",
     ({ differing, most, mostBytes }) => {
       const half = differing / 2
       for (const [ours, theirs] of [
@@ -142,14 +144,14 @@ describe("Reconciliation", () => {
     }
   )
 
-  it("parts in which much is known are told by sketches", () => {
+  it("parts with many hashes are summarized by IBLTs", () => {
     const { kinds } = reconcile(integers(0, 9000), integers(200, 9200), { ourBytes: 5000, theirBytes: 5000 })
     assert.deepStrictEqual(kinds.slice(0, 2), ["60 cells", "117 cells"])
     assert.lengthOf(kinds, 34)
     for (const kind of kinds.slice(2)) assert.strictEqual(kind, "117 cells of a part")
   })
 
-  it("parts that differ by too much for a sketch are listed, in as many messages as it takes", () => {
+  it("parts that differ too much for an IBLT are listed, in as many messages as needed", () => {
     const { kinds } = reconcile(integers(0, 5200), integers(5200, 10_400), { ourBytes: 2600, theirBytes: 2600 })
     assert.deepStrictEqual(
       kinds.slice(1, 33),
@@ -160,9 +162,9 @@ describe("Reconciliation", () => {
   })
 
   it.each([
-    { what: "too small to have one", part: 0, parts: 2 ** 50 },
+    { what: "too small to split", part: 0, parts: 2 ** 50 },
     { what: "that does not exist", part: Number.MAX_SAFE_INTEGER, parts: 1 }
-  ])("numbers that claim to be the sketch of a part $what are not answered", ({ part, parts }) => {
+  ])("an IBLT of a part $what is not answered", ({ part, parts }) => {
     const cells = Array.from({ length: 3 * 1920 }, (_, index) => index)
     const [side, summary] = [Sets.sideOf(integers(0, 10)), { kind: "sketch", part, parts, cells } as const]
     assert.isUndefined(Reconciliation.difference(side, summary))
@@ -174,13 +176,13 @@ describe("Reconciliation", () => {
     assert.deepStrictEqual(kinds, ["100 hashes"])
   })
 
-  it("a node that knows nothing says so in a few bytes, and gets everything", () => {
+  it("an empty node sends a summary of a few bytes, and gets everything", () => {
     const { bytes, kinds } = reconcile([], integers(0, 50_000), { about: 50_000 })
     assert.deepStrictEqual(kinds, ["0 hashes"])
     assert.isBelow(bytes[0] ?? 0, 100)
   })
 
-  it("a node that knows nothing and gets a sketch of much lists nothing in one message, and gets everything", () => {
+  it("an empty node answers a large IBLT with an empty list of hashes, and gets everything", () => {
     const { bytes, kinds } = reconcile(integers(0, 50_000), [], { about: 50_000 })
     assert.deepStrictEqual(kinds, ["1920 cells", "0 hashes"])
     for (const size of bytes.slice(1)) assert.isBelow(size, 100)
@@ -202,7 +204,7 @@ describe("Reconciliation", () => {
     }
   )
 
-  it("a sketch of many values, whose cells have large numbers, keeps within its message as well", () => {
+  it("an IBLT of many values, whose cells hold large numbers, still fits its message", () => {
     for (const messageBytes of [2600, 90_000]) {
       const summary = Reconciliation.begin(Sets.sideOf(integers(0, 200_000)), 200_000, messageBytes)
       assert.strictEqual(summary.kind, "sketch")
@@ -210,7 +212,7 @@ describe("Reconciliation", () => {
     }
   })
 
-  /** Random values. For each of them, chance decides which of the two sides know it. */
+  /** Random values, each known to one side or both, at random. */
   const drawSides = (random: Random.Random, count: number) => {
     const values = Array.from({ length: count }, (_, index): Value => {
       const kind = Math.floor(random.nextDoubleUnsafe() * 4)
@@ -238,13 +240,13 @@ describe("Reconciliation", () => {
     Effect.fnUntraced(function* ({ count, ourBytes, seed, theirBytes }) {
       const [ours, theirs] = drawSides(yield* seeded(seed), count)
       const both = [storeOf(ours), storeOf(theirs)] as const
-      const { gifts } = converse(
+      const { received } = exchange(
         { values: ours, messageBytes: ourBytes },
         { values: theirs, messageBytes: theirBytes },
         0
       )
       const ends = both.map((store, side) => {
-        const given = gifts[side] ?? []
+        const given = received[side] ?? []
         const end = Sets.addTo(store, given)
         assert.strictEqual(end.size, store.size + given.length, `seed ${seed}: all of ${print(given)} is new`)
         return end.digest

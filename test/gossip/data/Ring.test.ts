@@ -1,6 +1,4 @@
-/**
- * The ring yields different peers, never the excepted one, and all equally often, in every lap and in the long run.
- */
+/** The ring yields distinct peers, never the excluded one, and all equally often, in every lap and in the long run. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
@@ -38,7 +36,7 @@ const spread = (peers: ReadonlyArray<string>, taken: ReadonlyArray<string>) => {
 
 describe("Ring", () => {
   it.effect.prop(
-    "a ring gives as many different peers as asked for, or all there are, and never the excepted one",
+    "a ring gives as many different peers as asked for, or all there are, and never the excluded one",
     { size: Count, takes: Schema.Array(Take), seed: Schema.Int },
     Effect.fnUntraced(function* ({ seed, size, takes }) {
       const peers = names(size)
@@ -60,7 +58,7 @@ describe("Ring", () => {
   )
 
   it.effect.prop(
-    "when nobody is excepted, no peer is ever more than two turns ahead of another",
+    "when no peer is excluded, no peer is ever more than two turns ahead of another",
     { size: Count.check(Schema.isGreaterThan(0)), counts: Schema.Array(Count), seed: Schema.Int },
     Effect.fnUntraced(function* ({ counts, seed, size }) {
       const { all } = takeAll(
@@ -88,7 +86,7 @@ describe("Ring", () => {
       })
   )
 
-  it.effect("a ring of 3,000 turns to all parts of it equally often: χ² of 9,000 peers below its 99.9 % quantile", () =>
+  it.effect("a ring of 3,000 samples all parts of it equally often: χ² of 9,000 peers below its 99.9 % quantile", () =>
     Effect.gen(function* () {
       const peers = names(3000)
       const { all } = takeAll(Ring.make(peers), yield* seeded(8), repeat(9000, [1, undefined] as const))
@@ -104,7 +102,7 @@ describe("Ring", () => {
     })
   )
 
-  it.effect("a ring with nobody to take gives nobody and stays as it is", () =>
+  it.effect("a ring without an eligible peer gives none and stays as it is", () =>
     Effect.gen(function* () {
       const random = yield* seeded(1)
       for (const peers of [[], ["n2"]]) {
@@ -161,7 +159,7 @@ describe("Ring", () => {
   )
 
   for (const count of [1, 2, 5]) {
-    it.effect(`a ring turns to every peer equally often in the long run, ${count} at a time`, () =>
+    it.effect(`a ring chooses every peer equally often in the long run, ${count} at a time`, () =>
       Effect.gen(function* () {
         const peers = names(7)
         const { all } = takeAll(Ring.make(peers), yield* seeded(3), repeat(1000, [count, undefined] as const))
@@ -171,7 +169,7 @@ describe("Ring", () => {
     )
 
     it.effect(
-      `a ring turns to every other peer equally often if one is always excepted, ${count} at a time, and few wait`,
+      `a ring chooses every other peer equally often if one is always excluded, ${count} at a time, and its skip list stays short`,
       () =>
         Effect.gen(function* () {
           const peers = names(7)
@@ -182,14 +180,14 @@ describe("Ring", () => {
           assert.notInclude(all.flat(), "n3")
           assert.isAtMost(most - least, 2)
           assert.isAtMost(ring.skipped.length, peers.length)
-          // A peer that was passed over comes first as soon as it may be taken.
+          // A skipped peer comes first as soon as it is eligible.
           const [next] = Ring.take(ring, 1, undefined, yield* seeded(5))
           assert.deepStrictEqual(next, ring.skipped.slice(0, 1))
         })
     )
 
     it.effect(
-      `a ring turns to every peer equally often if those excepted change at random, ${count} at a time: χ² below its 99.9 % quantile`,
+      `a ring chooses every peer equally often if the excluded one changes at random, ${count} at a time: χ² below its 99.9 % quantile`,
       () =>
         Effect.gen(function* () {
           const peers = names(7)

@@ -1,5 +1,6 @@
 /**
- * Unconfirmed values behave as if each of them were kept alone, with the number of its meetings and the time of the next.
+ * Cohorts of unconfirmed values behave as if each value were tracked individually, with its attempts and the time of
+ * the next.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
@@ -8,7 +9,7 @@ import { type Fact, valuesOf } from "../../../src/gossip/data/Replica.ts"
 import * as Unconfirmed from "../../../src/gossip/data/Unconfirmed.ts"
 import * as Sets from "../Sets.ts"
 
-/** The unconfirmed values of a node one by one, by their places. Here every value is its place. */
+/** The model: each unconfirmed value with its attempts and the time of the next. */
 type Model = Map<number, { readonly meetings: number; readonly next: number }>
 
 const integers = (from: number, to: number): ReadonlyArray<number> =>
@@ -32,7 +33,7 @@ const Action = Schema.Union([
 
 describe("unconfirmed values", () => {
   it.prop(
-    "unconfirmed values are brought, confirmed and given up as if each were kept alone",
+    "unconfirmed values are brought, confirmed and given up as if each were tracked individually",
     { actions: Schema.Array(Action) },
     ({ actions }) => {
       const model: Model = new Map()
@@ -57,22 +58,22 @@ describe("unconfirmed values", () => {
             const from = size + confirmed
             size = from + count
             unconfirmed = Unconfirmed.add(unconfirmed, Sets.factsOf(integers(from, size)), next, 0)
-            for (const place of integers(from, size)) model.set(place, { meetings: 0, next })
+            for (const value of integers(from, size)) model.set(value, { meetings: 0, next })
             assertSame()
           },
           bring: ({ begin, most, next }) => {
             const brought: Array<number> = []
             const givenUp: Array<number> = []
             let unanswered = 0
-            for (const [place, { meetings, next: earliest }] of model) {
+            for (const [value, { meetings, next: earliest }] of model) {
               if (earliest > begin) continue
               if (meetings < most) {
-                brought.push(place)
+                brought.push(value)
                 if (meetings > 0) unanswered++
-                model.set(place, { meetings: meetings + 1, next })
+                model.set(value, { meetings: meetings + 1, next })
               } else {
-                givenUp.push(place)
-                model.delete(place)
+                givenUp.push(value)
+                model.delete(value)
               }
             }
             const what = Unconfirmed.bring(unconfirmed, { beginMs: begin, maxAttempts: most, retryMs: next })
@@ -86,10 +87,10 @@ describe("unconfirmed values", () => {
             assertSame()
           },
           confirm: ({ listed }) => {
-            const heard = [...new Set(listed)].filter((place) => model.has(place)).toSorted((a, b) => a - b)
+            const expected = [...new Set(listed)].filter((value) => model.has(value)).toSorted((a, b) => a - b)
             const [confirmed, rest] = Unconfirmed.confirm(unconfirmed, hashesOf(listed))
-            assert.deepStrictEqual(numbers(confirmed), heard)
-            for (const place of heard) model.delete(place)
+            assert.deepStrictEqual(numbers(confirmed), expected)
+            for (const value of expected) model.delete(value)
             unconfirmed = rest
             assertSame()
           }
@@ -100,8 +101,8 @@ describe("unconfirmed values", () => {
 
   it("unconfirmed values that are learned one right after the other form one cohort", () => {
     let unconfirmed = Unconfirmed.none
-    for (const place of integers(0, 1000))
-      unconfirmed = Unconfirmed.add(unconfirmed, Sets.factsOf([place]), -Infinity, place)
+    for (const value of integers(0, 1000))
+      unconfirmed = Unconfirmed.add(unconfirmed, Sets.factsOf([value]), -Infinity, value)
     assert.lengthOf(unconfirmed, 1)
   })
 })

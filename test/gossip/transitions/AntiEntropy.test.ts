@@ -1,5 +1,6 @@
 /**
- * Comparisons: when a node begins one, what it costs to find and repair a difference, and that any message may be lost.
+ * Anti-entropy: when a node compares digests, what finding and repairing a difference costs, and that any message may
+ * be lost.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
@@ -13,7 +14,7 @@ import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import type { Value } from "../../../src/protocol/Value.ts"
 import type { Envelope, RawBody } from "../../../src/protocol/Wire.ts"
 import { layerGossip, message, names } from "../../node/Cluster.ts"
-import { type Crossing, gather } from "../Gathering.ts"
+import { type SentMessage, makeCluster } from "../StepCluster.ts"
 import * as Sets from "../Sets.ts"
 
 const integers = (from: number, to: number): ReadonlyArray<number> => Arr.range(from, to - 1)
@@ -28,28 +29,31 @@ const digestIn = (confirmed: unknown): Digest => {
   return { count, sum }
 }
 
-/** How the nodes of a pair are set, which message is lost, counted from 0, and whether only the first begins comparisons. */
+/**
+ * The settings of a pair, the index of the one message that is lost, and whether only the first node starts
+ * comparisons.
+ */
 interface Options {
   readonly settings?: Partial<Settings.SettingsShape>
   readonly lose?: number
   readonly onlyFirst?: boolean
 }
 
-/** Two nodes, of which each knows some values that it takes for told. Messages take no time. */
+/** Two nodes, each with some confirmed values. Messages take no time. */
 const pair = Effect.fnUntraced(function* (
   known: readonly [ReadonlyArray<Value>, ReadonlyArray<Value>],
   { lose, onlyFirst = false, settings }: Options = {}
 ) {
   let count = 0
-  const cluster = yield* gather({
+  const cluster = yield* makeCluster({
     count: 2,
     settings: { ...Settings.defaults, ...settings },
-    carry: () => (count++ === lose ? [] : [0])
+    delaysMs: () => (count++ === lose ? [] : [0])
   })
-  if (onlyFirst) cluster.hand("c1", "n2", { type: "configure", repair_interval_ms: 3_600_000 })
-  // What a host has listed is neither forwarded nor brought to meetings.
+  if (onlyFirst) cluster.deliver("c1", "n2", { type: "configure", repair_interval_ms: 3_600_000 })
+  // Values from a list are confirmed, so they are neither forwarded nor brought to meetings.
   for (const [index, name] of cluster.names.entries())
-    cluster.hand("n0", name, { type: "gossip", messages: known[index], meeting: -1_000_000, wait: 0 })
+    cluster.deliver("n0", name, { type: "gossip", messages: known[index], meeting: -1_000_000, wait: 0 })
   const everything = known.reduce(Sets.addTo, GSet.empty).digest
   return {
     ...cluster,
@@ -64,8 +68,8 @@ const compared = Effect.fnUntraced(function* (
   theirs: ReadonlyArray<Value>,
   settings: Partial<Settings.SettingsShape> = {}
 ) {
-  const { knowAll, pass, sent } = yield* pair([ours, theirs], { settings, onlyFirst: true })
-  pass(1000)
+  const { knowAll, advance, sent } = yield* pair([ours, theirs], { settings, onlyFirst: true })
+  advance(1000)
   const [known, knownThere] = [Sets.setOf(ours), Sets.setOf(theirs)]
   return {
     messages: sent,
@@ -106,7 +110,7 @@ describe("a comparison", () => {
     )
   }
 
-  it.effect("a comparison with a node that knows nothing gives it everything, in messages of bounded size", () =>
+  it.effect("a comparison with an empty node gives it everything, in messages of bounded size", () =>
     Effect.gen(function* () {
       for (const [ours, theirs] of [
         [[], integers(0, 20_000)],
@@ -161,17 +165,17 @@ describe("a comparison", () => {
 describe("losing any one message only costs time", () => {
   for (const [what, ours, theirs] of [
     ["a few values", integers(0, 505), [...integers(5, 500), ...integers(1000, 1005)]],
-    ["more than a small sketch tells", integers(0, 5000), integers(150, 5150)],
+    ["more than a small IBLT decodes", integers(0, 5000), integers(150, 5150)],
     ["all that one of them knows", [], integers(0, 300)],
-    ["so much that sketches are cut into parts", integers(0, 2000), integers(1000, 3000)]
+    ["so much that IBLTs are split into parts", integers(0, 2000), integers(1000, 3000)]
   ] as const) {
     it.effect(`losing any one message only costs time when two nodes differ in ${what}`, () =>
       Effect.gen(function* () {
         const settings = what.endsWith("parts") ? { message_bytes: 5000 } : {}
         const untilEqual = Effect.fnUntraced(function* (lose: number) {
-          const { knowAll, pass, sent } = yield* pair([ours, theirs], { settings, lose })
+          const { knowAll, advance, sent } = yield* pair([ours, theirs], { settings, lose })
           for (let ms = 0; ms < 60_000; ms += 500) {
-            pass(500)
+            advance(500)
             if (knowAll()) return sent.length
           }
           return assert.fail(`message ${lose} lost, not equal after a minute`)
@@ -186,26 +190,26 @@ describe("losing any one message only costs time", () => {
 })
 
 describe("while values spread", () => {
-  it.effect("while values spread, those that are on their way are not taken for lost", () =>
+  it.effect("while values spread, those in flight are not mistaken for lost", () =>
     Effect.gen(function* () {
-      const { known, pass, sent, tell } = yield* pair([integers(0, 50), integers(0, 50)])
+      const { known, advance, sent, broadcast } = yield* pair([integers(0, 50), integers(0, 50)])
       for (let value = 0; value < 100; value++) {
-        tell(value % 3 === 0 ? "n1" : "n2", `v${value}`)
-        pass(70)
+        broadcast(value % 3 === 0 ? "n1" : "n2", `v${value}`)
+        advance(70)
       }
       assert.sameMembers([...new Set(sent.map(({ kind }) => kind))], ["forward", "arrival", "list"])
-      pass(2000)
+      advance(2000)
       assert.lengthOf(known("n1"), 150)
       assert.deepStrictEqual(known("n1"), known("n2"))
     })
   )
 
-  it.effect("while values spread, an old value that one node missed is found all the same", () =>
+  it.effect("while values spread, an old value that one node missed is still found", () =>
     Effect.gen(function* () {
-      const { known, pass, tell } = yield* pair([[...integers(0, 50), "old"], integers(0, 50)])
+      const { known, advance, broadcast } = yield* pair([[...integers(0, 50), "old"], integers(0, 50)])
       for (let value = 0; value < 40; value++) {
-        tell("n2", `v${value}`)
-        pass(70)
+        broadcast("n2", `v${value}`)
+        advance(70)
       }
       assert.include(known("n2"), `"old"`)
     })
@@ -213,16 +217,16 @@ describe("while values spread", () => {
 })
 
 describe("what is in flight", () => {
-  it.effect("what is in flight is in neither digest: lists that overtake others are not taken for a loss", () =>
+  it.effect("values in flight are in neither digest, so reordered lists are not mistaken for a loss", () =>
     Effect.gen(function* () {
-      const isSlow = ({ kind, meeting = 1, to }: Crossing) => kind === "list" && to === "n1" && meeting % 600 === 0
-      const cluster = yield* gather({
+      const isSlow = ({ kind, meeting = 1, to }: SentMessage) => kind === "list" && to === "n1" && meeting % 600 === 0
+      const cluster = yield* makeCluster({
         settings: { meeting_ms: 60 },
-        carry: (crossing) => [isSlow(crossing) ? 172 : 108]
+        delaysMs: (sentMessage) => [isSlow(sentMessage) ? 172 : 108]
       })
       for (let turn = 0; turn < 50; turn++) {
-        for (const name of cluster.names) cluster.tell(name, `${name} ${turn}`)
-        cluster.pass(60)
+        for (const name of cluster.names) cluster.broadcast(name, `${name} ${turn}`)
+        cluster.advance(60)
       }
       assert.isAtLeast(cluster.sent.filter(isSlow).length, 3)
       assert.deepStrictEqual(
@@ -235,11 +239,11 @@ describe("what is in flight", () => {
 
 const settings: Partial<Settings.SettingsShape> = { fanout: 1, meeting_ms: 100, rounds: 2, repair_interval_ms: 1000 }
 
-/** A list of a host: of a meeting long ago, unless something else is said. */
+/** A host's list. Default: of a meeting long ago. */
 const listed = (messages: ReadonlyArray<Value>, fields: RawBody = {}, src = "n2") =>
   message({ type: "gossip", messages, meeting: -1_000_000, wait: 100, ...fields }, src)
 
-/** A node of five that has known 1, 2, 3 for long, and that has heard nothing since. */
+/** A node of five that has long had the values 1, 2 and 3, and has received nothing since. */
 const started = Effect.gen(function* () {
   const test = yield* TestNode
   yield* test.lines(message({ type: "init", node_id: "n1", node_ids: names(5) }), listed([1, 2, 3]))
@@ -248,7 +252,7 @@ const started = Effect.gen(function* () {
 
 const provide = Effect.provide(layerGossip({ settings }))
 
-/** When comparisons are begun while time passes in steps of 100 ms. Other messages are ignored. */
+/** Advances time in steps of 100 ms, and records when the node starts comparisons. */
 const comparisons = Effect.fnUntraced(function* (ms: number) {
   const test = yield* TestNode
   const at: Array<number> = []
@@ -260,19 +264,19 @@ const comparisons = Effect.fnUntraced(function* (ms: number) {
   return at
 })
 
-/** A comparison that a peer begins. */
-const asks = ({ count, sum }: Digest, src = "n2") =>
+/** A peer's comparison with this digest. */
+const comparison = ({ count, sum }: Digest, src = "n2") =>
   message({ type: "gossip", messages: [], confirmed: { up_to: 0, count, sum } }, src)
 
-const same = asks(digestOf(3, 2, 1))
-const other = asks(digestOf(1, 2))
+const same = comparison(digestOf(3, 2, 1))
+const other = comparison(digestOf(1, 2))
 
 const hasValues = ({ body: { messages } }: Envelope) => Array.isArray(messages) && messages.length > 0
 
 const typesOf = (sent: ReadonlyArray<Envelope>) => sent.map(({ body, dest }) => [dest, body["type"]])
 
-describe("the pace of comparisons", () => {
-  it.effect("the pace of comparisons is not slowed by silence, and every peer has its turn", () =>
+describe("the backoff of comparisons", () => {
+  it.effect("silence causes no backoff, and every peer is compared with in turn", () =>
     Effect.gen(function* () {
       const test = yield* started
       const reached: Array<string> = []
@@ -294,7 +298,7 @@ describe("the pace of comparisons", () => {
   )
 
   it.effect(
-    "the pace of comparisons halves with every equal digest received, down to a 32nd, and an equal digest is not answered",
+    "the comparison interval doubles with every equal digest received, up to 32 times, and an equal digest is not answered",
     () =>
       Effect.gen(function* () {
         const test = yield* started
@@ -305,7 +309,7 @@ describe("the pace of comparisons", () => {
       }).pipe(provide)
   )
 
-  it.effect("anything new brings back the quickest pace of comparisons", () =>
+  it.effect("a new value resets the backoff of comparisons", () =>
     Effect.gen(function* () {
       const test = yield* started
       for (let times = 0; times < 9; times++) yield* test.lines(same)
@@ -314,7 +318,7 @@ describe("the pace of comparisons", () => {
     }).pipe(provide)
   )
 
-  it.effect("a long silence brings back the quickest pace of comparisons", () =>
+  it.effect("a long silence brings back the base interval of comparisons", () =>
     Effect.gen(function* () {
       const test = yield* started
       yield* test.lines(same, same)
@@ -323,7 +327,7 @@ describe("the pace of comparisons", () => {
     }).pipe(provide)
   )
 
-  it.effect("the pace of comparisons stays slow while peers say only what is known", () =>
+  it.effect("the backoff of comparisons is kept while peers send only known values", () =>
     Effect.gen(function* () {
       const test = yield* started
       yield* test.lines(same, same)
@@ -339,7 +343,7 @@ describe("the pace of comparisons", () => {
       const test = yield* started
       yield* test.lines(message({ type: "configure", repair_interval_ms: 0 }))
       assert.deepStrictEqual(yield* test.send(other), [])
-      // This node hosts a meeting, and tells what was brought.
+      // This node hosts a meeting, and sends its list.
       yield* test.lines(message({ type: "gossip", messages: [4], meeting: 0 }, "n2"))
       yield* TestClock.adjust(2000)
       const lists = (yield* test.sent).filter(({ body }) => body["wait"] !== undefined)
@@ -355,7 +359,7 @@ describe("a different digest", () => {
     Effect.gen(function* () {
       const test = yield* started
       assert.deepStrictEqual(typesOf(yield* test.send(other)), [["n2", "gossip_sketch"]])
-      assert.deepStrictEqual(yield* test.send(other, asks(digestOf(9), "n3")), [])
+      assert.deepStrictEqual(yield* test.send(other, comparison(digestOf(9), "n3")), [])
       yield* TestClock.adjust(50)
       assert.deepStrictEqual(yield* test.send(other), [])
       yield* TestClock.adjust(950)
@@ -369,7 +373,7 @@ describe("a different digest", () => {
       const test = yield* started
       yield* test.lines(message({ type: "broadcast", message: 4 }), message({ type: "gossip", messages: [5] }, "n3"))
       assert.deepStrictEqual(yield* test.send(same), [])
-      assert.deepStrictEqual(typesOf(yield* test.send(asks(digestOf(1, 2, 3, 4, 5)))), [["n2", "gossip_sketch"]])
+      assert.deepStrictEqual(typesOf(yield* test.send(comparison(digestOf(1, 2, 3, 4, 5)))), [["n2", "gossip_sketch"]])
     }).pipe(provide)
   )
 
@@ -405,32 +409,32 @@ describe("a different digest", () => {
         assert.isDefined(sketch)
         assert.strictEqual(sketch.dest, "n3")
         assert.strictEqual(sketch.body["type"], "gossip_sketch")
-        // It says what it compared with the host's digest, so that the host knows who lacks the same.
+        // It includes its own digest, so that the host can group the peers that lack the same values.
         assert.deepStrictEqual(sketch.body["confirmed"], { up_to: 50, ...digestOf(1, 2, 3) })
       }
     })
   )
 
-  it.effect("what a host gives to repair a difference to its digest is confirmed, and not brought to a meeting", () =>
+  it.effect("values that a host sends as a repair are confirmed, and not brought to a meeting", () =>
     Effect.gen(function* () {
       const test = yield* started
       yield* test.lines(listed([], { meeting: 0, ago: 0, ...digestOf(1, 2, 3, 9) }, "n3"))
       yield* test.lines(message({ type: "gossip_repair", messages: [9], want: [] }, "n3"))
       yield* TestClock.adjust(900)
       assert.deepStrictEqual((yield* test.sent).filter(hasValues), [])
-      assert.deepStrictEqual(yield* test.send(asks(digestOf(1, 2, 3, 9))), [])
+      assert.deepStrictEqual(yield* test.send(comparison(digestOf(1, 2, 3, 9))), [])
     }).pipe(provide)
   )
 
-  it.effect("what any other peer gives to repair a difference is brought to the next meeting", () =>
+  it.effect("values that any other peer sends as a repair are brought to the next meeting", () =>
     Effect.gen(function* () {
       const test = yield* started
-      yield* test.lines(asks(digestOf(1, 2, 3, 9), "n3"))
+      yield* test.lines(comparison(digestOf(1, 2, 3, 9), "n3"))
       yield* test.lines(message({ type: "gossip_repair", messages: [9], want: [] }, "n3"))
       yield* TestClock.adjust(900)
-      const carried = (yield* test.sent).filter(hasValues)
-      assert.isNotEmpty(carried)
-      for (const { body } of carried) assert.deepStrictEqual([body["messages"], "meeting" in body], [[9], true])
+      const withValues = (yield* test.sent).filter(hasValues)
+      assert.isNotEmpty(withValues)
+      for (const { body } of withValues) assert.deepStrictEqual([body["messages"], "meeting" in body], [[9], true])
     }).pipe(provide)
   )
 })
@@ -449,9 +453,12 @@ describe("a peer that replies with an error", () => {
     }).pipe(provide)
   )
 
-  it.effect("a peer that replies with an error is told what a node knows if its digest differs", () =>
+  it.effect("a peer that replied with an error still gets an IBLT if its digest differs", () =>
     Effect.gen(function* () {
-      for (const differs of [listed([], { meeting: 100, ago: 50, ...digestOf(9) }, "n3"), asks(digestOf(9), "n3")]) {
+      for (const differs of [
+        listed([], { meeting: 100, ago: 50, ...digestOf(9) }, "n3"),
+        comparison(digestOf(9), "n3")
+      ]) {
         const sent = yield* provide(Effect.flatMap(started, (test) => test.send(refuses("n3", 10), differs)))
         assert.deepStrictEqual(typesOf(sent), [["n3", "gossip_sketch"]])
       }
@@ -460,39 +467,39 @@ describe("a peer that replies with an error", () => {
 })
 
 describe("when a partition heals", () => {
-  /** A cluster cut in two halves that have learned different values; what is sent from when it is whole again. */
+  /** Partitions a cluster in two halves that learn different values, heals it, and returns the messages sent since. */
   const healed = Effect.fnUntraced(function* (count: number, values: number) {
     let isCut = true
     const half = (name: string) => Number(name.slice(1)) <= count / 2
-    const cluster = yield* gather({
+    const cluster = yield* makeCluster({
       count,
-      // Nobody compares but with the digests of hosts.
+      // The only comparisons are the digests in hosts' lists.
       settings: { meeting_ms: 460, repair_interval_ms: 3_600_000 },
-      carry: ({ from, to }) => (isCut && half(from) !== half(to) ? [] : [50])
+      delaysMs: ({ from, to }) => (isCut && half(from) !== half(to) ? [] : [50])
     })
     for (let value = 0; value < values; value++) {
-      cluster.tell(`n${1 + (value % count)}`, `v${value}`)
-      if (value % 100 === 0) cluster.pass(50)
+      cluster.broadcast(`n${1 + (value % count)}`, `v${value}`)
+      if (value % 100 === 0) cluster.advance(50)
     }
-    cluster.pass(20_000)
+    cluster.advance(20_000)
     const lacked = cluster.names.map((name) => values - cluster.known(name).length)
     isCut = false
     const from = cluster.now()
-    cluster.tell("n1", "the first value after that")
-    cluster.pass(2000)
-    return { cluster, crossings: cluster.since(from), lacked }
+    cluster.broadcast("n1", "the first value after that")
+    cluster.advance(2000)
+    return { cluster, messages: cluster.since(from), lacked }
   })
 
   for (const count of [4, 9, 25]) {
     it.effect(
-      `when two halves of ${count} nodes can meet again, everybody learns everything from the digest of one host's list`,
+      `when two halves of ${count} nodes can meet again, the digest in one host's list makes all nodes converge`,
       () =>
         Effect.gen(function* () {
           const { cluster, lacked } = yield* healed(count, 200)
           for (const lack of lacked) assert.isAbove(lack, 50)
           for (const name of cluster.names) assert.lengthOf(cluster.known(name), 201, name)
           const { since } = cluster
-          cluster.pass(20_000)
+          cluster.advance(20_000)
           assert.deepStrictEqual(
             since(cluster.now() - 20_000).filter(({ values }) => values.length > 0),
             []
@@ -501,26 +508,26 @@ describe("when a partition heals", () => {
     )
 
     it.effect(
-      `of many among ${count} nodes that find the same difference to one host, the first sorts it out, and all others are given the same`,
+      `when many of ${count} nodes have the same difference to one host, it reconciles with the first, and sends the others the same values`,
       () =>
         Effect.gen(function* () {
-          const { crossings, lacked } = yield* healed(count, 200)
-          const ofKind = (kind: string) => crossings.filter((crossing) => crossing.kind === kind)
+          const { messages, lacked } = yield* healed(count, 200)
+          const ofKind = (kind: string) => messages.filter((sentMessage) => sentMessage.kind === kind)
           const [arrival] = ofKind("arrival")
           const host = arrival?.to ?? "n1"
           const across = ofKind("gossip_sketch").filter(({ to }) => to === host)
-          // Everybody on the other side says once that it differs, and the host has at most one question.
+          // Each node on the other side reports its difference once, and the host sends at most one summary.
           assert.strictEqual(new Set(across.map(({ from }) => from)).size, across.length)
           assert.isAtLeast(across.length, Math.floor(count / 2))
           assert.isAtMost(ofKind("gossip_sketch").length - across.length, 1)
-          // Each of them is given what it lacks once, the host as well, and whoever lacks the same as the host.
-          const gifts = crossings.filter(({ values }) => values.length > 1)
+          // Each node gets what it lacks exactly once: those on the other side, the host, and those on the host's side.
+          const transfers = messages.filter(({ values }) => values.length > 1)
           for (const [index, lack] of lacked.entries()) {
-            const given = gifts.filter(({ to }) => to === `n${index + 1}`).flatMap(({ values }) => values)
+            const given = transfers.filter(({ to }) => to === `n${index + 1}`).flatMap(({ values }) => values)
             assert.strictEqual(given.length, lack, `n${index + 1}`)
             assert.strictEqual(new Set(given).size, lack, `n${index + 1}`)
           }
-          assert.lengthOf(gifts, count)
+          assert.lengthOf(transfers, count)
         })
     )
   }
@@ -530,13 +537,13 @@ describe("when a partition heals", () => {
       `when ${count} nodes have learned 5,000 values on either side, healing costs at most twice what it takes to send each what it lacks`,
       () =>
         Effect.gen(function* () {
-          const { crossings, lacked } = yield* healed(count, 10_000)
-          const bytes = crossings.reduce((sum, crossing) => sum + crossing.bytes, 0)
-          // A value takes nine bytes with what separates it from the next.
+          const { messages, lacked } = yield* healed(count, 10_000)
+          const bytes = messages.reduce((sum, sentMessage) => sum + sentMessage.bytes, 0)
+          // A value takes nine bytes with its separator.
           const least = lacked.reduce((sum, lack) => sum + 9 * lack, 0)
           assert.isAtMost(bytes, 2 * least)
           // The meeting whose list shows the difference is held anyway.
-          assert.isAtMost(crossings.length - count, 2 * count)
+          assert.isAtMost(messages.length - count, 2 * count)
         })
     )
   }

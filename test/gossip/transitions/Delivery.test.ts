@@ -3,14 +3,14 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import type { Options } from "../Gathering.ts"
-import { connect, connected, hasConverged, passUntil, service } from "../Service.ts"
+import type { Options } from "../StepCluster.ts"
+import { connect, connected, hasConverged, advanceUntil, service } from "../Service.ts"
 import { blocklist } from "../Sets.ts"
 
-/** A cluster whose network can be cut. */
-const cuttable = Effect.fnUntraced(function* (options: Options = {}) {
+/** A cluster whose network can be partitioned. */
+const partitionable = Effect.fnUntraced(function* (options: Options = {}) {
   const network = { isCut: false }
-  const cluster = yield* connected({ count: 2, carry: () => (network.isCut ? [] : [10]), ...options })
+  const cluster = yield* connected({ count: 2, delaysMs: () => (network.isCut ? [] : [10]), ...options })
   return { ...cluster, network }
 })
 
@@ -22,14 +22,14 @@ const ways: ReadonlyArray<readonly [string, Options]> = [
 ]
 
 describe.each(ways)("a node that %s", (way, options) => {
-  it.effect(`a node that ${way} has its writes acknowledged within a meeting, whoever hosts that`, () =>
+  it.effect(`a node that ${way} has its writes acknowledged within a meeting, whichever node hosts it`, () =>
     Effect.gen(function* () {
-      const cluster = yield* cuttable(options)
+      const cluster = yield* partitionable(options)
       for (let value = 0; value < 20; value++) {
-        cluster.tell("n1", value)
+        cluster.broadcast("n1", value)
         assert.strictEqual(cluster.health("n1").undelivered, 1)
         assert.isBelow(
-          passUntil(cluster, () => cluster.health("n1").undelivered === 0),
+          advanceUntil(cluster, () => cluster.health("n1").undelivered === 0),
           500
         )
         assert.include(cluster.known("n2"), String(value))
@@ -37,35 +37,37 @@ describe.each(ways)("a node that %s", (way, options) => {
     })
   )
 
-  it.effect(`a node that ${way} shows a growing lag while it is cut off, also once it takes its peers for gone`, () =>
-    Effect.gen(function* () {
-      const cluster = yield* cuttable(options)
-      cluster.network.isCut = true
-      cluster.tell("n1", "only here")
-      cluster.pass(5000)
-      cluster.announce("n1", ["n1"], { hasLostPeers: true })
-      cluster.pass(55_000)
-      assert.deepStrictEqual([cluster.lagMs("n1"), cluster.health("n1").undelivered], [60_000, 1])
-      cluster.network.isCut = false
-      cluster.announce("n1", cluster.names, { hasLostPeers: false })
-      assert.isBelow(
-        passUntil(cluster, () => cluster.lagMs("n1") === 0),
-        500
-      )
-      assert.deepStrictEqual(cluster.known("n2"), ['"only here"'])
-    })
+  it.effect(
+    `a node that ${way} reports a growing lag while it is partitioned, even after its peers have timed out`,
+    () =>
+      Effect.gen(function* () {
+        const cluster = yield* partitionable(options)
+        cluster.network.isCut = true
+        cluster.broadcast("n1", "only here")
+        cluster.advance(5000)
+        cluster.announce("n1", ["n1"], { hasLostPeers: true })
+        cluster.advance(55_000)
+        assert.deepStrictEqual([cluster.lagMs("n1"), cluster.health("n1").undelivered], [60_000, 1])
+        cluster.network.isCut = false
+        cluster.announce("n1", cluster.names, { hasLostPeers: false })
+        assert.isBelow(
+          advanceUntil(cluster, () => cluster.lagMs("n1") === 0),
+          500
+        )
+        assert.deepStrictEqual(cluster.known("n2"), ['"only here"'])
+      })
   )
 
   it.effect(`a node that ${way} drains until a peer has its last write, though the first message is lost`, () =>
     Effect.gen(function* () {
-      const cluster = yield* cuttable(options)
+      const cluster = yield* partitionable(options)
       cluster.network.isCut = true
-      cluster.tell("n1", "last")
+      cluster.broadcast("n1", "last")
       cluster.drain("n1")
-      cluster.pass(1000)
+      cluster.advance(1000)
       assert.isTrue(cluster.health("n1").isDraining)
       cluster.network.isCut = false
-      passUntil(cluster, () => !cluster.health("n1").isDraining)
+      advanceUntil(cluster, () => !cluster.health("n1").isDraining)
       assert.deepStrictEqual([cluster.health("n1").undelivered, cluster.known("n2")], [0, ['"last"']])
     })
   )
@@ -75,8 +77,8 @@ describe("delivery", () => {
   it.effect("a node that has always been alone has no lag, and leaves at once", () =>
     Effect.gen(function* () {
       const cluster = yield* connected({ count: 1 })
-      cluster.tell("n1", 1, 2)
-      cluster.pass(10_000)
+      cluster.broadcast("n1", 1, 2)
+      cluster.advance(10_000)
       assert.strictEqual(cluster.lagMs("n1"), 0)
       cluster.drain("n1")
       assert.include(cluster.health("n1"), { isDraining: false, undelivered: 0 })
@@ -85,11 +87,11 @@ describe("delivery", () => {
 
   it.effect("a node whose peers have said goodbye shows lag, but leaves without an error", () =>
     Effect.gen(function* () {
-      const cluster = yield* cuttable()
+      const cluster = yield* partitionable()
       cluster.end("n2")
       cluster.announce("n1", ["n1"])
-      cluster.tell("n1", 1)
-      cluster.pass(10_000)
+      cluster.broadcast("n1", 1)
+      cluster.advance(10_000)
       assert.strictEqual(cluster.lagMs("n1"), 10_000)
       cluster.drain("n1")
       assert.include(cluster.health("n1"), { isDraining: false, undelivered: 0 })
@@ -99,15 +101,15 @@ describe("delivery", () => {
   it.effect.each([
     { what: "has no connection", link: { isConnected: false } },
     { what: "has lost its peers", link: { hasLostPeers: true } }
-  ])("a node that $what gives up draining within seconds, and says what is undelivered", ({ link }) =>
+  ])("a node that $what gives up draining within seconds, and reports its undelivered writes", ({ link }) =>
     Effect.gen(function* () {
       const cluster = yield* connected({ count: 1 })
-      cluster.tell("n1", 1, 2)
-      cluster.pass(10_000)
+      cluster.broadcast("n1", 1, 2)
+      cluster.advance(10_000)
       cluster.announce("n1", ["n1"], link)
       cluster.drain("n1")
       assert.isAtMost(
-        passUntil(cluster, () => !cluster.health("n1").isDraining),
+        advanceUntil(cluster, () => !cluster.health("n1").isDraining),
         3000
       )
       assert.strictEqual(cluster.health("n1").undelivered, 2)
@@ -116,13 +118,13 @@ describe("delivery", () => {
 
   it.effect("a node without a disk stays until a joiner has all of the set, however long that takes", () =>
     Effect.gen(function* () {
-      const cluster = yield* service({ count: 2, carry: () => [150] })
+      const cluster = yield* service({ count: 2, delaysMs: () => [150] })
       cluster.load("n1", blocklist(0, 30_000))
       connect(cluster, ["n1"])
       for (const name of cluster.names) cluster.announce(name)
       cluster.drain("n1")
       assert.isAbove(
-        passUntil(cluster, () => !cluster.health("n1").isDraining),
+        advanceUntil(cluster, () => !cluster.health("n1").isDraining),
         3000
       )
       assert.isTrue(hasConverged(cluster))
@@ -131,26 +133,26 @@ describe("delivery", () => {
 
   it.effect("a node that is leaving without a disk refuses writes, and acknowledges none of its peers'", () =>
     Effect.gen(function* () {
-      const cluster = yield* cuttable()
+      const cluster = yield* partitionable()
       cluster.drain("n2")
-      cluster.tell("n2", "refused")
+      cluster.broadcast("n2", "refused")
       assert.include(cluster.replies.at(-1), { type: "error", code: 11 })
-      cluster.tell("n1", "not safe yet")
-      cluster.pass(300)
+      cluster.broadcast("n1", "not safe yet")
+      cluster.advance(300)
       assert.strictEqual(cluster.health("n1").undelivered, 1)
     })
   )
 
-  it.effect("more writes than a node tracks one by one are acknowledged when a peer has pulled them", () =>
+  it.effect("more writes than a node tracks individually are acknowledged when a peer has pulled them", () =>
     Effect.gen(function* () {
-      const cluster = yield* cuttable()
+      const cluster = yield* partitionable()
       cluster.network.isCut = true
-      cluster.tell("n1", ...blocklist(0, 12_000))
-      cluster.pass(5000)
+      cluster.broadcast("n1", ...blocklist(0, 12_000))
+      cluster.advance(5000)
       assert.strictEqual(cluster.health("n1").undelivered, 12_000)
       assert.isBelow(cluster.state("n1").delivery.unacknowledged.tracked.count, 10_000)
       cluster.network.isCut = false
-      passUntil(cluster, () => cluster.health("n1").undelivered === 0)
+      advanceUntil(cluster, () => cluster.health("n1").undelivered === 0)
       assert.isTrue(hasConverged(cluster))
     })
   )

@@ -1,6 +1,4 @@
-/**
- * How values are forwarded that arrive together.
- */
+/** Batching: how values that arrive in one chunk are forwarded. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
@@ -40,13 +38,13 @@ const forwarded = Effect.fnUntraced(function* (
   return { n2: to("n2"), n3: to("n3") }
 })
 
-it.effect("broadcasts that come together are forwarded one by one, unless the transport asks for batches", () =>
+it.effect("broadcasts in one chunk are forwarded individually, unless the transport enables batches", () =>
   Effect.gen(function* () {
     assert.deepStrictEqual(yield* forwarded({}, 2, [broadcast(1), broadcast(2)]), { n2: [[1]], n3: [[1]] })
   })
 )
 
-it.effect("a batch has the broadcasts that come in a row, and a peer's values do not go back to that peer", () =>
+it.effect("consecutive broadcasts share a batch, and a peer's values do not go back to that peer", () =>
   Effect.gen(function* () {
     const chunk = [broadcast(1), broadcast(2), message({ type: "gossip", messages: [3] }, "n2"), broadcast(4)]
     assert.deepStrictEqual(yield* forwarded({ batches: true }, 5, chunk), { n2: [[1, 2], [4]], n3: [[1, 2], [3], [4]] })
@@ -60,7 +58,7 @@ it.effect("a batch is forwarded at once even if the line after it is not for gos
   })
 )
 
-it.effect("a forward may take more messages than a function takes arguments", () =>
+it.effect("a forward of 600,000 messages does not exceed the limit on function arguments", () =>
   Effect.gen(function* () {
     const { after, initial, step } = yield* assemble(Gossip.layer)
     const state = yield* after(

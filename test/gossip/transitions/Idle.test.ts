@@ -1,6 +1,4 @@
-/**
- * A cluster in which nothing is new costs next to nothing: all its nodes fall to the slowest pace of comparisons, and stay there.
- */
+/** An idle cluster costs almost nothing: all its nodes back off to the longest comparison interval, and stay there. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -18,7 +16,7 @@ describe("an idle cluster", () => {
     { how: "meetings", settings: Settings.defaults },
     { how: "no meetings", settings: { ...Settings.defaults, meeting_ms: 0 } }
   ])(
-    "with $how, each of 25 idle nodes compares itself only at the slowest pace after a few minutes, unless it seems cut off",
+    "with $how, each of 25 idle nodes backs off to the longest interval within minutes, unless it seems partitioned",
     ({ settings }) =>
       Effect.gen(function* () {
         const parts = Gossip.Gossip.layerNoDeps.pipe(Layer.provide([Peers.layer, Settings.Settings.layer(settings)]))
@@ -36,7 +34,7 @@ describe("an idle cluster", () => {
           const most = Math.ceil((25 * minute) / slowest)
           const late = transmissions.filter(({ sent, type }) => type === "gossip" && sent > 6 * minute)
           assert.isAtMost(late.length, 1.1 * most * nodes.length, `seed ${seed}`)
-          // In so long a time chance leaves a node without a word now and then.
+          // Over so long a time, a node occasionally receives nothing for long enough to suspect a partition.
           const silence = Backoff.silenceIntervals * settings.repair_interval_ms
           for (const node of nodes) {
             const heard = transmissions.filter(({ dest }) => dest === node).map(({ sent }) => sent + scenario.latency)

@@ -3,21 +3,21 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import type { Gathering } from "../Gathering.ts"
-import { hasConverged, isCurrent, passUntil, service } from "../Service.ts"
+import type { StepCluster } from "../StepCluster.ts"
+import { hasConverged, isCurrent, advanceUntil, service } from "../Service.ts"
 import { blocklist } from "../Sets.ts"
 
-/** n1 is new, n2 is not. Each has the objects in a range. */
+/** n1 runs this version, n2 is a legacy node. Each has the objects in a range. */
 const mixed = Effect.fnUntraced(function* (ours: readonly [number, number], theirs: readonly [number, number]) {
   const cluster = yield* service({ count: 2, legacy: ["n2"] })
   cluster.load("n1", blocklist(...ours))
   cluster.load("n2", blocklist(...theirs))
-  cluster.hand("c1", "n2", { type: "gossip_stats" })
+  cluster.deliver("c1", "n2", { type: "gossip_stats" })
   cluster.announce("n1")
   return cluster
 })
 
-const assertOnlyReleasedTypes = ({ sent }: Gathering) =>
+const assertOnlyReleasedTypes = ({ sent }: StepCluster) =>
   assert.includeMembers(
     ["gossip", "gossip_sketch", "gossip_repair"],
     sent.map(({ body }) => body["type"])
@@ -35,9 +35,9 @@ describe("a cluster with a legacy node", () => {
     ({ ours, theirs }) =>
       Effect.gen(function* () {
         const cluster = yield* mixed(ours, theirs)
-        passUntil(cluster, () => isCurrent(cluster, "n1"))
+        advanceUntil(cluster, () => isCurrent(cluster, "n1"))
         assert.strictEqual(cluster.state("n1").store.size, Math.max(ours[1], theirs[1]))
-        passUntil(cluster, () => hasConverged(cluster))
+        advanceUntil(cluster, () => hasConverged(cluster))
         assertOnlyReleasedTypes(cluster)
       })
   )
@@ -45,7 +45,7 @@ describe("a cluster with a legacy node", () => {
   it.effect("a legacy joiner is pushed a large set in pages, once", () =>
     Effect.gen(function* () {
       const cluster = yield* mixed([0, 12_000], [0, 0])
-      passUntil(cluster, () => hasConverged(cluster))
+      advanceUntil(cluster, () => hasConverged(cluster))
       const pages = cluster.sent.filter(
         ({ from, kind, values }) => from === "n1" && kind === "gossip_repair" && values.length > 0
       )
@@ -60,16 +60,16 @@ describe("a cluster with a legacy node", () => {
   it.effect("a legacy node's list acknowledges a write, while the node runs and when it drains", () =>
     Effect.gen(function* () {
       const cluster = yield* mixed([0, 10], [0, 10])
-      passUntil(cluster, () => isCurrent(cluster, "n1"))
-      cluster.tell("n1", "running")
+      advanceUntil(cluster, () => isCurrent(cluster, "n1"))
+      cluster.broadcast("n1", "running")
       assert.isBelow(
-        passUntil(cluster, () => cluster.health("n1").undelivered === 0),
+        advanceUntil(cluster, () => cluster.health("n1").undelivered === 0),
         2500
       )
-      cluster.tell("n1", "draining")
+      cluster.broadcast("n1", "draining")
       cluster.drain("n1")
       assert.isBelow(
-        passUntil(cluster, () => !cluster.health("n1").isDraining),
+        advanceUntil(cluster, () => !cluster.health("n1").isDraining),
         500
       )
       assert.strictEqual(cluster.health("n1").undelivered, 0)

@@ -1,17 +1,15 @@
-/**
- * Publishing sends each value to each node once. Repair covers what is lost, and load alone sets off none.
- */
+/** Publishing sends each value to each node once. Repair covers what is lost, and load alone triggers none. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import type { Gathering } from "../Gathering.ts"
-import { bytesOf, connected, hasConverged, isRepair, passUntil } from "../Service.ts"
+import type { StepCluster } from "../StepCluster.ts"
+import { bytesOf, connected, hasConverged, isRepair, advanceUntil } from "../Service.ts"
 import { blocklist } from "../Sets.ts"
 
 /** Writes an object every ms, to the nodes in turn. */
-const saturate = (cluster: Gathering, count: number, from = 0): void =>
+const saturate = (cluster: StepCluster, count: number, from = 0): void =>
   blocklist(from, from + count).forEach((value, index) => {
-    cluster.tell(cluster.names[index % cluster.names.length] ?? "", value)
-    cluster.pass(1)
+    cluster.broadcast(cluster.names[index % cluster.names.length] ?? "", value)
+    cluster.advance(1)
   })
 
 describe("publishing", () => {
@@ -19,8 +17,8 @@ describe("publishing", () => {
     Effect.gen(function* () {
       const cluster = yield* connected()
       const fromMs = cluster.now()
-      cluster.tell("n1", "v")
-      cluster.pass(10_000)
+      cluster.broadcast("n1", "v")
+      cluster.advance(10_000)
       const carrying = cluster.since(fromMs).filter(({ values }) => values.length > 0)
       assert.deepStrictEqual(
         carrying.map(({ at, from, to }) => [at, from, to]),
@@ -33,10 +31,10 @@ describe("publishing", () => {
     Effect.gen(function* () {
       const cluster = yield* connected({ count: 2 })
       for (let ms = 0; ms < 100; ms++) {
-        cluster.tell("n1", ...blocklist(10 * ms, 10 * ms + 10))
-        cluster.pass(1)
+        cluster.broadcast("n1", ...blocklist(10 * ms, 10 * ms + 10))
+        cluster.advance(1)
       }
-      cluster.pass(20)
+      cluster.advance(20)
       assert.lengthOf(cluster.known("n2"), 1000)
       assert.isAtMost(cluster.sent.filter(({ kind }) => kind === "list").length, 25)
     })
@@ -44,10 +42,10 @@ describe("publishing", () => {
 
   it.effect.each([5, 800])("a saturated cluster in which one node reads %d ms late sends no value twice", (lateMs) =>
     Effect.gen(function* () {
-      const cluster = yield* connected({ carry: ({ to }) => [to === "n3" ? lateMs : 5] })
+      const cluster = yield* connected({ delaysMs: ({ to }) => [to === "n3" ? lateMs : 5] })
       const fromMs = cluster.now()
       saturate(cluster, 6000)
-      cluster.pass(5000)
+      cluster.advance(5000)
       const sent = cluster.since(fromMs)
       assert.isTrue(hasConverged(cluster))
       assert.lengthOf(
@@ -63,19 +61,19 @@ describe("publishing", () => {
     () =>
       Effect.gen(function* () {
         const cluster = yield* connected({
-          carry: ({ kind, to, values }) =>
+          delaysMs: ({ kind, to, values }) =>
             kind === "list" && to >= "n4" && String(values[0]).startsWith("lost") ? [] : [5]
         })
-        cluster.pass(100_000)
-        cluster.tell("n1", "lost in quiet")
-        cluster.pass(20)
+        cluster.advance(100_000)
+        cluster.broadcast("n1", "lost in quiet")
+        cluster.advance(20)
         assert.isFalse(hasConverged(cluster))
         assert.isBelow(
-          passUntil(cluster, () => hasConverged(cluster)),
+          advanceUntil(cluster, () => hasConverged(cluster)),
           4000
         )
-        cluster.pass(20)
-        cluster.tell("n1", "lost under load")
+        cluster.advance(20)
+        cluster.broadcast("n1", "lost under load")
         saturate(cluster, 4000)
         for (const name of cluster.names) assert.include(cluster.known(name), '"lost under load"', name)
         const fromMs = cluster.now()
@@ -88,9 +86,9 @@ describe("publishing", () => {
   it.effect("configure with a fanout makes a node forward to random peers instead", () =>
     Effect.gen(function* () {
       const cluster = yield* connected()
-      cluster.hand("c1", "n1", { type: "configure", fanout: 3 })
+      cluster.deliver("c1", "n1", { type: "configure", fanout: 3 })
       const fromMs = cluster.now()
-      cluster.tell("n1", "v")
+      cluster.broadcast("n1", "v")
       assert.deepStrictEqual(
         cluster
           .since(fromMs)

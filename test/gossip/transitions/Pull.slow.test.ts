@@ -8,7 +8,7 @@ import * as Settings from "../../../src/gossip/Settings.ts"
 import { print } from "../../../src/protocol/JsonText.ts"
 import { findFlaw } from "../../../src/protocol/Literals.ts"
 import type { Value } from "../../../src/protocol/Value.ts"
-import { gather, type Options } from "../Gathering.ts"
+import { makeCluster, type Options } from "../StepCluster.ts"
 import {
   bytesOf,
   connect,
@@ -17,12 +17,12 @@ import {
   isCurrent,
   isRepair,
   meter,
-  passUntil,
+  advanceUntil,
   service
 } from "../Service.ts"
 import { blocklist } from "../Sets.ts"
 
-/** Two nodes with these values, over a link or as under Maelstrom, until they have the same. */
+/** Runs two nodes with these values, over a link or as under Maelstrom, until they converge. */
 const repair = Effect.fnUntraced(function* (
   transport: "link" | "stdio",
   ours: ReadonlyArray<Value>,
@@ -32,14 +32,14 @@ const repair = Effect.fnUntraced(function* (
   const { around, maxStep, total } = meter()
   const cluster = yield* transport === "link"
     ? service({ count: 2, around, ...options })
-    : gather({ count: 2, around, ...options, settings: { ...Settings.defaults, ...options.settings } })
+    : makeCluster({ count: 2, around, ...options, settings: { ...Settings.defaults, ...options.settings } })
   cluster.load("n1", ours)
   cluster.load("n2", theirs)
   for (const name of cluster.names) {
     if (transport === "link") cluster.announce(name)
-    else cluster.hand("c1", name, { type: "gossip_stats" })
+    else cluster.deliver("c1", name, { type: "gossip_stats" })
   }
-  passUntil(cluster, () => hasConverged(cluster), 600_000)
+  advanceUntil(cluster, () => hasConverged(cluster), 600_000)
   return { cluster, maxStep, total, bytes: bytesOf(cluster.sent) }
 })
 
@@ -96,7 +96,7 @@ describe("a pull", () => {
       const { cluster } = yield* repair("link", blocklist(0, ours + shared), blocklist(ours, ours + shared + theirs), {
         seed,
         settings: { message_bytes },
-        carry: (_, random) =>
+        delaysMs: (_, random) =>
           [5, 40].filter((_delay, copy) => random.nextDoubleUnsafe() < (copy === 0 ? 1 - loss : loss))
       })
       assert.strictEqual(cluster.state("n1").store.size, ours + shared + theirs)
@@ -116,24 +116,24 @@ describe("a pull", () => {
           ...blocklist(0, 50)
         ])
         for (const name of cluster.names) cluster.announce(name, cluster.names, { maxBytes: 300_000 })
-        passUntil(cluster, () => isCurrent(cluster, "n2"))
+        advanceUntil(cluster, () => isCurrent(cluster, "n2"))
         assert.strictEqual(cluster.state("n2").store.size, 53)
       })
   )
 
-  it.effect("a pull carries large numbers in a form that the peer takes", () =>
+  it.effect("a pull carries large numbers in a form that the peer accepts", () =>
     Effect.gen(function* () {
       const { cluster } = yield* repair("link", [1.798e18, { ns: 1.798e18 }, "1798000000000000000"], [])
       for (const { body } of cluster.sent) assert.isUndefined(findFlaw(print({ body }), {}))
     })
   )
 
-  it.effect("a node without room for its peers' values drops them, and says that it is not current", () =>
+  it.effect("a node without room for its peers' values drops them, and reports that it is not current", () =>
     Effect.gen(function* () {
       const cluster = yield* service({ count: 2, options: { maxHeapBytes: 100_000 } })
       cluster.load("n1", blocklist(0, 5000))
       for (const name of cluster.names) cluster.announce(name)
-      cluster.pass(10_000)
+      cluster.advance(10_000)
       assert.isAtMost(cluster.state("n2").store.heapBytes, 150_000)
       assert.include(cluster.health("n2").notCurrent, "--max-memory-mb")
     })
@@ -149,7 +149,7 @@ describe("a joiner", () => {
     const [joiner = "", ...holders] = cluster.names
     for (const name of holders) cluster.load(name, values)
     connect(cluster, holders)
-    cluster.pass(5000)
+    cluster.advance(5000)
     const fromMs = cluster.now()
     for (const name of cluster.names) cluster.announce(name)
     return { cluster, fromMs, holders, joiner }
@@ -162,12 +162,12 @@ describe("a joiner", () => {
         Effect.gen(function* () {
           const { cluster, fromMs, joiner } = yield* joining(count, { options: { publishes } })
           assert.isFalse(isCurrent(cluster, joiner))
-          passUntil(cluster, () => isCurrent(cluster, joiner))
+          advanceUntil(cluster, () => isCurrent(cluster, joiner))
           assert.strictEqual(cluster.state(joiner).store.size, values.length)
-          cluster.pass(5000)
-          const carrying = cluster.since(fromMs).filter((crossing) => crossing.values.length > 0)
+          cluster.advance(5000)
+          const carrying = cluster.since(fromMs).filter((sentMessage) => sentMessage.values.length > 0)
           assert.lengthOf(
-            carrying.flatMap((crossing) => crossing.values),
+            carrying.flatMap((sentMessage) => sentMessage.values),
             values.length
           )
           assert.lengthOf(new Set(carrying.map(({ from, to }) => `${from} ${to}`)), 1)
@@ -176,11 +176,11 @@ describe("a joiner", () => {
     )
   }
 
-  it.effect("a joiner on a slow link has one page on its way at a time", () =>
+  it.effect("a joiner on a slow link has one page in flight at a time", () =>
     Effect.gen(function* () {
       const delayMs = (bytes: number) => 5 + bytes / 250
-      const { cluster, fromMs, joiner } = yield* joining(3, { carry: ({ bytes }) => [delayMs(bytes)] })
-      passUntil(cluster, () => isCurrent(cluster, joiner))
+      const { cluster, fromMs, joiner } = yield* joining(3, { delaysMs: ({ bytes }) => [delayMs(bytes)] })
+      advanceUntil(cluster, () => isCurrent(cluster, joiner))
       const pages = cluster.since(fromMs).filter(({ kind, to }) => kind === "gossip_page" && to === joiner)
       assert.isAbove(pages.length, 3)
       pages
@@ -191,32 +191,35 @@ describe("a joiner", () => {
     })
   )
 
-  it.effect("a joiner whose peer dies goes on with another one, which sends only the rest", () =>
+  it.effect("a joiner whose peer dies continues with another one, which sends only the rest", () =>
     Effect.gen(function* () {
       let dead: string | undefined
-      const { cluster, fromMs, joiner } = yield* joining(3, { carry: ({ from }) => (from === dead ? [] : [10]) })
-      passUntil(cluster, () => cluster.state(joiner).store.size > 0)
+      const { cluster, fromMs, joiner } = yield* joining(3, { delaysMs: ({ from }) => (from === dead ? [] : [10]) })
+      advanceUntil(cluster, () => cluster.state(joiner).store.size > 0)
       dead = cluster.state(joiner).pulls.active?.peer
-      passUntil(cluster, () => isCurrent(cluster, joiner))
+      advanceUntil(cluster, () => isCurrent(cluster, joiner))
       assert.strictEqual(cluster.state(joiner).store.size, values.length)
       const rest = cluster
         .since(fromMs)
         .filter(({ from }) => from !== dead)
-        .flatMap((crossing) => crossing.values)
+        .flatMap((sentMessage) => sentMessage.values)
       assert.isBelow(rest.length, 0.8 * values.length)
     })
   )
 
-  it.effect("two joiners do not take each other for the cluster while a slow node has not been heard", () =>
+  it.effect("two joiners do not mistake each other for the whole cluster while discovery is incomplete", () =>
     Effect.gen(function* () {
-      const cluster = yield* service({ count: 3, carry: ({ from, to }) => [from === "n3" || to === "n3" ? 600 : 10] })
+      const cluster = yield* service({
+        count: 3,
+        delaysMs: ({ from, to }) => [from === "n3" || to === "n3" ? 600 : 10]
+      })
       cluster.load("n3", values)
       connect(cluster, ["n3"])
       for (const name of ["n1", "n2"]) cluster.announce(name, ["n1", "n2"], { isDiscovered: false })
-      cluster.pass(500)
+      cluster.advance(500)
       assert.deepStrictEqual([isCurrent(cluster, "n1"), isCurrent(cluster, "n2")], [false, false])
       for (const name of cluster.names) cluster.announce(name)
-      passUntil(cluster, () => isCurrent(cluster, "n1"))
+      advanceUntil(cluster, () => isCurrent(cluster, "n1"))
       assert.strictEqual(cluster.state("n1").store.size, values.length)
     })
   )
@@ -227,7 +230,7 @@ describe("a joiner", () => {
       cluster.names.forEach((name, index) => cluster.load(name, blocklist(100 * index, 100 * index + 100)))
       for (const name of cluster.names) cluster.announce(name)
       for (const name of cluster.names) {
-        passUntil(cluster, () => isCurrent(cluster, name))
+        advanceUntil(cluster, () => isCurrent(cluster, name))
         assert.strictEqual(cluster.state(name).store.size, 400, name)
       }
     })
@@ -236,16 +239,16 @@ describe("a joiner", () => {
   it.effect("a node is not current from a disconnect until it has pulled what it missed", () =>
     Effect.gen(function* () {
       let isAway = false
-      const cluster = yield* connected({ count: 2, carry: () => (isAway ? [] : [10]) })
+      const cluster = yield* connected({ count: 2, delaysMs: () => (isAway ? [] : [10]) })
       isAway = true
       cluster.announce("n1", cluster.names, { isConnected: false })
-      cluster.tell("n2", "missed")
-      cluster.pass(100)
+      cluster.broadcast("n2", "missed")
+      cluster.advance(100)
       assert.isFalse(isCurrent(cluster, "n1"))
       isAway = false
       cluster.announce("n1", cluster.names, { isConnected: true, connects: 2 })
       assert.isFalse(isCurrent(cluster, "n1"))
-      passUntil(cluster, () => isCurrent(cluster, "n1"))
+      advanceUntil(cluster, () => isCurrent(cluster, "n1"))
       assert.deepStrictEqual(cluster.known("n1"), ['"missed"'])
     })
   )
@@ -253,9 +256,9 @@ describe("a joiner", () => {
   it.effect("a cluster that has repaired a difference falls silent again", () =>
     Effect.gen(function* () {
       const { cluster } = yield* joining(5)
-      cluster.pass(10_000)
+      cluster.advance(10_000)
       const fromMs = cluster.now()
-      cluster.pass(60_000)
+      cluster.advance(60_000)
       assert.deepStrictEqual(cluster.since(fromMs).filter(isRepair), [])
     })
   )

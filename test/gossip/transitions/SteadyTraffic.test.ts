@@ -1,6 +1,4 @@
-/**
- * Partitions heal while clients go on, however often they write: news never puts a comparison off.
- */
+/** Partitions heal under steady writes, because a new value never postpones a comparison. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -15,19 +13,19 @@ import { Fault } from "../../../src/harness/history/History.ts"
 
 const millis = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 5000 }))
 
-describe("while there is news", () => {
+describe("under steady writes", () => {
   it.prop(
-    "the next comparison comes within the shortest interval, and never later than it was due before",
+    "after a backoff reset, the next comparison comes within the base interval, and never later than it was due",
     { waits: Schema.Array(millis), base: millis, equal: Schema.Boolean },
     ({ base, equal, waits }) => {
-      let pace = equal ? Backoff.increase(Backoff.start(0, base), 0, base) : Backoff.start(0, base)
+      let backoff = equal ? Backoff.increase(Backoff.start(0, base), 0, base) : Backoff.start(0, base)
       let now = 0
       for (const wait of waits) {
         now += wait
-        const next = Backoff.reset(pace, now, base)
-        assert.isAtMost(next.dueMs, Math.min(pace.dueMs, now + base))
+        const next = Backoff.reset(backoff, now, base)
+        assert.isAtMost(next.dueMs, Math.min(backoff.dueMs, now + base))
         assert.strictEqual(next.factor, 1)
-        pace = next
+        backoff = next
       }
     },
     { arbitrary: { runs: 200, seed: 1 } }

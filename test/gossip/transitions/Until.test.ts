@@ -1,16 +1,14 @@
-/**
- * When the forwarding of a value ends.
- */
+/** When the forwarding of a value ends: the `until` of a `gossip`. */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { asGSet } from "../../../src/gossip/data/GSet.ts"
 import type { Request } from "../../../src/gossip/Messages.ts"
 import type { State } from "../../../src/gossip/State.ts"
 import { names } from "../../node/Cluster.ts"
-import { first, take, type Taken } from "../Steps.ts"
+import { initialState, takeStep, type Taken } from "../Steps.ts"
 
 const receive = (state: State, now: number, from: string, message: Request, more = false) =>
-  take(
+  takeStep(
     state,
     { _tag: "Received", from, to: "n1", id: undefined, isReply: false, message },
     { self: "n1", nodes: names(5), now, wall: now, more },
@@ -40,7 +38,7 @@ it.effect.each([
   { node: "does not meet", settings: { meeting_ms: 0 }, hasMet: true, until: undefined }
 ])("a node that $node forwards a broadcast to two peers, with until $until", ({ hasMet, settings, until }) =>
   Effect.gen(function* () {
-    const fresh = yield* first({ meeting_ms: 150, ...settings })
+    const fresh = yield* initialState({ meeting_ms: 150, ...settings })
     const state = hasMet ? receive(fresh, 20, "n2", list).after : fresh
     assert.deepStrictEqual(ends(receive(state, 150, "c1", broadcast)), [until, until])
   })
@@ -48,13 +46,13 @@ it.effect.each([
 
 it.effect("a peer's value is forwarded with its until before its meeting begins", () =>
   Effect.gen(function* () {
-    assert.deepStrictEqual(ends(receive(yield* first(), 299, "n2", forward(1, 300))), [300, 300])
+    assert.deepStrictEqual(ends(receive(yield* initialState(), 299, "n2", forward(1, 300))), [300, 300])
   })
 )
 
 it.effect("a peer's value whose meeting has begun is not forwarded, but kept for a later meeting", () =>
   Effect.gen(function* () {
-    const taken = receive(yield* first(), 300, "n2", forward(1, 300))
+    const taken = receive(yield* initialState(), 300, "n2", forward(1, 300))
     assert.deepStrictEqual(ends(taken), [])
     assert.deepStrictEqual(asGSet(taken.after.store).slice(), [1])
     assert.isAbove(taken.after.meetings.dueMs ?? 0, 300)
@@ -63,14 +61,14 @@ it.effect("a peer's value whose meeting has begun is not forwarded, but kept for
 
 it.effect("a node that does not meet forwards a peer's value however late it is", () =>
   Effect.gen(function* () {
-    const state = yield* first({ meeting_ms: 0 })
+    const state = yield* initialState({ meeting_ms: 0 })
     assert.deepStrictEqual(ends(receive(state, 900, "n2", forward(1, 300))), [undefined, undefined])
   })
 )
 
 it.effect("values that share a message are forwarded for as long as any of them", () =>
   Effect.gen(function* () {
-    const { after } = receive(yield* first(), 200, "n2", forward(1, 450), true)
+    const { after } = receive(yield* initialState(), 200, "n2", forward(1, 450), true)
     assert.deepStrictEqual(ends(receive(after, 200, "n2", forward(2, 300))), [450, 450])
     assert.deepStrictEqual(ends(receive(after, 200, "n2", forward(2))), [undefined, undefined])
   })

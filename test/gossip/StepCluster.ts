@@ -1,6 +1,6 @@
 /**
- * A few gossiping nodes in virtual time, by pure steps alone: a test decides who is told what and when, what becomes of
- * every message, what the nodes' clocks show and whom they know. After every step the invariants are checked.
+ * A small cluster of gossip nodes in virtual time, driven by pure steps alone. A test controls the clients' writes, the
+ * fate of every message, and each node's clock and membership. The invariants are checked after every step.
  */
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -36,47 +36,50 @@ import { names } from "../node/Cluster.ts"
 import { seeded } from "./Seeded.ts"
 
 /** A message from one node to another. */
-export interface Crossing {
+export interface SentMessage {
   /** When it was sent, in ms of the test's time. */
   readonly at: number
   readonly from: string
   readonly to: string
-  /** Its type, or what a `gossip` says. */
+  /** The `kind` of a `gossip`, or else the type. */
   readonly kind: string
   readonly values: ReadonlyArray<Value>
-  /** Which meeting it is about; undefined if it is about none. */
+  /** The start of the meeting that it belongs to; undefined if none. */
   readonly meeting: number | undefined
   /** Bytes of the line, its line feed included. */
   readonly bytes: number
-  /** What the wire has of it. */
+  /** The body in its wire form. */
   readonly body: RawBody
 }
 
-/** What is not as in a cluster of five on a network that takes 10 ms and loses nothing. */
+/** Default: five nodes, on a network with a latency of 10 ms that loses nothing. */
 export interface Options {
   readonly count?: number
   readonly settings?: Partial<Settings.SettingsShape>
   readonly seed?: string | number
-  /** After how many ms a message arrives, once for every copy of it; never if it is lost. */
-  readonly carry?: (crossing: Crossing, random: Random.Random) => ReadonlyArray<number>
-  /** The nodes that a node knows. */
+  /** The delay of each copy of a message: none if it is lost, several if it is duplicated. */
+  readonly delaysMs?: (sentMessage: SentMessage, random: Random.Random) => ReadonlyArray<number>
+  /** The membership of each node. */
   readonly nodes?: (name: string) => ReadonlyArray<string>
-  /** Whom a node sends to. */
+  /** The peer sampler. */
   readonly peers?: Layer.Layer<Peers>
-  /** Peers written by others: of all messages they know only `gossip` with `messages` or `message`. */
-  readonly foreign?: ReadonlyArray<string>
-  /** Options of the nodes. With `publishes`, a message to {@link all} goes to each other node, and has a fate of its own there. */
+  /** Nodes that are third-party implementations: they understand only `gossip` with `messages` or `message`. */
+  readonly thirdParty?: ReadonlyArray<string>
+  /**
+   * Options of the nodes. With `publishes`, a message to {@link all} goes to each other node, and is delayed or lost
+   * independently for each.
+   */
   readonly options?: Partial<NodeOptions>
-  /** Nodes that act as those before 0.3.0 do: they have no link, and neither send nor read what is new since. */
+  /** Nodes that behave like versions before 0.3.0: they have no link, and neither send nor read the newer fields. */
   readonly legacy?: ReadonlyArray<string>
-  /** Is called with each step of a node, and must take it. */
+  /** Wraps each step of a node, and must call it. */
   readonly around?: <A>(name: string, step: () => A) => A
 }
 
 /** The address of all nodes. */
 export const all = "all"
 
-/** A link that is up, and knows all nodes. */
+/** A link that is connected and has completed discovery. */
 const healthy: Link = {
   isConnected: true,
   connects: 1,
@@ -87,10 +90,10 @@ const healthy: Link = {
   maxBytes: 1024 * 1024
 }
 
-/** When tests begin, in ms: a whole number of seconds, so that meetings begin then. */
+/** The start time of a test, in ms. It is a whole number of seconds, so that a meeting begins then. */
 export const start = 1_000_000
 
-/** Who hosts the meeting that begins then, among these nodes. */
+/** The host of the meeting that begins at `begin`. */
 export const hostOf = (nodes: ReadonlyArray<string>, begin: number): string => Hosts.of(nodes, begin, 1).join()
 
 interface Node {
@@ -98,7 +101,7 @@ interface Node {
   nodes: ReadonlyArray<string>
   link?: Link
   state: State
-  /** How far its machine's clock is ahead of the test's time, in ms. */
+  /** How far its wall clock is ahead of the test's time, in ms. */
   offset: number
   /** When it handled its first message. */
   awake: number | undefined
@@ -119,11 +122,11 @@ const { violations = () => [] } = Gossip.component(Settings.defaults, {
 const encode = encoder<Sent>(Sent.cases)
 const decode = Schema.decodeUnknownSync(Request)
 
-/** What a test sees of a `gossip`, whatever else it may be. */
+/** The `kind` of a `gossip`, or else the type of the message. */
 const kindOf = (request: Request) => (request.type === "gossip" ? request.kind : request.type)
 
-/** A body as its receiver gets it. Often many get the same one, so it is printed and read once. */
-const carried = memoize((sent: RawBody) => {
+/** A body as its receiver gets it. Memoized, because the same body often goes to many nodes. */
+const decodeOnce = memoize((sent: RawBody) => {
   const text = print(sent)
   const body: RawBody & { readonly messages?: ReadonlyArray<Value>; readonly message?: Value } = JSON.parse(text)
   const { message, messages = [] } = body
@@ -131,16 +134,16 @@ const carried = memoize((sent: RawBody) => {
   return { values, request: decode(body), bytes: Buffer.byteLength(text) }
 })
 
-/** A cluster of nodes that know nothing yet. */
-export const gather = Effect.fnUntraced(function* (options: Options = {}) {
-  const { carry = () => [10], count = 5, foreign = [], peers = Peers.layer, seed = 1, settings } = options
+/** Makes a cluster of empty nodes. */
+export const makeCluster = Effect.fnUntraced(function* (options: Options = {}) {
+  const { delaysMs = () => [10], count = 5, thirdParty = [], peers = Peers.layer, seed = 1, settings } = options
   const random = yield* seeded(`gathering ${seed}`)
   const selection = yield* Effect.provide(Peers, peers)
-  const everybody = names(count)
+  const allNodes = names(count)
   const nodes = new Map<string, Node>()
-  const strangers = new Map(foreign.map((name) => [name, new Map<string, Value>()]))
-  for (const name of everybody) {
-    if (strangers.has(name)) continue
+  const thirdPartyPeers = new Map(thirdParty.map((name) => [name, new Map<string, Value>()]))
+  for (const name of allNodes) {
+    if (thirdPartyPeers.has(name)) continue
     const state = initial(
       GSet.empty,
       Settings.change(Settings.defaults, { fanout: 0, meeting_ms: 1000, ...settings }),
@@ -149,7 +152,7 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     )
     nodes.set(name, {
       name,
-      nodes: options.nodes?.(name) ?? everybody,
+      nodes: options.nodes?.(name) ?? allNodes,
       state,
       offset: 0,
       awake: undefined,
@@ -157,25 +160,25 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
       hasEnded: false
     })
   }
-  const sent: Array<Crossing> = []
+  const sent: Array<SentMessage> = []
   const notes: Array<string> = []
   const replies: Array<Sent> = []
   const { around = (_, step) => step(), legacy = [] } = options
   const time = new VirtualTime()
   const now = () => start + time.now
-  /** What the messages under way say. */
-  const said = new Map<string, Crossing>()
+  /** The messages on the network, by their text. */
+  const inFlight = new Map<string, SentMessage>()
   const network: Network = new Network({
     time,
-    servers: new Map(everybody.map((name) => [name, name])),
+    servers: new Map(allNodes.map((name) => [name, name])),
     queue: (carrier) => new Ideal(carrier),
     latencies: ({ text }) => {
-      const crossing = said.get(text)
-      return crossing === undefined ? [] : carry(crossing, random)
+      const sentMessage = inFlight.get(text)
+      return sentMessage === undefined ? [] : delaysMs(sentMessage, random)
     },
     receive: ({ dest, src, text }) => {
-      const crossing = said.get(text)
-      if (crossing !== undefined) deliver(src, dest, crossing.body)
+      const sentMessage = inFlight.get(text)
+      if (sentMessage !== undefined) deliver(src, dest, sentMessage.body)
       return true
     }
   })
@@ -183,8 +186,8 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
   const post = (from: string, to: string, sentBody: RawBody): void => {
     const { ack: _ack, pulls: _pulls, ...released } = sentBody
     const body = legacy.includes(from) || legacy.includes(to) ? released : sentBody
-    const { bytes, request, values } = carried(body)
-    const crossing: Crossing = {
+    const { bytes, request, values } = decodeOnce(body)
+    const sentMessage: SentMessage = {
       at: now(),
       from,
       to,
@@ -194,15 +197,15 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
       bytes: bytes + `{"src": "${from}", "dest": "${to}", "body": }\n`.length,
       body
     }
-    // The text that the network carries is the place of the message in `sent`.
-    const text = String(sent.push(crossing) - 1)
-    said.set(text, crossing)
-    network.send({ src: from, dest: to, type: crossing.kind, text })
+    // The network carries only the index of the message in `sent`.
+    const text = String(sent.push(sentMessage) - 1)
+    inFlight.set(text, sentMessage)
+    network.send({ src: from, dest: to, type: sentMessage.kind, text })
   }
 
   const apply = (node: Node, transition: (state: State, env: Env) => Step, isTick = false): void => {
     const { link, name, nodes: known, offset, state } = node
-    // A node is not ticked before it is due, be it by what is lost when times are rounded.
+    // A node is never ticked before it is due, not even by a rounding error.
     const least = isTick ? dueOf(node) : -Infinity
     const env = { self: name, nodes: known, now: Math.max(now(), least), wall: now() + offset, random, link }
     const [after, outputs] = around(name, () => transition(state, env))
@@ -215,20 +218,20 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     for (const output of outputs) {
       if (output._tag === "Send") {
         const body = encode(output.body)
-        for (const to of output.to === all ? everybody.filter((other) => other !== name) : [output.to])
+        for (const to of output.to === all ? allNodes.filter((other) => other !== name) : [output.to])
           post(name, to, body)
       }
       if (output._tag === "Reply") replies.push(output.body)
       if (output._tag === "Note") notes.push(`${name}: ${output.text}`)
     }
-    plan(node)
+    scheduleTick(node)
   }
 
-  const take = (node: Node, input: Input<Request>): void =>
+  const runStep = (node: Node, input: Input<Request>): void =>
     apply(node, (state, env) => Gossip.step(state, input, env), input._tag === "Tick")
 
-  /** Plans the next tick of a node. One that was planned for another time does not happen. */
-  const plan = (node: Node): void => {
+  /** Schedules the next tick of a node, and cancels one that was scheduled for another time. */
+  const scheduleTick = (node: Node): void => {
     const at = Math.max(now(), dueOf(node))
     if (at === node.tick) return
     node.tick = at
@@ -236,104 +239,104 @@ export const gather = Effect.fnUntraced(function* (options: Options = {}) {
     time.at(at - start, () => {
       if (node.tick !== at) return
       node.tick = Infinity
-      take(node, { _tag: "Tick" })
+      runStep(node, { _tag: "Tick" })
     })
   }
 
-  /** What a peer does that was written by others: it stores what it learns, and refuses what it does not know. */
-  const stepAsStranger = (name: string, from: string, body: RawBody, relay: boolean): void => {
-    const known = strangers.get(name)
+  /** The step of a third-party peer: it stores new values, and refuses message types that it does not know. */
+  const stepThirdParty = (name: string, from: string, body: RawBody, relay: boolean): void => {
+    const known = thirdPartyPeers.get(name)
     if (known === undefined) return
     if (body["type"] !== "gossip") {
       if (body["type"] !== "error") post(name, from, { type: "error", code: 10, text: "what?" })
       return
     }
-    const fresh = carried(body).values.filter((value) => !known.has(key(value)))
+    const fresh = decodeOnce(body).values.filter((value) => !known.has(key(value)))
     for (const value of fresh) known.set(key(value), value)
     if (relay && fresh.length > 0)
-      for (const peer of everybody) if (peer !== name) post(name, peer, { type: "gossip", messages: fresh })
+      for (const peer of allNodes) if (peer !== name) post(name, peer, { type: "gossip", messages: fresh })
   }
 
   const deliver = (from: string, to: string, body: RawBody): void => {
     const node = nodes.get(to)
-    if (node === undefined) return stepAsStranger(to, from, body, false)
+    if (node === undefined) return stepThirdParty(to, from, body, false)
     // A node with a link gets nothing before it has connected.
     if (!node.hasEnded && (options.options === undefined || node.link !== undefined || legacy.includes(to)))
-      take(node, { _tag: "Received", from, to, id: undefined, isReply: false, message: carried(body).request })
+      runStep(node, { _tag: "Received", from, to, id: undefined, isReply: false, message: decodeOnce(body).request })
   }
 
-  /** Lets time pass until then: messages arrive and nodes tick, also those that are due at the end. */
-  const passUntil = (end: number): void => {
+  /** Advances virtual time to `end`. Messages and ticks that are due exactly then are included. */
+  const advanceTo = (end: number): void => {
     while (time.next <= end - start) time.step()
     time.advance(end - start, Infinity, constFalse)
   }
 
-  const nodeOf = (name: string): Node => nodes.get(name) ?? assert.fail(`${name} is no node of this cluster`)
+  const nodeOf = (name: string): Node => nodes.get(name) ?? assert.fail(`${name} is not a node of this cluster`)
 
   return {
-    names: everybody,
+    names: allNodes,
     /** All messages so far, those that were lost included. */
     sent,
-    /** What nodes have said in their logs, each with the name of the node. */
+    /** The log lines of all nodes, each prefixed with the node's name. */
     notes,
-    /** What nodes have answered their clients. */
+    /** The replies of all nodes to their clients. */
     replies,
     now,
-    /** Gives a node values as its journal would. */
+    /** Loads values into a node, as a journal replay would. */
     load: (name: string, values: ReadonlyArray<Value>): void => {
       const node = nodeOf(name)
       node.state = update(node.state, { store: node.state.store.merge(values, Infinity).replica })
     },
-    /** The transport of a node says who all nodes are, and what has changed about its link. */
-    announce: (name: string, members: ReadonlyArray<string> = everybody, changes: Partial<Link> = {}): void => {
+    /** Gives a node a membership update from its transport, with changes to its link. */
+    announce: (name: string, members: ReadonlyArray<string> = allNodes, changes: Partial<Link> = {}): void => {
       const node = nodeOf(name)
       node.nodes = members
       node.link = { ...(node.link ?? healthy), legacyPeers: new Set(legacy), ...changes }
       apply(node, Protocol.onMembers)
     },
-    /** A graceful shutdown of a node begins. */
+    /** Begins a graceful shutdown of a node. */
     drain: (name: string, isDurable = false): void =>
       apply(nodeOf(name), (state, env) => Protocol.onDrain(state, env, isDurable)),
     health: (name: string) => Protocol.health(nodeOf(name).state),
     lagMs: (name: string): number => Protocol.lagMs(nodeOf(name).state, now()),
     state: (name: string): State => nodeOf(name).state,
-    /** A client tells a node values. A peer written by others forwards them to everybody. */
-    tell: (name: string, ...values: ReadonlyArray<Value>): void => {
-      if (strangers.has(name)) stepAsStranger(name, "c1", { type: "gossip", messages: values }, true)
+    /** A client broadcasts values at a node. A third-party peer forwards them to all nodes. */
+    broadcast: (name: string, ...values: ReadonlyArray<Value>): void => {
+      if (thirdPartyPeers.has(name)) stepThirdParty(name, "c1", { type: "gossip", messages: values }, true)
       else for (const message of values) deliver("c1", name, { type: "broadcast", message })
     },
-    /** A message arrives at a node that a test has made up. */
-    hand: deliver,
-    /** Lets so many ms pass. */
-    pass: (ms: number): void => passUntil(now() + ms),
-    passUntil,
-    /** Sets how far the clock of a node's machine is ahead of the test's time, in ms. */
+    /** Delivers a hand-made message to a node at once. */
+    deliver,
+    /** Advances virtual time by `ms`. */
+    advance: (ms: number): void => advanceTo(now() + ms),
+    advanceTo,
+    /** Sets how far a node's wall clock is ahead of the test's time, in ms. */
     setClock: (name: string, offset: number): void => void (nodeOf(name).offset = offset),
-    /** The input of a node ends: it takes its last step. */
+    /** Ends a node's input: it takes its last step. */
     end: (name: string): void => {
       const node = nodeOf(name)
-      take(node, { _tag: "Ended" })
+      runStep(node, { _tag: "Ended" })
       node.hasEnded = true
-      plan(node)
+      scheduleTick(node)
     },
-    /** A node crashes and starts again with the values that it knows. */
+    /** Crashes a node and restarts it with its values. */
     crash: (name: string): void => {
       const node = nodeOf(name)
       node.state = recover(node.state, selection)
       node.awake = undefined
-      plan(node)
+      scheduleTick(node)
     },
-    /** What a node knows, as keys in their order. */
+    /** The canonical keys of a node's values, sorted. */
     known: (name: string): ReadonlyArray<string> => {
-      const stranger = strangers.get(name)
+      const thirdPartyPeer = thirdPartyPeers.get(name)
       return (
-        stranger === undefined ? asGSet(nodeOf(name).state.store).slice().map(key) : [...stranger.keys()]
+        thirdPartyPeer === undefined ? asGSet(nodeOf(name).state.store).slice().map(key) : [...thirdPartyPeer.keys()]
       ).toSorted()
     },
-    /** The messages that were sent since a time in ms of the test's. */
-    since: (at: number): ReadonlyArray<Crossing> => sent.filter((crossing) => crossing.at >= at)
+    /** The messages that were sent at or after a time, in ms of the test's time. */
+    since: (at: number): ReadonlyArray<SentMessage> => sent.filter((sentMessage) => sentMessage.at >= at)
   }
 })
 
 /** A cluster under test. */
-export type Gathering = Effect.Success<ReturnType<typeof gather>>
+export type StepCluster = Effect.Success<ReturnType<typeof makeCluster>>

@@ -1,6 +1,4 @@
-/**
- * Gossip as a part that others stand on: what is added, what is learned, and a set on top of it.
- */
+/** The `Gossip` service for other parts: `add`, `learned`, and a G-Set built on them. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -24,7 +22,7 @@ const Add = body("add", { element: Schema.Json })
 const AddOk = body("add_ok", {})
 const Elements = body("read_ok", { value: Schema.Array(Schema.Json) })
 
-/** A set that grows, by Maelstrom's messages. */
+/** A G-Set on top of gossip, with the messages of Maelstrom's g-set workload. */
 const gSet = Layer.mergeAll(
   Handler.layer({
     request: Add,
@@ -45,7 +43,7 @@ const gSet = Layer.mergeAll(
 ).pipe(Layer.provideMerge(Gossip.layer))
 
 /** Broadcast by handlers on top of gossip, so that the simulator's clients reach `add`. */
-const again = Layer.mergeAll(
+const broadcastByAdd = Layer.mergeAll(
   Handler.layer({
     request: Broadcast,
     sends: [BroadcastOk],
@@ -67,8 +65,8 @@ const again = Layer.mergeAll(
 
 const wake = message({ type: "gossip_stats" })
 
-/** Runs an Effect inside a gossip node of a cluster of this many, once the node is awake. */
-const inside = Effect.fnUntraced(function* <A, E>(effect: Effect.Effect<A, E, Gossip>, nodes = 1) {
+/** Runs an Effect inside one gossip node of a cluster of `nodes`, once the node is awake. */
+const runInNode = Effect.fnUntraced(function* <A, E>(effect: Effect.Effect<A, E, Gossip>, nodes = 1) {
   const result = yield* Ref.make<Fiber.Fiber<A, E> | undefined>(undefined)
   const part = Layer.effectDiscard(Effect.flatMap(Effect.forkScoped(effect), (fiber) => Ref.set(result, fiber))).pipe(
     Layer.provideMerge(Gossip.layer)
@@ -111,9 +109,9 @@ describe("Gossip.add", () => {
     }).pipe(Effect.provide(TestNode.layer(gSet, { seed: 1 })))
   )
 
-  it.effect("a value is stored once, and it is when add is done", () =>
+  it.effect("a value is stored once, and is known as soon as add completes", () =>
     Effect.gen(function* () {
-      const { value } = yield* inside(
+      const { value } = yield* runInNode(
         Effect.gen(function* () {
           const { add, known } = yield* Gossip
           yield* add("x")
@@ -125,9 +123,9 @@ describe("Gossip.add", () => {
     })
   )
 
-  it.effect("a value stays what it was when it was added, whatever the caller does with it afterwards", () =>
+  it.effect("a value is copied when it is added, so later mutation by the caller has no effect", () =>
     Effect.gen(function* () {
-      const { value } = yield* inside(
+      const { value } = yield* runInNode(
         Effect.gen(function* () {
           const { add, known } = yield* Gossip
           const counter = { count: 1 }
@@ -143,7 +141,7 @@ describe("Gossip.add", () => {
 
   it.effect("a value may be a proxy, as reactive objects are", () =>
     Effect.gen(function* () {
-      const { value } = yield* inside(
+      const { value } = yield* runInNode(
         Gossip.use(({ add, known }) => Effect.andThen(add(new Proxy({ a: 1 }, {})), known))
       )
       assert.deepStrictEqual(value, [{ a: 1 }])
@@ -152,7 +150,7 @@ describe("Gossip.add", () => {
 
   it.effect("a value is sent to the peers that a client's broadcast would go to", () =>
     Effect.gen(function* () {
-      const { sent } = yield* inside(
+      const { sent } = yield* runInNode(
         Gossip.use(({ add }) => add("x")),
         5
       )
@@ -170,7 +168,7 @@ describe("Gossip.add", () => {
     ["an array that is nested very deep", deep(100_000)]
   ] as const)("%s is refused by `Gossip.add` and not stored", ([, value]) =>
     Effect.gen(function* () {
-      const { value: outcome } = yield* inside(
+      const { value: outcome } = yield* runInNode(
         Effect.gen(function* () {
           const { add, known } = yield* Gossip
           const error = yield* Effect.flip(add(value))
@@ -182,7 +180,7 @@ describe("Gossip.add", () => {
     })
   )
 
-  it.live.each([1, 2, 3])("a cluster that adds what it is asked to broadcast loses nothing, seed %i", (seed) =>
+  it.live.each([1, 2, 3])("a cluster that broadcasts through Gossip.add loses nothing under faults, seed %i", (seed) =>
     Effect.gen(function* () {
       const scenario: Scenario.Scenario = {
         ...Scenario.defaults,
@@ -193,7 +191,7 @@ describe("Gossip.add", () => {
         nemesis: ["partition", "crash", "pause"],
         nemesis_interval: 1000
       }
-      const { verdict } = yield* Simulation.simulate({ scenario, parts: again })
+      const { verdict } = yield* Simulation.simulate({ scenario, parts: broadcastByAdd })
       assert.deepStrictEqual(verdict.defects, [])
       assert.deepStrictEqual([verdict.valid, verdict.complete], [true, true])
     })
@@ -222,9 +220,9 @@ describe("Gossip.learned", () => {
     })
   )
 
-  it.effect("`Gossip.learned` begins with everything for those who listen later", () =>
+  it.effect("`Gossip.learned` replays all known values to a late subscriber", () =>
     Effect.gen(function* () {
-      const { value } = yield* inside(
+      const { value } = yield* runInNode(
         Effect.gen(function* () {
           const { add, learned } = yield* Gossip
           yield* Effect.forEach(["a", "b", "c"], add)
