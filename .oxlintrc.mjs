@@ -17,6 +17,7 @@ const layers = {
   services: ["node", "protocol"],
   gossip: ["node", "protocol", "text"],
   map: ["gossip", "node", "protocol"],
+  http: ["map", "gossip", "node", "protocol"],
   promises: ["map", "protocol"],
   planning: ["gossip"],
   "harness/faults": ["protocol", "text"],

@@ -78,14 +78,15 @@ const writePlayground = Effect.gen(function* () {
 /** The modules that the executable loads on demand, each as a separate bundle. */
 const lazy: Readonly<Record<string, string>> = {
   "./Client.ts": "./Nats.cjs",
-  "./Exporters.ts": "./Exporters.cjs"
+  "./Exporters.ts": "./Exporters.cjs",
+  "../http/Server.ts": "./Http.cjs"
 }
 
 /** Marks the lazily imported modules as external. */
 const externalizeLazy: esbuild.Plugin = {
   name: "apart",
   setup: ({ onResolve }) => {
-    onResolve({ filter: /^\.\// }, ({ kind, path }) => {
+    onResolve({ filter: /^\.\.?\// }, ({ kind, path }) => {
       const bundled = kind === "dynamic-import" ? lazy[path] : undefined
       return bundled === undefined ? undefined : { path: bundled, external: true }
     })
@@ -100,7 +101,8 @@ const executable = bundle({
     "cli/Main": "src/cli/Main.ts",
     "cli/Thread": "src/cli/runs/Thread.ts",
     "cli/Nats": "src/transport/nats/Client.ts",
-    "cli/Exporters": "src/cli/Exporters.ts"
+    "cli/Exporters": "src/cli/Exporters.ts",
+    "cli/Http": "src/http/Server.ts"
   },
   plugins: [externalizeLazy],
   // Code that runs from cached bytecode has `require`, but no `import`.

@@ -12,7 +12,7 @@ export interface Options {
   readonly data: string | undefined
   readonly durability: FileJournal.Durability
   /** Default: none, as under Maelstrom. */
-  readonly cluster?: string
+  readonly cluster?: string | undefined
 }
 
 /** The error with the exit code for it. */

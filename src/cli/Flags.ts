@@ -50,6 +50,14 @@ export const number = (name: string, range: Range.Range): Flag.Flag<number> => {
   )
 }
 
+/** A flag that takes a port, and may be left out. */
+export const optionalPort = (name: string): Flag.Flag<number | undefined> =>
+  Flag.withDefault(number(name, { minimum: 1, maximum: 65_535, isInteger: true }), undefined)
+
+/** A flag that takes free text, and may be left out. */
+export const optionalText = (name: string, metavar: string): Flag.Flag<string | undefined> =>
+  last(Flag.String(name)).pipe(Flag.withMetavar(metavar), Flag.withDefault(undefined))
+
 /** A flag that takes a number, which is multiplied by `unit`. */
 export const counted = (
   name: string,

@@ -28,8 +28,9 @@ export interface Options {
 }
 
 /** What nodes say to each other, and what clients ask and are told. */
-const amongPeers = Object.keys(PeerMessage.cases)
-const types = { in: [...amongPeers, "broadcast", "read"], out: [...amongPeers, "broadcast_ok", "read_ok"] }
+const amongPeers = [...Object.keys(PeerMessage.cases), "gossip_map", "gossip_announced", "gossip_announced_ask"]
+const ofClients = ["broadcast", "read", "map_put", "map_remove", "map_get", "map_list", "map_watch"]
+const types = { in: [...amongPeers, ...ofClients], out: [...amongPeers, ...ofClients.map((type) => `${type}_ok`)] }
 
 /** Counters that nothing may touch for a while. They are 0 from the start, so that nobody takes one for missing. */
 const untouched = [

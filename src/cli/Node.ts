@@ -10,6 +10,7 @@ import type * as LogLevel from "effect/LogLevel"
 import * as Queue from "effect/Queue"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
+import type { Gossip, LocalNode } from "../gossip/Gossip.ts"
 import { type Options, parts, peerChoices } from "../gossip/Parts.ts"
 import * as Settings from "../gossip/Settings.ts"
 import * as Status from "../gossip/Status.ts"
@@ -83,12 +84,12 @@ const greet = Effect.gen(function* () {
 })
 
 /**
- * Runs a node over this transport, with further parts. Its log begins with the settings, and ends with the counters.
+ * Runs a node over this transport, with further parts, which may use the set. Its log begins with the settings, and ends with the counters.
  */
 export const operate = Effect.fnUntraced(function* <E, R, E2 = never>(
   options: Options,
   transport: Layer.Layer<Transport, E, R>,
-  further: Layer.Layer<never, E2, Node.Provided>
+  further: Layer.Layer<never, E2, Node.Provided | Gossip | LocalNode>
 ) {
   yield* reportSettings(options)
   // Immediately: the signal ends a process that does not listen yet.
@@ -98,7 +99,7 @@ export const operate = Effect.fnUntraced(function* <E, R, E2 = never>(
   )
   yield* Effect.forkScoped(Effect.forever(Effect.delay(reportCounters("Debug"), reportInterval)))
   yield* Effect.addFinalizer(() => reportCounters("Info"))
-  yield* Effect.provide(Node.runIn(yield* NodeState, Layer.merge(parts(options), further)), transport)
+  yield* Effect.provide(Node.runIn(yield* NodeState, Layer.provideMerge(further, parts(options))), transport)
 }, Effect.scoped)
 
 /** Runs the node on standard input and output. It ends when standard output takes nothing any more. */

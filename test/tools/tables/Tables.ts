@@ -4,7 +4,7 @@
  * Each lies between two markers, `<!-- name: npm run tables -->` and `<!-- /name -->`.
  */
 import * as Flags from "../../../src/cli/Flags.ts"
-import * as Serve from "../../../src/cli/Serve.ts"
+import * as Serve from "../../../src/cli/commands/Serve.ts"
 import * as Plan from "../../../src/cli/commands/Plan.ts"
 import * as Simulate from "../../../src/cli/commands/Simulate.ts"
 import * as Test from "../../../src/cli/commands/Test.ts"

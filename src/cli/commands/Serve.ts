@@ -1,0 +1,147 @@
+/**
+ * `serve`: a node of a cluster on several machines, which talk over NATS, or a cluster of one.
+ */
+import { hostname } from "node:os"
+import * as Config from "effect/Config"
+import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
+import * as Layer from "effect/Layer"
+import * as Ref from "effect/Ref"
+import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
+import * as Parts from "../../gossip/Parts.ts"
+import { ReplicatedMap } from "../../map/ReplicatedMap.ts"
+import { NodeState } from "../../node/State.ts"
+import * as NatsTransport from "../../transport/NatsTransport.ts"
+import { variables } from "../../transport/nats/Options.ts"
+import * as StandaloneTransport from "../../transport/StandaloneTransport.ts"
+import type { Transport } from "../../node/Transport.ts"
+import * as Data from "../Data.ts"
+import * as Flags from "../Flags.ts"
+import * as Monitor from "../Monitor.ts"
+import * as Nats from "../Nats.ts"
+import * as Node from "../Node.ts"
+import * as Process from "../Process.ts"
+import * as Sidecar from "../Sidecar.ts"
+
+/** A flag of all commands for NATS, which a standalone node does without. Its variable is not read. */
+const unlessStandalone = (name: string, metavar: string, { flag, meaning }: Flags.Description) =>
+  Flags.free(flag, meaning, Flags.optionalText(name, metavar))
+
+/** The flags besides those of every node. */
+export const described = {
+  ...Nats.described,
+  nats: unlessStandalone("nats", "urls", Nats.described.nats),
+  cluster: unlessStandalone("cluster", "name", Nats.described.cluster),
+  standalone: Flags.toggle("standalone", "Runs a cluster of one, without NATS; it needs no --cluster"),
+  node: Flags.free(
+    "--node NAME",
+    "The name of this node, which no other living node of the cluster may have; that of the machine unless given",
+    Flags.optionalText("node", "name")
+  ),
+  ...Flags.kept,
+  ...Flags.guards,
+  ...Sidecar.described,
+  metricsPort: Flags.free(
+    "--metrics-port PORT",
+    "Serves /metrics for Prometheus, /healthz and /readyz at this port",
+    Flags.optionalPort("metrics-port")
+  ),
+  metricsHost: {
+    ...Flags.free(
+      "--metrics-host HOST",
+      "The address of that port; only this machine reaches it unless told otherwise (127.0.0.1)",
+      Flags.last(Flag.String("metrics-host")).pipe(Flag.withMetavar("host"), Flag.withDefault("127.0.0.1"))
+    ),
+    usual: "127.0.0.1"
+  }
+}
+
+/** Without a listener, this signal opens Node's debugger, where everybody on the machine may run code as the node. */
+const withoutDebugger = Effect.sync(() => {
+  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for signals
+  process.on("SIGUSR1", constVoid)
+})
+
+/** A node without a disk that could not hand its writes to a peer has lost them. Its log says how many. */
+const failIfUndelivered = Effect.flatMap(Effect.flatMap(NodeState, Ref.get), ({ health }) =>
+  (health?.undelivered ?? 0) === 0 ? Effect.void : Process.markFailed
+)
+
+interface TransportFlags extends Omit<Nats.Options, "cluster" | "nats"> {
+  readonly nats: string | undefined
+  readonly cluster: string | undefined
+  readonly standalone: boolean
+  readonly data: string | undefined
+}
+
+const usage = (message: string) => new Process.UsageError({ message })
+
+/** A node is never alone by default: one whose `--nats` was forgotten would look healthy, and share nothing. */
+const transportOf = Effect.fnUntraced(function* (
+  { cluster, data, nats, standalone, ...flags }: TransportFlags,
+  node: string
+): Effect.fn.Return<Layer.Layer<Transport, NatsTransport.NatsError>, Process.UsageError> {
+  if (standalone) {
+    if (nats !== undefined) return yield* usage("--standalone: runs without NATS; leave out either it or --nats")
+    return StandaloneTransport.layer(node)
+  }
+  const servers = nats ?? (yield* Effect.orDie(Config.withDefault(Config.String(variables.servers), undefined)))
+  if (servers === undefined) {
+    return yield* usage(`Missing required flag: --nats, or ${variables.servers}; --standalone runs a cluster of one`)
+  }
+  if (cluster === undefined) return yield* usage("Missing required flag: --cluster (--help tells more)")
+  const connection = Nats.connection({ ...flags, cluster, nats: servers })
+  return NatsTransport.layer({ ...connection, cluster, node, waitForServer: data === undefined })
+})
+
+/** The subcommand. */
+export const serve = Command.make(
+  "serve",
+  { ...Flags.parsers(described), options: { ...Flags.node, profile: Flags.givenProfile } },
+  Effect.fnUntraced(function* (flags) {
+    const {
+      cluster,
+      data,
+      durability,
+      maxMemoryMb,
+      metricsHost,
+      metricsPort,
+      node = hostname(),
+      refuseConfigure
+    } = flags
+    const transport = yield* transportOf(flags, node)
+    // As from a variable that is not set. Node would listen on all addresses.
+    if (metricsHost === "") return yield* usage("--metrics-host: is empty; name an address, or leave it out")
+    const http = yield* Sidecar.configure(flags)
+    if (flags.standalone && http === undefined)
+      yield* Effect.logWarning("without --http-port, no client reaches this node")
+    yield* withoutDebugger
+    const options = Parts.ofService({ ...flags.options, maxMemoryMb, refuseConfigure })
+    const map = Layer.provide(ReplicatedMap.layerNoDeps, Parts.configuration(options))
+    const parts = http === undefined ? map : Layer.provide(Layer.effectDiscard(Sidecar.serve(http)), map)
+    yield* Monitor.monitored({ host: metricsHost, port: metricsPort }, node, (monitor) =>
+      Data.keep({ data, durability, cluster }, Node.operate(options, transport, Layer.merge(parts, monitor)))
+    ).pipe(
+      Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
+      Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message }))),
+      Effect.onInterrupt(() => (data === undefined ? failIfUndelivered : Effect.void)),
+      Effect.provide(NodeState.layer())
+    )
+  })
+).pipe(
+  Command.withDescription(
+    "Runs a node of a cluster on several machines. They talk over NATS, whose server runs beside them. " +
+      "With --http-port, programs in any language use it over HTTP. SIGTERM ends the node in good order."
+  ),
+  Command.withExamples([
+    {
+      command: `${Process.called()} serve --nats nats://m1 --cluster shop --data /var/lib/gossip`,
+      description: "the same on every machine"
+    },
+    {
+      command: `${Process.called()} serve --standalone --http-port 8080`,
+      description: "a cluster of one, to try with curl"
+    }
+  ])
+)

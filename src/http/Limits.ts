@@ -1,0 +1,24 @@
+/**
+ * The limits of the HTTP port, besides those of the map. docs/HTTP.md states them.
+ */
+
+/** Sizes, counts and timeouts. */
+export const limits = {
+  /** No message carries more by default. The node refuses a value that comes too close. */
+  bodyBytes: 1024 * 1024,
+  /** A page ends before it exceeds this, unless it would be empty. */
+  pageBytes: 1024 * 1024,
+  /** Watchers and announcements count too, so they cannot take all. */
+  connections: 1024,
+  watchers: 256,
+  announcements: 256,
+  /** A client has this long to send a request. */
+  requestTimeoutMs: 30_000,
+  /** Above the 90 s for which Go's client reuses a connection. If the server closed it first, a request could be lost in the race. */
+  idleTimeoutMs: 120_000,
+  /** A client that takes nothing of a response for one to two such spans is dropped. */
+  sendTimeoutMs: 15_000,
+  keepAliveIntervalMs: 10_000,
+  /** Requests to a node that has just started wait this long for it to catch up. Finding that it is alone takes it up to 5 s. */
+  catchUpWaitMs: 6000
+} as const
