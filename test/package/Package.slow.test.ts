@@ -105,7 +105,7 @@ class Project extends Context.Service<
 
       const topics = (yield* fs.readDirectory(path.join(root, "docs/library"))).map((name) => `docs/library/${name}`)
       const pages = yield* Effect.forEach(
-        ["docs/LIBRARY.md", ...topics, "docs/JOURNAL.md", "docs/OPERATIONS.md", "AGENTS.md"],
+        ["docs/LIBRARY.md", ...topics, "docs/JOURNAL.md", "docs/MAP.md", "docs/OPERATIONS.md", "AGENTS.md"],
         (page) => fs.readFileString(path.join(root, page))
       )
       const guides = pages.join("\n")
@@ -377,6 +377,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
             "votes.ts",
             "votes.test.ts",
             "kept.ts",
+            "keys.ts",
             "blocklist.ts",
             "shop.ts",
             "shout.ts",

@@ -1,0 +1,69 @@
+#!/usr/bin/env python3
+"""Service discovery through a sidecar, with the standard library alone.
+
+    discovery.py announce web/host-7 '{"port": 8080}'   an instance: its key is there while it runs
+    discovery.py watch web/                             a client: prints the instances whenever they change
+
+GOSSIP_URL names the sidecar. In a service, run either function in a daemon thread.
+"""
+import http.client
+import json
+import os
+import sys
+import time
+import urllib.error
+import urllib.parse
+import urllib.request
+
+SIDECAR = os.environ.get("GOSSIP_URL", "http://127.0.0.1:8080")
+opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))  # not through $http_proxy
+
+
+def events(method, path, body=None):
+    """Yields the events of one connection. It pauses at the end, so that the caller can reconnect."""
+    request = urllib.request.Request(SIDECAR + path, body, method=method)
+    try:
+        # The sidecar sends a comment every 10 s, so this much silence means that it hangs.
+        with opener.open(request, timeout=30) as response:
+            for line in response:
+                if line.startswith(b"data:") and line.endswith(b"\n"):
+                    yield json.loads(line[5:])
+    except urllib.error.HTTPError as error:
+        if error.code != 503:
+            raise RuntimeError(json.load(error)["detail"]) from None
+    except (OSError, http.client.HTTPException) as error:
+        print(f"sidecar: {error}", file=sys.stderr)
+    time.sleep(1)
+
+
+def announce(key, value):
+    """Holds a key for as long as this process lives, also across restarts of the sidecar."""
+    while True:
+        for _ in events("PUT", "/v1/announcements/" + urllib.parse.quote(key, safe=""), json.dumps(value).encode()):
+            print(f"announced {key}", flush=True)
+
+
+def watch(prefix):
+    """Yields all keys with a prefix, at first and after each change."""
+    while True:
+        # Each connection begins with all keys, so those that went in between are not in the new copy.
+        instances, synced = {}, False
+        for event in events("GET", "/v1/watch?" + urllib.parse.urlencode({"prefix": prefix})):
+            if event["type"] == "put":
+                instances[event["key"]] = event["value"]
+            elif event["type"] == "synced":
+                synced = True
+            else:
+                instances.pop(event["key"], None)
+            if synced:
+                yield dict(instances)
+
+
+if __name__ == "__main__":
+    if len(sys.argv) == 4 and sys.argv[1] == "announce":
+        announce(sys.argv[2], json.loads(sys.argv[3]))
+    elif len(sys.argv) == 3 and sys.argv[1] == "watch":
+        for found in watch(sys.argv[2]):
+            print(json.dumps(found, sort_keys=True), flush=True)
+    else:
+        sys.exit(__doc__)

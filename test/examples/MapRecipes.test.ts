@@ -1,0 +1,69 @@
+/**
+ * The recipes of docs/MAP.md in TypeScript.
+ */
+import { createServer } from "node:http"
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as TestClock from "effect/testing/TestClock"
+import { block, guard, unblock } from "../../docs/examples/map/blocklist.ts"
+import { parts } from "../../docs/examples/map/feature-flags.ts"
+import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
+import { join } from "../../src/promises.ts"
+import { freePort } from "../nats/Servers.ts"
+
+it("the blocklist refuses an address until it is unblocked, or its time is over", async ({ onTestFinished }) => {
+  const { close, map } = await join({ standalone: true })
+  const port = await Effect.runPromise(freePort)
+  const server = createServer(guard(map, (_, response) => response.end()))
+  await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve))
+  onTestFinished(() => void server.close())
+  onTestFinished(close)
+  const status = async () => (await fetch(`http://127.0.0.1:${port}`, { method: "HEAD" })).status
+
+  await block(map, "203.0.113.9", "abuse", "1 hour")
+  assert.strictEqual(await status(), 200)
+  await block(map, "127.0.0.1", "abuse", "1 hour")
+  assert.strictEqual(await status(), 403)
+  await unblock(map, "127.0.0.1")
+  assert.strictEqual(await status(), 200)
+
+  await block(map, "127.0.0.1", "abuse", "1 hour")
+  const changes = map.watch("block/127.")[Symbol.asyncIterator]()
+  await changes.next()
+  await block(map, "127.0.0.1", "a shorter ban", "50ms")
+  for await (const { type } of { [Symbol.asyncIterator]: () => changes }) if (type === "expire") break
+  assert.strictEqual(await status(), 200)
+})
+
+it.effect("feature flags roll out to the same users at every node, and agree after a partition", () =>
+  Effect.gen(function* () {
+    const { ask, heal, partition } = yield* TestCluster
+    const users = Array.from({ length: 100 }, (_, index) => `user-${index}`)
+    const enabledAt = (node: string) =>
+      Effect.filter(users, (user) =>
+        Effect.map(ask(node, { type: "is_enabled", flag: "checkout", user }), ({ enabled }) => enabled === true)
+      )
+    const set = (node: string, percent: number) =>
+      Effect.andThen(ask(node, { type: "set_flag", flag: "checkout", percent }), TestClock.adjust("2 seconds"))
+    const conflicts = Effect.map(ask("n1", { type: "conflicts", flag: "checkout" }), (reply) => reply["conflicts"])
+
+    assert.isEmpty(yield* enabledAt("n2"))
+    yield* set("n0", 30)
+    const early = yield* enabledAt("n2")
+    assert.closeTo(early.length, 30, 15)
+    assert.deepStrictEqual(yield* enabledAt("n1"), early)
+
+    yield* partition([["n0"], ["n1", "n2"]])
+    yield* set("n0", 0)
+    yield* set("n2", 100)
+    assert.isEmpty(yield* enabledAt("n0"))
+    yield* heal
+    yield* TestClock.adjust("1 minute")
+    assert.deepStrictEqual(yield* enabledAt("n0"), users)
+    assert.deepStrictEqual(yield* conflicts, [{ percent: 0 }])
+
+    yield* set("n1", 60)
+    assert.includeMembers(yield* enabledAt("n0"), early)
+    assert.deepStrictEqual(yield* conflicts, [])
+  }).pipe(Effect.provide(TestCluster.layer(parts, { nodes: 3, seed: 1 })))
+)

@@ -1,0 +1,65 @@
+/**
+ * Python's standard library as a client of the HTTP API.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Queue from "effect/Queue"
+import * as ChildProcess from "effect/process/ChildProcess"
+import { serve, standalone } from "../http/Sidecar.ts"
+import { linesOf, live, root } from "../process/Executable.ts"
+
+const python = Effect.fnUntraced(function* (url: string, ...args: ReadonlyArray<string>) {
+  const env = { GOSSIP_URL: url, no_proxy: "*" }
+  const child = yield* ChildProcess.make("python3", ["-B", ...args], { cwd: root, env, extendEnv: true })
+  return {
+    next: Queue.take(yield* linesOf(child.stdout)),
+    kill: Effect.andThen(
+      Effect.sync(() => process.kill(child.pid, "SIGKILL")),
+      Effect.exit(child.exitCode)
+    )
+  }
+})
+
+describe.concurrent("a sidecar for Python", () => {
+  it.live("the discovery recipe follows instances that come and are killed, also across a restart of the sidecar", () =>
+    live(
+      Effect.gen(function* () {
+        const { kill, port, url } = yield* standalone()
+        const recipe = (...args: ReadonlyArray<string>) => python(url, "docs/examples/map/discovery.py", ...args)
+        const { next } = yield* recipe("watch", "web/")
+        assert.strictEqual(yield* next, "{}")
+        const start = (name: string, expected: string) =>
+          Effect.tap(recipe("announce", `web/${name}`, "80"), () =>
+            Effect.map(next, (line) => assert.strictEqual(line, expected))
+          )
+        const a = yield* start("a", '{"web/a": 80}')
+        const b = yield* start("b", '{"web/a": 80, "web/b": 80}')
+        yield* start("c ü", '{"web/a": 80, "web/b": 80, "web/c \\u00fc": 80}')
+        yield* a.kill
+        assert.strictEqual(yield* next, '{"web/b": 80, "web/c \\u00fc": 80}')
+
+        yield* kill
+        yield* b.kill
+        yield* serve(["--standalone"], { port })
+        assert.strictEqual(yield* Effect.repeat(next, { while: (line) => line === "{}" }), '{"web/c \\u00fc": 80}')
+      })
+    )
+  )
+
+  it.live("urllib puts a value with its default content type, and reads the 413 for a body that it sends unasked", () =>
+    live(
+      Effect.gen(function* () {
+        const { get, url } = yield* standalone()
+        const script = [
+          "import os, urllib.error, urllib.request as r",
+          "for body in (b'{\"a\": \"b+c\"}', b' ' * 2_000_000):",
+          "    try: print(r.urlopen(r.Request(os.environ['GOSSIP_URL'] + '/v1/keys/k', body, method='PUT')).status)",
+          "    except urllib.error.HTTPError as error: print(error.code)"
+        ]
+        const { next } = yield* python(url, "-c", script.join("\n"))
+        assert.deepStrictEqual([yield* next, yield* next], ["200", "413"])
+        assert.deepStrictEqual((yield* get("/v1/keys/k")).json, { a: "b+c" })
+      })
+    )
+  )
+})
