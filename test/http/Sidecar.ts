@@ -12,7 +12,7 @@ import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Sse from "effect/encoding/Sse"
 import type { OpenAPISpec } from "effect/http-api/OpenApi"
-import { freePort, patiently } from "../nats/Servers.ts"
+import { freePort, pollSchedule } from "../nats/Servers.ts"
 import { type Options, start } from "../process/Executable.ts"
 
 const host = "127.0.0.1"
@@ -156,7 +156,7 @@ export const until = <E, R>(status: number, asking: Effect.Effect<Response, E, R
       (response) => response.status === status,
       ({ text }) => text
     ),
-    patiently
+    pollSchedule
   )
 
 /** Asserts an error with this status, whose detail has all these parts. */

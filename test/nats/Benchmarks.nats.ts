@@ -1,5 +1,6 @@
 /**
- * The benchmarks of the service run, at tiny sizes, and count what they claim to. Their timings are not judged here.
+ * Smoke tests of the service benchmarks: they run at tiny sizes, and count what they claim to. Their timings are not
+ * checked.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -11,7 +12,7 @@ import type { System } from "../tools/service/systems/System.ts"
 import { trackTraffic } from "../tools/service/Usage.ts"
 import { throughput } from "../tools/service/Workloads.ts"
 
-/** Runs a script of npm, which must succeed. Returns the cells in the body of its table. */
+/** Runs an npm script, which must succeed. Returns the cells in the body of its table. */
 const tableOf = Effect.fnUntraced(function* (script: string, flags: string) {
   const child = yield* ChildProcess.make("npm", ["run", "--silent", script, "--", ...flags.split(" ")], { cwd: root })
   const [stdout, stderr, exitCode] = yield* Effect.all([text(child.stdout), text(child.stderr), child.exitCode], {

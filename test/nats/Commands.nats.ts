@@ -35,7 +35,7 @@ const stub = Effect.gen(function* () {
 })
 
 describe.concurrent("broadcast, read and watch", () => {
-  it.live("what read prints, broadcast restores in another cluster, in the same order", () =>
+  it.live("the output of read, piped to broadcast, restores the values in another cluster, in the same order", () =>
     live(
       Effect.gen(function* () {
         const [from, to] = yield* Effect.all([single, single], { concurrency: 2 })
@@ -67,7 +67,7 @@ describe.concurrent("broadcast, read and watch", () => {
     )
   )
 
-  it.live("broadcast adds each line as it comes, and moves to another node when its own has gone", () =>
+  it.live("broadcast adds each line as it arrives, and fails over to another node when its own has died", () =>
     live(
       Effect.gen(function* () {
         const { a, requests, url } = yield* single
@@ -96,7 +96,7 @@ describe.concurrent("broadcast, read and watch", () => {
     )
   )
 
-  it.live("watch leaves one request with a node that holds it, and pauses for a node that answers at once", () =>
+  it.live("watch keeps one long poll open, and pauses between polls if the node answers at once", () =>
     live(
       Effect.gen(function* () {
         const { nextRead, reads, url } = yield* stub

@@ -1,6 +1,4 @@
-/**
- * The connection to NATS against real servers that come, go and change.
- */
+/** The connection to NATS against real servers that stop, restart and are reconfigured. */
 import { connect, createServer, type Socket } from "node:net"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -43,11 +41,11 @@ const withCertificate = Effect.fnUntraced(function* (name: string) {
   return { servers: url.replace("nats:", "tls:"), tls: { ca: `${folder}/cert` } }
 })
 
-/** A proxy that carries so many bytes a second in each direction. Returns its URL. */
+/** A proxy that limits each direction to `bytesPerSecond`. Returns its URL. */
 const throttled = Effect.fnUntraced(function* (url: string, bytesPerSecond: number) {
   const port = yield* freePort
   const sockets: Array<Socket> = []
-  const carry = async (from: Socket, to: Socket) => {
+  const pump = async (from: Socket, to: Socket) => {
     for await (const chunk of from) {
       to.write(chunk)
       await new Promise((resolve) => setTimeout(resolve, (1000 * chunk.length) / bytesPerSecond))
@@ -56,7 +54,7 @@ const throttled = Effect.fnUntraced(function* (url: string, bytesPerSecond: numb
   const proxy = createServer((near) => {
     const far = connect(Number(new URL(url).port), "127.0.0.1")
     sockets.push(near, far)
-    void Promise.allSettled([carry(near, far), carry(far, near)])
+    void Promise.allSettled([pump(near, far), pump(far, near)])
   }).listen(port, "127.0.0.1")
   yield* Effect.addFinalizer(() =>
     Effect.sync(() => {
@@ -68,7 +66,7 @@ const throttled = Effect.fnUntraced(function* (url: string, bytesPerSecond: numb
 })
 
 describe.concurrent("a connection to NATS", () => {
-  it.live("opened without a server, it subscribes when one comes, and follows its max_payload", () =>
+  it.live("a connection opened without a server subscribes when one starts, and adopts its max_payload", () =>
     live(
       Effect.gen(function* () {
         const { configure, kill, start, url } = yield* configured("")
@@ -89,7 +87,7 @@ describe.concurrent("a connection to NATS", () => {
     )
   )
 
-  it.live("a publish with a reply subject learns that nobody subscribes", () =>
+  it.live('a publish with a reply subject gets "no responders" if nobody subscribes', () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
@@ -103,22 +101,24 @@ describe.concurrent("a connection to NATS", () => {
     )
   )
 
-  it.live("a stopped server is given up, flush returns, and the connection is back when the server is", () =>
-    live(
-      Effect.gen(function* () {
-        const { signal, url } = yield* server()
-        const connection = yield* Connection.open({ servers: url })
-        yield* signal("SIGSTOP")
-        yield* Effect.sleep("200 millis")
-        yield* connection.flush
-        yield* until(connection, () => !connection.isConnected())
-        yield* signal("SIGCONT")
-        yield* until(connection, () => connection.connects() === 2)
-      })
-    )
+  it.live(
+    "the heartbeat detects a frozen server, flush returns, and the connection is back when the server resumes",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { signal, url } = yield* server()
+          const connection = yield* Connection.open({ servers: url })
+          yield* signal("SIGSTOP")
+          yield* Effect.sleep("200 millis")
+          yield* connection.flush
+          yield* until(connection, () => !connection.isConnected())
+          yield* signal("SIGCONT")
+          yield* until(connection, () => connection.connects() === 2)
+        })
+      )
   )
 
-  it.live("it fails over to a server that the cluster has advertised", () =>
+  it.live("a connection fails over to a server that the NATS cluster has advertised", () =>
     live(
       Effect.gen(function* () {
         const [first, second] = yield* servers(2)
@@ -166,7 +166,7 @@ describe.concurrent("a connection to NATS", () => {
     )
   )
 
-  it.live.each(["down", "up"])("a link on which one message takes seven seconds %s is not taken for dead", (way) =>
+  it.live.each(["down", "up"])("the heartbeat keeps a link alive on which one message takes seven seconds %s", (way) =>
     live(
       Effect.gen(function* () {
         const options = yield* withCertificate("IP:127.0.0.1")

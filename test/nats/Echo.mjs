@@ -1,6 +1,4 @@
-/**
- * The least that can answer over NATS: `node Echo.mjs URL SUBJECT` sends back whatever comes.
- */
+/** A minimal NATS responder, as a baseline: `node Echo.mjs URL SUBJECT` echoes every request. */
 import process from "node:process"
 import { connect } from "@nats-io/transport-node"
 

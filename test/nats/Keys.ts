@@ -7,7 +7,7 @@ import * as Stream from "effect/Stream"
 import { AnnounceOk, type Entry, GetOk, ListOk, PutOk, RemoveOk } from "../../src/map/Messages.ts"
 import type { Value } from "../../src/protocol/Value.ts"
 import { spawn } from "../process/Executable.ts"
-import { client, cluster, NotYet, patiently } from "./Servers.ts"
+import { client, cluster, NotYet, pollSchedule } from "./Servers.ts"
 
 /** Repeats a check until its assertions hold. */
 export const eventually = <A, E>(query: Effect.Effect<A, E>, check: (found: A) => void) =>
@@ -15,7 +15,7 @@ export const eventually = <A, E>(query: Effect.Effect<A, E>, check: (found: A) =
     Effect.tap((found) =>
       Effect.try({ try: () => check(found), catch: (error) => new NotYet({ message: String(error) }) })
     ),
-    Effect.retry(patiently)
+    Effect.retry(pollSchedule)
   )
 
 /** A client of the cluster that also asks its map. No write is sent twice. */

@@ -1,6 +1,4 @@
-/**
- * What a node on NATS does where something has an end: the disk, memory, what it may do, and what it can read.
- */
+/** A node on NATS at its limits: a full disk, missing file permissions, a message backlog, and malformed input. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -8,10 +6,10 @@ import * as Queue from "effect/Queue"
 import * as Schema from "effect/Schema"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { dist, emptyFolder, linesOf, live } from "../process/Executable.ts"
-import { client, cluster, node, patiently, server } from "./Servers.ts"
+import { client, cluster, node, pollSchedule, server } from "./Servers.ts"
 
-/** Starts a node by a command of the shell, which runs `"$@"`. */
-const nodeBy = Effect.fnUntraced(function* (command: string, folder: string, url: string, data: string) {
+/** Starts a node through a shell command, which runs it as `"$@"`. */
+const nodeViaShell = Effect.fnUntraced(function* (command: string, folder: string, url: string, data: string) {
   const program = [process.execPath, `${folder}/maelstrom-gossip.cjs`, "serve", "--node", "a", "--log-level", "warn"]
   const child = yield* ChildProcess.make(
     "sh",
@@ -24,33 +22,33 @@ const nodeBy = Effect.fnUntraced(function* (command: string, folder: string, url
 const decodeReply = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.JsonObject))
 
 describe.concurrent("a node on NATS at its limits", () => {
-  it.live("a node whose disk is full ends with an error, and nothing that it acknowledged is lost", () =>
+  it.live("a node whose disk is full exits with an error, and loses nothing that it acknowledged", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const asking = yield* client(url)
+        const requests = yield* client(url)
         const data = yield* emptyFolder
-        // Files may have 8 blocks of 512 bytes.
-        const full = yield* nodeBy(`trap '' XFSZ; ulimit -f 8; exec "$@"`, yield* dist, url, data)
-        yield* asking.joined("a", "a")
-        yield* asking.add("small", "a")
-        const large = yield* Effect.forkScoped(asking.add("large".padEnd(5000), "a"))
+        // Limit files to 8 blocks of 512 bytes.
+        const full = yield* nodeViaShell(`trap '' XFSZ; ulimit -f 8; exec "$@"`, yield* dist, url, data)
+        yield* requests.joined("a", "a")
+        yield* requests.add("small", "a")
+        const large = yield* Effect.forkScoped(requests.add("large".padEnd(5000), "a"))
         assert.match(yield* Queue.take(full.log), /^maelstrom-gossip: .*\/a\/journal cannot be written \(EFBIG: .*\)$/)
         assert.strictEqual(yield* full.exitCode, 3)
         assert.isUndefined(large.pollUnsafe())
         yield* node(url, "a", "--data", data)
-        yield* asking.joined("a", "a")
-        assert.include(yield* asking.known("a"), "small")
+        yield* requests.joined("a", "a")
+        assert.include(yield* requests.known("a"), "small")
       })
     )
   )
 
-  it.live("a folder where the node may not write is refused in one line that names it", () =>
+  it.live("a data folder without write permission is refused in one line that names it", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const { url } = yield* server()
-        // Root may write anywhere. So the node runs as somebody else, who may read the program.
+        // Root may write anywhere, so run the node as `nobody`, from a copy that this user can read.
         const folder = yield* emptyFolder
         yield* fs.copy(yield* dist, `${folder}/dist`)
         yield* fs.makeDirectory(`${folder}/data`)
@@ -58,32 +56,32 @@ describe.concurrent("a node on NATS at its limits", () => {
         yield* fs.chmod(`${folder}/data`, 0o555)
         const asNobody = "setpriv --reuid=65534 --regid=65534 --clear-groups"
         const command = `if [ "$(id -u)" = 0 ]; then exec ${asNobody} "$@"; else exec "$@"; fi`
-        const refused = yield* nodeBy(command, `${folder}/dist`, url, `${folder}/data`)
+        const refused = yield* nodeViaShell(command, `${folder}/dist`, url, `${folder}/data`)
         assert.strictEqual(yield* refused.exitCode, 2)
         assert.match(yield* Queue.take(refused.log), /^maelstrom-gossip: .*\/data\/a cannot be used \(EACCES: .*\)$/)
       })
     )
   )
 
-  it.live("a node that is paused while 600 MB are sent to it goes on, and its memory stays bounded", () =>
+  it.live("a node that is paused while 600 MB are sent to it resumes, and its memory stays bounded", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
         const folder = yield* emptyFolder
-        // Otherwise the server would give up the node long before.
+        // Otherwise the server would disconnect the node as a slow consumer.
         yield* fs.writeFileString(`${folder}/nats.conf`, `max_pending: 1GB\nwrite_deadline: "120s"\n`)
         const { url } = yield* server("-c", `${folder}/nats.conf`)
-        const asking = yield* client(url)
+        const requests = yield* client(url)
         const paused = yield* node(url, "a")
-        yield* asking.joined("a", "a")
+        yield* requests.joined("a", "a")
         yield* paused.signal("SIGSTOP")
         const message = JSON.stringify({ type: "nothing", text: "x".repeat(1_000_000) })
         for (let part = 0; part < 60; part++) {
-          for (let count = 0; count < 10; count++) asking.connection.publish("gossip.shop.a.test", message)
-          yield* asking.connection.flush
+          for (let count = 0; count < 10; count++) requests.connection.publish("gossip.shop.a.test", message)
+          yield* requests.connection.flush
         }
         yield* paused.signal("SIGCONT")
-        yield* asking.add("after", "a")
+        yield* requests.add("after", "a")
         const memory = yield* fs.readFileString(`/proc/${paused.pid}/status`)
         const peak = Number(/^VmHWM:\s*(?<kb>\d+) kB$/m.exec(memory)?.groups?.["kb"]) / 1000
         assert.isBelow(peak, 300)
@@ -91,16 +89,16 @@ describe.concurrent("a node on NATS at its limits", () => {
     )
   )
 
-  it.live("a node answers what can be answered of unusual requests, and is still there after a flood of nonsense", () =>
+  it.live("a node answers unusual requests, and survives a flood of invalid messages", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const asking = yield* client(url)
+        const requests = yield* client(url)
         yield* node(url, "a")
-        yield* asking.joined("a", "a")
-        const { publish, request } = asking.connection
+        yield* requests.joined("a", "a")
+        const { publish, request } = requests.connection
         const ask = Effect.fnUntraced(function* (body: string) {
-          const reply = yield* Effect.retry(request("gossip.shop.a.test", body, "5 seconds"), patiently)
+          const reply = yield* Effect.retry(request("gossip.shop.a.test", body, "5 seconds"), pollSchedule)
           return new TextDecoder().decode(reply)
         })
         const deep = "[".repeat(100_000) + "]".repeat(100_000)
@@ -116,8 +114,8 @@ describe.concurrent("a node on NATS at its limits", () => {
         yield* ask(` \r\n{"type":"broadcast","message":${value}}\r\n`)
         assert.include(yield* ask('{"type":"read"}'), `"messages": [${value}]`)
         for (let count = 0; count < 100_000; count++) publish("gossip.shop.a.test", "no JSON")
-        yield* asking.connection.flush
-        yield* asking.add("after", "a")
+        yield* requests.connection.flush
+        yield* requests.add("after", "a")
       })
     )
   )

@@ -1,5 +1,6 @@
 /**
- * `npm run trials`: the long forms of the trials, with their times. `npm run trials -- killed` runs those whose names have this word.
+ * `npm run trials`: the long versions of the recovery trials, with timings. `npm run trials -- killed` runs those whose
+ * description contains that word.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
@@ -14,7 +15,7 @@ type Services = NodeServices.NodeServices | Scope.Scope
 interface Trial {
   readonly what: string
   readonly goal: string
-  /** Returns what was measured, in words. */
+  /** Returns the measurement, formatted. */
   readonly run: Effect.Effect<string, Error, Services>
 }
 
@@ -31,27 +32,30 @@ const trials: ReadonlyArray<Trial> = [
   },
   {
     what: "the server is away for 5 s while applications add",
-    goal: "whole within 5 s after",
+    goal: "converged within 5 s after",
     run: Effect.map(Trials.serverAway(5000), seconds)
   },
   {
     what: "a node is stopped for 12 s while others add",
-    goal: "whole within 5 s after",
+    goal: "converged within 5 s after",
     run: Effect.map(Trials.stopped(12_000), seconds)
   },
   {
     what: "two of three servers are killed",
-    goal: "every node answers within 1 s, whole within 5 s",
-    run: Effect.map(Trials.serversKilled, ({ answering, whole }) => `${seconds(answering)}, ${seconds(whole)}`)
+    goal: "every node answers within 1 s, converged within 5 s",
+    run: Effect.map(
+      Trials.serversKilled,
+      ({ answeringMs, convergedMs }) => `${seconds(answeringMs)}, ${seconds(convergedMs)}`
+    )
   },
   {
     what: "two servers are cut off from each other for 10 s",
-    goal: "whole within 5 s after",
+    goal: "converged within 5 s after",
     run: Effect.map(Trials.partitioned(10_000), seconds)
   },
   {
     what: "a node is killed and restarted 20 times in a row",
-    goal: "whole within 5 s each time",
+    goal: "converged within 5 s each time",
     run: Effect.map(Trials.restarted(20), (longest) => `${seconds(longest)} at most`)
   },
   {
@@ -59,7 +63,7 @@ const trials: ReadonlyArray<Trial> = [
     goal: "at least 0.5 ×",
     run: Effect.map(
       Trials.compared(20_000, 5),
-      ({ delay, share }) => `${times(share)}; 99th percentile ${times(delay)}`
+      ({ p99Ratio, rateRatio }) => `${times(rateRatio)}; 99th percentile ${times(p99Ratio)}`
     )
   },
   {

@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect"
 import { join } from "../../src/promises.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { eventually, libraryNode, mapClient } from "./Keys.ts"
-import { cluster, node, parted, server } from "./Servers.ts"
+import { cluster, node, partitionableServers, server } from "./Servers.ts"
 
 const setUp = Effect.gen(function* () {
   const { url } = yield* server()
@@ -29,7 +29,7 @@ describe.concurrent("the map on real nodes", () => {
     () =>
       live(
         Effect.gen(function* () {
-          const { cut, heal, urls } = yield* parted
+          const { cut, heal, urls } = yield* partitionableServers
           yield* Effect.all([node(urls[0], "a"), node(urls[1], "b")])
           const [left, right] = yield* Effect.all([mapClient(urls[0]), mapClient(urls[1])])
           yield* left.ready("a", "b")

@@ -1,42 +1,40 @@
-/**
- * What a node shows while it runs.
- */
+/** The metrics that a running node exports, to Prometheus and OpenTelemetry. */
 import { createServer } from "node:http"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Queue from "effect/Queue"
 import { emptyFolder, live } from "../process/Executable.ts"
-import { client, freePort, node, patiently, run, server } from "./Servers.ts"
+import { client, freePort, node, pollSchedule, run, server } from "./Servers.ts"
 
-/** The metrics at a port, as Prometheus gets them. */
-const look = (port: number) =>
+/** Scrapes the metrics at a port, as Prometheus does. */
+const scrape = (port: number) =>
   Effect.promise(async () => {
     const response = await fetch(`http://127.0.0.1:${port}/metrics`)
     assert.match(response.headers.get("content-type") ?? "", /^text\/plain; version=0.0.4/)
     return response.text()
   })
 
-/** The sum of a metric over texts. */
+/** The sum of a metric over several scrapes. */
 const sum = (texts: ReadonlyArray<string>, name: string): number =>
   texts
     .flatMap((text) => [...text.matchAll(new RegExp(`^${name}(?:\\{.*\\})? (?<value>\\S+)$`, "gm"))])
     .reduce((total, { groups }) => total + Number(groups?.["value"]), 0)
 
-/** The addresses at which this machine listens on a port, as Linux writes them. */
+/** The addresses that listen on a port, in the hexadecimal form of `/proc/net/tcp`. */
 const listening = Effect.fnUntraced(function* (port: number) {
   const fs = yield* FileSystem.FileSystem
   const tables = yield* Effect.forEach(["/proc/net/tcp", "/proc/net/tcp6"], (path) =>
     Effect.orElseSucceed(fs.readFileString(path), () => "")
   )
   const end = port.toString(16).toUpperCase().padStart(4, "0")
-  // 0A is the state of a socket that listens.
+  // 0A is the state LISTEN.
   return [...tables.join("").matchAll(new RegExp(`: (?<address>\\w+):${end} \\w+:0000 0A`, "g"))].map(
     ({ groups }) => groups?.["address"]
   )
 })
 
-/** A collector that hands over each request that it gets: path, type of content, body. */
+/** A stub OTLP collector that queues each request that it gets: path, content type, body. */
 const collector = Effect.gen(function* () {
   const received = yield* Queue.unbounded<string>()
   const port = yield* freePort
@@ -57,16 +55,16 @@ const collector = Effect.gen(function* () {
 })
 
 describe.concurrent("the metrics of a node", () => {
-  it.live("every metric that the dashboard shows is there from the start, with the name of the node", () =>
+  it.live("every metric of the dashboard is exported from the start, labelled with the node's name", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
         const port = yield* freePort
         yield* node(url, "a", "--data", yield* emptyFolder, "--metrics-port", `${port}`)
-        const asking = yield* client(url)
-        yield* asking.joined("a", "a")
+        const requests = yield* client(url)
+        yield* requests.joined("a", "a")
         const names = new Set(
-          [...(yield* look(port)).matchAll(/^(?<name>\w+)\{node="a"/gm)].map(({ groups }) => groups?.["name"])
+          [...(yield* scrape(port)).matchAll(/^(?<name>\w+)\{node="a"/gm)].map(({ groups }) => groups?.["name"])
         )
         const dashboard = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/grafana.json"))
         const shown = dashboard.match(/\b(?:gossip|process)_\w+/g) ?? []
@@ -80,31 +78,31 @@ describe.concurrent("the metrics of a node", () => {
     )
   )
 
-  it.live("what two nodes do shows in their metrics", () =>
+  it.live("the metrics of two nodes reflect their broadcasts and meetings", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const asking = yield* client(url)
+        const requests = yield* client(url)
         const ports = [yield* freePort, yield* freePort]
         const names = ["a", "b"]
-        yield* Effect.forEach(names, (name, place) =>
-          node(url, name, "--profile", "default", "--metrics-port", `${ports[place]}`)
+        yield* Effect.forEach(names, (name, index) =>
+          node(url, name, "--profile", "default", "--metrics-port", `${ports[index]}`)
         )
-        yield* Effect.forEach(names, (name) => asking.joined(name, ...names))
-        yield* asking.add("x", "a")
-        yield* asking.add("x", "a")
-        yield* asking.has("b", 1)
-        const texts = yield* Effect.forEach(ports, look)
+        yield* Effect.forEach(names, (name) => requests.joined(name, ...names))
+        yield* requests.add("x", "a")
+        yield* requests.add("x", "a")
+        yield* requests.has("b", 1)
+        const texts = yield* Effect.forEach(ports, scrape)
         assert.strictEqual(sum(texts, "gossip_values"), 2)
         assert.strictEqual(sum(texts, "gossip_nodes"), 4)
         assert.strictEqual(sum(texts, "gossip_broadcasts_total"), 2)
         assert.include(texts[0], 'gossip_received_messages_total{node="a",type="broadcast"} 2\n')
         assert.isAbove(sum(texts, "process_resident_memory_bytes"), 1e7)
-        // The host may be the only one with news, so not every meeting has guests.
+        // The host may be the only node with new values, so not every meeting has guests.
         let next = 0
         const meet = Effect.andThen(
-          Effect.forEach(names, (name) => asking.add(next++, name)),
-          Effect.forEach(ports, look)
+          Effect.forEach(names, (name) => requests.add(next++, name)),
+          Effect.forEach(ports, scrape)
         )
         const later = yield* Effect.retry(
           Effect.filterOrFail(
@@ -112,14 +110,14 @@ describe.concurrent("the metrics of a node", () => {
             (found) => sum(found, "gossip_meeting_lateness_seconds_count") > 0,
             () => "no guest yet"
           ),
-          patiently
+          pollSchedule
         )
         assert.isAbove(sum(later, "gossip_meetings_hosted_total"), 0)
       })
     )
   )
 
-  it.live("only this machine reaches the port, unless told otherwise, and a port in use is refused", () =>
+  it.live("the metrics port listens on loopback by default, and a port in use is refused", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
@@ -134,7 +132,7 @@ describe.concurrent("the metrics of a node", () => {
     )
   )
 
-  it.live("an empty address for the port is refused, and not taken for all addresses", () =>
+  it.live("an empty --metrics-host is refused rather than treated as all addresses", () =>
     live(
       Effect.gen(function* () {
         const { kill, url } = yield* server()
@@ -147,7 +145,7 @@ describe.concurrent("the metrics of a node", () => {
     )
   )
 
-  it.live("the collector that OpenTelemetry's variables name gets the same metrics", () =>
+  it.live("the OTLP collector named by OpenTelemetry's variables gets the same metrics", () =>
     live(
       Effect.gen(function* () {
         const { received, url: OTEL_EXPORTER_OTLP_ENDPOINT } = yield* collector
@@ -166,7 +164,7 @@ describe.concurrent("the metrics of a node", () => {
     )
   )
 
-  it.live("a variable of OpenTelemetry that cannot be followed is named in a warning, and the node runs", () =>
+  it.live("an unsupported OpenTelemetry variable is named in a warning, and the node runs", () =>
     live(
       Effect.gen(function* () {
         const { received, url: OTEL_EXPORTER_OTLP_ENDPOINT } = yield* collector

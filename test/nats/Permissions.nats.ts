@@ -8,9 +8,9 @@ import * as ChildProcess from "effect/process/ChildProcess"
 import { join } from "../../src/promises.ts"
 import * as Connection from "../../src/transport/nats/Connection.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
-import { node, patiently, run, server } from "./Servers.ts"
+import { node, pollSchedule, run, server } from "./Servers.ts"
 
-/** The block of code on the page that has this text. */
+/** The code block on the page that contains this text. */
 const block = (page: string, has: string): string => {
   const found = [...page.matchAll(/^```\w*\n(?<code>.*?)^```$/gms)].map(({ groups }) => groups?.["code"] ?? "")
   const code = found.find((text) => text.includes(has))
@@ -19,69 +19,67 @@ const block = (page: string, has: string): string => {
 }
 
 describe("the permissions in the manual", () => {
-  it.live(
-    "nodes and commands do their work with them, and nobody writes in the name of another, or without a name",
-    () =>
-      live(
-        Effect.gen(function* () {
-          const fs = yield* FileSystem.FileSystem
-          const page = yield* fs.readFileString("docs/OPERATIONS.md")
-          const folder = yield* emptyFolder
-          // Here all machines are this one.
-          const certificates = block(page, "openssl req").replace("DNS:$m", "DNS:localhost")
-          const made = yield* ChildProcess.make("sh", ["-ec", certificates], { cwd: folder })
-          assert.strictEqual(Number(yield* made.exitCode), 0)
-          const permissions = block(page, "authorization {").replaceAll("/etc/nats", folder)
-          yield* fs.writeFileString(`${folder}/gossip.conf`, permissions)
-          const { url } = yield* server("-c", `${folder}/gossip.conf`)
-          const as = (user: string) => url.replace("nats://127.0.0.1", `tls://${user}localhost`)
-          const NATS_CA = `${folder}/ca.pem`
+  it.live("the manual's permissions admit nodes and commands, and reject spoofed senders and anonymous clients", () =>
+    live(
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const page = yield* fs.readFileString("docs/OPERATIONS.md")
+        const folder = yield* emptyFolder
+        // In this test, all machines are localhost.
+        const certificates = block(page, "openssl req").replace("DNS:$m", "DNS:localhost")
+        const made = yield* ChildProcess.make("sh", ["-ec", certificates], { cwd: folder })
+        assert.strictEqual(Number(yield* made.exitCode), 0)
+        const permissions = block(page, "authorization {").replaceAll("/etc/nats", folder)
+        yield* fs.writeFileString(`${folder}/gossip.conf`, permissions)
+        const { url } = yield* server("-c", `${folder}/gossip.conf`)
+        const as = (user: string) => url.replace("nats://127.0.0.1", `tls://${user}localhost`)
+        const NATS_CA = `${folder}/ca.pem`
 
-          yield* node(as("m1:secret-1@"), "m1", { NATS_CA })
-          yield* node(as("m2:secret-2@"), "m2", { NATS_CA })
-          const people = as("people:secret-4@")
-          const ask = (...args: readonly [string, ...ReadonlyArray<string>]) => run(people, ...args, "--tlsca", NATS_CA)
-          const status = yield* Effect.retry(
-            Effect.filterOrFail(
-              ask("status"),
-              ({ stdout }) => /^m1 .*\nm2 /m.test(stdout),
-              () => "not there yet"
-            ),
-            patiently
-          )
-          assert.strictEqual(status.exitCode, 0)
-          assert.strictEqual((yield* ask("broadcast", "--node", "m1", '"allowed"')).exitCode, 0)
+        yield* node(as("m1:secret-1@"), "m1", { NATS_CA })
+        yield* node(as("m2:secret-2@"), "m2", { NATS_CA })
+        const people = as("people:secret-4@")
+        const ask = (...args: readonly [string, ...ReadonlyArray<string>]) => run(people, ...args, "--tlsca", NATS_CA)
+        const status = yield* Effect.retry(
+          Effect.filterOrFail(
+            ask("status"),
+            ({ stdout }) => /^m1 .*\nm2 /m.test(stdout),
+            () => "not there yet"
+          ),
+          pollSchedule
+        )
+        assert.strictEqual(status.exitCode, 0)
+        assert.strictEqual((yield* ask("broadcast", "--node", "m1", '"allowed"')).exitCode, 0)
 
-          const forger = yield* Connection.open({ servers: as("m1:secret-1@"), tls: { ca: NATS_CA } })
-          forger.publish("gossip.shop.m2.m3", '{"type":"broadcast","message":"forged"}')
-          forger.publish("gossip.shop.m2.m1", '{"type":"broadcast","message":"in my own name"}')
-          yield* forger.flush
-          const { stdout: known } = yield* Effect.retry(
-            Effect.filterOrFail(
-              ask("read", "--node", "m2"),
-              ({ stdout }) => stdout.includes("in my own name") && stdout.includes("allowed"),
-              () => "not there yet"
-            ),
-            patiently
-          )
-          assert.notInclude(known, "forged")
+        const forger = yield* Connection.open({ servers: as("m1:secret-1@"), tls: { ca: NATS_CA } })
+        forger.publish("gossip.shop.m2.m3", '{"type":"broadcast","message":"forged"}')
+        forger.publish("gossip.shop.m2.m1", '{"type":"broadcast","message":"in my own name"}')
+        yield* forger.flush
+        const { stdout: known } = yield* Effect.retry(
+          Effect.filterOrFail(
+            ask("read", "--node", "m2"),
+            ({ stdout }) => stdout.includes("in my own name") && stdout.includes("allowed"),
+            () => "not there yet"
+          ),
+          pollSchedule
+        )
+        assert.notInclude(known, "forged")
 
-          const app = yield* Effect.promise(() =>
-            join({ servers: as("app:secret-5@"), cluster: "shop", node: "pod-7", tls: { ca: NATS_CA } })
-          )
-          assert.isTrue(yield* Effect.promise(() => app.has("allowed")))
-          yield* Effect.promise(() => app.add("from an instance").then(app.close))
-          yield* Effect.retry(
-            Effect.filterOrFail(ask("read", "--node", "m1"), ({ stdout }) => stdout.includes("from an instance")),
-            patiently
-          )
+        const app = yield* Effect.promise(() =>
+          join({ servers: as("app:secret-5@"), cluster: "shop", node: "pod-7", tls: { ca: NATS_CA } })
+        )
+        assert.isTrue(yield* Effect.promise(() => app.has("allowed")))
+        yield* Effect.promise(() => app.add("from an instance").then(app.close))
+        yield* Effect.retry(
+          Effect.filterOrFail(ask("read", "--node", "m1"), ({ stdout }) => stdout.includes("from an instance")),
+          pollSchedule
+        )
 
-          const another = yield* node(as("m1:secret-1@"), "m3", { NATS_CA })
-          assert.strictEqual(yield* another.exitCode, 1)
-          const stranger = yield* run(as(""), "read", "--tlsca", NATS_CA)
-          assert.strictEqual(stranger.exitCode, 1)
-          assert.match(stranger.stderr, /^maelstrom-gossip: cannot connect to NATS at .*\n$/)
-        })
-      )
+        const another = yield* node(as("m1:secret-1@"), "m3", { NATS_CA })
+        assert.strictEqual(yield* another.exitCode, 1)
+        const anonymous = yield* run(as(""), "read", "--tlsca", NATS_CA)
+        assert.strictEqual(anonymous.exitCode, 1)
+        assert.match(anonymous.stderr, /^maelstrom-gossip: cannot connect to NATS at .*\n$/)
+      })
+    )
   )
 })

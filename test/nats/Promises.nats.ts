@@ -1,6 +1,4 @@
-/**
- * A node inside an application that knows nothing of Effect.
- */
+/** The Promise API: a node inside an application that does not use Effect. */
 import { rejects } from "node:assert/strict"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -10,7 +8,7 @@ import { type Gossip, join, type Options } from "../../src/promises.ts"
 import type { Value } from "../../src/protocol/Value.ts"
 import { client, cluster, server } from "./Servers.ts"
 
-/** What an application shares. Its type has no index signature, as JSON's has. */
+/** An application's value type. Unlike the JSON type, it has no index signature. */
 interface Block {
   readonly block: string
   readonly until?: number
@@ -23,7 +21,7 @@ const first = async (count: number, gossip: Gossip): Promise<ReadonlyArray<Value
   return values
 }
 
-/** Runs a program on a server. */
+/** Runs an async program against a fresh server. */
 const withServer = (program: (options: (node: string) => Options, folder: string) => Promise<void>) =>
   live(
     Effect.gen(function* () {
@@ -50,7 +48,7 @@ describe.concurrent("an application that joins a cluster", () => {
     })
   )
 
-  it.live("with data, an application has what it knew before", () =>
+  it.live("with data, a restarted application has its earlier values", () =>
     withServer(async (options, data) => {
       const before = await join({ ...options("a"), data })
       await before.add("kept")
@@ -67,11 +65,11 @@ describe.concurrent("an application that joins a cluster", () => {
     ["servers", { servers: undefined }],
     ["profile", { profile: "quick" }],
     ["settings.fanout", { settings: { fanout: -1 } }]
-  ])("a wrong option is refused by name, where no compiler has looked: %j", ([name, wrong]) =>
+  ])("an invalid option from untyped code is refused by name: %j", ([name, wrong]) =>
     withServer((options, data) => rejects(join({ ...options("a"), data, ...wrong }), new RegExp(`${name}: `)))
   )
 
-  it.live("an application is told by an Error why it cannot join, or has left", () =>
+  it.live("the Promise API rejects with an Error that says why a join or a call failed", () =>
     withServer(async (options, data) => {
       const why = async (promise: Promise<unknown>): Promise<string> => {
         try {
@@ -94,14 +92,14 @@ describe.concurrent("an application that joins a cluster", () => {
     })
   )
 
-  it.live("an application that follows the values is told why its node had to end", () =>
+  it.live("iterating over learned() rejects with the reason why the node had to leave", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
         const gossip = yield* Effect.promise(() => join({ servers: url, cluster, node: "a" }))
         const learning = yield* Effect.forkScoped(Effect.tryPromise(() => first(1, gossip)))
         const { connection } = yield* client(url)
-        // An older process of this name.
+        // The heartbeat of an older process of the same name.
         connection.publish("gossip.shop.@members.a", '{"type":"here","process":"0"}')
         const { cause } = yield* Effect.flip(Fiber.join(learning))
         assert.match(String(cause), /has a node named a already/)

@@ -1,5 +1,6 @@
 /**
- * What `join`, `close`, SIGTERM and the probes say is true, with real servers and processes.
+ * Readiness and delivery: `join`, `close`, SIGTERM and the probes keep their guarantees, with real servers and
+ * processes.
  */
 import { rejects } from "node:assert/strict"
 import { assert, describe, it } from "@effect/vitest"
@@ -8,7 +9,7 @@ import * as Queue from "effect/Queue"
 import { join, type Member } from "../../src/promises.ts"
 import { blocklist } from "../gossip/Sets.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
-import { client, cluster, freePort, node, patiently, server } from "./Servers.ts"
+import { client, cluster, freePort, node, pollSchedule, server } from "./Servers.ts"
 
 /** An application that is a node, until the test ends. */
 const member = (servers: string, name: string, data?: string) =>
@@ -19,8 +20,8 @@ const member = (servers: string, name: string, data?: string) =>
 
 const statusOf = (joined: Member) => Effect.promise(() => joined.status())
 
-const until = <A, E>(look: Effect.Effect<A, E>, isDone: (found: A) => boolean) =>
-  Effect.retry(Effect.filterOrFail(look, isDone), patiently)
+const until = <A, E>(poll: Effect.Effect<A, E>, isDone: (found: A) => boolean) =>
+  Effect.retry(Effect.filterOrFail(poll, isDone), pollSchedule)
 
 const get = (port: number, path: string) =>
   Effect.tryPromise(async () => {
@@ -28,30 +29,32 @@ const get = (port: number, path: string) =>
     return { status: response.status, text: await response.text() }
   })
 
-describe.concurrent("what a node says about itself", () => {
-  it.live("join resolves with all that the cluster has, and close with what only the job had", () =>
-    live(
-      Effect.gen(function* () {
-        const { url } = yield* server()
-        const values = blocklist(0, 6000)
-        const first = yield* member(url, "first")
-        yield* Effect.promise(() => Promise.all(values.map(first.add)))
-        for (let job = 0; job < 3; job++) {
-          yield* Effect.promise(async () => {
-            const joined = await join({ servers: url, cluster, node: `job${job}` })
-            assert.lengthOf(await joined.known(), values.length + job)
-            assert.deepStrictEqual([await joined.has(values[7] ?? 0), await joined.has("other")], [true, false])
-            assert.includeMembers([...(await joined.members())], ["first", `job${job}`])
-            await joined.add(job)
-            await joined.close()
-            assert.isTrue(await first.has(job))
-          })
-        }
-      })
-    )
+describe.concurrent("readiness and delivery", () => {
+  it.live(
+    "join resolves once the node has all of the cluster's values, and close once a peer has the node's writes",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { url } = yield* server()
+          const values = blocklist(0, 6000)
+          const first = yield* member(url, "first")
+          yield* Effect.promise(() => Promise.all(values.map(first.add)))
+          for (let job = 0; job < 3; job++) {
+            yield* Effect.promise(async () => {
+              const joined = await join({ servers: url, cluster, node: `job${job}` })
+              assert.lengthOf(await joined.known(), values.length + job)
+              assert.deepStrictEqual([await joined.has(values[7] ?? 0), await joined.has("other")], [true, false])
+              assert.includeMembers([...(await joined.members())], ["first", `job${job}`])
+              await joined.add(job)
+              await joined.close()
+              assert.isTrue(await first.has(job))
+            })
+          }
+        })
+      )
   )
 
-  it.live("with data a node starts while NATS is away, says so, and is ready once it has caught up", () =>
+  it.live("with data a node starts while NATS is down, reports that, and is ready once it has caught up", () =>
     live(
       Effect.gen(function* () {
         const nats = yield* server()
@@ -88,13 +91,13 @@ describe.concurrent("what a node says about itself", () => {
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const asking = yield* client(url)
+        const requests = yield* client(url)
         const [a, b] = [yield* node(url, "a"), yield* node(url, "b")]
-        yield* asking.joined("a", "a", "b")
+        yield* requests.joined("a", "a", "b")
         yield* b.kill
-        yield* asking.add("only here", "a")
-        yield* asking.joined("a", "a")
-        const { lag, unconfirmed } = yield* asking.status("a")
+        yield* requests.add("only here", "a")
+        yield* requests.joined("a", "a")
+        const { lag, unconfirmed } = yield* requests.status("a")
         assert.strictEqual(unconfirmed, 1)
         assert.isAbove(lag, 0)
         yield* a.signal("SIGTERM")
@@ -103,11 +106,11 @@ describe.concurrent("what a node says about itself", () => {
     )
   )
 
-  it.live("a node that cannot catch up is healthy but not ready, and takes no request for any node", () =>
+  it.live("a node that cannot catch up is live but not ready, and serves no requests addressed to any node", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const asking = yield* client(url)
+        const requests = yield* client(url)
         const holder = yield* member(url, "holder")
         yield* Effect.promise(() => Promise.all([..."abcd"].map((letter) => holder.add(letter.repeat(600_000)))))
         const port = yield* freePort
@@ -120,7 +123,7 @@ describe.concurrent("what a node says about itself", () => {
         )) {
           assert.include(text, line)
         }
-        for (let turn = 0; turn < 20; turn++) assert.strictEqual((yield* asking.status(undefined)).node, "holder")
+        for (let turn = 0; turn < 20; turn++) assert.strictEqual((yield* requests.status(undefined)).node, "holder")
       })
     )
   )
@@ -129,20 +132,20 @@ describe.concurrent("what a node says about itself", () => {
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const asking = yield* client(url)
+        const requests = yield* client(url)
         const plain = yield* node(url, "plain")
         yield* node(url, "profile", "--profile", "default")
         yield* node(url, "fanout", { MAELSTROM_GOSSIP_FANOUT: "2" })
         const names = ["plain", "profile", "fanout"]
-        yield* Effect.forEach(names, (name) => asking.joined(name, ...names))
-        const found = yield* Effect.forEach(names, (name) => asking.status(name))
+        yield* Effect.forEach(names, (name) => requests.joined(name, ...names))
+        const found = yield* Effect.forEach(names, (name) => requests.status(name))
         assert.deepStrictEqual(
           found.map(({ spreading }) => spreading),
           ["publish", "fanout", "fanout"]
         )
-        yield* Effect.forEach(names, (name) => asking.add(name, name))
-        yield* Effect.forEach(names, (name) => asking.has(name, 3))
-        yield* asking.connection.request(
+        yield* Effect.forEach(names, (name) => requests.add(name, name))
+        yield* Effect.forEach(names, (name) => requests.has(name, 3))
+        yield* requests.connection.request(
           `gossip.${cluster}.plain.operator`,
           '{"type":"configure","rounds":3}',
           "30 seconds"

@@ -1,6 +1,4 @@
-/**
- * A cluster on NATS as people use it: nodes that come and go, and the commands that ask them.
- */
+/** A cluster on NATS end to end: nodes that join and leave, and the client commands. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -16,20 +14,20 @@ import { client, cluster, node, run, server } from "./Servers.ts"
 const pair = Effect.gen(function* () {
   const { url } = yield* server()
   const [a, b] = yield* Effect.all([node(url, "a", "--log-level", "debug"), node(url, "b")])
-  const asking = yield* client(url)
-  yield* Effect.forEach(["a", "b"], (name) => asking.joined(name, "a", "b"))
-  return { url, a, b, asking }
+  const caller = yield* client(url)
+  yield* Effect.forEach(["a", "b"], (name) => caller.joined(name, "a", "b"))
+  return { url, a, b, caller }
 })
 
 describe.concurrent("the commands for a cluster on NATS", () => {
-  it.live("what one command broadcasts at a node, the others read at another, each value a line", () =>
+  it.live("a value broadcast at one node shows in read, watch and status, one value per line", () =>
     live(
       Effect.gen(function* () {
-        const { asking, url } = yield* pair
+        const { caller, url } = yield* pair
         const watching = yield* start({ args: ["watch", "--nats", url, "--cluster", cluster] })
         const { exitCode, stdout } = yield* run(url, "broadcast", "--node", "a", '{"block": "203.0.113.9"}')
         assert.deepStrictEqual({ exitCode, stdout }, { exitCode: 0, stdout: "" })
-        yield* asking.has("b", 1)
+        yield* caller.has("b", 1)
         assert.strictEqual((yield* run(url, "read", "--node", "b")).stdout, '{"block":"203.0.113.9"}\n')
         assert.strictEqual(yield* watching.next, '{"block":"203.0.113.9"}')
         yield* run(url, "broadcast", '"later"')
@@ -40,20 +38,20 @@ describe.concurrent("the commands for a cluster on NATS", () => {
     )
   )
 
-  it.live("watch misses no value of a node that starts again with other values in the first places", () =>
+  it.live("watch misses no value when its node restarts with different values at the same indices", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const asking = yield* client(url)
+        const caller = yield* client(url)
         const data = yield* emptyFolder
         const first = yield* node(url, "a", "--data", data)
-        yield* Effect.forEach([2, 3], (value) => asking.add(value, "a"))
+        yield* Effect.forEach([2, 3], (value) => caller.add(value, "a"))
         yield* first.kill
         const second = yield* node(url, "a")
-        yield* asking.add(1, "a")
+        yield* caller.add(1, "a")
         const watching = yield* start({ args: ["watch", "--nats", url, "--cluster", cluster] })
         assert.strictEqual(yield* watching.next, "1")
-        // Between two questions, so that none is lost with the node.
+        // Kill it between two polls, so that no request is lost with the node.
         yield* Effect.sleep("100 millis")
         yield* second.kill
         yield* Effect.sleep("1 second")
@@ -64,7 +62,7 @@ describe.concurrent("the commands for a cluster on NATS", () => {
     )
   )
 
-  it.live("a value that is no JSON is refused, with the text that the shell needs", () =>
+  it.live("a value that is not JSON is refused, with a hint on how to quote it for the shell", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr } = yield* run("nats://127.0.0.1:1", "broadcast", "it's")
@@ -74,37 +72,29 @@ describe.concurrent("the commands for a cluster on NATS", () => {
     )
   )
 
-  it.live("where no server or no node answers, a command says so in one line, exit code 1", () =>
+  it.live("if no server or no node answers, a command says so in one line, exit code 1", () =>
     live(
       Effect.gen(function* () {
         const nobody = yield* run("nats://127.0.0.1:1", "read")
-        assert.deepStrictEqual(
-          { exitCode: nobody.exitCode, stderr: nobody.stderr },
-          {
-            exitCode: 1,
-            stderr:
-              "maelstrom-gossip: cannot connect to NATS at nats://127.0.0.1:1 (connect ECONNREFUSED 127.0.0.1:1)\n"
-          }
-        )
+        assert.strictEqual(nobody.exitCode, 1)
+        assert.match(nobody.stderr, /^maelstrom-gossip: .*nats:\/\/127\.0\.0\.1:1.*ECONNREFUSED.*\n$/)
         const { url } = yield* server()
         const empty = yield* run(url, "status")
-        assert.deepStrictEqual(
-          { exitCode: empty.exitCode, stderr: empty.stderr },
-          { exitCode: 1, stderr: "maelstrom-gossip: no node of the cluster shop answers: nobody is there\n" }
-        )
+        assert.strictEqual(empty.exitCode, 1)
+        assert.match(empty.stderr, /^maelstrom-gossip: no node .*shop.*no responders.*\n$/)
         const silent = yield* client(url)
         silent.connection.subscribe("gossip.shop.@all.*", constVoid)
         yield* silent.connection.flush
         const { exitCode, stderr } = yield* run(url, "status")
         assert.strictEqual(exitCode, 1)
-        assert.match(stderr, /no node of the cluster shop answers: no answer came in time\n$/)
+        assert.match(stderr, /no node .*shop.*timed out.*\n$/)
       })
     )
   )
 })
 
 describe.concurrent("a node on NATS", () => {
-  it.live("whoever asks before a node is there gets its answer as soon as it is", () =>
+  it.live("a request sent before any node subscribes is retried until one does", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
@@ -119,52 +109,54 @@ describe.concurrent("a node on NATS", () => {
     )
   )
 
-  it.live("whoever asks any node gets an answer though the first one that is asked has just died", () =>
+  it.live("a request to any node is retried if the first node that gets it does not answer", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
-        const [asking, answering] = yield* Effect.all([client(url), client(url)])
+        const [caller, answering] = yield* Effect.all([client(url), client(url)])
         let asked = 0
         answering.connection.subscribe("gossip.shop.@any.*", ({ reply = "" }) => {
           if (asked++ > 0) answering.connection.publish(reply, '{"type":"broadcast_ok"}')
         })
-        const answer = yield* asking.ask(undefined, { request: { type: "any" }, reply: BroadcastOk })
+        const answer = yield* caller.ask(undefined, { request: { type: "any" }, reply: BroadcastOk })
         assert.deepStrictEqual(answer, { type: "broadcast_ok" })
       })
     )
   )
 
-  it.live("a second node of one name is refused, and the first goes on", () =>
+  it.live("a second node with the same name is refused, and the first keeps running", () =>
     live(
       Effect.gen(function* () {
-        const { asking, url } = yield* pair
+        const { caller, url } = yield* pair
         const { exitCode, stderr } = yield* run(url, "serve", "--node", "a")
         assert.strictEqual(exitCode, 1)
         assert.match(stderr, /^maelstrom-gossip: the cluster shop has a node named a already: .* --node\n$/)
-        yield* asking.add("x", "a")
+        yield* caller.add("x", "a")
       })
     )
   )
 
-  it.live("a node that gets SIGTERM brings the others what only it knows, and they forget it at once", () =>
-    live(
-      Effect.gen(function* () {
-        const { url } = yield* server()
-        // Only meetings spread values here, and the next one is an hour away.
-        const flags = ["--fanout", "0", "--meeting-ms", "3600000", "--repair-interval-ms", "0"]
-        const [a] = yield* Effect.all([node(url, "a", ...flags), node(url, "b", ...flags)])
-        const asking = yield* client(url)
-        yield* Effect.forEach(["a", "b"], (name) => asking.joined(name, "a", "b"))
-        yield* asking.add("last", "a")
-        yield* a.signal("SIGTERM")
-        assert.strictEqual(yield* a.exitCode, 130)
-        yield* asking.joined("b", "b")
-        assert.deepStrictEqual(yield* asking.known("b"), ["last"])
-      })
-    )
+  it.live(
+    "on SIGTERM a node hands off the values that only it has, and its peers remove it from their membership",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const { url } = yield* server()
+          // Only meetings spread values here, and the next one is an hour away.
+          const flags = ["--fanout", "0", "--meeting-ms", "3600000", "--repair-interval-ms", "0"]
+          const [a] = yield* Effect.all([node(url, "a", ...flags), node(url, "b", ...flags)])
+          const caller = yield* client(url)
+          yield* Effect.forEach(["a", "b"], (name) => caller.joined(name, "a", "b"))
+          yield* caller.add("last", "a")
+          yield* a.signal("SIGTERM")
+          assert.strictEqual(yield* a.exitCode, 130)
+          yield* caller.joined("b", "b")
+          assert.deepStrictEqual(yield* caller.known("b"), ["last"])
+        })
+      )
   )
 
-  it.live("a node whose password a server refuses for a while comes back when it is accepted again", () =>
+  it.live("a node whose password is refused for a while reconnects once it is accepted again", () =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
@@ -175,8 +167,8 @@ describe.concurrent("a node on NATS", () => {
         const { kill, start: restart, url } = yield* server("-c", file)
         const known = url.replace("//", "//a:right@")
         const { log, while: during } = yield* node(known, "a")
-        const asking = yield* client(known)
-        yield* asking.joined("a", "a")
+        const caller = yield* client(known)
+        yield* caller.joined("a", "a")
         yield* kill
         yield* accept("wrong")
         yield* restart
@@ -186,22 +178,22 @@ describe.concurrent("a node on NATS", () => {
             Stream.runHead
           )
         )
-        // Its client asks again and again.
+        // Let it retry several times.
         yield* Effect.sleep("1 second")
         yield* kill
         yield* accept("right")
         yield* restart
-        yield* during(asking.joined("a", "a"))
+        yield* during(caller.joined("a", "a"))
       })
     )
   )
 
-  it.live("no signal opens the debugger of a node", () =>
+  it.live("SIGUSR1 does not open a node's debugger", () =>
     live(
       Effect.gen(function* () {
-        const { a, asking } = yield* pair
+        const { a, caller } = yield* pair
         yield* a.signal("SIGUSR1")
-        yield* asking.add("x", "a")
+        yield* caller.add("x", "a")
         yield* a.signal("SIGTERM")
         yield* a.exitCode
         assert.notMatch((yield* Queue.clear(a.log)).join("\n"), /debugger/i)
@@ -209,29 +201,29 @@ describe.concurrent("a node on NATS", () => {
     )
   )
 
-  it.live("a node that starts again with its --data has what it knew, without the others", () =>
+  it.live("a node restarted with its --data has its values, without any peer", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
         const folder = yield* emptyFolder
-        const asking = yield* client(url)
+        const caller = yield* client(url)
         const first = yield* node(url, "a", "--data", folder)
-        yield* asking.joined("a", "a")
-        yield* asking.add("kept")
+        yield* caller.joined("a", "a")
+        yield* caller.add("kept")
         yield* first.signal("SIGKILL")
         yield* first.exitCode.pipe(Effect.ignore)
         yield* node(url, "a", "--data", folder)
-        yield* asking.joined("a", "a")
-        assert.deepStrictEqual(yield* asking.known("a"), ["kept"])
+        yield* caller.joined("a", "a")
+        assert.deepStrictEqual(yield* caller.known("a"), ["kept"])
       })
     )
   )
 
-  it.live("whatever comes on its subjects, a node goes on, and nobody writes in the name of another", () =>
+  it.live("a node survives malformed payloads and subjects, and a payload cannot spoof its sender", () =>
     live(
       Effect.gen(function* () {
-        const { a, asking } = yield* pair
-        const { publish } = asking.connection
+        const { a, caller } = yield* pair
+        const { publish } = caller.connection
         const hostile = [
           "",
           "{ broken",
@@ -251,11 +243,11 @@ describe.concurrent("a node on NATS", () => {
         }
         publish("gossip.shop.a.%", '{"type":"read","msg_id":1}')
         publish("gossip.shop.a.b%20_INBOX.forged", '{"type":"read","msg_id":1}')
-        // A reply to this request would be a message of a to b.
+        // A reply to this request would be a message from a to b.
         publish("gossip.shop.a.test", '{"type":"read"}', "gossip.shop.b.a")
         publish("gossip.shop.a.test", '{"type":"configure","fanout":7,"msg_id":1},"src":"b"')
-        yield* asking.add("x", "a")
-        yield* asking.has("b", 1)
+        yield* caller.add("x", "a")
+        yield* caller.has("b", 1)
         const lines = yield* Queue.takeAll(a.log)
         assert.deepStrictEqual(
           lines.flatMap((line) => /settings changed by.*fanout 7/.exec(line) ?? []),

@@ -1,6 +1,4 @@
-/**
- * Real NATS servers and real nodes, all on this machine's loopback. Everything ends with the scope of its test.
- */
+/** Fixtures: real NATS servers and real nodes, all on loopback. Everything ends with the scope of its test. */
 import { connect, createServer, type Socket } from "node:net"
 import type * as Cause from "effect/Cause"
 import * as Data from "effect/Data"
@@ -22,7 +20,7 @@ import { linesOf, run as runExecutable, spawn } from "../process/Executable.ts"
 
 const address = "127.0.0.1"
 
-/** A port that nobody uses. */
+/** A free TCP port. */
 export const freePort = Effect.callback<number>((resume) => {
   const server = createServer()
   server.listen(0, address, () => {
@@ -31,23 +29,23 @@ export const freePort = Effect.callback<number>((resume) => {
   })
 })
 
-/** Tries again for as long as a busy machine may take. */
-export const patiently = Schedule.max([Schedule.spaced("50 millis"), Schedule.recurs(2400)])
+/** Polls every 50 ms for two minutes, which is enough on a busy machine. */
+export const pollSchedule = Schedule.max([Schedule.spaced("50 millis"), Schedule.recurs(2400)])
 
-/** A node is not where a test waits for it to be. */
+/** A node has not yet reached the state that a test waits for. */
 export class NotYet extends Data.TaggedError("NotYet")<{ readonly message: string }> {}
 
-/** A process has ended that should have gone on. The message is its log. */
-class Ended extends Data.TaggedError("Ended")<{ readonly message: string }> {}
+/** A process exited unexpectedly. The message is its log. */
+class Exited extends Data.TaggedError("Exited")<{ readonly message: string }> {}
 
-/** Does something for as long as a process runs. */
-const untilEnd =
+/** Runs an effect, and fails with the process's log if the process exits first. */
+const whileRunning =
   <Failure>(child: ChildProcessHandle, log: Queue.Dequeue<string, Cause.Done | Failure>) =>
   <A, E, R>(effect: Effect.Effect<A, E, R>) =>
     Effect.raceFirst(
       effect,
       Effect.flatMap(child.exitCode, () =>
-        Effect.flatMap(Queue.clear(log), (lines) => Effect.fail(new Ended({ message: lines.join("\n") })))
+        Effect.flatMap(Queue.clear(log), (lines) => Effect.fail(new Exited({ message: lines.join("\n") })))
       )
     )
 
@@ -60,25 +58,25 @@ export const server = Effect.fnUntraced(function* (...args: ReadonlyArray<string
       forceKillAfter: "1 second"
     })
     const log = yield* linesOf(child.stderr)
-    // It listens once somebody can connect.
+    // Wait until it accepts connections.
     yield* Effect.scoped(Connection.open({ servers: url })).pipe(
       Effect.catchIf(
         ({ message }) => !message.includes("ECONNREFUSED"),
         () => Effect.void
       ),
-      Effect.retry(patiently),
-      untilEnd(child, log)
+      Effect.retry(pollSchedule),
+      whileRunning(child, log)
     )
     return child
   })
-  let present = yield* begin
-  const signal = (name: NodeJS.Signals) => Effect.sync(() => process.kill(present.pid, name))
+  let current = yield* begin
+  const signal = (name: NodeJS.Signals) => Effect.sync(() => process.kill(current.pid, name))
   return {
     url,
     signal,
-    kill: Effect.andThen(signal("SIGKILL"), Effect.exit(present.exitCode)),
+    kill: Effect.andThen(signal("SIGKILL"), Effect.exit(current.exitCode)),
     start: Effect.map(begin, (child) => {
-      present = child
+      current = child
     })
   }
 })
@@ -88,9 +86,9 @@ export const echo = Effect.fnUntraced(function* (url: string, subject: string) {
   const child = yield* ChildProcess.make(process.execPath, ["test/nats/Echo.mjs", url, subject], {
     forceKillAfter: "1 second"
   })
-  const asking = yield* Connection.open({ servers: url })
-  yield* Effect.retry(asking.request(subject, "", "1 second"), patiently).pipe(
-    untilEnd(child, yield* linesOf(child.stderr))
+  const connection = yield* Connection.open({ servers: url })
+  yield* Effect.retry(connection.request(subject, "", "1 second"), pollSchedule).pipe(
+    whileRunning(child, yield* linesOf(child.stderr))
   )
 })
 
@@ -103,8 +101,8 @@ export const servers = Effect.fnUntraced(function* (count: number) {
   )
 })
 
-/** Carries what is between a port of its own and another one, unless it is cut. */
-const bridge = Effect.fnUntraced(function* (to: number) {
+/** A TCP proxy to a port, which can be cut and healed. */
+const proxy = Effect.fnUntraced(function* (to: number) {
   const port = yield* freePort
   let isCut = false
   const open = new Set<Socket>()
@@ -146,10 +144,10 @@ const bridge = Effect.fnUntraced(function* (to: number) {
   }
 })
 
-/** Two servers that form one NATS cluster, until they are cut off from each other. */
-export const parted = Effect.gen(function* () {
+/** Two servers that form one NATS cluster, with a route between them that can be cut and healed. */
+export const partitionableServers = Effect.gen(function* () {
   const port = yield* freePort
-  const { cut, heal, port: between } = yield* bridge(port)
+  const { cut, heal, port: between } = yield* proxy(port)
   const options = ["--cluster_name", "test", "--no_advertise=true"]
   const first = yield* server(...options, "--cluster", `nats://${address}:${port}`)
   const second = yield* server(
@@ -162,13 +160,13 @@ export const parted = Effect.gen(function* () {
   return { cut, heal, urls: [first.url, second.url] as const }
 })
 
-/** The cluster of all tests. Each has servers of its own. */
+/** The cluster name in all tests. Each test has its own servers. */
 export const cluster = "shop"
 
-/** Where the executable is, for tests and for commands of npm alike. */
+/** The folder of the executable, relative to the project, so that it works in tests and npm scripts alike. */
 const folder = "dist"
 
-/** Runs a command of the executable for a cluster on these servers until it ends. */
+/** Runs a command of the executable against these servers until it exits. */
 export const run = (url: string, command: string, ...args: ReadonlyArray<string>) =>
   runExecutable("", { folder, args: [command, "--nats", url, "--cluster", cluster, "--log-level", "warn", ...args] })
 
@@ -190,11 +188,11 @@ export const node = Effect.fnUntraced(function* (
     name,
     log,
     pid: child.pid,
-    /** Does something for as long as the node runs. */
-    while: untilEnd(child, log),
+    /** Runs an effect, and fails with the node's log if the node exits first. */
+    while: whileRunning(child, log),
     signal: (signal: NodeJS.Signals) => Effect.sync(() => process.kill(child.pid, signal)),
     exitCode: Effect.map(child.exitCode, Number),
-    /** Ends it at once, whatever it is doing. */
+    /** Kills the node with SIGKILL. */
     kill: Effect.andThen(
       Effect.sync(() => process.kill(child.pid, "SIGKILL")),
       Effect.exit(child.exitCode)
@@ -212,8 +210,8 @@ export const client = Effect.fnUntraced(function* (url: string) {
   const known = Effect.fnUntraced(function* (name: string) {
     const all: Array<Value> = []
     for (;;) {
-      const question = { request: { type: "read", after: all.length }, reply: ReadOk }
-      const { messages } = yield* Effect.retry(ask(name, question), patiently)
+      const read = { request: { type: "read", after: all.length }, reply: ReadOk }
+      const { messages } = yield* Effect.retry(ask(name, read), pollSchedule)
       if (messages.length === 0) return all
       all.push(...messages)
     }
@@ -223,18 +221,18 @@ export const client = Effect.fnUntraced(function* (url: string) {
     ask,
     askAll,
     status,
-    /** Adds a value at a node, or at any. It asks again if no answer comes. */
+    /** Adds a value at the named node, or at any. It retries until it gets an answer. */
     add: (value: Value, name?: string) =>
-      Effect.retry(ask(name, { request: { type: "broadcast", message: value }, reply: BroadcastOk }), patiently),
-    /** Waits until a node answers. A question may die with a server, so this one does not wait for long. */
+      Effect.retry(ask(name, { request: { type: "broadcast", message: value }, reply: BroadcastOk }), pollSchedule),
+    /** Waits until a node answers. A request may be lost with a server, so each attempt has a short timeout. */
     answered: (name: string) =>
       Effect.retry(
         connection.request(`gossip.${cluster}.${name}.test`, '{"type":"read","after":0}', "300 millis"),
-        patiently
+        pollSchedule
       ),
     /** All values that a node knows. */
     known,
-    /** Waits until a node answers, and knows these others. */
+    /** Waits until a node reports exactly these members. */
     joined: (name: string, ...nodes: ReadonlyArray<string>) =>
       Effect.retry(
         Effect.filterOrFail(
@@ -242,9 +240,9 @@ export const client = Effect.fnUntraced(function* (url: string) {
           (found) => found.nodes.join() === nodes.toSorted().join(),
           (found) => new NotYet({ message: `${name} knows the nodes ${found.nodes.join()}` })
         ),
-        patiently
+        pollSchedule
       ),
-    /** Waits until a node knows so many values. */
+    /** Waits until a node has at least `count` values. */
     has: (name: string, count: number) =>
       Effect.retry(
         Effect.filterOrFail(
@@ -252,7 +250,7 @@ export const client = Effect.fnUntraced(function* (url: string) {
           ({ values }) => values >= count,
           ({ values }) => new NotYet({ message: `${name} has ${values} of ${count} values` })
         ),
-        patiently
+        pollSchedule
       )
   }
 })

@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { assertProblem, serve, until } from "../http/Sidecar.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
-import { cluster, patiently, server } from "./Servers.ts"
+import { cluster, pollSchedule, server } from "./Servers.ts"
 
 const sidecar = (url: string, name: string, ...args: ReadonlyArray<string>) =>
   serve(["--nats", url, "--cluster", cluster, "--node", name, ...args])
@@ -36,7 +36,7 @@ describe.concurrent("sidecars", () => {
         yield* b.send("POST", "/v1/values", { body: "7" })
         yield* Effect.retry(
           Effect.filterOrFail(a.get("/v1/values"), ({ text }) => text === '{"values":[7]}'),
-          patiently
+          pollSchedule
         )
 
         yield* a.announce("web/2", "80")
@@ -79,7 +79,7 @@ describe.concurrent("sidecars", () => {
           restored.get("/v1/keys/both"),
           ({ headers }) => headers["gossip-conflicts"] === "1"
         )
-        yield* Effect.retry(hasConflict, patiently)
+        yield* Effect.retry(hasConflict, pollSchedule)
         yield* until(200, restored.get("/readyz"))
         assert.match((yield* restored.get("/v1/entries/both")).text, /"value": ?"b".*"value": ?"a"/)
         assert.include((yield* restored.get("/v1/keys/named")).headers, { "gossip-conflicts": "0" })

@@ -1,29 +1,29 @@
 /**
- * The short forms of the trials. Only their outcomes count here: a busy machine may take its time.
+ * The short versions of the recovery trials. Only their outcomes are checked, because timings vary on a busy machine.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { live } from "../process/Executable.ts"
 import * as Trials from "./Trials.ts"
 
-describe("a cluster on NATS loses nothing", () => {
-  it.live("when a node joins that quiet cluster", () => live(Trials.joining(2000)))
+describe("recovery of a cluster on NATS", () => {
+  it.live("a node that joins an idle cluster gets all values", () => live(Trials.joining(2000)))
 
-  it.live("when the server is away while applications add", () => live(Trials.serverAway(1500)))
+  it.live("nothing is lost when the server is down while applications add values", () => live(Trials.serverAway(1500)))
 
-  it.live("when a node is stopped for longer than others wait for a sign of life", () => live(Trials.stopped(6000)))
+  it.live("a node that is frozen for longer than the heartbeat timeout catches up", () => live(Trials.stopped(6000)))
 
-  it.live("when all nodes are killed at once under load, and start again from disk", () =>
+  it.live("nothing acknowledged is lost when all nodes are killed under load and restart from disk", () =>
     live(Effect.map(Trials.killed(2), (acknowledged) => assert.isAbove(acknowledged, 0)))
   )
 
-  it.live("when two of three servers are killed", () => live(Trials.serversKilled))
+  it.live("nothing is lost when two of three servers are killed", () => live(Trials.serversKilled))
 
-  it.live("when its servers are cut off from each other", () => live(Trials.partitioned(6000)))
+  it.live("nothing is lost when the servers are partitioned from each other", () => live(Trials.partitioned(6000)))
 
-  it.live("when one node is killed and started again and again", () => live(Trials.restarted(3)))
+  it.live("a node that is killed and restarted repeatedly catches up each time", () => live(Trials.restarted(3)))
 
-  it.live("when clients broadcast as fast as they can", () => live(Trials.compared(2000, 1)))
+  it.live("nothing is lost when clients broadcast as fast as they can", () => live(Trials.compared(2000, 1)))
 
-  it.live("when a node starts with many values on disk", () => live(Trials.recovering(20_000)))
+  it.live("a node that starts with many values on disk has them all", () => live(Trials.recovering(20_000)))
 })

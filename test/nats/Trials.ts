@@ -1,8 +1,8 @@
 /**
- * What a cluster on NATS must get over, and how long that takes.
+ * Recovery trials: failures that a cluster on NATS must survive, and how long recovery takes.
  *
- * The tests run the short forms, and look only at the outcome: each trial fails if anything is missing. The command
- * `npm run trials` runs the long ones, and prints their times.
+ * The tests run the short versions and check only the outcome: each trial fails if anything is missing.
+ * `npm run trials` runs the long ones and prints their times.
  */
 import { strict as assert } from "node:assert"
 import * as Clock from "effect/Clock"
@@ -17,11 +17,11 @@ import type { Value } from "../../src/protocol/Value.ts"
 import { join } from "../../src/promises.ts"
 import type { NatsError } from "../../src/transport/nats/Connection.ts"
 import { emptyFolder } from "../process/Executable.ts"
-import { client, echo, node, parted, patiently, server, servers } from "./Servers.ts"
+import { client, echo, node, partitionableServers, pollSchedule, server, servers } from "./Servers.ts"
 
 const numbers = (count: number) => Array.from({ length: count }, (_, index) => index)
 
-/** How many ms something takes. */
+/** Measures an effect's duration in ms. */
 const timed = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.gen(function* () {
     const begin = yield* Clock.monotonicTimeNanos
@@ -30,24 +30,27 @@ const timed = <A, E, R>(effect: Effect.Effect<A, E, R>) =>
   })
 
 /** Many requests at a time, so that the cluster is busy. */
-const busily = { concurrency: 200, discard: true } as const
+const highConcurrency = { concurrency: 200, discard: true } as const
 const together = { concurrency: "unbounded", discard: true } as const
 
 const names = ["a", "b", "c"] as const
 
-/** Three nodes that know each other, and a client. Each has further arguments. */
-const trio = Effect.fnUntraced(function* (url: string, ...args: ReadonlyArray<string>) {
-  const asking = yield* client(url)
+/** Three nodes that know each other, each started with `args`, and a client. */
+const threeNodes = Effect.fnUntraced(function* (url: string, ...args: ReadonlyArray<string>) {
+  const caller = yield* client(url)
   const nodes = yield* Effect.all([node(url, "a", ...args), node(url, "b", ...args), node(url, "c", ...args)])
-  yield* Effect.forEach(nodes, (one) => one.while(asking.joined(one.name, ...names)), together)
-  return { asking, nodes }
+  yield* Effect.forEach(nodes, (one) => one.while(caller.joined(one.name, ...names)), together)
+  return { caller, nodes }
 })
 
 /** Some values are missing at a node. */
 class Missing extends Data.TaggedError("Missing")<{ readonly message: string }> {}
 
-/** Waits until a node knows all of these values. What only another node has on disk comes soon after the start. */
-const knowing = Effect.fnUntraced(function* (
+/**
+ * Waits until a node has all of these values. After a restart, those that are only on another node's disk arrive by
+ * repair.
+ */
+const awaitValues = Effect.fnUntraced(function* (
   { known }: Effect.Success<ReturnType<typeof client>>,
   name: string,
   wanted: Iterable<Value>
@@ -56,40 +59,40 @@ const knowing = Effect.fnUntraced(function* (
   const missing = [...wanted].filter((value) => !found.has(print(value)))
   if (missing.length === 0) return
   return yield* new Missing({ message: `${name} lacks ${missing.length} values: ${missing.slice(0, 10).join(", ")}` })
-}, Effect.retry(patiently))
+}, Effect.retry(pollSchedule))
 
-/** A node joins a quiet cluster that has so many values. Returns the time from its start until it has them all. */
+/** A node joins an idle cluster that has `values` values. Returns the ms from its start until it has them all. */
 export const joining = Effect.fnUntraced(function* (values: number) {
   const { url } = yield* server()
-  const { asking } = yield* trio(url)
-  yield* Effect.forEach(numbers(values), (value) => asking.add(`value ${value}`, "a"), busily)
-  yield* Effect.forEach(names, (name) => asking.has(name, values), together)
-  // Nodes compare themselves less and less often while nothing is new.
+  const { caller } = yield* threeNodes(url)
+  yield* Effect.forEach(numbers(values), (value) => caller.add(`value ${value}`, "a"), highConcurrency)
+  yield* Effect.forEach(names, (name) => caller.has(name, values), together)
+  // Let the comparisons of the idle nodes back off first.
   yield* Effect.sleep("10 seconds")
-  return yield* timed(Effect.andThen(node(url, "late"), asking.has("late", values)))
+  return yield* timed(Effect.andThen(node(url, "late"), caller.has("late", values)))
 })
 
 /**
- * The server is killed and comes back after so many ms, while clients add values at every node. Returns the time from then on until
- * every node has everything that was acknowledged.
+ * The server is killed and restarts after `downtimeMs`, while clients add values at every node. Returns the ms from its
+ * return until every node has everything that was acknowledged.
  */
-export const serverAway = Effect.fnUntraced(function* (away: number) {
+export const serverAway = Effect.fnUntraced(function* (downtimeMs: number) {
   const nats = yield* server()
-  // While the server is away, nobody reaches a node in another process. So these are in the applications that add.
+  // Without a server no client can reach a node in another process, so the nodes run inside the applications.
   const members = yield* Effect.forEach(names, (name) =>
     Effect.acquireRelease(
       Effect.promise(() => join({ servers: nats.url, cluster: "shop", node: name })),
-      // The server that was started again ends before them, and may take their last acknowledgements along.
+      // The restarted server is closed before them, so their last acknowledgements may be lost.
       (member) => Effect.ignore(Effect.tryPromise(() => member.close()))
     )
   )
   const added: Array<string> = []
   const adding = Effect.forEach(
     members,
-    (member, place) =>
+    (member, index) =>
       Effect.forever(
         Effect.promise(async () => {
-          const value = `${names[place]} ${added.length}`
+          const value = `${names[index]} ${added.length}`
           await member.add(value)
           added.push(value)
         }).pipe(Effect.delay("5 millis"))
@@ -99,28 +102,33 @@ export const serverAway = Effect.fnUntraced(function* (away: number) {
   const clients = yield* Effect.forkScoped(adding)
   yield* Effect.sleep("1 second")
   yield* nats.kill
-  yield* Effect.sleep(away)
+  yield* Effect.sleep(downtimeMs)
   yield* nats.start
   const returned = yield* Clock.currentTimeMillis
   yield* Fiber.interrupt(clients)
-  const isWhole = Effect.promise(async () => {
+  const hasConverged = Effect.promise(async () => {
     const all = await Promise.all(members.map(async ({ known }) => new Set(await known())))
     return all.every((known) => added.every((value) => known.has(value)))
   })
-  yield* Effect.repeat(Effect.delay(isWhole, "20 millis"), { until: (whole) => whole })
+  yield* Effect.repeat(Effect.delay(hasConverged, "20 millis"), { until: (converged) => converged })
   return (yield* Clock.currentTimeMillis) - returned
 })
 
-/** A node is stopped for so many ms while others add. Returns the time from then on until it has everything. */
-export const stopped = Effect.fnUntraced(function* (pause: number) {
+/**
+ * A node is frozen for `pauseMs` while others add values. Returns the ms from its resumption until it has everything.
+ */
+export const stopped = Effect.fnUntraced(function* (pauseMs: number) {
   const { url } = yield* server()
-  const { asking, nodes } = yield* trio(url)
+  const { caller, nodes } = yield* threeNodes(url)
   yield* nodes[1].signal("SIGSTOP")
   const values = numbers(1000)
-  yield* Effect.all([Effect.sleep(pause), Effect.forEach(values, (value) => asking.add(value, "a"), busily)], together)
+  yield* Effect.all(
+    [Effect.sleep(pauseMs), Effect.forEach(values, (value) => caller.add(value, "a"), highConcurrency)],
+    together
+  )
   yield* nodes[1].signal("SIGCONT")
-  const time = yield* timed(asking.has("b", values.length))
-  yield* Effect.forEach(names, (name) => asking.joined(name, ...names), together)
+  const time = yield* timed(caller.has("b", values.length))
+  yield* Effect.forEach(names, (name) => caller.joined(name, ...names), together)
   return time
 })
 
@@ -128,27 +136,27 @@ const Acknowledged = Schema.fromJsonString(Schema.Struct({ type: Schema.Literal(
 const decodeAcknowledged = Schema.decodeUnknownEffect(Acknowledged)
 
 /**
- * All nodes are killed at once while clients add values, and start again with what they have on disk, so many times. Returns how many
- * values were acknowledged.
+ * In each round, all nodes are killed at once while clients add values, and restart from disk. Returns how many values
+ * were acknowledged.
  */
 export const killed = Effect.fnUntraced(function* (rounds: number) {
   const { url } = yield* server()
-  const asking = yield* client(url)
+  const caller = yield* client(url)
   const data = yield* emptyFolder
   const added = new Set<string>()
   const ids = new Set<string>()
   for (let round = 0; round < rounds; round++) {
     yield* Effect.scoped(
       Effect.gen(function* () {
-        const { nodes } = yield* trio(url, "--data", data)
-        // What is lost stays lost. So it is enough to look now and then, and at the end.
-        if (round % 20 === 19) yield* Effect.forEach(names, (name) => knowing(asking, name, added), together)
+        const { nodes } = yield* threeNodes(url, "--data", data)
+        // A lost value never comes back, so it is enough to check now and then, and at the end.
+        if (round % 20 === 19) yield* Effect.forEach(names, (name) => awaitValues(caller, name, added), together)
         let next = 0
         const add = Effect.gen(function* () {
           const name = names[next % names.length] ?? "a"
           const value = `${round} ${next++}`
           const body = print({ type: "broadcast", message: value })
-          const reply = yield* asking.connection.request(`gossip.shop.${name}.test`, body, "10 seconds")
+          const reply = yield* caller.connection.request(`gossip.shop.${name}.test`, body, "10 seconds")
           const { msg_id } = yield* decodeAcknowledged(new TextDecoder().decode(reply))
           added.add(value)
           const id = `${name} ${msg_id}`
@@ -156,31 +164,34 @@ export const killed = Effect.fnUntraced(function* (rounds: number) {
           ids.add(id)
         })
         yield* Effect.forkScoped(Effect.forEach(numbers(50), () => Effect.ignore(Effect.forever(add)), together))
-        // At any moment of their work.
+        // Vary the moment of the kill.
         const enough = added.size + 1 + 37 * (round % 20)
         yield* Effect.repeat(Effect.sleep("1 milli"), { until: () => added.size >= enough })
         yield* Effect.forEach(nodes, ({ kill }) => kill, together)
       })
     )
   }
-  const { asking: last } = yield* trio(url, "--data", data)
-  yield* Effect.forEach(names, (name) => knowing(last, name, added), together)
+  const { caller: last } = yield* threeNodes(url, "--data", data)
+  yield* Effect.forEach(names, (name) => awaitValues(last, name, added), together)
   return added.size
 })
 
-/** Two servers are cut off from each other for so many ms, while both sides add. Returns the time until every node has everything. */
-export const partitioned = Effect.fnUntraced(function* (time: number) {
-  const { cut, heal, urls } = yield* parted
-  const asking = yield* client(urls[0])
+/**
+ * Two servers are partitioned for `durationMs`, while both sides add values. Returns the ms from healing until every
+ * node has everything.
+ */
+export const partitioned = Effect.fnUntraced(function* (durationMs: number) {
+  const { cut, heal, urls } = yield* partitionableServers
+  const caller = yield* client(urls[0])
   const beyond = yield* client(urls[1])
   yield* Effect.all([node(urls[0], "a"), node(urls[0], "b"), node(urls[1], "c")])
-  yield* Effect.forEach(names, (name) => asking.joined(name, ...names), together)
+  yield* Effect.forEach(names, (name) => caller.joined(name, ...names), together)
   yield* cut
-  const add = (value: number) => Effect.all([asking.add(`here ${value}`, "a"), beyond.add(`there ${value}`, "c")])
-  yield* Effect.all([Effect.sleep(time), Effect.forEach(numbers(100), add, busily)], together)
+  const add = (value: number) => Effect.all([caller.add(`here ${value}`, "a"), beyond.add(`there ${value}`, "c")])
+  yield* Effect.all([Effect.sleep(durationMs), Effect.forEach(numbers(100), add, highConcurrency)], together)
   yield* heal
   return yield* timed(
-    Effect.forEach(names, (name) => Effect.andThen(asking.joined(name, ...names), asking.has(name, 200)), together)
+    Effect.forEach(names, (name) => Effect.andThen(caller.joined(name, ...names), caller.has(name, 200)), together)
   )
 })
 
@@ -191,38 +202,38 @@ export const serversKilled = Effect.gen(function* () {
   const [first, ...others] = yield* servers(3)
   assert.ok(first)
   const urls = [first, ...others].map(({ url }) => url)
-  const { asking } = yield* trio(urls.join())
-  yield* asking.add("before")
+  const { caller } = yield* threeNodes(urls.join())
+  yield* caller.add("before")
   const begin = yield* Clock.currentTimeMillis
   yield* Effect.forEach(others, ({ kill }) => kill, together)
-  const answering = yield* timed(Effect.forEach(names, asking.answered, together))
-  yield* Effect.forEach(names, (name) => asking.add(`at ${name}`, name), together)
-  yield* Effect.forEach(names, (name) => asking.has(name, 4), together)
-  return { answering, whole: (yield* Clock.currentTimeMillis) - begin }
+  const answering = yield* timed(Effect.forEach(names, caller.answered, together))
+  yield* Effect.forEach(names, (name) => caller.add(`at ${name}`, name), together)
+  yield* Effect.forEach(names, (name) => caller.has(name, 4), together)
+  return { answeringMs: answering, convergedMs: (yield* Clock.currentTimeMillis) - begin }
 })
 
-/** One node is killed and starts again so many times. Returns the longest time that it took until it had everything. */
+/** One node is killed and restarted `times` times. Returns the longest time that it took to catch up, in ms. */
 export const restarted = Effect.fnUntraced(function* (times: number) {
   const { url } = yield* server()
-  const { asking, nodes } = yield* trio(url)
-  let present = nodes[2]
+  const { caller, nodes } = yield* threeNodes(url)
+  let current = nodes[2]
   let longest = 0
   for (let count = 1; count <= times; count++) {
-    yield* present.kill
-    yield* asking.add(`while it is away ${count}`, "a")
+    yield* current.kill
+    yield* caller.add(`while it is away ${count}`, "a")
     const time = yield* timed(
       Effect.gen(function* () {
-        present = yield* node(url, "c")
-        yield* asking.has("c", count)
+        current = yield* node(url, "c")
+        yield* caller.has("c", count)
       })
     )
     longest = Math.max(longest, time)
   }
-  yield* Effect.forEach(names, (name) => asking.joined(name, ...names), together)
+  yield* Effect.forEach(names, (name) => caller.joined(name, ...names), together)
   return longest
 })
 
-/** A node starts with a journal of so many values. Returns the time until it answers. */
+/** A node starts with a journal of `values` values. Returns the ms until it has them all. */
 export const recovering = Effect.fnUntraced(function* (values: number) {
   const fs = yield* FileSystem.FileSystem
   const data = yield* emptyFolder
@@ -239,11 +250,14 @@ export const recovering = Effect.fnUntraced(function* (values: number) {
     yield* fs.writeFile(`${data}/a/journal`, Records.encode(batch), { flag: "a" })
   }
   const { url } = yield* server()
-  const asking = yield* client(url)
-  return yield* timed(Effect.andThen(node(url, "a", "--data", data), asking.has("a", values)))
+  const caller = yield* client(url)
+  return yield* timed(Effect.andThen(node(url, "a", "--data", data), caller.has("a", values)))
 })
 
-/** Makes so many requests, 64 at a time. Returns how many were answered a second, and the 99th percentile of their times in ms. */
+/**
+ * Sends `requests` requests, 64 at a time. Returns the replies per second, and the 99th percentile of their latency in
+ * ms.
+ */
 const load = Effect.fnUntraced(function* (
   requests: number,
   request: (index: number) => Effect.Effect<unknown, NatsError>
@@ -254,32 +268,38 @@ const load = Effect.fnUntraced(function* (
     (index) => Effect.map(timed(Effect.orDie(request(index))), (time) => times.push(time)),
     { concurrency: 64, discard: true }
   )
-  const whole = yield* timed(all)
-  return { rate: (1000 * requests) / whole, slow: times.toSorted((a, b) => a - b)[Math.floor(0.99 * requests)] ?? NaN }
+  const totalMs = yield* timed(all)
+  return {
+    rate: (1000 * requests) / totalMs,
+    p99Ms: times.toSorted((a, b) => a - b)[Math.floor(0.99 * requests)] ?? NaN
+  }
 })
 
 const median = (values: ReadonlyArray<number>): number =>
   values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN
 
 /**
- * Broadcasts to a node of three, beside requests to a process that only sends them back, in turns. Returns the medians of how many
- * broadcasts are acknowledged for each echo, and how many times as long the slowest in a hundred takes.
+ * Compares broadcasts to one node of three with requests to a bare echo process, interleaved. Returns the median ratios
+ * of their throughput and of their 99th percentile latency.
  */
 export const compared = Effect.fnUntraced(function* (requests: number, rounds: number) {
   const { url } = yield* server()
-  const { asking } = yield* trio(url)
+  const { caller } = yield* threeNodes(url)
   const subject = "echo"
   yield* echo(url, subject)
   const body = (index: number) => print({ type: "broadcast", message: `value ${index}` })
   const ask = (to: string, from: number) =>
-    load(requests, (index) => asking.connection.request(to, body(from + index), "20 seconds"))
+    load(requests, (index) => caller.connection.request(to, body(from + index), "20 seconds"))
   const found = yield* Effect.forEach(numbers(rounds), (round) =>
     Effect.gen(function* () {
       const bare = yield* ask(subject, requests * round)
-      const { rate, slow } = yield* ask("gossip.shop.a.test", requests * round)
-      return { share: rate / bare.rate, delay: slow / bare.slow }
+      const { p99Ms, rate } = yield* ask("gossip.shop.a.test", requests * round)
+      return { rateRatio: rate / bare.rate, p99Ratio: p99Ms / bare.p99Ms }
     })
   )
-  yield* Effect.forEach(names, (name) => asking.has(name, requests * rounds), together)
-  return { share: median(found.map(({ share }) => share)), delay: median(found.map(({ delay }) => delay)) }
+  yield* Effect.forEach(names, (name) => caller.has(name, requests * rounds), together)
+  return {
+    rateRatio: median(found.map(({ rateRatio }) => rateRatio)),
+    p99Ratio: median(found.map(({ p99Ratio }) => p99Ratio))
+  }
 })

@@ -1,6 +1,4 @@
-/**
- * The tests that need `nats-server`: `npm run test:nats`, apart from all others.
- */
+/** The tests that need `nats-server`, which `npm run test:nats` runs separately. */
 import { defineConfig } from "vitest/config"
 import base from "../../vitest.config.ts"
 

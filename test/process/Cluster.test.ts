@@ -30,7 +30,7 @@ const cluster = Effect.fnUntraced(function* (size: number, args: ReadonlyArray<s
   const deliver = (line: string, message: Message) => {
     const { dest } = message
     const node = nodes.get(dest)
-    assert.isDefined(node, `${dest} is no node`)
+    assert.isDefined(node, `${dest} is not a node`)
     const values = valuesOf(message)
     if (values.length > 0) delivered.set(dest, [...(delivered.get(dest) ?? []), ...values])
     return node.send(line)

@@ -108,7 +108,7 @@ describe.concurrent("a node with --data", () => {
         const { exitCode, lines, stderr } = yield* ask(folder)
         assert.strictEqual(exitCode, 0)
         assert.include(lines[1], '"messages": ["first"]')
-        assert.match(stderr, /level=WARN .*journal: the last write was not finished; its last \d+ bytes are cut off/)
+        assert.match(stderr, /level=WARN .*journal: .*last write.* \d+ bytes/)
         assert.strictEqual(yield* file(`${folder}/n1`, "journal"), `${header}\n${first}\n`)
         assert.strictEqual(yield* file(`${folder}/n1`, "journal.torn.1"), second.slice(0, -9))
       })

@@ -408,7 +408,7 @@ describe.concurrent("signals", () => {
     )
   )
 
-  it.live("SIGUSR2 logs the counters in one line, and the node goes on", () =>
+  it.live("SIGUSR2 logs the counters in one line, and the node keeps running", () =>
     live(
       Effect.gen(function* () {
         const node = yield* start()

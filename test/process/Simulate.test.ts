@@ -30,9 +30,9 @@ describe("output", () => {
     live(
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* simulate(healthy)
-        assert.match(stdout, /^5 nodes, latency 20 ms constant, 30 requests\/s for 3 s, seed 1\n/)
+        assert.match(stdout, /^5 nodes.*20 ms.*30 requests.*3 s.*seed 1\n/)
         assert.include(stdout, "who had it when")
-        assert.match(stdout, /\nverdict {7}valid, complete\n$/)
+        assert.match(stdout, /\nverdict +valid, complete\n$/)
         assert.strictEqual(stderr, "")
         assert.strictEqual(exitCode, 0)
       })

@@ -37,13 +37,13 @@ const alive = Effect.fnUntraced(function* (pids: string) {
 const awaitExit = (pids: string) =>
   Effect.repeat(alive(pids), { until: ({ length }) => length === 0, schedule: Schedule.spaced("50 millis") })
 
-describe("test", () => {
+describe("the test command", () => {
   it.live("a correct node passes, exit code 0", () =>
     live(
       Effect.gen(function* () {
         const { exitCode, stderr, stdout } = yield* test("echo.cjs", "-w echo --node-count 2 --time-limit 1 --rate 20")
-        assert.match(stdout, /^echo: 2 nodes, latency 0 ms constant, 20 requests\/s for 1 s, seed 1\n/)
-        assert.match(stdout, /\nverdict {7}valid, complete\n$/)
+        assert.match(stdout, /^echo: 2 nodes.* 0 ms.*20 requests.*1 s.*seed 1\n/)
+        assert.match(stdout, /\nverdict +valid, complete\n$/)
         assert.strictEqual(stderr, "")
         assert.strictEqual(exitCode, 0)
       })

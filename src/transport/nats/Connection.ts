@@ -60,20 +60,20 @@ export const client = Effect.tryPromise({
     new NatsError({
       message:
         Predicate.hasProperty(error, "code") && String(error.code).endsWith("MODULE_NOT_FOUND")
-          ? "the client of NATS is missing: npm install @nats-io/transport-node"
-          : `the client of NATS cannot be loaded (${reasonOf(error)})`
+          ? "the NATS client is missing: npm install @nats-io/transport-node"
+          : `the NATS client cannot be loaded (${reasonOf(error)})`
     })
 })
 
 const requestAllTimeoutMs = 3000
 
-const timedOut = "no answer came in time"
+const timedOut = "the request timed out"
 
 const isNoResponders = (error: unknown): boolean =>
   Predicate.isError(error) && (error.name === "NoResponders" || isNoResponders(error.cause))
 
 const requestError = (error: unknown): NatsError => {
-  if (isNoResponders(error)) return new NoResponders({ message: "nobody is there" })
+  if (isNoResponders(error)) return new NoResponders({ message: "no responders (nothing subscribes to its subject)" })
   const isTimeout = Predicate.isError(error) && error.name === "TimeoutError"
   return new NatsError({ message: isTimeout ? timedOut : reasonOf(error) })
 }
@@ -205,7 +205,7 @@ export const open = Effect.fnUntraced(function* (
   if (state.connects > 0) return fromState(state)
   const all = [...failures.values()]
   const failure = all.find(({ isMisconfiguration }) => isMisconfiguration) ?? all[0]
-  const message = `cannot connect to NATS at ${Endpoints.describe(options.servers)} (${failure?.reason ?? timedOut})`
+  const message = `cannot connect to NATS at ${Endpoints.describe(options.servers)} (${failure?.reason ?? "timed out"})`
   if (waitForServer || failure?.isMisconfiguration) {
     yield* Fiber.interrupt(loop)
     return yield* new NatsError({ message })

@@ -70,7 +70,7 @@ const main = Effect.gen(function* () {
     yield* Figure.measure(Heap.figure),
     ...(yield* Effect.forEach(yield* Simulations.figures, Figure.measure)),
     yield* Figure.measure(
-      yield* Routing.make(executable, resolveFromBundle("Router.mjs"), resolveFromBundle("Prompt.mjs"))
+      yield* Routing.make(executable, resolveFromBundle("Router.mjs"), resolveFromBundle("EchoNode.mjs"))
     )
   ]
   yield* Simulations.whereTimeGoes

@@ -29,14 +29,14 @@ const node = (args: ReadonlyArray<string | number>): string =>
     stdio: ["ignore", "pipe", "ignore"]
   })
 
-/** The figure. `executable` is this project's, `router` the baseline, and `prompt` the node program. */
-export const make = Effect.fnUntraced(function* (executable: string, router: string, prompt: string) {
+/** The figure. `executable` is this project's, `router` the baseline, and `echoNode` the node program. */
+export const make = Effect.fnUntraced(function* (executable: string, router: string, echoNode: string) {
   const folder = yield* Effect.acquireRelease(
     Effect.sync(() => mkdtempSync(join(tmpdir(), "maelstrom-gossip-"))),
     (made) => Effect.sync(() => rmSync(made, { recursive: true }))
   )
   const program = join(folder, "node")
-  writeFileSync(program, `#!/bin/sh\nexec '${process.execPath}' '${prompt}'\n`)
+  writeFileSync(program, `#!/bin/sh\nexec '${process.execPath}' '${echoNode}'\n`)
   chmodSync(program, 0o755)
   const out = join(folder, "run")
   const figure: Figure<never> = {

@@ -2,7 +2,7 @@
  * The processor time for a small difference, at one size and at ten times that.
  */
 import * as Effect from "effect/Effect"
-import { parted } from "../../../nats/Servers.ts"
+import { partitionableServers } from "../../../nats/Servers.ts"
 import * as Nodes from "../Nodes.ts"
 import { cpuMs } from "../Usage.ts"
 import { dataFolder } from "./Journals.ts"
@@ -14,7 +14,7 @@ const [smallCount, largeCount] = [20_000, 200_000]
 /** The two nodes start on either side of a partition, so that their start-up is over when the repair begins. */
 const repair = Effect.fnUntraced(function* (valueCount: number, options: Options) {
   const { dist } = options
-  const { cut, heal, urls } = yield* parted
+  const { cut, heal, urls } = yield* partitionableServers
   yield* cut
   const data = yield* dataFolder({ holder: valueCount, behind: valueCount - missing })
   const pids = [
