@@ -79,7 +79,7 @@ const writePlayground = Effect.gen(function* () {
 const lazy: Readonly<Record<string, string>> = {
   "./Client.ts": "./Nats.cjs",
   "./Exporters.ts": "./Exporters.cjs",
-  "../http/Server.ts": "./Http.cjs"
+  "../../http/Server.ts": "./Http.cjs"
 }
 
 /** Marks the lazily imported modules as external. */
@@ -97,11 +97,11 @@ const externalizeLazy: esbuild.Plugin = {
 const executable = bundle({
   entryPoints: {
     "maelstrom-gossip": "src/bin.ts",
-    "cli/Node": "src/cli/Node.ts",
+    "cli/Node": "src/cli/node/Node.ts",
     "cli/Main": "src/cli/Main.ts",
     "cli/Thread": "src/cli/runs/Thread.ts",
     "cli/Nats": "src/transport/nats/Client.ts",
-    "cli/Exporters": "src/cli/Exporters.ts",
+    "cli/Exporters": "src/cli/metrics/Exporters.ts",
     "cli/Http": "src/http/Server.ts"
   },
   plugins: [externalizeLazy],

@@ -10,10 +10,11 @@ import * as CliOutput from "effect/cli/CliOutput"
 import * as Command from "effect/cli/Command"
 import manifest from "../../package.json" with { type: "json" }
 import * as Words from "../text/Words.ts"
-import * as Completion from "./Completion.ts"
-import * as Data from "./Data.ts"
-import * as Flags from "./Flags.ts"
-import * as Help from "./Help.ts"
+import * as Completion from "./flags/Completion.ts"
+import * as Storage from "./node/Storage.ts"
+import * as Flags from "./flags/Flags.ts"
+import * as NodeFlags from "./flags/NodeFlags.ts"
+import * as Help from "./flags/Help.ts"
 import { judge } from "./commands/Judge.ts"
 import { plan } from "./commands/Plan.ts"
 import { play } from "./commands/Play.ts"
@@ -33,8 +34,8 @@ import * as Threads from "./runs/Threads.ts"
 
 const root = Command.make(
   "maelstrom-gossip",
-  { ...Flags.node, ...Flags.parsers({ ...Flags.kept, ...Flags.guards }) },
-  Data.serve
+  { ...NodeFlags.options, ...Flags.parsers({ ...NodeFlags.storage, ...NodeFlags.guards }) },
+  Storage.serve
 ).pipe(
   Command.withDescription(
     "Gossip broadcast for Maelstrom: a node that forwards values to random peers and brings them to meetings. " +

@@ -28,7 +28,7 @@ export class UsageError extends Data.TaggedError("UsageError")<{ readonly messag
 }
 
 /** How to call the executable again from the same folder, for a shell. */
-export const called = (): string => {
+export const executablePath = (): string => {
   // oxlint-disable-next-line no-restricted-globals -- Effect's Stdio has only the arguments after this one
   const path = resolve(process.argv[1] ?? "maelstrom-gossip")
   const near = relative("", path)
@@ -37,7 +37,7 @@ export const called = (): string => {
 }
 
 /** What is wrong with an environment variable. The sentence begins with the variable's name. */
-export const wrongVariable = ({ cause }: Config.ConfigError): string =>
+export const formatConfigError = ({ cause }: Config.ConfigError): string =>
   Schema.isSchemaError(cause) ? Issue.format(cause.issue) : cause.message
 
 /** A command has failed, for a reason that its message says in one line: exit code 1. */
@@ -145,7 +145,7 @@ const delivered = Effect.fnUntraced(function* <E, R>(program: Effect.Effect<void
 })
 
 /** Logs a program, and tells why it failed, on standard error. */
-export const told = <A, E, R>(program: Effect.Effect<A, E, R>) =>
+export const withStderrLogging = <A, E, R>(program: Effect.Effect<A, E, R>) =>
   program.pipe(Effect.tapCause(report), Effect.provide(Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])))
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const
@@ -191,7 +191,7 @@ export const markFailed: Effect.Effect<void> = Effect.sync(() => {
 export const run = <E>(program: Effect.Effect<void, E, Stdio.Stdio>): void =>
   Effect.all([surviveClosedStandardError, writeWhole]).pipe(
     Effect.andThen(delivered(program)),
-    told,
+    withStderrLogging,
     Effect.ensuring(
       Effect.all([taken("stdout"), taken("stderr")], { concurrency: "unbounded" }).pipe(
         Effect.interruptible,

@@ -49,7 +49,7 @@ export const run = Effect.fnUntraced(function* (
     }
   const console = { ...globalThis.console, log: writer("stdout"), error: writer("stderr") }
   const exit = yield* Main.command(args).pipe(
-    Process.told,
+    Process.withStderrLogging,
     Effect.provide(inPlace),
     Effect.provideService(Console.Console, console),
     Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnv({ env: { ...variables } })),

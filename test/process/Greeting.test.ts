@@ -7,7 +7,7 @@ import * as Sink from "effect/Sink"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import * as TestConsole from "effect/testing/TestConsole"
-import { serve } from "../../src/cli/Node.ts"
+import { serve } from "../../src/cli/node/Node.ts"
 import { assertMentions } from "../Mentions.ts"
 
 /** What a node with empty input writes to stderr. */

@@ -8,14 +8,14 @@ import * as Message from "../../protocol/Message.ts"
 import { Values } from "../../protocol/Value.ts"
 import * as Connection from "../../transport/nats/Connection.ts"
 import * as Requests from "../../transport/nats/Requests.ts"
-import * as Flags from "../Flags.ts"
-import * as Nats from "../Nats.ts"
+import * as Flags from "../flags/Flags.ts"
+import * as NatsFlags from "../flags/NatsFlags.ts"
 import * as Process from "../Process.ts"
 
 /** The flags of these commands. */
 export const flags = Flags.parsers({
-  ...Nats.described,
-  node: Flags.free(
+  ...NatsFlags.described,
+  node: Flags.describe(
     "--node NAME",
     "Which node is asked; any unless given",
     Flags.last(Flag.String("node")).pipe(
@@ -34,10 +34,10 @@ const self = "cli"
 
 /** Connects to a cluster for as long as `use` runs. Errors become one line, with exit code 1. */
 export const withClient = <A, E extends { readonly message: string }, R>(
-  options: Nats.Options,
+  options: NatsFlags.Options,
   use: (client: Client) => Effect.Effect<A, E, R>
 ) =>
-  Connection.open({ ...Nats.connection(options), name: `maelstrom-gossip ${options.cluster}` }).pipe(
+  Connection.open({ ...NatsFlags.connection(options), name: `maelstrom-gossip ${options.cluster}` }).pipe(
     Effect.flatMap((connection) => use(Requests.make(connection, options.cluster, self))),
     Effect.scoped,
     Effect.mapError(({ message }) => new Process.Failed({ message }))

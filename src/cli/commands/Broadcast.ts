@@ -101,11 +101,11 @@ export const broadcast = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.called()} broadcast --nats nats://m1 --cluster shop '{"block": "203.0.113.9"}'`,
+      command: `${Process.executablePath()} broadcast --nats nats://m1 --cluster shop '{"block": "203.0.113.9"}'`,
       description: "an object"
     },
     {
-      command: `${Process.called()} broadcast --nats nats://m1 --cluster shop - < backup.jsonl`,
+      command: `${Process.executablePath()} broadcast --nats nats://m1 --cluster shop - < backup.jsonl`,
       description: "all that read has printed"
     }
   ])

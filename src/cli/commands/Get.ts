@@ -9,7 +9,7 @@ import * as Calls from "../client/map/Calls.ts"
 import * as Key from "../client/map/Key.ts"
 import * as Nodes from "../client/map/Nodes.ts"
 import * as ValueLines from "../client/ValueLines.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
 
 /** The subcommand. */

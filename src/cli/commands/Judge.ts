@@ -16,13 +16,13 @@ import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Words from "../../text/Words.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import type { History } from "../../harness/history/History.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "../flags/Flags.ts"
 import * as Numbers from "../input/history/Numbers.ts"
 import type { Run } from "../input/history/RunFolder.ts"
 import * as Operations from "../input/Operations.ts"
 import * as Process from "../Process.ts"
 import { RunFailed } from "../runs/Runs.ts"
-import * as ScenarioFlags from "../input/ScenarioFlags.ts"
+import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 
 const defaultModel = "strict-serializable"
 
@@ -176,12 +176,12 @@ export const judge = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.called()} judge run`,
+      command: `${Process.executablePath()} judge run`,
       description: "The run that test --out run or simulate --out run wrote"
     },
-    { command: `${Process.called()} judge store/latest`, description: "Maelstrom's latest run" },
+    { command: `${Process.executablePath()} judge store/latest`, description: "Maelstrom's latest run" },
     {
-      command: `${Process.called()} judge --consistency-models read-committed history.edn`,
+      command: `${Process.executablePath()} judge --consistency-models read-committed history.edn`,
       description: "Transactions that need not be serializable"
     }
   ])

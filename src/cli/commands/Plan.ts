@@ -16,9 +16,9 @@ import * as Settings from "../../gossip/Settings.ts"
 import * as Range from "../../text/Range.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Simulation from "../../harness/drivers/simulation/Simulation.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "../flags/Flags.ts"
 import * as Memory from "../runs/Memory.ts"
-import * as Node from "../Node.ts"
+import * as Node from "../node/Node.ts"
 import * as Process from "../Process.ts"
 import * as Runs from "../runs/Runs.ts"
 import * as Simulate from "./Simulate.ts"
@@ -35,22 +35,22 @@ const { number } = Words
 /** The number of seeds that `--check` simulates. */
 const checkedSeeds = 3
 
-const limitFlag = (name: string, meaning: string): Flags.Described<number> => {
+const limitFlag = (name: string, description: string): Flags.Described<number> => {
   const range = Range.number(1, Settings.descriptions.meeting_ms.range.maximum)
-  const takes = Range.describe(range)
-  const parser = Flags.number(name, range).pipe(Flag.withDescription(`${meaning}. ${takes}`))
-  return { flag: `--${name}`, meaning, takes, usual: "", parser }
+  const accepts = Range.describe(range)
+  const parser = Flags.number(name, range).pipe(Flag.withDescription(`${description}. ${accepts}`))
+  return { flag: `--${name}`, description, accepts, defaultText: "", parser }
 }
 
 const { latency, latency_dist, rate, seed } = Simulate.described
 
 /** The flags of the command. */
 export const described = {
-  node_count: Flags.counted("node-count", "The number of nodes", { ...Scenario.ranges.node_count, minimum: 2 }, 25),
+  node_count: Flags.numeric("node-count", "The number of nodes", { ...Scenario.ranges.node_count, minimum: 2 }, 25),
   rate,
   latency,
   latency_dist,
-  time_limit: Flags.counted(
+  time_limit: Flags.numeric(
     "time-limit",
     "The duration of the workload, in seconds",
     Range.number(1, 86_400),
@@ -59,7 +59,7 @@ export const described = {
   ),
   median: limitFlag("median-ms", "The limit on the median stable latency, in ms"),
   maximum: limitFlag("max-ms", "The limit on the maximum stable latency, in ms"),
-  down: Flags.counted("down", "How many nodes may be down at once", Range.integer(0, 9999), 0),
+  down: Flags.numeric("down", "How many nodes may be down at once", Range.integer(0, 9999), 0),
   check: Flags.toggle(
     "check",
     `Simulates the plan with ${checkedSeeds} seeds, and prints the measurements beside the forecast`
@@ -193,7 +193,7 @@ export const plan = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.called()} plan --latency 100 --median-ms 400 --max-ms 600`,
+      command: `${Process.executablePath()} plan --latency 100 --median-ms 400 --max-ms 600`,
       description: "25 nodes, 100 ms apart"
     }
   ])

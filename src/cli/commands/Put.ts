@@ -10,7 +10,7 @@ import * as Cluster from "../client/Cluster.ts"
 import * as Key from "../client/map/Key.ts"
 import * as Write from "../client/map/Write.ts"
 import * as ValueInput from "../client/ValueInput.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
 
 const ttl = Flags.last(Flag.String("ttl")).pipe(
@@ -43,7 +43,7 @@ export const put = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.called()} put --nats nats://m1 --cluster shop block/203.0.113.9 '{"why": "abuse"}' --ttl 1h`,
+      command: `${Process.executablePath()} put --nats nats://m1 --cluster shop block/203.0.113.9 '{"why": "abuse"}' --ttl 1h`,
       description: "for an hour"
     }
   ])

@@ -16,44 +16,45 @@ import * as NatsTransport from "../../transport/NatsTransport.ts"
 import { variables } from "../../transport/nats/Options.ts"
 import * as StandaloneTransport from "../../transport/StandaloneTransport.ts"
 import type { Transport } from "../../node/Transport.ts"
-import * as Data from "../Data.ts"
-import * as Flags from "../Flags.ts"
-import * as Monitor from "../Monitor.ts"
-import * as Nats from "../Nats.ts"
-import * as Node from "../Node.ts"
+import * as Storage from "../node/Storage.ts"
+import * as Flags from "../flags/Flags.ts"
+import * as NodeFlags from "../flags/NodeFlags.ts"
+import * as Monitor from "../metrics/Monitor.ts"
+import * as NatsFlags from "../flags/NatsFlags.ts"
+import * as Node from "../node/Node.ts"
 import * as Process from "../Process.ts"
-import * as Sidecar from "../Sidecar.ts"
+import * as Sidecar from "../node/Sidecar.ts"
 
 /** A flag of all commands for NATS, which a standalone node does without. Its variable is not read. */
-const unlessStandalone = (name: string, metavar: string, { flag, meaning }: Flags.Description) =>
-  Flags.free(flag, meaning, Flags.optionalText(name, metavar))
+const unlessStandalone = (name: string, metavar: string, { flag, description }: Flags.Doc) =>
+  Flags.describe(flag, description, Flags.optionalText(name, metavar))
 
 /** The flags besides those of every node. */
 export const described = {
-  ...Nats.described,
-  nats: unlessStandalone("nats", "urls", Nats.described.nats),
-  cluster: unlessStandalone("cluster", "name", Nats.described.cluster),
+  ...NatsFlags.described,
+  nats: unlessStandalone("nats", "urls", NatsFlags.described.nats),
+  cluster: unlessStandalone("cluster", "name", NatsFlags.described.cluster),
   standalone: Flags.toggle("standalone", "Runs a cluster of one, without NATS; it needs no --cluster"),
-  node: Flags.free(
+  node: Flags.describe(
     "--node NAME",
     "The name of this node, which no other living node of the cluster may have; that of the machine unless given",
     Flags.optionalText("node", "name")
   ),
-  ...Flags.kept,
-  ...Flags.guards,
+  ...NodeFlags.storage,
+  ...NodeFlags.guards,
   ...Sidecar.described,
-  metricsPort: Flags.free(
+  metricsPort: Flags.describe(
     "--metrics-port PORT",
     "Serves /metrics for Prometheus, /healthz and /readyz at this port",
     Flags.optionalPort("metrics-port")
   ),
   metricsHost: {
-    ...Flags.free(
+    ...Flags.describe(
       "--metrics-host HOST",
       "The address of that port; only this machine reaches it unless told otherwise (127.0.0.1)",
       Flags.last(Flag.String("metrics-host")).pipe(Flag.withMetavar("host"), Flag.withDefault("127.0.0.1"))
     ),
-    usual: "127.0.0.1"
+    defaultText: "127.0.0.1"
   }
 }
 
@@ -68,7 +69,7 @@ const failIfUndelivered = Effect.flatMap(Effect.flatMap(NodeState, Ref.get), ({ 
   (health?.undelivered ?? 0) === 0 ? Effect.void : Process.markFailed
 )
 
-interface TransportFlags extends Omit<Nats.Options, "cluster" | "nats"> {
+interface TransportFlags extends Omit<NatsFlags.Options, "cluster" | "nats"> {
   readonly nats: string | undefined
   readonly cluster: string | undefined
   readonly standalone: boolean
@@ -91,14 +92,14 @@ const transportOf = Effect.fnUntraced(function* (
     return yield* usage(`Missing required flag: --nats, or ${variables.servers}; --standalone runs a cluster of one`)
   }
   if (cluster === undefined) return yield* usage("Missing required flag: --cluster (--help tells more)")
-  const connection = Nats.connection({ ...flags, cluster, nats: servers })
+  const connection = NatsFlags.connection({ ...flags, cluster, nats: servers })
   return NatsTransport.layer({ ...connection, cluster, node, waitForServer: data === undefined })
 })
 
 /** The subcommand. */
 export const serve = Command.make(
   "serve",
-  { ...Flags.parsers(described), options: { ...Flags.node, profile: Flags.givenProfile } },
+  { ...Flags.parsers(described), options: { ...NodeFlags.options, profile: NodeFlags.givenProfile } },
   Effect.fnUntraced(function* (flags) {
     const {
       cluster,
@@ -121,7 +122,7 @@ export const serve = Command.make(
     const map = Layer.provide(ReplicatedMap.layerNoDeps, Parts.configuration(options))
     const parts = http === undefined ? map : Layer.provide(Layer.effectDiscard(Sidecar.serve(http)), map)
     yield* Monitor.monitored({ host: metricsHost, port: metricsPort }, node, (monitor) =>
-      Data.keep({ data, durability, cluster }, Node.operate(options, transport, Layer.merge(parts, monitor)))
+      Storage.withJournal({ data, durability, cluster }, Node.operate(options, transport, Layer.merge(parts, monitor)))
     ).pipe(
       Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
       Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message }))),
@@ -136,11 +137,11 @@ export const serve = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.called()} serve --nats nats://m1 --cluster shop --data /var/lib/gossip`,
+      command: `${Process.executablePath()} serve --nats nats://m1 --cluster shop --data /var/lib/gossip`,
       description: "the same on every machine"
     },
     {
-      command: `${Process.called()} serve --standalone --http-port 8080`,
+      command: `${Process.executablePath()} serve --standalone --http-port 8080`,
       description: "a cluster of one, to try with curl"
     }
   ])

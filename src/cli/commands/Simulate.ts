@@ -15,15 +15,16 @@ import * as Address from "../../harness/playground/Address.ts"
 import { flagOf } from "../../harness/playground/Flags.ts"
 import { applyScript } from "../../harness/playground/Script.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "../flags/Flags.ts"
+import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as Folder from "../output/Folder.ts"
 import { type Job, Simulator } from "../runs/Job.ts"
 import * as Memory from "../runs/Memory.ts"
-import * as Node from "../Node.ts"
+import * as Node from "../node/Node.ts"
 import * as Process from "../Process.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
 import * as Runs from "../runs/Runs.ts"
-import * as ScenarioFlags from "../input/ScenarioFlags.ts"
+import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import * as ScriptFile from "../input/ScriptFile.ts"
 
 const { defaults } = Scenario
@@ -79,8 +80,8 @@ export const described = {
   availability: shared.availability,
   seed: shared.seed,
   runs: shared.runs,
-  jobs: Flags.counted("jobs", "How many runs are simulated in parallel, one per core", Range.integer(1, 256), 1),
-  explain: Flags.free(
+  jobs: Flags.numeric("jobs", "How many runs are simulated in parallel, one per core", Range.integer(1, 256), 1),
+  explain: Flags.describe(
     "--explain VALUE",
     "Traces a broadcast value: when, how and from whom each node learned it, or why it did not",
     Flags.last(Flag.String("explain")).pipe(
@@ -93,7 +94,7 @@ export const described = {
       Flag.optional
     )
   ),
-  script: Flags.free(
+  script: Flags.describe(
     "--script FILE",
     "Applies the actions in this file to a broadcast run, one per line, such as 2000 cut-off n4",
     Flags.last(Flag.String("script")).pipe(Flag.withMetavar("file"), Flag.optional)
@@ -103,7 +104,7 @@ export const described = {
   json: shared.json
 }
 
-const flags = { node: Flags.node, ...Flags.parsers(described) }
+const flags = { node: NodeFlags.options, ...Flags.parsers(described) }
 
 /** The node options without any flag or environment variable. */
 const builtInNodeDefaults: Readonly<Record<string, unknown>> = { profile: "default", peers: "all" }
@@ -137,7 +138,7 @@ export const reproCommand = (
   localDefaults = builtInNodeDefaults,
   extraFlags: ScenarioFlags.FlagValues = []
 ): string =>
-  ScenarioFlags.formatCommand(`${Process.called()} simulate`, [
+  ScenarioFlags.formatCommand(`${Process.executablePath()} simulate`, [
     ...flagsOf(scenario, node, workload, localDefaults),
     ...extraFlags
   ])
@@ -221,11 +222,11 @@ export const simulate = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.called()} simulate --latency 50 --nemesis crash --out run`,
+      command: `${Process.executablePath()} simulate --latency 50 --nemesis crash --out run`,
       description: "A run in which nodes crash, with an HTML report in the folder run"
     },
     {
-      command: `${Process.called()} simulate --latency 50 --runs 20 --jobs 4`,
+      command: `${Process.executablePath()} simulate --latency 50 --runs 20 --jobs 4`,
       description: "Twenty seeds in a table, on four cores"
     }
   ])

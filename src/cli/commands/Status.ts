@@ -8,7 +8,7 @@ import * as Settings from "../../gossip/Settings.ts"
 import * as Words from "../../text/Words.ts"
 import * as Cluster from "../client/Cluster.ts"
 import { getStatus, isComplete, type Status, unanswered } from "../client/Statuses.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "../flags/Flags.ts"
 
 const describeMeeting = ({ meeting: { confirmed } }: Status, now: number): string =>
   confirmed === null ? "none" : `${Words.seconds(Math.max(0, now - confirmed))} s ago`

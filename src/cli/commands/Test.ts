@@ -27,15 +27,15 @@ import * as Workloads from "../../harness/workload/Workloads.ts"
 import { processKinds } from "../../harness/faults/Fault.ts"
 import type { Operation } from "../../harness/history/History.ts"
 import * as Bin from "../input/Bin.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "../flags/Flags.ts"
 import * as Folder from "../output/Folder.ts"
 import * as Job from "../runs/Job.ts"
 import * as NetLog from "../output/NetLog.ts"
-import * as NodeNameFlags from "../input/NodeNameFlags.ts"
+import * as NodeNameFlags from "../flags/NodeNameFlags.ts"
 import * as NodeLogs from "../output/NodeLogs.ts"
 import * as Process from "../Process.ts"
 import * as Runs from "../runs/Runs.ts"
-import * as ScenarioFlags from "../input/ScenarioFlags.ts"
+import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 
 const { defaults } = Scenario
 const { shared } = ScenarioFlags
@@ -46,21 +46,21 @@ const defaultMaxWrites = 16
 const defaultModel = "strict-serializable"
 
 const concurrency = (): Flags.Described<string> => {
-  const meaning = "The number of concurrent clients; 2n is twice the number of nodes"
-  const usual = "1n"
+  const description = "The number of concurrent clients; 2n is twice the number of nodes"
+  const defaultText = "1n"
   return {
     flag: "--concurrency",
-    meaning,
-    takes: "1 to 99,999, or that and `n`",
-    usual: Flags.code(usual),
+    description,
+    accepts: "1 to 99,999, or that and `n`",
+    defaultText: Flags.code(defaultText),
     parser: Flags.last(Flag.String("concurrency")).pipe(
       Flag.withMetavar("number"),
-      Flag.withDefault(usual),
+      Flag.withDefault(defaultText),
       Flag.filter(
         (text) => /^[1-9]\d{0,4}n?$/.test(text),
         () => "a number from 1 to 99,999, or one followed by n, as in 2n"
       ),
-      Flag.withDescription(`${meaning} (${usual})`)
+      Flag.withDescription(`${description} (${defaultText})`)
     )
   }
 }
@@ -69,32 +69,38 @@ const concurrency = (): Flags.Described<string> => {
 const clientsOf = (text: string, nodes: number): number => Number.parseInt(text, 10) * (text.endsWith("n") ? nodes : 1)
 
 const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
-  const meaning = "The models that transactions must satisfy, separated by commas"
+  const description = "The models that transactions must satisfy, separated by commas"
   const parser = ScenarioFlags.consistencyModels.pipe(
     Flag.withDefault([defaultModel]),
-    Flag.withDescription(`${meaning} (${defaultModel})`)
+    Flag.withDescription(`${description} (${defaultModel})`)
   )
-  return { flag: "--consistency-models", meaning, takes: "Jepsen's names", usual: Flags.code(defaultModel), parser }
+  return {
+    flag: "--consistency-models",
+    description,
+    accepts: "Jepsen's names",
+    defaultText: Flags.code(defaultModel),
+    parser
+  }
 }
 
 const positive = Range.integer(1, 1_000_000)
 
 /** It has no upper limit, because a huge number is the way to keep keys for ever. */
 const maxWritesPerKey = (): Flags.Described<number> => {
-  const meaning = "The number of writes after which a key is retired for a new one"
-  const [name, takes] = ["max-writes-per-key", "1 or more"]
+  const description = "The number of writes after which a key is retired for a new one"
+  const [name, accepts] = ["max-writes-per-key", "1 or more"]
   const parser = Flags.last(Flag.String(name)).pipe(
     Flag.withMetavar("number"),
     Flag.map(Number),
     Flag.mapEffect((count) =>
       Number.isInteger(count) && count > 0
         ? Effect.succeed(count)
-        : Effect.fail(Flags.invalid(name, `must be an integer, ${takes}`))
+        : Effect.fail(Flags.invalid(name, `must be an integer, ${accepts}`))
     ),
     Flag.withDefault(defaultMaxWrites),
-    Flag.withDescription(`${meaning}. ${takes} (${defaultMaxWrites})`)
+    Flag.withDescription(`${description}. ${accepts} (${defaultMaxWrites})`)
   )
-  return { flag: `--${name}`, meaning, takes, usual: String(defaultMaxWrites), parser }
+  return { flag: `--${name}`, description, accepts, defaultText: String(defaultMaxWrites), parser }
 }
 
 /** Maelstrom has no limit on the rate and the time, and people use huge numbers to mean "unlimited". */
@@ -103,13 +109,13 @@ const unlimited = Range.number(0, 1e9)
 /** The flags, as the documentation shows them. */
 export const described = {
   workload: ScenarioFlags.workload(Workloads.names, defaultWorkload),
-  bin: Flags.free(
+  bin: Flags.describe(
     "--bin FILE",
     "The program that each node runs",
     Flags.last(Flag.String("bin")).pipe(Flag.withMetavar("file"))
   ),
   ...NodeNameFlags.described,
-  time_limit: Flags.counted(
+  time_limit: Flags.numeric(
     "time-limit",
     "The duration of the workload, in seconds",
     unlimited,
@@ -117,7 +123,7 @@ export const described = {
     1000
   ),
   // Rate 0 is allowed, because Maelstrom's chapter on Raft uses it to watch elections.
-  rate: Flags.counted("rate", shared.rate.meaning, unlimited, defaults.rate),
+  rate: Flags.numeric("rate", shared.rate.description, unlimited, defaults.rate),
   concurrency: concurrency(),
   latency: shared.latency,
   latency_dist: shared.latency_dist,
@@ -129,8 +135,8 @@ export const described = {
   service_faults: shared.service_faults,
   availability: shared.availability,
   consistency_models: consistencyModels(),
-  key_count: Flags.counted("key-count", "How many keys are in use at a time", positive, 10),
-  max_txn_length: Flags.counted(
+  key_count: Flags.numeric("key-count", "How many keys are in use at a time", positive, 10),
+  max_txn_length: Flags.numeric(
     "max-txn-length",
     "The maximum number of micro-operations in a transaction",
     positive,
@@ -252,7 +258,7 @@ export const test = Command.make(
           { ...rest, nemesis: nemesis.join(), consistency_models: consistency_models.join() },
           flagDefaults
         )
-        const line = ScenarioFlags.formatCommand(`${Process.called()} test`, [
+        const line = ScenarioFlags.formatCommand(`${Process.executablePath()} test`, [
           ["bin", bin],
           ...words,
           ...cluster.flags,
@@ -320,11 +326,11 @@ export const test = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.called()} test -w echo --bin ./node.py --time-limit 5`,
+      command: `${Process.executablePath()} test -w echo --bin ./node.py --time-limit 5`,
       description: "Five nodes of your own, in any language"
     },
     {
-      command: `${Process.called()} test -w g-set --bin ./node -- --loud`,
+      command: `${Process.executablePath()} test -w g-set --bin ./node -- --loud`,
       description: "Arguments after -- go to the nodes"
     }
   ])

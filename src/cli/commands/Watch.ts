@@ -12,7 +12,7 @@ import { Fingerprints } from "../client/Fingerprints.ts"
 import * as LongPoll from "../client/LongPoll.ts"
 import * as MapWatch from "../client/map/Watch.ts"
 import * as ValueLines from "../client/ValueLines.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
 
 /** The pages of one node's values, for as long as it answers. */
@@ -60,6 +60,9 @@ export const watch = Command.make(
       "If the node ends, another one is asked."
   ),
   Command.withExamples([
-    { command: `${Process.called()} watch --nats nats://m1 --cluster shop --prefix block/`, description: "a blocklist" }
+    {
+      command: `${Process.executablePath()} watch --nats nats://m1 --cluster shop --prefix block/`,
+      description: "a blocklist"
+    }
   ])
 )

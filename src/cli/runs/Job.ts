@@ -17,7 +17,7 @@ import type { Value } from "../../protocol/Value.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
 import type * as Simulation from "../../harness/drivers/simulation/Simulation.ts"
 import * as Folder from "../output/Folder.ts"
-import type * as Node from "../Node.ts"
+import type * as Node from "../node/Node.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
 import * as RunFiles from "../output/RunFiles.ts"
 

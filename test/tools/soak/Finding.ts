@@ -5,7 +5,7 @@
  */
 import * as Effect from "effect/Effect"
 import { reproCommand } from "../../../src/cli/commands/Simulate.ts"
-import * as Node from "../../../src/cli/Node.ts"
+import * as Node from "../../../src/cli/node/Node.ts"
 import type * as Settings from "../../../src/gossip/Settings.ts"
 import { key } from "../../../src/protocol/Value.ts"
 import * as Forgotten from "../../../src/harness/checker/set/Forgotten.ts"

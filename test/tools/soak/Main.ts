@@ -18,7 +18,7 @@ import * as Stream from "effect/Stream"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import manifest from "../../../package.json" with { type: "json" }
-import { number } from "../../../src/cli/Flags.ts"
+import { number } from "../../../src/cli/flags/Flags.ts"
 import * as Settings from "../../../src/gossip/Settings.ts"
 import * as Range from "../../../src/text/Range.ts"
 import type { Finding } from "./Finding.ts"

@@ -3,7 +3,8 @@
  *
  * Each lies between two markers, `<!-- name: npm run tables -->` and `<!-- /name -->`.
  */
-import * as Flags from "../../../src/cli/Flags.ts"
+import * as Flags from "../../../src/cli/flags/Flags.ts"
+import * as NodeFlags from "../../../src/cli/flags/NodeFlags.ts"
 import * as Serve from "../../../src/cli/commands/Serve.ts"
 import * as Plan from "../../../src/cli/commands/Plan.ts"
 import * as Simulate from "../../../src/cli/commands/Simulate.ts"
@@ -21,29 +22,30 @@ const others = ({ values }: Settings.Description): Row =>
     .slice(1)
     .map((profile) => (values[profile] === values.default ? "" : Range.format(values[profile])))
 
-const optionRow = ({ flag, meaning, takes, usual, variable }: Flags.NodeFlag<unknown>, profiles: Row): Row => [
-  Flags.code(flag),
-  Flags.code(variable),
-  usual,
-  ...profiles,
-  takes,
-  meaning
-]
+const optionRow = (
+  { flag, description, accepts, defaultText, variable }: NodeFlags.NodeFlag<unknown>,
+  profiles: Row
+): Row => [Flags.code(flag), Flags.code(variable), defaultText, ...profiles, accepts, description]
 
 const node = Markdown.table(
   ["flag", "environment variable", ...Settings.profileNames, "takes", "meaning"],
   [
-    optionRow(Flags.profile, ["", ""]),
-    ...Settings.names.map((name) => optionRow(Flags.settings[name], others(Settings.descriptions[name]))),
-    optionRow(Flags.peers, ["", ""]),
-    ...Object.values({ ...Flags.kept, ...Flags.guards }).map((flag) => optionRow(flag, ["", ""]))
+    optionRow(NodeFlags.profile, ["", ""]),
+    ...Settings.names.map((name) => optionRow(NodeFlags.settings[name], others(Settings.descriptions[name]))),
+    optionRow(NodeFlags.peers, ["", ""]),
+    ...Object.values({ ...NodeFlags.storage, ...NodeFlags.guards }).map((flag) => optionRow(flag, ["", ""]))
   ]
 )
 
-const flagTable = (described: Readonly<Record<string, Flags.Description>>): string =>
+const flagTable = (described: Readonly<Record<string, Flags.Doc>>): string =>
   Markdown.table(
     ["flag", "default", "takes", "meaning"],
-    Object.values(described).map(({ flag, meaning, takes, usual }) => [Flags.code(flag), usual, takes, meaning])
+    Object.values(described).map(({ flag, description, accepts, defaultText }) => [
+      Flags.code(flag),
+      defaultText,
+      accepts,
+      description
+    ])
   )
 
 const tables = {

@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
-import * as Node from "../../../../src/cli/Node.ts"
+import * as Node from "../../../../src/cli/node/Node.ts"
 import * as Settings from "../../../../src/gossip/Settings.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"

@@ -1,7 +1,7 @@
 /**
  * Runs for the tests of the page.
  */
-import * as Node from "../../../../src/cli/Node.ts"
+import * as Node from "../../../../src/cli/node/Node.ts"
 import type { Value } from "../../../../src/protocol/Value.ts"
 import type { History, Transmission } from "../../../../src/harness/history/History.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"

@@ -4,9 +4,9 @@ import * as Logger from "effect/Logger"
 import * as Metric from "effect/Metric"
 import * as References from "effect/References"
 import * as TestClock from "effect/testing/TestClock"
-import * as Rehearsal from "../../src/cli/Rehearsal.ts"
-import * as Journal from "../../src/node/Journal.ts"
-import * as Metrics from "../../src/node/Metrics.ts"
+import * as MeetingWarmUp from "../../../src/cli/node/MeetingWarmUp.ts"
+import * as Journal from "../../../src/node/Journal.ts"
+import * as Metrics from "../../../src/node/Metrics.ts"
 
 it.effect(
   "a rehearsal prints a forward, an arrival, a list and the answers to clients, and no error, whoever hosts at the time",
@@ -14,7 +14,7 @@ it.effect(
     Effect.gen(function* () {
       for (let turn = 0; turn < 60; turn++) {
         yield* TestClock.adjust(470)
-        const printed = (yield* Rehearsal.play).join("\n")
+        const printed = (yield* MeetingWarmUp.play).join("\n")
         assert.match(printed, /"gossip", "messages": \[1\], "until": \d+, "msg_id"/)
         assert.match(printed, /"meeting": \d+, "msg_id"/)
         assert.match(printed, /"meeting": \d+, "wait"/)
@@ -27,7 +27,7 @@ it.effect(
 it.effect("a rehearsal leaves nothing in the journal, the counters or the log of its node", () =>
   Effect.gen(function* () {
     const traces: Array<unknown> = []
-    const counters = yield* Effect.andThen(Rehearsal.play, Metrics.report).pipe(
+    const counters = yield* Effect.andThen(MeetingWarmUp.play, Metrics.report).pipe(
       Effect.provideService(Journal.Journal, { ...Journal.none, note: (records) => void traces.push(records) }),
       Effect.provideService(Metric.MetricRegistry, new Map()),
       Effect.provideService(References.MinimumLogLevel, "All"),

@@ -6,30 +6,30 @@ import * as FileSystem from "effect/FileSystem"
 import * as Predicate from "effect/Predicate"
 import * as Redacted from "effect/Redacted"
 import * as References from "effect/References"
-import manifest from "../../package.json" with { type: "json" }
-import * as Backend from "../http/Backend.ts"
-import { isLoopback } from "../http/Loopback.ts"
-import * as Flags from "./Flags.ts"
-import * as Process from "./Process.ts"
+import manifest from "../../../package.json" with { type: "json" }
+import * as Backend from "../../http/Backend.ts"
+import { isLoopback } from "../../http/Loopback.ts"
+import * as Flags from "../flags/Flags.ts"
+import * as Process from "../Process.ts"
 
 const defaultHost = "127.0.0.1"
 
 /** The flags. */
 export const described = {
-  httpPort: Flags.free(
+  httpPort: Flags.describe(
     "--http-port PORT",
     "Serves the map and the set over HTTP at this port; /openapi.json describes the API",
     Flags.optionalPort("http-port")
   ),
   httpHost: {
-    ...Flags.free(
+    ...Flags.describe(
       "--http-host HOST",
       `The address of that port; any but loopback needs --http-token-file (${defaultHost})`,
       Flags.optionalText("http-host", "host")
     ),
-    usual: defaultHost
+    defaultText: defaultHost
   },
-  httpTokenFile: Flags.free(
+  httpTokenFile: Flags.describe(
     "--http-token-file FILE",
     "A file with the bearer token that every HTTP request must have",
     Flags.optionalText("http-token-file", "file")
@@ -96,7 +96,7 @@ export const serve = Effect.fnUntraced(function* ({ host, port, token }: Options
   }
   yield* Effect.acquireRelease(
     Effect.tryPromise({
-      try: async () => (await import("../http/Server.ts")).open(options),
+      try: async () => (await import("../../http/Server.ts")).open(options),
       catch: (error) => usage(`--http-port ${port}: ${Predicate.isError(error) ? error.message : String(error)}`)
     }),
     // The server gives its clients less time. This is for a withdrawal that waits for a failed disk.

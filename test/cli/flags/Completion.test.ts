@@ -4,8 +4,8 @@
 import { execFileSync } from "node:child_process"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { live, root } from "../process/Executable.ts"
-import { run } from "./CommandLine.ts"
+import { live, root } from "../../process/Executable.ts"
+import { run } from "../CommandLine.ts"
 
 /** What bash offers for the last word of this line, in the project's folder. */
 const complete = Effect.fnUntraced(function* (line: string) {

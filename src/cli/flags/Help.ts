@@ -5,7 +5,7 @@
 import * as Option from "effect/Option"
 import * as CliOutput from "effect/cli/CliOutput"
 import type * as HelpDoc from "effect/cli/HelpDoc"
-import * as Terminal from "../harness/report/Terminal.ts"
+import * as Terminal from "../../harness/report/Terminal.ts"
 
 /** The formatter's left indent. */
 const margin = 2

@@ -10,17 +10,17 @@ import type * as LogLevel from "effect/LogLevel"
 import * as Queue from "effect/Queue"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
-import type { Gossip, LocalNode } from "../gossip/Gossip.ts"
-import { type Options, parts, peerChoices } from "../gossip/Parts.ts"
-import * as Settings from "../gossip/Settings.ts"
-import * as Status from "../gossip/Status.ts"
-import * as Node from "../node/Node.ts"
-import { NodeState } from "../node/State.ts"
-import type { Transport } from "../node/Transport.ts"
-import * as Range from "../text/Range.ts"
-import * as StdioTransport from "../transport/StdioTransport.ts"
-import * as Process from "./Process.ts"
-import * as Rehearsal from "./Rehearsal.ts"
+import type { Gossip, LocalNode } from "../../gossip/Gossip.ts"
+import { type Options, parts, peerChoices } from "../../gossip/Parts.ts"
+import * as Settings from "../../gossip/Settings.ts"
+import * as Status from "../../gossip/Status.ts"
+import * as Node from "../../node/Node.ts"
+import { NodeState } from "../../node/State.ts"
+import type { Transport } from "../../node/Transport.ts"
+import * as Range from "../../text/Range.ts"
+import * as StdioTransport from "../../transport/StdioTransport.ts"
+import * as Process from "../Process.ts"
+import * as MeetingWarmUp from "./MeetingWarmUp.ts"
 
 export { type Options, parts, peerChoices }
 
@@ -106,7 +106,7 @@ export const operate = Effect.fnUntraced(function* <E, R, E2 = never>(
 export const serve = Effect.fnUntraced(
   function* (options: Options) {
     yield* greet
-    const node = operate(options, StdioTransport.layer, Rehearsal.layer).pipe(Effect.provide(NodeState.layer()))
+    const node = operate(options, StdioTransport.layer, MeetingWarmUp.layer).pipe(Effect.provide(NodeState.layer()))
     yield* Effect.provideService(node, Node.LatestReply, latestReply)
   },
   Effect.catchTag("OutputClosed", (error) =>
@@ -118,6 +118,6 @@ export const serve = Effect.fnUntraced(
 /** Runs a node as this process, its options read from the environment. */
 export const main = (): void =>
   Effect.flatMap(Config.all(config), serve).pipe(
-    Effect.catchTag("ConfigError", (error) => new Process.UsageError({ message: Process.wrongVariable(error) })),
+    Effect.catchTag("ConfigError", (error) => new Process.UsageError({ message: Process.formatConfigError(error) })),
     Process.run
   )

@@ -9,10 +9,10 @@ import * as Effect from "effect/Effect"
 import * as Logger from "effect/Logger"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
-import * as Http from "../../src/cli/exporters/Http.ts"
-import * as OtelConfig from "../../src/cli/exporters/OtelConfig.ts"
-import * as Otlp from "../../src/cli/exporters/Otlp.ts"
-import { freePort } from "../nats/Servers.ts"
+import * as Http from "../../../src/cli/metrics/Http.ts"
+import * as OtelConfig from "../../../src/cli/metrics/OtelConfig.ts"
+import * as Otlp from "../../../src/cli/metrics/Otlp.ts"
+import { freePort } from "../../nats/Servers.ts"
 
 const load = Effect.fnUntraced(function* (env: Record<string, string>) {
   const warnings: Array<string> = []

@@ -11,9 +11,9 @@ import type * as LogLevel from "effect/LogLevel"
 import type * as Metric from "effect/Metric"
 import * as References from "effect/References"
 import * as Scope from "effect/Scope"
-import * as Http from "./exporters/Http.ts"
-import * as OtelConfig from "./exporters/OtelConfig.ts"
-import * as Otlp from "./exporters/Otlp.ts"
+import * as Http from "./Http.ts"
+import * as OtelConfig from "./OtelConfig.ts"
+import * as Otlp from "./Otlp.ts"
 
 /** What is exported, and where. */
 export interface Options {

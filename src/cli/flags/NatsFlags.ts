@@ -5,7 +5,7 @@ import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import * as CliError from "effect/cli/CliError"
 import * as Flag from "effect/cli/Flag"
-import { type Options as ConnectionOptions, variables } from "../transport/nats/Options.ts"
+import { type Options as ConnectionOptions, variables } from "../../transport/nats/Options.ts"
 import * as Flags from "./Flags.ts"
 
 const text = (name: string, metavar: string) => Flags.last(Flag.String(name)).pipe(Flag.withMetavar(metavar))
@@ -13,10 +13,15 @@ const text = (name: string, metavar: string) => Flags.last(Flag.String(name)).pi
 const variable = (name: string) => Config.withDefault(Config.String(name), undefined)
 
 /** A flag that may be left out, and whose variable is NATS's own. */
-const optional = (flag: string, metavar: string, meaning: string, name: string): Flags.Described<string | undefined> =>
-  Flags.free(
+const optional = (
+  flag: string,
+  metavar: string,
+  description: string,
+  name: string
+): Flags.Described<string | undefined> =>
+  Flags.describe(
     `--${flag} ${metavar.toUpperCase()}`,
-    `${meaning} (${name})`,
+    `${description} (${name})`,
     text(flag, metavar).pipe(
       Flag.map((value): string | undefined => value),
       Flags.orVariable(variable(name))
@@ -25,7 +30,7 @@ const optional = (flag: string, metavar: string, meaning: string, name: string):
 
 /** The flags of all commands for a cluster on NATS. */
 export const described = {
-  nats: Flags.free(
+  nats: Flags.describe(
     "--nats URLS",
     `NATS servers of one NATS cluster, separated by commas: nats://host, or tls://user:password@host:4222 (${variables.servers})`,
     text("nats", "urls").pipe(
@@ -35,7 +40,7 @@ export const described = {
       )
     )
   ),
-  cluster: Flags.free(
+  cluster: Flags.describe(
     "--cluster NAME",
     "The name of the cluster; several may share their servers",
     text("cluster", "name")

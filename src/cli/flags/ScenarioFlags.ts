@@ -13,7 +13,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Issue from "../../protocol/Issue.ts"
 import * as Range from "../../text/Range.ts"
 import { quote } from "../../text/Shell.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "./Flags.ts"
 
 const { defaults, ranges } = Scenario
 
@@ -27,11 +27,11 @@ const rangeOfFlag = (name: keyof typeof ranges): Range.Range => {
 /** The flag for a numeric setting of a scenario. */
 export const numeric = (
   name: keyof typeof ranges,
-  meaning: string,
+  description: string,
   defaultValue: number = defaults[name]
 ): Flags.Described<number> => {
   const unit = msPerUnit[name] ?? 1
-  return Flags.counted(flagOf(name), meaning, rangeOfFlag(name), defaultValue / unit, unit)
+  return Flags.numeric(flagOf(name), description, rangeOfFlag(name), defaultValue / unit, unit)
 }
 
 /** The flag for a setting with a fixed set of values. */
@@ -39,15 +39,15 @@ export const choice = <const Names extends ReadonlyArray<string>>(
   name: string,
   names: Names,
   defaultValue: Names[number],
-  meaning: string
+  description: string
 ): Flags.Described<Names[number]> => ({
   flag: `--${flagOf(name)}`,
-  meaning,
-  takes: Flags.codes(names),
-  usual: Flags.code(defaultValue),
+  description,
+  accepts: Flags.codes(names),
+  defaultText: Flags.code(defaultValue),
   parser: Flags.last(Flag.Literals(flagOf(name), names)).pipe(
     Flag.withDefault(defaultValue),
-    Flag.withDescription(`${meaning} (${defaultValue})`)
+    Flag.withDescription(`${description} (${defaultValue})`)
   )
 })
 
@@ -67,23 +67,23 @@ export const nemesis = <const Kind extends string>(
   kinds: ReadonlyArray<Kind>
 ): Flags.Described<ReadonlyArray<Kind>> => {
   const decode = Schema.decodeUnknownEffect(Schema.Array(Schema.Literals(kinds)))
-  const meaning = "Faults to inject at random, separated by commas"
+  const description = "Faults to inject at random, separated by commas"
   const isKind = Schema.is(Schema.Literals(kinds))
   const explain = (text: string): string =>
     counterparts.get(splitFaults(text).find((fault) => !isKind(fault)) ?? "") ??
     `must be ${none}, or some of ${kinds.join(", ")}, separated by commas`
   return {
     flag: "--nemesis FAULTS",
-    meaning,
-    takes: Flags.codes([none, ...kinds]),
-    usual: Flags.code(none),
+    description,
+    accepts: Flags.codes([none, ...kinds]),
+    defaultText: Flags.code(none),
     parser: Flags.last(Flag.String("nemesis")).pipe(
       Flag.withMetavar("faults"),
       Flag.withDefault(none),
       Flag.mapEffect((text) =>
         Effect.mapError(decode(splitFaults(text)), () => Flags.invalid("nemesis", explain(text)))
       ),
-      Flag.withDescription(`${meaning}: ${kinds.join(", ")} (${none})`)
+      Flag.withDescription(`${description}: ${kinds.join(", ")} (${none})`)
     )
   }
 }
@@ -103,7 +103,7 @@ const nemesisInterval = (): Flags.Described<number> => {
     ),
     Flag.map((seconds) => 1000 * seconds),
     Flag.withDefault(defaults[name]),
-    Flag.withDescription(`${described.meaning}. ${described.takes} (${described.usual})`)
+    Flag.withDescription(`${described.description}. ${described.accepts} (${described.defaultText})`)
   )
   return { ...described, parser }
 }
@@ -112,13 +112,13 @@ const decodeFraction = Schema.decodeEffect(Range.fromText(ranges.availability))
 
 /** `--availability`: the fraction of requests that must succeed. */
 export const availability = (): Flags.Described<number> => {
-  const meaning = "The fraction of requests that must succeed for the run to be valid; total is 1"
-  const takes = Range.describe(ranges.availability)
+  const description = "The fraction of requests that must succeed for the run to be valid; total is 1"
+  const accepts = Range.describe(ranges.availability)
   return {
     flag: "--availability",
-    meaning,
-    takes: `${takes}, ${Flags.code("total")}`,
-    usual: Range.format(defaults.availability),
+    description,
+    accepts: `${accepts}, ${Flags.code("total")}`,
+    defaultText: Range.format(defaults.availability),
     parser: Flags.last(Flag.String("availability")).pipe(
       Flag.withMetavar("ratio"),
       Flag.withDefault(String(defaults.availability)),
@@ -129,7 +129,7 @@ export const availability = (): Flags.Described<number> => {
               Flags.invalid("availability", "must be total or a number from 0 to 1, such as 0.5 or 1/2")
             )
       ),
-      Flag.withDescription(`${meaning}. ${takes} or total (${Range.format(defaults.availability)})`)
+      Flag.withDescription(`${description}. ${accepts} or total (${Range.format(defaults.availability)})`)
     )
   }
 }
@@ -183,7 +183,7 @@ export const shared = {
   ),
   availability: availability(),
   seed: numeric("seed", "The random seed"),
-  runs: Flags.counted("runs", "The number of runs, with consecutive seeds", Range.integer(1, 1_000_000), 1),
+  runs: Flags.numeric("runs", "The number of runs, with consecutive seeds", Range.integer(1, 1_000_000), 1),
   force: Flags.toggle("force", "Overwrites earlier runs in the output folder"),
   json: Flags.toggle(
     "json",
@@ -193,7 +193,7 @@ export const shared = {
 
 /** `--out`. `files` describes its contents for the help. */
 export const out = (files: string): Flags.Described<Option.Option<string>> =>
-  Flags.free(
+  Flags.describe(
     "--out DIR",
     `Writes ${files} into this folder`,
     Flags.last(Flag.String("out")).pipe(Flag.withMetavar("directory"), Flag.optional)

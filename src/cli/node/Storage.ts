@@ -2,9 +2,9 @@
  * `--data`: a node with a journal.
  */
 import * as Effect from "effect/Effect"
-import * as FileJournal from "../journal/FileJournal.ts"
+import * as FileJournal from "../../journal/FileJournal.ts"
 import * as Node from "./Node.ts"
-import * as Process from "./Process.ts"
+import * as Process from "../Process.ts"
 
 /** Whether a node has a journal, and of what kind. */
 export interface Options {
@@ -20,7 +20,7 @@ const toProcessError = ({ during, message }: FileJournal.JournalError) =>
   during === "start" ? new Process.UsageError({ message }) : new Process.OutputFailed({ message })
 
 /** Runs a node, with a journal if `data` is given. */
-export const keep = Effect.fnUntraced(function* <E, R>(
+export const withJournal = Effect.fnUntraced(function* <E, R>(
   { cluster, data, durability }: Options,
   node: Effect.Effect<void, E, R>
 ) {
@@ -33,4 +33,4 @@ export const keep = Effect.fnUntraced(function* <E, R>(
 
 /** Runs a node on standard input and output. */
 export const serve = ({ data, durability, ...options }: Options & Node.Options) =>
-  keep({ data, durability }, Node.serve(options))
+  withJournal({ data, durability }, Node.serve(options))

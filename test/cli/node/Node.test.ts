@@ -10,10 +10,10 @@ import * as Sink from "effect/Sink"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import { TestClock } from "effect/testing"
-import * as Node from "../../src/cli/Node.ts"
-import { print } from "../../src/protocol/JsonText.ts"
-import type { Envelope } from "../../src/protocol/Wire.ts"
-import { init, message } from "../node/Cluster.ts"
+import * as Node from "../../../src/cli/node/Node.ts"
+import { print } from "../../../src/protocol/JsonText.ts"
+import type { Envelope } from "../../../src/protocol/Wire.ts"
+import { init, message } from "../../node/Cluster.ts"
 
 /**
  * What a node with a third peer to forward to has logged after 11 s, if it logs what is of this level and above. Its input is

@@ -10,7 +10,7 @@ import * as NodeNames from "../../harness/world/NodeNames.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { names as serviceNames } from "../../services/Services.ts"
 import * as Range from "../../text/Range.ts"
-import * as Flags from "../Flags.ts"
+import * as Flags from "./Flags.ts"
 import * as Process from "../Process.ts"
 import type { FlagValues } from "./ScenarioFlags.ts"
 
@@ -18,35 +18,35 @@ const defaultNodes = "n1,n2,n3,n4,n5"
 const countRange = Scenario.ranges.node_count
 
 const nodeCount = (): Flags.Described<Option.Option<number>> => {
-  const meaning = "The number of nodes, named n0, n1 and so on; it overrides the flags that name them"
-  const takes = Range.describe(countRange)
+  const description = "The number of nodes, named n0, n1 and so on; it overrides the flags that name them"
+  const accepts = Range.describe(countRange)
   const parser = Flags.number("node-count", countRange).pipe(
     Flag.optional,
-    Flag.withDescription(`${meaning}. ${takes}`)
+    Flag.withDescription(`${description}. ${accepts}`)
   )
-  return { flag: "--node-count", meaning, takes, usual: "", parser }
+  return { flag: "--node-count", description, accepts, defaultText: "", parser }
 }
 
 const nodeList = (): Flags.Described<Option.Option<string>> => {
-  const meaning = "The names of the nodes, separated by commas"
+  const description = "The names of the nodes, separated by commas"
   const parser = Flags.last(Flag.String("nodes")).pipe(
     Flag.withMetavar("names"),
     Flag.optional,
-    Flag.withDescription(`${meaning} (${defaultNodes})`)
+    Flag.withDescription(`${description} (${defaultNodes})`)
   )
-  return { flag: "--nodes NAMES", meaning, takes: "", usual: Flags.code(defaultNodes), parser }
+  return { flag: "--nodes NAMES", description, accepts: "", defaultText: Flags.code(defaultNodes), parser }
 }
 
 /** The flags, as the documentation shows them. */
 export const described = {
   node_count: nodeCount(),
   nodes: nodeList(),
-  node: Flags.free(
+  node: Flags.describe(
     "-n, --node NAME",
     "The name of one node; may be repeated",
     Flag.String("node").pipe(Flag.withAlias("n"), Flag.withMetavar("name"), Flag.atLeast(0))
   ),
-  nodes_file: Flags.free(
+  nodes_file: Flags.describe(
     "--nodes-file FILE",
     "A file with the names of nodes, one per line",
     Flags.last(Flag.String("nodes-file")).pipe(Flag.withMetavar("file"), Flag.optional)

@@ -8,8 +8,8 @@ import * as Option from "effect/Option"
 import * as CliConfig from "effect/cli/CliConfig"
 import * as Completions from "effect/cli/Completions"
 import * as GlobalFlag from "effect/cli/GlobalFlag"
-import * as Models from "../harness/checker/txn/Models.ts"
-import { kinds, processKinds } from "../harness/faults/Fault.ts"
+import * as Models from "../../harness/checker/txn/Models.ts"
+import { kinds, processKinds } from "../../harness/faults/Fault.ts"
 
 const file = { _tag: "Path", pathType: "file" } as const
 const directory = { _tag: "Path", pathType: "directory" } as const

@@ -1,0 +1,151 @@
+/**
+ * The flags of a node. Each falls back to an environment variable.
+ */
+import * as Config from "effect/Config"
+import * as Option from "effect/Option"
+import * as Record from "effect/Record"
+import * as Flag from "effect/cli/Flag"
+import * as Settings from "../../gossip/Settings.ts"
+import { durabilities } from "../../journal/FileJournal.ts"
+import * as Range from "../../text/Range.ts"
+import { code, codes, describe, type Described, last, number, orVariable } from "./Flags.ts"
+import * as Node from "../node/Node.ts"
+
+/** A flag whose value may come from an environment variable instead. */
+export interface NodeFlag<A> extends Described<A> {
+  readonly variable: string
+}
+
+const choice = <const Names extends ReadonlyArray<string>>(
+  name: string,
+  names: Names,
+  config: Config.Config<Names[number]>,
+  { description, defaultText, variable }: Pick<NodeFlag<unknown>, "description" | "defaultText" | "variable">
+): NodeFlag<Names[number]> => ({
+  flag: `--${name}`,
+  description,
+  accepts: codes(names),
+  defaultText: code(defaultText),
+  variable,
+  parser: last(Flag.Literals(name, names)).pipe(
+    orVariable(config),
+    Flag.withDescription(`${description} (${variable}; ${defaultText})`)
+  )
+})
+
+/** The flag that sets a setting; undefined if neither it nor its variable is given. */
+const setting = ({ meaning: description, range, values, variable }: Settings.Description, name: Settings.Name) => {
+  const flag = name.replaceAll("_", "-")
+  const accepts = Range.describe(range)
+  const defaultText = Range.format(values.default)
+  return {
+    flag: `--${flag}`,
+    description,
+    accepts,
+    defaultText,
+    variable,
+    parser: number(flag, range).pipe(
+      Flag.map((value): number | undefined => value),
+      orVariable(Settings.config[name]),
+      Flag.withDescription(`${description}. ${accepts} (${variable}; ${defaultText})`)
+    )
+  }
+}
+
+/** Which profile a node has. */
+export const profile = choice("profile", Settings.profileNames, Node.config.profile, {
+  description: "The values of all settings that are not given",
+  defaultText: "default",
+  variable: Settings.profileVariable
+})
+
+/** The profile if a flag or its variable names one. Naming one, even `default`, turns publishing off. */
+export const givenProfile = last(Flag.Literals("profile", Settings.profileNames)).pipe(
+  Flag.map((name): Settings.Profile | undefined => name),
+  orVariable(Config.withDefault(Config.Literals(Settings.profileNames, Settings.profileVariable), undefined)),
+  Flag.withDescription(
+    `Spreads values as this profile does under Maelstrom. Without it and without --fanout, the node publishes each value once to all (${Settings.profileVariable})`
+  )
+)
+
+/** Each setting. */
+export const settings = Record.map(Settings.descriptions, setting)
+
+/** Whom a node sends to. */
+export const peers = choice("peers", Node.peerChoices, Node.config.peers, {
+  description: "Whom a node sends to: all nodes, or only the neighbours that the message topology names",
+  defaultText: "all",
+  variable: Node.peersVariable
+})
+
+/** The environment variable that says where a node keeps what it learns. */
+export const dataVariable = "MAELSTROM_GOSSIP_DATA"
+
+const data: NodeFlag<string | undefined> = {
+  ...describe(
+    "--data DIR",
+    "Keeps what the node learns in this folder, one folder a node; a node that starts again goes on from there",
+    last(Flag.String("data")).pipe(
+      Flag.withMetavar("dir"),
+      Flag.map((folder): string | undefined => folder),
+      orVariable(Config.withDefault(Config.String(dataVariable), undefined)),
+      Flag.filterMap(
+        (folder) => (folder === "" ? Option.none() : Option.some(folder)),
+        () => "the name of a folder"
+      )
+    )
+  ),
+  variable: dataVariable
+}
+
+const durabilityVariable = "MAELSTROM_GOSSIP_DURABILITY"
+
+const durability = choice(
+  "durability",
+  durabilities,
+  Config.Literals(durabilities, durabilityVariable).pipe(Config.withDefault("disk")),
+  {
+    description:
+      "What a value survives that was acknowledged with --data: disk, a power cut; process, the death of the process",
+    defaultText: "disk",
+    variable: durabilityVariable
+  }
+)
+
+/** Whether and how a node keeps what it learns. Only a node that is a process has these flags. */
+export const storage = { data, durability }
+
+const maxMemoryDescription =
+  "How many MB of the heap the set and the map may take, each; beyond that, clients' writes are refused"
+
+const maxMemoryMb: NodeFlag<number | undefined> = {
+  flag: "--max-memory-mb",
+  description: maxMemoryDescription,
+  accepts: Range.describe(Settings.maxMemoryRange),
+  defaultText: "a quarter of the heap",
+  variable: Node.maxMemoryVariable,
+  parser: number("max-memory-mb", Settings.maxMemoryRange).pipe(
+    Flag.map((mb): number | undefined => mb),
+    orVariable(Node.config.maxMemoryMb),
+    Flag.withDescription(`${maxMemoryDescription} (${Node.maxMemoryVariable}; a quarter of the heap)`)
+  )
+}
+
+const refuseConfigure: NodeFlag<boolean> = {
+  ...describe(
+    "--refuse-configure",
+    "Answers the message configure with an error, so that no client changes the settings",
+    last(Flag.Boolean("refuse-configure")).pipe(orVariable(Node.config.refuseConfigure))
+  ),
+  variable: Node.refuseConfigureVariable
+}
+
+/** What protects a node from its clients. Only a node that is a process has these flags. */
+export const guards = { maxMemoryMb, refuseConfigure }
+
+/** The options of a node: each is its flag's value, else its variable's, else its default. */
+export const options = {
+  profile: profile.parser,
+  settings: Record.map(settings, ({ parser }) => parser),
+  peers: peers.parser
+}
