@@ -76,7 +76,7 @@ const moreTraffic = "raise --rate or --time-limit"
 const cut: Probe = {
   hasEffect: (messages, isActive) =>
     messages.some(({ fate }) => fate._tag === "Dropped" && fate.why === "partition" && isActive(fate.at)),
-  advice: `no message used a link while it was cut; ${moreTraffic}, or try other seeds with --runs`
+  advice: `no message used a link while it was cut; ${moreTraffic}, or try another --seed`
 }
 
 const probes: Readonly<Record<string, Probe>> = {

@@ -39,6 +39,10 @@ export interface Options {
   readonly evidence?: boolean
 }
 
+/** Advice for a caller of the library, who has the fields of a scenario in place of flags. */
+const withFieldNames = (advice: string): string =>
+  advice.replaceAll(/--([a-z-]+)/g, (_, flag: string) => flag.replaceAll("-", "_"))
+
 const maxRows = 10
 const maxDefects = 3
 const maxLogs = 2
@@ -343,7 +347,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...evidence(report, options),
     ...logs(report, options),
     "",
-    ...(verdict.ineffective_faults ?? []).flatMap(({ text }) => entry("warning       ", text)),
+    ...(verdict.ineffective_faults ?? []).flatMap(({ text }) => entry("warning       ", options.flags === true ? text : withFieldNames(text))),
     ...entry(
       "verdict       ",
       verdictOf(verdict.valid, verdict.complete) + (verdict.valid === "unknown" ? `: ${whyUnknown(report)}` : "")
