@@ -20,13 +20,6 @@ export interface Refusal {
  */
 export const maxPeerHeapBytes = ({ options }: State): number => 1.5 * options.maxHeapBytes
 
-/** About what V8 takes for each array, object and member of a parsed value. */
-const bytesPerNode = 64
-
-/** Estimates the heap that a value takes while it is parsed. A megabyte of `{},` becomes twenty. */
-const parsedBytes = (packed: Packed): number =>
-  typeof packed === "string" && packed.length > 4096 ? bytesPerNode * (packed.match(/[[{:]/g)?.length ?? 0) : 0
-
 /** The wire form takes at most this many bytes per character of the compact JSON text. */
 const maxBytesPerCharacter = 3
 
@@ -48,8 +41,7 @@ export const refusalOf = (state: State, value: Value, packed: Packed, addedBytes
     const text = `message: too large to be spread, where no message has more than ${maxBytes} bytes`
     return { code: ErrorCode.malformedRequest, text }
   }
-  const isOverLimit = addedBytes > 0 && store.heapBytes + addedBytes > options.maxHeapBytes
-  if (!isOverLimit && parsedBytes(packed) <= options.maxHeapBytes) return undefined
+  if (addedBytes <= 0 || store.heapBytes + addedBytes <= options.maxHeapBytes) return undefined
   const [held, limit] = [store.heapBytes, options.maxHeapBytes].map((bytes) => (bytes / mebibyte).toFixed(1))
   const text = `no room for this value: the node holds ${held} MB, and its limit is ${limit} MB; raise --max-memory-mb (maxMemoryMb)`
   return { code: ErrorCode.abort, text }

@@ -284,6 +284,8 @@ export const GossipPage = Message.body("gossip_page", {
   covered: Schema.Natural,
   messages: Values,
   splits: Schema.Array(Split),
+  /** How many values of these buckets are left out, because no message can carry them any more. */
+  omitted: Schema.optionalKey(Schema.Natural),
   /** The digest of all that the sender has now. */
   digest: Digest,
   /** Whether the sender has caught up with its cluster. */
@@ -299,7 +301,9 @@ export const GossipOffer = Message.body("gossip_offer", {
   /** The time as of which their digests differed. */
   up_to: Schema.optionalKey(Time),
   /** Asks for a `gossip_ack` with this id once the pull is complete. */
-  ack: Schema.optionalKey(Schema.Int)
+  ack: Schema.optionalKey(Schema.Int),
+  /** The sender has no disk, and is shutting down. */
+  leaving: Schema.optionalKey(Schema.Boolean)
 })
 
 /** The sender has stored the values of the `gossip`, or all those of the `gossip_offer`, that asked for this id. */

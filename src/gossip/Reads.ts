@@ -3,9 +3,8 @@
  */
 import type { Env } from "../node/Component.ts"
 import type { Output } from "../node/Output.ts"
-import { print, Printed } from "../protocol/JsonText.ts"
+import { byteLength, Printed } from "../protocol/JsonText.ts"
 import { ErrorCode } from "../protocol/Message.ts"
-import type { Value } from "../protocol/Value.ts"
 import type { Header } from "../protocol/Wire.ts"
 import * as Batches from "./data/Batches.ts"
 import { asGSet } from "./data/GSet.ts"
@@ -18,24 +17,40 @@ const maxReaders = 1024
 /** A long poll ends this long before the node's deadline for replies, because its timer may be late. */
 const replyMarginMs = 250
 
-/** The values from index `from` on, as many as fit the bounds. It reads no further than that. */
-const firstBatch = (state: State, from: number, bounds: Batches.Bounds): ReadonlyArray<Value> => {
-  const [values = []] = Batches.chunkLazily(asGSet(state.store).valuesFrom(from), bounds)
-  return values
+/** One step answers long polls until their answers have this many bytes. The others wait for the next ms. */
+export const maxAnswerBytesPerStep = 2 * 1024 * 1024
+
+interface Page {
+  readonly texts: ReadonlyArray<string>
+  readonly bytes: number
 }
 
-const readPage = (state: State, after: number, limit = Infinity): Sent => {
+/** The values from an index on, as many as fit the bounds, and at least one. It looks at no more than these. */
+const firstPage = (state: State, from: number, bounds: Batches.Bounds): Page => {
+  const texts: Array<string> = []
+  let bytes = 0
+  for (const text of asGSet(state.store).textsFrom(from)) {
+    const more = byteLength(text) + ", ".length
+    if (texts.length > 0 && (texts.length === bounds.message_values || bytes + more > Batches.roomBytes(bounds))) break
+    texts.push(text)
+    bytes += more
+  }
+  return { texts, bytes }
+}
+
+const readPage = (state: State, after: number, limit = Infinity): { readonly body: Sent; readonly bytes: number } => {
   const from = Math.min(after, state.store.size)
   const { message_bytes, message_values } = boundsOf(state)
-  const values = firstBatch(state, from, { message_bytes, message_values: Math.min(limit, message_values) })
-  return { type: "read_ok", messages: new Printed(() => print(values)), next: from + values.length }
+  const { bytes, texts } = firstPage(state, from, { message_bytes, message_values: Math.min(limit, message_values) })
+  const messages = new Printed(() => `[${texts.join(", ")}]`)
+  return { body: { type: "read_ok", messages, next: from + texts.length }, bytes }
 }
 
 const readAll = (state: State): Sent => {
   const maxBytes = maxMessageBytes(state)
   // Fail early: the transport would reject the reply too, but only after all values have been printed.
   const bounds = { message_values: Infinity, message_bytes: 2 * maxBytes }
-  if (maxBytes === Infinity || firstBatch(state, 0, bounds).length === state.store.size) {
+  if (maxBytes === Infinity || firstPage(state, 0, bounds).texts.length === state.store.size) {
     return { type: "read_ok", messages: asGSet(state.store).printed() }
   }
   const text = `read_ok has more than the ${maxBytes} bytes that a message may have here; a read may ask for a part`
@@ -48,22 +63,33 @@ export const onRead = (state: State, { after, limit, wait_ms }: typeof Read.Type
   const deadlineMs = Math.min(env.now + (wait_ms ?? 0), (request.replyBy ?? Infinity) - replyMarginMs)
   const from = after ?? 0
   if (from !== state.store.size || deadlineMs <= env.now || state.readers.length >= maxReaders) {
-    return [state, [reply(readPage(state, from, limit))]]
+    return [state, [reply(readPage(state, from, limit).body)]]
   }
-  return [update(state, { readers: [...state.readers, { request, after: from, limit, deadlineMs }] }), []]
+  return [
+    update(state, { readers: [...state.readers, { request, after: from, limit, deadlineMs, notBeforeMs: -Infinity }] }),
+    []
+  ]
 }
 
-const dueOf = ({ clock, delivery, store }: State, { after, deadlineMs }: Reader): number =>
-  after < store.size || delivery.drain !== undefined ? clock.timeMs - clock.leadMs : deadlineMs
+const dueOf = ({ clock, delivery, store }: State, { after, deadlineMs, notBeforeMs }: Reader): number =>
+  Math.max(notBeforeMs, after < store.size || delivery.drain !== undefined ? clock.timeMs - clock.leadMs : deadlineMs)
 
 /** When the next long poll is to be answered, in ms of `Env.now`. */
 export const dueMs = (state: State): number =>
   state.readers.reduce((min, reader) => Math.min(min, dueOf(state, reader)), Infinity)
 
-/** Answers the long polls that are due at this time. */
+/** Answers the long polls that are due at this time. At an infinite time that is all of them, however large. */
 export const answerDue = (state: State, nowMs: number): Step => {
-  const due = state.readers.filter((reader) => dueOf(state, reader) <= nowMs)
-  if (due.length === 0) return [state, []]
-  const outputs = due.map(({ after, limit, request }): Output<Sent> => reply(readPage(state, after, limit), request))
-  return [update(state, { readers: state.readers.filter((reader) => dueOf(state, reader) > nowMs) }), outputs]
+  if (dueMs(state) > nowMs) return [state, []]
+  const outputs: Array<Output<Sent>> = []
+  let leftBytes = nowMs === Infinity ? Infinity : maxAnswerBytesPerStep
+  const readers = state.readers.flatMap((reader) => {
+    if (dueOf(state, reader) > nowMs) return [reader]
+    if (leftBytes <= 0) return [{ ...reader, notBeforeMs: nowMs + 1 }]
+    const { body, bytes } = readPage(state, reader.after, reader.limit)
+    outputs.push(reply(body, reader.request))
+    leftBytes -= bytes
+    return []
+  })
+  return [update(state, { readers }), outputs]
 }

@@ -154,6 +154,8 @@ export interface Pull extends PullTarget {
   /** The buckets that are left, those of the outstanding request first. */
   readonly buckets: ReadonlyArray<Bucket>
   readonly pages: number
+  /** How many facts the peer has left out, because the transport does not carry them any more. */
+  readonly omitted: number
   /** Whether the peer was current at every page. */
   readonly isPeerCurrent: boolean
   /** How many times the request has timed out. */
@@ -169,6 +171,8 @@ export interface CatchUp {
   readonly pulled: ReadonlyArray<NodeId>
   /** Peers that did not answer. The others are tried first. */
   readonly failed: ReadonlyArray<NodeId>
+  /** Whether it has never been current, or has found that it lacks much. A node that has only reconnected may lack nothing. */
+  readonly isBehind: boolean
 }
 
 /** The state of repair by pull. */
@@ -185,6 +189,8 @@ export interface Pulls {
    * shown.
    */
   readonly verifiedMs: number
+  /** How many facts the last complete pull has had to do without. */
+  readonly omitted: number
 }
 
 /** A graceful shutdown in progress. */
@@ -202,7 +208,11 @@ export interface Delivery {
   readonly retryMs: number | undefined
   /** How many retransmissions in a row went unanswered. */
   readonly retries: number
+  /** Writes that were acknowledged while peers were lost: perhaps by a short job, which takes its copy with it. */
+  readonly provisional: Unacknowledged.Count
   readonly hasHadPeers: boolean
+  /** Since when it has had peers without a gap, in ms of `Env.now`; undefined while it has none. */
+  readonly hasPeersSinceMs: number | undefined
   /** Since when it cannot be sure that it is the only node, in ms of `Env.now`; undefined while it is sure. */
   readonly expectsPeersSinceMs: number | undefined
   readonly drain: Drain | undefined
@@ -233,8 +243,9 @@ export interface Reader {
   readonly request: Header
   readonly after: number
   readonly limit: number | undefined
-  /** In ms of `Env.now`. */
+  /** Both in ms of `Env.now`. */
   readonly deadlineMs: number
+  readonly notBeforeMs: number
 }
 
 /** What a node knows, and how it spreads it. */
@@ -316,13 +327,16 @@ export const initial = (
     lastRequestId: 0,
     timeoutMs: initialTimeoutMs,
     catchUp: undefined,
-    verifiedMs: -Infinity
+    verifiedMs: -Infinity,
+    omitted: 0
   },
   delivery: {
     unacknowledged: Unacknowledged.none,
     retryMs: undefined,
     retries: 0,
+    provisional: Unacknowledged.zero,
     hasHadPeers: false,
+    hasPeersSinceMs: undefined,
     expectsPeersSinceMs: undefined,
     drain: undefined
   },

@@ -120,13 +120,19 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<never, never, 
       const node = yield* Ref.get(yield* NodeState)
       const map = mapStateIn(node)?.store
       const { maxHeapBytes } = state.options
+      // A server's max_payload may be below the range of the setting, which clients check.
+      const bounds = boundsOf(state)
       return [
         reply({
           type: "gossip_status_ok",
           node: self,
           nodes,
           counters: yield* counters,
-          settings: { ...state.settings, ...boundsOf(state) },
+          settings: {
+            ...state.settings,
+            ...bounds,
+            message_bytes: Math.max(bounds.message_bytes, Settings.descriptions.message_bytes.range.minimum)
+          },
           values: state.store.size,
           unconfirmed: unconfirmedCount(node),
           lag: lagMs(node, node.time),

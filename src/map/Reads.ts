@@ -2,6 +2,7 @@
  * `map_get`, `map_list` and `map_watch`. Each answer fits into one message, and takes bounded work.
  */
 import * as Batches from "../gossip/data/Batches.ts"
+import { maxAnswerBytesPerStep } from "../gossip/Reads.ts"
 import { boundsOf } from "../gossip/State.ts"
 import type { Env } from "../node/Component.ts"
 import type { Output } from "../node/Output.ts"
@@ -100,28 +101,36 @@ export const onWatch = (
     return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null })]]
   const waitMs = state.watchers.length < maxWatchers ? wait_ms : 0
   const deadlineMs = Math.min(env.now + waitMs, (request.replyBy ?? Infinity) - replyMarginMs)
-  return [{ ...state, watchers: [...state.watchers, { request, prefix, next: from.next, deadlineMs }] }, []]
+  return [
+    {
+      ...state,
+      watchers: [...state.watchers, { request, prefix, next: from.next, deadlineMs, notBeforeMs: -Infinity }]
+    },
+    []
+  ]
 }
 
-const dueOf = (state: State, { deadlineMs, next }: Watcher): number => {
+const dueOf = (state: State, { deadlineMs, next, notBeforeMs }: Watcher): number => {
   const table = tableOf(state)
-  return next === table.keys.changes.next && state.gossip.delivery.drain === undefined
-    ? deadlineMs
-    : timeOf(state, table.uptimeMs)
+  const waits = next === table.keys.changes.next && state.gossip.delivery.drain === undefined
+  return Math.max(notBeforeMs, waits ? deadlineMs : timeOf(state, table.uptimeMs))
 }
 
 /** When a long poll is to be looked at next, in ms of `Env.now`. */
 export const dueMs = (state: State): number =>
   state.watchers.reduce((min, watcher) => Math.min(min, dueOf(state, watcher)), Infinity)
 
-/** Answers the long polls that have news, or whose time is up at `nowMs`. */
+/** Answers the long polls that have news, or whose time is up at `nowMs`, until the step's budget is spent. */
 export const answerDue = (state: State, nowMs: number): Step => {
   if (dueMs(state) > nowMs) return [state, []]
   const outputs: Array<Output<Sent>> = []
+  let leftBytes = nowMs === Infinity ? Infinity : maxAnswerBytesPerStep
   const watchers = state.watchers.flatMap((watcher) => {
+    if (leftBytes <= 0) return [{ ...watcher, notBeforeMs: nowMs + 1 }]
     const { changes, next } = poll(state, watcher)
     const waits = changes.length === 0 && watcher.deadlineMs > nowMs && state.gossip.delivery.drain === undefined
     if (waits && next !== undefined) return [{ ...watcher, next }]
+    leftBytes -= byteLength(print(changes))
     outputs.push(
       reply(
         { type: "map_watch_ok", changes, cursor: next === undefined ? null : cursorOf(state, next) },

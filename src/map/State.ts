@@ -51,6 +51,7 @@ export interface Watcher {
   /** The number of the next change that it has not been checked against. */
   readonly next: number
   readonly deadlineMs: number
+  readonly notBeforeMs: number
 }
 
 /** All that the map's component knows. */

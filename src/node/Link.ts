@@ -20,6 +20,8 @@ export interface Link {
   readonly isDiscovered: boolean
   /** Whether a peer has timed out without a goodbye and has not returned. It may be dead, or this node may be partitioned from it. */
   readonly hasLostPeers: boolean
+  /** Whether some peer says that it has caught up with its cluster. Default: unknown. */
+  readonly hasCurrentPeer?: boolean
   /** The peers that run a version before 0.3.0. */
   readonly legacyPeers: ReadonlySet<NodeId>
   /** For each component of this node that has a `health`, the peers that do not run it. No entry: all do. */

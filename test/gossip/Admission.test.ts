@@ -36,6 +36,14 @@ const answer = (node: string, body: RawBody) =>
   TestCluster.use(({ ask }) => Effect.orElseSucceed(ask(node, body), (): RawBody => ({})))
 
 describe("the limit on memory", () => {
+  it.effect("values of many empty objects count for their parsed size, not for their text", () =>
+    Effect.gen(function* () {
+      const objects = (id: number) => [id, ...Array.from({ length: 10_000 }, () => ({}))]
+      assert.include(yield* answer("n0", { type: "broadcast", message: objects(1) }), { type: "broadcast_ok" })
+      assert.include(yield* answer("n0", { type: "broadcast", message: objects(2) }), { type: "error", code: 14 })
+    }).pipe(cluster({ maxMemoryMb: 1 }))
+  )
+
   it.effect(
     "beyond its limit a node refuses new values with a definite error that names the flag, and acknowledges known ones",
     () =>

@@ -44,6 +44,18 @@ describe("a long poll", () => {
         assert.deepStrictEqual(reads(yield* node.sent), [[1, [], 1]])
       }).pipe(Effect.provide(layerGossip()))
   )
+
+  it.effect("one step answers only some of many long polls for a large value, and the next steps answer the rest", () =>
+    Effect.gen(function* () {
+      const node = yield* TestNode
+      yield* node.lines(init(1))
+      for (let id = 0; id < 20; id++) yield* node.send(message({ type: "read", after: 0, wait_ms: 3000, msg_id: id }))
+      const first = reads(yield* node.send(message({ type: "broadcast", message: "x".repeat(500_000), msg_id: 99 })))
+      assert.isBelow(first.length, 10)
+      yield* TestClock.adjust(20)
+      assert.lengthOf(reads(yield* node.sent), 20 - first.length)
+    }).pipe(Effect.provide(layerGossip()))
+  )
 })
 
 describe("learned", () => {

@@ -30,11 +30,12 @@ describe("membership", () => {
     assert.deepStrictEqual(Membership.nodes(Membership.expire(withPeer, 60_000), "a"), ["a", "b"])
   })
 
-  it("a peer whose heartbeat does not say whether it is current is a legacy peer, and counts as current", () => {
+  it("a peer whose heartbeat does not say whether it is current is a legacy peer, and is not known to be current", () => {
     const joining = Membership.onHeartbeat(Membership.empty(0), "b", { process: "p", current: false }, 0)
     const mixed = Membership.onHeartbeat(joining, "c", { process: "q" }, 0)
+    const current = Membership.onHeartbeat(mixed, "d", { process: "r", current: true }, 0)
     assert.deepStrictEqual([...Membership.legacyPeers(mixed)], ["c"])
-    assert.deepStrictEqual([joining, mixed].map(Membership.hasCurrentPeer), [false, true])
+    assert.deepStrictEqual([mixed, current].map(Membership.hasCurrentPeer), [false, true])
   })
 })
 
@@ -44,6 +45,13 @@ describe("discovery", () => {
   it("having no responders just after a connect does not make a node the first: others may be reconnecting", () => {
     assert.isFalse(Discovery.isComplete(noRespondersAt(0), false, 1000))
     assert.isTrue(Discovery.isComplete(noRespondersAt(750), false, 760))
+  })
+
+  it("discovery waits for a node that replays its journal, until that joins or falls silent", () => {
+    const discovery = Discovery.onStarting(Discovery.start(0), "a", 20_000)
+    assert.isTrue(Discovery.awaitsStart(discovery, new Map([["b", {}]]), 24_000))
+    assert.isFalse(Discovery.awaitsStart(discovery, new Map([["a", {}]]), 24_000))
+    assert.isFalse(Discovery.awaitsStart(discovery, new Map(), 25_000))
   })
 
   it("discovery times out after five seconds if there is a subscriber that sends no heartbeat", () => {

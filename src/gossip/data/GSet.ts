@@ -75,17 +75,20 @@ class Log {
 
 /** An immutable set of values. Values that are equal as JSON are one. */
 export class GSet implements Replica {
-  static readonly empty: GSet = new GSet(new Log(), Digest.empty, 0)
+  static readonly empty: GSet = new GSet(new Log(), Digest.empty, 0, 0)
 
   /** Shared with older and newer sets. */
   readonly #log: Log
   readonly digest: Digest.Digest
   readonly heapBytes: number
+  /** About how many bytes the values have as JSON. */
+  readonly textBytes: number
 
-  private constructor(log: Log, digest: Digest.Digest, heapBytes: number) {
+  private constructor(log: Log, digest: Digest.Digest, heapBytes: number, textBytes: number) {
     this.#log = log
     this.digest = digest
     this.heapBytes = heapBytes
+    this.textBytes = textBytes
   }
 
   get size(): number {
@@ -105,7 +108,7 @@ export class GSet implements Replica {
     const log = this.#ownLog()
     const fresh: Array<Fact> = []
     const known: Array<Fact> = []
-    let { heapBytes } = this
+    let { heapBytes, textBytes } = this
     for (const value of values) {
       const packed = Packed.pack(value)
       const hash = Digest.hash(value)
@@ -115,21 +118,18 @@ export class GSet implements Replica {
       else if (heapBytes + bytes <= maxHeapBytes) {
         log.append(packed, hash)
         heapBytes += bytes
+        textBytes += typeof packed === "string" ? packed.length + 1 : bytesPerScalar
         fresh.push(fact)
       }
     }
-    const replica = fresh.length === 0 ? this : new GSet(log, { count: log.trie.count, sum: log.trie.sum }, heapBytes)
+    const replica =
+      fresh.length === 0 ? this : new GSet(log, { count: log.trie.count, sum: log.trie.sum }, heapBytes, textBytes)
     return { replica, fresh, known, dropped: values.length - fresh.length - known.length }
   }
 
   has(value: Value): boolean {
     const index = this.#log.indexOf(Packed.pack(value), Digest.hash(value))
     return index !== -1 && index < this.size
-  }
-
-  /** About how many bytes the values have as JSON. */
-  get textBytes(): number {
-    return this.heapBytes - this.size * (heapBytesOf("") - bytesPerScalar)
   }
 
   hasHash(hash: number): boolean {
@@ -144,6 +144,11 @@ export class GSet implements Replica {
   /** Copies of the values from an index on, oldest first, each made when it is asked for. */
   *valuesFrom(from: number): Iterable<Value> {
     for (let index = from; index < this.size; index++) yield Packed.unpack(this.#log.values[index] ?? null)
+  }
+
+  /** The values from an index on as JSON, oldest first. None is parsed. */
+  *textsFrom(from: number): Iterable<string> {
+    for (let index = from; index < this.size; index++) yield Packed.textOf(this.#log.values[index] ?? null)
   }
 
   /** All values as a JSON array, oldest first. It is printed when the message is written. */

@@ -1,8 +1,7 @@
 /**
  * A value as a node stores it: strings, arrays and objects as their JSON text, other values as they are.
  *
- * Text takes half the memory of a parsed object, and how much is known exactly, whatever shape a client gives its values. And
- * every reader gets a copy of its own.
+ * Text takes half the memory of a parsed object, and every reader gets a copy of its own.
  */
 import { print } from "../../protocol/JsonText.ts"
 import { key, type Value } from "../../protocol/Value.ts"
@@ -31,6 +30,26 @@ export const equals = (a: Packed, b: Packed): boolean => a === b || key(unpack(a
 /** V8's header of a string or of a boxed number, with padding. */
 const headerBytes = 24
 
-/** How much of V8's heap a text takes: one byte a character if all are Latin-1, else two. */
-export const heapBytes = (packed: Packed): number =>
-  typeof packed === "string" ? headerBytes + packed.length * (/[^\0-\xff]/.test(packed) ? 2 : 1) : headerBytes
+/** About what V8 takes for an array or an object, however small. */
+const bytesPerContainer = 64
+
+const [openBracket, openBrace] = [0x5b, 0x7b]
+
+/**
+ * How much of V8's heap a value counts for. Its text takes one byte a character if all are Latin-1, else two. But a megabyte of `{},` is twenty
+ * when it is parsed, as it is to be sent or read. Such a value counts for that much.
+ */
+export const heapBytes = (packed: Packed): number => {
+  if (typeof packed !== "string") return headerBytes
+  let bytesPerCharacter = 1
+  let containers = 0
+  for (let index = 0; index < packed.length; index++) {
+    const unit = packed.charCodeAt(index)
+    if (unit > 0xff) bytesPerCharacter = 2
+    else if (unit === openBracket || unit === openBrace) containers++
+  }
+  return (
+    headerBytes +
+    Math.max(bytesPerCharacter * packed.length, packed.startsWith('"') ? 0 : bytesPerContainer * containers)
+  )
+}

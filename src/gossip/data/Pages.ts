@@ -24,6 +24,8 @@ export interface Page {
   readonly covered: number
   readonly facts: ReadonlyArray<Packed>
   readonly splits: ReadonlyArray<Split>
+  /** How many facts are left out for their size. */
+  readonly omitted: number
 }
 
 /** A page takes some tens of ms to process, and a tenth of a second on a link of 10 Mbit/s. */
@@ -73,6 +75,7 @@ const soleSurplus = (replica: Replica, ours: Digest.Digest, theirs: Digest.Diges
 interface Answer {
   readonly hashes: ReadonlyArray<number>
   readonly split?: Split
+  readonly omitted?: number
   readonly bytes: number
   /** The bytes of facts that were measured, but are not sent. */
   readonly wastedBytes: number
@@ -110,7 +113,9 @@ const answerBucket = (
     // A single fact may be larger than a page.
     const hashes = surplus === undefined ? replica.hashesIn(bucket) : [surplus]
     const { bytes, fits } = measure(replica, hashes, maxFactBytes)
-    return fits ? { hashes, bytes, wastedBytes: 0 } : { hashes: [], bytes: 0, wastedBytes: bytes }
+    return fits
+      ? { hashes, bytes, wastedBytes: 0 }
+      : { hashes: [], omitted: hashes.length, bytes: 0, wastedBytes: bytes }
   }
   const maxBytes = count <= maxRedundancy * ours.count ? Batches.roomBytes(bounds) : splitBytes
   const mayFit = ours.count <= Math.min(bounds.message_values, maxBytes / 2)
@@ -132,7 +137,7 @@ export const answer = (
   const roomBytes = Batches.roomBytes(bounds)
   const hashes: Array<number> = []
   const splits: Array<Split> = []
-  let [covered, bytes, wastedBytes] = [0, 0, 0]
+  let [covered, bytes, wastedBytes, omitted] = [0, 0, 0, 0]
   for (const bucket of buckets) {
     const next = answerBucket(replica, bucket, bounds, maxFactBytes)
     const fits = bytes + next.bytes <= roomBytes && hashes.length + next.hashes.length <= bounds.message_values
@@ -140,12 +145,13 @@ export const answer = (
     hashes.push(...next.hashes)
     if (next.split !== undefined) splits.push(next.split)
     covered++
+    omitted += next.omitted ?? 0
     bytes += next.bytes
     wastedBytes += next.wastedBytes
     // The work of a step is bounded, not only its result.
     if (wastedBytes > roomBytes) break
   }
-  return { covered, facts: replica.select(hashes), splits }
+  return { covered, facts: replica.select(hashes), splits, omitted }
 }
 
 /** The sub-buckets in which the peer may have a fact that this replica lacks. */

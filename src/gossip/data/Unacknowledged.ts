@@ -20,11 +20,18 @@ interface Request {
   readonly hashes: ReadonlyArray<number>
 }
 
-/** Writes that are only counted. */
-interface Backlog {
+/** A number of writes. */
+export interface Count {
   readonly count: number
   /** When the oldest was written; infinite if there is none. */
   readonly oldestMs: number
+}
+
+/** No writes. */
+export const zero: Count = { count: 0, oldestMs: Infinity }
+
+/** Writes that are only counted. */
+interface Backlog extends Count {
   /** The offer to pull that waits for its acknowledgement, and how many of the writes it covers. */
   readonly offer: { readonly id: number; readonly count: number; readonly sentMs: number } | undefined
 }
@@ -45,7 +52,7 @@ const maxTracked = 10_000
 /** An acknowledgement of an earlier request is ignored. The writes in it have been retransmitted by then. */
 const maxRequests = 256
 
-const noBacklog: Backlog = { count: 0, oldestMs: Infinity, offer: undefined }
+const noBacklog: Backlog = { ...zero, offer: undefined }
 
 /** Everything is acknowledged. */
 export const none: Unacknowledged = { tracked: HashTrie.empty, requests: [], backlog: noBacklog, written: 0, lastId: 0 }
@@ -64,6 +71,15 @@ export const untrack = (before: Unacknowledged): Unacknowledged => ({
   requests: [],
   backlog: { count: size(before), oldestMs: oldestMs(before), offer: before.backlog.offer }
 })
+
+/** Adds writes to the backlog. An offer that waits does not cover them. */
+export const addToBacklog = (before: Unacknowledged, added: Count): Unacknowledged => {
+  const { backlog } = before
+  return {
+    ...before,
+    backlog: { ...backlog, count: backlog.count + added.count, oldestMs: Math.min(backlog.oldestMs, added.oldestMs) }
+  }
+}
 
 /** Adds writes. */
 export const add = (before: Unacknowledged, facts: ReadonlyArray<Fact>, nowMs: number): Unacknowledged => {

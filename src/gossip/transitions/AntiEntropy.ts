@@ -96,7 +96,12 @@ export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId,
 
 /** `gossip` of kind `compare`: an equal digest makes this node back off; a different one starts a repair. */
 export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: Env): Step => {
-  const ours = Schedule.repairs(state) ? counterpartOf(state, theirs) : undefined
+  if (!Schedule.repairs(state)) return [state, []]
+  // Clocks that are more than a day apart never agree on a time. A pull needs none.
+  if (theirs.up_to > state.clock.timeMs && state.link !== undefined && !Outbound.isLegacy(state, peer)) {
+    return Pull.enqueue(state, { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
+  }
+  const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]
   if (!Digest.equals(ours, theirs)) return startRepair(state, ours, theirs, peer, false, env)
   const { backoff } = state.repair

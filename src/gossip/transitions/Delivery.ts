@@ -30,7 +30,7 @@ import * as Outbound from "./Outbound.ts"
 /** The retransmission timeout doubles at most this many times. */
 const maxBackoffExponent = 3
 
-/** A draining node retransmits at this interval, each time to a random peer. */
+/** A draining node retransmits at this interval, each time to a random peer. A legacy peer gets longer for an offer, which costs it an IBLT. */
 const drainRetryMs = 250
 /** A drain gives up after this long without progress, if leaving would lose writes. */
 const drainTimeoutMs = 3000
@@ -82,9 +82,18 @@ const endDrain = (state: State): State => {
 const isSettled = (unacknowledged: Unacknowledged.Unacknowledged): boolean =>
   Unacknowledged.size(unacknowledged) === 0 && unacknowledged.backlog.offer === undefined
 
-const settle = (state: State, unacknowledged: Unacknowledged.Unacknowledged, env: Env): State => {
-  const { retries, retryMs } = state.delivery
-  if (unacknowledged === state.delivery.unacknowledged) return state
+const countProvisional = (state: State, after: Unacknowledged.Unacknowledged): State => {
+  if (state.link?.hasLostPeers !== true) return state
+  const { provisional, unacknowledged } = state.delivery
+  const count = provisional.count + Unacknowledged.size(unacknowledged) - Unacknowledged.size(after)
+  const oldestMs = provisional.count > 0 ? provisional.oldestMs : Unacknowledged.oldestMs(unacknowledged)
+  return updateDelivery(state, { provisional: { count, oldestMs } })
+}
+
+const settle = (before: State, unacknowledged: Unacknowledged.Unacknowledged, env: Env): State => {
+  const { retries, retryMs } = before.delivery
+  if (unacknowledged === before.delivery.unacknowledged) return before
+  const state = countProvisional(before, unacknowledged)
   if (isSettled(unacknowledged)) {
     return endDrain(updateDelivery(state, { unacknowledged, retries: 0, retryMs: undefined }))
   }
@@ -104,6 +113,16 @@ export const onList = (state: State, { values }: List, host: NodeId, env: Env): 
   const { unacknowledged } = state.delivery
   if (unacknowledged.tracked.count === 0 || !Outbound.isLegacy(state, host)) return state
   return settle(state, Unacknowledged.removeHashes(unacknowledged, values.map(Digest.hash)), env)
+}
+
+/** A peer without a disk is leaving. If it is the only one, what it has acknowledged is on this node alone again. */
+export const onPeerLeaving = (state: State, env: Env): State => {
+  const { provisional, unacknowledged } = state.delivery
+  if (provisional.count === 0 || Outbound.peersOf(env).length > 1) return state
+  return updateDelivery(state, {
+    unacknowledged: Unacknowledged.addToBacklog(unacknowledged, provisional),
+    provisional: Unacknowledged.zero
+  })
 }
 
 /** A peer's IBLT shows that it lacks nothing. That stands for the acknowledgement of an offer. */
@@ -148,7 +167,7 @@ const offer = (state: State, peer: NodeId, env: Env): Step => {
   const [ack, unacknowledged] = Unacknowledged.offer(state.delivery.unacknowledged, env.now)
   const output = Outbound.isLegacy(state, peer)
     ? Outbound.probe(state, peer)
-    : send(peer, { type: "gossip_offer", ack })
+    : send(peer, { type: "gossip_offer", ack, ...(state.delivery.drain?.isDurable === false ? { leaving: true } : {}) })
   return [updateDelivery(state, { unacknowledged }), [output]]
 }
 
@@ -169,7 +188,13 @@ const retransmit = (before: State, env: Env): Step => {
   const backoffMs = initialTimeoutMs * 2 ** Math.min(retries, maxBackoffExponent)
   const state = updateDelivery(before, {
     retries: overdue.length > 0 || hasBacklog ? retries + 1 : 0,
-    retryMs: env.now + (drain === undefined ? backoffMs : drainRetryMs)
+    retryMs:
+      env.now +
+      (drain === undefined
+        ? backoffMs
+        : Outbound.isLegacy(before, peer) && hasBacklog
+          ? initialTimeoutMs
+          : drainRetryMs)
   })
   return andThen(resend(state, firstPage(state, overdue), peer, env), (next) =>
     hasBacklog ? offer(next, peer, env) : [next, []]
@@ -190,11 +215,19 @@ export const onTick = (state: State, env: Env): Step => {
 /** The members or the link have changed. */
 export const onMembers = (before: State, env: Env): State => {
   if (before.link === undefined) return before
-  const { drain, expectsPeersSinceMs = env.now, unacknowledged } = before.delivery
+  const {
+    drain,
+    expectsPeersSinceMs = env.now,
+    hasPeersSinceMs = env.now,
+    provisional,
+    unacknowledged
+  } = before.delivery
   const hasHadPeers = before.delivery.hasHadPeers || env.nodes.length > 1
   const alone = isAlone(before, env)
   const state = updateDelivery(before, {
+    provisional: before.link.hasLostPeers ? provisional : Unacknowledged.zero,
     hasHadPeers,
+    hasPeersSinceMs: env.nodes.length > 1 ? hasPeersSinceMs : undefined,
     expectsPeersSinceMs: alone && !hasHadPeers ? undefined : expectsPeersSinceMs,
     retries: 0,
     retryMs: isSettled(unacknowledged) ? undefined : env.now
@@ -204,15 +237,25 @@ export const onMembers = (before: State, env: Env): State => {
   return endDrain(updateDelivery(state, { unacknowledged: Unacknowledged.none }))
 }
 
+/** Whether this node has caught up and none of its peers has. Legacy peers do not say, but an equal digest or a pull has shown it. */
+const holdsOnlyCopy = ({ delivery: { hasPeersSinceMs = -Infinity }, link, pulls }: State): boolean =>
+  pulls.catchUp === undefined &&
+  link?.hasCurrentPeer === false &&
+  (link.legacyPeers.size === 0 || pulls.verifiedMs < hasPeersSinceMs)
+
 /**
  * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the
- * peers that acknowledged its writes may have left, and the remaining ones may still be catching up.
+ * peers that acknowledged its writes may have left. If the remaining ones are still catching up, all that it holds
+ * counts as undelivered until then.
  */
 export const beginDrain = (before: State, isDurable: boolean, env: Env): Step => {
-  const { link, store } = before
-  const hasModernPeer = Outbound.peersOf(env).some((peer) => !Outbound.isLegacy(before, peer))
-  const handsOff = !isDurable && link?.isConnected === true && hasModernPeer && store.digest.count > 0
-  const pending = isAlone(before, env) ? Unacknowledged.none : before.delivery.unacknowledged
+  const { delivery, link, store } = before
+  const peers = !isDurable && link?.isConnected === true && store.digest.count > 0 ? Outbound.peersOf(env) : []
+  const isOnlyCopy = peers.length > 0 && holdsOnlyCopy(before)
+  const handsOff = isOnlyCopy || peers.some((peer) => !Outbound.isLegacy(before, peer))
+  const own = isAlone(before, env) ? Unacknowledged.none : delivery.unacknowledged
+  const others = { count: Math.max(0, store.size - Unacknowledged.size(own)), oldestMs: env.now }
+  const pending = isOnlyCopy ? Unacknowledged.addToBacklog(own, others) : own
   const unacknowledged = handsOff ? Unacknowledged.offer(pending, env.now)[1] : pending
   const timeoutMs = !isDurable && Unacknowledged.size(pending) > 0 ? drainTimeoutMs : losslessDrainTimeoutMs
   const state = updateDelivery(before, { unacknowledged, drain: { isDurable, deadlineMs: env.now + timeoutMs } })

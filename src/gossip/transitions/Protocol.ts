@@ -56,7 +56,8 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
         ? onGossip(state, gossip, peer, env)
         : andThen(onGossip(state, gossip, peer, env), (next) => Delivery.acknowledge(next, gossip, peer, env)),
     gossip_ack: ({ id }): Step => [Delivery.onAck(state, id, env), []],
-    gossip_offer: (offer) => AntiEntropy.onOffer(state, offer, peer, env),
+    gossip_offer: (offer) =>
+      AntiEntropy.onOffer(offer.leaving === true ? Delivery.onPeerLeaving(state, env) : state, offer, peer, env),
     gossip_pull: (request) => Pull.onRequest(state, request, peer, env),
     gossip_page: (page) => Pull.onPage(state, page, peer, env),
     gossip_sketch: (summary) => Sketches.onSketch(state, summary, peer, env),

@@ -55,17 +55,25 @@ const updatePulls = (state: State, changes: Partial<Pulls>): State =>
 export const markVerified = (state: State, { up_to }: Digest.AsOf): State =>
   updatePulls(state, { verifiedMs: Math.max(state.pulls.verifiedMs, up_to - state.clock.leadMs) })
 
-const noProgress: CatchUp = { pulled: [], failed: [] }
+const startCatchUp = (isBehind: boolean): CatchUp => ({ pulled: [], failed: [], isBehind })
+
+/** Whether a node has lost the peer that it needed. That may be paused or partitioned, so what the node has is not all there is. */
+const hasLostSource = ({ link, pulls: { catchUp } }: State): boolean =>
+  catchUp !== undefined && catchUp.isBehind && catchUp.failed.length > 0 && link?.hasLostPeers === true
 
 /** The one reason for not being current that does not go away with time. */
 export const outOfMemory = "no room for its peers' values: raise --max-memory-mb (maxMemoryMb)"
 
 /** Why this node may lack something that its cluster has; undefined if it is current. */
-export const whyNotCurrent = ({ isFull, link, pulls }: State): string | undefined => {
+export const whyNotCurrent = (state: State): string | undefined => {
+  const { isFull, link, pulls } = state
   if (link?.isConnected === false) return "not connected"
   if (isFull) return outOfMemory
   if (pulls.catchUp === undefined) return undefined
-  return pulls.active === undefined ? "looking for peers" : `catching up with ${pulls.active.peer}`
+  if (pulls.active !== undefined) return `catching up with ${pulls.active.peer}`
+  return hasLostSource(state)
+    ? "lost the peer that it was catching up with: start that again, or restart this node"
+    : "looking for peers"
 }
 
 /** Whether a peer is sending pages. Until they end, every digest of this node is about to change. */
@@ -79,7 +87,12 @@ export const onRequest = (
   env: Env
 ): Step => {
   const maxFactBytes = Batches.roomBytes({ message_bytes: maxMessageBytes(state) })
-  const { covered, facts, splits } = Pages.answer(state.store, buckets, Pages.boundsOf(boundsOf(state)), maxFactBytes)
+  const { covered, facts, omitted, splits } = Pages.answer(
+    state.store,
+    buckets,
+    Pages.boundsOf(boundsOf(state)),
+    maxFactBytes
+  )
   const confirmed = up_to === undefined ? undefined : digestAsOf(state, up_to)
   const page = send(peer, {
     type: "gossip_page",
@@ -87,6 +100,7 @@ export const onRequest = (
     covered,
     messages: new Printed(() => `[${facts.map(textOf).join()}]`),
     splits,
+    ...(omitted === 0 ? {} : { omitted }),
     digest: state.store.digest,
     current: whyNotCurrent(state) === undefined,
     ...(confirmed === undefined ? {} : { confirmed })
@@ -122,7 +136,7 @@ const begin = (state: State, target: PullTarget, env: Env): Step => {
   const upToMs = state.pulls.catchUp === undefined ? target.upToMs : undefined
   return requestPage(
     state,
-    { ...target, upToMs, beganMs: env.now, buckets: [HashTrie.root], pages: 0, isPeerCurrent: true },
+    { ...target, upToMs, beganMs: env.now, buckets: [HashTrie.root], pages: 0, omitted: 0, isPeerCurrent: true },
     env
   )
 }
@@ -140,7 +154,10 @@ const advance = (state: State, env: Env): Step => {
   const untried = candidates.filter((peer) => !catchUp.failed.includes(peer))
   const peer = Outbound.choosePeer(state, untried.length > 0 ? untried : candidates, env)
   if (peer === undefined) {
-    return [state.link?.isDiscovered === false ? state : updatePulls(state, { catchUp: undefined }), []]
+    return [
+      state.link?.isDiscovered === false || hasLostSource(state) ? state : updatePulls(state, { catchUp: undefined }),
+      []
+    ]
   }
   const next = untried.length > 0 ? state : updatePulls(state, { catchUp: { ...catchUp, failed: [] } })
   return begin(next, { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
@@ -165,17 +182,27 @@ const abort = (state: State, { peer }: Pull, env: Env): Step => {
   return advance(updatePulls(state, { active: undefined, catchUp: next }), env)
 }
 
+const warnOmitted = ({ omitted, peer }: Pull): Output.Note =>
+  Output.note(
+    `${peer} has ${omitted} values that no message can carry any more: raise max_payload of the NATS server`,
+    "Warn"
+  )
+
 /** This node has all that the peer had when the pull began. */
 const complete = (before: State, pull: Pull, differs: boolean, env: Env): Step => {
-  const { ackId, isPeerCurrent, mayOffer, peer } = pull
+  const { ackId, isPeerCurrent, mayOffer, omitted, peer } = pull
   const { catchUp } = before.pulls
   const state = updatePulls(update(before, { isFull: false }), {
     active: undefined,
+    omitted,
     verifiedMs: Math.max(before.pulls.verifiedMs, pull.beganMs),
     catchUp: catchUp === undefined || isPeerCurrent ? undefined : { ...catchUp, pulled: [...catchUp.pulled, peer] }
   })
   const outputs = [
-    ...(ackId !== undefined && Delivery.mayAcknowledge(state) ? [send(peer, { type: "gossip_ack", id: ackId })] : []),
+    ...(ackId !== undefined && omitted === 0 && Delivery.mayAcknowledge(state)
+      ? [send(peer, { type: "gossip_ack", id: ackId })]
+      : []),
+    ...(omitted > before.pulls.omitted ? [warnOmitted(pull)] : []),
     ...(differs && mayOffer ? [send(peer, { type: "gossip_offer" })] : [])
   ]
   return andThen([state, outputs], (next) => advance(next, env))
@@ -216,7 +243,13 @@ export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId
     ...page.splits.flatMap((split) => Pages.differing(state.store, split)),
     ...active.buckets.slice(Math.max(1, page.covered))
   ]
-  const pull = { ...active, buckets, pages: active.pages + 1, isPeerCurrent: active.isPeerCurrent && page.current }
+  const pull = {
+    ...active,
+    buckets,
+    pages: active.pages + 1,
+    omitted: active.omitted + (page.omitted ?? 0),
+    isPeerCurrent: active.isPeerCurrent && page.current
+  }
   if (buckets.length === 0) {
     const note = Output.note(`pulled from ${peer} in ${pull.pages} pages: ${state.store.size} values here`)
     const differs = !Digest.equals(state.store.digest, page.digest)
@@ -228,7 +261,11 @@ export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId
     merged.fresh.length > 0 &&
     page.covered < Math.min(active.buckets.length, Pages.maxBuckets)
   return andThen(counted, (next) =>
-    requestPage(isBehind ? updatePulls(next, { catchUp: catchUp ?? noProgress }) : next, pull, env)
+    requestPage(
+      isBehind ? updatePulls(next, { catchUp: { ...(catchUp ?? startCatchUp(true)), isBehind } }) : next,
+      pull,
+      env
+    )
   )
 }
 
@@ -253,7 +290,8 @@ export const onMembers = (before: State, previous: Link | undefined, env: Env): 
   const { link, pulls } = before
   if (link === undefined) return [before, []]
   if (!link.isConnected || link.connects !== previous?.connects) {
-    return advance(updatePulls(before, { active: undefined, timeoutMs: initialTimeoutMs, catchUp: noProgress }), env)
+    const catchUp = startCatchUp(previous === undefined || pulls.catchUp?.isBehind === true)
+    return advance(updatePulls(before, { active: undefined, timeoutMs: initialTimeoutMs, catchUp }), env)
   }
   const state = updatePulls(before, { queue: pulls.queue.filter(({ peer }) => env.nodes.includes(peer)) })
   const hasLeft = pulls.active !== undefined && !env.nodes.includes(pulls.active.peer)

@@ -347,7 +347,9 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...evidence(report, options),
     ...logs(report, options),
     "",
-    ...(verdict.ineffective_faults ?? []).flatMap(({ text }) => entry("warning       ", options.flags === true ? text : withFieldNames(text))),
+    ...(verdict.ineffective_faults ?? []).flatMap(({ text }) =>
+      entry("warning       ", options.flags === true ? text : withFieldNames(text))
+    ),
     ...entry(
       "verdict       ",
       verdictOf(verdict.valid, verdict.complete) + (verdict.valid === "unknown" ? `: ${whyUnknown(report)}` : "")

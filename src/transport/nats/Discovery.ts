@@ -4,6 +4,7 @@
  * The node asks all others for a heartbeat. If nobody subscribes to that subject, the server answers "no responders",
  * which is better evidence than silence. All functions are pure; times are in ms of a monotonic clock.
  */
+import type { NodeId } from "../../protocol/Message.ts"
 
 /** What a node has found out since it last connected. */
 export interface Discovery {
@@ -12,6 +13,8 @@ export interface Discovery {
   readonly askedMs: number
   /** When the latest request was sent that had no responders; −∞ if there was none. */
   readonly noRespondersMs: number
+  /** Nodes that are not members yet, because they replay their journals, and when each last said so. */
+  readonly starting: ReadonlyMap<NodeId, number>
 }
 
 /** The time between two requests while no peer is known. */
@@ -30,10 +33,25 @@ const settleMs = 1500
 const silenceTimeoutMs = 5000
 
 /** A connection was established. */
-export const start = (nowMs: number): Discovery => ({ connectedMs: nowMs, askedMs: nowMs, noRespondersMs: -Infinity })
+export const start = (nowMs: number): Discovery => ({
+  connectedMs: nowMs,
+  askedMs: nowMs,
+  noRespondersMs: -Infinity,
+  starting: new Map()
+})
 
 /** The server answered the latest request with "no responders". */
 export const onNoResponders = (discovery: Discovery): Discovery => ({ ...discovery, noRespondersMs: discovery.askedMs })
+
+/** A node has answered that it is starting. */
+export const onStarting = (discovery: Discovery, node: NodeId, nowMs: number): Discovery => ({
+  ...discovery,
+  starting: new Map(discovery.starting).set(node, nowMs)
+})
+
+/** Whether a node that may hold values is still starting. `peers` are those that have joined. */
+export const awaitsStart = ({ starting }: Discovery, peers: ReadonlyMap<NodeId, unknown>, nowMs: number): boolean =>
+  [...starting].some(([node, saidMs]) => !peers.has(node) && nowMs - saidMs < silenceTimeoutMs)
 
 /** Whether any request since the connect had no responders. */
 export const hadNoResponders = ({ noRespondersMs }: Discovery): boolean => noRespondersMs !== -Infinity

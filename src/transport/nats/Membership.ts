@@ -53,7 +53,10 @@ const maxLost = 1024
  */
 export const onHeartbeat = (before: Membership, name: NodeId, heartbeat: Heartbeat, nowMs: number): Membership => {
   const peers = new Map(before.peers).set(name, { ...heartbeat, seenMs: nowMs })
-  if (before.peers.get(name)?.process === heartbeat.process) return { ...before, peers }
+  const after = { ...before, peers }
+  const isSame =
+    before.peers.get(name)?.process === heartbeat.process && hasCurrentPeer(after) === hasCurrentPeer(before)
+  if (isSame) return after
   return { ...before, peers, lost: before.lost.filter((other) => other !== name), version: before.version + 1 }
 }
 
@@ -109,6 +112,6 @@ export const peersWithout = (
     })
   )
 
-/** Whether any peer reports that it has caught up with the cluster. Peers before 0.3.0 are assumed to have. */
+/** Whether some peer says that it has caught up with its cluster. */
 export const hasCurrentPeer = ({ peers }: Membership): boolean =>
-  [...peers.values()].some(({ current }) => current !== false)
+  [...peers.values()].some(({ current }) => current === true)

@@ -31,6 +31,8 @@ const Announcement = Schema.Union([
     /** How long the process has been a member, in ms. */
     age: Schema.optionalKey(Schema.Finite)
   }),
+  /** Answers a request for a heartbeat while the node replays its journal. */
+  Schema.Struct({ type: Schema.tag("starting") }),
   /** A goodbye. */
   Schema.Struct({ type: Schema.tag("gone"), process: Schema.String }),
   /** Asks all nodes for a heartbeat. */
@@ -92,7 +94,8 @@ export const make = Effect.fnUntraced(function* (
 
   const updateServing = (): void => {
     const knowsOthers = isDiscovered || membership.peers.size > 0 || Discovery.hadNoResponders(discovery)
-    onServing(description.current || (knowsOthers && !Membership.hasCurrentPeer(membership)))
+    const othersServe = Membership.hasCurrentPeer(membership) || Membership.legacyPeers(membership).size > 0
+    onServing(description.current || (knowsOthers && !othersServe))
   }
   const updateMembership = (next: Membership.Membership): void => {
     if (next.version !== membership.version) Queue.offerUnsafe(changed, undefined)
@@ -129,7 +132,11 @@ export const make = Effect.fnUntraced(function* (
           ? onNameConflict(heartbeat.process, heartbeat.age)
           : updateMembership(Membership.onHeartbeat(membership, from, heartbeat, nowMs())),
       gone: (goodbye) => updateMembership(Membership.onGoodbye(membership, from, goodbye.process)),
-      who: () => void Queue.offerUnsafe(heartbeatWanted, undefined)
+      starting: () => {
+        if (from !== self) discovery = Discovery.onStarting(discovery, from, nowMs())
+      },
+      who: () =>
+        joinedMs === undefined ? announce({ type: "starting" }) : void Queue.offerUnsafe(heartbeatWanted, undefined)
     })
   }
 
@@ -137,9 +144,11 @@ export const make = Effect.fnUntraced(function* (
     discovery = Discovery.start(nowMs())
     isDiscovered = false
     ask()
-    while (!Discovery.isComplete(discovery, membership.peers.size > 0, nowMs())) {
+    const awaitsStart = (): boolean => Discovery.awaitsStart(discovery, membership.peers, nowMs())
+    while (awaitsStart() || !Discovery.isComplete(discovery, membership.peers.size > 0, nowMs())) {
       yield* Effect.sleep(Discovery.askIntervalMs / 5)
-      if (membership.peers.size === 0 && nowMs() - discovery.askedMs >= Discovery.askIntervalMs) ask()
+      const isWaiting = membership.peers.size === 0 || awaitsStart()
+      if (isWaiting && nowMs() - discovery.askedMs >= Discovery.askIntervalMs) ask()
     }
     isDiscovered = true
     updateServing()
@@ -188,6 +197,7 @@ export const make = Effect.fnUntraced(function* (
       connects: joinedMs === undefined ? 0 : connects,
       isDiscovered,
       hasLostPeers: membership.lost.length > 0,
+      hasCurrentPeer: Membership.hasCurrentPeer(membership),
       legacyPeers: Membership.legacyPeers(membership),
       peersWithout: Membership.peersWithout(membership, description.components),
       all: Subjects.everybody,

@@ -131,6 +131,34 @@ describe("delivery", () => {
     })
   )
 
+  it.effect("a node without a disk reports the whole set as undelivered if its only peer never finishes joining", () =>
+    Effect.gen(function* () {
+      const cluster = yield* service({ count: 2, delaysMs: () => [] })
+      cluster.load("n1", blocklist(0, 100))
+      connect(cluster, ["n1"])
+      cluster.announce("n1", cluster.names, { hasCurrentPeer: false })
+      cluster.drain("n1")
+      advanceUntil(cluster, () => !cluster.health("n1").isDraining)
+      assert.strictEqual(cluster.health("n1").undelivered, 100)
+    })
+  )
+
+  it.effect("a write that only a short job has acknowledged is undelivered again when the job leaves", () =>
+    Effect.gen(function* () {
+      const cluster = yield* partitionable()
+      cluster.announce("n1", cluster.names, { hasLostPeers: true })
+      cluster.broadcast("n1", "only here and at the job")
+      advanceUntil(cluster, () => cluster.health("n1").undelivered === 0)
+      cluster.drain("n2")
+      advanceUntil(cluster, () => !cluster.health("n2").isDraining)
+      cluster.end("n2")
+      cluster.announce("n1", ["n1"])
+      cluster.advance(10_000)
+      assert.strictEqual(cluster.health("n1").undelivered, 1)
+      assert.isAbove(cluster.lagMs("n1"), 10_000)
+    })
+  )
+
   it.effect("a node that is leaving without a disk refuses writes, and acknowledges none of its peers'", () =>
     Effect.gen(function* () {
       const cluster = yield* partitionable()
