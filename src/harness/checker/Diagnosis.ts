@@ -21,9 +21,10 @@ interface Result {
 const maxSentenceFindings = 30
 
 /** Turns the sentences of a checker without findings into findings, one kind for each pattern. */
-const fromSentences = ({ nodes }: History, problems: ReadonlyArray<string>): ReadonlyArray<Finding.Finding> => {
+const fromSentences = ({ nodes }: History, { complete, problems, valid }: Result): ReadonlyArray<Finding.Finding> => {
   const patternOf = Finding.patternFor(nodes)
-  const kindOf = (problem: string) => `problem: ${patternOf(problem)}`
+  const kindOf = (problem: string) =>
+    `${valid === "unknown" && complete ? "unknown" : "problem"}: ${patternOf(problem)}`
   return Finding.reportByKind(problems, kindOf, (text) => ({ text })).slice(0, maxSentenceFindings)
 }
 
@@ -48,7 +49,7 @@ export const ofChecker = (history: History, result: Result): ReadonlyArray<Findi
   const { anomalies = [], complete, findings = Anomaly.toFindings(anomalies), problems, valid } = result
   if (valid === true && complete) return findings.map(Finding.asWarning)
   if (findings.some(isFailing)) return findings
-  return [...(problems.length === 0 ? unexplained(result) : fromSentences(history, problems)), ...findings]
+  return [...(problems.length === 0 ? unexplained(result) : fromSentences(history, result)), ...findings]
 }
 
 /** The findings that only say that a run has too little to check, as every run does that a node has cut short. */

@@ -11,6 +11,7 @@ import type { Broadcast, BroadcastOk, Read, ReadOk } from "../../protocol/Broadc
 import * as Propagation from "./propagation/Propagation.ts"
 import * as Forgotten from "./set/Forgotten.ts"
 import type { History, Operation } from "../history/History.ts"
+import * as Inconclusive from "./Inconclusive.ts"
 import * as IneffectiveFaults from "./IneffectiveFaults.ts"
 import type * as SetFull from "./set/SetFull.ts"
 import * as Spread from "./propagation/Spread.ts"
@@ -46,6 +47,12 @@ export interface Circumstances {
    * @since 0.3.0
    */
   readonly service_faults?: boolean
+  /**
+   * Whether a run passes if it only has too few successful requests to be judged. Default: false.
+   *
+   * @since 0.3.0
+   */
+  readonly allow_inconclusive?: boolean
 }
 
 /**
@@ -118,7 +125,8 @@ export const assess = <Scenario extends Circumstances, Op extends Operation, Jud
   checker: Verdict.Checker<Op, Judged>,
   history: History<Op>
 ): Report<Scenario, Judged, Op> => {
-  const verdict = Verdict.judge(checker, history, scenario.availability)
+  const strict = Verdict.judge(checker, history, scenario.availability)
+  const verdict = scenario.allow_inconclusive === true ? Inconclusive.allow(strict) : strict
   const ineffective = IneffectiveFaults.find(history, scenario)
   return {
     scenario,

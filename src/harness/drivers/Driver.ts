@@ -6,15 +6,20 @@
  */
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
+import type { NodeId } from "../../protocol/Message.ts"
 import type * as Fault from "../faults/Fault.ts"
 import type { History, Operation } from "../history/History.ts"
-import * as Workload from "../workload/Workload.ts"
+import { defaultId, type TimedFault } from "../history/Inputs.ts"
+import type * as Workload from "../workload/Workload.ts"
+import type { SlotRequest } from "../world/Clients.ts"
 import * as Nemesis from "../world/Nemesis.ts"
 import { deriveRng } from "../world/Rng.ts"
 import type { Unready } from "../world/Setup.ts"
 import type { Time } from "../world/Time.ts"
 import * as SlotPicker from "../world/SlotPicker.ts"
 import * as World from "../world/World.ts"
+import * as MessageLimit from "./MessageLimit.ts"
+import * as Requests from "./Requests.ts"
 import * as Scenarios from "./Scenario.ts"
 
 /** A scenario whose nemesis may have any kind of fault, also those that only `test` offers. */
@@ -78,10 +83,9 @@ export interface Progress {
 }
 
 /** A run. Nothing happens in it before `init`. */
-export interface Driver<Op extends Operation, E> extends Pick<
-  World.World<Op>,
-  "inflict" | "ask" | "delivered" | "history"
-> {
+export interface Driver<Op extends Operation, E> extends Pick<World.World<Op>, "inflict" | "delivered" | "history"> {
+  /** Makes this request now, from a temporary client. */
+  readonly ask: (node: NodeId, asked: Workload.Asked<Op>) => void
   /** Starts the nodes, and calls `onReady` when the workload can begin. */
   readonly init: (onReady: () => void) => void
   /** Begins the workload and the nemesis now, and schedules the final requests. */
@@ -111,6 +115,8 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   const rng = (name: string) => deriveRng(scenario.seed, name)
   const size = { nodes: nodes.length, clients }
   let begunAt: number | undefined
+  const requests = yield* Requests.make(workload, scenario, nodes, clients)
+  const limit = MessageLimit.make(scenario.max_messages, nodes, onEnd)
 
   const backend = yield* makeBackend({ time, hasBegun: () => begunAt !== undefined, abort: onEnd })
   const { onUnready } = backend
@@ -119,24 +125,57 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     clients,
     settings: { ...scenario, request_timeout: requestTimeoutMs(options) },
     time,
-    session: Workload.begin(workload, { ...size, rate: scenario.rate, random: yield* rng("workload") }),
+    session: requests.session,
     topologyScope: workload.topology ? topology : "nothing",
     onUnready: onUnready === undefined ? undefined : (unready) => onUnready([unready], history()),
-    takesLateAnswers: workload.takesLateAnswers ?? false,
+    takesLateAnswers: scenario.allow_late_replies === true || workload.takesLateAnswers === true,
     services,
-    tap: options.tap,
+    tap: limit.watch(options.tap),
     start: backend.start,
     setClock: backend.setClock ?? constVoid,
     defects: backend.defects ?? []
   })
   const nemeses = yield* Effect.forEach(new Set(scenario.nemesis), (kind) =>
-    Effect.map(rng(`nemesis/${kind}`), (random) => ({ kind, random }))
+    Effect.map(rng(`nemesis/${kind}`), (random) =>
+      Nemesis.plan({ kind, random, severity: scenario, nodes, workloadMs: scenario.time_limit })
+    )
   )
   const pickSlot =
     options.clientScheduling === "round-robin"
       ? SlotPicker.roundRobin(clients)
       : SlotPicker.jepsen(clients, workload.poolSize?.(size) ?? clients, yield* rng("turns"))
-  const history = (): History<Op> => ({ ...world.history(), ...backend.diagnostics?.() })
+  const faults: Array<TimedFault> = []
+  const inflict = (timed: TimedFault) => {
+    faults.push(timed)
+    return world.inflict(timed.fault)
+  }
+  const history = (): History<Op> =>
+    limit.report({
+      ...world.history(),
+      ...backend.diagnostics?.(),
+      ...(begunAt !== undefined && {
+        inputs: { begunAt, clients, faults, requests: requests.recorded(world.issued, begunAt), fates: world.fates }
+      })
+    })
+
+  /** Runs the workload, and then waits until no scripted request has been sent for the quiet period. */
+  const work = (until: number, scripted: ReadonlyArray<SlotRequest<Op>>) => {
+    let [quietSince, unsent] = [until, scripted.length]
+    if (scenario.rate > 0) world.work(until, pickSlot)
+    world.replay(scripted, () => {
+      quietSince = Math.max(quietSince, time.now)
+      if (--unsent === 0 && isOverdue) finishWhenQuiet()
+    })
+    let isOverdue = false
+    const finishWhenQuiet = (): void =>
+      time.at(quietSince + scenario.quiet, () => {
+        isOverdue = unsent > 0
+        if (isOverdue) return
+        if (time.now < quietSince + scenario.quiet) finishWhenQuiet()
+        else world.finish(onEnd)
+      })
+    finishWhenQuiet()
+  }
 
   const driver: Driver<Op, E> = {
     init: (onReady) =>
@@ -147,15 +186,16 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     begin: () => {
       begunAt = time.now
       const until = begunAt + scenario.time_limit
-      for (const { kind, random } of nemeses) {
-        Nemesis.schedule({ kind, random, severity: scenario, nodes, time, until, inflict: world.inflict })
+      for (const planned of nemeses) Nemesis.schedule(planned, time, inflict)
+      if (scenario.fates !== undefined) {
+        world.scriptFates(scenario.fates)
+        time.act(until, () => world.scriptFates([]))
       }
-      world.work(until, pickSlot)
-      time.at(until + scenario.quiet, () => world.finish(onEnd))
+      work(until, requests.scripted(begunAt))
     },
     begunAt: () => begunAt,
     inflict: world.inflict,
-    ask: world.ask,
+    ask: (node, asked) => world.ask(node, defaultId(node, time.now - (begunAt ?? 0)), asked),
     delivered: world.delivered,
     history,
     failure: backend.failure

@@ -10,14 +10,16 @@ import type * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"
-import type { Fault } from "../history/History.ts"
+import type { ClientRequest, MessageFate, TimedFault, TimedRequest } from "../history/Inputs.ts"
 import * as Rng from "../world/Rng.ts"
 import * as Faults from "../faults/Fault.ts"
 import * as Latency from "../world/Latency.ts"
 import * as NodeNames from "../world/NodeNames.ts"
 import * as Topologies from "../world/Topology.ts"
-import type { NodeId, Tagged } from "../../protocol/Message.ts"
+import type { NodeId } from "../../protocol/Message.ts"
 import * as Range from "../../text/Range.ts"
+
+export type { Cause, ClientRequest, MessageFate, MessageName, TimedFault, TimedRequest } from "../history/Inputs.ts"
 
 /**
  * The kinds of fault that the nemesis can inject while the workload runs.
@@ -96,6 +98,7 @@ export const ranges = {
   availability: fraction
 }
 const numbers = Record.map(ranges, Range.schema)
+const maxClients = 1_000_000
 
 /**
  * The schema of a scenario's settings. It omits the timed faults and requests.
@@ -106,8 +109,10 @@ const numbers = Record.map(ranges, Range.schema)
 export const Scenario = Schema.Struct({
   /** The number of nodes. */
   node_count: numbers.node_count,
-  /** Client requests per second, over all clients. */
-  rate: numbers.rate,
+  /** Client requests per second, over all clients. With 0, clients make only scripted and final requests. */
+  rate: Range.schema(Range.number(0, ranges.rate.maximum)),
+  /** How many clients there are, dealt to the nodes in turn. Default: as many for each node as `client_requests` need, at least one. */
+  concurrency: Schema.optionalKey(Range.schema(Range.integer(1, maxClients))),
   /** The duration of the workload. */
   time_limit: numbers.time_limit,
   /** The mean latency between nodes. */
@@ -128,6 +133,8 @@ export const Scenario = Schema.Struct({
   loss_rate: numbers.loss_rate,
   /** The fraction of messages that the fault `duplicate` delivers twice. */
   duplicate_rate: numbers.duplicate_rate,
+  /** The maximum delay that the fault `reorder` adds. Default: four times the latency, and at least 10. */
+  reorder_jitter: Schema.optionalKey(Range.schema(time)),
   network: Schema.Literals(networks),
   /**
    * Whether network faults (partitions, loss, duplication, reordering) affect messages from and to services. If so,
@@ -150,8 +157,21 @@ export const Scenario = Schema.Struct({
    * crash fault. Default: 0.
    */
   sync_time: Schema.optionalKey(numbers.sync_time),
+  /** Whether nodes have simulated disks, unless the options of the simulation say so. Default: if a fault needs them. */
+  disks: Schema.optionalKey(Schema.Boolean),
   /** The random seed of the run. */
   seed: numbers.seed,
+  /** For each node, the number that its randomness is derived from, so that it survives renumbering. Default: 0, 1, … */
+  node_seeds: Schema.optionalKey(Schema.Array(Schema.Int)),
+  /** Whether a node may reply to a client that has timed out, without being silenced. Default: as the workload says. */
+  allow_late_replies: Schema.optionalKey(Schema.Boolean),
+  /**
+   * Whether a run passes if it only has too few successful requests to be judged, as a correct node's may if it is small
+   * or full of faults. Default: false, as in Maelstrom.
+   */
+  allow_inconclusive: Schema.optionalKey(Schema.Boolean),
+  /** Aborts the run when the nodes have sent this many messages. Default: no limit. */
+  max_messages: Schema.optionalKey(Range.schema(Range.integer(1, 1e9))),
   /** How long a client waits for a reply. */
   request_timeout: numbers.request_timeout,
   /** The quiet period between the workload and the final requests, in which the cluster can converge. */
@@ -159,32 +179,6 @@ export const Scenario = Schema.Struct({
   /** The fraction of requests that must succeed for the run to be valid. */
   availability: numbers.availability
 })
-
-/**
- * A scripted fault. Times are in ms since the start of the workload.
- *
- * @category models
- * @since 0.1.0
- */
-export interface TimedFault {
-  readonly fault: Fault
-  readonly from: number
-  /** When it is healed: after `from`, and at the end of the run at the latest. */
-  readonly to: number
-}
-
-/**
- * A scripted request, at a time in ms since the start of the workload. A temporary client makes it.
- *
- * @category models
- * @since 0.2.0
- */
-export interface TimedRequest {
-  readonly at: number
-  readonly node: NodeId
-  /** The body of the request, which must belong to the workload. */
-  readonly request: Tagged
-}
 
 /**
  * Everything that determines a run, apart from the program that the nodes execute.
@@ -219,6 +213,18 @@ export interface Scenario extends Schema.Schema.Type<typeof Scenario> {
   readonly faults: ReadonlyArray<TimedFault>
   /** Scripted requests, in addition to those of the workload. Default: none. */
   readonly requests?: ReadonlyArray<TimedRequest>
+  /**
+   * Scripted requests of the workload's own clients. The quiet period begins when the last has been sent. Default: none.
+   *
+   * @since 0.3.0
+   */
+  readonly client_requests?: ReadonlyArray<ClientRequest>
+  /**
+   * The fates of single messages. They apply until `time_limit`, so that the quiet period is undisturbed. Default: none.
+   *
+   * @since 0.3.0
+   */
+  readonly fates?: ReadonlyArray<MessageFate>
 }
 
 /**

@@ -2,14 +2,17 @@
  * Validates scripted and manual faults and requests, so that invalid ones are rejected before they have any effect.
  */
 import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
 import { textOf } from "../../node/Defect.ts"
 import type { NodeId } from "../../protocol/Message.ts"
-import { shortList } from "../../text/Words.ts"
+import { names as serviceNames } from "../../services/Services.ts"
+import { number, shortList } from "../../text/Words.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import type { Fault, Operation } from "../history/History.ts"
-import type { Scenario, TimedRequest } from "./Scenario.ts"
+import * as Requests from "./Requests.ts"
+import type { ClientRequest, MessageFate, Scenario, TimedRequest } from "./Scenario.ts"
 
 const refuse = (text: string) => new InvalidOptions({ message: text })
 
@@ -50,7 +53,10 @@ export const toAsked = <Op extends Operation>(
  * Fails if a scripted fault names an unknown node, puts a node into two groups, has parameters out of range or does not
  * end after it begins, or if a fault or request is scheduled after the run.
  */
-export const validate = Effect.fnUntraced(function* (scenario: Scenario, nodes: ReadonlyArray<NodeId>) {
+export const validate = Effect.fnUntraced(function* (
+  scenario: Omit<Scenario, "nemesis">,
+  nodes: ReadonlyArray<NodeId>
+) {
   const finalAt = scenario.time_limit + scenario.quiet
   const tooLate = (at: number) =>
     at < finalAt
@@ -65,5 +71,62 @@ export const validate = Effect.fnUntraced(function* (scenario: Scenario, nodes: 
   for (const [index, { at }] of (scenario.requests ?? []).entries()) {
     const reason = at >= 0 ? tooLate(at) : `is made at ${at} ms; at must be at least 0`
     if (reason !== undefined) return yield* refuse(`requests.${index}: ${reason}`)
+  }
+})
+
+/** The scenario settings that the validity of a scripted request or fate depends on. */
+type Limits = Pick<Scenario, "concurrency" | "quiet" | "time_limit">
+
+/** Every client exists from the start of a run, and makes final requests. */
+const maxClientsPerNode = 10_000
+
+/** Why a request of a client is invalid, beginning with the field; undefined if it is valid. */
+export const invalidRequestReason = <Op extends Operation>(
+  { at, client, node, request }: ClientRequest,
+  workload: Workload<Op>,
+  nodes: ReadonlyArray<NodeId>,
+  { concurrency = maxClientsPerNode * nodes.length, quiet, time_limit }: Limits
+): string | undefined => {
+  const index = nodes.indexOf(node)
+  if (index === -1) return `node: ${unknownNode(node, nodes)}`
+  if (!(at >= 0 && at < time_limit + quiet)) {
+    return `at: is ${at}; it must be at least 0, and before the final requests at ${time_limit + quiet} ms, or raise time_limit`
+  }
+  const count = Math.ceil((concurrency - index) / nodes.length)
+  if (!(Number.isInteger(client) && client >= 0 && client < count)) {
+    return `client: is ${client}, but concurrency allows ${node} ${number(count)}, which count from 0`
+  }
+  if (request !== undefined) return Result.getOrUndefined(Result.flip(Requests.decode(workload, request)))
+  return workload.converse === undefined ? `request: is missing, as in {"type": "read"}` : undefined
+}
+
+/** Why a fate is invalid, beginning with the field; undefined if it is valid. */
+const invalidFateReason = (
+  { delay, dest, fate, src }: MessageFate,
+  nodes: ReadonlyArray<NodeId>
+): string | undefined => {
+  for (const [field, name] of Object.entries({ src, dest })) {
+    if (!nodes.includes(name) && !serviceNames.includes(name)) return `${field}: ${unknownNode(name, nodes)}`
+  }
+  if (fate === "late" && delay === undefined) return "delay: is missing; it says how many ms late the message is"
+  if (fate === "lost" && delay !== undefined) return "delay: a lost message has none"
+  return delay === undefined || (delay >= 0 && delay < Infinity)
+    ? undefined
+    : `delay: is ${delay}; it must be at least 0`
+}
+
+/** Fails if a request of a client or a fate of a message is invalid. */
+export const validateInputs = Effect.fnUntraced(function* <Op extends Operation>(
+  scenario: Limits & Pick<Scenario, "client_requests" | "fates">,
+  workload: Workload<Op>,
+  nodes: ReadonlyArray<NodeId>
+) {
+  for (const [index, request] of (scenario.client_requests ?? []).entries()) {
+    const reason = invalidRequestReason(request, workload, nodes, scenario)
+    if (reason !== undefined) return yield* refuse(`client_requests.${index}.${reason}`)
+  }
+  for (const [index, fate] of (scenario.fates ?? []).entries()) {
+    const reason = invalidFateReason(fate, nodes)
+    if (reason !== undefined) return yield* refuse(`fates.${index}.${reason}`)
   }
 })

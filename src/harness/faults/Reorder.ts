@@ -19,4 +19,5 @@ export const descriptor = ({ jitter }: Reorder): Descriptor => ({
   inflict: ({ delay }) => delay(jitter)
 })
 
-export const draw: Draw<Reorder> = (_random, _nodes, { latency }) => Reorder.make({ jitter: Math.max(10, 4 * latency) })
+export const draw: Draw<Reorder> = (_random, _nodes, { latency, reorder_jitter }) =>
+  Reorder.make({ jitter: reorder_jitter ?? Math.max(10, 4 * latency) })

@@ -11,6 +11,7 @@ export interface Severity {
   readonly loss_rate: number
   readonly duplicate_rate: number
   readonly clock_offset: number
+  readonly reorder_jitter?: number
 }
 
 /** Generates a random fault for a cluster. */

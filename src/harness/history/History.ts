@@ -9,6 +9,9 @@ import * as Data from "effect/Data"
 import type { NodeId, Tagged } from "../../protocol/Message.ts"
 import type * as Clock from "../faults/Clock.ts"
 import type * as Faults from "../faults/Fault.ts"
+import type { Cause, Inputs } from "./Inputs.ts"
+
+export type { Inputs } from "./Inputs.ts"
 
 /**
  * The completion type of an operation, as in Jepsen: it took effect (`ok`), it did not (`fail`), or it is indeterminate
@@ -93,6 +96,18 @@ export interface Transmission {
   readonly dest: NodeId
   /** The `type` of its body. */
   readonly type: string
+  /**
+   * Between servers: the id of the request that caused it, or `init`, `final` or `timer`.
+   *
+   * @since 0.3.0
+   */
+  readonly cause?: Cause
+  /**
+   * Between servers: its number among the messages with this cause, link and type, from 1. A duplicate has the same.
+   *
+   * @since 0.3.0
+   */
+  readonly nth?: number
   /** The actual sender, if a node put another name into `src`. */
   readonly by?: NodeId
   /** The message as a line of JSON, without the line feed. */
@@ -241,6 +256,12 @@ export interface History<Op extends Operation = Operation> {
   readonly unended?: Readonly<Record<NodeId, string>>
   /** The last lines of each node's stderr. Absent if the nodes have no logs. */
   readonly logs?: Readonly<Record<NodeId, ReadonlyArray<string>>>
+  /**
+   * The faults, requests and fates that replay the run. Absent if its workload never began, or no driver recorded it.
+   *
+   * @since 0.3.0
+   */
+  readonly inputs?: Inputs
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

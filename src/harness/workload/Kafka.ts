@@ -294,7 +294,10 @@ export const kafka = ({ keyCount = 10, maxWritesPerKey = 16 }: KafkaOptions = {}
       next: (state, turn, random) => next(state, turn, random, maxWritesPerKey),
       last,
       learn,
-      goOn
+      goOn,
+      // With recorded offsets, a client would skip or repeat messages whenever the logs turn out differently.
+      replay: (state, { client }, request) =>
+        request.type === "poll" ? { type: "poll", offsets: positionsOf(state, client) } : request
     },
     check: ({ operations }) => KafkaChecker.check(operations)
   })

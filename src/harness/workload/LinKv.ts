@@ -138,7 +138,10 @@ export const linKv = Workload.make({
   requests: {
     initial: (run): State => ({ ...run, groups: HashMap.empty(), nextKey: 0 }),
     next,
-    learn: (state) => state
+    learn: (state) => state,
+    replay: (_state, _turn, request) => request
   },
+  // A write needs no earlier request to succeed.
+  simplify: (request) => (request.type === "cas" ? [{ type: "write", key: request.key, value: request.to }] : []),
   check: ({ operations }) => Linearizability.check(operations)
 })

@@ -76,6 +76,8 @@ export const make =
           yield { type: "txn", txn }
         }
       },
+      simplify: ({ txn, type }) =>
+        txn.length < 2 ? [] : txn.map((_, index) => ({ type, txn: txn.toSpliced(index, 1) })),
       check: ({ operations }) => TxnChecker.check(operations, analyze(operations), consistencyModels)
     })
   }

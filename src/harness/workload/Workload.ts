@@ -95,6 +95,12 @@ export interface Workload<Op extends Operation = Operation, Judged extends Judge
   readonly poolSize?: (run: Run) => number
   /** Decodes a saved operation, or fails with the reason. */
   readonly restore?: (saved: Saved) => Result.Result<Op, string>
+  /**
+   * Simpler requests that the shrinker tries in the place of this one. Default: none.
+   *
+   * @since 0.3.0
+   */
+  readonly simplify?: (request: Op["request"]) => ReadonlyArray<Op["request"]>
 }
 
 /**
@@ -133,6 +139,14 @@ export interface Learning<State, Op extends Operation> {
    * {@link update}. Default: no change.
    */
   readonly goOn?: (state: State, turn: Turn, more: Message.WireBody) => State
+  /**
+   * Adapts a recorded request to a replay, in which other requests may be missing and replies may differ. It is called
+   * instead of `next`, so `last` must not depend on what `next` adds to the state. Default: a script has no bodies, and
+   * `next` generates each request again, which is always sound but shrinks less well.
+   *
+   * @since 0.3.0
+   */
+  readonly replay?: (state: State, turn: Turn, request: Op["request"]) => Op["request"]
 }
 
 const definiteCodes: ReadonlySet<unknown> = new Set(
@@ -385,6 +399,12 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
    * @since 0.3.0
    */
   readonly poolSize?: (run: Run) => number
+  /**
+   * Simpler requests that the shrinker tries in the place of this one. Default: none.
+   *
+   * @since 0.3.0
+   */
+  readonly simplify?: (request: Ops[number]["request"]) => ReadonlyArray<Ops[number]["request"]>
   /** Checks the history. */
   readonly check: (history: History<Ops[number]>) => Judged
 }): Workload<Ops[number], Judged> => {
@@ -414,6 +434,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
     takesLateAnswers,
     ...(timeout === undefined ? {} : { timeout }),
     ...(poolSize === undefined ? {} : { poolSize }),
+    ...(options.simplify === undefined ? {} : { simplify: options.simplify }),
     topology,
     check
   }
@@ -441,7 +462,9 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
         }
       }
     }
+    const { replay } = requests
     return {
+      ...(replay !== undefined && { replay: (turn, request) => withFollowUp(replay(state, turn, request), turn) }),
       next: (turn) => {
         const [request, after] = requests.next(state, turn, random)
         state = after

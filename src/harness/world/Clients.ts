@@ -10,6 +10,7 @@ import * as Result from "effect/Result"
 import type * as Message from "../../protocol/Message.ts"
 import * as Wire from "../../protocol/Wire.ts"
 import type { Operation } from "../history/History.ts"
+import type { Cause } from "../history/Inputs.ts"
 import type { Frame } from "./Network.ts"
 import { Replies } from "../history/Replies.ts"
 import type { Asked, Session, Turn } from "./Session.ts"
@@ -26,6 +27,22 @@ interface Client {
   acceptsLateReply: boolean
   /** The last `msg_id` used. As in Maelstrom, each client counts from 1, so a node sees the same id many times. */
   lastId: number
+  /** The cause of the messages that follow from its latest request. */
+  cause: Cause
+}
+
+/** A request of the client in a slot. */
+export interface SlotRequest<Op extends Operation> {
+  readonly id: Cause
+  /** When it is due, in ms since the start. */
+  readonly at: number
+  readonly slot: number
+  readonly ask: (turn: Turn) => Asked<Op>
+}
+
+/** A request that the client in a slot has sent. */
+export interface Issued extends Omit<SlotRequest<Operation>, "ask"> {
+  readonly request: Message.WireBody
 }
 
 /** Times a request out if it is still pending. The timer outlives most requests, so it must not retain the request. */
@@ -46,6 +63,8 @@ const timerSlackMs = 2
 export class Clients<Op extends Operation> {
   /** The completed operations, in order of completion. */
   readonly operations: Array<Op> = []
+  /** The requests of the slots in send order, without the final ones. */
+  readonly issued: Array<Issued> = []
   readonly #nodes: ReadonlyArray<Message.NodeId>
   readonly #timeoutMs: number
   #acceptsLateReplies: boolean
@@ -58,6 +77,8 @@ export class Clients<Op extends Operation> {
   readonly #slots: Array<Client>
   /** Called with a slot whenever its client becomes idle. */
   #onIdle: (slot: number) => void = constVoid
+  /** The scripted requests that wait for the client of each slot. */
+  readonly #backlogs = new Map<number, Array<SlotRequest<Op>>>()
   readonly #replies = new Replies()
   #clientCount = 0
 
@@ -85,6 +106,11 @@ export class Clients<Op extends Operation> {
 
   /** Whether a client of this name is currently addressable. */
   readonly has = (name: Message.NodeId): boolean => this.#clients.has(name)
+
+  /** The cause of the messages that follow from the latest request of this client. */
+  causeOf(name: Message.NodeId): Cause {
+    return this.#clients.get(name)?.cause ?? "timer"
+  }
 
   /**
    * Sends a setup request to every node at once, without recording operations. `onReply` gets each reply, or undefined
@@ -132,8 +158,9 @@ export class Clients<Op extends Operation> {
   }
 
   /** Performs one operation with a temporary client, outside the slots. */
-  performOnce(node: Message.NodeId, asked: Asked<Op>, done: (operation: Op) => void = constVoid): void {
+  performOnce(node: Message.NodeId, id: Cause, asked: Asked<Op>, done: (operation: Op) => void = constVoid): void {
     const client = this.#createClient(node)
+    client.cause = id
     this.#perform(client, asked, false, (operation) => {
       if (!client.isRetired) this.#clients.delete(client.name)
       done(operation)
@@ -150,6 +177,7 @@ export class Clients<Op extends Operation> {
     pickSlot = SlotPicker.roundRobin(this.#slots.length)
   ): void {
     const isIdle = (slot: number) => this.#clientAt(slot).pending === undefined
+    let count = 0
     const scheduleNext = (last: number) => {
       const { after, ask } = arrive()
       const issue = (due: number) => {
@@ -160,13 +188,32 @@ export class Clients<Op extends Operation> {
           return
         }
         this.#onIdle = constVoid
-        this.#performAt(slot, ask, false, constVoid)
+        this.#issue({ id: ++count, at: due, slot, ask })
         scheduleNext(Math.max(due, this.#time.now - timerSlackMs))
       }
       const at = last + after
       if (at < until) this.#time.at(at, () => issue(at))
     }
     scheduleNext(this.#time.now)
+  }
+
+  /** Issues requests, which are in time order. Each waits while its client is busy. Calls `onIssue` as each is sent. */
+  replay(requests: ReadonlyArray<SlotRequest<Op>>, onIssue: () => void): void {
+    const scheduleFrom = (index: number): void => {
+      const request = requests[index]
+      if (request === undefined) return
+      const ask = (turn: Turn) => {
+        onIssue()
+        return request.ask(turn)
+      }
+      this.#time.at(request.at, () => {
+        const { slot } = request
+        if (this.#clientAt(slot).pending === undefined) this.#issue({ ...request, ask })
+        else this.#backlogOf(slot).push({ ...request, ask })
+        scheduleFrom(index + 1)
+      })
+    }
+    scheduleFrom(0)
   }
 
   /**
@@ -183,12 +230,7 @@ export class Clients<Op extends Operation> {
         if (--remaining === 0) done()
         return
       }
-      this.#performAt(
-        slot,
-        () => asked,
-        true,
-        () => this.#time.at(startedAt + finalIntervalMs, () => askFinal(slot))
-      )
+      this.#performAt(slot, "final", asked, () => this.#time.at(startedAt + finalIntervalMs, () => askFinal(slot)))
     }
     const begin = (slot: number) => {
       if (waiting.delete(slot)) this.#time.after(slot * finalStaggerMs, () => askFinal(slot))
@@ -228,7 +270,8 @@ export class Clients<Op extends Operation> {
       pending: undefined,
       isRetired: false,
       acceptsLateReply: false,
-      lastId: 0
+      lastId: 0,
+      cause: "init"
     }
     this.#clients.set(client.name, client)
     return client
@@ -239,15 +282,31 @@ export class Clients<Op extends Operation> {
     if (!this.#acceptsLateReplies && !client.acceptsLateReply) this.#clients.delete(client.name)
   }
 
-  #performAt(slot: number, ask: (turn: Turn) => Asked<Op>, final: boolean, done: () => void): void {
+  #backlogOf(slot: number): Array<SlotRequest<Op>> {
+    const backlog = this.#backlogs.get(slot) ?? []
+    this.#backlogs.set(slot, backlog)
+    return backlog
+  }
+
+  #issue({ ask, id, slot }: SlotRequest<Op>): void {
+    const asked = ask(this.#turnOf(slot))
+    this.issued.push({ id, at: this.#time.now, slot, request: asked.body })
+    this.#performAt(slot, id, asked)
+  }
+
+  /** Performs an operation in a slot. It is a final one if there is an `onFinalEnd`. */
+  #performAt(slot: number, cause: Cause, asked: Asked<Op>, onFinalEnd?: () => void): void {
     const client = this.#clientAt(slot)
-    this.#perform(client, ask(this.#turnOf(slot)), final, ({ ending }) => {
+    client.cause = cause
+    this.#perform(client, asked, onFinalEnd !== undefined, ({ ending }) => {
       if (ending === "info" || client.isRetired) {
         this.#retire(client)
         this.#slots[slot] = this.#createClient(client.node)
       }
-      done()
-      this.#onIdle(slot)
+      onFinalEnd?.()
+      const waiting = this.#backlogs.get(slot)?.shift()
+      if (waiting === undefined) this.#onIdle(slot)
+      else this.#issue(waiting)
     })
   }
 

@@ -21,6 +21,8 @@ import type { Gate, Time } from "./Time.ts"
 export interface Options {
   readonly nodes: ReadonlyArray<NodeId>
   readonly seed: string | number
+  /** For each node, the number that its randomness is derived from. Default: its index. */
+  readonly nodeSeeds?: ReadonlyArray<number> | undefined
   readonly time: Time
   /** The maximum duration of an fsync, in ms. */
   readonly maxSyncMs: number
@@ -101,11 +103,11 @@ class TracedDisk {
 }
 
 /** Makes one disk per node, and returns the function that attaches it. */
-export const make = Effect.fnUntraced(function* ({ onError, nodes, seed, maxSyncMs, time }: Options) {
+export const make = Effect.fnUntraced(function* ({ onError, nodes, nodeSeeds, seed, maxSyncMs, time }: Options) {
   const path = yield* Path.Path
   const randoms = new Map(
     yield* Effect.forEach(nodes, (node, index) =>
-      Effect.map(deriveRng(seed, `disk/${index}`), (random) => [node, random] as const)
+      Effect.map(deriveRng(seed, `disk/${nodeSeeds?.[index] ?? index}`), (random) => [node, random] as const)
     )
   )
   const all = new Map<NodeId, TracedDisk>()

@@ -87,7 +87,7 @@ export const make = (router: Router, servers: Iterable<NodeId>, scatter = Scatte
         return
       }
       const { now } = time
-      const start = inboxes.has(transmission.src) ? scatter(transmission.src, now) : now
+      const start = inboxes.has(transmission.src) ? scatter(transmission, now) : now
       // Always a separate event, so that no node receives a message while it is still sending.
       time.schedule(start, new QueuedMessage(transmission, deadline + start - now, inbox))
     }

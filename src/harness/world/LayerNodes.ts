@@ -83,6 +83,8 @@ export interface Options<A, E, R> {
   readonly nodes: ReadonlyArray<NodeId>
   readonly parts: Layer.Layer<A, E, R>
   readonly seed: string | number
+  /** For each node, the number that its randomness is derived from. Default: its index. */
+  readonly nodeSeeds?: ReadonlyArray<number> | undefined
   readonly time: Time
   readonly observe: Observe
   /** Connects the nodes through a simulated broker. Default: point to point, as under Maelstrom. */
@@ -147,7 +149,10 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
     const state = yield* Ref.make(last === undefined ? State.initial : State.recover(last))
     record.state = state
     record.metrics = new Map()
-    const random = yield* deriveRng(seed, `node/${record.index}/${record.starts++}`)
+    const random = yield* deriveRng(
+      seed,
+      `node/${options.nodeSeeds?.[record.index] ?? record.index}/${record.starts++}`
+    )
     const process = Node.runIn(state, parts).pipe(
       Effect.provideService(Transport, transport),
       Effect.provideService(ReaderFactory, makeReader),

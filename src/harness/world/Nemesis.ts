@@ -2,7 +2,7 @@
  * The nemesis: starts and heals faults at random while the workload runs.
  *
  * Each kind of fault is scheduled independently. As in Jepsen, it toggles at intervals uniform in 0 … 2 · mean, and is
- * healed when the workload ends. Each occurrence is first generated as data, and then injected.
+ * healed when the workload ends.
  *
  * A short run may have room for one occurrence only, and Jepsen's may be too brief or too early to test anything. So:
  *
@@ -15,39 +15,52 @@ import type { NodeId } from "../../protocol/Message.ts"
 import type { Severity } from "../faults/Sampling.ts"
 import * as Fault from "../faults/Fault.ts"
 import type { Undo } from "../faults/Injector.ts"
+import type { TimedFault } from "../history/Inputs.ts"
 import type { Time } from "./Time.ts"
 
 /** The faults that take nodes out of service. */
 const outages: ReadonlySet<Fault.Kind> = new Set(["pause", "crash", "amnesia", "kill"])
 
-/** Toggles faults of one kind from now until `until`, in ms since the start. */
-export const schedule = (options: {
+/** Draws the faults of one kind for a workload of this length. They are drawn lazily, because a run may have no end. */
+export const plan = function* (options: {
   readonly kind: Fault.Kind
   readonly random: Random.Random
   readonly severity: Severity
   readonly nodes: ReadonlyArray<NodeId>
-  readonly time: Time
-  readonly until: number
-  readonly inflict: (fault: Fault.Fault) => Undo
-}): void => {
-  const { inflict, kind, nodes, random, severity, time, until } = options
+  readonly workloadMs: number
+}): Generator<TimedFault, undefined> {
+  const { kind, nodes, random, severity, workloadMs } = options
   const { nemesis_interval: meanMs } = severity
   const minDurationMs = meanMs / 2
   const drawIntervalMs = () => random.nextDoubleUnsafe() * 2 * meanMs
+  let [from, latestEnd] = outages.has(kind) ? [Math.min(meanMs, workloadMs) / 4, workloadMs / 2] : [0, workloadMs]
   let hasLastedLong = false
-  const startFault = (latestEnd: number) => {
-    const undo = inflict(Fault.draw(kind, random, nodes, severity))
+  do {
+    const fault = Fault.draw(kind, random, nodes, severity)
     const [drawnMs, gapMs] = [drawIntervalMs(), drawIntervalMs()]
-    const isLastChance = !hasLastedLong && time.now + drawnMs + gapMs + minDurationMs > until
-    const end = Math.min(time.now + Math.max(drawnMs, isLastChance ? minDurationMs : 0), latestEnd)
-    hasLastedLong ||= isLastChance || end - time.now >= minDurationMs
-    time.at(end, () => {
-      undo()
-      if (end + gapMs < until) time.at(end + gapMs, () => startFault(until))
+    const isLastChance: boolean = !hasLastedLong && from + drawnMs + gapMs + minDurationMs > workloadMs
+    const to = Math.min(from + Math.max(drawnMs, isLastChance ? minDurationMs : 0), latestEnd)
+    hasLastedLong ||= isLastChance || to - from >= minDurationMs
+    yield { from, to, fault }
+    from = to + gapMs
+    latestEnd = workloadMs
+  } while (from < workloadMs)
+}
+
+/** Injects and heals faults one after another. Their times count from now. */
+export const schedule = (
+  faults: Iterator<TimedFault, undefined>,
+  time: Time,
+  inflict: (timed: TimedFault) => Undo
+): void => {
+  const begunAt = time.now
+  const scheduleNext = (): void => {
+    const { value: timed } = faults.next()
+    if (timed === undefined) return
+    time.act(begunAt + timed.from, () => {
+      time.act(begunAt + timed.to, inflict(timed))
+      scheduleNext()
     })
   }
-  if (!outages.has(kind)) return startFault(until)
-  const { now } = time
-  const workloadMs = until - now
-  time.at(now + Math.min(meanMs, workloadMs) / 4, () => startFault(now + workloadMs / 2))
+  scheduleNext()
 }

@@ -11,6 +11,7 @@ import { byteLength } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { type Conditions, healthy } from "../faults/Injector.ts"
 import type { Fate, Silence, Transmission } from "../history/History.ts"
+import type { Cause } from "../history/Inputs.ts"
 import { TextPool } from "../history/TextPool.ts"
 import type { Time } from "./Time.ts"
 
@@ -24,6 +25,9 @@ export interface Frame {
   readonly text: string
   /** Its line number in the sender's stdout, from 1, if the sender is an executable. */
   readonly line?: number
+  /** With link and type, these are the name of a message between servers. The network adds them. */
+  readonly cause?: Cause
+  readonly nth?: number
 }
 
 /** Holds messages until they are due. */
@@ -54,6 +58,8 @@ export interface Options<P extends DeliveryQueue> {
   /** Maps each server to the node whose faults it shares: a node to itself, a service to its colocated node, if any. */
   readonly servers: ReadonlyMap<NodeId, NodeId | undefined>
   readonly queue: (router: Router, servers: Iterable<NodeId>) => P
+  /** Adds its name to a message between servers. Default: messages have none. */
+  readonly name?: (frame: Frame, by: NodeId) => Frame
   /** The latency of each copy of a message between servers, in ms; infinite for a lost copy. */
   readonly latencies: (frame: Frame, conditions: Conditions, isExposed: boolean) => ReadonlyArray<number>
   /** Hands a message to its receiver. Returns false if the receiver is down. */
@@ -97,13 +103,14 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
    * whatever `src` claims.
    */
   send(frame: Frame, by: NodeId = frame.src): void {
-    const { latencies, isClient, servers } = this.#options
+    const { latencies, isClient, name: addName, servers } = this.#options
     const { dest, src } = frame
     const isKnown = (name: NodeId) => servers.has(name) || isClient === undefined || isClient(name)
     if (this.#silent.has(by)) return
     if (servers.has(src) && servers.has(dest)) {
       const isExposed = servers.get(src) !== undefined && servers.get(dest) !== undefined
-      for (const delay of latencies(frame, this.conditions, isExposed)) this.#transmit(frame, by, delay)
+      const named = addName?.(frame, by) ?? frame
+      for (const delay of latencies(named, this.conditions, isExposed)) this.#transmit(named, by, delay)
     } else if (isKnown(src) && isKnown(dest)) {
       for (const delay of noLatency) this.#transmit(frame, by, delay)
     } else this.#silence(frame, by, isKnown(src))
@@ -160,7 +167,7 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
     if (!isLost) this.queue.put(transmission, now + delay)
   }
 
-  #record({ dest, line, src, text, type }: Frame, by: NodeId, fate: Fate): Transmission {
+  #record({ cause, dest, line, nth = 1, src, text, type }: Frame, by: NodeId, fate: Fate): Transmission {
     // V8 stores a concatenated string as a rope until it is read. Counting the bytes flattens it, which frees the
     // pieces now instead of at delivery.
     const bytes = byteLength(text) + 1
@@ -173,6 +180,7 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
       bytes,
       sent: this.time.now,
       fate,
+      ...(cause === undefined ? {} : { cause, nth }),
       ...(by === src ? {} : { by }),
       ...(line === undefined ? {} : { line })
     }

@@ -9,3 +9,54 @@ import * as Random from "effect/Random"
  */
 export const deriveRng = (seed: string | number, part: string): Effect.Effect<Random.Random> =>
   Effect.service(Random.Random).pipe(Random.withSeed(`${seed}/${part}`))
+
+/** MurmurHash3's finalizer: every bit of the input affects every bit of the output. */
+const avalanche = (input: number): number => {
+  const once = Math.imul(input ^ (input >>> 16), 0x85ebca6b)
+  const twice = Math.imul(once ^ (once >>> 13), 0xc2b2ae35)
+  return (twice ^ (twice >>> 16)) >>> 0
+}
+
+/** FNV-1a, continued from `hash`, followed by a separator. */
+const absorb = (hash: number, text: string): number => {
+  let state = hash
+  for (let index = 0; index < text.length; index++) state = Math.imul(state ^ text.charCodeAt(index), 0x01000193)
+  return avalanche(state + text.length)
+}
+
+/** The increment of SplitMix: 2³² divided by the golden ratio. */
+const gamma = 0x9e3779b9
+
+/**
+ * An RNG with one stream per key. What it draws after `seek` depends on the seed and that key alone, so removing an
+ * event from a run does not change what other events draw.
+ */
+export class KeyedRng implements Random.Random {
+  readonly #base: number
+  #state: number
+
+  constructor(seed: string | number, part: string) {
+    this.#base = absorb(0x811c9dc5, `${seed}/${part}`)
+    this.#state = this.#base
+  }
+
+  /** Moves to the start of the stream of this key. */
+  seek(...key: ReadonlyArray<string | number>): this {
+    this.#state = this.#base
+    for (const part of key) this.#state = absorb(this.#state, String(part))
+    return this
+  }
+
+  nextDoubleUnsafe(): number {
+    return ((this.#next() >>> 11) * 2 ** 32 + this.#next()) / 2 ** 53
+  }
+
+  nextIntUnsafe(): number {
+    return Math.trunc((2 * this.nextDoubleUnsafe() - 1) * Number.MAX_SAFE_INTEGER)
+  }
+
+  #next(): number {
+    this.#state = (this.#state + gamma) >>> 0
+    return avalanche(this.#state)
+  }
+}

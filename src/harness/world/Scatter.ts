@@ -8,7 +8,7 @@
  * Exponentially distributed time slices with a mean of 0.9 ms reproduce the delays measured with 25 nodes on two cores.
  */
 import type * as Random from "effect/Random"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { Frame } from "./Network.ts"
 
 /** The scenario settings for the shared machine. */
 export interface Machine {
@@ -16,11 +16,11 @@ export interface Machine {
   readonly scatter?: number
 }
 
-/** When a message that `src` sends at `now` actually leaves, in ms since the start. */
-export type Scatter = (src: NodeId, now: number) => number
+/** When a message that is sent at `now` actually leaves, in ms since the start. */
+export type Scatter = (message: Frame, now: number) => number
 
 /** No scatter: every message leaves at once. */
-export const none: Scatter = (_src, now) => now
+export const none: Scatter = (_message, now) => now
 
 /**
  * The delay is capped at this many mean time slices. No measured message was later, and a larger or busier cluster is
@@ -28,13 +28,14 @@ export const none: Scatter = (_src, now) => now
  */
 export const maxSlices = 45
 
-/** Makes the scatter model of one machine. `random` must not be shared with other parts of the run. */
-export const make = ({ scatter = 0 }: Machine, random: Random.Random): Scatter => {
+/** Makes the scatter model of one machine. A time slice is drawn from the RNG of its first message. */
+export const make = ({ scatter = 0 }: Machine, rngOf: (message: Frame) => Random.Random): Scatter => {
   if (scatter === 0) return none
   let slice = { src: "", at: 0, end: 0 }
-  return (src, now) => {
+  return (message, now) => {
+    const { src } = message
     if (src !== slice.src || now !== slice.at) {
-      const sliceMs = -scatter * Math.log(1 - random.nextDoubleUnsafe())
+      const sliceMs = -scatter * Math.log(1 - rngOf(message).nextDoubleUnsafe())
       slice = { src, at: now, end: Math.min(Math.max(slice.end, now) + sliceMs, now + maxSlices * scatter) }
     }
     return slice.end

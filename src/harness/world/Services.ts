@@ -1,9 +1,10 @@
 /**
  * Maelstrom's services within a run. They are up from the start, never fail, and reply at once.
  *
- * Each has its own RNG, so an unused service has no effect on a run.
+ * What a service draws for a request, such as how stale a read is, depends on the name of that message alone.
  */
 import * as Effect from "effect/Effect"
+import type * as Random from "effect/Random"
 import * as Result from "effect/Result"
 import type { Transmission } from "../history/History.ts"
 import { print } from "../../protocol/JsonText.ts"
@@ -27,19 +28,30 @@ export const make = Effect.fnUntraced(function* (options: {
   readonly nodes: ReadonlyArray<NodeId>
   readonly settings: { readonly seed: number; readonly service_faults: boolean }
   readonly send: (frame: Frame) => void
+  readonly rngOf: (message: Frame) => Random.Random
   readonly offered?: ReadonlyArray<Startable> | undefined
 }) {
-  const { nodes, offered = all, send, settings } = options
+  const { nodes, offered = all, rngOf, send, settings } = options
+  let current: Random.Random | undefined
+  const ofCurrentRequest = (fallback: Random.Random): Random.Random => ({
+    nextDoubleUnsafe: () => (current ?? fallback).nextDoubleUnsafe(),
+    nextIntUnsafe: () => (current ?? fallback).nextIntUnsafe()
+  })
   const started = yield* Effect.forEach(offered, ({ name, start }) =>
     Effect.map(deriveRng(settings.seed, `service/${name}`), (random) => {
       const colocatedWith = nodes[Math.floor(random.nextDoubleUnsafe() * nodes.length)]
-      return { name, colocatedWith: settings.service_faults ? colocatedWith : undefined, answer: start(random) }
+      return {
+        name,
+        colocatedWith: settings.service_faults ? colocatedWith : undefined,
+        answer: start(ofCurrentRequest(random))
+      }
     })
   )
   const byName = new Map(started.map((service) => [service.name, service]))
   return {
     colocations: new Map(started.map(({ colocatedWith, name }) => [name, colocatedWith])),
-    receive: ({ dest: src, src: dest, text }) => {
+    receive: (transmission) => {
+      const { dest: src, src: dest, text } = transmission
       const service = byName.get(src)
       // Nodes may store nanosecond timestamps, which are too large for a JavaScript number.
       const request = Wire.envelope(sealNumbers(text))
@@ -47,6 +59,7 @@ export const make = Effect.fnUntraced(function* (options: {
       const { in_reply_to: replied, msg_id: id } = request.success.body
       // Never answer a reply.
       if (replied !== undefined) return
+      current = rngOf(transmission)
       const body = service.answer(dest, request.success.body)
       if (body === undefined || id === undefined) return
       send({ src, dest, type: body.type, text: unseal(print({ src, dest, body: { ...body, in_reply_to: id } })) })

@@ -70,6 +70,13 @@ export interface Conversation<Op extends Operation> {
   readonly last: (turn: Turn) => Asked<Op> | undefined
   /** Called with every operation as soon as it completes. */
   readonly learn: (operation: Op) => void
+  /**
+   * Prepares a recorded request for a replay, in which the replies may differ. Default: a script leaves the bodies of
+   * requests to `next`.
+   *
+   * @since 0.3.0
+   */
+  readonly replay?: (turn: Turn, request: Op["request"]) => Asked<Op>
 }
 
 /**
@@ -78,7 +85,7 @@ export interface Conversation<Op extends Operation> {
  * @category models
  * @since 0.2.0
  */
-export interface Session<Op extends Operation> extends Omit<Conversation<Op>, "next"> {
+export interface Session<Op extends Operation> extends Omit<Conversation<Op>, "next" | "replay"> {
   /** The next arrival: it is due `after` ms after the previous one, and any idle client may make the request. */
   readonly arrive: () => { readonly after: number; readonly ask: (turn: Turn) => Asked<Op> }
 }

@@ -24,6 +24,11 @@ export abstract class Time {
     this.schedule(time, { run })
   }
 
+  /** Like {@link at}, for an action from outside the world. In virtual time it precedes the events of its moment. */
+  act(time: number, run: () => void): void {
+    this.at(time, run)
+  }
+
   /** Runs a function in `delay` ms. */
   after(delayMs: number, run: () => void): void {
     this.at(this.now + delayMs, run)

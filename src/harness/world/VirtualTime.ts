@@ -19,6 +19,8 @@ export class VirtualTime extends Time {
   readonly #future = new EventQueue()
   /** Events that were scheduled for the current time. They run after the queue's events of the same time. */
   readonly #present: Array<Event> = []
+  /** Actions precede the future events of their moment, as those do that a caller performs after `advance`. */
+  readonly #actions = new EventQueue()
   readonly #tasks: Array<() => void> = []
 
   get now(): number {
@@ -27,17 +29,23 @@ export class VirtualTime extends Time {
 
   /** Whether no event and no task is pending. */
   get isIdle(): boolean {
-    return this.#future.size === 0 && this.#present.length === 0 && this.#tasks.length === 0
+    return this.#future.size + this.#actions.size + this.#present.length === 0 && this.#tasks.length === 0
   }
 
   /** The time of the next event; infinite if there is none. */
   get next(): number {
-    return this.#present.length > 0 ? this.#now : (this.#future.nextTime ?? Infinity)
+    return this.#present.length > 0
+      ? this.#now
+      : Math.min(this.#future.nextTime ?? Infinity, this.#actions.nextTime ?? Infinity)
   }
 
   schedule(time: number, event: Event): void {
     if (time > this.#now) this.#future.push(time, event)
     else this.#present.push(event)
+  }
+
+  override act(time: number, run: () => void): void {
+    this.#actions.push(Math.max(time, this.#now), { run })
   }
 
   /** Runs the pending tasks, then the next event if there is one, then the tasks that it made runnable. */
@@ -104,7 +112,9 @@ export class VirtualTime extends Time {
   #take(): Event | undefined {
     const { nextTime } = this.#future
     if (this.#present.length > 0 && nextTime !== this.#now) return this.#present.shift()
-    this.#now = nextTime ?? this.#now
-    return this.#future.pop()
+    const isAction = this.#present.length === 0 && (this.#actions.nextTime ?? Infinity) <= (nextTime ?? Infinity)
+    const queue = isAction ? this.#actions : this.#future
+    this.#now = queue.nextTime ?? this.#now
+    return queue.pop()
   }
 }

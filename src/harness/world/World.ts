@@ -7,14 +7,16 @@
 import * as Effect from "effect/Effect"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Startable } from "../../services/Services.ts"
-import { deriveRng } from "./Rng.ts"
-import { Clients } from "./Clients.ts"
+import { Clients, type Issued, type SlotRequest } from "./Clients.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { make as makeInjector, type Undo, type NodeControl } from "../faults/Injector.ts"
 import type { Defect, Fault, FaultPeriod, History, Operation } from "../history/History.ts"
+import type { Cause, MessageFate } from "../history/Inputs.ts"
+import { Fates } from "./Fates.ts"
 import { Ideal } from "./Ideal.ts"
 import * as Inboxes from "./Inboxes.ts"
-import * as Latency from "./Latency.ts"
+import type * as Latency from "./Latency.ts"
+import { MessageNames, type Seeds } from "./MessageNames.ts"
 import { type Frame, Network, type DeliveryQueue, type Tap } from "./Network.ts"
 import { Nodes } from "./Nodes.ts"
 import type { Start } from "./Process.ts"
@@ -27,8 +29,7 @@ import type * as Topology from "./Topology.ts"
 import type { SlotPicker } from "./SlotPicker.ts"
 
 /** The scenario settings that the world uses. */
-export interface Settings extends Latency.Latency, Scatter.Machine {
-  readonly seed: number
+export interface Settings extends Latency.Latency, Scatter.Machine, Seeds {
   readonly network: "maelstrom" | "ideal"
   readonly service_faults: boolean
   readonly request_timeout: number
@@ -63,14 +64,22 @@ export interface World<Op extends Operation> {
   readonly begin: (done: (unready: ReadonlyArray<Unready>) => void) => void
   /** Runs the workload until `until`. Default for `pickSlot`: round robin. */
   readonly work: (until: number, pickSlot?: SlotPicker) => void
+  /** Issues scripted requests, and calls `onIssue` as each is sent. */
+  readonly replay: (requests: ReadonlyArray<SlotRequest<Op>>, onIssue: () => void) => void
+  /** Gives these fates to the messages that they name, from now until the next call. */
+  readonly scriptFates: (fates: ReadonlyArray<MessageFate>) => void
   /** Issues the final requests, and calls `done` when all have completed. */
   readonly finish: (done: () => void) => void
   /** Makes this request now, from a temporary client. */
-  readonly ask: (node: NodeId, asked: Asked<Op>) => void
+  readonly ask: (node: NodeId, id: Cause, asked: Asked<Op>) => void
   /** Injects a fault, and returns a function that heals it. */
   readonly inflict: (fault: Fault) => Undo
   /** The number of messages delivered so far. */
   readonly delivered: () => number
+  /** The requests that the clients of the slots have sent so far, without the final ones. */
+  readonly issued: ReadonlyArray<Issued>
+  /** The fates that faults or a script have given to messages so far. */
+  readonly fates: ReadonlyArray<MessageFate>
   /** The history so far. An active fault is recorded as ending now. */
   readonly history: () => History<Op>
 }
@@ -90,10 +99,17 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     time
   } = options
   const isNode = new Set(names)
-  const random = yield* deriveRng(settings.seed, "network")
-  const scatter = Scatter.make(settings, yield* deriveRng(settings.seed, "scatter"))
+  const messageNames = new MessageNames(time, names, settings)
+  const fates = new Fates(settings, messageNames.rng("network"))
+  const scatter = Scatter.make(settings, messageNames.rng("scatter"))
   const send = (frame: Frame) => network.send(frame)
-  const services = yield* Services.make({ nodes: names, offered: options.services, settings, send })
+  const services = yield* Services.make({
+    nodes: names,
+    offered: options.services,
+    settings,
+    send,
+    rngOf: messageNames.rng("services")
+  })
   const nodes = new Nodes(names, time, start, (frame, by) => {
     network.send(frame, by)
     setup.onSend(by, frame.dest)
@@ -105,13 +121,19 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
       settings.network === "ideal"
         ? (router) => new Ideal(router)
         : (router, servers) => Inboxes.make(router, servers, scatter),
-    latencies: (_, conditions, isExposed) => Latency.sampleLatencies(settings, conditions, isExposed, random),
+    name: messageNames.name,
+    latencies: fates.latencies,
     ...(settings.network === "ideal" ? {} : { isClient: (name) => clients.has(name) }),
     tap: options.tap,
     receive: (transmission) => {
-      if (isNode.has(transmission.dest)) return setup.receive(transmission)
-      if (services.colocations.has(transmission.dest)) services.receive(transmission)
-      else clients.receive(transmission)
+      const { cause, dest, src } = transmission
+      if (!isNode.has(dest) && !services.colocations.has(dest)) {
+        clients.receive(transmission)
+        return true
+      }
+      messageNames.onReceive(dest, cause ?? clients.causeOf(src))
+      if (isNode.has(dest)) return setup.receive(transmission)
+      services.receive(transmission)
       return true
     }
   })
@@ -165,11 +187,13 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
       setup.all(done)
     },
     work: (until, pickSlot) => clients.work(session, until, pickSlot),
+    replay: (requests, onIssue) => clients.replay(requests, onIssue),
+    scriptFates: (scripted) => fates.script(scripted),
     finish: (done) => {
       lastRequestsAt = time.now
       clients.finish(session, done)
     },
-    ask: (node, asked) => clients.performOnce(node, asked),
+    ask: (node, id, asked) => clients.performOnce(node, id, asked),
     inflict: (fault) => {
       const undo = descriptorOf(fault).inflict(injector)
       const period = { fault, from: time.now }
@@ -181,6 +205,8 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
       }
     },
     delivered: () => network.delivered,
+    issued: clients.issued,
+    fates: fates.applied,
     history: () => ({
       nodes: names,
       services: [...services.colocations.keys()],

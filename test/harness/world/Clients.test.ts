@@ -249,7 +249,7 @@ describe("Clients", () => {
   it("a temporary client sends although all slots are busy, and is removed after its reply", () => {
     const { clients, requests, run } = make(answer({ type: "read_ok", messages: [] }))
     clients.work(session([0, read]), 60)
-    clients.performOnce("n0", read)
+    clients.performOnce("n0", 1, read)
     run()
     const [first, second] = clients.operations
     assert.deepStrictEqual([first?.invoked, second?.invoked], [0, 0])

@@ -218,7 +218,8 @@ describe("the nemesis", () => {
         periods.push({ fault, from, to: time.now })
       }
     }
-    Nemesis.schedule({ kind, random, severity: scenario, nodes: Scenario.nodeIds(10), time, until, inflict })
+    const planned = Nemesis.plan({ kind, random, severity: scenario, nodes: Scenario.nodeIds(10), workloadMs: until })
+    Nemesis.schedule(planned, time, ({ fault }) => inflict(fault))
     if (conditions.cuts.size + conditions.loss + conditions.duplication + conditions.jitter + affected.size > 0) note()
     while (!time.isIdle) {
       time.step()

@@ -7,7 +7,7 @@ import { seeded } from "../../gossip/Seeded.ts"
 import type { Fate } from "../../../src/harness/history/History.ts"
 import { Ideal } from "../../../src/harness/world/Ideal.ts"
 import * as Inboxes from "../../../src/harness/world/Inboxes.ts"
-import * as Latency from "../../../src/harness/world/Latency.ts"
+import { Fates } from "../../../src/harness/world/Fates.ts"
 import { Network, type DeliveryQueue } from "../../../src/harness/world/Network.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
@@ -25,7 +25,7 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
     time,
     servers: new Map(["n0", "n1", "n2"].map((node) => [node, node])),
     queue: settings.network === "ideal" ? (router) => new Ideal(router) : Inboxes.make,
-    latencies: (_, conditions, isExposed) => Latency.sampleLatencies(settings, conditions, isExposed, random),
+    latencies: new Fates(settings, () => random).latencies,
     isClient: (name) => name !== "nobody",
     receive: ({ dest, text }) => {
       delivered.push([text, time.now])

@@ -13,9 +13,12 @@ import { seeded } from "../../gossip/Seeded.ts"
 /** The delays within bursts of simultaneous messages, one burst per second. */
 const bursts = (messages: number, times: number, scatter = Scenario.defaults.scatter) =>
   Effect.map(seeded("scatter"), (random) => {
-    const leavesAt = Scatter.make({ scatter }, random)
+    const leavesAt = Scatter.make({ scatter }, () => random)
     return Array.from({ length: times }, (_burst, second) =>
-      Array.from({ length: messages }, (_, index) => leavesAt(`n${index}`, 1000 * second) - 1000 * second)
+      Array.from(
+        { length: messages },
+        (_, index) => leavesAt({ src: `n${index}`, dest: "n0", type: "test", text: "" }, 1000 * second) - 1000 * second
+      )
     )
   })
 

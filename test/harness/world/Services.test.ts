@@ -9,7 +9,7 @@ import { seeded } from "../../gossip/Seeded.ts"
 import type { WireBody } from "../../../src/protocol/Message.ts"
 import * as Wire from "../../../src/protocol/Wire.ts"
 import * as Inboxes from "../../../src/harness/world/Inboxes.ts"
-import * as Latency from "../../../src/harness/world/Latency.ts"
+import { Fates } from "../../../src/harness/world/Fates.ts"
 import { Network } from "../../../src/harness/world/Network.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Services from "../../../src/harness/world/Services.ts"
@@ -22,13 +22,18 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
   const settings: Scenario.Scenario = { ...Scenario.defaults, latency: 100, ...given }
   const time = new VirtualTime()
   const received: Array<{ readonly at: number } & Wire.Envelope> = []
-  const services: Services.Services = yield* Services.make({ nodes, settings, send: (frame) => network.send(frame) })
   const random = yield* seeded("network")
+  const services: Services.Services = yield* Services.make({
+    nodes,
+    settings,
+    send: (frame) => network.send(frame),
+    rngOf: () => random
+  })
   const network: Network = new Network({
     time,
     servers: new Map([...services.colocations, ...nodes.map((node) => [node, node] as const)]),
     queue: Inboxes.make,
-    latencies: (_, conditions, isExposed) => Latency.sampleLatencies(settings, conditions, isExposed, random),
+    latencies: new Fates(settings, () => random).latencies,
     receive: (transmission) => {
       if (services.colocations.has(transmission.dest)) services.receive(transmission)
       else received.push({ at: time.now, ...Result.getOrThrow(Wire.envelope(transmission.text)) })

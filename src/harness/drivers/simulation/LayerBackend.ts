@@ -12,6 +12,7 @@ import type { Defect } from "../../history/History.ts"
 import * as Broker from "../../world/Broker.ts"
 import * as Disks from "../../world/Disks.ts"
 import * as Invariants from "../../world/Invariants.ts"
+import { nodeSeed } from "../../world/MessageNames.ts"
 import { NodeClock } from "../../world/NodeClock.ts"
 import * as LayerNodes from "../../world/LayerNodes.ts"
 import { deriveRng } from "../../world/Rng.ts"
@@ -59,7 +60,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
   const defects: Array<Defect> = []
   const clocks = new Map<NodeId, NodeClock>()
   for (const [index, node] of nodes.entries()) {
-    clocks.set(node, new NodeClock(time, yield* deriveRng(seed, `clock/${index}`), scenario))
+    clocks.set(node, new NodeClock(time, yield* deriveRng(seed, `clock/${nodeSeed(scenario, index)}`), scenario))
   }
   const onError = (node: NodeId, { message }: Error) =>
     defects.push({ node, at: time.now, where: "journal", from: undefined, text: message, stack: [] })
@@ -67,11 +68,14 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     nodes,
     parts,
     seed,
+    nodeSeeds: scenario.node_seeds,
     time,
     hasBroker: scenario.publish === true,
     observe: observeSteps(nodes, time, defects),
     clock: (node, gate) => clocks.get(node)?.service(gate),
-    disks: hasDisks ? yield* Disks.make({ nodes, seed, time, maxSyncMs, onError }) : undefined
+    disks: hasDisks
+      ? yield* Disks.make({ nodes, seed, nodeSeeds: scenario.node_seeds, time, maxSyncMs, onError })
+      : undefined
   })
   const backend: Backend<Effect.Error<typeof failure>> = {
     start,

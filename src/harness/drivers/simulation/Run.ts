@@ -18,6 +18,7 @@ import type * as Workload from "../../workload/Workload.ts"
 import { InvalidOptions } from "../../world/ClusterError.ts"
 import * as NodeNames from "../../world/NodeNames.ts"
 import type { Progress } from "../Driver.ts"
+import { clientCount } from "../Requests.ts"
 import * as Scenario from "../Scenario.ts"
 import * as Validation from "../Validation.ts"
 import * as VirtualRun from "../VirtualRun.ts"
@@ -83,11 +84,13 @@ export const start = Effect.fnUntraced(function* <A, E, R, Op extends Operation>
   options: Options<A, E, R, Op>,
   progress: (progress: Progress) => Effect.Effect<void> = () => Effect.void
 ) {
-  const { disks, parts, scenario, topology = "whole", workload } = options
+  const { parts, scenario, topology = "whole", workload } = options
+  const disks = options.disks ?? scenario.disks
   const nodes = yield* validate(scenario, options.nodes)
+  yield* Validation.validateInputs(scenario, workload, nodes)
   const hasDisks = disks ?? hasCrashes(scenario)
   const run = yield* VirtualRun.start(
-    { clients: nodes.length, nodes, scenario, topology, clientScheduling: "round-robin", workload },
+    { clients: clientCount(scenario), nodes, scenario, topology, clientScheduling: "round-robin", workload },
     ({ time }) => LayerBackend.make({ hasDisks, nodes, parts, scenario }, time),
     progress
   )

@@ -47,7 +47,7 @@ describe("simulate", () => {
   )
 
   it.live.each([
-    { options: { scenario: { ...quick, rate: 0 } }, facts: ["scenario: rate", "0.001", "100,000"] },
+    { options: { scenario: { ...quick, rate: -1 } }, facts: ["scenario: rate", "100,000"] },
     {
       options: { scenario: { ...quick, node_count: 0 } },
       facts: ["scenario: node_count", "1", "10,000"]
