@@ -82,6 +82,11 @@ export default {
         "no-restricted-imports": ["error", { patterns: [outsideSrc] }]
       }
     },
+    // The shim replaces these globals inside the process of a node, where there is no Effect.
+    {
+      files: ["src/harness/drivers/lockstep/shims/**"],
+      rules: { "no-restricted-globals": "off", "no-restricted-properties": "off" }
+    },
     ...Object.entries(layers).map(restrictImports)
   ]
 }

@@ -114,6 +114,21 @@ const executable = bundle({
   outExtension: { ".js": ".cjs" }
 })
 
+const shimSources = "src/harness/drivers/lockstep/shims"
+
+/** What runs unmodified programs in virtual time. It is not minified, because it shows in the nodes' stack traces. */
+const writeShims = Effect.gen(function* () {
+  yield* bundle({
+    entryPoints: [`${shimSources}/node/Main.ts`],
+    minify: false,
+    format: "cjs",
+    platform: "node",
+    target: "node20",
+    outfile: "dist/cli/shims/node.cjs"
+  })
+  yield* FileSystem.FileSystem.use((fs) => fs.copy(`${shimSources}/python`, "dist/cli/shims/python"))
+})
+
 /**
  * Compiles all functions of a bundle eagerly. V8 accepts cached bytecode only if its flags match, so they are reset
  * first.
@@ -139,6 +154,7 @@ const main = Effect.gen(function* () {
   yield* fs.writeFileString("dist/LICENSES.txt", yield* Licences.collect(inPage, inExecutable))
   yield* fs.chmod("dist/maelstrom-gossip.cjs", 0o755)
   yield* Effect.forEach(["dist/cli/Node.cjs", "dist/cli/Main.cjs"], compile)
+  yield* writeShims
   yield* writePlayground
 })
 

@@ -50,7 +50,7 @@ describe("a wrong flag", () => {
     { start: "simulate --nemesis partition,kill", says: ["--nemesis", "kill", "crash", "amnesia"] },
     { start: "test --bin x --nemesis crash", says: ["--nemesis", "crash", "kill"] },
     { start: "test --bin x --nemesis amnesia", says: ["--nemesis", "amnesia", "kill"] },
-    { start: "test --bin x --nemesis clock", says: ["--nemesis", "clock", "simulate"] },
+    { start: "test --bin x --nemesis clock", says: ["--nemesis", "clock", "--virtual-time"] },
     { start: "test --bin x --availability 3/2", says: ["--availability", "0 to 1"] },
     { start: "test --bin x --nemesis-interval 1/0", says: ["--nemesis-interval", "86,400"] },
     { start: "test --bin x --max-writes-per-key 0", says: ["--max-writes-per-key"] },

@@ -268,6 +268,8 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
           "dist/cli/Nats.cjs",
           "dist/cli/Node.cjs",
           "dist/cli/Main.cjs",
+          "dist/cli/shims/node.cjs",
+          "dist/cli/shims/python/sitecustomize.py",
           "dist/LICENSES.txt",
           "dist/lib/index.js",
           "dist/lib/index.d.ts",
@@ -282,7 +284,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
       assert.isEmpty(
         packed.filter(
           (path) =>
-            !/^(dist\/.*\.(cjs|js|d\.ts)|dist\/LICENSES\.txt|dist\/playground\.html|docs\/.*\.(md|svg|png)|docs\/grafana\.json|docs\/examples\/.*\.(ts|py)|package\.json|AGENTS\.md|README\.md|LICENSE)$/.test(
+            !/^(dist\/.*\.(cjs|js|d\.ts)|dist\/cli\/shims\/python\/.*\.py|dist\/LICENSES\.txt|dist\/playground\.html|docs\/.*\.(md|svg|png)|docs\/grafana\.json|docs\/examples\/.*\.(ts|py)|package\.json|AGENTS\.md|README\.md|LICENSE)$/.test(
               path
             )
         )

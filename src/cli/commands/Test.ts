@@ -20,12 +20,16 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Range from "../../text/Range.ts"
 import { quote } from "../../text/Shell.ts"
 import type * as Driver from "../../harness/drivers/Driver.ts"
+import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
+import * as Launcher from "../../harness/drivers/lockstep/Launcher.ts"
+import * as LockstepRun from "../../harness/drivers/lockstep/LockstepRun.ts"
+import type { Launch } from "../../harness/drivers/lockstep/SteppedProcess.ts"
 import * as ProcessRun from "../../harness/drivers/process/ProcessRun.ts"
 import { broadcast } from "../../harness/workload/Broadcast.ts"
 import type { Workload } from "../../harness/workload/Workload.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
-import { processKinds } from "../../harness/faults/Fault.ts"
-import type { Operation } from "../../harness/history/History.ts"
+import { lockstepKinds } from "../../harness/faults/Fault.ts"
+import type { History, Operation } from "../../harness/history/History.ts"
 import * as Bin from "../input/Bin.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as Folder from "../output/Folder.ts"
@@ -114,6 +118,11 @@ export const described = {
     "The program that each node runs",
     Flags.last(Flag.String("bin")).pipe(Flag.withMetavar("file"))
   ),
+  virtual_time: Flags.toggle(
+    "virtual-time",
+    "Runs Node.js, Python or Go nodes in virtual time: faster, repeatable, and with the fault clock"
+  ),
+  lockstep: Flags.toggle("lockstep", "Like --virtual-time, for a program that speaks the lock-step protocol itself"),
   ...NodeNameFlags.described,
   time_limit: Flags.numeric(
     "time-limit",
@@ -128,7 +137,7 @@ export const described = {
   latency: shared.latency,
   latency_dist: shared.latency_dist,
   topology: shared.topology,
-  nemesis: ScenarioFlags.nemesis(processKinds),
+  nemesis: ScenarioFlags.nemesis(lockstepKinds),
   nemesis_interval: shared.nemesis_interval,
   loss_rate: shared.loss_rate,
   duplicate_rate: shared.duplicate_rate,
@@ -177,18 +186,37 @@ const flags = {
 interface ProcessJob extends Job.Spec, Pick<ProcessRun.Options<never>, "args" | "clients" | "file" | "nodes" | "tap"> {
   readonly scenario: Driver.Scenario
   readonly isLogShown: boolean
+  /** Whether virtual time runs it twice, to check that the nodes are deterministic. */
+  readonly isRepeated: boolean
   readonly workload: Workloads.Name
   /** The options of the workload. */
   readonly options: Workloads.Options
 }
 
-/** The resources of a run: working directory, log sink and progress callback. */
-type Resources = Pick<ProcessRun.Options<never>, "folder" | "log" | "progress">
+/** Where the logs and the progress of a run go. */
+type Sinks = Pick<ProcessRun.Options<never>, "log" | "progress">
 
-/** Runs the executables, and checks the history. */
-const runAndCheck = ({ options, workload: name, ...plan }: ProcessJob, resources: Resources) => {
-  const { nodes, scenario } = plan
-  const run = <Op extends Operation>(workload: Workload<Op>) => ProcessRun.run({ ...plan, ...resources, workload })
+/** Runs the executables in real time. They share a temporary working directory. */
+const runInRealTime = Effect.fnUntraced(function* <Op extends Operation>(
+  job: ProcessJob,
+  workload: Workload<Op>,
+  sinks: Sinks
+) {
+  const folder = yield* FileSystem.FileSystem.use((fs) => fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
+  return yield* ProcessRun.run({ ...job, ...sinks, folder, workload })
+}, Effect.scoped)
+
+/** Runs the executables in virtual time. The scenario has no script, so it cannot be invalid. */
+const runInVirtualTime = <Op extends Operation>(options: LockstepRun.Options<Op>) =>
+  Effect.catchTag(LockstepRun.run(options), "InvalidOptions", Effect.die)
+
+/** Runs the executables in virtual time if there is a `launch`, and otherwise in real time. Checks the history. */
+const runAndCheck = (job: ProcessJob, launch: Launch | undefined, sinks: Sinks) => {
+  const { nodes, options, scenario, workload: name } = job
+  const run = <Op extends Operation>(workload: Workload<Op>) =>
+    launch === undefined
+      ? runInRealTime(job, workload, sinks)
+      : runInVirtualTime({ ...job, ...sinks, launch, workload })
   if (name !== "broadcast") {
     return Workloads.workloads[name]((make) => {
       const workload = make(options)
@@ -204,15 +232,25 @@ const runAndCheck = ({ options, workload: name, ...plan }: ProcessJob, resources
   })
 }
 
-/** Performs one run. Its nodes share a temporary working directory. */
-const perform = Effect.fnUntraced(function* (job: ProcessJob, progress: Job.OnProgress) {
+/** Runs a job again in virtual time, and compares the histories. */
+const findDivergence = (job: ProcessJob, launch: Launch, first: History) =>
+  Workloads.workloads[job.workload]((make) =>
+    LockstepRun.findDivergence({ ...job, launch, workload: make(job.options) }, first)
+  ).pipe(Effect.catchTag("InvalidOptions", Effect.die))
+
+/** Performs one run. */
+const perform = Effect.fnUntraced(function* (job: ProcessJob, launch: Launch | undefined, progress: Job.OnProgress) {
   const { folder: out, isLogShown, nodes } = job
   const toNotWritten = Effect.mapError((error: PlatformError.PlatformError) => Folder.notWritten(out ?? "", error))
-  const folder = yield* FileSystem.FileSystem.use((fs) => fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
   const logs = yield* toNotWritten(NodeLogs.make(out, nodes, isLogShown))
-  const report = yield* runAndCheck(job, { folder, log: logs.log, progress })
+  const report = yield* runAndCheck(job, launch, { log: logs.log, progress })
+  const divergence =
+    launch !== undefined && job.isRepeated ? yield* findDivergence(job, launch, report.history) : undefined
   const done = yield* Job.finish(report, job, { evidence: true })
-  return { ...done, files: [...done.files, ...(yield* toNotWritten(logs.written))] }
+  const files = [...done.files, ...(yield* toNotWritten(logs.written))]
+  return divergence === undefined
+    ? { ...done, files }
+    : { ...done, files, explanation: Divergence.explain(divergence), hasDiverged: true }
 }, Effect.scoped)
 
 /** The defaults of the flags, which the command that reproduces a run omits. */
@@ -225,11 +263,13 @@ const flagDefaults = {
   consistency_models: defaultModel,
   key_count: 10,
   max_txn_length: 4,
-  max_writes_per_key: defaultMaxWrites
+  max_writes_per_key: defaultMaxWrites,
+  virtual_time: false,
+  lockstep: false
 }
 
-/** `--bin` is a command instead of a file, so the nodes cannot be run: exit code 3. */
-class NotAFile extends Data.TaggedError("NotAFile")<{ readonly message: string }> {
+/** `--bin` is a command instead of a file, or a program that virtual time does not support: exit code 3. */
+class WrongBin extends Data.TaggedError("WrongBin")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 3
   override readonly [Runtime.errorReported] = false
 }
@@ -244,11 +284,22 @@ export const test = Command.make(
     function* ({ args, bin, force, json, log_net_recv, log_net_send, log_stderr, out, runs, ...others }) {
       const { ignored: _, node, node_count, nodes: nodeList, nodes_file, ...given } = others
       const { concurrency: clients, consistency_models, key_count, max_txn_length, max_writes_per_key } = given
+      const isVirtual = given.virtual_time || given.lockstep
+      if (!isVirtual && given.nemesis.includes("clock")) {
+        const message = "--nemesis: clock needs --virtual-time; in real time, test cannot set the clock of a process"
+        return yield* new Process.UsageError({ message })
+      }
       const cluster = yield* NodeNameFlags.resolve({ node, node_count, nodes: nodeList, nodes_file })
       const nodes = cluster.names
       const advice = yield* Bin.adviseOnCommand(bin, args)
-      if (advice !== undefined) return yield* new NotAFile({ message: advice })
+      if (advice !== undefined) return yield* new WrongBin({ message: advice })
       const file = (yield* Path.Path).resolve(bin)
+      const launch = isVirtual
+        ? yield* Effect.mapError(
+            Launcher.make({ args, file, speaksLockstep: given.lockstep }),
+            ({ message }) => new WrongBin({ message })
+          )
+        : undefined
       const folder = Option.getOrUndefined(out)
       const { availability, duplicate_rate, latency, latency_dist, loss_rate } = given
       const { nemesis, nemesis_interval, rate, time_limit, topology, workload } = given
@@ -276,6 +327,7 @@ export const test = Command.make(
           file,
           folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, seed),
           isLogShown: log_stderr,
+          isRepeated: index === 0,
           nodes,
           tap: NetLog.make({ showsSends: log_net_send, showsDeliveries: log_net_recv }),
           options: {
@@ -311,23 +363,29 @@ export const test = Command.make(
         isJson: json,
         note: [],
         runs,
-        start: () => Effect.succeed(perform),
+        start: () => Effect.succeed((one, progress) => perform(one, launch, progress)),
         threads: 1,
-        time: "real"
+        showsFirstFailure: true,
+        time: isVirtual ? "virtual" : "real"
       }).pipe(Effect.tapErrorTag("NotRun", () => Effect.flatMap(Bin.adviseOnArguments(bin, args), printHint)))
     },
-    Effect.tapErrorTag(["NotAFile", "NotWritten"], ({ message }) => Console.error(`maelstrom-gossip: ${message}`))
+    Effect.tapErrorTag(["WrongBin", "NotWritten"], ({ message }) => Console.error(`maelstrom-gossip: ${message}`)),
+    Effect.scoped
   )
 ).pipe(
   Command.withDescription(
     "Runs executables as the nodes of a cluster and checks them as Maelstrom does. " +
       "Exit code 0 if every run is valid and complete, 1 if not, 3 if the nodes cannot be run or files cannot be written. " +
-      "Randomness is seeded, but process timing is not: two runs with one seed are similar, not identical."
+      "In real time, two runs with one seed are similar; with --virtual-time, they are identical."
   ),
   Command.withExamples([
     {
       command: `${Process.executablePath()} test -w echo --bin ./node.py --time-limit 5`,
       description: "Five nodes of your own, in any language"
+    },
+    {
+      command: `${Process.executablePath()} test -w broadcast --bin ./node.py --nemesis partition --virtual-time`,
+      description: "A minute of faults in a few seconds, and the same run every time"
     },
     {
       command: `${Process.executablePath()} test -w g-set --bin ./node -- --loud`,

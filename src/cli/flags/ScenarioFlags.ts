@@ -58,8 +58,7 @@ const splitFaults = (text: string) => (text === none ? [] : text.split(",").flat
 const counterparts = new Map([
   ["kill", "kill is a fault of test; here it is crash, or amnesia if the nodes are to lose their disks too"],
   ["crash", "crash is a fault of simulate; here it is kill, which sends SIGKILL and leaves the node's files"],
-  ["amnesia", "amnesia is a fault of simulate; here it is kill, after which a node has only the files that it wrote"],
-  ["clock", "clock is a fault of simulate; test cannot set the clock of a process"]
+  ["amnesia", "amnesia is a fault of simulate; here it is kill, after which a node has only the files that it wrote"]
 ])
 
 /** `--nemesis`, accepting these kinds of fault. */
@@ -227,4 +226,7 @@ export const nonDefault = (
 
 /** Formats a shell command with these flags. */
 export const formatCommand = (command: string, flags: FlagValues): string =>
-  flags.reduce((text, [name, value]) => `${text} --${flagOf(name)} ${quote(String(value))}`, command)
+  flags.reduce(
+    (text, [name, value]) => `${text} --${flagOf(name)}${value === true ? "" : ` ${quote(String(value))}`}`,
+    command
+  )

@@ -46,8 +46,10 @@ export interface Result {
   readonly outline: Outline
   /** The lines of the text report. */
   readonly report: ReadonlyArray<string>
-  /** The traces of the values given to `--explain`. */
+  /** What follows the report: the traces of the values given to `--explain`, or a warning. */
   readonly explanation: ReadonlyArray<string>
+  /** Whether a second run in virtual time differed from this one. Default: false. */
+  readonly hasDiverged?: boolean
   readonly files: ReadonlyArray<Folder.Written>
 }
 

@@ -24,7 +24,7 @@ export interface State {
 /** The durations of the workload and of the quiet period, in ms. */
 type Times = Pick<Scenario.Scenario, "quiet" | "time_limit">
 
-/** Whether runs use virtual time (`simulate`) or real time (`test`). */
+/** Whether runs use virtual or real time. */
 export type Time = "virtual" | "real"
 
 const workloadFraction = 0.76

@@ -36,8 +36,9 @@ interface PrintedRun {
   /** The command that reproduces it. */
   readonly command: string
   readonly files: ReadonlyArray<Folder.Written>
-  /** The text report; undefined in virtual time, where the command reproduces it exactly. */
+  /** The text report; undefined if it is not to follow the table. */
   readonly report: ReadonlyArray<string> | undefined
+  readonly hasDiverged: boolean
 }
 
 const isFailed = ({ outline: { complete, valid } }: PrintedRun): boolean => valid !== true || !complete
@@ -52,7 +53,8 @@ const conclude = Effect.fnUntraced(function* (
   const [first] = failed
   if (first === undefined) return
   const which = isOnly ? "the run is" : `${failed.length} of ${printed.length} runs are`
-  const again = time === "virtual" ? `repeats ${isOnly ? "it" : "the first"}` : "tries again"
+  const isRepeatable = time === "virtual" && !printed.some(({ hasDiverged }) => hasDiverged)
+  const again = isRepeatable ? `repeats ${isOnly ? "it" : "the first"}` : "tries again"
   const message = `${which} not valid and complete; this ${again}:\n  ${first.command}`
   yield* Console.error(message)
   const hasRun = printed.every(({ outline: { failures = [] } }) => failures.every((failure) => failure.hasRun))
@@ -70,6 +72,8 @@ export interface Options<Run extends Spec, E, R> {
   readonly threads: number
   /** Whether the runs use virtual or real time. */
   readonly time: Progress.Time
+  /** Whether the report of the first failed run follows the table of several runs. Default: false. */
+  readonly showsFirstFailure?: boolean
   /** Lines to print before the first run. */
   readonly note: ReadonlyArray<string>
   /** Whether to print JSON: one object per run, and one for the summary. */
@@ -143,8 +147,9 @@ export const execute = Effect.fnUntraced(function* <Run extends Spec, E, R>(
   const printRun = Effect.fnUntraced(function* (done: Result, command: string) {
     yield* print.run(done, (yield* Ref.get(printedSoFar)).length === 0)
     yield* print.explanation(done.explanation)
-    const { report, files, outline } = done
-    const one: PrintedRun = { outline, command, files, report: options.time === "virtual" ? undefined : report }
+    const { files, hasDiverged = false, outline } = done
+    const report = options.showsFirstFailure === true ? done.report : undefined
+    const one: PrintedRun = { outline, command, files, hasDiverged, report }
     yield* Ref.update(printedSoFar, (printed) => [...printed, one])
   })
   const startedCount = yield* Ref.make(0)

@@ -7,6 +7,8 @@ import type { Operation } from "../history/History.ts"
 import type { Run } from "./VirtualRun.ts"
 import type { Scenario, TimedFault } from "./Scenario.ts"
 
+type Scripted = Pick<Scenario, "faults" | "requests">
+
 /** A scripted action, at a time in ms since the start of the workload. */
 interface Action {
   readonly at: number
@@ -16,7 +18,7 @@ interface Action {
 /** The actions of a scenario in time order. At equal times, faults come first, in the order listed. */
 const actionsOf = <Op extends Operation, E>(
   run: Run<Op, E>,
-  { faults, requests = [] }: Scenario
+  { faults, requests = [] }: Scripted
 ): ReadonlyArray<Action> => {
   const healers = new Map<TimedFault, Effect.Effect<void>>()
   const all = [
@@ -30,7 +32,7 @@ const actionsOf = <Op extends Operation, E>(
 }
 
 /** Performs each scripted action at its time, and then runs to the end. */
-export const play = Effect.fnUntraced(function* <Op extends Operation, E>(run: Run<Op, E>, scenario: Scenario) {
+export const play = Effect.fnUntraced(function* <Op extends Operation, E>(run: Run<Op, E>, scenario: Scripted) {
   for (const { at, perform } of actionsOf(run, scenario)) {
     yield* run.advance(at)
     if (yield* run.isOver) break

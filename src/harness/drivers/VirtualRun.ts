@@ -86,16 +86,17 @@ export const start = Effect.fnUntraced(function* <Op extends Operation, E, R>(
     const isDone = () => condition() || fiber.pollUnsafe() !== undefined
     while (!isDone() && time.advance(to, eventsPerSlice, isDone)) {
       yield* progress({ at: time.now, messages: driver.delivered() })
-      yield* Effect.yieldNow
+      yield* time.takeBlocker() ?? Effect.yieldNow
     }
     if (fiber.pollUnsafe() !== undefined) return yield* Fiber.join(fiber)
   })
   /** Performs an action now, after all earlier actions at the same moment have taken effect. */
   const act = <A>(perform: () => A): Effect.Effect<A> =>
-    Effect.sync(() => {
+    Effect.suspend(() =>
       time.advance(time.now, Infinity, isOver)
-      return perform()
-    })
+        ? Effect.andThen(time.takeBlocker() ?? Effect.void, act(perform))
+        : Effect.sync(perform)
+    )
 
   let isReady = false
   driver.init(() => (isReady = true))

@@ -65,6 +65,9 @@ export const kinds = [
 /** The kinds of fault that the nemesis can inject into real processes. */
 export const processKinds = ["partition", "one-way", "loss", "duplicate", "reorder", "pause", "kill"] as const
 
+/** The kinds of fault that the nemesis can inject into processes in virtual time. */
+export const lockstepKinds = [...processKinds, "clock"] as const
+
 /** A kind of fault. `kill` is only for real processes, whose disks the harness does not control. */
 export type Kind = (typeof kinds)[number] | (typeof processKinds)[number]
 

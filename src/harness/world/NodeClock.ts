@@ -54,7 +54,7 @@ export class NodeClock {
   /** The `Clock` service for one process of the node. Its timers fire through the gate. */
   service(gate: Gate): Clock.Clock {
     const clock = this.#time.clock(gate)
-    const millis = () => startEpochMs + this.#time.now + this.#offsetMs()
+    const millis = () => startEpochMs + this.#time.now + this.offsetMs()
     const nanos = () => BigInt(Math.round(millis() * 1e6))
     return {
       ...clock,
@@ -63,17 +63,17 @@ export class NodeClock {
       currentTimeNanosUnsafe: nanos,
       currentTimeNanos: Effect.sync(nanos),
       sleep: (duration) =>
-        Effect.suspend(() => clock.sleep(Duration.millis(Duration.toMillis(duration) + this.#sampleLatenessMs())))
+        Effect.suspend(() => clock.sleep(Duration.millis(Duration.toMillis(duration) + this.sampleLatenessMs())))
     }
   }
 
   /** The current offset from true time, in ms. */
-  #offsetMs(): number {
+  offsetMs(): number {
     return this.#error === undefined ? this.#skewMs : this.#skewMs + this.#error(this.#time.now - this.#errorSince)
   }
 
   /** Samples the lateness of the next timer, in ms. */
-  #sampleLatenessMs(): number {
+  sampleLatenessMs(): number {
     return this.#random.nextDoubleUnsafe() * this.#maxLatenessMs
   }
 }

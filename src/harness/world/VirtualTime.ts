@@ -22,6 +22,8 @@ export class VirtualTime extends Time {
   /** Actions precede the future events of their moment, as those do that a caller performs after `advance`. */
   readonly #actions = new EventQueue()
   readonly #tasks: Array<() => void> = []
+  /** Work outside virtual time that must complete before the next event. */
+  readonly #blockers: Array<Effect.Effect<void>> = []
 
   get now(): number {
     return this.#now
@@ -57,17 +59,30 @@ export class VirtualTime extends Time {
 
   /**
    * Advances to `to`, running all events strictly before it. Stops early after `maxEvents` events, or once `isDone`
-   * holds. Returns true only if it stopped because of `maxEvents`.
+   * holds. Returns true if it stopped because of `maxEvents`, or because it is blocked: see {@link block}.
    */
   advance(to: number, maxEvents: number, isDone: () => boolean): boolean {
     this.settle()
-    for (let count = 0; this.#present.length > 0 || this.next < to; count++) {
+    for (let count = 0; this.#blockers.length > 0 || this.#present.length > 0 || this.next < to; count++) {
       if (isDone()) return false
-      if (count === maxEvents) return true
+      if (count === maxEvents || this.#blockers.length > 0) return true
       this.step()
     }
     if (to < Infinity) this.#now = Math.max(this.#now, to)
     return false
+  }
+
+  /**
+   * Stops the clock for work that takes real time, such as a step of another process. Whoever advances the time must
+   * run it: see {@link takeBlocker}.
+   */
+  block(work: Effect.Effect<void>): void {
+    this.#blockers.push(work)
+  }
+
+  /** The next work to run before `advance` is called again; undefined if the time is not blocked. */
+  takeBlocker(): Effect.Effect<void> | undefined {
+    return this.#blockers.shift()
   }
 
   /** Runs tasks until none is runnable. */

@@ -35,6 +35,8 @@ const explainUnready = ({ node, reply, request }: Unready, isFirst: boolean, his
 export interface Diagnostics {
   /** Records a fatal failure. `text` is phrased to follow the node's name. */
   readonly fail: (node: NodeId, text: string, hasExited: boolean) => void
+  /** Records that a node cannot be run by this backend, which says nothing about whether it is right. */
+  readonly cannotRun: (node: NodeId, text: string) => void
   readonly onUnready: (unready: ReadonlyArray<Unready>, history: History) => void
   readonly log: (node: NodeId, bytes: Uint8Array) => void
   readonly collected: () => Pick<History, "failures" | "logs">
@@ -50,6 +52,7 @@ export const make = (nodes: ReadonlyArray<NodeId>, { abort, hasBegun, time }: Co
   }
   return {
     fail,
+    cannotRun: (node, text) => void failures.push({ node, at: time.now, text, hasRun: false }),
     onUnready: (unready, history) =>
       unready.forEach((one, index) => {
         const text = explainUnready(one, index === 0, history)

@@ -15,7 +15,7 @@ import type { Process, Start } from "../../world/Process.ts"
 import type { Time } from "../../world/Time.ts"
 import * as Input from "./Input.ts"
 import * as Reaper from "./Reaper.ts"
-import { OutputBudget, Output } from "./Output.ts"
+import { OutputBudget, Output, unendedLines } from "./Output.ts"
 import * as Pipes from "./Pipes.ts"
 import * as Program from "./Program.ts"
 
@@ -35,7 +35,7 @@ export interface Options {
 }
 
 /** Sends a signal to the process group of a child. */
-const signal = ({ pid }: ChildProcess, name: NodeJS.Signals): void => {
+export const signal = ({ pid }: ChildProcess, name: NodeJS.Signals): void => {
   if (pid === undefined) return
   try {
     // oxlint-disable-next-line no-restricted-globals -- Effect cannot signal a process group
@@ -45,13 +45,21 @@ const signal = ({ pid }: ChildProcess, name: NodeJS.Signals): void => {
   }
 }
 
-const spawnFailure = (error: unknown, program: Effect.Success<ReturnType<typeof Program.inspect>>): string => {
+/** What is known about an executable before it runs. */
+export type Inspected = Effect.Success<ReturnType<typeof Program.inspect>>
+
+/** Why a process did not start, phrased to follow the node's name. */
+export const spawnFailure = (error: unknown, program: Inspected): string => {
   const code = Predicate.hasProperty(error, "code") ? String(error.code) : ""
   return `did not start: ${program.explainSpawnError(code) ?? (Predicate.isError(error) ? error.message : String(error))}`
 }
 
+/** Why a process ended, phrased to follow the node's name. */
+export const exitReason = (code: number | null, exitSignal: NodeJS.Signals | null, program: Inspected): string =>
+  exitSignal === null ? `exited with code ${code}${program.exitHint}` : `was killed by ${exitSignal}`
+
 /** How long to wait for the remaining output after a process exits. Its children may keep the pipe open. */
-const drainTimeoutMs = 200
+export const drainTimeoutMs = 200
 
 /** How long to wait for killed processes to exit. */
 const killTimeoutMs = 2000
@@ -101,10 +109,7 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
       signal(child, "SIGKILL")
       const reportExit = () => {
         output.end()
-        reportFailure(
-          exitSignal === null ? `exited with code ${code}${program.exitHint}` : `was killed by ${exitSignal}`,
-          true
-        )
+        reportFailure(exitReason(code, exitSignal, program), true)
       }
       void Promise.allSettled([finished(stdout), finished(stderr)]).then(reportExit)
       time.after(drainTimeoutMs, reportExit)
@@ -136,10 +141,5 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
       done()
     }).pipe(Effect.timeoutOption(killTimeoutMs), Effect.asVoid)
   )
-  /** The unterminated last line of each node's stdout. */
-  const unended = (): Readonly<Record<NodeId, string>> =>
-    Object.fromEntries(
-      [...outputs].flatMap(([node, output]) => (output.unended === undefined ? [] : [[node, output.unended]]))
-    )
-  return { start, unended }
+  return { start, unended: () => unendedLines(outputs) }
 })

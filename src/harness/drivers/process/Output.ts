@@ -4,6 +4,7 @@
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import * as Lines from "../../../protocol/Lines.ts"
+import type { NodeId } from "../../../protocol/Message.ts"
 import * as Wire from "../../../protocol/Wire.ts"
 import * as Words from "../../../text/Words.ts"
 import type { Frame } from "../../world/Network.ts"
@@ -111,6 +112,11 @@ export class Output {
     this.close()
   }
 
+  /** The number of lines so far. */
+  get lineCount(): number {
+    return this.#count
+  }
+
   /** The unterminated last line, quoted and truncated; undefined if there is none. */
   get unended(): string | undefined {
     const [line] = Lines.end(this.#rest)
@@ -141,3 +147,7 @@ export class Output {
     this.close()
   }
 }
+
+/** The unterminated last line of each node's stdout. */
+export const unendedLines = (outputs: ReadonlyMap<NodeId, Output>): Readonly<Record<NodeId, string>> =>
+  Object.fromEntries([...outputs].flatMap(([node, { unended }]) => (unended === undefined ? [] : [[node, unended]])))

@@ -1,0 +1,111 @@
+/**
+ * Prepares a program for runs in virtual time. What is the same for all runs is done here, once: a search starts
+ * thousands of them.
+ */
+import { execFile } from "node:child_process"
+import { tmpdir } from "node:os"
+import { delimiter, join } from "node:path"
+import * as Context from "effect/Context"
+import * as Data from "effect/Data"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Result from "effect/Result"
+import * as Stream from "effect/Stream"
+import * as ChildProcesses from "./ChildProcesses.ts"
+import { detect, headBytes, Kind } from "./Kind.ts"
+
+/** The program to run. */
+export interface Options {
+  /** Its absolute path. */
+  readonly file: string
+  readonly args: ReadonlyArray<string>
+  /** Whether it speaks the lock-step protocol itself. Otherwise its kind is told from the file. */
+  readonly speaksLockstep: boolean
+}
+
+/** The program cannot run in virtual time. The message says which programs can. */
+export class Unsupported extends Data.TaggedError("Unsupported")<{ readonly message: string }> {}
+
+const unsupported = (file: string, reason: string) =>
+  new Unsupported({
+    message: [
+      `${file} ${reason}, so it cannot run in virtual time. These can:`,
+      "  Node.js   a script with the shebang #!/usr/bin/env node",
+      "  Python    a script with the shebang #!/usr/bin/env python3",
+      "  Go        built with GOOS=js GOARCH=wasm go build -o node.wasm",
+      "  others    with --lockstep, if they speak the protocol in docs/LOCKSTEP.md",
+      "Plain test, without --virtual-time, takes any program."
+    ].join("\n")
+  })
+
+/** The folder of the built shims. Default: beside this module's bundle. */
+export const ShimFolder = Context.Reference<string>("maelstrom-gossip/ShimFolder", {
+  defaultValue: () => join(__dirname, "shims")
+})
+
+const node = ({ args, file }: Options, shims: string): ChildProcesses.Command => ({
+  file,
+  args,
+  env: ({ NODE_OPTIONS = "" }) => ({
+    NODE_OPTIONS: `--require "${join(shims, "node.cjs").replaceAll(/["\\]/g, "\\$&")}" ${NODE_OPTIONS}`,
+    // With one thread, file operations complete in the order in which they began.
+    UV_THREADPOOL_SIZE: "1",
+    // Loading certificates takes longer than all the rest of Node's start, and there is no network in virtual time.
+    NODE_EXTRA_CA_CERTS: undefined
+  })
+})
+
+/** Compiles the shim, if its folder is writable, even where Python is told not to keep bytecode. */
+const pythonProbe = "import compileall, sys; compileall.compile_dir(sys.argv[1], quiet=2); print(sys.executable)"
+
+/**
+ * The executable behind the name of a Python; undefined if it does not run. Version managers put a shell script in
+ * front of it, which takes ten times as long to start.
+ */
+const resolvePython = (name: string, shim: string) =>
+  Effect.callback<string | undefined>((resume, signal) => {
+    execFile(name, ["-c", pythonProbe, shim], { cwd: tmpdir(), signal }, (error, stdout) =>
+      resume(Effect.succeed(error === null && stdout.trim() !== "" ? stdout.trim() : undefined))
+    )
+  })
+
+const isExecutable = (file: string) =>
+  FileSystem.FileSystem.use((fs) => fs.stat(file)).pipe(
+    Effect.map(({ mode }) => (mode & 0o111) !== 0),
+    Effect.orElseSucceed(() => false)
+  )
+
+const python = Effect.fnUntraced(function* ({ args, file }: Options, shims: string, name: string | undefined) {
+  const shim = join(shims, "python")
+  // A file that is not executable must fail as in real time.
+  const interpreter = name !== undefined && (yield* isExecutable(file)) ? yield* resolvePython(name, shim) : undefined
+  const command: ChildProcesses.Command = {
+    ...(interpreter === undefined ? { file, args } : { file: interpreter, args: [file, ...args] }),
+    env: ({ PYTHONHASHSEED = "", PYTHONPATH = "" }, seed) => ({
+      PYTHONPATH: PYTHONPATH === "" ? shim : `${shim}${delimiter}${PYTHONPATH}`,
+      // As in real time, each process hashes strings differently, unless the user has fixed that.
+      PYTHONHASHSEED: /^\d+$/.test(PYTHONHASHSEED) ? PYTHONHASHSEED : String(seed % 2 ** 32)
+    })
+  }
+  return command
+})
+
+const readHead = (file: string) =>
+  FileSystem.FileSystem.use((fs) => Stream.runCollect(fs.stream(file, { bytesToRead: headBytes }))).pipe(
+    Effect.map((chunks) => Buffer.concat(chunks).toString("latin1"))
+  )
+
+/** Makes the function that starts the program's processes. Any that are left are killed when the scope closes. */
+export const make = Effect.fnUntraced(function* (options: Options) {
+  const { args, file, speaksLockstep } = options
+  const head = yield* Effect.result(readHead(file))
+  // A file that cannot be read is spawned all the same, so that its failure is reported as in real time.
+  if (speaksLockstep || Result.isFailure(head)) return yield* ChildProcesses.make({ file, args, env: () => ({}) })
+  const shims = yield* ShimFolder
+  return yield* Kind.$match(detect(file, args, head.success), {
+    Node: () => ChildProcesses.make(node(options, shims)),
+    Python: ({ interpreter }) => Effect.flatMap(python(options, shims, interpreter), ChildProcesses.make),
+    WebAssembly: () => Effect.fail(unsupported(file, "is WebAssembly")),
+    Unsupported: ({ reason }) => Effect.fail(unsupported(file, reason))
+  })
+})

@@ -1,0 +1,76 @@
+/**
+ * A run of unmodified programs in virtual time.
+ *
+ * Clients and services are those of a run in real time, but the processes take turns, and their clocks and randomness
+ * come from the harness. So one scenario always gives the same history, unless a program gets around that: see
+ * `Divergence`.
+ */
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import { constVoid } from "effect/Function"
+import * as Services from "../../../services/Services.ts"
+import type { History, Operation } from "../../history/History.ts"
+import type * as Driver from "../Driver.ts"
+import * as Script from "../Script.ts"
+import * as Validation from "../Validation.ts"
+import * as VirtualRun from "../VirtualRun.ts"
+import * as Divergence from "./Divergence.ts"
+import * as LockstepBackend from "./LockstepBackend.ts"
+import type { Launch, SteppedProcess } from "./SteppedProcess.ts"
+
+/** What to run. */
+export interface Options<Op extends Operation>
+  extends
+    Pick<Driver.Options<Op>, "scenario" | "nodes" | "clients" | "workload" | "tap">,
+    Partial<Pick<LockstepBackend.Options, "log" | "stepTimeoutMs">> {
+  /** The program, from `Launcher.make`. One serves any number of runs. */
+  readonly launch: Launch
+  /** Called periodically. `at` counts from the start of the run. */
+  readonly progress?: (progress: Driver.Progress) => Effect.Effect<void>
+}
+
+/** In real time, a node that computes for this long has missed every timeout, even that of `init`. */
+const defaultStepTimeoutMs = 10_000
+
+/**
+ * Runs the scenario, scripted faults and requests included, and returns the history. The nodes share a new temporary
+ * folder. It has been removed by then, and all processes have ended.
+ */
+export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
+  const { clients, nodes, scenario, tap, workload } = options
+  const { log = constVoid, progress = () => Effect.void, stepTimeoutMs = defaultStepTimeoutMs } = options
+  yield* Validation.validate(scenario, nodes)
+  const folder = yield* FileSystem.FileSystem.use((fs) => fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
+
+  const launched: Array<SteppedProcess> = []
+  const launch: Launch = (launchOptions) => {
+    const process = options.launch(launchOptions)
+    launched.push(process)
+    return process
+  }
+  const killAll = Effect.suspend(() => {
+    const processes = launched.splice(0)
+    for (const process of processes) process.kill()
+    return Effect.forEach(processes, ({ ended }) => ended, { discard: true })
+  })
+  yield* Effect.addFinalizer(() => killAll)
+
+  const started = yield* VirtualRun.start(
+    { clients, nodes, scenario, tap, workload, services: Services.asImplemented, clientScheduling: "jepsen" },
+    (control) => LockstepBackend.make({ folder, launch, log, nodes, scenario, stepTimeoutMs }, control),
+    progress
+  )
+  const history = yield* Script.play(started, scenario)
+  // The logs are complete only when the processes have ended.
+  yield* Effect.uninterruptible(killAll)
+  return { ...history, logs: (yield* started.history).logs ?? {} }
+}, Effect.scoped)
+
+/**
+ * Checks that a run repeats: runs it again, silently, and returns where it differs from `first`; undefined if nowhere.
+ * Nodes that could not be run are not tried again.
+ */
+export const findDivergence = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>, first: History) {
+  if (first.failures?.some(({ hasRun }) => !hasRun) === true) return undefined
+  return Divergence.find(first, yield* run({ ...options, log: constVoid, tap: undefined }))
+})

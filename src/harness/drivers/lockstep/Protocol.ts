@@ -1,0 +1,49 @@
+/**
+ * The lock-step protocol, which docs/LOCKSTEP.md specifies: the harness writes one line for each step, and the process
+ * ends the step with a marker behind its output.
+ *
+ * The Node.js shim bundles this module, so it imports nothing.
+ */
+
+/** The environment variable with the seed of a process. Its presence says that the process runs in lock-step. */
+export const seedVariable = "MAELSTROM_LOCKSTEP_SEED"
+
+/** What a process is given in one step. */
+export interface Step {
+  /** The monotonic clock, in ns. */
+  readonly nowNs: number
+  /** The wall clock, in ns since the Unix epoch. */
+  readonly wallNs: bigint
+  /** A message, without its line feed; undefined if only time has passed. */
+  readonly line: string | undefined
+}
+
+/** The line that begins a step. */
+export const formatStep = ({ line, nowNs, wallNs }: Step): string =>
+  `${BigInt(nowNs)} ${wallNs}${line === undefined ? "" : ` ${line}`}\n`
+
+/** Parses the line that begins a step. */
+export const parseStep = (text: string): Step => {
+  const [, now = "", wall = "", line] = /^(\d+) (-?\d+)(?: (.*))?\n$/s.exec(text) ?? []
+  return { nowNs: Number(now), wallNs: BigInt(wall), line }
+}
+
+/** The first byte of a marker: ASCII's record separator, which JSON cannot contain. */
+export const markerByte = 0x1e
+
+/** The marker of a process that is idle until `untilNs` on the monotonic clock, which may be infinite. */
+export const formatMarker = (untilNs: number): string =>
+  `${String.fromCharCode(markerByte)}${untilNs === Infinity ? "" : BigInt(Math.ceil(untilNs))}\n`
+
+/** The time in a marker, given the text between its first byte and its line feed; undefined if it is no marker. */
+export const parseMarker = (text: string): number | undefined => {
+  const trimmed = text.trim()
+  if (trimmed === "") return Infinity
+  return /^\d+$/.test(trimmed) ? Number(trimmed) : undefined
+}
+
+/**
+ * How far a process's clocks advance whenever it reads one. Without this, two readings in one step would be equal, and
+ * a loop that waits for the next millisecond would never end.
+ */
+export const clockReadNs = 1000

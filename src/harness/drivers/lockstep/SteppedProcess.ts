@@ -1,0 +1,40 @@
+/**
+ * A process that runs only during its steps: a child process that speaks the protocol, or a Go program in this thread.
+ */
+import type * as Effect from "effect/Effect"
+import type { Step } from "./Protocol.ts"
+
+/** How a step ended. */
+export type Outcome =
+  /** The process waits for a message, or until this time on the monotonic clock, which may be infinite. */
+  | { readonly _tag: "Idle"; readonly untilNs: number }
+  /** The process has ended. `reason` is phrased to follow the node's name. */
+  | { readonly _tag: "Exited"; readonly reason: string }
+  /** The step did not end within its limit of real time. */
+  | { readonly _tag: "Stalled" }
+
+/** A running process. */
+export interface SteppedProcess {
+  readonly step: (step: Step) => Effect.Effect<Outcome>
+  /** Kills it at once. */
+  readonly kill: () => void
+  /** Waits until the process has ended and its log is complete. */
+  readonly ended: Effect.Effect<void>
+}
+
+/** What a process is started with. */
+export interface Options {
+  /** The working directory. */
+  readonly folder: string
+  /** The seed of all its randomness: a safe integer, not negative. */
+  readonly seed: number
+  /** The limit on the real time of one step. */
+  readonly stepTimeoutMs: number
+  /** Called with each chunk of stdout, and only during a step. */
+  readonly onOutput: (bytes: Uint8Array) => void
+  /** Called with each chunk of stderr. */
+  readonly onLog: (bytes: Uint8Array) => void
+}
+
+/** Starts a process. If that fails, its first step says so. */
+export type Launch = (options: Options) => SteppedProcess

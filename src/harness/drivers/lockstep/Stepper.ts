@@ -1,0 +1,146 @@
+/**
+ * Decides when one process takes its steps: one for each message, and one when the time that it waits for has come.
+ * Virtual time stands still during a step.
+ */
+import * as Effect from "effect/Effect"
+import { number } from "../../../text/Words.ts"
+import type { Transmission } from "../../history/History.ts"
+import type { NodeClock } from "../../world/NodeClock.ts"
+import type { Gate } from "../../world/Time.ts"
+import type { VirtualTime } from "../../world/VirtualTime.ts"
+import type { Step } from "./Protocol.ts"
+import type { Outcome, SteppedProcess } from "./SteppedProcess.ts"
+
+/** The monotonic clock at the start of a run. As on a real machine, it is far from 0, which programs use for "never". */
+const uptimeMs = 1_000_000
+
+/** The wall clock at the start of a run: 2030-01-01 UTC, after any custom epoch of a program that generates ids. */
+const epochNs = 1_893_456_000_000_000_000n
+
+/** How long a process may be busy in virtual time, without sending anything of its own accord. */
+const maxBusyMs = 5000
+
+/** A busy process is stepped again after 1 ms, or this fraction of the time for which it has been busy. */
+const busyBackoff = 0.05
+
+/** How often a process may run out of input in one instant. More means that messages circulate without any latency. */
+const maxStepsPerInstant = 20_000
+
+/** Options for a stepper. */
+export interface Options {
+  readonly process: SteppedProcess
+  readonly time: VirtualTime
+  readonly clock: NodeClock
+  readonly gate: Gate
+  /** How long the process takes to start, in virtual time. Messages wait until then. */
+  readonly startupMs: number
+  readonly stepTimeoutMs: number
+  readonly formatLine: (message: Transmission) => string
+  /** The number of messages that the process has sent so far. */
+  readonly sentCount: () => number
+  /** Called when the process has ended by itself. `reason` is phrased to follow the node's name. */
+  readonly onExit: (reason: string) => void
+  /** Called when the process keeps virtual time from advancing, with the symptom. It has been killed by then. */
+  readonly onNeverWaits: (symptom: string) => void
+}
+
+/** Steps one process until it is killed or ends. */
+export class Stepper {
+  readonly #options: Options
+  readonly #unread: Array<Transmission> = []
+  /** While it is "due", a step is scheduled or in progress. */
+  #state: "due" | "idle" | "ended" = "due"
+  /** The timer that the process waits for. */
+  #timer: { readonly untilNs: number } | undefined
+  #busySince: number | undefined
+  #instant = { at: 0, steps: 0 }
+
+  constructor(options: Options) {
+    this.#options = options
+    this.#scheduleStep(options.startupMs)
+  }
+
+  write(message: Transmission): void {
+    if (this.#state === "ended") return
+    this.#unread.push(message)
+    this.#wake()
+  }
+
+  kill(): void {
+    const { process, time } = this.#options
+    this.#state = "ended"
+    for (const message of this.#unread.splice(0)) message.fate = { _tag: "Dropped", at: time.now, why: "crash" }
+    process.kill()
+  }
+
+  #wake(): void {
+    if (this.#state === "idle") this.#scheduleStep(0)
+  }
+
+  #scheduleStep(delayMs: number): void {
+    const { gate, time } = this.#options
+    this.#state = "due"
+    time.after(delayMs, () => gate(() => time.block(this.#step)))
+  }
+
+  readonly #step: Effect.Effect<void> = Effect.suspend(() => {
+    if (this.#state === "ended") return Effect.void
+    const { clock, formatLine, process, sentCount, time } = this.#options
+    const message = this.#unread.shift()
+    const step: Step = {
+      nowNs: Math.ceil((uptimeMs + time.now) * 1e6),
+      wallNs: epochNs + BigInt(Math.ceil((time.now + clock.offsetMs()) * 1e6)),
+      line: message === undefined ? undefined : formatLine(message)
+    }
+    const sentBefore = sentCount()
+    return Effect.map(process.step(step), (outcome) => {
+      // A process that works through a long backlog is not spinning.
+      if (message === undefined && sentCount() > sentBefore) this.#busySince = undefined
+      this.#onOutcome(outcome, step)
+    })
+  })
+
+  #onOutcome(outcome: Outcome, { nowNs }: Step): void {
+    const { onExit, stepTimeoutMs, time } = this.#options
+    if (outcome._tag === "Exited") {
+      this.#state = "ended"
+      return onExit(outcome.reason)
+    }
+    if (outcome._tag === "Stalled") {
+      return this.#giveUp(`one step took more than ${number(stepTimeoutMs / 1000)} s of real time`)
+    }
+    if (this.#unread.length > 0) return this.#scheduleStep(0)
+
+    if (this.#instant.at !== time.now) this.#instant = { at: time.now, steps: 0 }
+    if (++this.#instant.steps > maxStepsPerInstant) {
+      return this.#giveUp(`it got ${number(maxStepsPerInstant)} messages in one instant, on a network without latency`)
+    }
+    this.#state = "idle"
+    if (outcome.untilNs > nowNs) {
+      this.#busySince = undefined
+      return this.#setTimer(outcome.untilNs)
+    }
+    const busyMs = time.now - (this.#busySince ??= time.now)
+    if (busyMs > maxBusyMs) return this.#giveUp(`it was busy for ${number(maxBusyMs / 1000)} s of virtual time`)
+    this.#setTimer(nowNs + Math.max(1, busyBackoff * busyMs) * 1e6)
+  }
+
+  #setTimer(untilNs: number): void {
+    if (untilNs === this.#timer?.untilNs) return
+    const { clock, time } = this.#options
+    const timer = { untilNs }
+    this.#timer = timer
+    if (untilNs === Infinity) return
+    // One more ns, so that rounding cannot make the step early.
+    time.at((untilNs + 1) / 1e6 - uptimeMs + clock.sampleLatenessMs(), () => {
+      if (this.#timer !== timer) return
+      this.#timer = undefined
+      this.#wake()
+    })
+  }
+
+  #giveUp(symptom: string): void {
+    this.kill()
+    this.#options.onNeverWaits(symptom)
+  }
+}

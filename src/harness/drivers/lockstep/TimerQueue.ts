@@ -1,0 +1,43 @@
+/**
+ * The pending timers of one process, by deadline and then by age. Unlike the world's `EventQueue`, it can cancel one: a
+ * cancelled timer must not cost a step.
+ *
+ * The Node.js shim bundles this module, so it imports nothing.
+ */
+
+/** A timer. Its deadline must not change while it is queued. */
+export interface Timer {
+  readonly deadlineNs: number
+}
+
+/** A sorted array. Most timers are added at its end. */
+export class TimerQueue<T extends Timer> {
+  readonly #timers: Array<T> = []
+
+  /** The timer that is due first. */
+  get first(): T | undefined {
+    return this.#timers[0]
+  }
+
+  add(timer: T): void {
+    this.#timers.splice(this.#countUntil(timer.deadlineNs), 0, timer)
+  }
+
+  /** Removes a timer, and returns whether it was queued. */
+  remove(timer: T): boolean {
+    const index = this.#timers.lastIndexOf(timer, this.#countUntil(timer.deadlineNs) - 1)
+    if (index !== -1) this.#timers.splice(index, 1)
+    return index !== -1
+  }
+
+  /** The number of timers that are due by this time (binary search). */
+  #countUntil(deadlineNs: number): number {
+    let [low, high] = [0, this.#timers.length]
+    while (low < high) {
+      const middle = (low + high) >>> 1
+      if ((this.#timers[middle]?.deadlineNs ?? Infinity) <= deadlineNs) low = middle + 1
+      else high = middle
+    }
+    return low
+  }
+}

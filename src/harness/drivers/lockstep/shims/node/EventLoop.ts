@@ -1,0 +1,80 @@
+/**
+ * The virtual event loop. It runs one callback in each turn of Node's own loop, and ends the step when none is left.
+ *
+ * Real asynchronous work, such as that on files, always completes first. So it takes no virtual time, and never races
+ * with a timer, a message or an immediate.
+ */
+import { TimerQueue } from "../../TimerQueue.ts"
+import type { Channel } from "./Channel.ts"
+
+// The shim replaces this.
+const realSetImmediate = setImmediate
+
+/** A scheduled callback. */
+export interface Task {
+  readonly deadlineNs: number
+  readonly run: () => void
+}
+
+/** A way of reading standard input. */
+export interface Reader {
+  readonly isReading: () => boolean
+  /** Takes some of the channel's input. */
+  readonly read: () => void
+}
+
+/** After this many immediates in one step, the program is taken to be spinning on them. */
+const maxImmediatesPerStep = 1000
+
+/** Real resources that are open without any work in progress, such as a server for metrics. */
+const passiveResources = new Set(["PipeWrap", "TTYWrap", "TCPServerWrap", "UDPWrap", "FSEventWrap", "StatWatcher"])
+
+const hasRealWork = (): boolean => process.getActiveResourcesInfo().some((name) => !passiveResources.has(name))
+
+/** The timers, immediates and readers of the program. */
+export class EventLoop {
+  readonly timers = new TimerQueue<Task>()
+  readonly immediates = new Set<Task>()
+  readonly readers = new Set<Reader>()
+  /** The timers and immediates that keep the process alive. */
+  readonly referenced = new Set<Task>()
+  readonly #channel: Channel
+  #isScheduled = false
+  #immediatesInStep = 0
+
+  constructor(channel: Channel) {
+    this.#channel = channel
+  }
+
+  /** Schedules a turn. It must be called whenever something begins to keep the process alive. */
+  readonly wake = (): void => {
+    if (!this.#isScheduled) realSetImmediate(this.#turn)
+    this.#isScheduled = true
+  }
+
+  readonly #turn = (): void => {
+    this.#isScheduled = false
+    const reader = [...this.readers].find(({ isReading }) => isReading())
+    // Without another turn the process exits as it would in real time, unless it is still loading modules.
+    if (reader === undefined && this.referenced.size === 0) return
+    const run = hasRealWork() ? undefined : this.#next(reader)
+    this.wake()
+    run?.()
+  }
+
+  /** Waits for the next callback. The order is that of Node's phases: timers, input, immediates. */
+  #next(reader: Reader | undefined): () => void {
+    const channel = this.#channel
+    for (;;) {
+      const timer = this.timers.first
+      if (timer !== undefined && timer.deadlineNs <= channel.nowNs) return timer.run
+      if (reader !== undefined && channel.input.length > 0) return reader.read
+      const [immediate] = this.immediates
+      if (immediate !== undefined && ++this.#immediatesInStep <= maxImmediatesPerStep) return immediate.run
+
+      if (immediate === undefined) channel.wait(timer?.deadlineNs ?? Infinity)
+      else channel.reportBusy()
+      this.#immediatesInStep = 0
+    }
+  }
+}

@@ -1,0 +1,70 @@
+/**
+ * Seeds what differs from one real process to the next: `Math.random`, the random functions of `crypto`, and the
+ * process id.
+ */
+import crypto from "node:crypto"
+import * as Prng from "../../Prng.ts"
+
+type Bytes = ArrayBufferLike | NodeJS.ArrayBufferView
+
+const isNumber = (value: unknown) => typeof value === "number"
+
+/** Gives a function Node's optional last argument: a callback that gets the result. */
+const withCallback =
+  <Args extends Array<unknown>>(make: (...args: Args) => unknown) =>
+  (...args: Args): unknown => {
+    const callback = args.at(-1)
+    if (typeof callback !== "function") return make(...args)
+    args.pop()
+    setImmediate(() => callback(null, make(...args)))
+    return undefined
+  }
+
+const installCrypto = (prng: Prng.Prng): void => {
+  /** `offset` and `size` count elements. */
+  const fill = <T extends Bytes>(target: T, offset = 0, size = Infinity): T => {
+    const bytes = ArrayBuffer.isView(target)
+      ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength)
+      : new Uint8Array(target)
+    const width = "BYTES_PER_ELEMENT" in target ? target.BYTES_PER_ELEMENT : 1
+    prng.fill(bytes.subarray(offset * width, (offset + size) * width))
+    return target
+  }
+  const randomUUID = (): string => {
+    const bytes = fill(Buffer.alloc(16))
+    // Version 4, variant 1.
+    bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x40, 6)
+    bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8)
+    return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")
+  }
+  const { randomInt: realRandomInt } = crypto
+  const randomInt = (first: number, second?: number): number => {
+    const [min, max] = isNumber(second) ? [first, second] : [0, first]
+    // It throws for an invalid range.
+    realRandomInt(min, max)
+    return min + Math.floor(prng.nextDouble() * (max - min))
+  }
+  Object.assign(crypto, {
+    randomBytes: withCallback((size: number) => fill(Buffer.alloc(size))),
+    randomFill: withCallback(fill),
+    randomFillSync: fill,
+    randomInt: withCallback(randomInt),
+    randomUUID
+  })
+  // This is the global `crypto` too, and `getRandomValues` of the module calls it.
+  Object.assign(crypto.webcrypto, { getRandomValues: (array: Bytes) => fill(array), randomUUID })
+}
+
+const installPid = (pid: number): void => {
+  const { kill, pid: realPid } = process
+  Object.defineProperty(process, "pid", { value: pid })
+  process.kill = (target, signal) => kill(target === pid ? realPid : target, signal)
+}
+
+/** Replaces the sources of randomness. */
+export const install = (seed: number): void => {
+  const prng = Prng.make(seed)
+  Math.random = prng.nextDouble
+  installCrypto(prng)
+  installPid(Prng.pidOf(seed))
+}

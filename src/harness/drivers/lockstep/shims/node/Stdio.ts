@@ -1,0 +1,107 @@
+/**
+ * The standard streams. Input comes from the steps, however the program reads it. Output is written synchronously, so
+ * that it precedes the marker.
+ */
+import fs from "node:fs"
+import { Readable, Writable } from "node:stream"
+import { type Channel, writeAll } from "./Channel.ts"
+import type { EventLoop, Reader } from "./EventLoop.ts"
+
+const stdinPaths = new Set<unknown>(["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"])
+
+/** What programs call on the sockets that the standard streams are in real time. */
+const socketMembers = (fd: number) => ({ fd, _handle: { setBlocking: () => 0 }, ref: () => {}, unref: () => {} })
+
+const makeOutput = (fd: number): Writable => {
+  const write = (chunk: Buffer, _encoding: unknown, done: () => void) => {
+    writeAll(fd, chunk)
+    done()
+  }
+  return Object.assign(new Writable({ write }), socketMembers(fd))
+}
+
+const makeInput = (loop: EventLoop, channel: Channel): Readable => {
+  let wantsData = false
+  const stdin = new Readable({
+    read: () => {
+      wantsData = true
+      loop.wake()
+    }
+  })
+  loop.readers.add({
+    // A listener for "readable" counts as a pause, but reads.
+    isReading: () => wantsData && !stdin.destroyed && (!stdin.isPaused() || stdin.listenerCount("readable") > 0),
+    read: () => {
+      wantsData = false
+      stdin.push(channel.input.shift())
+    }
+  })
+  return Object.assign(stdin.on("resume", loop.wake), socketMembers(0))
+}
+
+/** The part of a buffer that `fs.read` or `fs.readSync` is to fill, given the arguments that follow the buffer. */
+const targetOf = (buffer: NodeJS.ArrayBufferView, [first, second]: ReadonlyArray<unknown>): Uint8Array => {
+  const range: { readonly offset?: unknown; readonly length?: unknown } =
+    typeof first === "object" && first !== null ? first : { offset: first, length: second }
+  const offset = Number(range.offset ?? 0)
+  return new Uint8Array(buffer.buffer, buffer.byteOffset + offset, Number(range.length ?? buffer.byteLength - offset))
+}
+
+/** Moves input into the target, and returns the number of bytes. */
+const takeInput = ({ input }: Channel, target: Uint8Array): number => {
+  const chunk = input.shift() ?? Buffer.alloc(0)
+  const count = chunk.copy(target)
+  if (count < chunk.length) input.unshift(chunk.subarray(count))
+  return count
+}
+
+/** Diverts the functions of `fs` that read file descriptor 0. File streams are built on them. */
+const installFileReads = (loop: EventLoop, channel: Channel): void => {
+  const { open, openSync, read, readSync } = fs
+  const readStdinSync = (buffer: NodeJS.ArrayBufferView, ...range: Array<unknown>): number => {
+    while (channel.input.length === 0) channel.wait(Infinity)
+    return takeInput(channel, targetOf(buffer, range))
+  }
+  const readStdin = (...args: Array<unknown>): void => {
+    const callback = args.pop()
+    if (typeof callback !== "function") throw new TypeError('The "cb" argument must be of type function')
+    // The buffer is the first argument, a member of it, or left to Node.
+    const [first] = args
+    const given = ArrayBuffer.isView(first) ? first : Reflect.get(Object(first), "buffer")
+    const buffer = given ?? Buffer.alloc(16 * 1024)
+    const reader: Reader = {
+      isReading: () => true,
+      read: () => {
+        loop.readers.delete(reader)
+        callback(null, takeInput(channel, targetOf(buffer, buffer === first ? args.slice(1) : args)), buffer)
+      }
+    }
+    loop.readers.add(reader)
+    loop.wake()
+  }
+  const openStdin = (...args: Array<unknown>): void => {
+    const callback = args.at(-1)
+    if (typeof callback === "function") process.nextTick(callback, null, 0)
+  }
+  /** A proxy keeps the symbols that `util.promisify` looks for. */
+  const divert = <F extends object>(real: F, isStdin: (first: unknown) => boolean, fake: (...args: never) => unknown) =>
+    new Proxy(real, {
+      apply: (target: F & Function, self, args) =>
+        isStdin(args[0]) ? Reflect.apply(fake, self, args.slice(1)) : Reflect.apply(target, self, args)
+    })
+  const isFd = (fd: unknown) => fd === 0
+  const isPath = (path: unknown) => stdinPaths.has(path)
+  Object.assign(fs, {
+    open: divert(open, isPath, openStdin),
+    openSync: divert(openSync, isPath, () => 0),
+    read: divert(read, isFd, readStdin),
+    readSync: divert(readSync, isFd, readStdinSync)
+  })
+}
+
+/** Replaces the standard streams. */
+export const install = (loop: EventLoop, channel: Channel): void => {
+  const streams = { stdin: makeInput(loop, channel), stdout: makeOutput(1), stderr: makeOutput(2) }
+  for (const [name, value] of Object.entries(streams)) Object.defineProperty(process, name, { value })
+  installFileReads(loop, channel)
+}

@@ -1,0 +1,204 @@
+/**
+ * Node's timers on the virtual event loop: the globals, `node:timers`, `node:timers/promises` and their relatives.
+ */
+import timers from "node:timers"
+import promises from "node:timers/promises"
+import { promisify } from "node:util"
+import type { Channel } from "./Channel.ts"
+import type { EventLoop, Task } from "./EventLoop.ts"
+
+type Callback = (...args: Array<unknown>) => void
+
+/** Node takes a longer delay, a shorter one than 1 ms, or anything else for 1 ms. */
+const maxDelayMs = 2 ** 31 - 1
+
+const checkCallback = (callback: unknown): void => {
+  if (typeof callback === "function") return
+  const error = new TypeError(`The "callback" argument must be of type function. Received ${String(callback)}`)
+  throw Object.assign(error, { code: "ERR_INVALID_ARG_TYPE" })
+}
+
+const makeCallbackApi = (loop: EventLoop, channel: Channel) => {
+  /** The timers that the program knows by their numbers. */
+  const numbered = new Map<number, Handle>()
+  let lastNumber = 0
+
+  /** What `setTimeout`, `setInterval` and `setImmediate` return. Only an immediate has no delay. */
+  class Handle {
+    readonly #number = ++lastNumber
+    readonly #call: () => void
+    readonly #delayMs: number | undefined
+    readonly #repeats: boolean
+    #task: Task | undefined
+    #hasRef = true
+    #isClosed = false
+
+    constructor(callback: Callback, args: Array<unknown>, delayMs: number | undefined, repeats: boolean) {
+      checkCallback(callback)
+      this.#call = () => callback.apply(this, args)
+      this.#delayMs = delayMs
+      this.#repeats = repeats
+      this.refresh()
+    }
+
+    refresh(): this {
+      this.#cancel()
+      if (this.#isClosed) return this
+      const task: Task = { deadlineNs: channel.nowNs + (this.#delayMs ?? 0) * 1e6, run: () => this.#fire() }
+      this.#task = task
+      if (this.#delayMs === undefined) loop.immediates.add(task)
+      else loop.timers.add(task)
+      return this.#hasRef ? this.ref() : this
+    }
+
+    ref(): this {
+      this.#hasRef = true
+      if (this.#task !== undefined) loop.referenced.add(this.#task)
+      loop.wake()
+      return this
+    }
+
+    unref(): this {
+      this.#hasRef = false
+      if (this.#task !== undefined) loop.referenced.delete(this.#task)
+      return this
+    }
+
+    hasRef(): boolean {
+      return this.#hasRef
+    }
+
+    close(): this {
+      this.#isClosed = true
+      numbered.delete(this.#number)
+      this.#cancel()
+      return this
+    }
+
+    [Symbol.dispose](): void {
+      this.close()
+    }
+
+    [Symbol.toPrimitive](): number {
+      numbered.set(this.#number, this)
+      return this.#number
+    }
+
+    #cancel(): void {
+      if (this.#task === undefined) return
+      if (!loop.immediates.delete(this.#task)) loop.timers.remove(this.#task)
+      loop.referenced.delete(this.#task)
+      this.#task = undefined
+    }
+
+    #fire(): void {
+      if (this.#repeats) this.refresh()
+      else {
+        numbered.delete(this.#number)
+        this.#cancel()
+      }
+      this.#call()
+    }
+  }
+
+  const set =
+    (repeats: boolean) =>
+    (callback: Callback, delay?: unknown, ...args: Array<unknown>) => {
+      const ms = Number(delay)
+      return new Handle(callback, args, ms >= 1 && ms <= maxDelayMs ? Math.trunc(ms) : 1, repeats)
+    }
+  const clear = (timer: unknown): void => {
+    if (timer instanceof Handle) timer.close()
+    else if (typeof timer === "number" || typeof timer === "string") numbered.get(Number(timer))?.close()
+  }
+  return {
+    setTimeout: set(false),
+    setInterval: set(true),
+    setImmediate: (callback: Callback, ...args: Array<unknown>) => new Handle(callback, args, undefined, false),
+    clearTimeout: clear,
+    clearInterval: clear,
+    clearImmediate: clear
+  }
+}
+
+type CallbackApi = ReturnType<typeof makeCallbackApi>
+
+interface PromiseOptions {
+  readonly signal?: AbortSignal
+  readonly ref?: boolean
+}
+
+const abortError = (cause: unknown): Error =>
+  Object.assign(new Error("The operation was aborted", { cause }), { name: "AbortError", code: "ABORT_ERR" })
+
+const makePromiseApi = (api: CallbackApi, channel: Channel) => {
+  const resolveAfter = (
+    set: (callback: () => void) => ReturnType<CallbackApi["setTimeout"]>,
+    value: unknown,
+    { ref = true, signal }: PromiseOptions = {}
+  ) =>
+    new Promise((resolve, reject) => {
+      if (signal?.aborted === true) return reject(abortError(signal.reason))
+      const onAbort = () => {
+        handle.close()
+        reject(abortError(signal?.reason))
+      }
+      const handle = set(() => {
+        signal?.removeEventListener("abort", onAbort)
+        resolve(value)
+      })
+      if (!ref) handle.unref()
+      signal?.addEventListener("abort", onAbort, { once: true })
+    })
+  const sleep = (delay: unknown, value?: unknown, options?: PromiseOptions) =>
+    resolveAfter((callback) => api.setTimeout(callback, delay), value, options)
+  return {
+    setTimeout: sleep,
+    setImmediate: (value?: unknown, options?: PromiseOptions) => resolveAfter(api.setImmediate, value, options),
+    /** As in Node, a slow consumer gets the ticks that it has missed. */
+    async *setInterval(delay: unknown, value?: unknown, options?: PromiseOptions) {
+      const periodNs = Math.max(1, Number(delay) || 1) * 1e6
+      for (let dueNs = channel.nowNs + periodNs; ; dueNs += periodNs) {
+        if (options?.signal?.aborted === true) throw abortError(options.signal.reason)
+        const remainingMs = Math.ceil((dueNs - channel.nowNs) / 1e6)
+        yield remainingMs > 0 ? sleep(remainingMs, value, options) : value
+      }
+    }
+  }
+}
+
+/** `Atomics.wait` with a timeout is how a program sleeps synchronously. */
+const installAtomicsWait = (channel: Channel): void => {
+  const { wait } = Atomics
+  Object.assign(Atomics, {
+    wait: (array: Int32Array, index: number, value: number, timeoutMs = Infinity) => {
+      if (timeoutMs === Infinity) return wait(array, index, value)
+      const result = wait(array, index, value, 0)
+      const untilNs = result === "timed-out" ? channel.nowNs + timeoutMs * 1e6 : 0
+      while (channel.nowNs < untilNs) channel.wait(untilNs)
+      return result
+    }
+  })
+}
+
+/** Replaces the timers. */
+export const install = (loop: EventLoop, channel: Channel): void => {
+  const api = makeCallbackApi(loop, channel)
+  const promised = makePromiseApi(api, channel)
+  Object.assign(api.setTimeout, { [promisify.custom]: promised.setTimeout })
+  Object.assign(api.setImmediate, { [promisify.custom]: promised.setImmediate })
+  Object.assign(globalThis, api)
+  Object.assign(timers, api)
+  Object.assign(promises, promised)
+  Object.assign(promises.scheduler, {
+    wait: (delay: unknown, options?: PromiseOptions) => promised.setTimeout(delay, undefined, options),
+    yield: () => promised.setImmediate()
+  })
+  AbortSignal.timeout = (delay) => {
+    const controller = new AbortController()
+    const abort = () => controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError"))
+    api.setTimeout(abort, delay).unref()
+    return controller.signal
+  }
+  installAtomicsWait(channel)
+}

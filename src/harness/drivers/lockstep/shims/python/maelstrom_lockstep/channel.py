@@ -1,0 +1,59 @@
+"""The process's side of the lock-step protocol, which docs/LOCKSTEP.md specifies."""
+
+from __future__ import annotations
+
+import os
+from select import select
+
+
+class Channel:
+    """The steps of this process, with the time and the input that they have brought.
+
+    The steps arrive on standard input. That is moved to another descriptor, and the program gets a new pipe with only
+    the messages. So whatever works on a pipe works on its standard input.
+    """
+
+    def __init__(self) -> None:
+        self.now_ns = 0
+        self.wall_offset_ns = 0
+        self._steps = open(os.dup(0), "rb")  # noqa: SIM115
+        self._backlog = bytearray()
+        stdin, self._feed = os.pipe()
+        os.dup2(stdin, 0)
+        os.close(stdin)
+        os.set_blocking(self._feed, False)
+        self._begin_step()
+
+    def wait(self, until_ns: int | None) -> None:
+        """Ends the step, and blocks until there is input or the time has come."""
+        marker = b"\x1e\n" if until_ns is None else b"\x1e%d\n" % until_ns
+        while True:
+            try:
+                os.write(1, marker)
+                break
+            except BlockingIOError:
+                select([], [1], [])
+        self._begin_step()
+
+    def feed(self) -> None:
+        """Writes as much input to the program's pipe as it takes."""
+        if not self._backlog:
+            return
+        try:
+            del self._backlog[: os.write(self._feed, self._backlog)]
+        except BlockingIOError:
+            pass
+        except BrokenPipeError:
+            self._backlog.clear()
+
+    def _begin_step(self) -> None:
+        line = self._steps.readline()
+        if not line.endswith(b"\n"):
+            # The harness is gone.
+            os._exit(0)
+        now, wall, *message = line.split(b" ", 2)
+        self.now_ns = max(self.now_ns, int(now))
+        self.wall_offset_ns = int(wall) - int(now)
+        if message:
+            self._backlog += message[0]
+        self.feed()

@@ -1,0 +1,168 @@
+"""Waiting for file descriptors on the scheduler: select, poll, epoll, and all ways to read standard input."""
+
+from __future__ import annotations
+
+import builtins
+import io
+import os
+import select
+import sys
+from collections.abc import Callable
+from functools import partial
+from io import open as real_open
+from os import read as real_read
+from os import set_blocking as real_set_blocking
+from select import select as real_select
+from types import ModuleType
+
+from .imports import on_import
+from .scheduler import Scheduler
+from .threads import Lock
+
+# A program that polls this often in a row without finding anything, and without any time passing, then waits for input
+# for up to POLL_SLEEP_S.
+MAX_EMPTY_POLLS = 20
+POLL_SLEEP_S = 0.005
+
+STDIN_NAMES = (0, "/dev/stdin", "/dev/fd/0", "/proc/self/fd/0")
+
+
+def _is_in_asyncio() -> bool:
+    events = sys.modules.get("asyncio.events")
+    return events is not None and events._get_running_loop() is not None
+
+
+class Io:
+    """The functions that wait for file descriptors."""
+
+    def __init__(self, scheduler: Scheduler) -> None:
+        self._scheduler = scheduler
+        self._empty_polls = 0
+
+    def wait(self, poll: Callable[[], object], timeout_s: float | None) -> None:
+        """Waits until poll returns something true, or for the timeout."""
+        if poll():
+            self._empty_polls = 0
+        elif timeout_s != 0:
+            self._empty_polls = 0
+            self._scheduler.wait_until(poll, timeout_s)
+        # asyncio polls between any two callbacks. That is no sign of having nothing to do.
+        elif self._empty_polls < MAX_EMPTY_POLLS or _is_in_asyncio():
+            self._empty_polls += 1
+            self._scheduler.yield_turn()
+        else:
+            self._empty_polls = 0
+            self._scheduler.wait_until(poll, POLL_SLEEP_S)
+
+    def select(self, reads: object, writes: object, errors: object, timeout: float | None = None) -> tuple:
+        poll = partial(real_select, list(reads), list(writes), list(errors), 0)
+        self.wait(lambda: any(poll()), timeout)
+        return poll()
+
+    def read(self, fd: int, size: int) -> bytes:
+        self.wait(lambda: real_select([fd], [], [], 0)[0], None if os.get_blocking(fd) else 0)
+        return real_read(fd, size)
+
+    def set_blocking(self, fd: int, blocking: bool) -> None:
+        """Output stays blocking. Otherwise it would depend on real time in which step a long message is complete."""
+        real_set_blocking(fd, blocking or fd in (1, 2))
+
+    def open(self, file: object, mode: str = "r", buffering: int = -1, *args: object, **kwargs: object) -> object:
+        if file not in STDIN_NAMES:
+            return real_open(file, mode, buffering, *args, **kwargs)
+        raw = RawStdin()
+        if "b" in mode:
+            return raw if buffering == 0 else BufferedStdin(raw)
+        options = {name: kwargs[name] for name in ("encoding", "errors", "newline") if name in kwargs}
+        return io.TextIOWrapper(BufferedStdin(raw), *args[:3], **options)
+
+    def pause(self) -> None:
+        """signal.pause: no signal comes in virtual time."""
+        self._scheduler.sleep(None)
+
+
+class RawStdin(io.RawIOBase):
+    name = "<stdin>"
+    mode = "rb"
+
+    def fileno(self) -> int:
+        return 0
+
+    def readable(self) -> bool:
+        return True
+
+    def readinto(self, buffer: memoryview) -> int | None:
+        try:
+            data = os.read(0, len(buffer))
+        except BlockingIOError:
+            return None
+        buffer[: len(data)] = data
+        return len(data)
+
+
+class BufferedStdin(io.BufferedReader):
+    """A BufferedReader holds a real lock while it waits. A second reader must wait for it on the scheduler instead."""
+
+    def __init__(self, raw: RawStdin) -> None:
+        super().__init__(raw)
+        self._lock = Lock()
+
+    def read(self, size: int | None = -1) -> bytes:
+        with self._lock:
+            return super().read(size)
+
+    def read1(self, size: int = -1) -> bytes:
+        with self._lock:
+            return super().read1(size)
+
+    def readline(self, size: int | None = -1) -> bytes:
+        with self._lock:
+            return super().readline(size)
+
+
+class Poller:
+    """Wraps an object from select.poll or select.epoll. Their timeouts have different units."""
+
+    def __init__(self, waits: Io, make: Callable[..., object], unit_s: float, *args: object, **kwargs: object) -> None:
+        self._waits = waits
+        self._real = make(*args, **kwargs)
+        self._unit_s = unit_s
+
+    def poll(self, timeout: float | None = None, *args: object, **kwargs: object) -> list[tuple[int, int]]:
+        poll = partial(self._real.poll, 0, *args, **kwargs)
+        self._waits.wait(poll, None if timeout is None or timeout < 0 else timeout * self._unit_s)
+        return poll()
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._real, name)
+
+    def __enter__(self) -> Poller:
+        return self
+
+    def __exit__(self, *_: object) -> None:
+        self._real.close()
+
+
+def _install_pollers(waits: Io) -> None:
+    for name, unit_s in (("poll", 0.001), ("epoll", 1)):
+        if hasattr(select, name):
+            # A method of the partial, because the module selectors stores these in classes.
+            setattr(select, name, partial(Poller, waits, getattr(select, name), unit_s).__call__)
+    # Without these, the module selectors falls back on poll.
+    for name in ("kqueue", "devpoll"):
+        vars(select).pop(name, None)
+
+
+def install(scheduler: Scheduler) -> None:
+    waits = Io(scheduler)
+    select.select = waits.select
+    _install_pollers(waits)
+    os.read = waits.read
+    os.set_blocking = waits.set_blocking
+    builtins.open = io.open = waits.open
+    sys.stdin = sys.__stdin__ = waits.open(0, encoding=sys.stdin.encoding, errors=sys.stdin.errors, newline="\n")
+
+    def patch_signal(module: ModuleType) -> None:
+        module.pause = waits.pause
+
+    on_import("signal", patch_signal)

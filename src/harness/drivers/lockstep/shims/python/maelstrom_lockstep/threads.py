@@ -1,0 +1,131 @@
+"""Threads and locks on the scheduler. Conditions, events, semaphores, queues and timers are all built on these."""
+
+from __future__ import annotations
+
+import _thread
+import os
+import sys
+import threading
+from collections import deque
+from collections.abc import Callable
+
+from .scheduler import Scheduler, Task, Waiter
+
+
+class Lock:
+    """threading.Lock. It is handed to its waiters in order."""
+
+    scheduler: Scheduler
+
+    def __init__(self) -> None:
+        self._is_locked = False
+        self._waiters: deque[Waiter] = deque()
+
+    def acquire(self, blocking: bool = True, timeout: float = -1) -> bool:
+        if not self._is_locked:
+            self._is_locked = True
+            return True
+        if not blocking or timeout == 0:
+            # The caller may be spinning until the holder has run.
+            self.scheduler.yield_turn()
+            return False
+        waiter = Waiter(self.scheduler.current)
+        self._waiters.append(waiter)
+        return self.scheduler.wait(waiter, None if timeout < 0 else timeout)
+
+    def release(self) -> None:
+        if not self._is_locked:
+            raise RuntimeError("release unlocked lock")
+        while self._waiters:
+            if self.scheduler.wake(self._waiters.popleft()):
+                return
+        self._is_locked = False
+
+    def locked(self) -> bool:
+        return self._is_locked
+
+    __enter__ = acquire
+
+    def __exit__(self, *_: object) -> None:
+        self.release()
+
+    def _at_fork_reinit(self) -> None:
+        """Libraries register this to be called after a fork."""
+        self.__init__()
+
+
+class Starter:
+    """Wraps one of the built-in functions that start a thread, so that the thread waits for its turn."""
+
+    def __init__(self, scheduler: Scheduler, start: Callable[..., object]) -> None:
+        self._scheduler = scheduler
+        self._start = start
+
+    def start(self, function: Callable[..., object], *args: object, **kwargs: object) -> object:
+        task, running = Task(), Lock()
+        running.acquire()
+
+        def run(*args: object, **kwargs: object) -> None:
+            task.turn.acquire()
+            try:
+                function(*args, **kwargs)
+            finally:
+                running.release()
+                self._scheduler.exit()
+
+        thread = getattr(function, "__self__", None)
+        if isinstance(thread, threading.Thread):
+            thread._lockstep_running = running
+        result = self._start(run, *args, **kwargs)
+        self._scheduler.add(task)
+        return result
+
+
+_real_join = threading.Thread.join
+_real_is_alive = threading.Thread.is_alive
+
+
+def _join(thread: threading.Thread, timeout: float | None = None) -> None:
+    running = getattr(thread, "_lockstep_running", None)
+    if running is None or thread is threading.current_thread():
+        _real_join(thread, timeout)
+    elif running.acquire(timeout=-1 if timeout is None else max(timeout, 0)):
+        running.release()
+        # The thread has given up its turn, and only its teardown is left.
+        _real_join(thread)
+
+
+def _is_alive(thread: threading.Thread) -> bool:
+    running = getattr(thread, "_lockstep_running", None)
+    return _real_is_alive(thread) if running is None else running.locked()
+
+
+def _join_all() -> None:
+    """Waits for all threads but daemons when the main thread ends. Python would do that without the scheduler."""
+    while True:
+        threads = [t for t in threading.enumerate() if not t.daemon and t is not threading.current_thread()]
+        if not threads:
+            return
+        for thread in threads:
+            thread.join()
+
+
+def _refuse_fork() -> None:
+    raise RuntimeError("a process cannot fork in virtual time; plain test takes any program")
+
+
+def install(scheduler: Scheduler) -> None:
+    Lock.scheduler = scheduler
+    threading.Lock = threading._allocate_lock = _thread.allocate_lock = Lock
+    # Without their implementations in C, RLock and SimpleQueue are built on Lock.
+    threading._CRLock = None
+    sys.modules["_queue"] = None
+
+    _thread.start_new_thread = Starter(scheduler, _thread.start_new_thread).start
+    name = "_start_joinable_thread" if sys.version_info >= (3, 13) else "_start_new_thread"
+    setattr(threading, name, Starter(scheduler, getattr(threading, name)).start)
+    threading.Thread.join = _join
+    threading.Thread.is_alive = _is_alive
+    # The first to be registered runs last, after executors have told their workers to end.
+    threading._register_atexit(_join_all)
+    os.fork = _refuse_fork

@@ -1,0 +1,26 @@
+"""Runs an unmodified Python program in lock-step. Python imports this module at startup, because it is on PYTHONPATH."""
+
+import os
+import sys
+
+
+def _import_shadowed() -> None:
+    """Imports the installation's own sitecustomize, which this one hides. Homebrew's completes sys.path, for instance."""
+    sys.path.remove(os.path.dirname(__file__))
+    shim = sys.modules.pop(__name__)
+    try:
+        __import__(__name__)
+    except ModuleNotFoundError:
+        sys.modules[__name__] = shim
+
+
+# Child processes import this module too. They find no seed, and are left alone.
+_seed = os.environ.pop("MAELSTROM_LOCKSTEP_SEED", None)
+if _seed is not None:
+    if sys.implementation.name != "cpython" or sys.version_info < (3, 9):  # noqa: UP036
+        os.write(2, b"virtual time needs CPython 3.9 or later; plain test takes any program\n")
+        os._exit(1)
+    import maelstrom_lockstep
+
+    maelstrom_lockstep.install(int(_seed))
+_import_shadowed()

@@ -1,0 +1,54 @@
+/**
+ * `test --virtual-time`, with the built executable.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { assertMentions } from "../Mentions.ts"
+import { live, root, run } from "./Executable.ts"
+
+const nodes = `${root}test/harness/drivers`
+
+const test = (node: string, flags: string) =>
+  live(run("", { args: ["test", "--virtual-time", "--bin", `${nodes}/${node}`, ...flags.split(" ")] }))
+
+describe("test --virtual-time", () => {
+  it.live("an hour of faults takes no hour, and a correct node passes", () =>
+    Effect.gen(function* () {
+      const flags =
+        "-w echo --node-count 2 --time-limit 3600 --rate 0.05 --nemesis partition,clock --nemesis-interval 600"
+      const { exitCode, stdout } = yield* test("process/nodes/echo.cjs", flags)
+      assert.match(stdout, /^verdict +valid, complete$/m)
+      assert.notInclude(stdout, "not deterministic")
+      assert.strictEqual(exitCode, 0)
+    })
+  )
+
+  it.live("the printed command repeats a failing run exactly", () =>
+    Effect.gen(function* () {
+      const flags = "-w broadcast --node-count 2 --time-limit 3 --latency 5 --latency-dist exponential -- hides"
+      const first = yield* test("process/nodes/gossips.cjs", flags)
+      assert.strictEqual(first.exitCode, 1)
+      const [, command = ""] = /repeats it:\n.* (test .*)/.exec(first.stderr) ?? []
+      assert.deepStrictEqual(yield* live(run("", { args: command.split(" ") })), first)
+    })
+  )
+
+  it.live("a node that is not deterministic gets a warning, and no promise that the command repeats its run", () =>
+    Effect.gen(function* () {
+      const { stderr, stdout } = yield* test(
+        "lockstep/nodes/probe.cjs",
+        "-w echo --node-count 1 --time-limit 5 -- leaks"
+      )
+      assertMentions(stdout, "not deterministic", "first", "n0", "second", "n0")
+      assert.notInclude(stderr, "repeats")
+    })
+  )
+
+  it.live("any other program is refused, with what works", () =>
+    Effect.gen(function* () {
+      const { exitCode, stderr } = yield* test("process/nodes/shell.sh", "-w echo")
+      assertMentions(stderr, "shell.sh", "Node.js", "Python", "GOOS=js GOARCH=wasm", "without --virtual-time")
+      assert.strictEqual(exitCode, 3)
+    })
+  )
+})
