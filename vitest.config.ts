@@ -40,9 +40,9 @@ export default defineConfig({
     // These end what hangs. They are far above what any test takes, also on a machine with much else to do.
     testTimeout: 600_000,
     hookTimeout: 600_000,
-    // Loading `effect` anew for every file takes longer than most tests. Files share no state, because no module has any.
+    // Loading `effect` again for every file takes longer than most tests. Files share no state, because no module has any.
     isolate: false,
-    // All cores: unless told, vitest leaves one idle, which is half of a machine that has two.
+    // All cores: by default, vitest leaves one idle, which is half of a machine that has two.
     maxWorkers: "100%",
     sequence: { sequencer: SlowFirst },
     // Simulations make many short-lived objects. With more room for new ones, fewer are copied before they die. Other threads

@@ -2,20 +2,20 @@
  * Gossip broadcast for Maelstrom as a library.
  *
  * Every public module is exported twice: as a namespace from here, and under its own path
- * (`maelstrom-gossip/node/Handler`). To import by path loads only what you use, so a program that is started often
- * starts faster. Other modules cannot be imported. What most programs need:
+ * (`maelstrom-gossip/node/Handler`). An import by path loads only what it uses, so the program starts faster. Other
+ * modules are internal. What most programs need:
  *
  * - a node: `Node.run`, given layers of parts and a `Transport` (`StdioTransport.layer` for a process)
  * - its parts: `Gossip.Gossip.layer`, `ReplicatedMap.ReplicatedMap.layer`; for messages of your own `Handler.layer` or `Component.layer`
  * - calls to other nodes and to services: `Rpc.call`, which fails with a `CallError`
  * - the messages themselves: `Message.body`, `Message.union`; those of the exercise are in `Broadcast`
- * - Maelstrom's services: `SeqKv.SeqKv.layer` and its kin `LinKv`, `LwwKv`, `LinTso`; `Kv.schema` types keys and values
+ * - Maelstrom's services: `SeqKv.SeqKv.layer`, `LinKv`, `LwwKv`, `LinTso`; `Kv.schema` types keys and values
  * - what can be swapped: `Peers`, `Settings`, `Transport`
- * - what clients ask of a cluster and how it is judged: `Workload.make`; built in are `BroadcastWorkload`, `Echo`,
+ * - workloads, which generate requests and check the history: `Workload.make`; built in are `BroadcastWorkload`, `Echo`,
  *   `UniqueIds`, `GSet` and `Counter`
  * - tests: `TestNode` for one node, `TestCluster` for several, `Simulation.simulate` with a `Scenario` for random
  *   faults, `Run.start` for one that you drive by hand
- * - what a run tells: `History`, `Verdict`, `Report`; and how people are told of it: `Account`, `RunPage`, `Explain`
+ * - the result of a run: `History`, `Verdict`, `Report`; its text report, page and value trace: `Account`, `RunPage`, `Explain`
  */
 export * as Account from "./harness/report/TextReport.ts"
 export * as Courses from "./harness/checker/propagation/Propagation.ts"

@@ -1,5 +1,5 @@
 /**
- * A node of a cluster on NATS inside an application, for programs without Effect: plain functions with promises.
+ * The Promise API: embeds a node of a cluster on NATS in an application that does not use Effect.
  *
  * @module
  * @since 0.2.0
@@ -49,7 +49,10 @@ export type { Announcement, PutOptions, SharedMap } from "./promises/Map.ts"
  * @since 0.2.0
  */
 export interface Options extends NatsTransport.Options {
-  /** The folder of the node's journal. With one, it starts while NATS is away. Default: none, and it forgets everything when it ends. */
+  /**
+   * The folder of the node's journal. With one, the node can start while NATS is down. Default: none; its state is only
+   * in memory.
+   */
   readonly data?: string | undefined
   /** What an acknowledged value survives; see `journal/FileJournal`. */
   readonly durability?: FileJournal.Durability | undefined
@@ -57,7 +60,7 @@ export interface Options extends NatsTransport.Options {
   readonly profile?: Settings.Profile | undefined
   readonly settings?: Settings.Changes | undefined
   /**
-   * How many MB of the heap the set and the map may take, each. Beyond that, `add` and `put` reject. Default: a quarter of the heap.
+   * The heap limit of the set and of the map, each, in MB. Beyond that, `add` and `put` reject. Default: a quarter of the heap.
    *
    * @since 0.3.0
    */
@@ -71,7 +74,7 @@ export interface Options extends NatsTransport.Options {
 }
 
 /**
- * What {@link join} takes. `servers`, `credentials` and the files of `tls` that are not given come from the variables `NATS_URL`, `NATS_CREDS`,
+ * The options of {@link join}. `servers`, `credentials` and the files of `tls` that are not given come from the variables `NATS_URL`, `NATS_CREDS`,
  * `NATS_CA`, `NATS_CERT` and `NATS_KEY`.
  *
  * @category models
@@ -83,7 +86,7 @@ export interface JoinOptions extends Omit<Options, "servers"> {
 }
 
 /**
- * What {@link join} takes for a cluster of one, which needs no NATS.
+ * The options of {@link join} for a cluster of one, which needs no NATS.
  *
  * @category models
  * @since 0.3.0
@@ -102,20 +105,20 @@ export interface StandaloneOptions extends Pick<Options, "data" | "durability" |
  */
 export interface Gossip {
   /**
-   * Adds a value: any JSON, whatever its type is called. Anything else is refused. Done when this node has the value, on disk if it has
-   * one. The others get it soon.
+   * Adds a value, which must be JSON at run time whatever its static type. Resolves when this node has the value,
+   * durably if it has a journal. The other nodes get it eventually.
    */
   readonly add: (value: Value | object) => Promise<void>
   /** Copies of all values that this node knows, oldest first. */
   readonly known: () => Promise<ReadonlyArray<Value>>
-  /** Copies of all values that this node knows, then each new one, each once. It ends when the node leaves, and throws if that had to end. */
+  /** Copies of all values that this node knows, then each new one, each once. It ends when the node leaves, and throws if the node has failed. */
   readonly learned: () => AsyncIterable<Value>
   /**
-   * Leaves the cluster, once another node has what only this one had. Rejects if none could be reached, unless the values are on this node's
-   * disk, or it was connected and alone.
+   * Shuts down gracefully: hands undelivered values to a peer, and leaves the cluster. Rejects if no peer could be
+   * reached, unless the values are in this node's journal, or it was connected and alone.
    */
   readonly close: () => Promise<void>
-  /** Resolves when the node has left. Rejects if it had to end: its disk is full, or another node has its name. */
+  /** Resolves when the node has left. Rejects if it has failed: its disk is full, or another node has its name. */
   readonly closed: () => Promise<void>
 }
 
@@ -130,7 +133,7 @@ export interface Member extends Gossip {
   readonly map: SharedMap.SharedMap
   /** Whether this node knows a value that is equal to this one as JSON. */
   readonly has: (value: Value | object) => Promise<boolean>
-  /** The names of all nodes of the cluster as far as this one knows, itself included. */
+  /** The members of the cluster as this node sees them, itself included. */
   readonly members: () => Promise<ReadonlyArray<string>>
   /** Whether the node is connected and current, how many of its values may not have reached another node, and more. */
   readonly status: () => Promise<GossipNode.Status>
@@ -138,12 +141,15 @@ export interface Member extends Gossip {
   readonly ready: () => Promise<void>
 }
 
-/** The node has left its cluster, so it neither takes values nor knows any. */
+/** The error of every call after the node has left its cluster. */
 class HasLeft extends Data.TaggedError("HasLeft") {
   override readonly message = "this node has left its cluster"
 }
 
-/** Plain JavaScript has no compiler that looks at options, and they often come from variables or files. */
+/**
+ * Options are validated at run time: JavaScript callers have no type checks, and options often come from variables or
+ * files.
+ */
 const checkOptions = Schema.decodeUnknownResult(
   Schema.Struct({
     servers: Schema.optional(Schema.Union([Schema.String, Schema.Array(Schema.String)])),
@@ -183,7 +189,7 @@ const withJournal =
   <E, R>(node: Effect.Effect<void, E, R>) =>
     data === undefined ? node : Effect.provide(FileJournal.keepIn({ folder: data, durability, cluster })(node), files)
 
-/** A node that has learned nothing for this long, and is not current, does not get any further by waiting. */
+/** Catching up counts as stalled after this long without a new value. */
 const stallTimeoutMs = 30_000
 /** A node with a journal that has had no connection for this long starts without one. */
 const offlineTimeoutMs = 300
@@ -195,7 +201,10 @@ const hasProgressed = (before: GossipNode.Status, after: GossipNode.Status): boo
   after.mapMemoryBytes !== before.mapMemoryBytes ||
   after.connected !== before.connected
 
-/** Waits until a node is current. One with a journal need not be: it has something to serve, and catches up when it can. */
+/**
+ * Waits until a node is current. One with a journal may start without that: it has data to serve, and catches up when
+ * it can.
+ */
 const catchUp = Effect.fnUntraced(function* ({ status }: GossipNode.LocalNode["Service"], hasJournal: boolean) {
   const nowMs = Effect.map(Clock.monotonicTimeNanos, (ns) => Number(ns) / 1e6)
   let last = yield* status
@@ -251,7 +260,7 @@ const runNode = Effect.fnUntraced(
  * Joins a cluster on NATS. The package `@nats-io/transport-node` must be installed, unless the node is `standalone`.
  *
  * It resolves when this node has caught up with its cluster, or has good reason to believe that it is the first. With `data` it also resolves
- * if NATS is away: `status` then says so, and `ready` waits. Without `data` it rejects if no server answers, or catching up makes no progress
+ * if NATS is down: `status` then says so, and `ready` waits. Without `data` it rejects if no server answers, or catching up makes no progress
  * for 30 seconds.
  *
  * ```ts
@@ -272,14 +281,14 @@ export const join = async (options: JoinOptions | StandaloneOptions): Promise<Me
   const services = Effect.all([GossipNode.Gossip, GossipNode.LocalNode, ReplicatedMap])
   const awake = Deferred.makeUnsafe<Effect.Success<typeof services>>()
   const node = Effect.runFork(runNode(options, state, Deferred.into(services, awake)))
-  /** Waits until the node has ended, and fails if nobody has asked it to. */
+  /** Waits until the node has stopped, and fails unless that was requested. */
   const closed = Effect.flatMap(Fiber.await(node), (exit) =>
     Exit.isFailure(exit) && !Exit.hasInterrupts(exit) ? Effect.failCause(exit.cause) : Effect.void
   )
   const ended = Effect.andThen(closed, Effect.fail(new HasLeft()))
-  /** Runs something for as long as the node runs. */
+  /** Runs an effect, and fails if the node stops first. */
   const run = <A, E>(effect: Effect.Effect<A, E>): Promise<A> =>
-    // What a node does for others is interrupted when it ends.
+    // A node's pending operations are interrupted when it stops.
     Effect.catchCauseIf(effect, Cause.hasInterruptsOnly, () => ended).pipe(
       (working) => Effect.raceFirst(ended, working),
       Effect.runPromise

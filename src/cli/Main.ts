@@ -39,7 +39,7 @@ const root = Command.make(
 ).pipe(
   Command.withDescription(
     "Gossip broadcast for Maelstrom: a node that forwards values to random peers and brings them to meetings. " +
-      "Messages come in on standard input and go out on standard output, one JSON object a line; logs go to standard error."
+      "It reads messages from standard input and writes them to standard output, one JSON object per line; logs go to standard error."
   ),
   Command.withSubcommands([
     serve,
@@ -59,15 +59,15 @@ const root = Command.make(
   ])
 )
 
-// Only a person who asks for help gets it on standard output: a peer may be reading there.
+// Print the help on stdout only if it was asked for: after a usage error, a peer may be reading there.
 const presenter = CliOutput.layerPresenter({
   present: (event) => (event._tag === "InvalidInvocation" ? Effect.void : CliOutput.defaultPresenter.present(event))
 })
 
-/** What is wrong with the arguments, in one line. */
-const problem = (error: CliError.CliError): string => {
+/** Formats a parse error as one line. */
+const formatParseError = (error: CliError.CliError): string => {
   if (error._tag === "UnrecognizedOption" && error.option === "--bin") {
-    return "--bin: only test takes it, as in maelstrom-gossip test --bin FILE; other commands run nodes of their own"
+    return "--bin: only test takes it, as in maelstrom-gossip test --bin FILE; other commands run built-in nodes"
   }
   if (!("suggestions" in error) || error.suggestions.length === 0) return error.message
   // The parser puts its suggestions on lines of their own.
@@ -75,46 +75,51 @@ const problem = (error: CliError.CliError): string => {
   return `${what}; did you mean ${Words.list(error.suggestions, "or")}?`
 }
 
-/** Maelstrom's `serve` takes no flags but these, with their values. */
+/** Whether the arguments fit Maelstrom's `serve`, which has only these flags. */
 const isMaelstromServe = ([name, ...flags]: ReadonlyArray<string>): boolean =>
   name === "serve" && flags.every((arg) => !arg.startsWith("-") || /^(-[bp]|--(host|port)(=|$))/.test(arg))
 
-/** Where to find what another command of Maelstrom's does, as a sentence to append; empty for other arguments. */
-const pointer = (args: ReadonlyArray<string>): string => {
+/** A sentence to append that points from a Maelstrom command to its counterpart here; empty for other arguments. */
+const maelstromHint = (args: ReadonlyArray<string>): string => {
   if (isMaelstromServe(args)) {
     return ". Here serve runs a node; to see the results of a test, run it with --out DIR and open DIR/index.html"
   }
   return args[0] === "analyze" ? ". To check a saved run again, use judge" : ""
 }
 
-/** Some web pages print the two dashes of a flag as another sign, and exercises are copied from there. */
-const dashed = (arg: string): string => arg.replace(/^[–—]-?(?=[a-z]{2})/, "--")
+/**
+ * Turns a typographic dash back into `--`. Some web pages print flags that way, and exercises are copied from there.
+ */
+const fixDashes = (arg: string): string => arg.replace(/^[–—]-?(?=[a-z]{2})/, "--")
 
 /**
- * Maelstrom's short flags may have their value attached, as in `-wecho`; Effect would read a flag in each letter. But
- * `-nemesis` lacks a dash, and does not name a node.
+ * Splits a short flag from its attached value, as in Maelstrom's `-wecho`; Effect would read each letter as a flag.
+ * `-nemesis` and its like are long flags that lack a dash, not `-n` with a node's name.
  */
-const detached = (arg: string): string =>
+const splitShortFlag = (arg: string): string =>
   /^-(nemesis|network|no-ssh|nodes?|workload)\b/.test(arg) ? `-${arg}` : arg.replace(/^(-[wn])(?=[^=])/, "$1=")
 
-/** Maelstrom's command lines have the flags of nodes behind `--`. `simulate` takes them there, too; `test` hands them on. */
-const joined = (given: ReadonlyArray<string>): ReadonlyArray<string> => {
+/**
+ * Normalizes the arguments before `--`. Maelstrom's command lines put node flags after `--`: `simulate` accepts them
+ * there too, and `test` passes them on to its nodes.
+ */
+const normalizeArgs = (given: ReadonlyArray<string>): ReadonlyArray<string> => {
   const end = given.indexOf("--")
   const normalize = (arg: string) =>
-    given[0] === "test" || given[0] === "simulate" ? detached(dashed(arg)) : dashed(arg)
-  const args = given.map((arg, place) => (end === -1 || place < end ? normalize(arg) : arg))
+    given[0] === "test" || given[0] === "simulate" ? splitShortFlag(fixDashes(arg)) : fixDashes(arg)
+  const args = given.map((arg, index) => (end === -1 || index < end ? normalize(arg) : arg))
   const isSimulated = args[0] !== "test" && args.slice(0, Math.max(0, end)).includes("simulate")
   return isSimulated ? args.toSpliced(end, 1) : args
 }
 
 /** Runs the command that the arguments name. */
 export const command = (args: ReadonlyArray<string>) =>
-  Command.runWith(root, { version: manifest.version })(joined(args)).pipe(
+  Command.runWith(root, { version: manifest.version })(normalizeArgs(args)).pipe(
     Effect.catchTag("ShowHelp", ({ errors: [error] }) =>
       // Only the first: what follows an unknown flag is mistaken for a subcommand.
-      error === undefined ? Effect.void : new Process.UsageError({ message: `${problem(error)} (--help tells more)` })
+      error === undefined ? Effect.void : new Process.UsageError({ message: `${formatParseError(error)} (see --help)` })
     ),
-    Effect.catchTag("UsageError", ({ message }) => new Process.UsageError({ message: message + pointer(args) })),
+    Effect.catchTag("UsageError", ({ message }) => new Process.UsageError({ message: message + maelstromHint(args) })),
     Effect.provide([presenter, Completion.layer, Layer.sync(CliOutput.Formatter, Help.formatter)])
   )
 

@@ -1,6 +1,6 @@
 /**
- * What every start of the executable has in common: standard input and output, logs and errors on standard error, the
- * exit code.
+ * The process shell that every command shares: stdout and stderr, logging, signals, and the errors that set the exit
+ * code.
  */
 import { fstatSync, writeFileSync } from "node:fs"
 import { relative, resolve } from "node:path"
@@ -20,45 +20,45 @@ import type * as Stdio from "effect/Stdio"
 import * as Issue from "../protocol/Issue.ts"
 import { quote } from "../text/Shell.ts"
 
-/** The executable cannot be started like this: exit code 2. The message names the flag or variable and what it takes. */
+/** A usage error: exit code 2. The message names the flag or variable and the values that it accepts. */
 export class UsageError extends Data.TaggedError("UsageError")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 2
-  /** The message says it all; a stack would not help. */
+  /** The message is enough; a stack trace would not help. */
   override readonly [Runtime.errorReported] = false
 }
 
-/** How to call the executable again from the same folder, for a shell. */
+/** The path of this executable, quoted for a shell in the current folder. It is for commands that users copy. */
 export const executablePath = (): string => {
   // oxlint-disable-next-line no-restricted-globals -- Effect's Stdio has only the arguments after this one
   const path = resolve(process.argv[1] ?? "maelstrom-gossip")
-  const near = relative("", path)
-  if (near.startsWith("..")) return quote(path)
-  return quote(near.includes("/") ? near : `./${near}`)
+  const relativePath = relative("", path)
+  if (relativePath.startsWith("..")) return quote(path)
+  return quote(relativePath.includes("/") ? relativePath : `./${relativePath}`)
 }
 
-/** What is wrong with an environment variable. The sentence begins with the variable's name. */
+/** Formats the error of an environment variable, beginning with the variable's name. */
 export const formatConfigError = ({ cause }: Config.ConfigError): string =>
   Schema.isSchemaError(cause) ? Issue.format(cause.issue) : cause.message
 
-/** A command has failed, for a reason that its message says in one line: exit code 1. */
+/** An expected failure with a one-line message: exit code 1. */
 export class Failed extends Data.TaggedError("Failed")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 1
   override readonly [Runtime.errorReported] = false
 }
 
-/** A command whose exit code 1 means "no" could not find out: exit code 3. */
+/** A command whose exit code 1 means "no" could not get an answer: exit code 3. */
 export class NoResult extends Data.TaggedError("NoResult")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 3
   override readonly [Runtime.errorReported] = false
 }
 
-/** What a process has to write cannot be written: exit code 3. For standard output, that does not include that its reader has left. */
+/** A write to stdout or to the journal failed: exit code 3. A broken pipe on stdout does not count. */
 export class OutputFailed extends Data.TaggedError("OutputFailed")<{ readonly message: string }> {
   override readonly [Runtime.errorExitCode] = 3
   override readonly [Runtime.errorReported] = false
 }
 
-/** Reports on standard error why a program failed. The runtime's own report would go to standard output. */
+/** Reports a failure on stderr. The runtime's own report would go to stdout. */
 const report = (cause: Cause.Cause<unknown>) => {
   const error = Cause.squash(cause)
   if (
@@ -72,15 +72,15 @@ const report = (cause: Cause.Cause<unknown>) => {
   return Cause.hasInterruptsOnly(cause) || !Runtime.getErrorReported(error) ? Effect.void : Effect.logFatal(cause)
 }
 
-/** Whether a write has failed because its reader has left. That is an orderly end; any other reason is a failure. */
-export const isReaderGone = (error: unknown): boolean =>
-  Predicate.isError(error) && (("code" in error && error.code === "EPIPE") || isReaderGone(error.cause))
+/** Whether a write failed with EPIPE. That is a clean shutdown; any other error is a failure. */
+export const isBrokenPipe = (error: unknown): boolean =>
+  Predicate.isError(error) && (("code" in error && error.code === "EPIPE") || isBrokenPipe(error.cause))
 
 /**
- * Lets a write to a file fail if the disk has room only for its beginning. Node's own way to write standard output takes that for
- * a success. The write is done at once, as that is, so that what standard error says next stands behind it in a file for both.
+ * Makes a short write fail if stdout is a file and the disk fills up; Node treats that as a success. The write stays
+ * synchronous, like Node's own, so that stdout and stderr keep their order in a shared file.
  */
-const writeWhole = Effect.sync(() => {
+const failShortWrites = Effect.sync(() => {
   // oxlint-disable-next-line no-restricted-globals -- Effect writes there, too
   const { stdout } = process
   if (fstatSync(stdout.fd).isFile()) {
@@ -94,65 +94,62 @@ const writeWhole = Effect.sync(() => {
   }
 })
 
-/** Waits for an error of a write to standard output. */
+/** Waits for a write error on stdout. */
 const outputError = Effect.callback<Error>((resume) => {
   const listener = (error: Error) => resume(Effect.succeed(error))
-  // oxlint-disable-next-line no-restricted-globals -- Effect's Console does not tell
+  // oxlint-disable-next-line no-restricted-globals -- Effect's Console does not report write errors
   process.stdout.on("error", listener)
   // oxlint-disable-next-line no-restricted-globals -- see above
   return Effect.sync(() => process.stdout.off("error", listener))
 })
 
-/** Ends when standard output takes nothing any more. This shows only when something is written there. */
+/** Completes when stdout is closed. That can only be detected by a write. */
 export const outputClosed = Effect.asVoid(outputError)
 
-/** Lets the program go on when nobody reads standard error any more: only logs are lost. */
-const surviveClosedStandardError = Effect.sync(() => {
+/** Keeps the program running when stderr is closed: only logs are lost. */
+const ignoreStderrErrors = Effect.sync(() => {
   // oxlint-disable-next-line no-restricted-globals -- an error without a listener would end the process
   process.stderr.on("error", constVoid)
 })
 
-/** Waits until everything that was written to a stream has been taken, or cannot be. */
-const taken = (stream: "stderr" | "stdout") =>
+/** Waits until the stream's write buffer is flushed, or the stream has failed. */
+const flush = (stream: "stderr" | "stdout") =>
   Effect.callback<void>((resume) => {
-    // oxlint-disable-next-line no-restricted-globals -- Effect's Stdio does not tell
+    // oxlint-disable-next-line no-restricted-globals -- Effect's Stdio does not expose the write buffer
     const { [stream]: writable } = process
     if (writable.writableLength === 0) return resume(Effect.void)
     writable.write("", () => resume(Effect.void))
   })
 
 /**
- * How long the process stays for a reader that takes nothing, after a signal, and always for one of standard error. With the
- * time that an interrupted node gives its reader, this is less than a second.
+ * How long the process waits for a stalled reader: of stdout after a signal, and of stderr always. Together with an
+ * interrupted node's own flush timeout, shutdown takes less than a second.
  */
-const patience = "400 millis"
+const flushTimeout = "400 millis"
 
-/**
- * Ends a program only when its output has been taken. Then it fails if that was impossible, for instance because the disk is
- * full.
- */
-const delivered = Effect.fnUntraced(function* <E, R>(program: Effect.Effect<void, E, R>) {
+/** Runs a program and then flushes stdout. Fails if a write failed, for instance because the disk is full. */
+const withFlushedOutput = Effect.fnUntraced(function* <E, R>(program: Effect.Effect<void, E, R>) {
   const failure = yield* Effect.forkChild(outputError, { startImmediately: true })
   const exit = yield* Effect.exit(program)
-  yield* taken("stdout")
-  // Node tells of an error only after what it was doing.
+  yield* flush("stdout")
+  // Node emits the error event only after the current task.
   yield* Effect.yieldNow
   const error = failure.pollUnsafe()
-  if (error?._tag === "Success" && !isReaderGone(error.value)) {
+  if (error?._tag === "Success" && !isBrokenPipe(error.value)) {
     return yield* new OutputFailed({ message: `standard output cannot be written (${error.value.message})` })
   }
   return yield* exit
 })
 
-/** Logs a program, and tells why it failed, on standard error. */
+/** Sends a program's logs, and the report of its failure, to stderr. */
 export const withStderrLogging = <A, E, R>(program: Effect.Effect<A, E, R>) =>
   program.pipe(Effect.tapCause(report), Effect.provide(Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])))
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const
 
 /**
- * Lets a signal kill the process while this runs. That is for long synchronous work with nothing to clean up: Node calls
- * no listener until such work is done.
+ * Restores the default signal handlers while `work` runs, so that a signal kills the process. This is for long
+ * synchronous work with nothing to clean up: Node calls no listener until such work is done.
  */
 export const withDefaultSignals = <A, E, R>(work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> => {
   // oxlint-disable-next-line no-restricted-globals -- Effect has no service for signals
@@ -171,17 +168,17 @@ export const withDefaultSignals = <A, E, R>(work: Effect.Effect<A, E, R>): Effec
   )
 }
 
-/** Interrupts the program at a signal, and ends the process when the program has ended, whatever else is still open. */
+/** Interrupts the program on a signal, and exits as soon as it has ended, even if handles are still open. */
 const runMain = Runtime.makeRunMain(({ fiber, teardown }) => {
   for (const signal of signals) {
     // oxlint-disable-next-line no-restricted-globals -- `NodeRuntime.runMain` does not listen to SIGHUP
     process.on(signal, () => fiber.interruptUnsafe(fiber.id))
   }
-  // oxlint-disable-next-line no-restricted-globals -- an open standard input or an unread log would keep the process
+  // oxlint-disable-next-line no-restricted-globals -- an open standard input or an unread log would keep the process alive
   fiber.addObserver((exit) => teardown(exit, (code) => process.exit(process.exitCode ?? code)))
 })
 
-/** Makes the exit code 1. A finalizer needs this after a signal, because its error would be replaced by the interruption. */
+/** Sets the exit code to 1. A finalizer needs this after a signal, because the interruption would replace its error. */
 export const markFailed: Effect.Effect<void> = Effect.sync(() => {
   // oxlint-disable-next-line no-restricted-globals -- Effect has no service for the exit code
   process.exitCode = 1
@@ -189,13 +186,13 @@ export const markFailed: Effect.Effect<void> = Effect.sync(() => {
 
 /** Runs a program as this process. */
 export const run = <E>(program: Effect.Effect<void, E, Stdio.Stdio>): void =>
-  Effect.all([surviveClosedStandardError, writeWhole]).pipe(
-    Effect.andThen(delivered(program)),
+  Effect.all([ignoreStderrErrors, failShortWrites]).pipe(
+    Effect.andThen(withFlushedOutput(program)),
     withStderrLogging,
     Effect.ensuring(
-      Effect.all([taken("stdout"), taken("stderr")], { concurrency: "unbounded" }).pipe(
+      Effect.all([flush("stdout"), flush("stderr")], { concurrency: "unbounded" }).pipe(
         Effect.interruptible,
-        Effect.timeoutOption(patience)
+        Effect.timeoutOption(flushTimeout)
       )
     ),
     Effect.provide(NodeStdio.layer),

@@ -1,5 +1,5 @@
 /**
- * Who may ask: programs on this machine, or those with the token, and never a web page.
+ * Access control. Allowed are programs on this machine, or those with the token, but never a web page.
  *
  * A browser sends a page's requests to loopback too. No response has a CORS header, but that alone would not stop a form from writing, or a page
  * from reading whose own name resolves to 127.0.0.1 (DNS rebinding).
@@ -23,7 +23,7 @@ const checkHost = ({ host = "" }: Headers): Forbidden | undefined =>
     ? undefined
     : new Forbidden({ detail: "Host: must be localhost, 127.0.0.1 or [::1], unless the node has --http-token-file" })
 
-/** Digests are equally long, so the time of a comparison does not tell the token's length either. */
+/** Digests have a fixed length, so the timing of a comparison does not leak the token's length either. */
 const digestOf = (token: string): Buffer => createHash("sha256").update(token).digest()
 
 const checkToken = (token: string): ((headers: Headers) => Unauthorized | undefined) => {

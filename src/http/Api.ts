@@ -94,7 +94,7 @@ const entryHeaders = {
 
 const writeProblems = [Problems.TooLarge, Problems.NoRoom] as const
 
-/** Has the problems that any request may meet, and words those of decoding. */
+/** Middleware that declares the errors common to all requests, and formats decoding errors. */
 export class Checks extends HttpApiMiddleware.Service<Checks>()("maelstrom-gossip/http/Api/Checks", {
   error: [Problems.BadRequest, Problems.Unauthorized, Problems.Forbidden, Problems.Unavailable]
 }) {}

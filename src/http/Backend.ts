@@ -28,7 +28,7 @@ import type { Value } from "../protocol/Value.ts"
 import { print } from "./Json.ts"
 import { limits } from "./Limits.ts"
 
-/** Why the node has not done something, with the code that a message would have. */
+/** A refused call, with its Maelstrom error code. */
 export interface Refusal {
   readonly code: number
   readonly message: string
@@ -70,7 +70,7 @@ export interface Backend {
   readonly announce: (key: string, value: Value) => Promise<Outcome<Announcement>>
   readonly entries: (key: string) => Promise<Outcome<ReadonlyArray<Entry>>>
   readonly list: (prefix: string, after: string | undefined, limit: number) => Promise<Outcome<Page<Entry>>>
-  /** Makes each batch when it is asked for, so nothing piles up for a slow reader. */
+  /** Batches are pulled, so nothing piles up for a slow reader. */
   readonly watch: (prefix: string) => AsyncIterable<ReadonlyArray<WatchEvent>>
   readonly add: (value: Value) => Promise<Outcome<void>>
   /** The values of the set from an index on, in the order in which this process has learned them. */
@@ -94,7 +94,7 @@ const firstPage = <A extends Value>(all: Stream.Stream<A>, limit: number): Effec
 const unavailable = (message: string): Effect.Effect<never, Refusal> =>
   Effect.fail({ code: ErrorCode.temporarilyUnavailable, message })
 
-/** What a node does for others is interrupted when it ends. */
+/** A node's pending operations are interrupted when it stops. */
 const settle = <A>(effect: Effect.Effect<A, Refusal>): Effect.Effect<Outcome<A>> =>
   effect.pipe(
     Effect.catchCauseIf(Cause.hasInterruptsOnly, () => unavailable("this node is shutting down: ask another one")),

@@ -20,7 +20,7 @@ export interface Listener {
   ) => Effect.Effect<void, Cause.UnknownError, Scope.Scope>
 }
 
-/** This many connections beyond the limit are told why they are refused. Further ones are just closed. */
+/** The number of connections beyond the limit that still get an error response. Further ones are just closed. */
 const spareConnections = 64
 
 /** How long responses may take to leave when the server shuts down. */
@@ -59,7 +59,8 @@ export const make = (): Listener => {
     if (admitted.size < limits.connections) admitted.add(socket)
     socket.once("close", () => {
       admitted.delete(socket)
-      // Node does not tell those that are pipelined behind another. An announcement among them would stay for ever.
+      // Node does not emit `close` on responses that are pipelined behind another, so an announcement among them would
+      // stay for ever.
       for (const response of responses) if (response.socket === null) response.emit("close")
     })
   })

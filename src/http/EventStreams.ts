@@ -16,10 +16,10 @@ export type Event = { readonly type: string; readonly [field: string]: Value }
 /** JSON has no line breaks, so the data is one line. */
 const format = (event: Event): string => `event: ${event.type}\ndata: ${print(event)}\n\n`
 
-/** By these a client tells a quiet stream from a dead one, and proxies leave it open. */
+/** Heartbeats, so that a client can distinguish a quiet stream from a dead one, and proxies keep it open. */
 const keepAlives = Stream.fromEffectRepeat(Effect.as(Effect.sleep(limits.keepAliveIntervalMs), ": keep-alive\n\n"))
 
-/** Sends batches of events, no faster than the client takes them, until they end or `until` is done. */
+/** Sends batches of events, with backpressure, until they end or `until` is done. */
 export const respond = (
   batches: Stream.Stream<ReadonlyArray<Event>>,
   until: Effect.Effect<void>

@@ -16,7 +16,7 @@ export const limits = {
   requestTimeoutMs: 30_000,
   /** Above the 90 s for which Go's client reuses a connection. If the server closed it first, a request could be lost in the race. */
   idleTimeoutMs: 120_000,
-  /** A client that takes nothing of a response for one to two such spans is dropped. */
+  /** A client that reads nothing of a response for one to two of these intervals is disconnected. */
   sendTimeoutMs: 15_000,
   keepAliveIntervalMs: 10_000,
   /** Requests to a node that has just started wait this long for it to catch up. Finding that it is alone takes it up to 5 s. */

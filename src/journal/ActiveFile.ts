@@ -1,6 +1,6 @@
 /**
- * The file that is a node's journal right now. Commits, background fsyncs and the switch to a compacted file take turns here, so that
- * sync markers are always true.
+ * The current file of a node's journal. Commits, background fsyncs and the switch to a compacted file are serialized
+ * here, so that sync markers are always true.
  */
 import type * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
@@ -20,11 +20,13 @@ export interface ActiveFile {
   readonly commit: (bytes: Uint8Array) => Effect.Effect<void>
   /** Checks that the file is still the journal. */
   readonly verify: Effect.Effect<void>
-  /** Fsyncs what was committed without that, while commits go on, and says so in the file. */
+  /**
+   * Fsyncs the records that were committed without fsync, concurrently with new commits, and records that in the file.
+   */
   readonly flush: Effect.Effect<void>
   /**
-   * Holds up commits, lets `catchUp` complete the draft, and makes that the journal. If this fails, the journal is as it was, and the
-   * node may go on.
+   * Blocks commits, lets `catchUp` complete the draft, and renames that to be the journal. If this fails, the journal
+   * is unchanged, and the node may continue.
    */
   readonly replace: (draft: AppendFile, catchUp: Effect.Effect<void, IoError>) => Effect.Effect<void, IoError>
 }
@@ -85,7 +87,7 @@ export const make = Effect.fnUntraced(function* (
       Effect.andThen(draft.verify(draftPath)),
       Effect.result
     )
-    // The rename must not overwrite a file that somebody has put in the journal's place.
+    // The rename must not overwrite a file that has replaced the journal meanwhile.
     yield* old.verify(path)
     const renamed = Result.isFailure(completed) ? completed : yield* Effect.result(fs.rename(draftPath, path))
     if (Result.isFailure(renamed)) return Result.fail(renamed.failure)

@@ -1,5 +1,5 @@
 /**
- * An open file that only this process appends to, and that notices when that stops being true.
+ * An append-only file that detects when it is removed, replaced, or written by another process.
  */
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
@@ -10,7 +10,7 @@ import * as Scope from "effect/Scope"
 import { FileChanged, type IoError } from "./JournalError.ts"
 import * as Modes from "./Modes.ts"
 
-/** What a path leads to. */
+/** The identity and size of the file at a path. */
 export interface Stat {
   /** Device and inode. */
   readonly id: string
@@ -39,7 +39,7 @@ export interface AppendFile {
   readonly truncate: (size: number) => Effect.Effect<void, PlatformError>
   readonly sync: Effect.Effect<void, PlatformError>
   /**
-   * Fails unless the path leads to this file, and nobody else has changed its size. Writes to a file that was removed go on succeeding,
+   * Fails unless the path still names this file, and no other process has changed its size. Writes to a file that was removed still succeed,
    * but no later process finds them. Must not run during an `append`.
    */
   readonly verify: (path: string) => Effect.Effect<void, IoError>

@@ -1,7 +1,7 @@
 /**
- * Keeps what a node learns in a file, so that whatever it has told anybody survives the end of its process.
+ * A write-ahead log in a file: whatever a node has acknowledged or sent survives a crash of its process.
  *
- * Records are written by group commit: one write and one fsync for all that wait. So the busier a node is, the less each value costs.
+ * Records are written by group commit: one write and one fsync for all pending records. So the busier a node is, the less each value costs.
  * docs/JOURNAL.md describes the file.
  *
  * @module
@@ -21,7 +21,7 @@ export { writeTime } from "./Writer.ts"
 export { compactions } from "./compaction/Compactor.ts"
 
 /**
- * What an acknowledged value may survive: `disk`, that the machine loses power; `process`, that the node's process is killed.
+ * The durability levels. An acknowledged value survives a power cut with `disk` (fsync), and a killed process with `process`.
  *
  * @category constants
  * @since 0.2.0
@@ -37,13 +37,13 @@ export const durabilities = ["disk", "process"] as const
 export type Durability = (typeof durabilities)[number]
 
 /**
- * Where and how a node keeps what it learns.
+ * The location and the durability of a node's journal.
  *
  * @category models
  * @since 0.2.0
  */
 export interface Options {
-  /** Each node has a folder of its name in there. */
+  /** The parent folder. Each node has a subfolder with its name. */
   readonly folder: string
   /** Default: `disk`. */
   readonly durability?: Durability
@@ -59,8 +59,8 @@ export interface Options {
 const platform: Writer.Platform = { lock: Lock.hold, bootId, fastPath, tickMs: 1000 }
 
 /**
- * Lets a node keep what it learns in this folder. If that becomes impossible, the node ends with a {@link JournalError}, because it
- * cannot take back what it knows.
+ * Gives a node a journal in this folder. If that cannot be written, the node stops with a {@link JournalError}, because
+ * it cannot roll back its state.
  *
  * @example
  * ```ts

@@ -12,7 +12,7 @@ import * as Predicate from "effect/Predicate"
  * @since 0.2.0
  */
 export class JournalError extends Data.TaggedError("JournalError")<{
-  /** Whether the node could not start, or had to end. */
+  /** Whether the node failed at startup or while it was running. */
   readonly during: "start" | "work"
   readonly message: string
 }> {}
@@ -20,10 +20,10 @@ export class JournalError extends Data.TaggedError("JournalError")<{
 /** The error of a node that must not start. */
 export const refusal = (message: string): JournalError => new JournalError({ during: "start", message })
 
-/** An open file is not what this process has made it. */
+/** An open file was changed by another process. */
 export class FileChanged extends Data.TaggedError("FileChanged")<{ readonly message: string }> {}
 
-/** What using a file can fail with. */
+/** The errors of file operations. */
 export type IoError = PlatformError.PlatformError | FileChanged
 
 /** The reason for an error, in the words of the operating system where it has any. */

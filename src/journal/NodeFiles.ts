@@ -1,5 +1,5 @@
 /**
- * Files as Node has them, for programs that do not provide them. The build puts what this needs of `@effect/platform-node` into the
+ * Node's `FileSystem` and `Path`, for programs that do not provide them. The build puts what this needs of `@effect/platform-node` into the
  * library, which does not depend on that package.
  */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"

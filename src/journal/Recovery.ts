@@ -22,7 +22,7 @@ export interface Target {
   readonly draftPath: string
   /** The cluster of the node; undefined if it has none. */
   readonly cluster: string | undefined
-  /** Identifies the present boot of the machine; empty where the system does not say. */
+  /** The machine's boot id; empty if the system has none. */
   readonly bootId: string
   /** Whether records are acknowledged only after their fsync. */
   readonly syncsEachCommit: boolean

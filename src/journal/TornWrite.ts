@@ -1,5 +1,5 @@
 /**
- * Tells a torn write from damage.
+ * Distinguishes a torn write from corruption.
  *
  * A crash leaves traces of three kinds, and only in what was not yet synced: the file ends within a line; sectors that never reached the
  * disk read as zeros; or the file ends in stale blocks of another file. Everything else is damage, such as a changed byte in a complete

@@ -1,8 +1,8 @@
 /**
  * The journal writer, on any `FileSystem`.
  *
- * Group commit: all records that wait get one write and one fsync, and meanwhile the next batch gathers. So the busier a node is, the
- * less each record costs.
+ * Group commit: all pending records get one write and one fsync, while the next batch accumulates. So the busier a node
+ * is, the less each record costs.
  */
 import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
@@ -32,7 +32,7 @@ export interface Platform {
   readonly lock: (
     folder: string
   ) => Effect.Effect<void, JournalError | PlatformError, FileSystem.FileSystem | Scope.Scope>
-  /** Identifies the present boot of the machine; empty where the system does not say. */
+  /** The machine's boot id; empty if the system has none. */
   readonly bootId: Effect.Effect<string, never, FileSystem.FileSystem>
   readonly fastPath?: FastPath
   /** How often an idle writer verifies its file, and records that were acknowledged without fsync get one. Default: never. */
@@ -41,7 +41,7 @@ export interface Platform {
 
 /** Where and how a journal is written. */
 export interface Options {
-  /** Each node has a folder of its name in there. */
+  /** The parent folder. Each node has a subfolder with its name. */
   readonly folder: string
   /** Default: none. */
   readonly cluster?: string | undefined
@@ -57,7 +57,7 @@ export interface Options {
  * @since 0.2.0
  */
 export const writeTime = Metric.histogram("journal_write_seconds", {
-  description: "How long it took to write and sync what had waited",
+  description: "The duration of a group commit: write and fsync",
   boundaries: [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1]
 })
 
@@ -67,7 +67,7 @@ interface Batch {
   readonly committed: Deferred.Deferred<void>
 }
 
-/** Where the node and the writer meet. */
+/** The records that the node has queued for the writer. */
 interface Backlog {
   /** The batch that takes new records. */
   pending: Batch | undefined

@@ -18,7 +18,7 @@ import { areValues, type Value } from "../protocol/Value.ts"
  * @since 0.3.0
  */
 export interface PutOptions extends RemoveOptions {
-  /** After how long the key expires, never earlier: a number of ms, or a text such as `"30s"` or `"1 hour"`. Default: never. */
+  /** The time to live; the key never expires earlier. It is a number of ms, or a text such as `"30s"` or `"1 hour"`. Default: never. */
   readonly ttl?: number | string | undefined
 }
 
@@ -35,14 +35,17 @@ export interface Announcement {
 }
 
 /**
- * Keys that change, are removed and expire, the same at all nodes sooner or later. Values are any JSON, and readers get copies. A write that is
+ * An eventually consistent map, with removal and expiry. Values are any JSON, and readers get copies. A write that is
  * refused rejects with a `MapError`.
  *
  * @category models
  * @since 0.3.0
  */
 export interface SharedMap {
-  /** Sets a key, and resolves to the new version when this node has it, on disk if it has one. The others get it soon. */
+  /**
+   * Sets a key, and resolves to the new version when this node has it, durably if it has a journal. The other nodes get
+   * it eventually.
+   */
   readonly put: (key: string, value: Value | object, options?: PutOptions) => Promise<string>
   /** The value that a key shows; undefined if there is none. */
   readonly get: (key: string) => Promise<Value | undefined>
@@ -62,14 +65,14 @@ export interface SharedMap {
 export interface Runner {
   /** Rejects if the node has ended. */
   readonly run: <A, E>(effect: Effect.Effect<A, E>) => Promise<A>
-  /** Ends when the node has left, and throws if that had to end. */
+  /** Ends when the node has left, and throws if it has failed. */
   readonly iterate: <A, E>(stream: Stream.Stream<A, E>) => AsyncIterable<A>
 }
 
 const invalid = (message: string): Effect.Effect<never, MapError> =>
   Effect.fail(new MapError({ code: ErrorCode.malformedRequest, message }))
 
-// Plain JavaScript has no compiler that looks at arguments.
+// Arguments are validated at run time, because JavaScript callers have no type checks.
 const checkText = (name: string, text: unknown): Effect.Effect<string, MapError> =>
   typeof text === "string" ? Effect.succeed(text) : invalid(`${name}: must be a string`)
 

@@ -1,6 +1,6 @@
 /**
- * The command line in the process of the test, and what a test wants to know of it: the same as of the executable, without
- * the time that a process and its threads take to start.
+ * Runs the command line in the test's own process. It returns the same output and exit code as the executable, without
+ * the cost of starting a process and its threads.
  */
 import { format } from "node:util"
 import * as ConfigProvider from "effect/ConfigProvider"
@@ -22,8 +22,8 @@ export const lossy =
   "--node-count 7 --rate 20 --time-limit 2.5 --latency 33.3 --nemesis loss,crash --nemesis-interval 0.3 " +
   "--loss-rate 0.85 --latency-dist uniform --topology line --peers topology --network ideal --meeting-ms 0 --repair-interval-ms 0"
 
-/** Simulates where it is asked to, one run after the other. */
-const inPlace = Layer.effect(
+/** A simulator without worker threads: it executes one run after the other. */
+const inProcess = Layer.effect(
   Job.Simulator,
   Effect.gen(function* () {
     const files = yield* Effect.context<FileSystem.FileSystem | Path.Path>()
@@ -50,7 +50,7 @@ export const run = Effect.fnUntraced(function* (
   const console = { ...globalThis.console, log: writer("stdout"), error: writer("stderr") }
   const exit = yield* Main.command(args).pipe(
     Process.withStderrLogging,
-    Effect.provide(inPlace),
+    Effect.provide(inProcess),
     Effect.provideService(Console.Console, console),
     Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnv({ env: { ...variables } })),
     Effect.exit

@@ -38,10 +38,10 @@ describe("a wrong flag", () => {
     { start: "--meeting-ms 3600001", says: ["--meeting-ms: must be an integer from 0 to 3,600,000"] },
     { start: "--peers some", says: ["--peers", '"some"', '"all" | "topology"'] },
     { start: "--log-level loud", says: ["--log-level", '"loud"', '"debug"'] },
-    { start: "--fan-in 2", says: ["--fan-in", " (--help tells more)"] },
+    { start: "--fan-in 2", says: ["--fan-in", " (see --help)"] },
     {
       start: "--fan-out 2",
-      says: ["--fan-out in command maelstrom-gossip; did you mean --fanout? (--help tells more)"]
+      says: ["--fan-out in command maelstrom-gossip; did you mean --fanout? (see --help)"]
     },
     { start: "simulate -w echo --bin ./node.py", says: ["maelstrom-gossip test --bin FILE"] },
     { start: "serve", says: ["--nats", "--out", "index.html"] },
@@ -57,9 +57,9 @@ describe("a wrong flag", () => {
     { start: "test --bin x --nodes a -n a", says: ["--nodes", "two are named a"] },
     { start: "test --bin x --nodes-file /no/such/file", says: ["--nodes-file", "/no/such/file"] },
     { start: "gossip", says: ['"gossip"'] },
-    { start: "simulat", says: ['"simulat" for "maelstrom-gossip"; did you mean simulate? (--help tells more)'] },
+    { start: "simulat", says: ['"simulat" for "maelstrom-gossip"; did you mean simulate? (see --help)'] },
     { start: "MAELSTROM_GOSSIP_FANOUT=many --peers all", says: [`MAELSTROM_GOSSIP_FANOUT: ${range}`] }
-  ])("the mistake in $start is told in one line on standard error, exit code 2", ({ says, start }) =>
+  ])("the mistake in $start is reported in one line on standard error, exit code 2", ({ says, start }) =>
     live(
       Effect.gen(function* () {
         const { args, env } = parseStart(start)
@@ -79,7 +79,7 @@ it.live("serve with flags of its own but without --nats is refused, and does not
   )
 )
 
-it.live("flags work as web pages print them, with other signs for their dashes", () =>
+it.live("flags work as web pages print them, with typographic dashes", () =>
   live(
     Effect.gen(function* () {
       const { exitCode, stdout } = yield* run("simulate –-node-count 3 —rate 10 –time-limit 1".split(" "))

@@ -1,5 +1,5 @@
 /**
- * How `serve` is started with an HTTP port or alone, and whom it then answers.
+ * `serve` with an HTTP port or standalone: its flags, durability and access control.
  */
 import { createServer } from "node:net"
 import { assert, describe, it } from "@effect/vitest"

@@ -148,11 +148,11 @@ export const serve = Effect.fnUntraced(function* (
 /** Starts a cluster of one. */
 export const standalone = (...args: ReadonlyArray<string>) => serve(["--standalone", ...args])
 
-/** Asks again until a response has this status. */
-export const until = <E, R>(status: number, asking: Effect.Effect<Response, E, R>) =>
+/** Retries until a response has this status. */
+export const until = <E, R>(status: number, attempt: Effect.Effect<Response, E, R>) =>
   Effect.retry(
     Effect.filterOrFail(
-      asking,
+      attempt,
       (response) => response.status === status,
       ({ text }) => text
     ),

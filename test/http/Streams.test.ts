@@ -141,7 +141,7 @@ describe.concurrent("event streams", () => {
     )
   )
 
-  it.live("SIGTERM ends the node and its event streams in good order, even with clients that hang", () =>
+  it.live("SIGTERM shuts the node and its event streams down gracefully, even with clients that hang", () =>
     live(
       Effect.gen(function* () {
         const { announce, exitCode, log, port, put, signal, watch } = yield* standalone()

@@ -249,7 +249,7 @@ describe("compaction on a simulated disk", () => {
   })
 
   it.each(["open", "write", "sync", "rename"])(
-    "when the draft's %s fails, the node goes on, and tries again a minute later",
+    "when the draft's %s fails, the node continues, and retries a minute later",
     (failing) => {
       const machine = new Machine().write(bloated)
       const error = PlatformError.systemError({ _tag: "Unknown", module: "FileSystem", method: failing })

@@ -15,7 +15,7 @@ const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)
 const add = (at: number, ...values: ReadonlyArray<Schema.Json>): Entry => ({ set: "gossip", kind: "add", at, values })
 
 describe("the format of a journal", () => {
-  it("the journal of the first version says what it said when it was written", () => {
+  it("the journal of the first version still decodes to the same records", () => {
     const machine = new Machine().write(readFileSync("test/samples/journal-1.txt"))
     assert.deepStrictEqual(Result.getOrThrow(machine.replay()), [
       add(1797720000000, "forgotten by the snapshot"),

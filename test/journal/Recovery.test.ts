@@ -1,5 +1,5 @@
 /**
- * What a process makes of the journal that another has left: torn, damaged, or of another cluster.
+ * Recovery of a journal that is torn, damaged, or of another cluster.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -103,12 +103,12 @@ describe("a damaged journal", () => {
 })
 
 describe("a torn journal", () => {
-  it("a journal that ends anywhere opens with its whole records, and the rest is kept in a copy", () => {
+  it("a journal that ends anywhere opens with its complete records, and the rest is kept in a copy", () => {
     const batches = randomBatches(1, 3, 20)
     const file = writtenByRelease(batches, true)
     for (let size = Records.header.length; size < file.length; size++) {
       const machine = new Machine().write(file.subarray(0, size))
-      // A record that lacks only its line feed is whole.
+      // A record that lacks only its line feed counts as complete.
       const whole = file.lastIndexOf("\n", size) + 1
       const count = file.subarray(0, whole).toString().split('"kind"').length - 1
       assert.deepStrictEqual(Result.getOrThrow(machine.replay()), batches.flat().slice(0, count))

@@ -12,7 +12,7 @@ import type { SharedMap } from "maelstrom-gossip/promises"
 /** A server that listens on IPv6 too sees an IPv4 client as `::ffff:203.0.113.9`. */
 const keyOf = (address: string) => `block/${address.replace(/^::ffff:/, "")}`
 
-/** Blocks an address for at least this long. Blocking it again starts the time anew. */
+/** Blocks an address for at least this long. Blocking it again resets the TTL. */
 export const block = (map: SharedMap, address: string, why: string, ttl: string) =>
   map.put(keyOf(address), { why }, { ttl })
 

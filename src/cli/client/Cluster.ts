@@ -17,7 +17,7 @@ export const flags = Flags.parsers({
   ...NatsFlags.described,
   node: Flags.describe(
     "--node NAME",
-    "Which node is asked; any unless given",
+    "The node to ask (any)",
     Flags.last(Flag.String("node")).pipe(
       Flag.withMetavar("name"),
       Flag.map((name): string | undefined => name),
@@ -29,7 +29,7 @@ export const flags = Flags.parsers({
 /** Sends requests to the nodes of a cluster. */
 export type Client = ReturnType<typeof Requests.make>
 
-/** The sender of these commands' requests, which a server's permissions name. */
+/** The sender name in these commands' subjects, to which NATS permissions refer. */
 const self = "cli"
 
 /** Connects to a cluster for as long as `use` runs. Errors become one line, with exit code 1. */
@@ -43,14 +43,14 @@ export const withClient = <A, E extends { readonly message: string }, R>(
     Effect.mapError(({ message }) => new Process.Failed({ message }))
   )
 
-const whoAnswers = {
+const getNodeName = {
   request: { type: "gossip_status" },
   reply: Message.body("gossip_status_ok", { node: Schema.String })
 }
 
 /** The name of a node that answers: the given one, or any. Each node has its own order of values, so a command stays with one. */
 export const pickNode = ({ ask }: Client, node: string | undefined) =>
-  Effect.map(ask(node, whoAnswers), (status) => status.node)
+  Effect.map(ask(node, getNodeName), (status) => status.node)
 
 const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
 

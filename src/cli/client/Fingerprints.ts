@@ -21,7 +21,7 @@ const insert = (slots: BigUint64Array, fingerprint: bigint): boolean => {
   return true
 }
 
-/** Values that are equal as JSON are one. */
+/** An open-addressing hash set of fingerprints. Values that are equal as JSON count as one. */
 export class Fingerprints {
   readonly #salt: string
   #slots = new BigUint64Array(1024)

@@ -18,7 +18,7 @@ export const paced = Effect.fnUntraced(function* <A, E>(poll: Effect.Effect<A, E
   return reply
 })
 
-/** Starts a stream again whenever it ends or fails. A failure is logged, unless it repeats the last one. */
+/** Restarts a stream whenever it ends or fails. A failure is logged, unless it repeats the last one. */
 export const forever = <A>(stream: Stream.Stream<A, { readonly message: string }>): Stream.Stream<A> => {
   let lastWarning: string | undefined
   const warn = ({ message }: { readonly message: string }) => {

@@ -1,5 +1,6 @@
 /**
- * The statuses of all nodes. Each names the nodes that it knows, so a client can tell when all have answered, and need not wait for a timeout.
+ * Collects the status of all nodes. Each status lists the members that its node knows, so a client can detect that all
+ * have answered, without waiting for a timeout.
  */
 import { GossipStatusOk } from "../../gossip/Status.ts"
 import type { Answers } from "../../transport/nats/Requests.ts"

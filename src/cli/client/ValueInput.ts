@@ -10,10 +10,10 @@ import * as Words from "../../text/Words.ts"
 import * as Process from "../Process.ts"
 import * as ValueLines from "./ValueLines.ts"
 
-/** How a string is written so that the shell hands over JSON. */
+/** Quotes a string as JSON, and that for the shell. */
 const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
 
-/** The value that an argument stands for. */
+/** Parses an argument as a JSON value. */
 export const parseArgument = (text: string): Effect.Effect<Value, Process.UsageError> =>
   Effect.fromResult(
     readValue(
@@ -23,7 +23,7 @@ export const parseArgument = (text: string): Effect.Effect<Value, Process.UsageE
     )
   ).pipe(Effect.mapError((message) => new Process.UsageError({ message })))
 
-/** No NATS server takes a larger message. */
+/** The upper limit of NATS's `max_payload`. */
 const maxInputBytes = 64 * 1024 * 1024
 
 const invalidInput = (reason: string) => new Process.UsageError({ message: `standard input: ${reason}` })

@@ -1,5 +1,5 @@
 /**
- * Values as the commands print and read them: JSON, one a line. `parse` takes whatever `print` writes.
+ * JSON Lines, as the commands print and read values. `parse` accepts whatever `print` writes.
  */
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
@@ -11,14 +11,14 @@ import { readValue } from "../../protocol/Literals.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Process from "../Process.ts"
 
-const isTakenByNodes = (literal: string): boolean => Result.isSuccess(readValue(literal, "number", ""))
+const isAcceptedByNodes = (literal: string): boolean => Result.isSuccess(readValue(literal, "number", ""))
 
-/** A number as JavaScript prints it, in a form that nodes take. Any other literal stays as it is. */
+/** Rewrites a number that JavaScript printed into a form that nodes accept. Any other literal is unchanged. */
 const respell = (literal: string): string => {
   const number = Number(literal)
-  if (String(number) !== literal || isTakenByNodes(literal)) return literal
+  if (String(number) !== literal || isAcceptedByNodes(literal)) return literal
   const shortest = number.toExponential()
-  return isTakenByNodes(shortest) ? shortest : number.toExponential(16)
+  return isAcceptedByNodes(shortest) ? shortest : number.toExponential(16)
 }
 
 /**
@@ -35,18 +35,18 @@ export const forNodes = (json: string): string =>
 /** A value as the field of a request. */
 export const forRequest = (value: Value): Printed => new Printed(() => forNodes(JSON.stringify(value)))
 
-/** JSON on one line. It also escapes what JSON need not and a terminal would obey: DEL, C1 controls, and changes of direction. */
+/** Formats JSON on one line. It also escapes DEL, C1 and bidi controls, which JSON allows and a terminal would obey. */
 export const format = (value: Value): string =>
   JSON.stringify(value).replaceAll(
     /[\u007F-\u009F\u202A-\u202E\u2066-\u2069]/g,
     (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
   )
 
-/** The value of a line, or why it has none that a node could carry unaltered. */
+/** Parses a line, or returns why a node could not carry its value unaltered. */
 export const parse = (line: Lines.Line): Result.Result<Value, string> =>
   typeof line === "string" ? readValue(forNodes(line), "value", "not JSON") : Result.fail(line.reason || "not UTF-8")
 
-/** Prints pages of values, no faster than standard output takes them, until they end or it is closed. */
+/** Prints pages of values with backpressure, until they end or stdout is closed. */
 export const print = Effect.fnUntraced(function* <E, R>(pages: Stream.Stream<ReadonlyArray<Value>, E, R>) {
   const stdio = yield* Stdio.Stdio
   const write = (values: ReadonlyArray<Value>) =>

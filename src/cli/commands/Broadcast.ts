@@ -22,10 +22,10 @@ const callFor = (value: Value) => ({
   reply: BroadcastOk
 })
 
-/** How many requests are in flight at most. They all go to one node, which gets them in order. */
+/** The maximum number of requests in flight. They all go to one node, which receives them in order. */
 const batchSize = 500
 
-/** How often the unanswered lines of a batch are sent again. Adding a value twice does no harm. */
+/** How often the unanswered lines of a batch are retried. Adding a value is idempotent. */
 const maxRetries = 2
 
 /** Adds the value of a line. Returns why it is invalid or was refused, if so, and fails if no answer comes. */
@@ -39,7 +39,7 @@ const addLine = ({ ask }: Cluster.Client, node: string, { line }: ValueLines.Num
       })
   })
 
-/** Adds the value of each line of standard input. It goes on after a line that is rejected, and stops if no node answers. */
+/** Adds the value of each line of stdin. It continues after a rejected line, and stops if no node answers. */
 const addLines = Effect.fnUntraced(function* (client: Cluster.Client, wanted: string | undefined) {
   const { stdin } = yield* Stdio.Stdio
   let node = yield* Cluster.pickNode(client, wanted)
@@ -86,7 +86,7 @@ export const broadcast = Command.make(
   {
     ...Cluster.flags,
     text: Argument.String("VALUE").pipe(
-      Argument.withDescription("Any JSON, or - for one value a line of standard input")
+      Argument.withDescription("Any JSON, or - for one value per line of standard input")
     )
   },
   Effect.fnUntraced(function* ({ node, text, ...options }) {
@@ -96,8 +96,8 @@ export const broadcast = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Adds a value to a cluster on NATS. It is done when a node has acknowledged the value, which then spreads to all. " +
-      "A line of standard input that is invalid or refused is named by its number, the others are added, and the exit code is 1."
+    "Adds a value to a cluster on NATS. It exits once a node has acknowledged the value, which then spreads to all. " +
+      "A line of standard input that is invalid or refused is reported with its number, the others are added, and the exit code is 1."
   ),
   Command.withExamples([
     {
@@ -106,7 +106,7 @@ export const broadcast = Command.make(
     },
     {
       command: `${Process.executablePath()} broadcast --nats nats://m1 --cluster shop - < backup.jsonl`,
-      description: "all that read has printed"
+      description: "restores the output of read"
     }
   ])
 )

@@ -19,7 +19,7 @@ export const get = Command.make(
     ...Cluster.flags,
     withConflicts: Flags.toggle(
       "conflicts",
-      "Prints the value with its version, and then those of concurrent writes, one JSON object a line"
+      "Prints the value with its version, and then those of concurrent writes, one JSON object per line"
     ).parser,
     key: Key.argument
   },

@@ -143,7 +143,7 @@ export const judge = Command.make(
     const models = yield* chooseModels(consistencyModels, loaded)
     const history = toHistory(loaded)
     const judgement = check(loaded, history, models)
-    // Troubles fail only a run. A history by itself may be an excerpt, or written by hand.
+    // These problems fail only a run. A history by itself may be an excerpt, or written by hand.
     const found = findTroubles(history, run)
     const troubles = run === undefined ? [] : found
     const notes = run === undefined ? found.map((trouble) => `this would fail a run: ${trouble}`) : []

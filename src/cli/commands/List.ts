@@ -12,7 +12,7 @@ import * as Calls from "../client/map/Calls.ts"
 import * as Nodes from "../client/map/Nodes.ts"
 import * as ValueLines from "../client/ValueLines.ts"
 
-/** All nodes have the same order of keys, so any of them can go on where another has stopped. */
+/** Keys are sorted the same way on all nodes, so paging can fail over to any of them. */
 const pages = (client: Cluster.Client, node: string | undefined, prefix: string) => {
   const read = Nodes.reader(client, node)
   return Stream.paginate<string | undefined, ReadonlyArray<Entry>, Nodes.Failure>(undefined, (after) =>
@@ -29,7 +29,7 @@ export const list = Command.make(
   {
     ...Cluster.flags,
     prefix: Argument.String("PREFIX").pipe(
-      Argument.withDescription("Only the keys that begin with this"),
+      Argument.withDescription("Lists only the keys with this prefix"),
       Argument.withDefault("")
     )
   },
@@ -37,6 +37,6 @@ export const list = Command.make(
     Cluster.withClient(options, (client) => ValueLines.print(pages(client, node, prefix)))
 ).pipe(
   Command.withDescription(
-    "Prints the keys of a cluster on NATS in order, with their values and versions, one JSON object a line."
+    "Prints the keys of a cluster on NATS in order, with their values and versions, one JSON object per line."
   )
 )

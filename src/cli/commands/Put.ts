@@ -20,7 +20,7 @@ const ttl = Flags.last(Flag.String("ttl")).pipe(
     return ms === undefined ? Effect.fail(Flags.invalid("ttl", `must be ${Ttl.expected}`)) : Effect.succeed(ms)
   }),
   Flag.withDefault(undefined),
-  Flag.withDescription(`After how long the key expires, never earlier: ${Ttl.expected} (never)`)
+  Flag.withDescription(`The time to live; the key never expires earlier: ${Ttl.expected} (never)`)
 )
 
 /** The subcommand. */
@@ -39,7 +39,7 @@ export const put = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Sets a key of a cluster on NATS, and replaces its values at all nodes that answer. It is done when these have the write."
+    "Sets a key of a cluster on NATS, and replaces its values at all nodes that answer. It exits once these have the write."
   ),
   Command.withExamples([
     {

@@ -21,6 +21,6 @@ export const read = Command.make("read", Cluster.flags, ({ node, ...options }) =
   )
 ).pipe(
   Command.withDescription(
-    "Prints the values that a node of a cluster on NATS knows, one a line, as JSON. broadcast - takes them again."
+    "Prints one node's values of a cluster on NATS, one JSON value per line. broadcast - accepts this output."
   )
 )

@@ -24,6 +24,6 @@ export const remove = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Removes a key of a cluster on NATS, with its values at all nodes that answer. A key that is not there is no error."
+    "Removes a key of a cluster on NATS, with its values at all nodes that answer. A missing key is not an error."
   )
 )

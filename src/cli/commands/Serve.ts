@@ -1,5 +1,5 @@
 /**
- * `serve`: a node of a cluster on several machines, which talk over NATS, or a cluster of one.
+ * `serve`: runs a node of a cluster on NATS, or a standalone node.
  */
 import { hostname } from "node:os"
 import * as Config from "effect/Config"
@@ -25,11 +25,11 @@ import * as Node from "../node/Node.ts"
 import * as Process from "../Process.ts"
 import * as Sidecar from "../node/Sidecar.ts"
 
-/** A flag of all commands for NATS, which a standalone node does without. Its variable is not read. */
+/** Makes a required NATS flag optional, because a standalone node needs none. Its variable is not read here. */
 const unlessStandalone = (name: string, metavar: string, { flag, description }: Flags.Doc) =>
   Flags.describe(flag, description, Flags.optionalText(name, metavar))
 
-/** The flags besides those of every node. */
+/** The flags, apart from the gossip settings. */
 export const described = {
   ...NatsFlags.described,
   nats: unlessStandalone("nats", "urls", NatsFlags.described.nats),
@@ -37,7 +37,7 @@ export const described = {
   standalone: Flags.toggle("standalone", "Runs a cluster of one, without NATS; it needs no --cluster"),
   node: Flags.describe(
     "--node NAME",
-    "The name of this node, which no other living node of the cluster may have; that of the machine unless given",
+    "The name of this node, unique among the cluster's running nodes (the host name)",
     Flags.optionalText("node", "name")
   ),
   ...NodeFlags.storage,
@@ -51,15 +51,15 @@ export const described = {
   metricsHost: {
     ...Flags.describe(
       "--metrics-host HOST",
-      "The address of that port; only this machine reaches it unless told otherwise (127.0.0.1)",
+      "The address that the metrics port listens on (127.0.0.1)",
       Flags.last(Flag.String("metrics-host")).pipe(Flag.withMetavar("host"), Flag.withDefault("127.0.0.1"))
     ),
     defaultText: "127.0.0.1"
   }
 }
 
-/** Without a listener, this signal opens Node's debugger, where everybody on the machine may run code as the node. */
-const withoutDebugger = Effect.sync(() => {
+/** Without a listener, SIGUSR1 opens Node's inspector, through which any local user could run code as the node. */
+const disableInspectorSignal = Effect.sync(() => {
   // oxlint-disable-next-line no-restricted-globals -- Effect has no service for signals
   process.on("SIGUSR1", constVoid)
 })
@@ -78,7 +78,7 @@ interface TransportFlags extends Omit<NatsFlags.Options, "cluster" | "nats"> {
 
 const usage = (message: string) => new Process.UsageError({ message })
 
-/** A node is never alone by default: one whose `--nats` was forgotten would look healthy, and share nothing. */
+/** Standalone is never the default: a node whose `--nats` was forgotten would look healthy and replicate nothing. */
 const transportOf = Effect.fnUntraced(function* (
   { cluster, data, nats, standalone, ...flags }: TransportFlags,
   node: string
@@ -91,7 +91,7 @@ const transportOf = Effect.fnUntraced(function* (
   if (servers === undefined) {
     return yield* usage(`Missing required flag: --nats, or ${variables.servers}; --standalone runs a cluster of one`)
   }
-  if (cluster === undefined) return yield* usage("Missing required flag: --cluster (--help tells more)")
+  if (cluster === undefined) return yield* usage("Missing required flag: --cluster (see --help)")
   const connection = NatsFlags.connection({ ...flags, cluster, nats: servers })
   return NatsTransport.layer({ ...connection, cluster, node, waitForServer: data === undefined })
 })
@@ -112,17 +112,17 @@ export const serve = Command.make(
       refuseConfigure
     } = flags
     const transport = yield* transportOf(flags, node)
-    // As from a variable that is not set. Node would listen on all addresses.
+    // An unset shell variable expands to "", and Node would then listen on all addresses.
     if (metricsHost === "") return yield* usage("--metrics-host: is empty; name an address, or leave it out")
     const http = yield* Sidecar.configure(flags)
     if (flags.standalone && http === undefined)
       yield* Effect.logWarning("without --http-port, no client reaches this node")
-    yield* withoutDebugger
+    yield* disableInspectorSignal
     const options = Parts.ofService({ ...flags.options, maxMemoryMb, refuseConfigure })
     const map = Layer.provide(ReplicatedMap.layerNoDeps, Parts.configuration(options))
     const parts = http === undefined ? map : Layer.provide(Layer.effectDiscard(Sidecar.serve(http)), map)
-    yield* Monitor.monitored({ host: metricsHost, port: metricsPort }, node, (monitor) =>
-      Storage.withJournal({ data, durability, cluster }, Node.operate(options, transport, Layer.merge(parts, monitor)))
+    yield* Monitor.withMetrics({ host: metricsHost, port: metricsPort }, node, (monitor) =>
+      Storage.withJournal({ data, durability, cluster }, Node.runOn(options, transport, Layer.merge(parts, monitor)))
     ).pipe(
       Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
       Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message }))),
@@ -132,8 +132,8 @@ export const serve = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Runs a node of a cluster on several machines. They talk over NATS, whose server runs beside them. " +
-      "With --http-port, programs in any language use it over HTTP. SIGTERM ends the node in good order."
+    "Runs a node of a cluster whose machines talk over a NATS server. " +
+      "With --http-port, programs in any language use it over HTTP. SIGTERM shuts the node down gracefully."
   ),
   Command.withExamples([
     {

@@ -31,7 +31,7 @@ const alignColumns = (rows: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray
 /** The subcommand. */
 export const status = Command.make(
   "status",
-  { ...Cluster.flags, json: Flags.toggle("json", "Prints all that the nodes tell, one JSON object a line").parser },
+  { ...Cluster.flags, json: Flags.toggle("json", "Prints each node's full status, one JSON object per line").parser },
   Effect.fnUntraced(function* ({ json, node, ...options }) {
     const found = yield* Cluster.withClient(options, ({ ask, askAll }) =>
       node === undefined
@@ -60,7 +60,7 @@ export const status = Command.make(
   })
 ).pipe(
   Command.withDescription(
-    "Shows the nodes of a cluster on NATS: how many values and keys each has, of how many writes it is not sure that everybody was told, and for " +
-      "how long (lag), when a meeting last confirmed values, and the settings that are not the default."
+    "Shows the nodes of a cluster on NATS: each one's values and keys, its unconfirmed writes (not yet known to have spread) and " +
+      "the age of the oldest (lag), when a meeting last confirmed values, and its non-default settings."
   )
 )

@@ -31,7 +31,7 @@ const follow = (client: Cluster.Client, node: string) =>
 
 const watchValues = Effect.fnUntraced(function* (client: Cluster.Client, node: string | undefined) {
   const pick = Cluster.pickNode(client, node)
-  // A cluster that is not there at the start is an error; later, it is waited for.
+  // An unreachable cluster is an error only at the start; later failures are retried.
   yield* pick
   const printed = new Fingerprints(`${yield* Random.nextInt} `)
   const pages = LongPoll.forever(Stream.unwrap(Effect.map(pick, (name) => follow(client, name))))
@@ -45,7 +45,7 @@ export const watch = Command.make(
     ...Cluster.flags,
     prefix: Flags.last(Flag.String("prefix")).pipe(
       Flag.withMetavar("text"),
-      Flag.withDescription(`Watches the keys that begin with this, and not the set; "" for all keys`),
+      Flag.withDescription(`Watches the keys with this prefix instead of the set; "" for all keys`),
       Flag.optional
     )
   },
@@ -55,9 +55,9 @@ export const watch = Command.make(
     )
 ).pipe(
   Command.withDescription(
-    "Prints the values of a cluster on NATS, one a line, as JSON, and then each new one when a node has learned it. " +
-      "With --prefix it prints keys: a put for each that is there, and then puts, removals and expiries. " +
-      "If the node ends, another one is asked."
+    "Prints the values of a cluster on NATS, one JSON value per line, and then each new one as a node learns it. " +
+      "With --prefix it prints keys: a put for each existing one, and then puts, removals and expiries. " +
+      "If its node stops, it fails over to another."
   ),
   Command.withExamples([
     {

@@ -15,7 +15,7 @@ const file = { _tag: "Path", pathType: "file" } as const
 const directory = { _tag: "Path", pathType: "directory" } as const
 const choice = (values: ReadonlyArray<string>) => ({ _tag: "Choice", values }) as const
 
-/** What to offer for a flag or an argument, by its name; that of one command goes by both names. */
+/** The completions of a flag or argument, by its name, or by "command name" where commands differ. */
 const offers: Readonly<Record<string, Completions.ArgumentType>> = {
   bin: file,
   script: file,

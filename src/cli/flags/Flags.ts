@@ -1,5 +1,5 @@
 /**
- * Flags with their descriptions, and the flags of a node. The help and the tables in the documentation are made from them.
+ * Builders for flags that carry their own documentation. The help and the manual's flag tables are generated from it.
  */
 import * as Arr from "effect/Array"
 import type * as Config from "effect/Config"
@@ -13,27 +13,27 @@ import * as Issue from "../../protocol/Issue.ts"
 import * as Range from "../../text/Range.ts"
 import * as Process from "../Process.ts"
 
-/** What is said of a flag. */
+/** The documentation of a flag. */
 export interface Doc {
-  /** As it is written on the command line, with what stands for its value if that is free text: `--out DIR`. */
+  /** The flag as it is typed, with a placeholder if its value is free text: `--out DIR`. */
   readonly flag: string
   readonly description: string
-  /** The values that it takes; empty if it is a switch or takes free text. */
+  /** The accepted values; empty for a switch or free text. */
   readonly accepts: string
-  /** Its default; empty if it has none. */
+  /** The default, formatted; empty if there is none. */
   readonly defaultText: string
 }
 
-/** A flag with its description. */
+/** A flag's parser with its documentation. */
 export interface Described<A> extends Doc {
   readonly parser: Flag.Flag<A>
 }
 
-/** The error for a value that a flag does not take. */
+/** The error for an invalid value of a flag. */
 export const invalid = (name: string, reason: string) =>
   new CliError.ValidationError({ message: Issue.withPath([`--${name}`], reason) })
 
-/** A flag that may be given several times, for instance where a script adds flags of its own. The last one counts. */
+/** Lets a flag be repeated, for instance by a script that appends its own flags. The last occurrence wins. */
 export const last = <A>(flag: Flag.Flag<A>): Flag.Flag<A> =>
   Flag.atLeast(flag, 1).pipe(Flag.filterMap(Arr.last, () => "a value"))
 
@@ -46,15 +46,15 @@ export const number = (name: string, range: Range.Range): Flag.Flag<number> => {
   )
 }
 
-/** A flag that takes a port, and may be left out. */
+/** An optional flag that takes a TCP port. */
 export const optionalPort = (name: string): Flag.Flag<number | undefined> =>
   Flag.withDefault(number(name, { minimum: 1, maximum: 65_535, isInteger: true }), undefined)
 
-/** A flag that takes free text, and may be left out. */
+/** An optional flag that takes free text. */
 export const optionalText = (name: string, metavar: string): Flag.Flag<string | undefined> =>
   last(Flag.String(name)).pipe(Flag.withMetavar(metavar), Flag.withDefault(undefined))
 
-/** A flag that takes a number, which is multiplied by `unit`. */
+/** A documented numeric flag with a default. Its value is multiplied by `unit`. */
 export const numeric = (
   name: string,
   description: string,
@@ -76,7 +76,7 @@ export const numeric = (
   }
 }
 
-/** A flag without a default, that takes free text. */
+/** Documents a parser, with no range and no default to show. */
 export const describe = <A>(flag: string, description: string, parser: Flag.Flag<A>): Described<A> => ({
   flag,
   description,
@@ -85,7 +85,7 @@ export const describe = <A>(flag: string, description: string, parser: Flag.Flag
   parser: Flag.withDescription(parser, description)
 })
 
-/** A flag that takes nothing. */
+/** A documented boolean switch. */
 export const toggle = (name: string, description: string): Described<boolean> =>
   describe(`--${name}`, description, last(Flag.Boolean(name)).pipe(Flag.withDefault(false)))
 
@@ -94,20 +94,20 @@ interface ParserOf extends Struct.Lambda {
   readonly "~lambda.out": this["~lambda.in"] extends Described<infer A> ? Flag.Flag<A> : never
 }
 
-/** The parsers of flags, by the same names. */
+/** Maps a record of documented flags to their parsers. */
 export const parsers = <const Flags extends Record<string, Described<unknown>>>(flags: Flags) =>
   Struct.map(
     flags,
     Struct.lambda<ParserOf>(({ parser }) => parser)
   )
 
-/** A name as code in Markdown. */
+/** Formats a name as inline code in Markdown. */
 export const code = (text: string): string => `\`${text}\``
 
-/** Names as code in Markdown, separated by commas. */
+/** Formats names as inline code in Markdown, separated by commas. */
 export const codes = (names: ReadonlyArray<string>): string => names.map(code).join(", ")
 
-/** A flag's value, or else its variable's. Unlike `Flag.withFallbackConfig`, an error names the variable. */
+/** Falls back to an environment variable. Unlike with `Flag.withFallbackConfig`, an error names the variable. */
 export const orVariable =
   <A>(config: Config.Config<A>) =>
   (flag: Flag.Flag<A>): Flag.Flag<A> =>

@@ -1,5 +1,5 @@
 /**
- * Where a cluster on NATS is, on the command line. The flags and variables have the names that NATS's own tools use.
+ * The flags that locate a cluster on NATS. Flags and variables have the same names as in NATS's own tools.
  */
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
@@ -12,7 +12,7 @@ const text = (name: string, metavar: string) => Flags.last(Flag.String(name)).pi
 
 const variable = (name: string) => Config.withDefault(Config.String(name), undefined)
 
-/** A flag that may be left out, and whose variable is NATS's own. */
+/** An optional flag that falls back to one of NATS's environment variables. */
 const optional = (
   flag: string,
   metavar: string,
@@ -42,16 +42,16 @@ export const described = {
   ),
   cluster: Flags.describe(
     "--cluster NAME",
-    "The name of the cluster; several may share their servers",
+    "The name of the gossip cluster; several may share the same NATS servers",
     text("cluster", "name")
   ),
-  creds: optional("creds", "file", "A file with credentials, as NATS's tools write it", variables.credentials),
-  tlsca: optional("tlsca", "file", "The authority that has signed the certificate of the servers", variables.ca),
-  tlscert: optional("tlscert", "file", "A certificate for this process", variables.certificate),
-  tlskey: optional("tlskey", "file", "The key of that certificate", variables.key)
+  creds: optional("creds", "file", "A NATS credentials file (.creds)", variables.credentials),
+  tlsca: optional("tlsca", "file", "The CA certificate that verifies the servers", variables.ca),
+  tlscert: optional("tlscert", "file", "The client certificate, for mutual TLS", variables.certificate),
+  tlskey: optional("tlskey", "file", "The private key of the client certificate", variables.key)
 }
 
-/** What these flags say. */
+/** The parsed flags. */
 export interface Options {
   readonly nats: string
   readonly cluster: string
@@ -61,7 +61,7 @@ export interface Options {
   readonly tlskey: string | undefined
 }
 
-/** How to connect. */
+/** Converts the flags to connection options. */
 export const connection = ({ creds, nats, tlsca, tlscert, tlskey }: Options): ConnectionOptions => ({
   servers: nats,
   credentials: creds,

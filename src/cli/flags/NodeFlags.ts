@@ -33,7 +33,7 @@ const choice = <const Names extends ReadonlyArray<string>>(
   )
 })
 
-/** The flag that sets a setting; undefined if neither it nor its variable is given. */
+/** The flag for one gossip setting. It parses to undefined if neither it nor its variable is given. */
 const setting = ({ meaning: description, range, values, variable }: Settings.Description, name: Settings.Name) => {
   const flag = name.replaceAll("_", "-")
   const accepts = Range.describe(range)
@@ -52,14 +52,14 @@ const setting = ({ meaning: description, range, values, variable }: Settings.Des
   }
 }
 
-/** Which profile a node has. */
+/** `--profile`: a preset for all settings. */
 export const profile = choice("profile", Settings.profileNames, Node.config.profile, {
-  description: "The values of all settings that are not given",
+  description: "The preset for all settings that are not given",
   defaultText: "default",
   variable: Settings.profileVariable
 })
 
-/** The profile if a flag or its variable names one. Naming one, even `default`, turns publishing off. */
+/** `--profile` for `serve`, without a default: naming any profile, even `default`, turns publishing off. */
 export const givenProfile = last(Flag.Literals("profile", Settings.profileNames)).pipe(
   Flag.map((name): Settings.Profile | undefined => name),
   orVariable(Config.withDefault(Config.Literals(Settings.profileNames, Settings.profileVariable), undefined)),
@@ -68,23 +68,23 @@ export const givenProfile = last(Flag.Literals("profile", Settings.profileNames)
   )
 )
 
-/** Each setting. */
+/** One flag for each gossip setting. */
 export const settings = Record.map(Settings.descriptions, setting)
 
-/** Whom a node sends to. */
+/** `--peers`: the peer selection. */
 export const peers = choice("peers", Node.peerChoices, Node.config.peers, {
-  description: "Whom a node sends to: all nodes, or only the neighbours that the message topology names",
+  description: "Which nodes are peers: all, or only the neighbours in the topology message",
   defaultText: "all",
   variable: Node.peersVariable
 })
 
-/** The environment variable that says where a node keeps what it learns. */
+/** The environment variable for the data folder. */
 export const dataVariable = "MAELSTROM_GOSSIP_DATA"
 
 const data: NodeFlag<string | undefined> = {
   ...describe(
     "--data DIR",
-    "Keeps what the node learns in this folder, one folder a node; a node that starts again goes on from there",
+    "Keeps a journal in this folder, one subfolder per node; a restarted node recovers from it",
     last(Flag.String("data")).pipe(
       Flag.withMetavar("dir"),
       Flag.map((folder): string | undefined => folder),
@@ -106,17 +106,17 @@ const durability = choice(
   Config.Literals(durabilities, durabilityVariable).pipe(Config.withDefault("disk")),
   {
     description:
-      "What a value survives that was acknowledged with --data: disk, a power cut; process, the death of the process",
+      "What an acknowledged write survives with --data: disk, a power cut (fsync); process, a crash of the process",
     defaultText: "disk",
     variable: durabilityVariable
   }
 )
 
-/** Whether and how a node keeps what it learns. Only a node that is a process has these flags. */
+/** The flags of the journal. Simulated nodes do not have them. */
 export const storage = { data, durability }
 
 const maxMemoryDescription =
-  "How many MB of the heap the set and the map may take, each; beyond that, clients' writes are refused"
+  "The heap limit of the set and of the map, each, in MB; beyond it, clients' writes are refused"
 
 const maxMemoryMb: NodeFlag<number | undefined> = {
   flag: "--max-memory-mb",
@@ -134,13 +134,13 @@ const maxMemoryMb: NodeFlag<number | undefined> = {
 const refuseConfigure: NodeFlag<boolean> = {
   ...describe(
     "--refuse-configure",
-    "Answers the message configure with an error, so that no client changes the settings",
+    "Rejects configure messages, so that no client can change the settings",
     last(Flag.Boolean("refuse-configure")).pipe(orVariable(Node.config.refuseConfigure))
   ),
   variable: Node.refuseConfigureVariable
 }
 
-/** What protects a node from its clients. Only a node that is a process has these flags. */
+/** The flags that protect a node from its clients. Simulated nodes do not have them. */
 export const guards = { maxMemoryMb, refuseConfigure }
 
 /** The options of a node: each is its flag's value, else its variable's, else its default. */

@@ -1,8 +1,8 @@
 /**
- * Exports the metrics and the health of a node: at an HTTP port, and to an OpenTelemetry collector.
+ * Exports the metrics and the health of a node: on an HTTP port, and to an OpenTelemetry collector.
  *
- * Only a node that is told to export loads this module. In the executable it is a bundle of its own, with an Effect of its own. So
- * nothing but plain values and promises goes in and out; the metrics themselves are in a `Map`.
+ * This module is loaded lazily, only if an export is configured. In the executable it is a separate bundle with its own
+ * copy of Effect, so only plain values and promises cross the boundary; the metric registry is a `Map`.
  */
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
@@ -34,7 +34,7 @@ const start = Effect.fnUntraced(function* ({ host, metrics, node, notReady, port
   if (config !== undefined) yield* Otlp.start(config, metrics, node)
 })
 
-/** Exports until the function that it returns is called. The promise rejects, with a message for users, if the port is not free. */
+/** Starts exporting, and returns the function that stops it. Rejects with a message for users if the port is in use. */
 export const open = async (options: Options): Promise<() => Promise<void>> => {
   const scope = Scope.makeUnsafe()
   await start(options).pipe(

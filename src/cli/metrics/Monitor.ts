@@ -1,6 +1,6 @@
 /**
- * `--metrics-port`: the metrics of a node while it runs, as Prometheus reads them. The collectors of OpenTelemetry get them as well, if
- * its standard variables name one.
+ * Sets up the metrics of a running node: for Prometheus at `--metrics-port`, and for an OpenTelemetry collector if the
+ * standard variables name one.
  */
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
@@ -20,20 +20,23 @@ import type { Self } from "../../node/Self.ts"
 import { NodeState } from "../../node/State.ts"
 import * as Process from "../Process.ts"
 
-/** Where a node shows its metrics. */
+/** The listen address of the metrics endpoint. */
 export interface Options {
-  /** Undefined: nowhere. */
+  /** Undefined disables the endpoint. */
   readonly port: number | undefined
   readonly host: string
 }
 
-/** What nodes say to each other, and what clients ask and are told. */
-const amongPeers = [...Object.keys(PeerMessage.cases), "gossip_map", "gossip_announced", "gossip_announced_ask"]
-const ofClients = ["broadcast", "read", "map_put", "map_remove", "map_get", "map_list", "map_watch"]
-const types = { in: [...amongPeers, ...ofClients], out: [...amongPeers, ...ofClients.map((type) => `${type}_ok`)] }
+/** The message types between peers, and the requests of clients. */
+const peerTypes = [...Object.keys(PeerMessage.cases), "gossip_map", "gossip_announced", "gossip_announced_ask"]
+const clientTypes = ["broadcast", "read", "map_put", "map_remove", "map_get", "map_list", "map_watch"]
+const types = { in: [...peerTypes, ...clientTypes], out: [...peerTypes, ...clientTypes.map((type) => `${type}_ok`)] }
 
-/** Counters that nothing may touch for a while. They are 0 from the start, so that nobody takes one for missing. */
-const untouched = [
+/**
+ * Counters that may not be incremented for a long time. They are initialized to 0, so that their series never look
+ * absent.
+ */
+const zeroInitialized = [
   Monitoring.meetings,
   repairsSent,
   duplicatesReceived,
@@ -45,9 +48,11 @@ const untouched = [
   ...types.out.flatMap((type) => [Metrics.messagesOut, Metrics.bytesOut].map(Metric.withAttributes({ type })))
 ]
 
-const memory = Metric.gauge("process_resident_memory_bytes", { description: "Memory that the process has" })
+const memory = Metric.gauge("process_resident_memory_bytes", {
+  description: "Resident memory of the process, in bytes"
+})
 
-/** Lets the memory of the process be read for as long as the scope is open. */
+/** Registers the gauge of resident memory until the scope closes. */
 const registerMemory = Effect.gen(function* () {
   const { remove } = Metric.registerUnsafe(memory, yield* Effect.context<never>(), {
     // oxlint-disable-next-line no-restricted-globals -- Effect has no service for this
@@ -59,23 +64,23 @@ const registerMemory = Effect.gen(function* () {
 })
 
 /** The variables that name a collector. */
-const collectors = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"]
+const collectorVariables = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"]
 
-const isCollected = Effect.map(
-  Effect.forEach(collectors, (name) => Config.withDefault(Config.String(name), "")),
+const hasCollector = Effect.map(
+  Effect.forEach(collectorVariables, (name) => Config.withDefault(Config.String(name), "")),
   (urls) => urls.some((url) => url !== "")
 )
 
-/** How long a node that ends waits for a collector to take its last metrics. */
+/** How long a shutdown waits for the final export to the collector. */
 const lastExportTimeout = "300 millis"
 
-/** Shows the metrics of a node until the scope closes. */
-const show = Effect.fnUntraced(function* (options: Options, node: string) {
+/** Exports the metrics of a node until the scope closes. */
+const exportMetrics = Effect.fnUntraced(function* (options: Options, node: string) {
   const context = yield* Effect.context<never>()
   yield* Monitoring.register
   yield* MapMonitoring.register
   yield* registerMemory
-  for (const counter of untouched) counter.updateUnsafe(0, context)
+  for (const counter of zeroInitialized) counter.updateUnsafe(0, context)
   Monitoring.lateness.valueUnsafe(context)
   const metrics = yield* Metric.MetricRegistry
   const logLevel = yield* References.MinimumLogLevel
@@ -93,14 +98,14 @@ const show = Effect.fnUntraced(function* (options: Options, node: string) {
   )
 })
 
-/** Runs a node that shows its metrics, if anybody wants them. `run` is given the part that does so. */
-export const monitored = Effect.fnUntraced(function* <E, R>(
+/** Runs a node, and exports its metrics if a port or a collector is configured. `run` gets the layer that does so. */
+export const withMetrics = Effect.fnUntraced(function* <E, R>(
   options: Options,
   node: string,
   run: (monitor: Layer.Layer<never, Process.UsageError, NodeState | Self>) => Effect.Effect<void, E, R>
 ) {
-  if (options.port === undefined && !(yield* isCollected)) return yield* run(Layer.empty)
+  if (options.port === undefined && !(yield* hasCollector)) return yield* run(Layer.empty)
   yield* Effect.flatMap(Effect.context<never>(), (context) =>
-    Effect.provideService(run(Layer.effectDiscard(show(options, node))), Observer, Monitoring.observe(context))
+    Effect.provideService(run(Layer.effectDiscard(exportMetrics(options, node))), Observer, Monitoring.observe(context))
   ).pipe(Effect.provideService(Metric.CurrentMetricAttributes, { node }))
 })

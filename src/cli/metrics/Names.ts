@@ -3,7 +3,7 @@
  */
 import type * as Metric from "effect/Metric"
 
-/** The exported names of metrics whose names in the library are older. */
+/** Maps the library's older metric names to the exported ones. */
 const names: Readonly<Record<string, string>> = {
   broadcasts_received: "gossip_broadcasts",
   gossip_messages_sent: "gossip_spreading_messages",
@@ -42,5 +42,5 @@ export class Renamed extends Map<string, Registered> {
 
 const units: Readonly<Record<string, string>> = { seconds: "s", milliseconds: "ms", bytes: "By", ratio: "1" }
 
-/** The UCUM unit that the last word of a name says. A count has none: collectors take "1" for a ratio. */
+/** The UCUM unit for a name's suffix. A count has none, because collectors read "1" as a ratio. */
 export const unitOf = (name: string): string => units[name.slice(name.lastIndexOf("_") + 1)] ?? ""

@@ -94,7 +94,7 @@ const readOption = Effect.fnUntraced(function* <A>(option: string, kind: Kind<A>
   )
 })
 
-/** The exporters of the specification that a node does not have. To name only these is to switch OTLP off. */
+/** The specification's exporters that are not supported. Naming only these turns OTLP off. */
 const otherExporters = new Set(["prometheus", "console", "logging", "otlp/stdout"])
 
 const isOtlpSelected = Effect.gen(function* () {
@@ -109,7 +109,7 @@ const isOtlpSelected = Effect.gen(function* () {
   return names.some((name) => name === "otlp") || !names.some((name) => otherExporters.has(name))
 })
 
-/** What the variables say; undefined if they name no collector, or switch the export off. */
+/** Reads the configuration; undefined if the variables name no collector or turn the export off. */
 export const load: Effect.Effect<OtelConfig | undefined> = Effect.gen(function* () {
   if ((yield* read("OTEL_SDK_DISABLED", oneOf("true", "false"))) === "true" || !(yield* isOtlpSelected))
     return undefined

@@ -60,7 +60,7 @@ const post = async ({ timeoutMs, tls, url }: OtelConfig, init: RequestInit | und
   })
 }
 
-/** The `fetch` of Effect's exporter, which would keep its failures to itself. It warns once for each outage. */
+/** The `fetch` for Effect's exporter, which would swallow failures. It warns once per outage. */
 const makeFetch = Effect.fnUntraced(function* (config: OtelConfig) {
   const run = Effect.runForkWith(yield* Effect.context<never>())
   let isFailing = false
@@ -82,7 +82,7 @@ const makeFetch = Effect.fnUntraced(function* (config: OtelConfig) {
   }
 })
 
-/** Exports the metrics of a node until the scope closes, and once more then. */
+/** Exports the metrics of a node periodically, and a last time when the scope closes. */
 export const start = Effect.fnUntraced(function* (config: OtelConfig, metrics: Metric.MetricRegistry, node: string) {
   const { attributes, compression, headers, intervalMs, temporality, url } = config
   const resource = {

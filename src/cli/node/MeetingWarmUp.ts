@@ -1,9 +1,10 @@
 /**
- * A node that wakes among peers first plays a meeting through, with a stand-in that nobody hears.
+ * Warms a node up by running one meeting on a throwaway node with a stub transport.
  *
- * The first message of each kind takes several times as long as later ones, because its schemas are compiled then. All nodes go to
- * their first meeting at the same moment. Where they share a machine, that meeting would be late, and hosts would wait too long in
- * many that follow. Under Maelstrom a node wakes with `topology`, before clients begin.
+ * The first message of each type takes several times as long as later ones, because its schemas are compiled then. All
+ * nodes go to their first meeting at the same moment. If they share a machine, that meeting would be late, and hosts
+ * would overestimate their wait for many meetings after it. Under Maelstrom a node wakes on `topology`, before clients
+ * begin.
  */
 import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
@@ -20,13 +21,13 @@ import * as Self from "../../node/Self.ts"
 import { Transport } from "../../node/Transport.ts"
 import { printer } from "../../protocol/Wire.ts"
 
-const names = Array.from({ length: 25 }, (_, place) => `n${place}`)
+const names = Array.from({ length: 25 }, (_, index) => `n${index}`)
 
-/** What the stand-in is told: in one scene as a guest, in the other as a host. At the end of its input it sends what is due. */
-const scenes = (meeting: number) =>
+/** The throwaway node's input: one script as a guest, one as a host. At the end of its input it sends what is due. */
+const scripts = (meeting: number) =>
   [
     [
-      // With a single host, the stand-in might be that one.
+      // With a single host, the throwaway node might be that host.
       { type: "configure", hosts: 2 },
       { type: "gossip", messages: [1], meeting, wait: 0, needed: 1, ago: 1, count: 0, sum: 0 },
       { type: "broadcast", message: 2 },
@@ -43,10 +44,10 @@ const scenes = (meeting: number) =>
     )
   )
 
-/** Plays the scenes, and returns what the stand-in has printed. It keeps nothing, counts nothing, and logs only what is wrong. */
-export const play = Effect.gen(function* () {
+/** Runs the scripts, and returns the lines that were sent. It has no journal and no metrics, and logs only problems. */
+export const run = Effect.gen(function* () {
   const printed: Array<string> = []
-  for (const lines of scenes(yield* Clock.currentTimeMillis)) {
+  for (const lines of scripts(yield* Clock.currentTimeMillis)) {
     yield* Node.run(parts({ profile: "fast", settings: {}, peers: "all" })).pipe(
       Effect.provideService(Transport, {
         incoming: Stream.fromArray(lines),
@@ -60,15 +61,15 @@ export const play = Effect.gen(function* () {
   return printed
 })
 
-/** The part of a node that gets it ready for its peers. */
+/** Runs the warm-up once the node is awake, if it has peers. */
 export const layer = Effect.gen(function* () {
-  // `Self.identity` would warn of a node that sleeps for long.
+  // `Self.identity` would log a warning if the node stays asleep for long.
   yield* Deferred.await((yield* Self.Self).awake)
   const { nodes } = yield* Self.identity
-  if (nodes.length > 1) yield* play
+  if (nodes.length > 1) yield* run
 }).pipe(
   Effect.orDie,
-  Effect.catchDefect((thrown) => Effect.logError("a defect in the rehearsal", Cause.die(thrown))),
+  Effect.catchDefect((thrown) => Effect.logError("a defect in the warm-up", Cause.die(thrown))),
   Effect.forkScoped,
   Layer.effectDiscard
 )

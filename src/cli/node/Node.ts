@@ -1,6 +1,5 @@
 /**
- * One node on standard input and output, until they end: the executable's main job, and all that it does when it is
- * started without arguments.
+ * Runs one node on stdin and stdout. This is all that the executable does without arguments.
  */
 import * as Config from "effect/Config"
 import * as Console from "effect/Console"
@@ -24,7 +23,7 @@ import * as MeetingWarmUp from "./MeetingWarmUp.ts"
 
 export { type Options, parts, peerChoices }
 
-/** The environment variable that says how a node chooses its peers. */
+/** The environment variable for the peer selection. */
 export const peersVariable = "MAELSTROM_GOSSIP_PEERS"
 
 /** The environment variable that limits the memory of a node's values. */
@@ -33,7 +32,7 @@ export const maxMemoryVariable = "MAELSTROM_GOSSIP_MAX_MEMORY_MB"
 /** The environment variable that makes a node refuse `configure`. */
 export const refuseConfigureVariable = "MAELSTROM_GOSSIP_REFUSE_CONFIGURE"
 
-/** The options as the environment has them, each read from its variable. */
+/** The node's options, read from environment variables. */
 export const config = {
   settings: Config.all(Settings.config),
   profile: Settings.profileConfig,
@@ -42,7 +41,7 @@ export const config = {
   refuseConfigure: Config.withDefault(Config.Boolean(refuseConfigureVariable), false)
 }
 
-const reportSettings = ({ peers, profile, publish, settings }: Options) =>
+const logSettings = ({ peers, profile, publish, settings }: Options) =>
   Effect.annotateLogs(Effect.logInfo("settings"), {
     profile,
     ...Settings.change(Settings.profiles[profile], settings),
@@ -50,16 +49,18 @@ const reportSettings = ({ peers, profile, publish, settings }: Options) =>
     ...(publish === true ? { spreading: "publish" } : {})
   })
 
-const reportCounters = (level: LogLevel.Severity) =>
+const logCounters = (level: LogLevel.Severity) =>
   Effect.flatMap(Status.counters, (counters) => Effect.annotateLogs(Effect.logWithLevel(level)("counters"), counters))
 
-/** How often the counters are logged at level debug. Maelstrom kills its nodes, so these never come to the last report. */
+/** How often the counters are logged at level debug. Maelstrom kills its nodes, so they never log the final report. */
 const reportInterval = "5 seconds"
 
-/** Maelstrom's clients wait for 5 seconds. It reads nothing more of a node that answers one of them later. */
+/**
+ * Maelstrom's clients time out after 5 seconds, and Maelstrom stops reading from a node that replies later than that.
+ */
 const latestReply = "4 seconds"
 
-/** Emits once for every SIGUSR2 that the process gets. */
+/** Emits once for each SIGUSR2. */
 const userSignals = Stream.callback<void>((queue) =>
   Effect.acquireRelease(
     Effect.sync(() => {
@@ -73,45 +74,45 @@ const userSignals = Stream.callback<void>((queue) =>
   )
 )
 
-const greet = Effect.gen(function* () {
+const explainIfInteractive = Effect.gen(function* () {
   const { stdinIsTerminal } = yield* Stdio.Stdio
   if (!(yield* stdinIsTerminal)) return
   yield* Console.error(
-    "This is a node for Maelstrom. It waits on standard input for messages, one JSON object a line, the first an init:\n" +
+    "This is a node for Maelstrom. It reads messages from standard input, one JSON object per line, the first an init:\n" +
       '{"src":"c0","dest":"n1","body":{"type":"init","msg_id":1,"node_id":"n1","node_ids":["n1","n2"]}}\n' +
-      "Ctrl-D ends it; --help tells more."
+      "Ctrl-D ends it; see --help."
   )
 })
 
 /**
- * Runs a node over this transport, with further parts, which may use the set. Its log begins with the settings, and ends with the counters.
+ * Runs a node on a transport, with extra parts that may use the set. It logs its settings first and its counters last.
  */
-export const operate = Effect.fnUntraced(function* <E, R, E2 = never>(
+export const runOn = Effect.fnUntraced(function* <E, R, E2 = never>(
   options: Options,
   transport: Layer.Layer<Transport, E, R>,
-  further: Layer.Layer<never, E2, Node.Provided | Gossip | LocalNode>
+  extraParts: Layer.Layer<never, E2, Node.Provided | Gossip | LocalNode>
 ) {
-  yield* reportSettings(options)
-  // Immediately: the signal ends a process that does not listen yet.
+  yield* logSettings(options)
+  // Start immediately: SIGUSR2 kills a process that has no listener yet.
   yield* Effect.forkScoped(
-    Stream.runForEach(userSignals, () => reportCounters("Info")),
+    Stream.runForEach(userSignals, () => logCounters("Info")),
     { startImmediately: true }
   )
-  yield* Effect.forkScoped(Effect.forever(Effect.delay(reportCounters("Debug"), reportInterval)))
-  yield* Effect.addFinalizer(() => reportCounters("Info"))
-  yield* Effect.provide(Node.runIn(yield* NodeState, Layer.provideMerge(further, parts(options))), transport)
+  yield* Effect.forkScoped(Effect.forever(Effect.delay(logCounters("Debug"), reportInterval)))
+  yield* Effect.addFinalizer(() => logCounters("Info"))
+  yield* Effect.provide(Node.runIn(yield* NodeState, Layer.provideMerge(extraParts, parts(options))), transport)
 }, Effect.scoped)
 
-/** Runs the node on standard input and output. It ends when standard output takes nothing any more. */
+/** Runs the node on stdin and stdout, until either is closed. */
 export const serve = Effect.fnUntraced(
   function* (options: Options) {
-    yield* greet
-    const node = operate(options, StdioTransport.layer, MeetingWarmUp.layer).pipe(Effect.provide(NodeState.layer()))
+    yield* explainIfInteractive
+    const node = runOn(options, StdioTransport.layer, MeetingWarmUp.layer).pipe(Effect.provide(NodeState.layer()))
     yield* Effect.provideService(node, Node.LatestReply, latestReply)
   },
   Effect.catchTag("OutputClosed", (error) =>
-    // Any other reason is reported when the process ends.
-    Process.isReaderGone(error) ? Effect.logInfo("standard output was closed by its reader") : Effect.void
+    // Any other error is reported when the process exits.
+    Process.isBrokenPipe(error) ? Effect.logInfo("standard output was closed by its reader") : Effect.void
   )
 )
 

@@ -24,26 +24,26 @@ export const described = {
   httpHost: {
     ...Flags.describe(
       "--http-host HOST",
-      `The address of that port; any but loopback needs --http-token-file (${defaultHost})`,
+      `The address that the HTTP API listens on; any but loopback needs --http-token-file (${defaultHost})`,
       Flags.optionalText("http-host", "host")
     ),
     defaultText: defaultHost
   },
   httpTokenFile: Flags.describe(
     "--http-token-file FILE",
-    "A file with the bearer token that every HTTP request must have",
+    "A file with the bearer token that every HTTP request must carry",
     Flags.optionalText("http-token-file", "file")
   )
 }
 
-/** What these flags say. */
+/** The parsed flags. */
 export interface Given {
   readonly httpPort: number | undefined
   readonly httpHost: string | undefined
   readonly httpTokenFile: string | undefined
 }
 
-/** Where the API is served, and to whom. */
+/** The listen address and the bearer token. */
 export interface Options {
   readonly host: string
   readonly port: number
@@ -52,10 +52,10 @@ export interface Options {
 
 const usage = (message: string) => new Process.UsageError({ message })
 
-/** A header carries this unaltered, in any language. */
+/** Printable ASCII, which an HTTP header carries unaltered in any language. */
 const tokenPattern = /^[!-~]{1,4096}$/
 
-/** White space around the token does not count, such as a byte order mark or the end of its line. No error quotes the file. */
+/** Reads the token, trimming white space and a byte order mark. Errors never quote the file, because it is a secret. */
 const readToken = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem
   const refusal = (reason: string) => usage(`--http-token-file ${file}: ${reason}`)
@@ -66,7 +66,7 @@ const readToken = Effect.fnUntraced(function* (file: string) {
   return yield* refusal(`${reason}; "openssl rand -hex 32" makes a token`)
 })
 
-/** Checks the flags, and reads the token. Undefined if there is to be no HTTP API. */
+/** Validates the flags, and reads the token. Returns undefined if the HTTP API is off. */
 export const configure = Effect.fnUntraced(function* ({
   httpHost,
   httpPort: port,
@@ -77,14 +77,14 @@ export const configure = Effect.fnUntraced(function* ({
     return yield* usage(`${httpHost === undefined ? "--http-token-file" : "--http-host"}: needs --http-port`)
   }
   const host = httpHost?.replace(/^\[(.*)\]$/, "$1") ?? defaultHost
-  // As from a variable that is not set. Node would listen on all addresses.
+  // An unset shell variable expands to "", and Node would then listen on all addresses.
   if (host === "") return yield* usage("--http-host: is empty; name an address, or leave it out")
   if (httpTokenFile !== undefined) return { host, port, token: yield* readToken(httpTokenFile) }
   if (isLoopback(host)) return { host, port, token: undefined }
   return yield* usage(`--http-host ${host}: other machines could read and write, so it needs --http-token-file`)
 })
 
-/** Serves the API of the node that this is a part of, until the scope closes. */
+/** Serves the HTTP API of the enclosing node until the scope closes. */
 export const serve = Effect.fnUntraced(function* ({ host, port, token }: Options) {
   const options = {
     backend: yield* Backend.make,
@@ -99,7 +99,8 @@ export const serve = Effect.fnUntraced(function* ({ host, port, token }: Options
       try: async () => (await import("../../http/Server.ts")).open(options),
       catch: (error) => usage(`--http-port ${port}: ${Predicate.isError(error) ? error.message : String(error)}`)
     }),
-    // The server gives its clients less time. This is for a withdrawal that waits for a failed disk.
+    // The server's own grace period is shorter. This bounds the withdrawal of an announcement that waits for a failed
+    // disk.
     (close) => Effect.promise(close).pipe(Effect.interruptible, Effect.timeoutOption("300 millis"))
   )
   yield* Effect.logInfo(`serving HTTP at http://${host.includes(":") ? `[${host}]` : host}:${port}`)

@@ -6,7 +6,7 @@ import * as FileJournal from "../../journal/FileJournal.ts"
 import * as Node from "./Node.ts"
 import * as Process from "../Process.ts"
 
-/** Whether a node has a journal, and of what kind. */
+/** The options of a node's journal. */
 export interface Options {
   /** The folder of the journal; undefined: no journal. */
   readonly data: string | undefined
@@ -15,7 +15,7 @@ export interface Options {
   readonly cluster?: string | undefined
 }
 
-/** The error with the exit code for it. */
+/** Maps a journal error to its exit code: 2 at startup, 3 later. */
 const toProcessError = ({ during, message }: FileJournal.JournalError) =>
   during === "start" ? new Process.UsageError({ message }) : new Process.OutputFailed({ message })
 

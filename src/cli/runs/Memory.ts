@@ -33,9 +33,9 @@ export const estimateBytes = (
   { latency, node_count, rate, time_limit }: Pick<Scenario.Scenario, "latency" | "node_count" | "rate" | "time_limit">,
   settings: Forwarding | undefined
 ): number => {
-  const made = (rate * time_limit) / 1000
-  const requests = made + node_count
-  const values = settings === undefined ? 0 : made / 2
+  const workloadRequests = (rate * time_limit) / 1000
+  const requests = workloadRequests + node_count
+  const values = settings === undefined ? 0 : workloadRequests / 2
   const forwarded = settings === undefined ? 0 : values * forwardsPerValue(settings, node_count, latency)
   return (
     bytesPer.node * node_count +

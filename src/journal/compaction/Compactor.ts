@@ -1,5 +1,5 @@
 /**
- * Compaction: replaces a journal by a shorter one that replays to the same state, while commits go on.
+ * Compaction: replaces a journal by a shorter one that replays to the same state, while commits continue.
  *
  * It starts at a cut between two group commits, where the node's state is exactly that of the records so far. The draft gets the records
  * before the cut of sets without a snapshot, the snapshots of the other sets, and then all that was appended after the cut. Commits stop
@@ -131,7 +131,7 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
   const discard = (draft: AppendFile.AppendFile) =>
     active.current() === draft ? Effect.void : Effect.andThen(Effect.ignore(removeDraft), draft.close)
 
-  /** The journal is whole without compaction, so the node goes on. Often the disk only lacks room for the draft. */
+  /** The journal is intact without compaction, so the node continues. Often the disk only lacks room for the draft. */
   const backOff = (cause: Cause.Cause<IoError>) => {
     retryAtNanos = clock.monotonicTimeNanosUnsafe() + retryAfterNanos
     const reason = Option.match(Cause.findErrorOption(cause), { onNone: () => Cause.pretty(cause), onSome: reasonOf })

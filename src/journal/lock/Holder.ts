@@ -1,5 +1,5 @@
 /**
- * The process that a lock file names, and whether it still lives.
+ * The process that a lock file names, and whether it is still alive.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -7,7 +7,7 @@ import * as Result from "effect/Result"
 import { idOf } from "../AppendFile.ts"
 import * as Socket from "./Socket.ts"
 
-/** A field is empty where the system does not say. Version 0.2.0 writes and reads only the first two. */
+/** A field is empty if the system does not provide it. Version 0.2.0 writes and reads only the first two. */
 export interface Holder {
   readonly pid: number
   /** Boot id and start time, because pids are reused. */
@@ -36,7 +36,7 @@ const thisProcess = () => process
 const readProc = (path: string) =>
   FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.readFileString(`/proc/${path}`), () => ""))
 
-/** Identifies the present boot of the machine; empty where the system does not say. */
+/** The machine's boot id; empty if the system has none. */
 export const bootId = Effect.map(readProc("sys/kernel/random/boot_id"), (text) => text.trim())
 
 /** Empty if the process has ended, or there is no /proc. */

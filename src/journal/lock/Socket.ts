@@ -12,7 +12,7 @@ import { errnoOf } from "../JournalError.ts"
 import * as Modes from "../Modes.ts"
 import { descriptorOf } from "../NodeSyscalls.ts"
 
-/** What can be found out about a process. */
+/** The result of a liveness probe. */
 export type Liveness = "alive" | "dead" | "unknown"
 
 /** Whether this is a name that {@link listen} gives. */

@@ -111,7 +111,7 @@ describe("watch --prefix", () => {
     })
   )
 
-  it.effect("a watcher whose node dies goes on at another, with only what differs", () =>
+  it.effect("a watcher whose node dies fails over to another, and prints only the differences", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
       const { a, b } = cluster.nodes
@@ -129,7 +129,7 @@ describe("watch --prefix", () => {
     })
   )
 
-  it.effect("a node that restarts empty between two pages is not believed until it is current", () =>
+  it.effect("a node that restarts empty between two pages is not trusted until it is current", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
       const { a } = cluster.nodes

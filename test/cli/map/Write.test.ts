@@ -67,7 +67,7 @@ describe("the commands that write a key", () => {
   )
 
   it.effect.each([
-    new NoResponders({ message: "nobody is there" }),
+    new NoResponders({ message: "no responders" }),
     new TemporarilyUnavailable({ dest: "", request: "map_put", text: "shutting down" })
   ])("a put that was certainly not carried out goes to another node: %s", (error) =>
     Effect.gen(function* () {
@@ -83,7 +83,7 @@ describe("the commands that write a key", () => {
     })
   )
 
-  it.effect("a put that got no answer is not sent again, and fails as uncertain", () =>
+  it.effect("a put that got no answer is not retried, and fails as indeterminate", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()
       const asked: Array<string> = []

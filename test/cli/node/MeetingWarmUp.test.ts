@@ -9,12 +9,12 @@ import * as Journal from "../../../src/node/Journal.ts"
 import * as Metrics from "../../../src/node/Metrics.ts"
 
 it.effect(
-  "a rehearsal prints a forward, an arrival, a list and the answers to clients, and no error, whoever hosts at the time",
+  "the warm-up sends a forward, an arrival, a list and replies to clients without an error, whichever node is the host",
   () =>
     Effect.gen(function* () {
       for (let turn = 0; turn < 60; turn++) {
         yield* TestClock.adjust(470)
-        const printed = (yield* MeetingWarmUp.play).join("\n")
+        const printed = (yield* MeetingWarmUp.run).join("\n")
         assert.match(printed, /"gossip", "messages": \[1\], "until": \d+, "msg_id"/)
         assert.match(printed, /"meeting": \d+, "msg_id"/)
         assert.match(printed, /"meeting": \d+, "wait"/)
@@ -24,10 +24,10 @@ it.effect(
     })
 )
 
-it.effect("a rehearsal leaves nothing in the journal, the counters or the log of its node", () =>
+it.effect("the warm-up leaves nothing in the journal, the counters or the log of its node", () =>
   Effect.gen(function* () {
     const traces: Array<unknown> = []
-    const counters = yield* Effect.andThen(MeetingWarmUp.play, Metrics.report).pipe(
+    const counters = yield* Effect.andThen(MeetingWarmUp.run, Metrics.report).pipe(
       Effect.provideService(Journal.Journal, { ...Journal.none, note: (records) => void traces.push(records) }),
       Effect.provideService(Metric.MetricRegistry, new Map()),
       Effect.provideService(References.MinimumLogLevel, "All"),

@@ -16,8 +16,8 @@ import type { Envelope } from "../../../src/protocol/Wire.ts"
 import { init, message } from "../../node/Cluster.ts"
 
 /**
- * What a node with a third peer to forward to has logged after 11 s, if it logs what is of this level and above. Its input is
- * these messages, or stays open if there are none.
+ * The log of a node after 11 s, at this level and above. The node has a third peer to forward to. Its input is these
+ * messages, or stays open if there are none.
  */
 const logAt = (level: "Info" | "Debug", ...messages: ReadonlyArray<Envelope>) =>
   Effect.gen(function* () {
@@ -41,7 +41,7 @@ const settings =
   "repair_interval_ms=1000 message_values=10000 message_bytes=1000000 peers=all"
 
 describe("the log of a node", () => {
-  it.effect("the log of a node begins with the settings that hold", () =>
+  it.effect("the log of a node begins with the effective settings", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* logAt("Info"), [settings])
     })

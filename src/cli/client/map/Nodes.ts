@@ -1,5 +1,6 @@
 /**
- * Which nodes have a map. A request for any node will not do: nodes before 0.3.0 take their share of those, and have none.
+ * Finds the nodes that serve the map. A request to the queue group will not do: nodes before 0.3.0 get their share of
+ * those, and have no map.
  */
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
@@ -25,9 +26,9 @@ export interface MapNodes {
   readonly silent: ReadonlyArray<string>
 }
 
-const advice = "it takes serve or join of version 0.3.0 or later, or ReplicatedMap.layer"
+const advice = "that needs serve or join of version 0.3.0 or later, or ReplicatedMap.layer"
 
-/** Says what it means if a node does not know a request of the map. */
+/** Turns a node's "not supported" error into advice. */
 export const explain =
   (node: string) =>
   (error: Failure): Failure =>
@@ -48,7 +49,7 @@ const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<Statu
   return yield* new Process.Failed({ message: `no node has a map (asked ${asked}${rest}): ${advice}` })
 })
 
-/** Asks for statuses until those that count have come. Without a node that has a map, it waits for the timeout. */
+/** Collects statuses until `areEnough` holds. If no node has a map, it waits for the timeout. */
 const survey = ({ askAll }: Client, areEnough: (answers: Answers<Status>) => boolean) =>
   askAll(
     getStatus,
@@ -64,10 +65,10 @@ const survey = ({ askAll }: Client, areEnough: (answers: Answers<Status>) => boo
   )
 
 /** Nodes that have just started are current within this time, unless they have much to pull. */
-const startUp = Schedule.spaced("100 millis").pipe(Schedule.upTo({ duration: "3 seconds" }))
+const startupSchedule = Schedule.spaced("100 millis").pipe(Schedule.upTo({ duration: "3 seconds" }))
 
 const untilCurrent = (nodes: Effect.Effect<MapNodes, Failure>) =>
-  Effect.repeat(nodes, { until: ({ current }) => current.length > 0, schedule: startUp })
+  Effect.repeat(nodes, { until: ({ current }) => current.length > 0, schedule: startupSchedule })
 
 /** All nodes that have a map. */
 export const findAll = (client: Client): Effect.Effect<MapNodes, Failure> => survey(client, isComplete)
@@ -87,7 +88,7 @@ const pick = Effect.fnUntraced(function* (client: Client, node: string | undefin
 
 const maxRetries = 2
 
-/** Makes a function that reads from one node, and moves on to another if that does not answer and was not given. */
+/** Makes a function that reads from one node, and fails over to another unless the user named the node. */
 export const reader = (client: Client, given: string | undefined) => {
   let node: string | undefined
   return Effect.fnUntraced(function* <A>(read: (node: string, isFollowUp: boolean) => Effect.Effect<A, Failure>) {

@@ -1,6 +1,6 @@
 /**
- * The keys that `watch` has printed, with their versions and without their values. Whatever a node says is compared with them, so that only
- * changes are printed.
+ * The keys that `watch` has printed, with their versions but not their values. Replies are diffed against them, so that
+ * only changes are printed.
  */
 import * as SortedMap from "../../../map/data/SortedMap.ts"
 import type { Change, Entry } from "../../../map/Messages.ts"
@@ -16,7 +16,7 @@ export class Shown {
   readonly #versions = SortedMap.make<string, string>(SortedMap.ascending)
   readonly #deadlinesMs = new Map<string, number>()
 
-  /** Records a change, and returns whether it is one for the reader. */
+  /** Records a change, and returns whether it is new to the reader. */
   apply(change: Change, nowMs: number): boolean {
     const { key } = change
     if (change.type === "put" && this.#versions.get(key) === change.version) return false

@@ -1,8 +1,9 @@
 /**
- * The changes of the keys with a prefix, from one node after another.
+ * Watches the keys with a prefix, failing over from node to node.
  *
- * With each node it lists the keys, and then follows that node's log of changes. The pages of a list are of different moments, so after each
- * page it reads the log up to there. Otherwise the log would repeat older values of the keys in later pages.
+ * On each node it lists the keys, and then follows that node's change log. The pages of a list are not one snapshot, so
+ * after each page it reads the log up to that page's cursor. Otherwise the log would replay older values of the keys in
+ * later pages.
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
@@ -20,7 +21,7 @@ import { Shown } from "./Shown.ts"
 
 const nowMs = Effect.map(Clock.monotonicTimeNanos, (ns) => Number(ns) / 1e6)
 
-/** Who is asked for what, and what the reader has seen. */
+/** A watch on one node, with what the reader has seen. */
 interface Session {
   readonly client: Client
   readonly node: string
@@ -28,7 +29,7 @@ interface Session {
   readonly shown: Shown
 }
 
-/** How far a session has got. */
+/** The progress of a session. */
 type Position =
   | {
       readonly _tag: "Listing"
@@ -77,7 +78,7 @@ const listPage = Effect.fnUntraced(function* (
     }
   }
   const found = [...earlier, ...shown.replace({ after, last: page.next }, entries, atMs)]
-  // After a gap the list goes on: a slow reader of a busy map would never get the last keys if it began again.
+  // After a gap, finish the list first: if it restarted, a slow reader of a busy map would never get the last keys.
   const rest = { cursor: log?.cursor ?? page.cursor, hasGap: hasGap || log === undefined }
   if (page.next !== undefined) {
     return [
@@ -128,7 +129,10 @@ const pick = Effect.fnUntraced(function* (client: Client, wanted: string | undef
   return node ?? (yield* new Process.Failed({ message: `waiting until ${wanted ?? "a node"} is current` }))
 })
 
-/** A put for each key with a prefix, and then every change, in batches. It fails only at its start: later, a cluster is waited for. */
+/**
+ * Emits a put for each key with a prefix, and then every change, in batches. It fails only at the start; later failures
+ * are retried.
+ */
 export const changes = (
   client: Client,
   given: string | undefined,
@@ -142,7 +146,7 @@ export const changes = (
       const shown = new Shown()
       const followAt = (wanted: string | undefined) =>
         Stream.unwrap(Effect.map(pick(client, wanted), (node) => follow({ client, node, prefix, shown })))
-      // It stays with a node until that fails, because another one may be some writes behind.
+      // Stay with a node until it fails, because another may be some writes behind.
       return LongPoll.forever(Stream.unwrap(Effect.map(pick(client, given), (node) => Stream.forever(followAt(node)))))
     })
   )

@@ -1,8 +1,8 @@
 /**
- * A write as a shell script expects it: the next command sees it, whichever nodes answer the two.
+ * Read-your-writes for shell scripts: the next command sees a write, whichever nodes answer the two.
  *
- * So it first asks all nodes for the versions of its key, and names them as replaced. Afterwards it waits until those nodes have the write.
- * A node that does not answer delays the write by some seconds, and never prevents it.
+ * A write first asks all nodes for the versions of its key, and names them as replaced. Afterwards it waits until those
+ * nodes have it. A node that does not answer delays the write by some seconds, but never prevents it.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -59,8 +59,8 @@ interface Written {
 }
 
 /**
- * Writes at the first node that is there and not shutting down. A write that may have arrived is never sent again: if both were carried
- * out, the late one could bring back a key that has been removed meanwhile.
+ * Writes at the first node that is reachable and not shutting down. An indeterminate write is never retried: if both
+ * were applied, the late one could resurrect a key that has been removed meanwhile.
  */
 const writeOnce = Effect.fnUntraced(function* (all: ReadonlyArray<Held>, writers: ReadonlyArray<Held>, send: Send) {
   const replaced = new Set(all.flatMap(({ versions }) => versions))
@@ -81,7 +81,10 @@ const writeOnce = Effect.fnUntraced(function* (all: ReadonlyArray<Held>, writers
   return yield* new Process.Failed({ message: reason })
 })
 
-/** The nodes that do not have a write yet. Once its own node has lost the version to a later write or to expiry, nobody need get it. */
+/**
+ * The nodes that do not have a write yet. Once the version is overwritten or expired on its own node, no other needs
+ * it.
+ */
 const behind = (all: ReadonlyArray<Held>, { node, replaced, version }: Written): ReadonlyArray<string> => {
   const lacks = ({ versions }: Held) => version !== undefined && !versions.includes(version)
   const isOutdated = all.some((held) => held.node === node && lacks(held))

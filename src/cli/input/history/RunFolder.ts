@@ -75,8 +75,9 @@ const parseResults = (text: string): Result.Result<Run, string> => {
 const modelsInPage = (html: string, workload: Workloads.Name): ReadonlyArray<string> | undefined => {
   const [command, subcommand] = /<pre>[^<]*? (simulate|test) --[^<]*<\/pre>/.exec(html) ?? []
   if (command === undefined) return undefined
-  const usual = subcommand === "simulate" && workload === "txn-rw-register" ? "read-committed" : "strict-serializable"
-  const [, models = usual] = / --consistency-models ([\w,-]+)/.exec(command) ?? []
+  const defaultModel =
+    subcommand === "simulate" && workload === "txn-rw-register" ? "read-committed" : "strict-serializable"
+  const [, models = defaultModel] = / --consistency-models ([\w,-]+)/.exec(command) ?? []
   return models.split(",")
 }
 

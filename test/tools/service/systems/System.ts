@@ -11,7 +11,7 @@ export interface StartOptions {
   readonly nodeCount: number
   /** The build of this project. */
   readonly dist: string
-  /** If given, it is told of every put at every node. */
+  /** If given, it is called for every put at every node. */
   readonly watcher?: Watcher
 }
 
