@@ -1,22 +1,22 @@
 #!/usr/bin/env node
 /**
- * The executable. It loads only what its start needs.
+ * The entry point of the executable. It loads only the bundle that its arguments need.
  *
- * A cluster starts many nodes, most of them without arguments, and such a node needs half of the code. So the build
- * makes one bundle of `cli/Node.ts` and one of `cli/Main.ts`. They are CommonJS, because Node 20 takes longer to load
- * ES modules.
+ * A cluster starts many nodes, most of them without arguments, and such a node needs only a part of the code. So the
+ * build makes one bundle of `cli/node/Node.ts` and one of `cli/Main.ts`. They are CommonJS, because Node 20 takes
+ * longer to load ES modules.
  */
 import * as Module from "node:module"
 import { join } from "node:path"
-import * as Bytecode from "./cli/Bytecode.ts"
 
-// From version 22.1 on, Node can keep compiled code for the next start. That helps where the build has left no bytecode.
+// From version 22.1 on, Node can cache compiled code for the next start.
 Module.enableCompileCache?.()
 // oxlint-disable-next-line no-restricted-globals -- Effect is not loaded yet
 const { argv, env } = process
-// A node that keeps what it learns needs more code than others.
+// Only the full bundle has the journal.
 const isPlain = argv.length === 2 && env["MAELSTROM_GOSSIP_DATA"] === undefined
 const bundle = join(__dirname, "cli", isPlain ? "Node.cjs" : "Main.cjs")
-Bytecode.load(bundle, Module.createRequire(bundle)).main()
-// By itself, Node writes that code to disk when the process ends. But Maelstrom ends its nodes by SIGKILL.
+const { main }: { readonly main: () => void } = Module.createRequire(bundle)(bundle)
+main()
+// Node writes that cache only on exit, and Maelstrom stops its nodes with SIGKILL.
 Module.flushCompileCache?.()

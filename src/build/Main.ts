@@ -2,14 +2,12 @@
  * Builds the executable in `dist/`, after the scripts and styles of the HTML pages that it embeds. Each bundle comes
  * with the licence texts of its contents.
  */
-import { setFlagsFromString } from "node:v8"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import * as esbuild from "esbuild"
-import * as Bytecode from "../cli/Bytecode.ts"
 import * as Licences from "./Licences.ts"
 
 const bundle = (options: esbuild.BuildOptions) =>
@@ -105,7 +103,8 @@ const executable = bundle({
     "cli/Http": "src/http/Server.ts"
   },
   plugins: [externalizeLazy],
-  // Code that runs from cached bytecode has `require`, but no `import`.
+  // The lazy bundles are CommonJS too. With `require`, Node need not start its ES module loader and scan them for
+  // exports.
   supported: { "dynamic-import": false },
   format: "cjs",
   platform: "node",
@@ -129,19 +128,6 @@ const writeShims = Effect.gen(function* () {
   yield* FileSystem.FileSystem.use((fs) => fs.copy(`${shimSources}/python`, "dist/cli/shims/python"))
 })
 
-/**
- * Compiles all functions of a bundle eagerly. V8 accepts cached bytecode only if its flags match, so they are reset
- * first.
- */
-const compile = Effect.fnUntraced(function* (file: string) {
-  const fs = yield* FileSystem.FileSystem
-  const source = Buffer.from(yield* fs.readFile(file))
-  setFlagsFromString("--no-lazy")
-  const compiled = Bytecode.script(file, source)
-  setFlagsFromString("--lazy")
-  yield* fs.writeFile(Bytecode.fileOf(file), Bytecode.pack(source, compiled))
-})
-
 const main = Effect.gen(function* () {
   const fs = yield* FileSystem.FileSystem
   // Remove the output of earlier builds, except the library, which `tsc` builds.
@@ -153,7 +139,6 @@ const main = Effect.gen(function* () {
   const { metafile: inExecutable } = yield* executable
   yield* fs.writeFileString("dist/LICENSES.txt", yield* Licences.collect(inPage, inExecutable))
   yield* fs.chmod("dist/maelstrom-gossip.cjs", 0o755)
-  yield* Effect.forEach(["dist/cli/Node.cjs", "dist/cli/Main.cjs"], compile)
   yield* writeShims
   yield* writePlayground
 })
