@@ -384,7 +384,7 @@ export const test = Command.make(
       description: "Five nodes of your own, in any language"
     },
     {
-      command: `${Process.executablePath()} test -w broadcast --bin ./node.py --nemesis partition --virtual-time`,
+      command: `${Process.executablePath()} test -w broadcast --bin ./node.py --virtual-time`,
       description: "A minute of faults in a few seconds, and the same run every time"
     },
     {
