@@ -385,7 +385,7 @@ export const test = Command.make(
     },
     {
       command: `${Process.executablePath()} test -w broadcast --bin ./node.py --virtual-time`,
-      description: "A minute of faults in a few seconds, and the same run every time"
+      description: "A minute of requests in a few seconds, and the same run every time"
     },
     {
       command: `${Process.executablePath()} test -w g-set --bin ./node -- --loud`,
