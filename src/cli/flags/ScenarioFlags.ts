@@ -58,7 +58,10 @@ const splitFaults = (text: string) => (text === none ? [] : text.split(",").flat
 const counterparts = new Map([
   ["kill", "kill is a fault of test; here it is crash, or amnesia if the nodes are to lose their disks too"],
   ["crash", "crash is a fault of simulate; here it is kill, which sends SIGKILL and leaves the node's files"],
-  ["amnesia", "amnesia is a fault of simulate; here it is kill, after which a node has only the files that it wrote"]
+  ["amnesia", "amnesia is a fault of simulate; here it is kill, after which a node has only the files that it wrote"],
+  ["restore", "restore is a fault of simulate; test does not control the files of a process"],
+  ["join", "join is a fault of simulate --publish; in test, init fixes the members for good"],
+  ["leave", "leave is a fault of simulate --publish; in test, init fixes the members for good"]
 ])
 
 /** `--nemesis`, accepting these kinds of fault. */

@@ -22,19 +22,33 @@ import * as Range from "../../text/Range.ts"
 export type { Cause, ClientRequest, MessageFate, MessageName, TimedFault, TimedRequest } from "../history/Inputs.ts"
 
 /**
- * The kinds of fault that the nemesis can inject while the workload runs.
+ * The kinds of fault that the nemesis can inject into any cluster while the workload runs.
  *
  * @category constants
  * @since 0.1.0
  */
-export const faults = Faults.kinds
+export const faults = Faults.basicKinds
 /**
- * One kind of fault.
+ * All kinds of fault: {@link faults}, `restore`, which needs disks, and `join` and `leave`, which need `publish`.
+ *
+ * @category constants
+ * @since 0.3.0
+ */
+export const allFaults = Faults.kinds
+/**
+ * One of {@link faults}.
  *
  * @category models
  * @since 0.1.0
  */
 export type FaultKind = (typeof faults)[number]
+/**
+ * One of {@link allFaults}.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export type AnyFaultKind = (typeof allFaults)[number]
 
 /**
  * The topologies that the `topology` message can suggest to the nodes.
@@ -126,7 +140,7 @@ export const Scenario = Schema.Struct({
   scatter: Schema.optionalKey(numbers.scatter),
   topology: Schema.Literals(topologies),
   /** The kinds of fault that the nemesis starts and heals at random. As in Maelstrom, duplicates count once. */
-  nemesis: Schema.Array(Schema.Literals(faults)),
+  nemesis: Schema.Array(Schema.Literals(allFaults)),
   /** The mean duration of a fault, and of the gap before the next one. */
   nemesis_interval: numbers.nemesis_interval,
   /** The fraction of messages that the fault `loss` drops. */
@@ -154,7 +168,7 @@ export const Scenario = Schema.Struct({
   clock_offset: numbers.clock_offset,
   /**
    * The maximum duration of an fsync. Each takes a uniform time from 0 to this. Nodes have disks if the scenario has a
-   * crash fault. Default: 0.
+   * crash, restore or leave fault. Default: 0.
    */
   sync_time: Schema.optionalKey(numbers.sync_time),
   /** Whether nodes have simulated disks, unless the options of the simulation say so. Default: if a fault needs them. */

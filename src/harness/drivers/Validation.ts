@@ -28,6 +28,21 @@ const invalidReasonOf = (fault: Fault, nodes: ReadonlyArray<NodeId>): string | u
   return unknown === undefined ? undefined : unknownNode(unknown, nodes)
 }
 
+/** Why a scenario cannot have this kind of fault; undefined if it can. */
+export const unsupportedReason = (kind: string, { publish }: Pick<Scenario, "publish">): string | undefined =>
+  (kind === "join" || kind === "leave") && publish !== true
+    ? `${kind} changes the members, which init fixes for good; add --publish (publish: true), so that nodes learn them from a broker`
+    : undefined
+
+/** The kinds of the faults of a scenario, random and scripted. */
+export const faultKinds = ({
+  faults,
+  nemesis = []
+}: Pick<Scenario, "faults"> & { readonly nemesis?: ReadonlyArray<string> }): ReadonlyArray<string> => [
+  ...nemesis,
+  ...faults.map(({ fault }) => descriptorOf(fault).name)
+]
+
 /** Fails if a fault is invalid for this cluster. */
 export const validateFault = (fault: Fault, nodes: ReadonlyArray<NodeId>): Effect.Effect<void, InvalidOptions> => {
   const reason = invalidReasonOf(fault, nodes)
@@ -51,12 +66,16 @@ export const toAsked = <Op extends Operation>(
 
 /**
  * Fails if a scripted fault names an unknown node, puts a node into two groups, has parameters out of range or does not
- * end after it begins, or if a fault or request is scheduled after the run.
+ * end after it begins, if a fault or request is scheduled after the run, or if the cluster cannot have a kind of fault.
  */
 export const validate = Effect.fnUntraced(function* (
-  scenario: Omit<Scenario, "nemesis">,
+  scenario: Omit<Scenario, "nemesis"> & { readonly nemesis?: ReadonlyArray<string> },
   nodes: ReadonlyArray<NodeId>
 ) {
+  for (const kind of faultKinds(scenario)) {
+    const reason = unsupportedReason(kind, scenario)
+    if (reason !== undefined) return yield* refuse(reason)
+  }
   const finalAt = scenario.time_limit + scenario.quiet
   const tooLate = (at: number) =>
     at < finalAt

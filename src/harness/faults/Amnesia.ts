@@ -19,6 +19,7 @@ export const descriptor = ({ disks = false, nodes }: Amnesia): Descriptor => ({
   detail: formatNodes(nodes),
   impact: Impact.ofNodes(nodes, disks ? "down" : "down and wiped"),
   nodes,
+  lostMs: Infinity,
   inflict: ({ crash }) => undoAll(nodes.map((node) => crash(node, false)))
 })
 

@@ -15,6 +15,7 @@ export const descriptor = ({ nodes }: Crash): Descriptor => ({
   detail: formatNodes(nodes),
   impact: Impact.ofNodes(nodes, "down"),
   nodes,
+  lostMs: 0,
   inflict: ({ crash }) => undoAll(nodes.map((node) => crash(node, true)))
 })
 

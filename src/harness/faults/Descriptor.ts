@@ -19,6 +19,11 @@ export interface Descriptor {
   readonly nodes: ReadonlyArray<NodeId>
   /** Why its parameters are invalid in any cluster; undefined if they are valid. */
   readonly invalidReason?: string | undefined
+  /**
+   * Present if it ends the processes of its nodes: how many ms of their latest state it destroys. That is 0 for a crash, and
+   * infinite for amnesia.
+   */
+  readonly lostMs?: number
   /** Starts the fault, and returns a function that heals it. */
   readonly inflict: (injector: Injector) => Undo
 }

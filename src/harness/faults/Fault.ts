@@ -12,12 +12,15 @@ import * as Crash from "./Crash.ts"
 import type { Descriptor } from "./Descriptor.ts"
 import type { Draw, Severity } from "./Sampling.ts"
 import * as Duplicate from "./Duplicate.ts"
+import * as Join from "./Join.ts"
+import * as Leave from "./Leave.ts"
 import * as Loss from "./Loss.ts"
 import * as MajoritiesRing from "./MajoritiesRing.ts"
 import * as OneWay from "./OneWay.ts"
 import * as Partition from "./Partition.ts"
 import * as Pause from "./Pause.ts"
 import * as Reorder from "./Reorder.ts"
+import * as Restore from "./Restore.ts"
 
 /** The schema of any fault. */
 export const schema = Schema.Union([
@@ -30,7 +33,10 @@ export const schema = Schema.Union([
   Pause.Pause,
   Crash.Crash,
   Amnesia.Amnesia,
-  Clock.Clock
+  Clock.Clock,
+  Restore.Restore,
+  Join.Join,
+  Leave.Leave
 ])
 export type Fault = typeof schema.Type
 export const Fault = Data.taggedEnum<Fault>()
@@ -46,11 +52,14 @@ export const descriptorOf: (fault: Fault) => Descriptor = Fault.$match({
   Pause: Pause.descriptor,
   Crash: Crash.descriptor,
   Amnesia: Amnesia.descriptor,
-  Clock: Clock.descriptor
+  Clock: Clock.descriptor,
+  Restore: Restore.descriptor,
+  Join: Join.descriptor,
+  Leave: Leave.descriptor
 })
 
-/** The kinds of fault that the nemesis can inject into a simulation. */
-export const kinds = [
+/** The kinds of fault that need neither backups nor a membership that can change. */
+export const basicKinds = [
   "partition",
   "one-way",
   "loss",
@@ -61,6 +70,9 @@ export const kinds = [
   "amnesia",
   "clock"
 ] as const
+
+/** The kinds of fault that the nemesis can inject into a simulation. */
+export const kinds = [...basicKinds, "restore", "join", "leave"] as const
 
 /** The kinds of fault that the nemesis can inject into real processes. */
 export const processKinds = ["partition", "one-way", "loss", "duplicate", "reorder", "pause", "kill"] as const
@@ -81,9 +93,17 @@ const draws: Readonly<Record<Kind, Draw<Fault>>> = {
   crash: Crash.draw,
   amnesia: Amnesia.draw,
   kill: Amnesia.drawKill,
-  clock: Clock.draw
+  clock: Clock.draw,
+  restore: Restore.draw,
+  join: Join.draw,
+  leave: Leave.draw
 }
 
-/** Generates a random fault of this kind for a cluster. */
-export const draw = (kind: Kind, random: Random.Random, nodes: ReadonlyArray<NodeId>, severity: Severity): Fault =>
-  draws[kind](random, nodes, severity)
+/** Generates a random fault of this kind for a cluster, at a time in ms since the start of its run. */
+export const draw = (
+  kind: Kind,
+  random: Random.Random,
+  nodes: ReadonlyArray<NodeId>,
+  severity: Severity,
+  nowMs = 0
+): Fault => draws[kind](random, nodes, severity, nowMs)

@@ -5,7 +5,7 @@
  * - Of two overlapping losses, duplications, reorderings or errors of one clock, the later one applies. When it ends,
  *   the earlier one starts again.
  * - A node that is paused or crashed twice continues when both faults have ended. It loses its state if either was
- *   amnesia.
+ *   amnesia or a join. Otherwise, of two backups it gets the older.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 
@@ -40,6 +40,10 @@ export interface NodeControl {
   readonly pause: (node: NodeId) => void
   readonly resume: (node: NodeId) => void
   readonly crash: (node: NodeId) => void
+  /** Has a node shut down gracefully. It is restarted like one that has crashed. */
+  readonly leave: (node: NodeId) => void
+  /** Makes a crashed node restart from its disk as that was `ageMs` ago. */
+  readonly rollBack: (node: NodeId, ageMs: number) => void
   /** Restarts a crashed node, with its state or without. */
   readonly restart: (node: NodeId, remembers: boolean) => void
   /** Sets the error of a node's clock; undefined clears it. */
@@ -54,6 +58,8 @@ export interface Injector {
   readonly delay: (jitter: number) => Undo
   readonly pause: (node: NodeId) => Undo
   readonly crash: (node: NodeId, remembers: boolean) => Undo
+  readonly restore: (node: NodeId, ageMs: number) => Undo
+  readonly leave: (node: NodeId, remembers: boolean) => Undo
   readonly setClock: (node: NodeId, error: ClockOffset) => Undo
 }
 
@@ -109,6 +115,15 @@ export const make = (conditions: Conditions, nodes: NodeControl): Injector => {
     pause: (node) => pause(node)(true),
     crash: (node, remembers) => {
       nodes.crash(node)
+      return () => nodes.restart(node, remembers)
+    },
+    restore: (node, ageMs) => {
+      nodes.crash(node)
+      nodes.rollBack(node, ageMs)
+      return () => nodes.restart(node, true)
+    },
+    leave: (node, remembers) => {
+      nodes.leave(node)
       return () => nodes.restart(node, remembers)
     },
     setClock: (node, error) => clock(node)(error)

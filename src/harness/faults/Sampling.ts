@@ -14,8 +14,13 @@ export interface Severity {
   readonly reorder_jitter?: number
 }
 
-/** Generates a random fault for a cluster. */
-export type Draw<Fault> = (random: Random.Random, nodes: ReadonlyArray<NodeId>, severity: Severity) => Fault
+/** Generates a random fault for a cluster, at a time in ms since the start of its run. */
+export type Draw<Fault> = (
+  random: Random.Random,
+  nodes: ReadonlyArray<NodeId>,
+  severity: Severity,
+  nowMs: number
+) => Fault
 
 /** A random integer from 0 to `bound` − 1. */
 export const randomInt = (random: Random.Random, bound: number): number => Math.floor(random.nextDoubleUnsafe() * bound)

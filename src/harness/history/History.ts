@@ -150,6 +150,9 @@ export const ClockError = Data.taggedEnum<ClockError>()
  * - `Pause`: the `nodes` are frozen until the fault ends.
  * - `Crash`: the `nodes` are killed, and restart with what their disks held.
  * - `Amnesia`: the same, but they restart without state. With `disks`, they are executables whose files stay.
+ * - `Restore`: the same, but they restart with their disks as these were `age` ms before the fault.
+ * - `Leave`: the `nodes` shut down gracefully and stop being members. They come back with their disks.
+ * - `Join`: the `nodes` leave for good, and new ones with these names and empty disks join when the fault ends.
  * - `Clock`: some wall clocks are wrong; `errors` lists each node with its {@link ClockError}.
  *
  * @category models

@@ -1,5 +1,5 @@
 /**
- * Scripts of manual actions for a broadcast run, one action per line. For example, `2000 cut-off n4` partitions n4 from
+ * Scripts of manual actions for a run, one action per line. For example, `2000 cut-off n4` partitions n4 from
  * all other nodes 2000 ms after clients start.
  */
 import * as Effect from "effect/Effect"
@@ -13,15 +13,17 @@ import { InvalidOptions } from "../world/ClusterError.ts"
 import { Fault } from "../history/History.ts"
 
 /** The faults that a script can inject. Each lasts until its node is healed. */
-const faults: Readonly<Record<string, (node: NodeId, others: ReadonlyArray<NodeId>) => Fault>> = {
+const faults: Readonly<Record<string, (node: NodeId, others: ReadonlyArray<NodeId>, age: number) => Fault>> = {
   pause: (node) => Fault.Pause({ nodes: [node] }),
   crash: (node) => Fault.Crash({ nodes: [node] }),
   wipe: (node) => Fault.Amnesia({ nodes: [node] }),
-  "cut-off": (node, others) => Fault.Partition({ groups: [[node], others] })
+  "cut-off": (node, others) => Fault.Partition({ groups: [[node], others] }),
+  restore: (node, _, age) => Fault.Restore({ nodes: [node], age }),
+  leave: (node) => Fault.Leave({ nodes: [node] })
 }
 
 /** The verbs that a script accepts. */
-const verbs = ["broadcast", ...Record.keys(faults), "heal"]
+const verbs = ["broadcast", ...Record.keys(faults), "join", "heal"]
 
 /** One line of a script. */
 interface Action {
@@ -31,7 +33,11 @@ interface Action {
   readonly node: NodeId
   /** The value to broadcast; undefined for other actions. */
   readonly message: unknown
+  /** The age of the backup to restore, in ms; 0 for other actions. */
+  readonly age: number
 }
+
+const isMs = (text: string): boolean => /^\d+(?:\.\d+)?$/.test(text)
 
 /** Parses a line, or fails with the reason. */
 const parseLine = (
@@ -41,20 +47,29 @@ const parseLine = (
   const [, time = "", verb = "", node = "", rest = ""] = /^(\S+)\s*(\S*)\s*(\S*)\s*(.*)$/.exec(line) ?? []
   const at = Number(time)
   const nodes = Scenario.nodeIds(node_count)
-  if (!/^\d+(?:\.\d+)?$/.test(time)) return Result.fail("it must begin with a time in ms, as in 2000 cut-off n4")
+  if (!isMs(time)) return Result.fail("it must begin with a time in ms, as in 2000 cut-off n4")
   if (!verbs.includes(verb)) return Result.fail(`the action must be ${list(verbs, "or")}`)
   if (!nodes.includes(node)) return Result.fail(`the nodes are n0 to n${node_count - 1}`)
   if (at >= time_limit + quiet) return Result.fail(`the run ends at ${number(time_limit + quiet)} ms`)
   if (verb === "broadcast") {
     const value = readValue(rest, "value", "a value is JSON, as in 2000 broadcast n4 17")
-    return Result.map(value, (message) => ({ at, verb, node, message }))
+    return Result.map(value, (message) => ({ at, verb, node, message, age: 0 }))
   }
-  if (rest !== "") return Result.fail(`nothing may follow the node, as in ${time} ${verb} ${node}`)
-  if (at < time_limit) return Result.succeed({ at, verb, node, message: undefined })
+  const age = Number(rest)
+  if (verb === "restore" && !(isMs(rest) && age > 0)) {
+    return Result.fail(`the age of the backup in ms must follow the node, as in ${time} restore ${node} 1500`)
+  }
+  if (verb === "join" && at === 0) return Result.fail("all nodes are members at 0 ms; a node can only join later")
+  if (verb !== "restore" && rest !== "")
+    return Result.fail(`nothing may follow the node, as in ${time} ${verb} ${node}`)
+  if (at < time_limit) return Result.succeed({ at, verb, node, message: undefined, age })
   return Result.fail(`clients stop at ${number(time_limit)} ms, and everything is healed then`)
 }
 
-/** Adds a script's faults and broadcasts to a scenario. A fault that no line heals ends when clients stop. */
+/**
+ * Adds a script's faults and broadcasts to a scenario. A fault that no line heals ends when clients stop. A node that joins
+ * is absent until then: since it last left, or else from the start.
+ */
 export const applyScript = Effect.fnUntraced(function* (scenario: Scenario.Scenario, lines: ReadonlyArray<string>) {
   const actions: Array<Action> = []
   for (const [index, line] of lines.entries()) {
@@ -64,14 +79,19 @@ export const applyScript = Effect.fnUntraced(function* (scenario: Scenario.Scena
     actions.push(yield* Effect.mapError(Effect.fromResult(parseLine(line.trim(), scenario)), refuse))
   }
   actions.sort((a, b) => a.at - b.at)
-  const heals = actions.filter(({ verb }) => verb === "heal")
+  const heals = actions.filter(({ verb }) => verb === "heal" || verb === "join")
   const nodes = Scenario.nodeIds(scenario.node_count)
   const scripted: Scenario.Scenario = {
     ...scenario,
-    faults: actions.flatMap(({ at: from, node, verb }) => {
+    faults: actions.flatMap(({ age, at: from, node, verb }) => {
+      if (verb === "join") {
+        const left = actions.findLast((other) => other.verb === "leave" && other.node === node && other.at < from)
+        return [{ fault: Fault.Join({ nodes: [node] }), from: left?.at ?? 0, to: from }]
+      }
       const fault = faults[verb]?.(
         node,
-        nodes.filter((other) => other !== node)
+        nodes.filter((other) => other !== node),
+        age
       )
       const to = heals.find((heal) => heal.node === node && heal.at > from)?.at ?? scenario.time_limit
       return fault === undefined ? [] : [{ fault, from, to }]

@@ -4,6 +4,8 @@
  * A write is readable at once, but only an fsync makes it durable, and that takes time. A power cut keeps a random part
  * of the unsynced data: a file may end anywhere within it, and its sectors may read as zeros. A directory keeps either
  * its synced entries or its latest ones.
+ *
+ * A disk remembers what was durable when, so it can make the backup of any earlier moment.
  */
 import * as ByteSize from "effect/ByteSize"
 import * as Effect from "effect/Effect"
@@ -18,11 +20,16 @@ import type { Gate, Time } from "./Time.ts"
 interface Inode {
   readonly number: number
   readonly size: number
-  /** Begins an fsync, and returns the function that completes it. It covers only what was written before it began. */
-  readonly beginSync: () => () => void
+  /** Begins an fsync, and returns the function that completes it at a time. It covers only what was written before it began. */
+  readonly beginSync: () => (nowMs: number) => void
+  /** A copy of what was durable at a time. */
+  readonly backup: (atMs: number) => Inode
   /** Discards a random part of the unsynced data. */
   readonly tear: (random: Random.Random) => void
 }
+
+/** What a completed fsync has made durable. */
+type Synced<Content> = Content & { readonly atMs: number }
 
 class File implements Inode {
   readonly number: number
@@ -31,6 +38,8 @@ class File implements Inode {
   #size = 0
   /** The durable size. It exceeds the size after a truncation that is not synced. */
   #syncedSize = 0
+  /** Oldest first. They share the buffer, so bytes that were synced are never overwritten in place. */
+  readonly #syncs: Array<Synced<{ readonly bytes: Uint8Array; readonly size: number }>> = []
 
   constructor(number: number) {
     this.number = number
@@ -57,12 +66,24 @@ class File implements Inode {
   }
 
   truncate(size: number): void {
+    this.#bytes = this.#bytes.slice()
     this.#size = size
   }
 
-  beginSync(): () => void {
-    const size = this.#size
-    return () => void (this.#syncedSize = size)
+  beginSync(): (nowMs: number) => void {
+    const [bytes, size] = [this.#bytes, this.#size]
+    return (atMs) => {
+      this.#syncedSize = size
+      this.#syncs.push({ atMs, bytes, size })
+    }
+  }
+
+  backup(atMs: number): File {
+    const synced = this.#syncs.findLast((sync) => sync.atMs <= atMs)
+    const copy = new File(this.number)
+    if (synced !== undefined) copy.append(synced.bytes.subarray(0, synced.size))
+    copy.beginSync()(-Infinity)
+    return copy
   }
 
   tear(random: Random.Random): void {
@@ -82,14 +103,27 @@ class Folder implements Inode {
   readonly size = 0
   entries = new Map<string, Inode>()
   #syncedEntries: ReadonlyMap<string, Inode> = new Map()
+  /** Oldest first. */
+  readonly #syncs: Array<Synced<{ readonly entries: ReadonlyMap<string, Inode> }>> = []
 
   constructor(number: number) {
     this.number = number
   }
 
-  beginSync(): () => void {
+  beginSync(): (nowMs: number) => void {
     const entries = new Map(this.entries)
-    return () => void (this.#syncedEntries = entries)
+    return (atMs) => {
+      this.#syncedEntries = entries
+      this.#syncs.push({ atMs, entries })
+    }
+  }
+
+  backup(atMs: number): Folder {
+    const synced = this.#syncs.findLast((sync) => sync.atMs <= atMs)
+    const copy = new Folder(this.number)
+    for (const [name, inode] of synced?.entries ?? []) copy.entries.set(name, inode.backup(atMs))
+    copy.beginSync()(-Infinity)
+    return copy
   }
 
   tear(random: Random.Random): void {
@@ -136,13 +170,21 @@ export class Disk {
   readonly #time: Time
   readonly #random: Random.Random
   readonly #maxSyncMs: number
-  readonly #root = new Folder(0)
+  #root = new Folder(0)
   #lastInode = 0
 
   constructor(time: Time, random: Random.Random, maxSyncMs: number) {
     this.#time = time
     this.#random = random
     this.#maxSyncMs = maxSyncMs
+  }
+
+  /** Another disk, with what was durable on this one at a time in ms since the start. */
+  backup(atMs: number): Disk {
+    const copy = new Disk(this.#time, this.#random, this.#maxSyncMs)
+    copy.#root = this.#root.backup(atMs)
+    copy.#lastInode = this.#lastInode
+    return copy
   }
 
   /** Boots a machine with this disk. Fsync completions pass through the gate, so a paused process sees them late. */
@@ -159,7 +201,7 @@ export class Disk {
           pendingSyncs.add(resume)
           this.#time.after(this.#random.nextDoubleUnsafe() * this.#maxSyncMs, () => {
             if (!hasPower) return
-            complete()
+            complete(this.#time.now)
             gate(() => {
               if (pendingSyncs.delete(resume)) resume(Effect.void)
             })

@@ -15,7 +15,8 @@ import type { NodeId } from "../../protocol/Message.ts"
 import { deriveRng } from "./Rng.ts"
 import { Disk } from "./Disk.ts"
 import type { Transmission } from "../history/History.ts"
-import type { Gate, Time } from "./Time.ts"
+import type { Start } from "./Process.ts"
+import type { Time } from "./Time.ts"
 
 /** Options for the disks of a cluster. */
 export interface Options {
@@ -40,8 +41,8 @@ export interface AttachedDisk {
   readonly cutPower: () => void
 }
 
-/** Attaches a node's disk to a new process, or an empty disk if the process must not keep any state. */
-export type Disks = (node: NodeId, life: { readonly remembers: boolean; readonly gate: Gate }) => AttachedDisk
+/** Attaches a node's disk to a new process. One that must not keep its state gets a backup or an empty disk. */
+export type Disks = (node: NodeId, life: Omit<Parameters<Start>[1], "send">) => AttachedDisk
 
 /** No other process uses a simulated disk, so it needs no lock and no boot id. */
 const platform: Writer.Platform = { lock: () => Effect.void, bootId: Effect.succeed("") }
@@ -51,15 +52,25 @@ const isJournalError = (error: unknown): error is JournalError => error instance
 /** A node's disk, with a trace of which messages caused each record. */
 class TracedDisk {
   readonly disk: Disk
+  /** Since when the node has had this disk, in ms since the start. */
+  readonly sinceMs: number
   /** For each record in write order, the messages that the node had read since the previous record. */
-  readonly #causes: Array<ReadonlyArray<Transmission>> = []
+  #causes: Array<ReadonlyArray<Transmission>> = []
   #lastRead: ReadonlyArray<Transmission> = []
   /** How many records are known to be durable. Compaction may have dropped them since. */
   #durableCount = 0
   #lastPowerCut = 0
 
-  constructor(disk: Disk) {
+  constructor(disk: Disk, sinceMs: number) {
     this.disk = disk
+    this.sinceMs = sinceMs
+  }
+
+  /** The backup of a time, as the node's disk from `sinceMs` on. Its records keep their numbers, and none counts as lost in a crash. */
+  backup(atMs: number, sinceMs: number): TracedDisk {
+    const copy = new TracedDisk(this.disk.backup(atMs), sinceMs)
+    copy.#causes = this.#causes.map(() => [])
+    return copy
   }
 
   readonly onRead = (messages: ReadonlyArray<Transmission>): void => {
@@ -110,15 +121,19 @@ export const make = Effect.fnUntraced(function* ({ onError, nodes, nodeSeeds, se
       Effect.map(deriveRng(seed, `disk/${nodeSeeds?.[index] ?? index}`), (random) => [node, random] as const)
     )
   )
-  const all = new Map<NodeId, TracedDisk>()
+  /** The disks that each node has had, oldest first. */
+  const all = new Map<NodeId, Array<TracedDisk>>()
   const emptyDisk = (node: NodeId): TracedDisk => {
     const random = randoms.get(node)
     if (random === undefined) throw new Error(`${node} is not a node of this cluster`)
-    return new TracedDisk(new Disk(time, random, maxSyncMs))
+    return new TracedDisk(new Disk(time, random, maxSyncMs), time.now)
   }
-  const attach: Disks = (node, { gate, remembers }) => {
-    const traced = (remembers ? all.get(node) : undefined) ?? emptyDisk(node)
-    all.set(node, traced)
+  const attach: Disks = (node, { backupMs = -Infinity, gate, remembers }) => {
+    const own = all.get(node) ?? []
+    const backup = () => own.findLast(({ sinceMs }) => sinceMs <= backupMs)?.backup(backupMs, time.now)
+    const traced = (remembers ? own.at(-1) : backup()) ?? emptyDisk(node)
+    if (traced !== own.at(-1)) own.push(traced)
+    all.set(node, own)
     const { cutPower, files } = traced.disk.start(gate)
     return {
       withJournal: (process) =>

@@ -16,11 +16,11 @@ import * as Node from "../../node/Node.ts"
 import { Observer } from "../../node/Observer.ts"
 import { ReaderFactory } from "../../node/ReaderFactory.ts"
 import * as State from "../../node/State.ts"
-import { Transport } from "../../node/Transport.ts"
+import { OutputClosed, Transport } from "../../node/Transport.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import { printer } from "../../protocol/Wire.ts"
 import { deriveRng } from "./Rng.ts"
-import * as Broker from "./Broker.ts"
+import { Broker, type Connection } from "./Broker.ts"
 import type { AttachedDisk, Disks } from "./Disks.ts"
 import type { Transmission } from "../history/History.ts"
 import * as NodeListCache from "./NodeListCache.ts"
@@ -125,13 +125,15 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
   )
 
   const makeReader = NodeListCache.reader(nodes)
+  const broker = options.hasBroker === true ? new Broker(nodes) : undefined
 
   const run = Effect.fnUntraced(function* (
     node: NodeId,
     record: NodeRecord,
     input: Input,
     { gate, remembers, send }: Parameters<Start>[1],
-    disk: AttachedDisk | undefined
+    disk: AttachedDisk | undefined,
+    connection: Connection | undefined
   ) {
     const direct = Transport.of({
       incoming: Stream.fromPull(Effect.succeed(input.read)),
@@ -144,7 +146,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
           }
         })
     })
-    const transport = options.hasBroker === true ? Broker.connect(direct, node, nodes) : direct
+    const transport = connection === undefined ? direct : yield* connection.transport(direct)
     const last = remembers && record.state !== undefined ? yield* Ref.get(record.state) : undefined
     const state = yield* Ref.make(last === undefined ? State.initial : State.recover(last))
     record.state = state
@@ -154,6 +156,10 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       `node/${options.nodeSeeds?.[record.index] ?? record.index}/${record.starts++}`
     )
     const process = Node.runIn(state, parts).pipe(
+      Effect.catchIf(
+        (error) => connection !== undefined && error instanceof OutputClosed,
+        () => Effect.void
+      ),
       Effect.provideService(Transport, transport),
       Effect.provideService(ReaderFactory, makeReader),
       Effect.provideService(Random.Random, random),
@@ -183,17 +189,28 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       const record = get(node)
       const disk = disks?.(node, startOptions)
       const input = new Input(time, disk?.onRead)
-      const fiber = fork(run(node, record, input, startOptions, disk))
+      const connection = broker?.connect(node, startOptions.gate)
+      const fiber = fork(run(node, record, input, startOptions, disk, connection))
+      let isLeaving = false
+      const stop = (onExit: () => void) => {
+        isLeaving = true
+        fiber.addObserver(() => time.soon(onExit))
+        fiber.interruptUnsafe()
+      }
       return {
         write: (message) => {
           record.writers.add(message.src)
           input.write(message)
         },
         kill: () => {
+          connection?.close()
           disk?.cutPower()
           input.end()
-          fiber.interruptUnsafe()
-        }
+          // A node with a connection would take this for a request to shut down gracefully.
+          if (connection === undefined) fiber.interruptUnsafe()
+          if (isLeaving) broker?.remove(node)
+        },
+        ...(connection === undefined ? {} : { stop })
       }
     }
   } satisfies LayerNodes<Effect.Error<ReturnType<typeof run>>>

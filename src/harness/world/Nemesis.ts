@@ -18,8 +18,8 @@ import type { Undo } from "../faults/Injector.ts"
 import type { TimedFault } from "../history/Inputs.ts"
 import type { Time } from "./Time.ts"
 
-/** The faults that take nodes out of service. */
-const outages: ReadonlySet<Fault.Kind> = new Set(["pause", "crash", "amnesia", "kill"])
+/** The faults that take nodes out of service. A join is not among them: its first nodes are absent from the start. */
+const outages: ReadonlySet<Fault.Kind> = new Set(["pause", "crash", "amnesia", "kill", "restore", "leave"])
 
 /** Draws the faults of one kind for a workload of this length. They are drawn lazily, because a run may have no end. */
 export const plan = function* (options: {
@@ -36,7 +36,7 @@ export const plan = function* (options: {
   let [from, latestEnd] = outages.has(kind) ? [Math.min(meanMs, workloadMs) / 4, workloadMs / 2] : [0, workloadMs]
   let hasLastedLong = false
   do {
-    const fault = Fault.draw(kind, random, nodes, severity)
+    const fault = Fault.draw(kind, random, nodes, severity, from)
     const [drawnMs, gapMs] = [drawIntervalMs(), drawIntervalMs()]
     const isLastChance: boolean = !hasLastedLong && from + drawnMs + gapMs + minDurationMs > workloadMs
     const to = Math.min(from + Math.max(drawnMs, isLastChance ? minDurationMs : 0), latestEnd)

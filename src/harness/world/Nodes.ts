@@ -1,15 +1,16 @@
 /**
- * The lifecycle of nodes (start, pause, crash, restart), independent of how their processes are implemented.
+ * The lifecycle of nodes (start, pause, crash, leave, restart), independent of how their processes are implemented.
  *
  * A paused node does nothing until it resumes. A crashed node restarts as a new process, with or without its state. If
  * a node crashes while paused, its queued messages are lost, and the new process stays paused until the pause ends.
+ * A node that leaves runs on until it has shut down, or until it is due to restart.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { NodeControl } from "../faults/Injector.ts"
 import type { Transmission } from "../history/History.ts"
 import type { Frame } from "./Network.ts"
 import type { Process, Start } from "./Process.ts"
-import type { Time } from "./Time.ts"
+import type { Gate, Time } from "./Time.ts"
 
 /** The lifecycle state of a node, which outlives its processes. */
 interface Lifecycle {
@@ -18,8 +19,24 @@ interface Lifecycle {
   pendingStarts: number
   /** Whether any of the active crashes wipes its state. */
   isWiped: boolean
+  /** The time of the oldest backup that an active crash restores. */
+  backupMs: number | undefined
+  /** Whether its process was told to shut down. */
+  isLeaving: boolean
   /** The callbacks to run on resume; undefined unless the node is paused. */
   held: Array<() => void> | undefined
+}
+
+const gateOf =
+  (lifecycle: Lifecycle): Gate =>
+  (run) =>
+    lifecycle.held === undefined ? run() : void lifecycle.held.push(run)
+
+const kill = (lifecycle: Lifecycle): void => {
+  const { process } = lifecycle
+  lifecycle.process = undefined
+  lifecycle.isLeaving = false
+  process?.kill()
 }
 
 /** The nodes of a world. They are down until they are started. */
@@ -35,7 +52,10 @@ export class Nodes implements Omit<NodeControl, "setClock" | "restart"> {
     this.#start = start
     this.#send = send
     this.#lifecycles = new Map(
-      nodes.map((node) => [node, { process: undefined, pendingStarts: 1, isWiped: false, held: undefined }])
+      nodes.map((node) => [
+        node,
+        { process: undefined, pendingStarts: 1, isWiped: false, backupMs: undefined, isLeaving: false, held: undefined }
+      ])
     )
   }
 
@@ -50,12 +70,20 @@ export class Nodes implements Omit<NodeControl, "setClock" | "restart"> {
    */
   start(node: NodeId, remembers: boolean): boolean {
     const lifecycle = this.#get(node)
+    if (lifecycle.isLeaving) kill(lifecycle)
     lifecycle.isWiped ||= !remembers
     if (--lifecycle.pendingStarts > 0) return false
-    const gate = (run: () => void) => (lifecycle.held === undefined ? run() : void lifecycle.held.push(run))
+    const { isWiped } = lifecycle
+    const backupMs = isWiped ? undefined : lifecycle.backupMs
     const send = (frame: Frame) => this.#send(frame, node)
-    lifecycle.process = this.#start(node, { remembers: !lifecycle.isWiped, send, gate })
+    lifecycle.process = this.#start(node, {
+      remembers: !isWiped && backupMs === undefined,
+      backupMs,
+      send,
+      gate: gateOf(lifecycle)
+    })
     lifecycle.isWiped = false
+    lifecycle.backupMs = undefined
     if (lifecycle.held !== undefined) lifecycle.process.pause?.()
     return true
   }
@@ -82,8 +110,24 @@ export class Nodes implements Omit<NodeControl, "setClock" | "restart"> {
   readonly crash = (node: NodeId): void => {
     const lifecycle = this.#get(node)
     lifecycle.pendingStarts++
-    lifecycle.process?.kill()
-    lifecycle.process = undefined
+    kill(lifecycle)
+  }
+
+  readonly leave = (node: NodeId): void => {
+    const lifecycle = this.#get(node)
+    const { isLeaving, process } = lifecycle
+    lifecycle.pendingStarts++
+    if (isLeaving) return
+    if (process?.stop === undefined) return kill(lifecycle)
+    lifecycle.isLeaving = true
+    // By the time of either callback, the process may have been killed, and another one started.
+    const ifCurrent = (run: () => void) => () => (lifecycle.process === process ? run() : undefined)
+    gateOf(lifecycle)(ifCurrent(() => process.stop?.(ifCurrent(() => kill(lifecycle)))))
+  }
+
+  readonly rollBack = (node: NodeId, ageMs: number): void => {
+    const lifecycle = this.#get(node)
+    lifecycle.backupMs = Math.min(lifecycle.backupMs ?? Infinity, this.#time.now - ageMs)
   }
 
   readonly pause = (node: NodeId): void => {

@@ -172,6 +172,11 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
       nodes.crash(node)
       setup.onCrash(node)
     },
+    leave: (node) => {
+      nodes.leave(node)
+      setup.onCrash(node)
+    },
+    rollBack: nodes.rollBack,
     restart: (node, remembers) => {
       if (!nodes.start(node, remembers)) return
       network.unsilence(node)

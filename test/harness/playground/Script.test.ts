@@ -41,10 +41,13 @@ describe("a script", () => {
 
   it.effect.each<readonly [line: string, facts: ReadonlyArray<string>]>([
     ["crash n0", ["time", "ms"]],
-    ["1 sing n0", ["broadcast, pause, crash, wipe, cut-off or heal"]],
-    ["1 constructor n0", ["broadcast, pause, crash, wipe, cut-off or heal"]],
+    ["1 sing n0", ["broadcast, pause, crash, wipe, cut-off, restore, leave, join or heal"]],
+    ["1 constructor n0", ["broadcast, pause, crash, wipe, cut-off, restore, leave, join or heal"]],
     ["1 crash n3", ["n0", "n2"]],
     ["1 crash n0 n1", ["1 crash n0"]],
+    ["1 restore n0", ["age", "1 restore n0 1500"]],
+    ["1 restore n0 0", ["age"]],
+    ["0 join n0", ["0 ms"]],
     ["5000 crash n0", ["5,000 ms"]],
     ["6000 broadcast n0 1", ["6,000 ms"]],
     ["1 broadcast n0", ["JSON"]],

@@ -21,6 +21,8 @@ const noopControl: NodeControl = {
   pause: constVoid,
   resume: constVoid,
   crash: constVoid,
+  leave: constVoid,
+  rollBack: constVoid,
   restart: constVoid,
   setClock: constVoid
 }
@@ -196,6 +198,8 @@ describe("the nemesis", () => {
     const nodeControl: NodeControl = {
       pause: target,
       crash: target,
+      leave: target,
+      rollBack: constVoid,
       resume: (node) => affected.delete(node),
       restart: (node, remembers) => {
         affected.delete(node)
@@ -228,7 +232,7 @@ describe("the nemesis", () => {
     return { affected, changes, conditions, most, periods, targeted }
   })
 
-  it.effect.each(Scenario.faults)(
+  it.effect.each(Scenario.allFaults)(
     "the fault %s toggles at uniform intervals around the mean, and ends with the workload",
     (fault) =>
       Effect.gen(function* () {
@@ -251,7 +255,7 @@ describe("the nemesis", () => {
       })
   )
 
-  it.effect.each(Scenario.faults)("the fault %s ends with the workload if it would last longer", (fault) =>
+  it.effect.each(Scenario.allFaults)("the fault %s ends with the workload if it would last longer", (fault) =>
     Effect.gen(function* () {
       const runs = yield* Effect.forEach(seeds, (seed) => scheduled(fault, 200_000, seed))
       const last = runs.map(({ periods }) => periods.at(-1)?.to ?? 0)
@@ -360,7 +364,7 @@ const latency = 20
 const isNode = new Set(Scenario.nodeIds(nodeCount))
 
 /** A run under one kind of fault, on the ideal network. */
-const run = (kind: Scenario.FaultKind, scenario: Partial<Scenario.Scenario> = {}) =>
+const run = (kind: Scenario.AnyFaultKind, scenario: Partial<Scenario.Scenario> = {}) =>
   Simulation.run({
     scenario: {
       ...Scenario.defaults,

@@ -3,16 +3,16 @@
  * node learned them.
  *
  * They are derived from the messages and the faults alone. A node that restarts with empty state has lost every value
- * that it received before.
+ * that it received before, and one that restarts from a backup those that it received since.
  *
  * @module
  * @since 0.1.0
  */
 import * as Arr from "effect/Array"
-import * as Record from "effect/Record"
 import type { NodeId } from "../../../protocol/Message.ts"
 import { key, type Value } from "../../../protocol/Value.ts"
 import { carriages } from "../propagation/Propagation.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
 import type { History } from "../../history/History.ts"
 import type { Incomplete } from "./SetFull.ts"
 import { list, number } from "../../../text/Words.ts"
@@ -43,15 +43,16 @@ export interface Forgotten {
   readonly by: ReadonlyArray<Holder>
 }
 
-/** When each node lost its state, in ms since the start. */
-const amnesiaTimes = ({ faults }: History): Readonly<Record<NodeId, ReadonlyArray<number>>> => {
-  const wipes = faults.flatMap(({ fault, from }) =>
-    fault._tag === "Amnesia" ? fault.nodes.map((node) => ({ node, from })) : []
-  )
-  return Record.map(
-    Arr.groupBy(wipes, ({ node }) => node),
-    (ofNode) => ofNode.map(({ from }) => from)
-  )
+/** A backup may lack what arrived this long before it was taken, because that was not synced yet. */
+const unsyncedMs = 1000
+
+/** For each node, the faults in which it lost state, each with the time since when. All in ms since the start. */
+const stateLosses = ({ faults }: History) => {
+  const losses = faults.flatMap(({ fault, from, to }) => {
+    const { lostMs = 0, nodes } = descriptorOf(fault)
+    return lostMs === 0 ? [] : nodes.map((node) => ({ node, from, to, since: from - lostMs - unsyncedMs }))
+  })
+  return Arr.groupBy(losses, ({ node }) => node)
 }
 
 /** When each node received each of the wanted values, in ms since the start: by the value's key, then by node. */
@@ -82,11 +83,15 @@ const deliveryTimes = (
 export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): ReadonlyArray<Forgotten> => {
   const missing = incomplete.filter(({ nodes }) => nodes.length === history.nodes.length)
   if (missing.length === 0) return []
-  const byNode = amnesiaTimes(history)
+  const byNode = stateLosses(history)
   const deliveries = deliveryTimes(history, new Set(missing.map(({ value }) => key(value))))
-  /** When a node lost what it had received at time `at`; infinite if it never did. */
+  /** When a node lost what it had received at time `at`; infinite if it never did. One that shuts down receives until it has. */
   const forgottenAt = (node: NodeId, at: number): number =>
-    Math.min(...(byNode[node] ?? []).filter((wipedAt) => at <= wipedAt))
+    Math.min(
+      ...(byNode[node] ?? [])
+        .filter(({ from, since, to }) => since < at && (at <= from || at < to))
+        .map(({ from }) => from)
+    )
   return missing.flatMap(({ value }): ReadonlyArray<Forgotten> => {
     const by = [...(deliveries.get(key(value)) ?? [])].map(([node, times]): Holder => ({
       node,

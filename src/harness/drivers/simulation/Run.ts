@@ -13,7 +13,8 @@ import * as Schema from "effect/Schema"
 import * as Issue from "../../../protocol/Issue.ts"
 import type { NodeId } from "../../../protocol/Message.ts"
 import { names as serviceNames } from "../../../services/Services.ts"
-import type { Operation } from "../../history/History.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
+import type { Fault, Operation } from "../../history/History.ts"
 import type * as Workload from "../../workload/Workload.ts"
 import { InvalidOptions } from "../../world/ClusterError.ts"
 import * as NodeNames from "../../world/NodeNames.ts"
@@ -49,7 +50,7 @@ export interface Options<A, E, R, Op extends Operation> {
   readonly workload: Workload.Workload<Op>
   /**
    * Gives each node a simulated disk, so that a crash can lose unsynced writes. Without disks, state survives a crash
-   * in full. Default: true if the scenario has a crash fault.
+   * in full. Default: true if the scenario has a crash, restore or leave fault.
    */
   readonly disks?: boolean
 }
@@ -70,8 +71,10 @@ const validate = Effect.fnUntraced(function* (scenario: Scenario.Scenario, names
   return nodes
 })
 
-const hasCrashes = ({ faults, nemesis }: Scenario.Scenario): boolean =>
-  nemesis.includes("crash") || faults.some(({ fault }) => fault._tag === "Crash")
+/** The kinds of fault after which a node reads its disk. */
+const readsDisk: ReadonlySet<string> = new Set(["crash", "restore", "leave"])
+
+const noBackups = "restore takes a backup of a disk, and the nodes have none; start with disks: true"
 
 /**
  * Starts the nodes, and advances time until all are ready for clients. The run ends when the scope closes. `progress`
@@ -88,18 +91,29 @@ export const start = Effect.fnUntraced(function* <A, E, R, Op extends Operation>
   const disks = options.disks ?? scenario.disks
   const nodes = yield* validate(scenario, options.nodes)
   yield* Validation.validateInputs(scenario, workload, nodes)
-  const hasDisks = disks ?? hasCrashes(scenario)
+  const kinds = Validation.faultKinds(scenario)
+  const hasDisks = disks ?? kinds.some((kind) => readsDisk.has(kind))
+  if (!hasDisks && kinds.includes("restore")) return yield* new InvalidOptions({ message: noBackups })
   const run = yield* VirtualRun.start(
     { clients: clientCount(scenario), nodes, scenario, topology, clientScheduling: "round-robin", workload },
     ({ time }) => LayerBackend.make({ hasDisks, nodes, parts, scenario }, time),
     progress
   )
+  const refusalOf = (fault: Fault): string | undefined => {
+    const { name } = descriptorOf(fault)
+    const unsupported = Validation.unsupportedReason(name, scenario)
+    if (unsupported !== undefined || hasDisks || !readsDisk.has(name)) return unsupported
+    if (name === "restore") return noBackups
+    // A scenario that scripted this fault would have disks, so the manual run would differ from its replay.
+    return disks === false
+      ? undefined
+      : `${fault._tag}: the nodes have no disks, because the scenario has no ${name} fault; start with disks: true`
+  }
   const guarded: typeof run = {
     ...run,
     inflict: (fault) => {
-      if (fault._tag !== "Crash" || hasDisks || disks === false) return run.inflict(fault)
-      // A scenario that scripted this crash would have disks, so the manual run would differ from its replay.
-      const message = "Crash: the nodes have no disks, because the scenario has no crash fault; start with disks: true"
+      const message = refusalOf(fault)
+      if (message === undefined) return run.inflict(fault)
       return Effect.andThen(Validation.validateFault(fault, nodes), Effect.fail(new InvalidOptions({ message })))
     }
   }

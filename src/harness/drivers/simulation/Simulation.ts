@@ -42,7 +42,7 @@ export interface Options<A, E, R> {
   readonly topology?: "whole" | "own"
   /**
    * Gives each node a simulated disk, so that a crash can lose unsynced writes. Without disks, state survives a crash
-   * in full. Default: true if the scenario has a crash fault.
+   * in full. Default: true if the scenario has a crash, restore or leave fault.
    *
    * @since 0.2.0
    */

@@ -4,6 +4,7 @@
  */
 import type { NodeId } from "../../../protocol/Message.ts"
 import { offsetAfter } from "../../faults/Clock.ts"
+import { descriptorOf } from "../../faults/Fault.ts"
 import type { FaultPeriod, History, Operation } from "../../history/History.ts"
 import type { Case } from "./Case.ts"
 import { ms, readAt } from "./Messages.ts"
@@ -11,6 +12,9 @@ import { ms, readAt } from "./Messages.ts"
 /** What a fault did to a node, phrased to follow its name; undefined if it did not end the node's process. */
 export const describeCrash = ({ fault }: FaultPeriod): string | undefined => {
   if (fault._tag === "Crash") return "crashed"
+  if (fault._tag === "Restore") return `crashed and got a backup ${ms(fault.age)} old`
+  if (fault._tag === "Leave") return "shut down"
+  if (fault._tag === "Join") return "left for good"
   if (fault._tag !== "Amnesia") return undefined
   return fault.disks === true ? "was killed" : "crashed and lost all its state"
 }
@@ -23,7 +27,7 @@ export const firstCrash = (
   until = Infinity
 ): FaultPeriod | undefined =>
   faults
-    .filter(({ fault }) => (fault._tag === "Crash" || fault._tag === "Amnesia") && fault.nodes.includes(node))
+    .filter((period) => describeCrash(period) !== undefined && descriptorOf(period.fault).nodes.includes(node))
     .filter(({ from }) => since <= from && from <= until)
     .toSorted((a, b) => a.from - b.from)[0]
 

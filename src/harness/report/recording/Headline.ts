@@ -59,11 +59,12 @@ const lossDuring =
 /** Scores a fault by the number of values that it wiped and that no node has at the end. */
 const valuesWiped =
   (forgotten: Report.BroadcastReport["forgotten"]) =>
-  ({ fault, from }: FaultPeriod): number =>
-    fault._tag === "Amnesia"
-      ? forgotten.filter(({ by }) => by.some(({ forgot, node }) => forgot === from && fault.nodes.includes(node)))
-          .length
-      : 0
+  ({ fault, from }: FaultPeriod): number => {
+    const { lostMs = 0, nodes } = descriptorOf(fault)
+    return lostMs === 0
+      ? 0
+      : forgotten.filter(({ by }) => by.some(({ forgot, node }) => forgot === from && nodes.includes(node))).length
+  }
 
 /** Describes the values that are missing at the end, if any. */
 const missing = ({ forgotten, verdict: { set } }: Report.BroadcastReport, recording: Recording): string | undefined => {

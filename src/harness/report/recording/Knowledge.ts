@@ -15,8 +15,8 @@ export const holdings = ({ faults, messages, values }: Recording, value: number)
   const amnesias = faults.filter(({ isAmnesia }) => isAmnesia)
   const forgets =
     (node: number, since: number) =>
-    ({ from, nodes }: FaultSpan): boolean =>
-      from >= since && nodes.includes(node)
+    ({ backup = -1, from, nodes }: FaultSpan): boolean =>
+      backup < since && from >= since && nodes.includes(node)
   return (values[value]?.deliveries ?? []).flatMap((delivery) => {
     const message = messages[delivery]
     if (message === undefined) return []

@@ -74,11 +74,12 @@ const explainsReads = ({ messages, values }: Recording, reads: ReturnType<typeof
 
 /** Converts a fault period for the recording, unless it had no impact. */
 const spanOf = ({ fault, from, to }: FaultPeriod, indexOf: (name: string) => number): ReadonlyArray<FaultSpan> => {
-  const found = descriptorOf(fault).impact
+  const { impact: found, lostMs = 0 } = descriptorOf(fault)
   if (found === undefined) return []
   const label = `${found.subject} ${found.condition}`
   const nodes = found.nodes.map(indexOf)
-  return [{ from: micros(from), to: micros(to), label, nodes, isAmnesia: fault._tag === "Amnesia" }]
+  const backup = lostMs > 0 && lostMs < from ? { backup: micros(from - lostMs) } : {}
+  return [{ from: micros(from), to: micros(to), label, nodes, isAmnesia: lostMs > 0, ...backup }]
 }
 
 /** The operations in the evidence of a run's failures. Those of the first failure have their labels. */

@@ -67,8 +67,10 @@ export interface FaultSpan {
   readonly label: string
   /** The affected nodes; none for a fault of the network. */
   readonly nodes: ReadonlyArray<number>
-  /** Whether they lost their state when it began. */
+  /** Whether they lost state when it began. */
   readonly isAmnesia: boolean
+  /** The time of the backup that they were restored from. Default: they lost all their state. */
+  readonly backup?: number
 }
 
 /** An operation that is evidence of a failure. */
@@ -119,7 +121,9 @@ export type RawRecording = Omit<Recording, "values"> & { readonly values: Readon
 const findDeliveries = ({ faults, messages, values }: RawRecording): ReadonlyArray<ReadonlyArray<number>> => {
   const amnesias = faults.filter(({ isAmnesia }) => isAmnesia)
   const hasForgotten = (node: number, learned: number, now: number): boolean =>
-    amnesias.some(({ from, nodes }) => learned <= from && from < now && nodes.includes(node))
+    amnesias.some(
+      ({ backup = -1, from, nodes }) => backup < learned && learned <= from && from < now && nodes.includes(node)
+    )
   const found = values.map((): { readonly by: Array<number>; readonly at: Map<number, number> } => ({
     by: [],
     at: new Map()

@@ -160,6 +160,8 @@ describe("faults that overlap", () => {
       pause: (node) => paused.add(node),
       resume: (node) => paused.delete(node),
       crash: constVoid,
+      leave: constVoid,
+      rollBack: constVoid,
       restart: constVoid,
       setClock: (_, error) => (off = error?.(0))
     })
