@@ -4,14 +4,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
-import type * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
 import { compactions } from "../../src/journal/FileJournal.ts"
 import * as Records from "../../src/journal/Records.ts"
 import * as Journal from "../../src/node/Journal.ts"
-import { commit, Machine, open, path } from "./Machine.ts"
+import { commit, intercepting, Machine, open, path } from "./Machine.ts"
 
 const draftPath = `${path}.new`
 
@@ -64,28 +63,6 @@ const runOn = <A>(machine: Machine, process: Effect.Effect<A>, options = {}): A 
   Effect.runSync(machine.run(process, options))
 
 const compactionCount = Effect.map(Metric.value(compactions), ({ count }) => count)
-
-/** Runs `before` ahead of every operation that changes the disk. */
-const intercepting =
-  (before: (operation: string, name: string) => Effect.Effect<void, PlatformError.PlatformError>) =>
-  (files: FileSystem.FileSystem): FileSystem.FileSystem => {
-    const hook = <A, E, R>(operation: string, name: string, effect: Effect.Effect<A, E, R>) =>
-      Effect.andThen(
-        Effect.suspend(() => before(operation, name)),
-        effect
-      )
-    return {
-      ...files,
-      remove: (name, options) => hook("remove", name, files.remove(name, options)),
-      rename: (from, to) => hook("rename", from, files.rename(from, to)),
-      open: (name, options) =>
-        Effect.map(hook("open", name, files.open(name, options)), (file) => ({
-          ...file,
-          writeAll: (bytes) => hook("write", name, file.writeAll(bytes)),
-          sync: hook("sync", name, file.sync)
-        }))
-    }
-  }
 
 /** Key order and spacing that this program would not write. */
 const foreign = Records.frame(['{ "kind": "unheard-of", "set": "future", "at": 5, "big": 12345678901234567890 }'])

@@ -9,6 +9,7 @@ import * as Logger from "effect/Logger"
 import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
 import * as Path from "effect/Path"
+import type * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
 import type * as Scope from "effect/Scope"
 import { Disk } from "../../src/harness/world/Disk.ts"
@@ -35,6 +36,28 @@ export const commit = (entries: ReadonlyArray<Journal.Entry>) =>
       journal.synced
     )
   )
+
+/** Runs `before` ahead of every operation that changes the disk. */
+export const intercepting =
+  (before: (operation: string, name: string) => Effect.Effect<void, PlatformError.PlatformError>) =>
+  (files: FileSystem.FileSystem): FileSystem.FileSystem => {
+    const hook = <A, E, R>(operation: string, name: string, effect: Effect.Effect<A, E, R>) =>
+      Effect.andThen(
+        Effect.suspend(() => before(operation, name)),
+        effect
+      )
+    return {
+      ...files,
+      remove: (name, options) => hook("remove", name, files.remove(name, options)),
+      rename: (from, to) => hook("rename", from, files.rename(from, to)),
+      open: (name, options) =>
+        Effect.map(hook("open", name, files.open(name, options)), (file) => ({
+          ...file,
+          writeAll: (bytes) => hook("write", name, file.writeAll(bytes)),
+          sync: hook("sync", name, file.sync)
+        }))
+    }
+  }
 
 /** A machine whose disk has the folder of n1. An fsync takes up to 10 ms. */
 export class Machine {
