@@ -15,6 +15,7 @@ import * as Address from "../../harness/playground/Address.ts"
 import { flagOf } from "../../harness/playground/Flags.ts"
 import { applyScript } from "../../harness/playground/Script.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as Validation from "../../harness/drivers/Validation.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as Folder from "../output/Folder.ts"
@@ -60,7 +61,7 @@ export const described = {
     "publish",
     "Spreads values as serve does over NATS: each is published once to all, and under faults may reach only some nodes"
   ),
-  nemesis: ScenarioFlags.nemesis(Scenario.faults),
+  nemesis: ScenarioFlags.nemesis(Scenario.allFaults),
   nemesis_interval: shared.nemesis_interval,
   loss_rate: shared.loss_rate,
   duplicate_rate: shared.duplicate_rate,
@@ -96,7 +97,7 @@ export const described = {
   ),
   script: Flags.describe(
     "--script FILE",
-    "Applies the actions in this file to a broadcast run, one per line, such as 2000 cut-off n4",
+    "Applies the actions in this file to a broadcast or map run, one per line, such as 2000 cut-off n4",
     Flags.last(Flag.String("script")).pipe(Flag.withMetavar("file"), Flag.optional)
   ),
   out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB) and an HTML report"),
@@ -164,8 +165,8 @@ export const simulate = Command.make(
         const message = `--explain: works only with the workload broadcast, not with ${name}`
         return yield* new Process.UsageError({ message })
       }
-      if (Option.isSome(script) && name !== "broadcast") {
-        const message = `--script: works only with the workload broadcast, not with ${name}`
+      if (Option.isSome(script) && name !== "broadcast" && name !== "map") {
+        const message = `--script: works only with the workloads broadcast and map, not with ${name}`
         return yield* new Process.UsageError({ message })
       }
       const { quiet, request_timeout } = defaults
@@ -180,6 +181,13 @@ export const simulate = Command.make(
       const scripted = yield* Effect.mapError(
         applyScript(base, lines),
         ({ message }) => new Process.UsageError({ message: `--script: ${message}` })
+      )
+      if (name !== "broadcast" && (scripted.requests ?? []).length > 0) {
+        return yield* new Process.UsageError({ message: `--script: the workload ${name} has no broadcast` })
+      }
+      yield* Effect.mapError(
+        Validation.validate(scripted, Scenario.nodeIds(scripted.node_count)),
+        ({ message }) => new Process.UsageError({ message })
       )
       const settings = Settings.change(Settings.profiles[node.profile], node.settings)
       yield* Memory.ensureEnough(base, name === "broadcast" ? settings : undefined)
@@ -205,9 +213,10 @@ export const simulate = Command.make(
         start,
         threads: jobs,
         time: "virtual",
-        note: Option.isSome(script)
-          ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
-          : Programs.note(name),
+        note:
+          Option.isSome(script) && name === "broadcast"
+            ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
+            : Programs.note(name),
         isJson: json,
         folder,
         command

@@ -2,7 +2,7 @@
  * The nodes that `simulate` runs, one program per workload.
  *
  * The executable's own node serves broadcast. The documentation's examples serve echo, unique-ids, lin-kv, kafka and
- * transactions. Sets and counters are built on gossip.
+ * transactions. Sets and counters are built on gossip. The map is that of `serve`.
  */
 import type * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -12,12 +12,14 @@ import type * as Report from "../checker/Report.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { Gossip } from "../../gossip/Gossip.ts"
 import * as Parts from "../../gossip/Parts.ts"
+import { ReplicatedMap } from "../../map/ReplicatedMap.ts"
 import type { Provided } from "../../node/Node.ts"
 import * as Counter from "../workload/Counter.ts"
 import * as EchoWorkload from "../workload/Echo.ts"
 import * as GSet from "../workload/GSet.ts"
 import * as Kafka from "../workload/Kafka.ts"
 import * as LinKv from "../workload/LinKv.ts"
+import * as MapWorkload from "../workload/Map.ts"
 import { txnListAppend } from "../workload/TxnListAppend.ts"
 import { txnRwRegister } from "../workload/TxnRwRegister.ts"
 import * as UniqueIds from "../workload/UniqueIds.ts"
@@ -54,6 +56,13 @@ const registerModel = "read-committed"
 /** In larger clusters, `topology` lists only the receiver's own neighbours. These nodes use nothing else of it. */
 const maxNodesWithFullTopology = 1000
 
+/** The longest chain of fsyncs and timers that a node waits for: that of opening its journal. */
+const maxWaitsInARow = 10
+
+/** The map workload, with time limits that allow for the disks and timers of a scenario. */
+export const mapWorkload = ({ sync_time = 0, timer_lateness }: Scenario.Scenario) =>
+  MapWorkload.map({ maxStallMs: Math.max(50, maxWaitsInARow * (sync_time + timer_lateness)) })
+
 /** The simulation of each workload, by name. */
 const simulations = {
   broadcast: (scenario: Scenario.Scenario, node: Parts.Options, options: ProgressOptions) => {
@@ -68,7 +77,11 @@ const simulations = {
   "lin-kv": standalone(linKv, LinKv.linKv),
   kafka: standalone(kafka, Kafka.kafka()),
   "txn-list-append": standalone(lists, txnListAppend()),
-  "txn-rw-register": standalone(registers, txnRwRegister({ consistencyModels: [registerModel] }))
+  "txn-rw-register": standalone(registers, txnRwRegister({ consistencyModels: [registerModel] })),
+  map: (scenario: Scenario.Scenario, node: Parts.Options, options: ProgressOptions) => {
+    const parts = Layer.merge(Parts.parts(node), Layer.provide(ReplicatedMap.layerNoDeps, Parts.configuration(node)))
+    return Simulation.simulate({ ...options, scenario, parts, workload: mapWorkload(scenario) })
+  }
 }
 
 /** The name of a workload. */
@@ -79,7 +92,7 @@ export const workloads = Record.keys(simulations)
 
 /** A note for the user about which nodes serve this workload. */
 export const note = (workload: WorkloadName): ReadonlyArray<string> =>
-  workload === "broadcast"
+  workload === "broadcast" || workload === "map"
     ? []
     : [
         `These nodes answer ${workload}. The executable itself answers broadcast only.`,

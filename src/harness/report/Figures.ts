@@ -10,7 +10,9 @@ const meanings = new Map([
   ["stable", "shown by the newest reads"],
   ["lost", "known, but the newest reads no longer show them"],
   ["never_read", "shown by no read"],
-  ["in_doubt", "never acknowledged, but may have taken effect"]
+  ["in_doubt", "never acknowledged, but may have taken effect"],
+  ["conflicts", "keys for which a read showed concurrent values"],
+  ["expiry_lag_ms", "the most by which a countdown was behind its time to live"]
 ])
 
 /** The explanation of a figure whose label is not self-explanatory. */

@@ -58,6 +58,16 @@ const echo = (fields: object) =>
 const right = echo({ request: { echo: "a" }, reply: { echo: "a" } })
 
 describe("judge", () => {
+  it.live("judge refers a history of the map to simulate", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, stderr } = yield* judge("", echo({ f: "map_get", request: { key: "a" }, reply: {} }))
+        assert.strictEqual(exitCode, 2)
+        assertMentions(stderr, "workload map", "simulate")
+      })
+    )
+  )
+
   it.live("judge shows the transactions that prove an anomaly, and which models are satisfied", () =>
     live(
       Effect.gen(function* () {

@@ -356,6 +356,7 @@ describe("an invalid flag", () => {
       flags: "--nemesis fire",
       expected: `--nemesis: must be none, or some of ${Scenario.faults.slice(0, 3).join(", ")}`
     },
+    { flags: "-w map --nemesis crash,join", expected: "add --publish" },
     { flags: "--nemesis-interval 0", expected: "--nemesis-interval: must be a number from 0.001 to 86,400" },
     { flags: "--loss-rate 1.1", expected: "--loss-rate: must be a number from 0 to 1" },
     { flags: "--duplicate-rate -1", expected: "--duplicate-rate" },

@@ -105,11 +105,23 @@ const toInvalid = ({ reason, recorded: { at, completedAt = at } }: Mismatch, adv
     ? new Invalid({ reason: `${reason}; ${advice}`, at })
     : new Invalid({ reason: `${reason} (invoked on ${formatLocation(at)}); ${advice}`, at: completedAt })
 
+const isOfMap = ({ toSaved }: Recorded): boolean =>
+  Result.match(toSaved("broadcast"), {
+    onSuccess: ({ request }) => String(request["type"]).startsWith("map_"),
+    onFailure: () => false
+  })
+
 /** Decodes the operations as those of this workload, or else of the one that they fit. */
 export const restore = (
   operations: ReadonlyArray<Recorded>,
   name: Workloads.Name | undefined
 ): Result.Result<Restored, Invalid> => {
+  const [first] = operations
+  if (first !== undefined && isOfMap(first)) {
+    const reason =
+      "a history of the workload map cannot be judged from its operations alone; repeat the run with simulate, as its index.html says"
+    return Result.fail(new Invalid({ reason, at: first.at }))
+  }
   if (name === undefined) {
     return Result.mapError(infer(operations), (mismatch) =>
       toInvalid(

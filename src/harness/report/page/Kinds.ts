@@ -38,7 +38,18 @@ const meanings = new Map([
   ["internal", "a transaction does not see its own reads and writes"],
   ["incompatible-order", "two reads disagree on the order of a list"],
   ["duplicate-elements", "an append was applied twice"],
-  ["lost-update", "transactions overwrote each other's updates"]
+  ["lost-update", "transactions overwrote each other's updates"],
+  ["lost-put", "a value of the map is gone, though nothing has replaced it"],
+  ["resurrected", "a value of the map that was gone has come back"],
+  ["expired-early", "a key expires before its time to live is over"],
+  ["expired-late", "a key's countdown was put off"],
+  ["went-back", "a node showed a replaced value right after its replacement"],
+  ["unexpected-value", "a read shows a value that no client wrote to its key"],
+  ["ghost", "an announced key has outlived its process"],
+  ["stale-announcement", "a node shows an announcement that was withdrawn or replaced"],
+  ["missing-announcement", "a node lacks the announced key of a process that it can reach"],
+  ["divergent-key", "the nodes end with different values for a key"],
+  ["hidden-version", "a node ends with a version that it does not show"]
 ])
 
 /** Adya's cycles, which have suffixes such as `-realtime`. */

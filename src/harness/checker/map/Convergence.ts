@@ -1,0 +1,56 @@
+/**
+ * Checks the final reads of a key: all nodes show the same winner and the same conflicts, and hide nothing.
+ */
+import type { NodeId } from "../../../protocol/Message.ts"
+import type * as Messages from "../../../map/Messages.ts"
+import { key as textOf } from "../../../protocol/Value.ts"
+import { shortList } from "../../../text/Words.ts"
+import type { Anomaly } from "../Anomaly.ts"
+import { entriesOf, formatKey, type KeyHistory, type Observation } from "./KeyHistory.ts"
+
+/** Equal for the entries of two nodes if they agree. */
+export const fingerprintOf = (entries: ReadonlyArray<Messages.Entry>): string =>
+  textOf(entries.map(({ value, version }) => [version, value]))
+
+/** Whether a node holds a version that it does not show: it has expired, or it is masked. Both pass. */
+export const hidesVersions = (reply: typeof Messages.GetOk.Type): boolean =>
+  reply.versions.length > entriesOf(reply).filter(({ node }) => node === undefined).length
+
+const formatShown = ({ entries }: Observation): string =>
+  entries.length === 0 ? "nothing" : shortList(entries.map(({ value }) => textOf(value)))
+
+const diverged = (key: string, one: Observation, other: Observation): Anomaly => ({
+  name: "divergent-key",
+  text: `in the end, ${one.read.node} shows ${formatShown(one)} for the key ${formatKey(key)} at #1, but ${other.read.node} shows ${formatShown(other)} at #2`,
+  requests: [one.read, other.read]
+})
+
+/** The last final observation of each node that came from this type of read. */
+const lastFinal = ({ observations }: KeyHistory, f: Observation["read"]["f"]): ReadonlyMap<NodeId, Observation> =>
+  new Map(observations.flatMap((one) => (one.read.final && one.read.f === f ? [[one.read.node, one]] : [])))
+
+/** The nodes that have not answered a final `map_get` of a key that needs one. */
+export const unreadNodes = (history: KeyHistory, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => {
+  const gets = lastFinal(history, "map_get")
+  return history.updates.some(({ final }) => !final) ? nodes.filter((node) => !gets.has(node)) : []
+}
+
+/** The first anomaly in the final reads of a key, if there is one. */
+export const check = (history: KeyHistory): Anomaly | undefined => {
+  const { key } = history
+  const gets = [...lastFinal(history, "map_get").values()]
+  const [first] = gets
+  if (first === undefined) return undefined
+  const differing = gets.find(({ entries }) => fingerprintOf(entries) !== fingerprintOf(first.entries))
+  if (differing !== undefined) return diverged(key, first, differing)
+  const hiding = gets.find(({ read }) => read.f === "map_get" && read.ending === "ok" && hidesVersions(read.reply))
+  if (hiding !== undefined) {
+    const text = `in the end, ${hiding.read.node} holds a version of the key ${formatKey(key)} that it does not show, at #1`
+    return { name: "hidden-version", text, requests: [hiding.read] }
+  }
+  // Lists come later than gets, and a countdown may end between them.
+  if (first.entries.some(({ ttl_ms }) => ttl_ms !== undefined)) return undefined
+  const winner = fingerprintOf(first.entries.slice(0, 1))
+  const list = [...lastFinal(history, "map_list").values()].find(({ entries }) => fingerprintOf(entries) !== winner)
+  return list === undefined ? undefined : diverged(key, first, list)
+}

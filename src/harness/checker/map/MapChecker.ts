@@ -1,0 +1,95 @@
+/**
+ * The checker of the replicated map. It reports only what no schedule of a correct map can explain, given the faults and the messages of the run.
+ */
+import * as Arr from "effect/Array"
+import type { NodeId } from "../../../protocol/Message.ts"
+import type { History } from "../../history/History.ts"
+import * as Anomaly from "../Anomaly.ts"
+import * as Failures from "../Failures.ts"
+import type { Judgement } from "../Verdict.ts"
+import * as Announcements from "./Announcements.ts"
+import * as Causality from "./Causality.ts"
+import * as Convergence from "./Convergence.ts"
+import { Disturbances } from "./Disturbances.ts"
+import { isWrite, type KeyHistory, type MapOperation, split } from "./KeyHistory.ts"
+import { Masks } from "./Masks.ts"
+import { type Context, Replica } from "./Replica.ts"
+
+/** Options for the checker. */
+export interface Options {
+  /** How long a running node may be held up by its disk and its timers, in ms. Time limits allow for it. Default: 100. */
+  readonly maxStallMs?: number
+}
+
+/** The anomalies of the puts and removals of one key. */
+const checkWrites = (
+  history: KeyHistory,
+  shared: Pick<Context, "disturbances" | "replacements">
+): ReadonlyArray<Anomaly.Anomaly> => {
+  const anomalies: Array<Anomaly.Anomaly> = []
+  const masks = new Masks(shared.disturbances)
+  const context: Context = { ...shared, history, masks, report: (anomaly) => anomalies.push(anomaly) }
+  const replicas = new Map<NodeId, Replica>()
+  const acknowledged = history.updates.filter(isWrite).filter(({ ending }) => ending === "ok")
+  const events = [
+    ...acknowledged.map((write) => ({ operation: write, apply: (replica: Replica) => replica.onWrite(write) })),
+    ...history.observations.map((one) => ({ operation: one.read, apply: (replica: Replica) => replica.onRead(one) }))
+  ]
+  for (const { apply, operation } of events.toSorted((a, b) => a.operation.completed - b.operation.completed)) {
+    const replica = replicas.get(operation.node) ?? new Replica(context)
+    replicas.set(operation.node, replica)
+    apply(replica)
+  }
+  return [...anomalies, ...masks.anomalies()]
+}
+
+/** Keeps one anomaly of each name for each put or announcement, and orders them by when they showed. Many reads may show the same. */
+const distinct = (anomalies: ReadonlyArray<Anomaly.Anomaly>): ReadonlyArray<Anomaly.Anomaly> => {
+  const shownMs = ({ requests }: Anomaly.Anomaly) => requests.at(-1)?.completed ?? 0
+  const inOrder = anomalies.toSorted((a, b) => shownMs(a) - shownMs(b))
+  const same = Arr.groupBy(inOrder, ({ name, requests: [first] }) => `${name} ${first?.client} ${first?.invoked}`)
+  return Object.values(same).map(([first]) => first)
+}
+
+const figuresOf = (keys: ReadonlyArray<KeyHistory>): Judgement["figures"] => {
+  const updates = keys.flatMap((key) => key.updates)
+  const observations = keys.flatMap((key) => key.observations)
+  const lateness = observations.flatMap(({ puts, read }) =>
+    puts.map(([put, leftMs = -Infinity]) => read.invoked + leftMs - put.invoked - (put.request.ttl_ms ?? Infinity))
+  )
+  return {
+    keys: keys.filter((key) => key.updates.length > 0).length,
+    acknowledged: updates.filter(({ ending }) => ending === "ok").length,
+    in_doubt: updates.filter(({ ending }) => ending === "info").length,
+    conflicts: keys.filter((key) => key.observations.some(({ puts }) => puts.length > 1)).length,
+    expiry_lag_ms: Math.round(lateness.reduce((max, lateMs) => Math.max(max, lateMs), 0))
+  }
+}
+
+/** Checks a history of the map workload. It is valid if no promise was broken, and complete if all nodes agree in the end. */
+export const check = (history: History<MapOperation>, { maxStallMs = 100 }: Options = {}): Judgement => {
+  const { nodes, operations } = history
+  const { anomalies: unexpected, keys } = split(history)
+  const disturbances = new Disturbances(history, maxStallMs)
+  const deadlineOf = Causality.deadlines(history)
+  const replacements = Causality.firstReplacements(history, keys, deadlineOf)
+  const broken = distinct([
+    ...unexpected,
+    ...keys.flatMap((key) => checkWrites(key, { disturbances, replacements })),
+    ...keys.flatMap((key) =>
+      Announcements.check(key, { nodeCount: nodes.length, disturbances, maxStallMs, deadlineOf })
+    )
+  ])
+  const unsettled = keys.flatMap((key) => Convergence.check(key) ?? [])
+  const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, nodes)))]
+  const failedReads = operations.filter(({ ending }) => ending !== "ok")
+  const { anomalies, findings, problems } = Anomaly.summarize([...broken, ...unsettled])
+  return {
+    valid: broken.length === 0,
+    complete: unsettled.length + unread.length === 0,
+    problems: [...problems, ...Failures.explainFailedFinalReads(unread, failedReads)],
+    anomalies,
+    findings: [...findings, ...Failures.findFailedFinalReads(unread, failedReads)],
+    figures: figuresOf(keys)
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * The map workload on the real map.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import * as Programs from "../../../src/harness/programs/Programs.ts"
+import { Fault } from "../../../src/harness/history/History.ts"
+import * as MapSweep from "../../tools/soak/MapSweep.ts"
+
+const run = (changes: Partial<Scenario.Scenario>, settings = {}) =>
+  Programs.simulate(
+    "map",
+    { ...Scenario.defaults, node_count: 3, latency: 20, ...changes },
+    { profile: "default", settings, peers: "all" }
+  )
+
+describe("the map workload", () => {
+  it.live("clients make every kind of request, and a partition leaves conflicts", () =>
+    Effect.gen(function* () {
+      const faults = [{ from: 1000, to: 4000, fault: Fault.Partition({ groups: [["n0"], ["n1", "n2"]] }) }]
+      const { history, verdict } = yield* run({ rate: 100, time_limit: 5000, faults })
+      const kinds = history.operations.flatMap(({ final, request }) =>
+        final ? [] : [[request.type, ...["ttl_ms", "replaces"].filter((field) => field in request)].join(" ")]
+      )
+      const writes = ["put", "put ttl_ms", "put replaces", "put ttl_ms replaces", "remove", "remove replaces"]
+      const expected = [...writes, "get", "list", "announce", "withdraw"].map((kind) => `map_${kind}`)
+      assert.sameMembers([...new Set(kinds)], expected)
+      assert.deepStrictEqual(verdict.signature, [])
+      assert.isAbove(verdict.figures["conflicts"] ?? 0, 0)
+    })
+  )
+
+  it.live("a run is valid if faults hit every request of a type", () =>
+    Effect.gen(function* () {
+      const faults = [{ from: 0, to: 10_000, fault: Fault.Crash({ nodes: ["n0"] }) }]
+      assert.deepStrictEqual((yield* run({ node_count: 1, faults })).verdict.signature, [])
+    })
+  )
+
+  it.live("the final reads give up on nodes that never agree, and the run is not complete", () =>
+    Effect.gen(function* () {
+      const faults = [{ from: 0, to: 10_000, fault: Fault.Loss({ share: 1 }) }]
+      const { verdict } = yield* run({ faults }, { repair_interval_ms: 0 })
+      assert.deepStrictEqual([verdict.valid, verdict.signature], [true, ["divergent-key"]])
+    })
+  )
+
+  it.live.each([1, 2, 3, 4])("the map keeps its promises in the random run %i", (seed) =>
+    Effect.map(MapSweep.failuresOf(seed), (failures) => assert.deepStrictEqual(failures, []))
+  )
+})

@@ -1,0 +1,51 @@
+/**
+ * Random runs of the map workload. A seed draws the cluster, its settings and a subset of the faults (swarm testing: Groce et al. 2012). Some
+ * promises only bind while the network is calm, which it never is under all faults at once.
+ */
+import * as Effect from "effect/Effect"
+import { reproCommand } from "../../../src/cli/commands/Simulate.ts"
+import type * as Parts from "../../../src/gossip/Parts.ts"
+import * as Settings from "../../../src/gossip/Settings.ts"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import { shuffle } from "../../../src/harness/faults/Sampling.ts"
+import * as Programs from "../../../src/harness/programs/Programs.ts"
+
+/** The run of a seed. */
+export const draw = Effect.fnUntraced(function* (seed: number) {
+  const random = yield* Scenario.chance(seed, "map sweep")
+  const pick = <const A>(first: A, ...others: ReadonlyArray<A>): A => shuffle(random, [first, ...others])[0] ?? first
+  const publish = seed % 2 === 1
+  const share = pick(0.15, 0.3, 0.6, 1)
+  const nemesis = Scenario.allFaults.filter(
+    (fault) => random.nextDoubleUnsafe() < share && (publish || (fault !== "join" && fault !== "leave"))
+  )
+  const scenario: Scenario.Scenario = {
+    ...Scenario.defaults,
+    ...(publish && { publish }),
+    seed,
+    nemesis,
+    node_count: pick(1, 2, 3, 3, 4, 5, 5, 7),
+    rate: pick(3, 15, 40),
+    time_limit: pick(10_000, 20_000, 30_000),
+    nemesis_interval: pick(300, 1500, 4000, 8000),
+    latency: pick(0, 5, 50, 200),
+    latency_dist: pick(...Scenario.latencyDistributions),
+    network: pick(...Scenario.networks),
+    loss_rate: pick(0.1, 0.3, 0.7),
+    clock_skew: pick(0, 0, 50, 20_000),
+    clock_offset: pick(5000, Scenario.defaults.clock_offset, 86_400_000),
+    sync_time: pick(0, 4, 4, 40)
+  }
+  const profile = publish ? "default" : pick(...Settings.profileNames)
+  const node: Parts.Options = { profile, settings: {}, peers: "all", ...(publish && { publish }) }
+  return { scenario, node }
+})
+
+/** Runs a seed, and returns its problems followed by the command that repeats it; nothing if it passes. */
+export const failuresOf = Effect.fnUntraced(function* (seed: number) {
+  const { node, scenario } = yield* draw(seed)
+  const { verdict } = yield* Programs.simulate("map", scenario, node)
+  return verdict.valid === true && verdict.complete
+    ? []
+    : [...verdict.problems.slice(0, 3), reproCommand(scenario, node, "map")]
+})
