@@ -26,13 +26,13 @@ const tableOf = Effect.fnUntraced(function* (script: string, flags: string) {
 const numberOf = (cell = "") => Number.parseFloat(cell.replaceAll(",", ""))
 
 describe("the benchmarks of the service", () => {
-  it.live("bench:service has a figure in every row for this project, etcd and JetStream", () =>
+  it.live("bench:service has a figure in every row for the set, the map, etcd and JetStream", () =>
     live(
       Effect.gen(function* () {
         const rows = yield* tableOf("bench:service", "--runs 1 --seconds 0.2 --only throughput,latency-5")
         assert.isNotEmpty(rows)
         for (const [label, ...cells] of rows) {
-          for (const cell of cells.slice(0, 3)) assert.isAbove(numberOf(cell), 0, label)
+          for (const cell of cells.slice(0, 4)) assert.isAbove(numberOf(cell), 0, label)
         }
       })
     )
@@ -45,6 +45,16 @@ describe("the benchmarks of the service", () => {
         const rows = yield* tableOf("bench:repair", `--runs 1 --scale 0.002 --seconds 0.2 --idle 0.1 --only ${only}`)
         for (const [, label, measured] of rows) assert.isAtLeast(numberOf(measured), 0, label)
         assert.isAtLeast(numberOf(rows.find(([name]) => name?.trim() === "copies-3")?.[2]), 1)
+      })
+    )
+  )
+
+  it.live("bench:map has a figure in every row", () =>
+    live(
+      Effect.gen(function* () {
+        const rows = yield* tableOf("bench:map", "--runs 1 --scale 0.005 --rounds 2")
+        assert.isNotEmpty(rows)
+        for (const [, label, measured] of rows) assert.isFinite(numberOf(measured), label)
       })
     )
   )

@@ -8,7 +8,7 @@ import type { Request } from "../../../src/map/Messages.ts"
 import * as CallError from "../../../src/node/CallError.ts"
 import { print } from "../../../src/protocol/JsonText.ts"
 import { type NatsError, NoResponders } from "../../../src/transport/nats/NatsError.ts"
-import { LoneMap } from "./LoneMap.ts"
+import { LoneMap } from "../../map/LoneMap.ts"
 
 export class StubNode extends LoneMap {
   isCurrent = true

@@ -1,5 +1,5 @@
 /**
- * What the two commands share. Progress goes to standard error, the table to standard output.
+ * What the benchmark commands share. Progress goes to standard error, the table to standard output.
  *
  * The exit code is 1 if a run has failed. A goal that is not met does not change it.
  */

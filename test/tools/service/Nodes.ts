@@ -91,6 +91,7 @@ export const client = Effect.fnUntraced(function* (url: string) {
   const status = (name: string) => requestStatus(subjectOf(name), statusRequest)
   return {
     connection,
+    requester,
     count: (name: string) => Effect.map(status(name), ({ values }) => values),
     add: (name: string, message: object) => requestAdd(subjectOf(name), JSON.stringify({ type: "broadcast", message })),
     read: Effect.fnUntraced(function* (name: string) {

@@ -9,16 +9,33 @@ import * as Benchmark from "./Benchmark.ts"
 import { install } from "./Nodes.ts"
 import { indices, supervise } from "./Processes.ts"
 import { etcd } from "./systems/Etcd.ts"
+import { gossipMap } from "./systems/GossipMap.ts"
 import { gossipSet } from "./systems/GossipSet.ts"
 import { jetStream } from "./systems/JetStream.ts"
 import type { System } from "./systems/System.ts"
 import * as Table from "./Table.ts"
 import * as Workloads from "./Workloads.ts"
 
-/** The systems that the goals are for. */
-const ours: ReadonlyArray<System> = [gossipSet]
-const allSystems = [...ours, etcd, jetStream]
+const allSystems = [gossipSet, gossipMap, etcd, jetStream]
 const allWorkloads = [Workloads.throughput(5), Workloads.latency(5), Workloads.latency(15)]
+
+/** A system as a ratio to another one. */
+interface Comparison {
+  readonly system: System
+  readonly baseline: System
+  /** By the id of the row. */
+  readonly goals: Readonly<Record<string, Table.Goal>>
+}
+
+const comparisons: ReadonlyArray<Comparison> = [
+  {
+    system: gossipSet,
+    baseline: etcd,
+    goals: { rate: { min: 2 }, bytes: { max: 1.25 }, p50: { max: 1 }, p99: { max: 1 } }
+  },
+  { system: gossipMap, baseline: gossipSet, goals: { rate: { min: 0.75 }, p50: { max: 1.25 }, p99: { max: 1.25 } } },
+  { system: gossipMap, baseline: etcd, goals: { rate: { min: 1 }, p50: { max: 1 }, p99: { max: 1 } } }
+]
 
 /** One run of a workload, for each system. */
 interface Round {
@@ -31,26 +48,27 @@ const formatResults = (
   systems: ReadonlyArray<System>,
   rounds: ReadonlyArray<Round>
 ): string => {
-  const compared = systems.includes(etcd) ? systems.filter((system) => ours.includes(system)) : []
-  const formatRow = (workload: Workloads.Workload, { goal, id, label }: Table.Row) => {
+  const compared = comparisons.filter(({ baseline, system }) => systems.includes(system) && systems.includes(baseline))
+  const formatRow = (workload: Workloads.Workload, { id, label }: Table.Row) => {
     const values = (system: System) =>
       rounds.filter((round) => round.workload === workload).map(({ samples }) => samples.get(system)?.[id] ?? NaN)
-    // Other work on the machine slows all systems of a round, so a ratio is taken within each round.
-    const ratios = (system: System) =>
-      Arr.zipWith(values(system), values(etcd), (own, baseline) => own / baseline).filter(Number.isFinite)
+    const formatComparison = ({ baseline, goals: { [id]: goal }, system }: Comparison) => {
+      // Other work on the machine slows all systems of a round, so a ratio is taken within each round.
+      const ratios = Arr.zipWith(values(system), values(baseline), (own, other) => own / other).filter(Number.isFinite)
+      const verdict = goal === undefined ? "" : `${Table.formatGoal(goal)}: ${Table.formatMet(goal, ratios)}`
+      return [Table.formatRuns(ratios), verdict]
+    }
     return [
       label,
       ...systems.map((system) => Table.formatRuns(values(system).filter(Number.isFinite))),
-      Table.formatGoal(goal),
-      ...compared.map(ratios).flatMap((runs) => [Table.formatRuns(runs), Table.formatMet(goal, runs)])
+      ...compared.flatMap(formatComparison)
     ]
   }
   return Table.formatTable(
     [
       "",
       ...systems.map(({ name }) => name),
-      "goal, × etcd",
-      ...compared.flatMap(({ name }) => [`${name} ÷ etcd`, "met"])
+      ...compared.flatMap(({ baseline, system }) => [`${system.name} ÷ ${baseline.name}`, "goal: met"])
     ],
     workloads.flatMap((workload) => workload.rows.map((row) => formatRow(workload, row)))
   )

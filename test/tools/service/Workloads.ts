@@ -18,7 +18,6 @@ export interface Options {
 export interface Workload {
   /** For `--only`. */
   readonly name: string
-  /** Their goals are ratios to etcd. */
   readonly rows: ReadonlyArray<Row>
   readonly run: (system: System, options: Options) => Run<Sample>
 }
@@ -71,10 +70,10 @@ const startCluster = (system: System, options: StartOptions) =>
 export const throughput = (nodeCount: number): Workload => ({
   name: "throughput",
   rows: [
-    { id: "rate", label: `acknowledged writes a second, ${nodeCount} nodes, ${inFlight} in flight`, goal: { min: 2 } },
+    { id: "rate", label: `acknowledged writes a second, ${nodeCount} nodes, ${inFlight} in flight` },
     { id: "serverUs", label: "processor µs a write, all servers" },
     { id: "clientUs", label: "processor µs a write, the client" },
-    { id: "bytes", label: "bytes a write", goal: { max: 1.25 } },
+    { id: "bytes", label: "bytes a write" },
     { id: "drainMs", label: "ms from the last acknowledgement until all nodes have all" }
   ],
   run: Effect.fnUntraced(function* (system, { dist, seconds }) {
@@ -115,8 +114,8 @@ const paced = Effect.fnUntraced(function* (count: number, write: Effect.Effect<s
 export const latency = (nodeCount: number): Workload => ({
   name: `latency-${nodeCount}`,
   rows: [
-    { id: "p50", label: `ms until all ${nodeCount} nodes show a write, p50`, goal: { max: 1 } },
-    { id: "p99", label: `ms until all ${nodeCount} nodes show a write, p99`, goal: { max: 1 } }
+    { id: "p50", label: `ms until all ${nodeCount} nodes show a write, p50` },
+    { id: "p99", label: `ms until all ${nodeCount} nodes show a write, p99` }
   ],
   run: Effect.fnUntraced(function* (system, { dist, seconds }) {
     const seenAtMs = indices(nodeCount).map(() => new Map<string, number>())

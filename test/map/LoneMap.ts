@@ -2,13 +2,13 @@
  * The map's component without a node around it: no peers, no timers, and a clock that the caller sets.
  */
 import * as Effect from "effect/Effect"
-import { Peers } from "../../../src/gossip/Peers.ts"
-import * as Settings from "../../../src/gossip/Settings.ts"
-import { component } from "../../../src/map/Component.ts"
-import type { Request, Sent } from "../../../src/map/Messages.ts"
-import { tableOf, withTable } from "../../../src/map/State.ts"
-import type { Input } from "../../../src/node/Component.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { Peers } from "../../src/gossip/Peers.ts"
+import * as Settings from "../../src/gossip/Settings.ts"
+import { component } from "../../src/map/Component.ts"
+import type { Request, Sent } from "../../src/map/Messages.ts"
+import { tableOf, withTable } from "../../src/map/State.ts"
+import type { Input } from "../../src/node/Component.ts"
+import { seeded } from "../gossip/Seeded.ts"
 
 export class LoneMap {
   readonly component = component(Settings.defaults, Effect.runSync(Effect.provide(Effect.service(Peers), Peers.layer)))
@@ -30,6 +30,11 @@ export class LoneMap {
 
   ask(message: Request): Sent | undefined {
     return this.step({ _tag: "Received", from: "c0", to: "n0", id: 1, isReply: false, message })
+  }
+
+  /** When the next tick is due; infinite if none is. */
+  get dueMs(): number {
+    return this.component.due?.(this.state, this.nowMs) ?? Infinity
   }
 
   /** Takes all facts of another map, as repair would. */

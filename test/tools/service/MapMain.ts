@@ -1,0 +1,52 @@
+/**
+ * `npm run bench:map`: memory, journal, reads and expiry of the map at real size. Linux only.
+ */
+import * as Console from "effect/Console"
+import * as Effect from "effect/Effect"
+import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
+import * as Benchmark from "./Benchmark.ts"
+import { expiry } from "./map/Expiry.ts"
+import { overwrites } from "./map/Overwrites.ts"
+import { reads } from "./map/Reads.ts"
+import { indices } from "./Processes.ts"
+import * as Table from "./Table.ts"
+import { keyBytes, valueBytes } from "./Workloads.ts"
+
+const formatRow = (name: string, { goal, id, label }: Table.Row, samples: ReadonlyArray<Table.Sample>) => {
+  const values = samples.flatMap((sample) => sample[id] ?? [])
+  return [name, label, Table.formatRuns(values), Table.formatGoal(goal), Table.formatMet(goal, values)]
+}
+
+const method =
+  "The benchmark steps the map's component itself, from the sources: without peers, a transport or the decoding of messages, and in " +
+  "virtual time. Overwrites go to a real journal with `--durability process`. " +
+  `A key has ${keyBytes} bytes and its value ${valueBytes}, and keys are written and read in random order. ` +
+  "Processor time is that of the main thread, with its garbage collection."
+
+const command = Command.make(
+  "bench:map",
+  {
+    runs: Benchmark.flags.runs,
+    scenarios: Benchmark.selection("only", [overwrites, reads, expiry]),
+    scale: Benchmark.positive(Flag.Finite("scale"), 1, "A factor for the numbers of keys"),
+    rounds: Benchmark.positive(Flag.Int("rounds"), 50, "How often each key is overwritten")
+  },
+  Effect.fnUntraced(function* ({ runs, scenarios, ...options }) {
+    const results = scenarios.map((scenario) => ({ ...scenario, samples: new Array<Table.Sample>() }))
+    for (const index of indices(runs)) {
+      for (const { name, run, samples } of results) {
+        samples.push(yield* Benchmark.measure(`run ${index + 1} of ${runs}, ${name}`, run(options)))
+      }
+    }
+    const table = Table.formatTable(
+      ["scenario", "", "measured", "goal", "met"],
+      results.flatMap(({ name, rows, samples }) =>
+        rows(options).map((row, index) => formatRow(index === 0 ? name : "", row, samples))
+      )
+    )
+    yield* Console.log(`${table}\n\n- ${Benchmark.describeSetup(runs).replace(", on loopback", "")}\n- ${method}`)
+  })
+)
+
+Benchmark.runMain(Command.run(command, { version: "" }))
