@@ -118,12 +118,13 @@ const shimSources = "src/harness/drivers/lockstep/shims"
 /** What runs unmodified programs in virtual time. It is not minified, because it shows in the nodes' stack traces. */
 const writeShims = Effect.gen(function* () {
   yield* bundle({
-    entryPoints: [`${shimSources}/node/Main.ts`],
+    entryPoints: { node: `${shimSources}/node/Main.ts`, go: `${shimSources}/go/Main.ts` },
     minify: false,
     format: "cjs",
     platform: "node",
     target: "node20",
-    outfile: "dist/cli/shims/node.cjs"
+    outdir: "dist/cli/shims",
+    outExtension: { ".js": ".cjs" }
   })
   yield* FileSystem.FileSystem.use((fs) => fs.copy(`${shimSources}/python`, "dist/cli/shims/python"))
 })

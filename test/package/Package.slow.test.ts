@@ -268,6 +268,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
           "dist/cli/Nats.cjs",
           "dist/cli/Node.cjs",
           "dist/cli/Main.cjs",
+          "dist/cli/shims/go.cjs",
           "dist/cli/shims/node.cjs",
           "dist/cli/shims/python/sitecustomize.py",
           "dist/LICENSES.txt",

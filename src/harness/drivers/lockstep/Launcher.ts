@@ -4,7 +4,8 @@
  */
 import { execFile } from "node:child_process"
 import { tmpdir } from "node:os"
-import { delimiter, join } from "node:path"
+import { delimiter, dirname, join } from "node:path"
+import { execPath } from "node:process"
 import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
@@ -58,16 +59,19 @@ const node = ({ args, file }: Options, shims: string): ChildProcesses.Command =>
 /** Compiles the shim, if its folder is writable, even where Python is told not to keep bytecode. */
 const pythonProbe = "import compileall, sys; compileall.compile_dir(sys.argv[1], quiet=2); print(sys.executable)"
 
+/** What a command prints; undefined if it fails or prints nothing. */
+const outputOf = (name: string, args: ReadonlyArray<string>, cwd: string) =>
+  Effect.callback<string | undefined>((resume, signal) => {
+    execFile(name, args, { cwd, signal }, (error, stdout) =>
+      resume(Effect.succeed(error === null && stdout.trim() !== "" ? stdout.trim() : undefined))
+    )
+  })
+
 /**
  * The executable behind the name of a Python; undefined if it does not run. Version managers put a shell script in
  * front of it, which takes ten times as long to start.
  */
-const resolvePython = (name: string, shim: string) =>
-  Effect.callback<string | undefined>((resume, signal) => {
-    execFile(name, ["-c", pythonProbe, shim], { cwd: tmpdir(), signal }, (error, stdout) =>
-      resume(Effect.succeed(error === null && stdout.trim() !== "" ? stdout.trim() : undefined))
-    )
-  })
+const resolvePython = (name: string, shim: string) => outputOf(name, ["-c", pythonProbe, shim], tmpdir())
 
 const isExecutable = (file: string) =>
   FileSystem.FileSystem.use((fs) => fs.stat(file)).pipe(
@@ -90,6 +94,35 @@ const python = Effect.fnUntraced(function* ({ args, file }: Options, shims: stri
   return command
 })
 
+/** Finds the JavaScript half of Go's runtime: beside the program, or in the toolchain, where it moved in Go 1.24. */
+const findWasmExec = Effect.fnUntraced(function* (file: string) {
+  const fs = yield* FileSystem.FileSystem
+  const root = yield* outputOf("go", ["env", "GOROOT"], dirname(file))
+  for (const folder of [dirname(file), ...(root === undefined ? [] : [`${root}/lib/wasm`, `${root}/misc/wasm`])]) {
+    const path = join(folder, "wasm_exec.js")
+    if (yield* Effect.orElseSucceed(fs.exists(path), () => false)) return path
+  }
+  const remedy = "put go on the PATH, or copy that file from the toolchain to the program's folder"
+  return yield* new Unsupported({ message: `${file} needs Go's wasm_exec.js; ${remedy}` })
+})
+
+const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) {
+  const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(file)).pipe(
+    Effect.mapError(() => unsupported(file, "cannot be read"))
+  )
+  // Every Go program for GOOS=js imports this function. One for WASI does not.
+  if (!Buffer.from(bytes).includes("runtime.scheduleTimeoutEvent")) {
+    return yield* unsupported(file, "is WebAssembly, but not from Go with GOOS=js")
+  }
+  const command: ChildProcesses.Command = {
+    file: execPath,
+    // Optimising Go's huge functions takes three times as long as a whole run without it.
+    args: ["--liftoff-only", join(shims, "go.cjs"), yield* findWasmExec(file), file, ...args],
+    env: () => ({ NODE_EXTRA_CA_CERTS: undefined })
+  }
+  return command
+})
+
 const readHead = (file: string) =>
   FileSystem.FileSystem.use((fs) => Stream.runCollect(fs.stream(file, { bytesToRead: headBytes }))).pipe(
     Effect.map((chunks) => Buffer.concat(chunks).toString("latin1"))
@@ -105,7 +138,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
   return yield* Kind.$match(detect(file, args, head.success), {
     Node: () => ChildProcesses.make(node(options, shims)),
     Python: ({ interpreter }) => Effect.flatMap(python(options, shims, interpreter), ChildProcesses.make),
-    WebAssembly: () => Effect.fail(unsupported(file, "is WebAssembly")),
+    WebAssembly: () => Effect.flatMap(go(options, shims), ChildProcesses.make),
     Unsupported: ({ reason }) => Effect.fail(unsupported(file, reason))
   })
 })

@@ -1,5 +1,5 @@
 /**
- * A process that runs only during its steps: a child process that speaks the protocol, or a Go program in this thread.
+ * A process that runs only during its steps.
  */
 import type * as Effect from "effect/Effect"
 import type { Step } from "./Protocol.ts"

@@ -56,9 +56,14 @@ export class Channel {
     return (this.#nowNs += clockReadNs)
   }
 
+  /** Reads the wall clock for the program. */
+  readWallNs(): bigint {
+    return BigInt(this.readMonotonicNs()) + this.#wallOffsetNs
+  }
+
   /** Reads the wall clock for the program, in whole ms. */
   readWallMs(): number {
-    return Number((BigInt(this.readMonotonicNs()) + this.#wallOffsetNs) / 1_000_000n)
+    return Number(this.readWallNs() / 1_000_000n)
   }
 
   /** Ends the step, and blocks until there is input or `untilNs` has come. */

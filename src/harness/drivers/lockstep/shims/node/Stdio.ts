@@ -48,7 +48,7 @@ const targetOf = (buffer: NodeJS.ArrayBufferView, [first, second]: ReadonlyArray
 }
 
 /** Moves input into the target, and returns the number of bytes. */
-const takeInput = ({ input }: Channel, target: Uint8Array): number => {
+export const takeInput = ({ input }: Channel, target: Uint8Array): number => {
   const chunk = input.shift() ?? Buffer.alloc(0)
   const count = chunk.copy(target)
   if (count < chunk.length) input.unshift(chunk.subarray(count))
