@@ -25,8 +25,8 @@ describe("test --virtual-time", () => {
 
   it.live("the printed command repeats a failing run exactly", () =>
     Effect.gen(function* () {
-      const flags = "-w broadcast --node-count 2 --time-limit 3 --latency 5 --latency-dist exponential -- hides"
-      const first = yield* test("process/nodes/gossips.cjs", flags)
+      const flags = "-w echo --node-count 2 --time-limit 5 --nemesis clock --nemesis-interval 1"
+      const first = yield* test("lockstep/nodes/probe.cjs", flags)
       assert.strictEqual(first.exitCode, 1)
       const [, command = ""] = /repeats it:\n.* (test .*)/.exec(first.stderr) ?? []
       assert.deepStrictEqual(yield* live(run("", { args: command.split(" ") })), first)
