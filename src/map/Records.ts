@@ -34,7 +34,8 @@ export const kept = (empty: (state: State) => State): Kept<State> => ({
   },
   without: empty,
   snapshot: function* (state) {
-    for (const facts of Batches.chunkLazily<Value>(tableOf(state).facts(), recordBounds)) yield recordOf(state, facts)
+    for (const facts of Batches.chunkLazily<Value>(tableOf(state).snapshot(), recordBounds))
+      yield recordOf(state, facts)
   },
   liveBytes: (state) => tableOf(state).textBytes
 })

@@ -8,7 +8,7 @@ import * as Protocol from "../gossip/transitions/Protocol.ts"
 import * as Pull from "../gossip/transitions/Pull.ts"
 import type { Env } from "../node/Component.ts"
 import * as Facts from "./data/Facts.ts"
-import { isExpired } from "./data/Keys.ts"
+import { isExpired, type Keys } from "./data/Keys.ts"
 import { sliceSize } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
 import { lift, type State, type Step, tableOf, timeOf, withTable } from "./State.ts"
@@ -26,7 +26,7 @@ const rangeBytes = 60
 export const maskMs = 3000
 /** If no comparison has come by itself for this much longer, the node pulls, and then again at this interval. */
 const verifyIntervalMs = 2000
-/** A node that reaches no peer lifts masks by this timeout. Otherwise every removal would stay in its memory. */
+/** A node that reaches no peer lifts the masks that hide nothing by this timeout. Otherwise every removal would stay in its memory. */
 const maskTimeoutMs = 600_000
 
 /** Of the first elements, those that satisfy a condition, up to a limit. */
@@ -63,26 +63,31 @@ const reap = (state: State, env: Env): Step => {
   return lift(expired.length === limit ? state : waiting, Protocol.derive(gossip, [fact], env))
 }
 
-/** Up to which uptime masks may be lifted. */
-const liftableUpToMs = (state: State): number => {
-  const { gossip } = state
-  const { uptimeMs } = tableOf(state)
-  const verifiedMs = state.isAlone ? uptimeMs : gossip.pulls.verifiedMs - timeOf(state, 0)
-  return tableOf(state).hasBacklog ? -Infinity : Math.max(verifiedMs - maskMs, uptimeMs - maskTimeoutMs)
+/** The queues of masks, each with the uptime up to which its masks may be lifted. */
+const maskQueues = (state: State): ReadonlyArray<{ readonly masks: Keys["masks"]; readonly upToMs: number }> => {
+  const { hasBacklog, keys, uptimeMs } = tableOf(state)
+  const verifiedMs = state.isAlone ? uptimeMs : state.gossip.pulls.verifiedMs - timeOf(state, 0)
+  return [
+    { masks: keys.hidingMasks, upToMs: hasBacklog ? -Infinity : verifiedMs - maskMs },
+    { masks: keys.masks, upToMs: hasBacklog ? -Infinity : Math.max(verifiedMs - maskMs, uptimeMs - maskTimeoutMs) }
+  ]
 }
 
 const masksDueMs = (state: State): number => {
-  const sinceMs = tableOf(state).keys.masks.minKey()?.sinceMs ?? Infinity
-  if (sinceMs <= liftableUpToMs(state)) return -Infinity
   const waitMs = state.isAlone ? maskMs : maskMs + verifyIntervalMs
-  return Math.max(state.nextVerifyMs, timeOf(state, sinceMs + waitMs))
+  return maskQueues(state).reduce((minMs, { masks, upToMs }) => {
+    const sinceMs = masks.minKey()?.sinceMs ?? Infinity
+    return sinceMs <= upToMs
+      ? -Infinity
+      : Math.min(minMs, Math.max(state.nextVerifyMs, timeOf(state, sinceMs + waitMs)))
+  }, Infinity)
 }
 
 const liftMasks = (state: State, env: Env): Step => {
-  const table = tableOf(state)
-  const upToMs = liftableUpToMs(state)
-  const liftable = takeWhile(table.keys.masks.keys(), sliceSize, ({ sinceMs }) => sinceMs <= upToMs)
-  if (liftable.length > 0) return [withTable(state, table.liftMasks(liftable.map(({ key }) => key))), []]
+  const liftable = maskQueues(state)
+    .flatMap(({ masks, upToMs }) => takeWhile(masks.keys(), sliceSize, ({ sinceMs }) => sinceMs <= upToMs))
+    .slice(0, sliceSize)
+  if (liftable.length > 0) return [withTable(state, tableOf(state).liftMasks(liftable.map(({ key }) => key))), []]
   return lift({ ...state, nextVerifyMs: env.now + verifyIntervalMs }, Protocol.verify(state.gossip, env))
 }
 

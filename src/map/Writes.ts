@@ -9,6 +9,7 @@ import type { Env } from "../node/Component.ts"
 import { ErrorCode } from "../protocol/Message.ts"
 import * as Facts from "./data/Facts.ts"
 import { heapBytesOf } from "./data/Keys.ts"
+import { rangeBytes } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
 import { heldVersions } from "./data/Views.ts"
 import { type Put, type Remove, reply, type Sent } from "./Messages.ts"
@@ -46,6 +47,14 @@ const refuseVersion = (state: State, text: string): Step =>
 const goneOf = (dots: ReadonlyArray<Version.Dot>): Pick<Facts.Fact, "gone"> =>
   dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Facts.encodeRange) }
 
+/** What replacing these dots adds to the heap. Each that this node has never heard of leaves a range; the key's versions are freed. */
+const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Version.Dot>): number => {
+  const table = tableOf(state)
+  const unknown = replaced.filter((dot) => table.dots.find(dot) === undefined)
+  const freedBytes = heldVersions(table, key).reduce((sum, version) => sum + heapBytesOf(version), 0)
+  return rangeBytes.heap * unknown.length - freedBytes
+}
+
 /** Stores and spreads a fact, if it is admitted. */
 const commit = (before: State, after: State, fact: Facts.Fact, addedBytes: number, ok: Sent, env: Env): Step => {
   const refusal = Admission.refusalOf(before.gossip, fact, Packed.pack(fact), addedBytes)
@@ -75,8 +84,7 @@ export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeo
     ...(ttl_ms === undefined ? {} : { ttl: ttl_ms + 1 }),
     ...goneOf(replaced)
   }
-  const freedBytes = heldVersions(tableOf(state), key).reduce((sum, version) => sum + heapBytesOf(version), 0)
-  const addedBytes = heapBytesOf({ key, packed: Packed.pack(value) }) - freedBytes
+  const addedBytes = heapBytesOf({ key, packed: Packed.pack(value) }) + growthByReplacing(state, key, replaced)
   const version = Version.format({ writer, seq, key, owner: undefined })
   return commit(
     state,
@@ -92,9 +100,6 @@ export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeo
 export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Type, env: Env): Step => {
   const replaced = replacedDots(state, key, replaces)
   if (typeof replaced === "string") return refuseVersion(state, replaced)
-  const { dots } = tableOf(state)
-  // Each version that this node has never heard of leaves a range.
-  const addedBytes =
-    replaced.some((dot) => dots.find(dot) === undefined) && heldVersions(tableOf(state), key).length === 0 ? 1 : 0
+  const addedBytes = growthByReplacing(state, key, replaced)
   return commit(state, state, goneOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
 }

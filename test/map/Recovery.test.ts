@@ -31,3 +31,21 @@ it.effect(
       assert.strictEqual(tableOf(state).keys.masks.size, 0)
     }).pipe(Effect.provide(Peers.layer))
 )
+
+it.effect(
+  "after an hour without a peer, a node still hides the version under a removed one, and forgets other masks",
+  () =>
+    Effect.gen(function* () {
+      const { initial, kept } = component(Settings.defaults, yield* Peers)
+      const facts = [
+        { put: ["a", 0, 1, "stale"], value: 1 },
+        { put: ["b", 0, 2, "stale"], value: 2 },
+        { put: ["b", 1, 3, "plain"], value: 3 },
+        { range: ["b", 0, 2] }
+      ]
+      let state = kept?.restore(initial, { kind: "merge", at: 1, uptime: 0, facts }) ?? initial
+      const env = { self: "n0", nodes: ["n0", "n1"], random: yield* seeded(1) }
+      for (let now = 0; now < 3_600_000; now += 60_000) [state] = step(state, { _tag: "Tick" }, { ...env, now })
+      assert.deepStrictEqual([tableOf(state).size, [...tableOf(state).keys.slots.keys()]], [0, ["stale"]])
+    }).pipe(Effect.provide(Peers.layer))
+)

@@ -9,6 +9,7 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
+import * as Version from "../../src/map/data/Version.ts"
 import * as ReplicatedMap from "../../src/map/ReplicatedMap.ts"
 import * as Node from "../../src/node/Node.ts"
 import { join, type Member, type StandaloneOptions } from "../../src/promises.ts"
@@ -80,6 +81,17 @@ describe("the map with promises", () => {
       await expect(map.put("second", large)).rejects.toMatchObject({ code: 14 })
       await map.remove("first")
       await map.put("second", large)
+    }))
+
+  it("versions that a write names but the node has never heard of count towards the memory limit", () =>
+    withNode({ maxMemoryMb: 1 }, async ({ map }) => {
+      const key = "k"
+      const unknown = (writer: string) =>
+        Array.from({ length: 256 }, (_, index) => Version.format({ writer, seq: 2 * index, key, owner: undefined }))
+      const overwrites = Array.from({ length: 40 }, (_, round) =>
+        map.put(key, 1, { replaces: unknown(`${round}`.padStart(14, "w")) })
+      )
+      await expect(Promise.all(overwrites)).rejects.toMatchObject({ code: 14 })
     }))
 
   it("a standalone node with servers is refused", () =>

@@ -41,6 +41,8 @@ export interface Replica {
   readonly heapBytes: number
   /** The union of the digests of all facts merged. It only grows, and does not depend on their order. */
   readonly digest: Digest
+  /** Whether it has merged removals that it has not applied yet, so that its facts are not up to date. */
+  readonly hasBacklog?: boolean
   /** Merges facts, except those that would take it beyond `maxHeapBytes`. */
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged
   /** The digest of the facts in a bucket, of those that make up the present state. O(log n). */

@@ -102,7 +102,7 @@ export const onRequest = (
     splits,
     ...(omitted === 0 ? {} : { omitted }),
     digest: state.store.digest,
-    current: whyNotCurrent(state) === undefined,
+    current: whyNotCurrent(state) === undefined && state.store.hasBacklog !== true,
     ...(confirmed === undefined ? {} : { confirmed })
   })
   const next = facts.length + splits.length === 0 ? state : Delivery.onProgress(state, env)

@@ -10,7 +10,7 @@ import { compareDots, compareStamps, type Stamp, type Version } from "./Version.
 
 /**
  * Hides the versions of a key that are older than one that has gone. A node that has missed a write still holds what that replaced, and a
- * removal would uncover it. A mask is local: it is not sent, stored or hashed. It is lifted once the node has found that it misses nothing.
+ * removal would uncover it. A mask is local: it is not sent or hashed. It is lifted once the node has found that it misses nothing.
  */
 interface Mask extends Stamp {
   readonly key: string
@@ -54,6 +54,9 @@ const overheadBytes = 280
 export const heapBytesOf = ({ key, packed }: Pick<Version, "key" | "packed">): number =>
   overheadBytes + Packed.heapBytes(key) + Packed.heapBytes(packed)
 
+/** What a mask takes in the heap besides its key: itself, and the slot that it keeps alive. */
+const maskOverheadBytes = 200
+
 /** What a version takes in the journal besides its key and value. */
 const recordBytes = 60
 
@@ -92,8 +95,10 @@ export class Keys {
   countdowns = SortedMap.make<Version>(compareDeadlines)
   /** The last of them whose key was updated for its expiry. */
   #lastHidden: Version | undefined
-  /** The oldest first. */
+  /** The masks that hide nothing, the oldest first. */
   masks = SortedMap.make<Mask>(compareMasks)
+  /** The masks that hide a version, the oldest first. Without one of these, a removed key could come back. */
+  hidingMasks = SortedMap.make<Mask>(compareMasks)
   changes = new ChangeLog()
   counts: Counts = { shown: 0, conflicts: 0, expiries: 0, heapBytes: 0, textBytes: 0 }
 
@@ -103,6 +108,7 @@ export class Keys {
     fork.countdowns = this.countdowns.clone()
     fork.#lastHidden = this.#lastHidden
     fork.masks = this.masks.clone()
+    fork.hidingMasks = this.hidingMasks.clone()
     fork.changes = this.changes.fork()
     fork.counts = { ...this.counts }
     return fork
@@ -124,8 +130,8 @@ export class Keys {
     if (versions.length === 0 && mask === undefined) this.slots.delete(key)
     else this.slots.set(key, { key, versions, mask, shown })
 
-    if (mask !== before?.mask && before?.mask !== undefined) this.masks.delete(before.mask)
-    if (mask !== before?.mask && mask !== undefined) this.masks.set(mask, true)
+    if (before !== undefined) this.#accountMask(before, -1)
+    this.#accountMask({ mask, versions }, 1)
     for (const version of removed) this.#account(version, -1)
     if (added !== undefined) this.#account(added, 1)
     this.counts.conflicts += Number(versions.length > 1) - Number((before?.versions.length ?? 0) > 1)
@@ -137,6 +143,14 @@ export class Keys {
       shown === undefined ? { type: hasExpired ? "expire" : "remove", key } : { type: "put", key, version: shown }
     if (change.type === "expire") this.counts.expiries++
     this.changes.append(change)
+  }
+
+  #accountMask({ mask, versions }: Pick<Slot, "mask" | "versions">, sign: 1 | -1): void {
+    if (mask === undefined) return
+    this.counts.heapBytes += sign * (maskOverheadBytes + Packed.heapBytes(mask.key))
+    const masks = versions.some(({ owner }) => owner === undefined) ? this.hidingMasks : this.masks
+    if (sign === 1) masks.set(mask, true)
+    else masks.delete(mask)
   }
 
   #account(version: Version, sign: 1 | -1): void {

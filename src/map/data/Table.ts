@@ -19,7 +19,7 @@ import { compareDots, type DotRange, type Version } from "./Version.ts"
 export const sliceSize = 1000
 
 /** What a gone range takes in the heap, and in the journal. */
-const rangeBytes = { heap: 120, text: 45 }
+export const rangeBytes = { heap: 120, text: 45 }
 
 /** What a table is made of. Mutable until it is handed to a table. */
 interface Parts {
@@ -221,6 +221,13 @@ export class Table implements Replica {
 
   #factOf(segment: Segment): Facts.Fact {
     return isRange(segment) ? { range: Facts.encodeRange(segment) } : Facts.encodeVersion(segment, this.uptimeMs)
+  }
+
+  /** What {@link restore} needs to make this table again: its facts, and the masks that hide a version. */
+  *snapshot(): Iterable<Facts.Fact> {
+    // A mask is stored as the version that it was made from. One of the ranges removes that again, which sets the mask.
+    for (const { at, key, seq, writer } of this.keys.hidingMasks.keys()) yield { put: [writer, seq, at, key] }
+    yield* this.facts()
   }
 
   /** All facts, each made when it is asked for. */

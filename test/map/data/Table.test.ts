@@ -72,7 +72,9 @@ describe("the table of the map", () => {
       const [forwards, backwards] = [mergeAll(stretches), mergeAll([...stretches.toReversed(), ...stretches])]
       assert.deepStrictEqual(backwards.digest, forwards.digest)
       assert.deepStrictEqual([...backwards.facts()], [...forwards.facts()])
-      assert.strictEqual(backwards.heapBytes, forwards.heapBytes)
+      // Masks depend on the order.
+      const unmasked = (table: Table) => table.liftMasks([...table.keys.slots.keys()])
+      assert.strictEqual(unmasked(backwards).heapBytes, unmasked(forwards).heapBytes)
     }
   )
 
@@ -111,6 +113,20 @@ describe("the table of the map", () => {
     const removed = merge(table, { gone: [["b", 2, 3]] })
     assert.deepStrictEqual(shown(removed, "k"), [])
     assert.deepStrictEqual(shown(removed.liftMasks(["k"]), "k"), ["a1"])
+  })
+
+  it("a table that is restored from its snapshot still hides the version under a removed one", () => {
+    const removed = merge(emptyTable, put("a", 1, "k"), put("b", 2, "k"), { gone: [["b", 2, 3]] })
+    const restored = [...removed.snapshot()].reduce((table, fact) => table.restore([fact]), emptyTable)
+    assert.deepStrictEqual([shown(restored, "k"), restored.digest], [[], removed.digest])
+    assert.deepStrictEqual(shown(restored.liftMasks(["k"]), "k"), ["a1"])
+  })
+
+  it("a removed key counts towards the memory limit until its mask is lifted", () => {
+    const key = "k".repeat(1000)
+    const removed = merge(emptyTable, put("a", 1, key), { gone: [["a", 1, 2]] })
+    assert.isAbove(removed.heapBytes, 1000)
+    assert.isBelow(removed.liftMasks([key]).heapBytes, 200)
   })
 
   it("a range that covers many versions is applied in bounded slices", () => {

@@ -90,7 +90,9 @@ export const versionVector = afterStep((table) => {
 })
 
 /** Nothing is masked after a removal. */
-export const noMask = afterStep((table) => table.liftMasks([...table.keys.masks.keys()].map(({ key }) => key)))
+export const noMask = afterStep((table) =>
+  table.liftMasks([...table.keys.masks.keys(), ...table.keys.hidingMasks.keys()].map(({ key }) => key))
+)
 
 /** Countdowns follow a clock that is this far ahead of the node's monotonic time. */
 const expiringBy =
