@@ -48,7 +48,7 @@ const onRequest = (state: State, received: Component.Received<Request>, env: Env
 
 const onTick = (state: State, env: Env): Step =>
   andThen(
-    // What is due depends on whether the node is alone, and after a restart no earlier step has found that out.
+    // A lone node lifts masks without a peer. A tick may be the first step after a restart, so it sets `isAlone` itself.
     andThen(lift(state, Protocol.onTick(state.gossip, env)), (next) =>
       Upkeep.onTick({ ...next, isAlone: Protocol.isAlone(next.gossip, env) }, env)
     ),

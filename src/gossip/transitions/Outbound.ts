@@ -17,7 +17,7 @@ export const peersOf = ({ nodes, self }: Env): ReadonlyArray<NodeId> => nodes.fi
 /** Whether a peer runs a version before 0.3.0, which neither pulls nor acknowledges. */
 export const isLegacy = ({ link }: State, peer: NodeId): boolean => link?.legacyPeers.has(peer) === true
 
-/** Chooses a random peer, and a legacy one only if there is no other. */
+/** Chooses a random peer, and a legacy one (before 0.3.0) only if there is no other. */
 export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
   const modern = peers.filter((peer) => !isLegacy(state, peer))
   const candidates = modern.length > 0 ? modern : peers

@@ -53,7 +53,7 @@ export const ofChecker = (history: History, result: Result): ReadonlyArray<Findi
 }
 
 /** The findings that only say that a run has too little to check, as every run does that a node has cut short. */
-const inconclusiveKinds = new Set(["unknown", "incomplete", Failures.noFinalRead])
+const symptomKinds = new Set(["unknown", "incomplete", Failures.noFinalRead])
 
 /** All findings of a run. Those that fail it come first, and causes come before their likely consequences. */
 export const ofRun = (history: History, result: Result, isAvailable: boolean): ReadonlyArray<Finding.Finding> => {
@@ -63,7 +63,7 @@ export const ofRun = (history: History, result: Result, isAvailable: boolean): R
     ...Defects.find(history),
     ...Failures.findNeverSucceeded(history)
   ]
-  const checked = ofChecker(history, result).filter(({ kind }) => causes.length === 0 || !inconclusiveKinds.has(kind))
+  const checked = ofChecker(history, result).filter(({ kind }) => causes.length === 0 || !symptomKinds.has(kind))
   const warnings = [
     ...NodeFailures.findSilences(history),
     ...Failures.findMalformedReplies(operations),

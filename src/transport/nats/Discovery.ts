@@ -6,7 +6,7 @@
  */
 import type { NodeId } from "../../protocol/Message.ts"
 
-/** What a node has found out since it last connected. */
+/** The evidence, since the last connect, of whether other nodes are running. */
 export interface Discovery {
   readonly connectedMs: number
   /** When the latest request was sent. */

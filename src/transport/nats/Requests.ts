@@ -23,7 +23,7 @@ export interface Call<Reply extends Tagged> {
   readonly isFollowUp?: boolean
 }
 
-/** What the nodes have said to a request for all. */
+/** The replies to a request that was sent to all nodes. */
 export interface Answers<Reply> {
   readonly replies: ReadonlyArray<Reply>
   /** An error does not say which node it is from. */

@@ -16,7 +16,9 @@ export const focusOf = (sentence: string): Focus => {
   const text = sentence.replaceAll(/#\d+|\b[\d,.]{1,20} ms\b/g, "")
   const scalars = text.match(/"[^"]*"|(?<![\w.])-?\d+(?:\.\d+)?/g) ?? []
   const indices = text.match(/(?<=\w\.)\d+(?=[.:])/g) ?? []
-  return new Set([...scalars, ...indices.map((index) => `@${index}`)])
+  // `1,234` is one number in prose, and two in a list.
+  const grouped = (text.match(/(?<![\w.,])-?\d{1,3}(?:,\d{3})+\b/g) ?? []).map((digits) => digits.replaceAll(",", ""))
+  return new Set([...scalars, ...grouped, ...indices.map((index) => `@${index}`)])
 }
 
 const maxChars = 200

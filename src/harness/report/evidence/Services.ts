@@ -16,9 +16,9 @@ export const noteStaleReads = (found: Case): void => {
   const stale = found.operations.flatMap((operation) => {
     const accesses = found.accessesOf(operation)
     // A compare-and-set that succeeds later has checked what was read.
-    const isChecked = ({ location }: Access) =>
-      accesses.some((one) => one.location === location && one.request.type === "cas")
-    const read = accesses.findLast((one) => isStale(one) && !isChecked(one))
+    const isChecked = ({ location }: Access, index: number) =>
+      accesses.slice(index + 1).some((one) => one.location === location && one.request.type === "cas")
+    const read = accesses.findLast((one, index) => isStale(one) && !isChecked(one, index))
     return read?.previous === undefined ? [] : [{ operation, read, write: read.previous }]
   })
   for (const { operation, read, write } of stale.slice(0, maxNotes)) {

@@ -43,3 +43,7 @@ describe("an excerpt", () => {
     for (const value of [deep, wide, "z".repeat(1e6)]) assert.isAtMost(ofValue(value, focusOf("")).length, 401)
   })
 })
+
+it("a number with thousands separators is in the focus of an excerpt", () => {
+  assert.isTrue(focusOf("#1 shows 1,234, which is no possible sum").has("1234"))
+})

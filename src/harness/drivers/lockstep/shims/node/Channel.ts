@@ -30,7 +30,7 @@ export const writeAll = (fd: number, bytes: Uint8Array): void => {
   for (let offset = 0; offset < bytes.length;) offset += blocking(() => writeSync(fd, bytes, offset))
 }
 
-/** The steps of this process, with the time and the input that they have brought. */
+/** This process's end of the lock-step protocol: its virtual time, and its pending input. */
 export class Channel {
   /** What the program has not read yet from its standard input. */
   readonly input: Array<Buffer> = []
