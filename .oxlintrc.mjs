@@ -28,6 +28,18 @@ const layers = {
   "harness/drivers": ["workload", "checker", "world", "history", "faults", "services", "node", "protocol", "text"],
   "harness/programs": ["drivers", "workload", "checker", "history", "map", "gossip", "node", "protocol"],
   "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
+  "harness/search": [
+    "report",
+    "drivers",
+    "workload",
+    "checker",
+    "world",
+    "history",
+    "faults",
+    "services",
+    "protocol",
+    "text"
+  ],
   "harness/playground": ["report", "drivers", "workload", "checker", "world", "history", "gossip", "protocol", "text"]
 }
 
@@ -65,6 +77,8 @@ export default {
     "unicorn/consistent-function-scoping": "off"
   },
   overrides: [
+    // These stand-alone programs share one preamble, of which each uses a part.
+    { files: ["test/tools/search/nodes/*"], rules: { "no-unused-vars": "off", "no-shadow": "off" } },
     {
       files: ["src/**"],
       rules: {

@@ -14,7 +14,7 @@
  * - workloads, which generate requests and check the history: `Workload.make`; built in are `BroadcastWorkload`, `Echo`,
  *   `UniqueIds`, `GSet` and `Counter`
  * - tests: `TestNode` for one node, `TestCluster` for several, `Simulation.simulate` with a `Scenario` for random
- *   faults, `Run.start` for one that you drive by hand
+ *   faults, `Run.start` for one that you drive by hand, `Search.search` to find a failing run and shrink it
  * - the result of a run: `History`, `Verdict`, `Report`; its text report, page and value trace: `Account`, `RunPage`, `Explain`
  */
 export * as Account from "./harness/report/TextReport.ts"
@@ -60,6 +60,8 @@ export * as LwwKv from "./services/LwwKv.ts"
 export * as SeqKv from "./services/SeqKv.ts"
 export * as Run from "./harness/drivers/simulation/Run.ts"
 export * as Scenario from "./harness/drivers/Scenario.ts"
+export * as Script from "./harness/search/Script.ts"
+export * as Search from "./harness/search/Search.ts"
 export * as Simulation from "./harness/drivers/simulation/Simulation.ts"
 export * as TestCluster from "./harness/drivers/testing/TestCluster.ts"
 export * as TestNode from "./harness/drivers/testing/TestNode.ts"

@@ -28,6 +28,7 @@ import { read } from "./commands/Read.ts"
 import { status } from "./commands/Status.ts"
 import { watch } from "./commands/Watch.ts"
 import { serve } from "./commands/Serve.ts"
+import { search } from "./commands/Search.ts"
 import { simulate } from "./commands/Simulate.ts"
 import { test } from "./commands/Test.ts"
 import * as Threads from "./runs/Threads.ts"
@@ -53,6 +54,7 @@ const root = Command.make(
     status,
     simulate,
     test,
+    search,
     plan,
     judge,
     play
@@ -67,7 +69,7 @@ const presenter = CliOutput.layerPresenter({
 /** Formats a parse error as one line. */
 const formatParseError = (error: CliError.CliError): string => {
   if (error._tag === "UnrecognizedOption" && error.option === "--bin") {
-    return "--bin: only test takes it, as in maelstrom-gossip test --bin FILE; other commands run built-in nodes"
+    return "--bin: only test and search take it, as in maelstrom-gossip test --bin FILE; other commands run built-in nodes"
   }
   if (!("suggestions" in error) || error.suggestions.length === 0) return error.message
   // The parser puts its suggestions on lines of their own.
@@ -106,9 +108,9 @@ const splitShortFlag = (arg: string): string =>
 const normalizeArgs = (given: ReadonlyArray<string>): ReadonlyArray<string> => {
   const end = given.indexOf("--")
   const normalize = (arg: string) =>
-    given[0] === "test" || given[0] === "simulate" ? splitShortFlag(fixDashes(arg)) : fixDashes(arg)
+    ["test", "simulate", "search"].includes(given[0] ?? "") ? splitShortFlag(fixDashes(arg)) : fixDashes(arg)
   const args = given.map((arg, index) => (end === -1 || index < end ? normalize(arg) : arg))
-  const isSimulated = args[0] !== "test" && args.slice(0, Math.max(0, end)).includes("simulate")
+  const isSimulated = args[0] !== "test" && args[0] !== "search" && args.slice(0, Math.max(0, end)).includes("simulate")
   return isSimulated ? args.toSpliced(end, 1) : args
 }
 

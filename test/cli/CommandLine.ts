@@ -32,7 +32,10 @@ const inProcess = Layer.effect(
         Effect.catchIf((error) => error._tag !== "NotWritten", Effect.die),
         Effect.provideContext(files)
       )
-    return { start: () => Effect.succeed(simulate) }
+    return {
+      start: () => Effect.succeed(simulate),
+      startTrials: () => Effect.succeed((job: Job.Job) => Effect.orDie(Job.attempt(job)))
+    }
   })
 )
 

@@ -26,6 +26,10 @@ import * as Process from "../Process.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
 import * as Runs from "../runs/Runs.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
+import * as Searches from "../runs/Searches.ts"
+import * as SimulatedSubject from "../runs/SimulatedSubject.ts"
+import * as Script from "../../harness/search/Script.ts"
+import { toSimulated } from "../../harness/search/Validation.ts"
 import * as ScriptFile from "../input/ScriptFile.ts"
 
 const { defaults } = Scenario
@@ -97,10 +101,11 @@ export const described = {
   ),
   script: Flags.describe(
     "--script FILE",
-    "Applies the actions in this file to a broadcast or map run, one per line, such as 2000 cut-off n4",
+    "Replays a script.json; or applies the actions in this file to a broadcast or map run, one per line, such as 2000 cut-off n4",
     Flags.last(Flag.String("script")).pipe(Flag.withMetavar("file"), Flag.optional)
   ),
-  out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB) and an HTML report"),
+  shrink: Flags.toggle("shrink", "Shrinks the first failing run to a small script, and shows that instead"),
+  out: ScenarioFlags.out("the script, results, operations, messages (compressed above 10 MB) and an HTML report"),
   force: shared.force,
   json: shared.json
 }
@@ -115,20 +120,26 @@ export const nodeDefaults = Config.all({ profile: Node.config.profile, peers: No
   Effect.orElseSucceed((): typeof builtInNodeDefaults => ({}))
 )
 
+/** The flags that reproduce the options of the nodes. */
+export const nodeFlagsOf = (
+  { peers, profile, settings }: Node.Options,
+  localDefaults: typeof builtInNodeDefaults
+): ScenarioFlags.FlagValues =>
+  Object.entries({ profile, ...settings, peers }).filter(
+    ([name, value]) => value !== undefined && !(value === builtInNodeDefaults[name] && value === localDefaults[name])
+  )
+
 /** The flags that reproduce a run. Defaults are omitted, unless an environment variable overrides them here. */
 const flagsOf = (
   { faults: _faults, requests: _requests, ...scenario }: Scenario.Scenario,
-  { peers, profile, settings }: Node.Options,
+  node: Node.Options,
   workload: Programs.WorkloadName,
   localDefaults: typeof builtInNodeDefaults
 ): ScenarioFlags.FlagValues => {
   const given = { workload, ...scenario, nemesis: scenario.nemesis.join() }
   const scenarioDefaults: Record<string, unknown> = { workload: "broadcast", ...defaults, nemesis: "" }
   const words = ScenarioFlags.nonDefault(given, scenarioDefaults).filter(([name]) => name !== "seed")
-  const nodeWords = Object.entries({ profile, ...settings, peers }).filter(
-    ([name, value]) => value !== undefined && !(value === builtInNodeDefaults[name] && value === localDefaults[name])
-  )
-  return [...words, ...nodeWords, ["seed", scenario.seed]]
+  return [...words, ...nodeFlagsOf(node, localDefaults), ["seed", scenario.seed]]
 }
 
 /** The command that reproduces a run; see {@link flagsOf}. */
@@ -155,12 +166,90 @@ const fragmentOf = (scenario: Scenario.Scenario, node: Node.Options, script: Rea
   })
 }
 
+/** The flags that say how runs are executed and shown. */
+interface Execution {
+  readonly runs: number
+  readonly jobs: number
+  readonly shrink: boolean
+  readonly folder: string | undefined
+  readonly force: boolean
+  readonly json: boolean
+}
+
+/** Executes and prints the runs, or with `--shrink` the first that fails. */
+const execute = Effect.fnUntraced(function* (
+  job: (index: number) => Job,
+  execution: Execution,
+  note: ReadonlyArray<string>
+) {
+  const { folder, force, jobs, json, runs, shrink } = execution
+  const { command, node, workload } = job(0)
+  if (folder !== undefined) yield* Folder.prepare(folder, force)
+  if (shrink) {
+    const subject = yield* SimulatedSubject.make(workload, node, nodeFlagsOf(node, yield* nodeDefaults))
+    const scriptOf = (index: number) => Script.fromScenario(workload, job(index).scenario, job(index).nodes)
+    yield* Searches.shrinkFirstFailure(subject, { folder, isJson: json, jobs, runs, scriptOf })
+  }
+  const { start } = yield* Simulator
+  yield* Runs.execute(job, {
+    runs,
+    start,
+    threads: jobs,
+    time: "virtual",
+    note,
+    isJson: json,
+    folder,
+    command: `${command} --runs ${runs}`
+  })
+})
+
+/** Replays a JSON script. */
+const replay = Effect.fnUntraced(function* (
+  path: string,
+  { script, workload }: { readonly script: Script.Script; readonly workload: Programs.WorkloadName },
+  { explain, node }: Pick<Job, "explain" | "node">,
+  execution: Execution
+) {
+  if (execution.runs > 1) return yield* ScriptFile.refuseSettings([["runs", execution.runs]])
+  const scenario = yield* Effect.mapError(
+    toSimulated(script),
+    ({ message }) => new Process.UsageError({ message: `--script: ${message}` })
+  )
+  yield* Memory.ensureEnough(scenario, undefined)
+  const { replayCommand } = yield* SimulatedSubject.make(workload, node, nodeFlagsOf(node, yield* nodeDefaults))
+  const job: Job = {
+    workload,
+    scenario,
+    nodes: script.nodes,
+    node: scenario.publish === true ? { ...node, publish: true } : node,
+    command: replayCommand(path),
+    explain,
+    folder: execution.folder
+  }
+  yield* execute(() => job, execution, Programs.note(workload))
+})
+
 /** The subcommand. */
 export const simulate = Command.make(
   "simulate",
   flags,
   Effect.fnUntraced(
-    function* ({ explain, force, jobs, json, node, out, publish, runs, script, workload: name, ...given }) {
+    function* ({ explain, force, jobs, json, node, out, publish, runs, script, shrink, workload: name, ...given }) {
+      const folder = Option.getOrUndefined(out)
+      const execution = { folder, force, jobs, json, runs, shrink }
+      const recorded = Option.isSome(script) ? yield* ScriptFile.readJson(script.value, Programs.workloads) : undefined
+      if (Option.isSome(script) && recorded !== undefined) {
+        const settings = {
+          ...given,
+          nemesis: given.nemesis.join(),
+          publish,
+          workload: name === recorded.workload ? "broadcast" : name
+        }
+        yield* ScriptFile.refuseSettings(
+          ScenarioFlags.nonDefault(settings, { ...defaults, nemesis: "", publish: false, workload: "broadcast" })
+        )
+        return yield* replay(script.value, recorded, { explain: Option.toArray(explain), node }, execution)
+      }
       if (Option.isSome(explain) && name !== "broadcast") {
         const message = `--explain: works only with the workload broadcast, not with ${name}`
         return yield* new Process.UsageError({ message })
@@ -191,7 +280,6 @@ export const simulate = Command.make(
       )
       const settings = Settings.change(Settings.profiles[node.profile], node.settings)
       yield* Memory.ensureEnough(base, name === "broadcast" ? settings : undefined)
-      const folder = Option.getOrUndefined(out)
       const localDefaults = yield* nodeDefaults
       const extraFlags = Option.toArray(script).map((path) => ["script", path] as const)
       const job = (index: number): Job => {
@@ -205,22 +293,11 @@ export const simulate = Command.make(
           folder: folder === undefined ? undefined : Folder.pathOfRun(folder, runs === 1, scenario.seed)
         }
       }
-      if (folder !== undefined) yield* Folder.prepare(folder, force)
-      const command = `${job(0).command} --runs ${runs}`
-      const { start } = yield* Simulator
-      return yield* Runs.execute(job, {
-        runs,
-        start,
-        threads: jobs,
-        time: "virtual",
-        note:
-          Option.isSome(script) && name === "broadcast"
-            ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
-            : Programs.note(name),
-        isJson: json,
-        folder,
-        command
-      })
+      const note =
+        Option.isSome(script) && name === "broadcast"
+          ? [`In the playground: #${fragmentOf(scripted, node, lines)}`, ""]
+          : Programs.note(name)
+      yield* execute(job, execution, note)
     },
     Effect.tapErrorTag(["NotWritten", "NotFinished"], ({ message }) => Console.error(`maelstrom-gossip: ${message}`))
   )

@@ -30,6 +30,11 @@ import type { Workload } from "../../harness/workload/Workload.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import { lockstepKinds } from "../../harness/faults/Fault.ts"
 import type { History, Operation } from "../../harness/history/History.ts"
+import { clientCount } from "../../harness/drivers/Requests.ts"
+import * as Script from "../../harness/search/Script.ts"
+import * as ScriptFile from "../input/ScriptFile.ts"
+import * as ProgramSubject from "../runs/ProgramSubject.ts"
+import * as Searches from "../runs/Searches.ts"
 import * as Bin from "../input/Bin.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as Folder from "../output/Folder.ts"
@@ -162,6 +167,15 @@ export const described = {
   log_stderr: Flags.toggle("log-stderr", "Shows the nodes' standard error, each line prefixed with its node"),
   log_net_send: Flags.toggle("log-net-send", "Shows every message on standard error when it is sent"),
   log_net_recv: Flags.toggle("log-net-recv", "Shows every message on standard error when it is delivered"),
+  script: Flags.describe(
+    "--script FILE",
+    "With --virtual-time: replays a script.json",
+    Flags.optionalText("script", "file")
+  ),
+  shrink: Flags.toggle(
+    "shrink",
+    "With --virtual-time: shrinks the first failing run to a small script, and shows that instead"
+  ),
   out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB), node logs and an HTML report"),
   force: shared.force,
   json: shared.json
@@ -206,7 +220,7 @@ const runInRealTime = Effect.fnUntraced(function* <Op extends Operation>(
   return yield* ProcessRun.run({ ...job, ...sinks, folder, workload })
 }, Effect.scoped)
 
-/** Runs the executables in virtual time. The scenario has no script, so it cannot be invalid. */
+/** Runs the executables in virtual time. A script has been validated when it was read. */
 const runInVirtualTime = <Op extends Operation>(options: LockstepRun.Options<Op>) =>
   Effect.catchTag(LockstepRun.run(options), "InvalidOptions", Effect.die)
 
@@ -246,12 +260,34 @@ const perform = Effect.fnUntraced(function* (job: ProcessJob, launch: Launch | u
   const report = yield* runAndCheck(job, launch, { log: logs.log, progress })
   const divergence =
     launch !== undefined && job.isRepeated ? yield* findDivergence(job, launch, report.history) : undefined
-  const done = yield* Job.finish(report, job, { evidence: true })
+  const done = yield* Job.finish(report, { ...job, hasScript: launch !== undefined }, { evidence: true })
   const files = [...done.files, ...(yield* toNotWritten(logs.written))]
   return divergence === undefined
     ? { ...done, files }
     : { ...done, files, explanation: Divergence.explain(divergence), hasDiverged: true }
 }, Effect.scoped)
+
+/** Reads a script, and puts it in the place of a job's scenario. */
+const readScript = Effect.fnUntraced(function* (path: string, job: ProcessJob) {
+  const read = yield* ScriptFile.readJson(path, Workloads.names)
+  if (read === undefined) {
+    return yield* new Process.UsageError({
+      message: `--script: ${path} is not a file with a JSON object, as --out writes it`
+    })
+  }
+  const { script, workload } = read
+  const { consistency_models: models = [defaultModel], nodes } = script
+  const scenario = Script.toScenario(script)
+  const replayed: ProcessJob = {
+    ...job,
+    clients: clientCount(scenario),
+    nodes,
+    options: { ...job.options, consistencyModels: models },
+    scenario,
+    workload
+  }
+  return replayed
+})
 
 /** The defaults of the flags, which the command that reproduces a run omits. */
 const flagDefaults = {
@@ -281,12 +317,29 @@ export const test = Command.make(
   "test",
   flags,
   Effect.fnUntraced(
-    function* ({ args, bin, force, json, log_net_recv, log_net_send, log_stderr, out, runs, ...others }) {
+    function* ({
+      args,
+      bin,
+      force,
+      json,
+      log_net_recv,
+      log_net_send,
+      log_stderr,
+      out,
+      runs,
+      script,
+      shrink,
+      ...others
+    }) {
       const { ignored: _, node, node_count, nodes: nodeList, nodes_file, ...given } = others
       const { concurrency: clients, consistency_models, key_count, max_txn_length, max_writes_per_key } = given
       const isVirtual = given.virtual_time || given.lockstep
       if (!isVirtual && given.nemesis.includes("clock")) {
         const message = "--nemesis: clock needs --virtual-time; in real time, test cannot set the clock of a process"
+        return yield* new Process.UsageError({ message })
+      }
+      if (!isVirtual && (shrink || script !== undefined)) {
+        const message = `--${shrink ? "shrink" : "script"}: needs --virtual-time; in real time, a run cannot be repeated`
         return yield* new Process.UsageError({ message })
       }
       const cluster = yield* NodeNameFlags.resolve({ node, node_count, nodes: nodeList, nodes_file })
@@ -318,7 +371,7 @@ export const test = Command.make(
         ])
         return args.length === 0 ? line : `${line} -- ${args.map(quote).join(" ")}`
       }
-      const job = (index: number): ProcessJob => {
+      const drawnJob = (index: number): ProcessJob => {
         const seed = given.seed + index
         return {
           args,
@@ -356,7 +409,30 @@ export const test = Command.make(
           workload
         }
       }
+      const subjectOf = ({ options, workload: name }: ProcessJob, launched: Launch) =>
+        ProgramSubject.make({ args, bin, launch: launched, options, speaksLockstep: given.lockstep, workload: name })
+      let job = drawnJob
+      if (launch !== undefined && script !== undefined) {
+        const replayed = yield* readScript(script, drawnJob(0))
+        const { lockstep: _lockstep, virtual_time: _virtual, ...settings } = given
+        const scripted = { ...settings, runs, workload: workload === replayed.workload ? defaultWorkload : workload }
+        yield* ScriptFile.refuseSettings([
+          ...ScenarioFlags.nonDefault(
+            { ...scripted, nemesis: nemesis.join(), consistency_models: consistency_models.join() },
+            { ...flagDefaults, runs: 1 }
+          ),
+          ...cluster.flags
+        ])
+        job = () => ({ ...replayed, command: subjectOf(replayed, launch).replayCommand(script) })
+      }
       if (folder !== undefined) yield* Folder.prepare(folder, force)
+      if (launch !== undefined && shrink) {
+        const scriptOf = (index: number) => {
+          const { clients: count, nodes: names, scenario, workload: name } = job(index)
+          return Script.fromScenario(name, { ...scenario, concurrency: count }, names)
+        }
+        yield* Searches.shrinkFirstFailure(subjectOf(job(0), launch), { folder, isJson: json, jobs: 1, runs, scriptOf })
+      }
       return yield* Runs.execute(job, {
         command: command(given.seed, [["runs", runs]]),
         folder,

@@ -1,15 +1,51 @@
 /**
- * Reads the file of `--script`: actions to apply to a simulated run, one per line.
+ * Reads the file of `--script`: a whole run as JSON, or actions to apply to a simulated run, one per line.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Predicate from "effect/Predicate"
 import * as Lines from "../../protocol/Lines.ts"
 import { number } from "../../text/Words.ts"
+import * as Script from "../../harness/search/Script.ts"
+import { validate } from "../../harness/search/Validation.ts"
+import * as Workloads from "../../harness/workload/Workloads.ts"
+import { flagOf } from "../../harness/playground/Flags.ts"
+import type { FlagValues } from "../flags/ScenarioFlags.ts"
 import * as Process from "../Process.ts"
 
 /** A script must fit into the URL of the playground. */
 const maxBytes = 100_000
+
+/** The script of a run with a million requests is about this long. */
+const maxJsonBytes = 200_000_000
+
+/** Reads and validates a JSON script of one of these workloads. Returns undefined if the file is not JSON. */
+export const readJson = Effect.fnUntraced(function* <Name extends string>(
+  path: string,
+  workloads: ReadonlyArray<Name>
+) {
+  const fs = yield* FileSystem.FileSystem
+  const refuse = (reason: string) => new Process.UsageError({ message: `--script: ${path} ${reason}` })
+  const { size, type } = yield* Effect.mapError(fs.stat(path), () => refuse("cannot be read"))
+  // A pipe can be read only once, so it is left for the lines of actions.
+  if (type !== "File") return undefined
+  if (size > maxJsonBytes) return yield* refuse(`is longer than ${number(maxJsonBytes)} bytes`)
+  const text = (yield* Effect.mapError(fs.readFileString(path), () => refuse("cannot be read"))).trim()
+  if (!text.startsWith("{")) return undefined
+  const toUsageError = Effect.mapError(({ message }: { readonly message: string }) => refuse(`is invalid: ${message}`))
+  const script = yield* toUsageError(Script.parse(text))
+  const workload = workloads.find((name) => name === script.workload)
+  if (workload === undefined) return yield* refuse(`is invalid: workload: must be one of ${workloads.join(", ")}`)
+  const known = Workloads.names.find((name) => name === script.workload)
+  if (known !== undefined) yield* toUsageError(Workloads.workloads[known]((make) => validate(script, make())))
+  return { script, workload }
+})
+
+/** Fails if flags were given for settings, which a JSON script has itself. */
+export const refuseSettings = ([given]: FlagValues): Effect.Effect<void, Process.UsageError> =>
+  given === undefined
+    ? Effect.void
+    : new Process.UsageError({ message: `--${flagOf(given[0])}: a JSON script has its own settings; edit them there` })
 
 /** Reads the lines of a script. */
 export const read = Effect.fnUntraced(function* (path: string) {

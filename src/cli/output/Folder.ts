@@ -45,7 +45,7 @@ export const prepare = Effect.fnUntraced(function* (folder: string, isForced: bo
     Effect.mapError((error) => notWritten(folder, error))
   )
   const seeds = present.filter((name) => /^seed-\d+$/.test(name))
-  if (seeds.length === 0 && !present.includes("index.html")) return
+  if (seeds.length === 0 && !present.includes("index.html") && !present.includes(RunFiles.scriptFile)) return
   if (!isForced) {
     return yield* new NotWritten({ message: `--out ${folder}: holds a run already; --force replaces it` })
   }

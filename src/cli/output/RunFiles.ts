@@ -12,6 +12,7 @@ import * as RunTable from "../../harness/report/RunTable.ts"
 import { overview } from "../../harness/report/page/Overview.ts"
 import { describeScenario } from "../../harness/report/page/Page.ts"
 import { page } from "../../harness/report/RunPage.ts"
+import * as Script from "../../harness/search/Script.ts"
 import * as NodeLogs from "./NodeLogs.ts"
 import type { Report } from "../../harness/checker/Report.ts"
 import { type Outline, outline } from "../../harness/report/Summary.ts"
@@ -40,10 +41,17 @@ const gzip = NodeStream.pipeThroughDuplex({ evaluate: () => Zlib.createGzip() })
 /** The completion marker: this file stays empty until all others are written. */
 const markerFile = "results.json"
 const [plainMessages, zippedMessages] = ["messages.jsonl", "messages.jsonl.gz"]
-const files = ["index.html", "operations.jsonl", plainMessages, zippedMessages, markerFile]
+/** The file that holds a run as a script. */
+export const scriptFile = "script.json"
+const files = ["index.html", scriptFile, "operations.jsonl", plainMessages, zippedMessages, markerFile]
 
 /** Writes the files of a run into a folder, and returns their names and sizes. `command` reproduces the run. */
-export const write = Effect.fnUntraced(function* (folder: string, result: Report<Told>, command: string) {
+export const write = Effect.fnUntraced(function* (
+  folder: string,
+  result: Report<Told>,
+  command: string,
+  hasScript = false
+) {
   const fs = yield* FileSystem.FileSystem
   const path = yield* Path.Path
   yield* fs.makeDirectory(folder, { recursive: true })
@@ -59,6 +67,7 @@ export const write = Effect.fnUntraced(function* (folder: string, result: Report
   yield* fs.writeFileString(path.join(folder, markerFile), "")
   return yield* Effect.all([
     save("index.html", page(result, command)),
+    ...(hasScript ? [save(scriptFile, Script.format(Script.fromReport(result)))] : []),
     saveBytes("operations.jsonl", lines(operations)),
     shouldCompress(transmissions)
       ? saveBytes(zippedMessages, Stream.orDie(gzip(lines(transmissions))))

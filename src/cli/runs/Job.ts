@@ -13,6 +13,7 @@ import { explain } from "../../harness/report/Explain.ts"
 import * as Report from "../../harness/checker/Report.ts"
 import { type Outline, outline } from "../../harness/report/Summary.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
+import { type Outcome, outcomeOf } from "../../harness/search/Trial.ts"
 import type { Value } from "../../protocol/Value.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
 import type * as Simulation from "../../harness/drivers/simulation/Simulation.ts"
@@ -30,12 +31,16 @@ export interface Spec {
   readonly command: string
   /** The folder for the files of the run; undefined if none are wanted. */
   readonly folder: string | undefined
+  /** Whether the files include the run as a script, which only virtual time can replay. Default: false. */
+  readonly hasScript?: boolean
 }
 
 /** The specification of a simulated run. */
 export interface Job extends Spec {
   readonly workload: Programs.WorkloadName
   readonly scenario: Scenario.Scenario
+  /** The node names. Default: n0, n1, … */
+  readonly nodes?: ReadonlyArray<string>
   readonly node: Node.Options
   /** The values to trace, from `--explain`. */
   readonly explain: ReadonlyArray<Value>
@@ -59,14 +64,16 @@ export type OnProgress = (progress: Simulation.Progress) => Effect.Effect<void>
 /** Formats the report of a run, and writes its files. Fails if they cannot be written. */
 export const finish = Effect.fnUntraced(function* (
   result: Report.Report<Scenario.Told>,
-  { command, folder }: Spec,
+  { command, folder, hasScript }: Spec,
   options: TextReport.Options,
   values: ReadonlyArray<Value> = []
 ) {
   const files =
     folder === undefined
       ? []
-      : yield* Effect.mapError(RunFiles.write(folder, result, command), (error) => Folder.notWritten(folder, error))
+      : yield* Effect.mapError(RunFiles.write(folder, result, command, hasScript), (error) =>
+          Folder.notWritten(folder, error)
+        )
   const traces = Report.isBroadcast(result) ? values.flatMap((value) => explain(result, value)) : []
   const done: Result = {
     outline: outline(result),
@@ -79,10 +86,14 @@ export const finish = Effect.fnUntraced(function* (
 
 /** Simulates a run. Fails if the files cannot be written, or if the nodes cannot start. */
 export const perform = Effect.fnUntraced(function* (job: Job, progress: OnProgress) {
-  const { explain: values, node, scenario, workload } = job
-  const result = yield* Programs.simulate(workload, scenario, node, { progress })
-  return yield* finish(result, job, { flags: true, evidence: true }, values)
+  const { explain: values, node, nodes, scenario, workload } = job
+  const result = yield* Programs.simulate(workload, scenario, node, { progress, ...(nodes && { nodes }) })
+  return yield* finish(result, { ...job, hasScript: true }, { flags: true, evidence: true }, values)
 })
+
+/** Simulates a run of a search. */
+export const attempt = ({ node, nodes, scenario, workload }: Job) =>
+  Effect.map(Programs.simulate(workload, scenario, node, nodes && { nodes }), outcomeOf)
 
 /** A run did not finish, for example because it ran out of memory. The message says how to reproduce it. */
 export class NotFinished extends Data.TaggedError("NotFinished")<{ readonly message: string }> {
@@ -102,5 +113,9 @@ export class Simulator extends Context.Service<
       never,
       Scope.Scope
     >
+    /** Like `start`, for the runs of a search. */
+    readonly startTrials: (
+      count: number
+    ) => Effect.Effect<(job: Job) => Effect.Effect<Outcome, NotFinished | Folder.NotWritten>, never, Scope.Scope>
   }
 >()("maelstrom-gossip/cli/Simulator") {}

@@ -69,23 +69,29 @@ export const formatLine = (
   ].join("")
 }
 
-/** Shows the line on standard error until the scope closes, if that is a terminal. */
-export const make = Effect.fnUntraced(function* (runs: number, times: Times, time: Time = "virtual") {
+/** Keeps a line up to date on standard error until the scope closes, if that is a terminal. Returns what erases it. */
+export const showLine = Effect.fnUntraced(function* (line: Effect.Effect<string>) {
   const { stderr, stderrIsTerminal } = yield* Stdio.Stdio
   const isShown = yield* stderrIsTerminal
-  const startedAt = yield* Clock.currentTimeMillis
-  const state = yield* Ref.make<State>({ done: 0, active: new Map() })
   const draw = (text: string) =>
     Effect.ignore(Stream.run(Stream.succeed(`\r\u001b[K${text}`), stderr({ endOnDone: false })))
-  const show = Effect.gen(function* () {
-    const elapsedMs = (yield* Clock.currentTimeMillis) - startedAt
-    yield* draw(formatLine(yield* Ref.get(state), runs, times, elapsedMs, time))
-  })
   const clear = isShown ? draw("") : Effect.void
   if (isShown) {
     yield* Effect.addFinalizer(() => clear)
-    yield* Effect.forkScoped(Effect.repeat(show, Schedule.spaced("100 millis")))
+    yield* Effect.forkScoped(Effect.repeat(Effect.flatMap(line, draw), Schedule.spaced("100 millis")))
   }
+  return { clear }
+})
+
+/** Shows the progress of runs until the scope closes. */
+export const make = Effect.fnUntraced(function* (runs: number, times: Times, time: Time = "virtual") {
+  const startedAt = yield* Clock.currentTimeMillis
+  const state = yield* Ref.make<State>({ done: 0, active: new Map() })
+  const { clear } = yield* showLine(
+    Effect.zipWith(Ref.get(state), Clock.currentTimeMillis, (latest, now) =>
+      formatLine(latest, runs, times, now - startedAt, time)
+    )
+  )
   return {
     /** Records the progress of a run. */
     advance: (index: number, progress: Simulation.Progress) =>

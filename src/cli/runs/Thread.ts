@@ -13,12 +13,25 @@ import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import type * as Simulation from "../../harness/drivers/simulation/Simulation.ts"
+import type { Outcome } from "../../harness/search/Trial.ts"
 import * as Job from "./Job.ts"
 
 /** The run was simulated. */
 export interface Finished {
   readonly _tag: "Finished"
   readonly done: Job.Result
+}
+
+/** The run of a search was simulated. */
+export interface Tried {
+  readonly _tag: "Tried"
+  readonly outcome: Outcome
+}
+
+/** A job for a worker: a run to report on, or one of a search. */
+export interface Request {
+  readonly job: Job.Job
+  readonly isTrial: boolean
 }
 
 /** A progress update. */
@@ -40,7 +53,7 @@ export interface Unwritten {
 }
 
 /** A message from a worker: any number of progress updates, and then the result of its job. */
-export type Message = Finished | Progressed | Failed | Unwritten
+export type Message = Finished | Tried | Progressed | Failed | Unwritten
 
 /** The minimum interval between progress updates. */
 const progressIntervalMs = 100
@@ -60,15 +73,22 @@ const reporter = (): Job.OnProgress => {
     })
 }
 
-const serve = (job: Job.Job) =>
-  Job.perform(job, reporter()).pipe(
-    Effect.flatMap((done) => post({ _tag: "Finished", done })),
+const execute = Effect.fnUntraced(function* ({ isTrial, job }: Request) {
+  yield* post(
+    isTrial
+      ? { _tag: "Tried", outcome: yield* Job.attempt(job) }
+      : { _tag: "Finished", done: yield* Job.perform(job, reporter()) }
+  )
+})
+
+const serve = (request: Request) =>
+  execute(request).pipe(
     Effect.catchTag("NotWritten", ({ message }) => post({ _tag: "Unwritten", message })),
     Effect.catchCause((cause) => post({ _tag: "Failed", message: Cause.pretty(cause) }))
   )
 
-const jobs = Stream.callback<Job.Job>((queue) =>
-  Effect.sync(() => parentPort?.on("message", (job: Job.Job) => Queue.offerUnsafe(queue, job)))
+const jobs = Stream.callback<Request>((queue) =>
+  Effect.sync(() => parentPort?.on("message", (request: Request) => Queue.offerUnsafe(queue, request)))
 )
 
 Stream.runForEach(jobs, serve).pipe(Effect.provide(NodeServices.layer), NodeRuntime.runMain)

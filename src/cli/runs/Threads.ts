@@ -10,7 +10,7 @@ import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import * as Folder from "../output/Folder.ts"
 import * as Job from "./Job.ts"
-import type { Finished, Message, Progressed } from "./Thread.ts"
+import type { Finished, Message, Progressed, Request, Tried } from "./Thread.ts"
 
 /** The path of the bundle of `Thread.ts`, which lies beside this module's bundle. */
 const program = () => `${__dirname}/Thread.cjs`
@@ -27,12 +27,12 @@ const thread = Effect.acquireRelease(
  * Sends a job to a worker, and emits its messages. An interruption leaves the worker busy, so this may be interrupted
  * only when the pool shuts down.
  */
-const assign = (worker: Worker, job: Job.Job) =>
-  Stream.callback<Finished | Progressed, Job.NotFinished | Folder.NotWritten>((queue) =>
+const assign = (worker: Worker, request: Request) =>
+  Stream.callback<Finished | Tried | Progressed, Job.NotFinished | Folder.NotWritten>((queue) =>
     Effect.acquireRelease(
       Effect.sync(() => {
         const fail = (why: string) => {
-          const message = `a run did not finish: ${why}; this repeats it:\n  ${job.command}`
+          const message = `a run did not finish: ${why}; this repeats it:\n  ${request.job.command}`
           return Queue.failCauseUnsafe(queue, Cause.fail(new Job.NotFinished({ message })))
         }
         const onMessage = (report: Message) => {
@@ -45,7 +45,7 @@ const assign = (worker: Worker, job: Job.Job) =>
         const failAtExit = () => fail("its thread ended")
         worker.on("message", onMessage).on("error", failWith).on("exit", failAtExit)
         // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
-        worker.postMessage(job)
+        worker.postMessage(request)
         return () => worker.off("message", onMessage).off("error", failWith).off("exit", failAtExit)
       }),
       (removeListeners) => Effect.sync(removeListeners)
@@ -59,7 +59,7 @@ export const layer = Layer.succeed(Job.Simulator, {
     return (job: Job.Job, onProgress: Job.OnProgress) =>
       Pool.get(pool).pipe(
         Effect.flatMap((worker) =>
-          assign(worker, job).pipe(
+          assign(worker, { job, isTrial: false }).pipe(
             Stream.tap((report) => (report._tag === "Progressed" ? onProgress(report.progress) : Effect.void)),
             Stream.filter((report) => report._tag === "Finished"),
             Stream.runHead
@@ -69,5 +69,13 @@ export const layer = Layer.succeed(Job.Simulator, {
         Effect.map(({ done }) => done),
         Effect.scoped
       )
+  }),
+  startTrials: Effect.fnUntraced(function* (count: number) {
+    const pool = yield* Pool.make({ acquire: thread, size: count })
+    return Effect.fnUntraced(function* (job: Job.Job) {
+      const reports = assign(yield* Pool.get(pool), { job, isTrial: true })
+      const tried = yield* Stream.runHead(Stream.filter(reports, (report) => report._tag === "Tried"))
+      return (yield* Effect.orDie(Effect.fromOption(tried))).outcome
+    }, Effect.scoped)
   })
 })

@@ -29,8 +29,8 @@ import * as Simulation from "../drivers/simulation/Simulation.ts"
 import { echo, kafka, linKv, lists, registers, uniqueIds } from "./Examples.ts"
 import { counter, gSet } from "./OnGossip.ts"
 
-/** The progress callback of a simulation. */
-type ProgressOptions = Pick<Simulation.Options<never, never, never>, "progress">
+/** The node names and the progress callback of a simulation. */
+type ProgressOptions = Pick<Simulation.Options<never, never, never>, "nodes" | "progress">
 
 /** Simulates a workload on nodes without gossip. */
 const standalone =

@@ -390,7 +390,8 @@ describe("--out", () => {
           "index.html",
           "messages.jsonl",
           "operations.jsonl",
-          "results.json"
+          "results.json",
+          "script.json"
         ])
         const { length } = yield* file(folder, "operations.jsonl")
         const printed = inOneLine(stderr)
@@ -448,7 +449,7 @@ describe("--out", () => {
       Effect.gen(function* () {
         const folder = yield* emptyFolder
         const { stderr } = yield* simulate(`${brief} --out ${folder} --runs 2`)
-        assertMentions(stderr, folder, "2 folders", "8 files", "index.html")
+        assertMentions(stderr, folder, "2 folders", "10 files", "index.html")
         const overview = yield* file(folder, "index.html")
         for (const seed of [1, 2]) assert.include(overview, `<a href="seed-${seed}/index.html">${seed}</a>`)
         assert.match(overview, /<pre>\S+ simulate .* --runs 2<\/pre>/)

@@ -7,6 +7,7 @@ import * as Flags from "../../../src/cli/flags/Flags.ts"
 import * as NodeFlags from "../../../src/cli/flags/NodeFlags.ts"
 import * as Serve from "../../../src/cli/commands/Serve.ts"
 import * as Plan from "../../../src/cli/commands/Plan.ts"
+import * as Search from "../../../src/cli/commands/Search.ts"
 import * as Simulate from "../../../src/cli/commands/Simulate.ts"
 import * as Test from "../../../src/cli/commands/Test.ts"
 import * as Settings from "../../../src/gossip/Settings.ts"
@@ -52,12 +53,20 @@ const tables = {
   node,
   simulate: flagTable(Simulate.described),
   test: flagTable(Test.described),
+  search: flagTable(Search.described),
   plan: flagTable(Plan.described),
   serve: flagTable(Serve.described)
 }
 
 /** The documents that have such tables. */
-export const documents = ["docs/SETTINGS.md", "docs/SIMULATOR.md", "docs/TEST.md", "docs/PLAN.md", "docs/OPERATIONS.md"]
+export const documents = [
+  "docs/SETTINGS.md",
+  "docs/SIMULATOR.md",
+  "docs/TEST.md",
+  "docs/SEARCH.md",
+  "docs/PLAN.md",
+  "docs/OPERATIONS.md"
+]
 
 /** A document with its tables regenerated. */
 export const update = (document: string): string => Sections.update(document, "npm run tables", tables)

@@ -5,6 +5,7 @@
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../../protocol/Message.ts"
+import { nodeSeed } from "../../world/MessageNames.ts"
 import { NodeClock } from "../../world/NodeClock.ts"
 import type { Start } from "../../world/Process.ts"
 import { deriveRng } from "../../world/Rng.ts"
@@ -57,8 +58,8 @@ export const make = Effect.fnUntraced(function* (
   let written = 0
   const machines = new Map<NodeId, Machine>()
   for (const [index, node] of nodes.entries()) {
-    const clock = new NodeClock(time, yield* deriveRng(scenario.seed, `clock/${index}`), scenario)
-    machines.set(node, { index, clock, random: yield* deriveRng(scenario.seed, `node/${index}`) })
+    const clock = new NodeClock(time, yield* deriveRng(scenario.seed, `clock/${nodeSeed(scenario, index)}`), scenario)
+    machines.set(node, { index, clock, random: yield* deriveRng(scenario.seed, `node/${nodeSeed(scenario, index)}`) })
   }
 
   const start: Start = (node, { gate, send }) => {

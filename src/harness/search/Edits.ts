@@ -1,0 +1,125 @@
+/**
+ * Edits that make a script smaller. None shortens the quiet period or moves a fault into it, so correct nodes pass the result.
+ */
+import * as Struct from "effect/Struct"
+import type { NodeId } from "../../protocol/Message.ts"
+import * as Scenario from "../drivers/Scenario.ts"
+import type { Fault } from "../faults/Fault.ts"
+import { nodeSeed } from "../world/MessageNames.ts"
+import type { Script } from "./Script.ts"
+
+/** The duration of the workload. */
+export const durationOf = ({ time_limit = Scenario.defaults.time_limit }: Script): number => time_limit
+
+/** Ends the workload at this time. */
+export const truncate = (script: Script, endMs: number): Script => ({
+  ...script,
+  time_limit: endMs,
+  requests: script.requests.filter(({ at }) => at < endMs),
+  faults: script.faults.filter(({ from }) => from < endMs).map((timed) => ({ ...timed, to: Math.min(timed.to, endMs) }))
+})
+
+/** The new name of a node, or none if it is removed. */
+type Rename = (node: NodeId) => ReadonlyArray<NodeId>
+
+/** Renames and removes the nodes of a fault. Returns no fault if it no longer affects any. */
+export const renameInFault = (fault: Fault, rename: Rename): ReadonlyArray<Fault> => {
+  switch (fault._tag) {
+    case "Partition": {
+      const groups = fault.groups.map((group) => group.flatMap(rename)).filter((group) => group.length > 0)
+      return groups.length > 1 ? [{ ...fault, groups }] : []
+    }
+    case "OneWay": {
+      const [deaf, others] = [fault.deaf.flatMap(rename), fault.others.flatMap(rename)]
+      return deaf.length > 0 && others.length > 0 ? [{ ...fault, deaf, others }] : []
+    }
+    case "MajoritiesRing": {
+      const heard = fault.heard.flatMap(([node, others]) =>
+        rename(node).map((name) => [name, others.flatMap(rename)] as const)
+      )
+      return heard.length > 1 ? [{ ...fault, heard }] : []
+    }
+    case "Clock": {
+      const errors = fault.errors.flatMap(([node, error]) => rename(node).map((name) => [name, error] as const))
+      return errors.length > 0 ? [{ ...fault, errors }] : []
+    }
+    default: {
+      if (!("nodes" in fault)) return [fault]
+      const nodes = fault.nodes.flatMap(rename)
+      return nodes.length > 0 ? [{ ...fault, nodes }] : []
+    }
+  }
+}
+
+/**
+ * Removes the other nodes, with their requests. The rest take the first names, because programs compute with the numbers in
+ * them, and keep their randomness.
+ */
+export const keepNodes = (script: Script, kept: ReadonlyArray<NodeId>): Script => {
+  const nodes = script.nodes.slice(0, kept.length)
+  const names = new Map(script.nodes.map((node): [NodeId, ReadonlyArray<NodeId>] => [node, []]))
+  for (const [index, node] of kept.entries()) names.set(node, nodes.slice(index, index + 1))
+  // Services keep their names.
+  const rename: Rename = (node) => names.get(node) ?? [node]
+  const seeds = kept.map((node) => nodeSeed(script, script.nodes.indexOf(node)))
+  return {
+    ...Struct.omit(script, ["concurrency", "node_seeds"]),
+    nodes,
+    ...(seeds.some((seed, index) => seed !== index) && { node_seeds: seeds }),
+    requests: script.requests.flatMap((request) => rename(request.node).map((node) => ({ ...request, node }))),
+    faults: script.faults.flatMap((timed) => renameInFault(timed.fault, rename).map((fault) => ({ ...timed, fault }))),
+    fates: script.fates.flatMap((fate) =>
+      rename(fate.src).flatMap((src) => rename(fate.dest).map((dest) => ({ ...fate, src, dest })))
+    )
+  }
+}
+
+/** Numbers the clients of each node without gaps, and removes those that make no request. */
+export const renumberClients = (script: Script): Script => {
+  const seen = new Map<NodeId, Map<number, number>>()
+  const requests = script.requests.map((request) => {
+    if (request.client === undefined) return request
+    const numbers = seen.get(request.node) ?? new Map<number, number>()
+    const client = numbers.get(request.client) ?? numbers.size
+    seen.set(request.node, numbers.set(request.client, client))
+    return { ...request, client }
+  })
+  return { ...Struct.omit(script, ["concurrency"]), requests }
+}
+
+/** Gives the requests of one node to further clients of another. */
+export const moveRequests = (script: Script, from: NodeId, to: NodeId): Script =>
+  renumberClients({
+    ...script,
+    requests: script.requests.map((request) =>
+      request.node === from
+        ? { ...request, node: to, ...(request.client !== undefined && { client: -1 - request.client }) }
+        : request
+    )
+  })
+
+/** The distinct times at which something begins or ends, ascending. The first is 0. */
+const momentsOf = (script: Script): ReadonlyArray<number> => {
+  const times = [...script.requests.map(({ at }) => at), ...script.faults.flatMap(({ from, to }) => [from, to])]
+  return [...new Set([0, ...times, durationOf(script)])].toSorted((a, b) => a - b)
+}
+
+/** The time from each moment of a script to the next. */
+export const gapsOf = (script: Script): ReadonlyArray<number> =>
+  momentsOf(script).flatMap((moment, index, all) => (index === 0 ? [] : [moment - (all[index - 1] ?? 0)]))
+
+/** Changes the gaps between the moments of a script. They must stay above 0, so that the order is kept. */
+export const resizeGaps = (script: Script, resize: (gapMs: number, index: number) => number): Script => {
+  const moments = momentsOf(script)
+  const moved = new Map([[0, 0]])
+  let now = 0
+  for (const [index, gapMs] of gapsOf(script).entries())
+    moved.set(moments[index + 1] ?? 0, (now += resize(gapMs, index)))
+  const move = (time: number) => moved.get(time) ?? time
+  return {
+    ...script,
+    time_limit: move(durationOf(script)),
+    requests: script.requests.map((request) => ({ ...request, at: move(request.at) })),
+    faults: script.faults.map((timed) => ({ ...timed, from: move(timed.from), to: move(timed.to) }))
+  }
+}

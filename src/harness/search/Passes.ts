@@ -1,0 +1,230 @@
+/**
+ * The passes of the shrinker. A pass is a pure generator: it yields a candidate script, and is told whether that still fails
+ * for the same reason.
+ */
+import * as Struct from "effect/Struct"
+import type { WireBody } from "../../protocol/Message.ts"
+import { descriptorOf, type Fault } from "../faults/Fault.ts"
+import { defaultId, keyOf } from "../history/Inputs.ts"
+import * as Edits from "./Edits.ts"
+import type { Script } from "./Script.ts"
+import { type Failure, tooManyMessages } from "./Trial.ts"
+
+/** Yields candidates, receives the failure of each that is accepted, and returns the smallest. */
+type Steps = Generator<Script, Failure, Failure | undefined>
+
+/** Makes a failing run smaller in one respect. */
+export type Pass = (best: Failure) => Steps
+
+/** Runs passes one after the other. */
+export const sequence = (...passes: ReadonlyArray<Pass>): Pass =>
+  function* (start) {
+    let best = start
+    for (const pass of passes) best = yield* pass(best)
+    return best
+  }
+
+/** Repeats a pass until it changes nothing. */
+export const repeat = (pass: Pass): Pass =>
+  function* (start) {
+    for (let best = start; ;) {
+      const next = yield* pass(best)
+      if (next.script === best.script) return best
+      best = next
+    }
+  }
+
+/** Accepts the first of some candidates that fails. */
+const firstOf = (candidatesOf: (script: Script, best: Failure) => Iterable<Script>): Pass =>
+  function* (best) {
+    for (const candidate of candidatesOf(best.script, best)) {
+      const accepted = yield candidate
+      if (accepted !== undefined) return accepted
+    }
+    return best
+  }
+
+/** Gives each rejected candidate of a pass two more seeds, in case the failure depended on a random latency. */
+export const withMoreSeeds = (pass: Pass): Pass =>
+  function* (best) {
+    const steps = pass(best)
+    let step = steps.next()
+    while (step.done !== true) {
+      const { value: script } = step
+      const { seed = 1 } = script
+      step = steps.next(
+        (yield script) ?? (yield { ...script, seed: seed + 1 }) ?? (yield { ...script, seed: seed + 2 })
+      )
+    }
+    return step.value
+  }
+
+/** Delta debugging: removes the whole list, then halves, quarters and so on, from the end. */
+const deltaDebug = (list: "requests" | "faults" | "fates"): Pass =>
+  function* (start) {
+    let best = start
+    for (let size = best.script[list].length; size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
+      for (let end = best.script[list].length; end > 0; end -= size) {
+        const from = Math.max(0, end - size)
+        best = (yield { ...best.script, [list]: best.script[list].toSpliced(from, end - from) }) ?? best
+      }
+    }
+    return best
+  }
+
+/** Removes requests. */
+export const removeRequests = deltaDebug("requests")
+/** Removes faults and fates. */
+export const removeFaults = sequence(deltaDebug("faults"), deltaDebug("fates"))
+
+/** Ends the workload soon after the failure is proven, or else halves it. */
+export const shortenWorkload: Pass = sequence(
+  firstOf((script, { provenAt = Infinity }) =>
+    [1, 1000]
+      .map((slackMs) => Math.ceil(Math.max(0, provenAt)) + slackMs)
+      .filter((endMs) => endMs < Edits.durationOf(script))
+      .map((endMs) => Edits.truncate(script, endMs))
+  ),
+  repeat(
+    firstOf((script) =>
+      script.requests.length + script.faults.length > 10 && Edits.durationOf(script) > 1
+        ? [Edits.truncate(script, Math.ceil(Edits.durationOf(script) / 2))]
+        : []
+    )
+  )
+)
+
+/** Keeps only the requests that the finding names, or else those with the same `key`. */
+export const keepSuspects: Pass = firstOf((script, { suspects }) => {
+  const named = script.requests.filter(({ at, node, id = defaultId(node, at) }) => suspects.includes(id))
+  const keys = new Set(named.map(({ request }) => request?.["key"]))
+  const related = script.requests.filter(({ request }) => keys.has(request?.["key"]))
+  return named.length === 0 ? [] : [named, related].map((requests) => ({ ...script, requests }))
+})
+
+/** Removes the noise in timing, and then the latency. */
+export const simplifyTiming: Pass = sequence(
+  firstOf((script) => [{ ...script, scatter: 0, timer_lateness: 0 }]),
+  firstOf((script) => {
+    const constant = Struct.omit(script, ["latency_dist"])
+    return [Struct.omit(constant, ["latency"]), constant]
+  })
+)
+
+/** Removes all nodes without requests, or else one node: with its requests, or after moving them to another node. */
+export const removeNodes: Pass = repeat(
+  firstOf(function* (script) {
+    const { nodes, requests } = script
+    const asked = new Set(requests.map(({ node }) => node))
+    const [busy, idle] = [nodes.filter((node) => asked.has(node)), nodes.filter((node) => !asked.has(node))]
+    for (let spare = 0; spare < idle.length; spare = Math.max(1, 2 * spare)) {
+      const kept = new Set([...busy, ...idle.slice(0, spare)])
+      if (kept.size > 0)
+        yield Edits.keepNodes(
+          script,
+          nodes.filter((node) => kept.has(node))
+        )
+    }
+    for (const node of [...busy, ...idle].toReversed()) {
+      const others = nodes.filter((other) => other !== node)
+      const [heir] = others
+      if (heir === undefined) return
+      if (busy.length > 1 || !asked.has(node)) yield Edits.keepNodes(script, others)
+      if (asked.has(node)) yield Edits.keepNodes(Edits.moveRequests(script, node, heir), others)
+    }
+  })
+)
+
+const networkFaults: ReadonlySet<string> = new Set(["partition", "one-way", "loss", "duplicate", "reorder"])
+
+/** More fates than this are harder to read than the fault that caused them. */
+const maxFates = 3
+
+/** Replaces the network faults by the fates that they gave to single messages, if a few of those suffice. */
+export const isolateMessages: Pass = function* (best) {
+  const { script } = best
+  const faults = script.faults.filter(({ fault }) => !networkFaults.has(descriptorOf(fault).name))
+  if (faults.length === script.faults.length) return best
+  const distinct = new Map(best.fates.map((fate) => [`${fate.fate} ${keyOf(fate)}`, fate]))
+  const converted = yield { ...script, faults, fates: [...distinct.values()] }
+  if (converted === undefined) return best
+  // Give up as soon as it is clear that many are needed: each costs several runs.
+  const steps = deltaDebug("fates")(converted)
+  let step = steps.next()
+  for (let runs = 2 * maxFates * Math.log2(2 + distinct.size); step.done !== true && runs > 0; runs--) {
+    step = steps.next(yield step.value)
+  }
+  const allowed = Math.max(maxFates, script.faults.length - faults.length + script.fates.length)
+  return step.done === true && step.value.script.fates.length <= allowed ? step.value : best
+}
+
+/** Replaces requests by the simpler ones that their workload offers. */
+export const simplifyRequests = (simplify: (request: WireBody) => ReadonlyArray<WireBody>): Pass =>
+  function* (start) {
+    let best = start
+    for (let index = 0; index < best.script.requests.length; index++) {
+      best = yield* repeat(
+        firstOf((script) => {
+          const original = script.requests[index]
+          return original?.request === undefined
+            ? []
+            : simplify(original.request).map((request) => ({
+                ...script,
+                requests: script.requests.with(index, { ...original, request })
+              }))
+        })
+      )(best)
+    }
+    return best
+  }
+
+/** The nodes that a fault hits one by one. */
+const targetsOf = (fault: Fault) => ("nodes" in fault || fault._tag === "Clock" ? descriptorOf(fault).nodes : [])
+
+/** Takes nodes out of the faults that hit several. */
+export const narrowFaults: Pass = repeat(
+  firstOf((script) =>
+    script.faults.flatMap((timed, index) =>
+      targetsOf(timed.fault)
+        .flatMap((spared) => Edits.renameInFault(timed.fault, (node) => (node === spared ? [] : [node])))
+        .map((fault) => ({ ...script, faults: script.faults.with(index, { ...timed, fault }) }))
+    )
+  )
+)
+
+/** Removes idle clients, and settings that may no longer matter. */
+export const removeSettings: Pass = firstOf((script) => {
+  const renumbered = Edits.renumberClients(script)
+  return [Struct.omit(renumbered, ["node_seeds", "topology", "sync_time"]), renumbered]
+})
+
+/** Removes the limit on messages, which guards the other passes against endless runs. */
+export const removeMessageLimit: Pass = firstOf((script, { kind }) =>
+  kind === tooManyMessages ? [] : [Struct.omit(script, ["max_messages"])]
+)
+
+const gapLimitsMs = [10, 100, 1000]
+
+/** With more gaps than this, only all are closed at once. */
+const maxSingleGaps = 12
+
+/** Closes the gaps in time, and rounds them to whole ms: all at once, and then one by one. */
+export const closeGaps: Pass = function* (start) {
+  let best = yield* firstOf((script) =>
+    [...gapLimitsMs, Infinity].map((limitMs) => ({
+      ...Edits.resizeGaps(script, (gapMs) => Math.min(limitMs, Math.max(1, Math.round(gapMs)))),
+      fates: script.fates.map((fate) => (fate.delay === undefined ? fate : { ...fate, delay: Math.round(fate.delay) }))
+    }))
+  )(start)
+  const { length } = Edits.gapsOf(best.script)
+  if (length > maxSingleGaps) return best
+  for (let index = 0; index < length; index++) {
+    best = yield* firstOf((script) =>
+      gapLimitsMs
+        // Resizing adds up rounding errors, which must not count as progress.
+        .filter((limitMs) => limitMs + 1 < (Edits.gapsOf(script)[index] ?? 0))
+        .map((limitMs) => Edits.resizeGaps(script, (gapMs, other) => (other === index ? limitMs : gapMs)))
+    )(best)
+  }
+  return best
+}

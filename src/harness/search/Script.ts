@@ -1,0 +1,200 @@
+/**
+ * A run as JSON that a person can read and edit: its workload, nodes, requests, faults, and the fates of single messages.
+ * Any run in virtual time can be recorded as a script, and the script then gives the same run.
+ *
+ * @module
+ * @since 0.3.0
+ */
+import * as Effect from "effect/Effect"
+import * as Equal from "effect/Equal"
+import * as Record from "effect/Record"
+import * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
+import * as Struct from "effect/Struct"
+import * as Issue from "../../protocol/Issue.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import * as Models from "../checker/txn/Models.ts"
+import type { Report } from "../checker/Report.ts"
+import * as Scenario from "../drivers/Scenario.ts"
+import * as Faults from "../faults/Fault.ts"
+import { defaultId } from "../history/Inputs.ts"
+import { InvalidOptions } from "../world/ClusterError.ts"
+
+const Cause = Schema.Union([Schema.Finite, Schema.String])
+
+const Request = Schema.Struct({
+  /** Names the request in the messages that it causes. Default: its node and time, as in `n0@1500`. */
+  id: Schema.optionalKey(Cause),
+  at: Schema.Finite,
+  node: Schema.String,
+  /** Which of the node's clients makes it, from 0. It waits while that client is busy. Default: a temporary client. */
+  client: Schema.optionalKey(Schema.Int),
+  /** The body. Default, for a client of a workload whose requests depend on replies: generated from the seed and `id`. */
+  request: Schema.optionalKey(
+    Schema.StructWithRest(Schema.Struct({ type: Schema.String }), [Schema.Record(Schema.String, Schema.Unknown)])
+  )
+})
+
+const TimedFault = Schema.Struct({ from: Schema.Finite, to: Schema.Finite, fault: Faults.schema })
+
+const MessageFate = Schema.Struct({
+  fate: Schema.Literals(["lost", "late", "twice"]),
+  cause: Cause,
+  src: Schema.String,
+  dest: Schema.String,
+  type: Schema.String,
+  nth: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
+  delay: Schema.optionalKey(Schema.Finite)
+})
+
+const settings = Struct.map(Struct.omit(Scenario.Scenario.fields, ["node_count", "nemesis"]), Schema.optionalKey)
+
+/**
+ * The schema of a script. Times are in ms since the start of the workload. Settings are those of a `Scenario`, with the same
+ * defaults, except that `rate` is 0.
+ *
+ * @category schemas
+ * @since 0.3.0
+ */
+export const Script = Schema.Struct({
+  /** The name of the workload. */
+  workload: Schema.String,
+  /** The models that transactions must satisfy. Default: as the workload says. */
+  consistency_models: Schema.optionalKey(Schema.Array(Schema.Literals(Models.names))),
+  nodes: Schema.Array(Schema.String).check(
+    Schema.isMinLength(1),
+    Schema.isMaxLength(Scenario.ranges.node_count.maximum)
+  ),
+  ...settings,
+  /** Kinds of fault to inject at random, in addition to `faults`. A recorded script has none. */
+  nemesis: Schema.optionalKey(Schema.Array(Schema.Literals([...Faults.kinds, "kill"]))),
+  requests: Schema.Array(Request).pipe(Schema.withDecodingDefaultKey(Effect.succeed([]))),
+  faults: Schema.Array(TimedFault).pipe(Schema.withDecodingDefaultKey(Effect.succeed([]))),
+  fates: Schema.Array(MessageFate).pipe(Schema.withDecodingDefaultKey(Effect.succeed([])))
+})
+
+/**
+ * A script.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Script extends Schema.Schema.Type<typeof Script> {}
+
+const decodeJson = Schema.decodeUnknownEffect(Script, { onExcessProperty: "error" })
+
+/**
+ * Reads the text of a script. The error names the first field that is wrong or unknown.
+ *
+ * @category conversions
+ * @since 0.3.0
+ */
+export const parse = (text: string): Effect.Effect<Script, InvalidOptions> =>
+  Effect.fromResult(Result.try({ try: (): unknown => JSON.parse(text), catch: (thrown) => String(thrown) })).pipe(
+    Effect.flatMap((json) => Effect.mapError(decodeJson(json), ({ issue }) => Issue.format(issue))),
+    Effect.mapError((message) => new InvalidOptions({ message }))
+  )
+
+/**
+ * Writes a script as JSON, with one line for each setting, request, fault and fate.
+ *
+ * @category conversions
+ * @since 0.3.0
+ */
+export const format = ({ fates, faults, requests, ...rest }: Script): string => {
+  const list = (items: ReadonlyArray<unknown>) =>
+    items.length === 0 ? "[]" : `[\n${items.map((item) => `    ${JSON.stringify(item)}`).join(",\n")}\n  ]`
+  const fields = [
+    ...Object.entries(rest).map(([name, value]) => `  "${name}": ${JSON.stringify(value)}`),
+    ...Object.entries({ requests, faults, fates }).map(([name, items]) => `  "${name}": ${list(items)}`)
+  ]
+  return `{\n${fields.join(",\n")}\n}\n`
+}
+
+const defaults = { ...Scenario.defaults, rate: 0 }
+
+/**
+ * The scenario that runs a script. Pass the script's `nodes` with it, unless they are n0, n1, …
+ *
+ * @category conversions
+ * @since 0.3.0
+ */
+export const toScenario = <Kind extends Faults.Kind = never>(
+  script: Omit<Script, "nemesis"> & { readonly nemesis?: ReadonlyArray<Kind> }
+): Omit<Scenario.Scenario, "nemesis"> & { readonly nemesis: ReadonlyArray<Kind> } => {
+  const { nemesis = [], nodes, requests, ...rest } = Struct.omit(script, ["workload", "consistency_models"])
+  return {
+    ...defaults,
+    ...rest,
+    nemesis,
+    node_count: nodes.length,
+    requests: requests.flatMap(({ at, client, node, request }) =>
+      client === undefined && request !== undefined ? [{ at, node, request }] : []
+    ),
+    client_requests: requests.flatMap(({ client, ...request }) =>
+      client === undefined && request.request !== undefined ? [] : [{ ...request, client: client ?? 0 }]
+    )
+  }
+}
+
+const isKind = Schema.is(Schema.Literals([...Faults.kinds, "kill"]))
+
+/**
+ * The script of a scenario as it is: what the scenario draws at random, the script does too.
+ *
+ * @category conversions
+ * @since 0.3.0
+ */
+export const fromScenario = (
+  workload: string,
+  scenario: Scenario.Told,
+  nodes: ReadonlyArray<NodeId> = Scenario.nodeIds(scenario.node_count)
+): Script => {
+  const { client_requests = [], fates = [], faults, requests = [] } = scenario
+  // A scenario may omit these, and then means 0.
+  const given = { scatter: 0, sync_time: 0, ...scenario }
+  const differing = Record.keys(settings).filter(
+    (name) =>
+      name === "seed" || !Equal.equals(given[name], Struct.get<Partial<typeof given>, typeof name>(defaults, name))
+  )
+  const nemesis = scenario.nemesis.filter(isKind)
+  return {
+    workload,
+    nodes,
+    ...Struct.pick(given, differing),
+    ...(nemesis.length > 0 && { nemesis }),
+    requests: [
+      ...client_requests.map((request) => ({ id: defaultId(request.node, request.at), ...request })),
+      ...requests.map(({ at, node, request }) => ({ at, node, request: { ...request } }))
+    ].toSorted((a, b) => a.at - b.at),
+    faults,
+    fates
+  }
+}
+
+const isModel = Schema.is(Schema.Literals(Models.names))
+
+/** Settings that only say how faults are drawn. */
+const nemesisSettings = ["nemesis_interval", "loss_rate", "duplicate_rate", "reorder_jitter", "clock_offset"] as const
+
+/**
+ * Records a run: the script lists the requests and faults that the run drew at random.
+ *
+ * @category conversions
+ * @since 0.3.0
+ */
+export const fromReport = ({ history, scenario, verdict, workload }: Report<Scenario.Told>): Script => {
+  const { inputs, nodes } = history
+  const models = verdict.consistency_models?.filter(isModel)
+  const recorded: Scenario.Told = {
+    ...scenario,
+    ...(inputs !== undefined && inputs.clients !== nodes.length && { concurrency: inputs.clients }),
+    ...(scenario.rate > 0 && { rate: 0, client_requests: inputs?.requests ?? [] }),
+    nemesis: [],
+    faults: [...(inputs?.faults ?? []).filter(({ from, to }) => from < to), ...scenario.faults]
+  }
+  return {
+    ...Struct.omit(fromScenario(workload, recorded, nodes), nemesisSettings),
+    ...(models !== undefined && { consistency_models: models })
+  }
+}

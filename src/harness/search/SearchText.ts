@@ -1,0 +1,107 @@
+/**
+ * Formats the result of a search for the terminal.
+ */
+import * as Words from "../../text/Words.ts"
+import { descriptorOf } from "../faults/Fault.ts"
+import type { MessageFate } from "../history/Inputs.ts"
+import * as Terminal from "../report/Terminal.ts"
+import type { Tally } from "./Exploration.ts"
+import type { Script } from "./Script.ts"
+import type { Ending, Shrunk } from "./Shrinker.ts"
+import type { Failure } from "./Trial.ts"
+
+const { number, plural } = Words
+
+const fateNames = { lost: "lost", late: "late", twice: "duplicated" }
+
+/** The size of a script, as in `2 nodes, 1 request, 1 lost message`. */
+export const formatSize = ({ fates, faults, nodes, requests }: Script): string =>
+  [
+    plural(nodes.length, "node", "nodes"),
+    plural(requests.length, "request", "requests"),
+    ...(faults.length + fates.length === 0 ? ["no fault"] : []),
+    ...(faults.length === 0 ? [] : [plural(faults.length, "fault", "faults")]),
+    ...Object.entries(fateNames).flatMap(([name, adjective]) => {
+      const { length } = fates.filter(({ fate }) => fate === name)
+      return length === 0 ? [] : [plural(length, `${adjective} message`, `${adjective} messages`)]
+    })
+  ].join(", ")
+
+const formatFate = ({ delay = 0, dest, fate, nth = 1, src, type }: MessageFate): string => {
+  const late = `${number(delay)} ms late`
+  const effect = { lost: "is lost", late: `is ${late}`, twice: `arrives twice${delay > 0 ? `, once ${late}` : ""}` }
+  return `${type}${nth > 1 ? ` number ${nth}` : ""} from ${src} to ${dest} ${effect[fate]}`
+}
+
+const maxEvents = 8
+const maxEventChars = 120
+
+/** The requests, faults and fates in time order. Times count from the start of the run, as in reports. */
+const formatEvents = ({ begunAt, script: { fates, faults, requests } }: Failure): ReadonlyArray<string> => {
+  const timeOf = (at: number) => `${number(begunAt + at)} ms`
+  const events = [
+    ...faults.map(({ fault, from, to }) => {
+      const { detail, name } = descriptorOf(fault)
+      return { at: from, time: timeOf(from), text: `${name}: ${detail}, until ${timeOf(to)}` }
+    }),
+    ...requests.map(({ at, id, node, request }) => {
+      const { type = `request ${id}`, ...fields } = request ?? {}
+      const content = Object.keys(fields).length === 0 ? "" : ` ${JSON.stringify(fields)}`
+      return { at, time: timeOf(at), text: `${node} gets ${type}${content}` }
+    }),
+    ...fates.map((fate) => {
+      const { at = Infinity } = requests.find(({ id }) => id === fate.cause) ?? {}
+      return { at, time: "", text: formatFate(fate) }
+    })
+  ].toSorted((a, b) => a.at - b.at || 0)
+  const shown = events.slice(0, maxEvents)
+  const width = Math.max(0, ...shown.map(({ time }) => time.length))
+  return [
+    ...shown.flatMap(({ text, time }) =>
+      Terminal.entry(
+        `  ${time.padStart(width)}  `,
+        text.length > maxEventChars ? `${text.slice(0, maxEventChars)}…` : text
+      )
+    ),
+    ...(events.length > maxEvents ? [`  and ${number(events.length - maxEvents)} more`] : [])
+  ]
+}
+
+/** A failing run: its size, what happens in it, and what is wrong. */
+export const formatFailure = (failure: Failure): ReadonlyArray<string> => {
+  const { latency = 0, latency_dist } = failure.script
+  const network = latency === 0 ? "" : `, ${latency_dist ?? "constant"} latency of ${number(latency)} ms`
+  return [
+    ...Terminal.paragraph(`${formatSize(failure.script)}${network}:`),
+    ...formatEvents(failure),
+    ...failure.evidence
+  ]
+}
+
+const endings: Readonly<Record<Ending, (runs: string) => string>> = {
+  done: (runs) => `Shrunk in ${runs}.`,
+  budget: (runs) => `Shrunk for ${runs}, until the budget was spent.`,
+  interrupted: (runs) => `Shrunk for ${runs}, until it was interrupted.`,
+  "not-deterministic": () => "Not shrunk: the nodes are not deterministic, so the script may not repeat the failure.",
+  "depends-on-size": () => "Its requests are all kept: with fewer, correct nodes could fail in the same way."
+}
+
+/** How a shrink ended, as a sentence. */
+export const formatEnding = ({ ending, runs }: Shrunk): string => endings[ending](plural(runs, "run", "runs"))
+
+/** What a search without a failure has tried. It also names the kinds of fault that it never injected. */
+export const formatTally = (tally: Tally, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const { faults, inconclusive, node_counts, requests, runs } = tally
+  const injected = [...new Set(nemesis)].map((kind) => `${number(faults[kind] ?? 0)} ${kind}`)
+  return [
+    `No failure in ${plural(runs, "run", "runs")}.`,
+    ...Terminal.entry("  nodes:    ", Words.list(node_counts.map(String), "or")),
+    `  requests: ${number(requests)}`,
+    ...Terminal.entry("  faults:   ", injected.length === 0 ? "none were allowed" : injected.join(", ")),
+    ...(inconclusive === 0
+      ? []
+      : Terminal.paragraph(
+          `${plural(inconclusive, "run", "runs")} could not be judged: too few requests succeeded, or the nodes sent too many messages.`
+        ))
+  ]
+}

@@ -1,0 +1,112 @@
+/**
+ * What a search keeps of a run. It is plain data, so that a worker thread can return it.
+ */
+import type * as Effect from "effect/Effect"
+import * as Hash from "effect/Hash"
+import type { Finding } from "../checker/Finding.ts"
+import { isInconclusive } from "../checker/Inconclusive.ts"
+import type { Report } from "../checker/Report.ts"
+import * as MessageLimit from "../drivers/MessageLimit.ts"
+import type { Told } from "../drivers/Scenario.ts"
+import { descriptorOf } from "../faults/Fault.ts"
+import type { History } from "../history/History.ts"
+import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
+import * as EvidenceText from "../report/EvidenceText.ts"
+import * as Evidence from "../report/evidence/Evidence.ts"
+import * as Script from "./Script.ts"
+
+/** A run that failed. */
+export interface Failure {
+  /** The kind of its first finding. Two runs fail for the same reason if this is equal. */
+  readonly kind: string
+  /** That finding with its requests and likely causes, as lines. */
+  readonly evidence: ReadonlyArray<string>
+  readonly script: Script.Script
+  /** When the workload began, in ms since the start of the run. */
+  readonly begunAt: number
+  /** False if the nodes could not be run at all. */
+  readonly hasRun: boolean
+  /** The ids of the requests that the finding names. */
+  readonly suspects: ReadonlyArray<Cause>
+  /** When the last of them completed, or the event of the finding happened, in ms since the start of the workload. */
+  readonly provenAt: number | undefined
+  /** What faults and fates did to single messages. */
+  readonly fates: ReadonlyArray<MessageFate>
+  /** A hash of all messages and their times. */
+  readonly digest: number
+}
+
+/** The outcome of a run. */
+export interface Outcome {
+  readonly failure: Failure | undefined
+  /** Whether it passed only because it could not be judged. */
+  readonly isInconclusive: boolean
+  readonly nodeCount: number
+  readonly requestCount: number
+  /** The kind of each fault that was injected. */
+  readonly faults: ReadonlyArray<string>
+}
+
+/** Runs a script, and checks the history. */
+export type Trial<E, R> = (script: Script.Script) => Effect.Effect<Outcome, E, R>
+
+const fatesOf = ({ inputs, transmissions }: History): ReadonlyArray<MessageFate> => [
+  ...(inputs?.fates ?? []),
+  ...transmissions.flatMap(({ cause, dest, fate, nth = 1, src, type }) =>
+    cause !== undefined && fate._tag === "Dropped" && fate.why === "partition"
+      ? [{ fate: "lost" as const, cause, src, dest, type, nth }]
+      : []
+  )
+]
+
+const digestOf = ({ transmissions }: History): number =>
+  transmissions.reduce((hash, { sent, text }) => Math.imul(hash, 31) ^ Hash.string(`${sent} ${text}`), 0)
+
+const failureOf = (report: Report<Told>, finding: Finding): Failure => {
+  const { history } = report
+  const { begunAt = 0, requests = [] } = history.inputs ?? {}
+  const named = finding.operations.filter(({ invoked }) => invoked < history.lastRequestsAt)
+  const times = [...named.map(({ completed }) => completed), ...(finding.event ? [finding.event.at] : [])]
+  return {
+    kind: finding.kind,
+    evidence: EvidenceText.format(
+      Evidence.collect(history, [finding]).map((all) => ({ ...all, steps: [], omitted: 0 }))
+    ).slice(1),
+    begunAt,
+    script: Script.fromReport(report),
+    hasRun: (history.failures ?? []).every(({ hasRun }) => hasRun),
+    suspects: named.flatMap(({ invoked, node }) => {
+      const at = invoked - begunAt
+      const sent = requests.filter((request) => request.at === at && request.node === node)
+      return sent.length === 0 ? [defaultId(node, at)] : sent.map(({ id = defaultId(node, at) }) => id)
+    }),
+    provenAt: times.length === 0 ? undefined : Math.max(...times) - begunAt,
+    fates: fatesOf(history),
+    digest: digestOf(history)
+  }
+}
+
+/** Whether a smaller run could have this kind of finding although its nodes are correct. */
+export const dependsOnSize = (kind: string): boolean => isInconclusive(kind) || kind.startsWith("unavailable")
+
+/** The kind of finding for a run that exceeded `max_messages`. */
+export const tooManyMessages = `node-failed: ${MessageLimit.exceeded}`
+
+/** Summarizes a run. */
+export const outcomeOf = (report: Report<Told>): Outcome => {
+  const { history, verdict } = report
+  const { findings = [] } = verdict
+  const failing = findings.filter(({ fails }) => fails)
+  // Correct nodes may retry for as long as a fault lasts, so only a healthy network shows that they never stop.
+  const isCutShort = history.faults.length > 0 && failing[0]?.kind === tooManyMessages
+  const finding = isCutShort ? undefined : (failing.find(({ kind }) => !dependsOnSize(kind)) ?? failing[0])
+  return {
+    failure: finding && failureOf(report, finding),
+    isInconclusive:
+      isCutShort ||
+      (finding === undefined && findings.some(({ kind }) => isInconclusive(kind) && !kind.startsWith("never-"))),
+    nodeCount: history.nodes.length,
+    requestCount: history.operations.length,
+    faults: history.faults.map(({ fault }) => descriptorOf(fault).name)
+  }
+}

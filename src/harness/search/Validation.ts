@@ -1,0 +1,35 @@
+/**
+ * Validates a script before it runs, so that errors name its own fields.
+ */
+import * as Effect from "effect/Effect"
+import { names as serviceNames } from "../../services/Services.ts"
+import * as Validation from "../drivers/Validation.ts"
+import type { Operation } from "../history/History.ts"
+import type { Workload } from "../workload/Workload.ts"
+import { InvalidOptions } from "../world/ClusterError.ts"
+import * as NodeNames from "../world/NodeNames.ts"
+import { type Script, toScenario } from "./Script.ts"
+
+/** Fails if the script is of another workload, or has an invalid node name, request, fault or fate. */
+export const validate = Effect.fnUntraced(function* <Op extends Operation>(script: Script, workload: Workload<Op>) {
+  const { nodes } = script
+  if (script.workload !== workload.name) {
+    return yield* new InvalidOptions({ message: `workload: is ${script.workload}, but must be ${workload.name}` })
+  }
+  yield* NodeNames.validate(nodes, serviceNames)
+  const scenario = { ...toScenario(script), requests: [], client_requests: [] }
+  for (const [index, request] of script.requests.entries()) {
+    const reason = Validation.invalidRequestReason({ client: 0, ...request }, workload, nodes, scenario)
+    if (reason !== undefined) return yield* new InvalidOptions({ message: `requests.${index}.${reason}` })
+  }
+  yield* Validation.validate(scenario, nodes)
+  yield* Validation.validateInputs(scenario, workload, nodes)
+})
+
+/** The scenario of a script for simulated nodes, which have crash and amnesia in the place of kill. */
+export const toSimulated = (script: Script) => {
+  const { nemesis = [] } = script
+  return nemesis.includes("kill")
+    ? Effect.fail(new InvalidOptions({ message: "nemesis: kill is for executables; use crash or amnesia" }))
+    : Effect.succeed(toScenario({ ...script, nemesis: nemesis.filter((kind) => kind !== "kill") }))
+}

@@ -1,0 +1,50 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { emptyFolder, file, live } from "../../process/Executable.ts"
+import { run, simulate } from "../CommandLine.ts"
+
+const neverRetries = "--fanout 10 --meeting-ms 0 --repair-interval-ms 0"
+
+describe("search and --shrink", () => {
+  it.live.each([
+    "search --nemesis loss --jobs 2",
+    "simulate --shrink --nemesis loss --loss-rate 0.9 --node-count 3 --runs 3"
+  ])("%s writes a small script, prints a command that repeats it, and correct nodes pass it", (command) =>
+    live(
+      Effect.gen(function* () {
+        const folder = yield* emptyFolder
+        const found = yield* run([...`${command} ${neverRetries}`.split(" "), "--out", folder])
+        assert.strictEqual(found.exitCode, 1, found.stderr)
+        assert.lengthOf(JSON.parse(yield* file(folder, "script.json")).requests, 1)
+        assert.include(yield* file(folder, "index.html"), "<html")
+        const [, ...again] = (found.lines.at(-1) ?? "").trim().split(" ")
+        assert.strictEqual((yield* run(again)).exitCode, 1)
+        assert.strictEqual((yield* simulate(`--script ${folder}/script.json`)).exitCode, 0)
+      })
+    )
+  )
+
+  it.live("search exits with 0 if no run fails, and says what it tried", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, stdout } = yield* run("search -w echo --nemesis pause --runs 4 --json".split(" "))
+        assert.strictEqual(exitCode, 0)
+        assert.include(JSON.parse(stdout), { found: false, runs: 4 })
+      })
+    )
+  )
+
+  it.live("the script that --out writes repeats the run, and flags cannot contradict it", () =>
+    live(
+      Effect.gen(function* () {
+        const [first, second] = [yield* emptyFolder, yield* emptyFolder]
+        yield* simulate(`-w kafka --latency 20 --time-limit 2 --nemesis partition --out ${first}`)
+        yield* simulate(`--script ${first}/script.json --out ${second}`)
+        assert.strictEqual(yield* file(second, "messages.jsonl"), yield* file(first, "messages.jsonl"))
+        const refused = yield* simulate(`--script ${first}/script.json --latency 5`)
+        assert.strictEqual(refused.exitCode, 2)
+        assert.include(refused.stderr, "--latency")
+      })
+    )
+  )
+})

@@ -1,0 +1,73 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import * as Programs from "../../../src/harness/programs/Programs.ts"
+import * as Script from "../../../src/harness/search/Script.ts"
+import { toSimulated, validate } from "../../../src/harness/search/Validation.ts"
+import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
+
+const node = { profile: "default", settings: {}, peers: "all" } as const
+
+const stormy: Scenario.Scenario = {
+  ...Scenario.defaults,
+  node_count: 3,
+  concurrency: 6,
+  rate: 30,
+  time_limit: 2000,
+  latency: 20,
+  latency_dist: "exponential",
+  nemesis: Scenario.faults,
+  nemesis_interval: 400
+}
+
+const replay = (workload: Programs.WorkloadName, script: Script.Script) =>
+  Effect.flatMap(toSimulated(script), (scenario) => Programs.simulate(workload, scenario, node))
+
+describe("a script", () => {
+  it.live.each(Programs.workloads)("the script of a run of %s under all faults gives the same run", (workload) =>
+    Effect.gen(function* () {
+      const original = yield* Programs.simulate(workload, stormy, node)
+      const script = yield* Script.parse(Script.format(Script.fromReport(original)))
+      assert.isUndefined(script.nemesis)
+      assert.isAbove(script.requests.length, 5)
+      const { history } = yield* replay(workload, script)
+      assert.deepStrictEqual(history.operations, original.history.operations)
+      assert.deepStrictEqual(history.transmissions, original.history.transmissions)
+    })
+  )
+
+  it.live("removing a request leaves the latencies of the messages of other requests as they were", () =>
+    Effect.gen(function* () {
+      const calm = { ...stormy, nemesis: [], network: "ideal" as const, rate: 5 }
+      const script = Script.fromReport(yield* Programs.simulate("txn-list-append", calm, node))
+      const latencies = (requests: Script.Script["requests"]) =>
+        Effect.map(replay("txn-list-append", { ...script, requests }), ({ history }) =>
+          history.transmissions.flatMap(({ cause, dest, fate, nth, sent, type }) =>
+            typeof cause === "number" && fate._tag === "Delivered"
+              ? [[`${cause} ${dest} ${type} ${nth}`, Math.round(fate.at - sent)] as const]
+              : []
+          )
+        )
+      const before = new Map(yield* latencies(script.requests))
+      const after = (yield* latencies(script.requests.slice(1))).filter(([name]) => before.has(name))
+      assert.isAbove(after.length, 10)
+      for (const [name, ms] of after) assert.strictEqual(ms, before.get(name), name)
+    })
+  )
+
+  it.effect.each([
+    [{ latncy: 5 }, "latncy"],
+    [{ nodes: [] }, "nodes"],
+    [{ workload: "echo" }, "workload"],
+    [{ requests: [{ at: 0, node: "n7", request: { type: "read" } }] }, "requests.0.node"],
+    [{ requests: [{ at: 0, node: "n0", request: { type: "broadcast" } }] }, "requests.0.request"],
+    [{ faults: [{ from: 5, to: 1, fault: { _tag: "Pause", nodes: ["n0"] } }] }, "faults.0"],
+    [{ fates: [{ fate: "late", cause: 1, src: "n0", dest: "n1", type: "gossip" }] }, "fates.0.delay"]
+  ] as const)("a script with %j is refused, and the error names %s", ([changes, field]) =>
+    Effect.gen(function* () {
+      const text = JSON.stringify({ workload: "broadcast", nodes: ["n0", "n1"], ...changes })
+      const error = yield* Effect.flip(Effect.flatMap(Script.parse(text), (script) => validate(script, broadcast)))
+      assert.include(error.message, field)
+    })
+  )
+})

@@ -1,0 +1,62 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Parts from "../../../src/gossip/Parts.ts"
+import * as Script from "../../../src/harness/search/Script.ts"
+import * as Search from "../../../src/harness/search/Search.ts"
+import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
+import { uniqueIds } from "../../../src/harness/workload/UniqueIds.ts"
+
+const correct = Parts.parts({ profile: "default", peers: "all", settings: {} })
+const neverRetries = Parts.parts({
+  profile: "default",
+  peers: "all",
+  settings: { fanout: 10, meeting_ms: 0, repair_interval_ms: 0 }
+})
+
+const counterexampleOf = <A, E>(search: Effect.Effect<A, E>) =>
+  Effect.map(Effect.flip(search), (error) => {
+    assert.instanceOf(error, Search.Counterexample)
+    return error as Search.Counterexample
+  })
+
+describe("a search", () => {
+  it.effect("a search shrinks gossip without retries to one lost message, which correct nodes survive", () =>
+    Effect.gen(function* () {
+      const subject = { parts: neverRetries, workload: broadcast }
+      const { kind, message, script } = yield* counterexampleOf(
+        Search.search({ ...subject, nemesis: ["loss", "partition"] })
+      )
+      const { fates, faults, nodes, requests } = script
+      assert.deepStrictEqual([nodes, requests.length, faults, fates.length], [["n0", "n1"], 1, [], 1])
+      assert.deepStrictEqual(yield* Script.parse(message.slice(message.indexOf("{\n"))), script)
+      assert.strictEqual((yield* counterexampleOf(Search.replay({ ...subject, script }))).kind, kind)
+      yield* Search.replay({ parts: correct, workload: broadcast, script })
+    })
+  )
+
+  it.effect("a search whose shrinking budget is spent still has a failing script", () =>
+    Effect.gen(function* () {
+      const subject = { parts: neverRetries, workload: broadcast }
+      const { script } = yield* counterexampleOf(Search.search({ ...subject, nemesis: ["loss"], shrinkRuns: 1 }))
+      assert.isAbove(script.requests.length, 1)
+      yield* counterexampleOf(Search.replay({ ...subject, script }))
+    })
+  )
+
+  it.effect("a search fails nodes that answer nothing, and keeps all requests of that run", () =>
+    Effect.gen(function* () {
+      const { kind, script } = yield* counterexampleOf(Search.search({ parts: Layer.empty, workload: uniqueIds }))
+      assert.include(kind, "never-succeeded")
+      assert.isAbove(script.requests.length, 10)
+    })
+  )
+
+  it.effect("a search without a failure reports what it tried, and keeps to fixed settings", () =>
+    Effect.gen(function* () {
+      const fixed = { node_count: 2, rate: 10, time_limit: 1000 }
+      const tried = yield* Search.search({ parts: correct, workload: broadcast, nemesis: ["loss"], runs: 6, fixed })
+      assert.deepStrictEqual([tried.runs, tried.node_counts, Object.keys(tried.faults)], [6, [2], ["loss"]])
+    })
+  )
+})
