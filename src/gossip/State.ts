@@ -210,6 +210,8 @@ export interface Delivery {
   readonly retries: number
   /** Writes that were acknowledged while peers were lost: perhaps by a short job, which takes its copy with it. */
   readonly provisional: Unacknowledged.Count
+  /** The id of the offer that covers what was replayed from the journal; undefined if nothing was. */
+  readonly replayOfferId: number | undefined
   readonly hasHadPeers: boolean
   /** Since when it has had peers without a gap, in ms of `Env.now`; undefined while it has none. */
   readonly hasPeersSinceMs: number | undefined
@@ -335,6 +337,7 @@ export const initial = (
     retryMs: undefined,
     retries: 0,
     provisional: Unacknowledged.zero,
+    replayOfferId: undefined,
     hasHadPeers: false,
     hasPeersSinceMs: undefined,
     expectsPeersSinceMs: undefined,

@@ -71,6 +71,13 @@ describe("the map with promises", () => {
     assert.isAtMost(after[0]?.ttlMs ?? NaN, before?.ttlMs ?? NaN)
   })
 
+  it("a standalone node has nothing unconfirmed after a restart", async () => {
+    const data = mkdtempSync(`${tmpdir()}/map-`)
+    await withNode({ data }, ({ add, map }) => Promise.all([add(1), map.put("k", 1)]))
+    const after = await withNode({ data }, ({ status }) => status()).finally(() => rmSync(data, { recursive: true }))
+    assert.include(after, { keys: 1, unconfirmed: 0, lagMs: 0 })
+  })
+
   it("a write that is invalid, too large or finds no room rejects with its code, and a removal makes room", () =>
     withNode({ maxMemoryMb: 1 }, async ({ map }) => {
       await expect(map.put("k", NaN)).rejects.toMatchObject({ code: 12 })

@@ -1,6 +1,8 @@
 /** The Promise API: a node inside an application that does not use Effect. */
 import { rejects } from "node:assert/strict"
-import { assert, describe, it } from "@effect/vitest"
+import { once } from "node:events"
+import { type AddressInfo, createServer } from "node:net"
+import { assert, describe, it, vi } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import { emptyFolder, live } from "../process/Executable.ts"
@@ -31,6 +33,13 @@ const withServer = (program: (options: (node: string) => Options, folder: string
     })
   )
 
+/** Runs an async program with the URL of a listener that hangs up on every client: NATS is down. */
+const whileDown = async <A>(program: (servers: string) => Promise<A>): Promise<A> => {
+  const listener = createServer((socket) => socket.destroy()).listen(0, "127.0.0.1")
+  await once(listener, "listening")
+  return program(`nats://127.0.0.1:${(listener.address() as AddressInfo).port}`).finally(() => listener.close())
+}
+
 describe.concurrent("an application that joins a cluster", () => {
   it.live("what one application adds, another learns, however late it joins", () =>
     withServer(async (options) => {
@@ -59,6 +68,27 @@ describe.concurrent("an application that joins a cluster", () => {
     })
   )
 
+  it.live("writes that no peer has got stay unconfirmed after a restart, until one has them", () =>
+    withServer(async (options, data) => {
+      await whileDown(async (servers) => {
+        const before = await join({ ...options("a"), servers, data })
+        await Promise.all([before.add("value"), before.map.put("key", 1)])
+        await before.close()
+        const after = await join({ ...options("a"), servers, data })
+        const { lagMs, unconfirmed } = await after.status()
+        await after.close()
+        assert.strictEqual(unconfirmed, 2)
+        assert.isAbove(lagMs, 0)
+      })
+      const a = await join({ ...options("a"), data })
+      assert.include(await a.status(), { unconfirmed: 0, lagMs: 0 })
+      const b = await join(options("b"))
+      await vi.waitFor(async () => assert.containSubset(await a.status(), { members: ["b"], unconfirmed: 0 }), 60_000)
+      assert.deepStrictEqual([await b.known(), await b.map.get("key")], [["value"], 1])
+      await Promise.all([a.close(), b.close()])
+    })
+  )
+
   it.live.each<readonly [string, object]>([
     ["durability", { durability: "Disk" }],
     ["cluster", { cluster: undefined }],
@@ -81,7 +111,7 @@ describe.concurrent("an application that joins a cluster", () => {
       }
       const a = await join({ ...options("a"), data })
       assert.match(await why(join(options("a"))), /^the cluster shop has a node named a already/)
-      assert.match(await why(join({ ...options("b"), servers: "nats://127.0.0.1:1" })), /^cannot connect to NATS/)
+      assert.match(await why(whileDown((servers) => join({ ...options("b"), servers }))), /^cannot connect to NATS/)
       assert.match(await why(a.add(NaN)), /must be JSON/)
       assert.match(await why(a.add({ until: undefined })), /must be JSON .* nothing undefined/)
       await a.close()

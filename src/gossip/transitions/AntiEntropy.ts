@@ -57,6 +57,10 @@ export const onListCompared = (state: State): State => {
 const counterpartOf = (state: State, { up_to }: Digest.AsOf): Digest.AsOf | undefined =>
   up_to > state.clock.timeMs ? undefined : digestAsOf(state, up_to)
 
+/** Two digests are equal: each node has what the other had confirmed. */
+const markEqual = (state: State, ours: Digest.AsOf, env: Env): State =>
+  Delivery.onEqualDigest(Pull.markVerified(state, ours), env)
+
 /** Two digests differ. With a link, the node that has less pulls. Without one, an IBLT saves round trips, and every version speaks it. */
 const startRepair = (
   state: State,
@@ -90,7 +94,7 @@ export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId,
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]
   return Digest.equals(ours, theirs)
-    ? [onListCompared(Pull.markVerified(state, ours)), []]
+    ? [onListCompared(markEqual(state, ours, env)), []]
     : startRepair(state, ours, theirs, host, true, env)
 }
 
@@ -107,7 +111,7 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   const { backoff } = state.repair
   if (backoff === undefined) return [state, []]
   const next = Backoff.increase(backoff, state.clock.timeMs, Schedule.comparisonIntervalMs(state))
-  return [updateRepair(Pull.markVerified(state, ours), { backoff: next }), []]
+  return [updateRepair(markEqual(state, ours, env), { backoff: next }), []]
 }
 
 /** `gossip_offer`. One without a time follows a pull the other way, so it is not answered with an offer in turn. */

@@ -55,6 +55,18 @@ export const track = (state: State, facts: ReadonlyArray<Fact>, env: Env): State
   return updateDelivery(state, { unacknowledged: Unacknowledged.add(unacknowledged, facts, env.now), retryMs })
 }
 
+/**
+ * Counts what the node has started with as backlog, when it gets its link. The journal does not say which facts were
+ * acknowledged, so any of them may be on this node alone.
+ */
+export const trackReplayed = (state: State, env: Env): State => {
+  const { count } = state.store.digest
+  if (count === 0) return state
+  const backlog = Unacknowledged.addToBacklog(state.delivery.unacknowledged, { count, oldestMs: env.now })
+  const [replayOfferId, unacknowledged] = Unacknowledged.offer(backlog, env.now)
+  return updateDelivery(state, { replayOfferId, unacknowledged })
+}
+
 /** Whether this node's acknowledgement would mean anything: it has room for the values, and is not about to forget them. */
 export const mayAcknowledge = ({ delivery: { drain }, isFull }: State): boolean =>
   !isFull && (drain === undefined || drain.isDurable)
@@ -131,6 +143,12 @@ export const onPeerComplete = (state: State, env: Env): State => {
   return offer === undefined ? state : onAck(state, offer.id, env)
 }
 
+/** A peer's digest equals this node's. Replayed facts are in every digest, so the peer has them. */
+export const onEqualDigest = (state: State, env: Env): State => {
+  const { replayOfferId } = state.delivery
+  return replayOfferId === undefined ? state : onAck(state, replayOfferId, env)
+}
+
 /** The first of these facts, as many as fit into a page. */
 const firstPage = (state: State, facts: ReadonlyArray<Fact>): ReadonlyArray<Fact> => {
   const bounds = Pages.boundsOf(boundsOf(state))
@@ -171,6 +189,16 @@ const offer = (state: State, peer: NodeId, env: Env): Step => {
   return [updateDelivery(state, { unacknowledged }), [output]]
 }
 
+/**
+ * Whether the offer of replayed facts waits for this node's own pull. Until that ends, the peer would search all buckets that differ, mostly for
+ * facts that it has itself.
+ */
+const defersOffer = ({ delivery: { drain, replayOfferId, unacknowledged }, pulls }: State): boolean =>
+  drain === undefined &&
+  pulls.active !== undefined &&
+  replayOfferId !== undefined &&
+  replayOfferId === unacknowledged.backlog.offer?.id
+
 /** Retransmits a page of the writes that are overdue, and offers a peer to pull the backlog. */
 const retransmit = (before: State, env: Env): Step => {
   const { drain, retries, unacknowledged } = before.delivery
@@ -184,7 +212,8 @@ const retransmit = (before: State, env: Env): Step => {
     unacknowledged,
     env.now - (drain === undefined ? ackTimeoutMs(before) : 0)
   )
-  const hasBacklog = unacknowledged.backlog.count > 0 || unacknowledged.backlog.offer !== undefined
+  const hasBacklog =
+    !defersOffer(before) && (unacknowledged.backlog.count > 0 || unacknowledged.backlog.offer !== undefined)
   const backoffMs = initialTimeoutMs * 2 ** Math.min(retries, maxBackoffExponent)
   const state = updateDelivery(before, {
     retries: overdue.length > 0 || hasBacklog ? retries + 1 : 0,

@@ -90,7 +90,8 @@ export const step = (before: State, env: Env, transition: (state: State) => Step
 
 /** The members or the link have changed. */
 export const onMembers = (before: State, env: Env): Step => {
-  const timed = Meetings.advanceClock(before, env)
+  const isFirstLink = before.link === undefined && env.link !== undefined
+  const timed = Meetings.advanceClock(isFirstLink ? Delivery.trackReplayed(before, env) : before, env)
   const selection = timed.selection.withMembers?.(env) ?? timed.selection
   const state = Meetings.reschedule(
     update(timed, env.link === undefined ? { selection } : { selection, link: env.link }),

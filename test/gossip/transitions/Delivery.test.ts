@@ -73,6 +73,43 @@ describe.each(ways)("a node that %s", (way, options) => {
   )
 })
 
+describe("replayed data", () => {
+  it.effect("counts as undelivered while the node is cut off, and until a peer has pulled it", () =>
+    Effect.gen(function* () {
+      const cluster = yield* service({ count: 2 })
+      cluster.load("n1", blocklist(0, 3))
+      cluster.announce("n1", ["n1"], { isConnected: false })
+      cluster.advance(10_000)
+      assert.deepStrictEqual([cluster.health("n1").undelivered, cluster.lagMs("n1")], [3, 10_000])
+      for (const name of cluster.names) cluster.announce(name, cluster.names, { isConnected: true })
+      advanceUntil(cluster, () => cluster.health("n1").undelivered === 0, 2000)
+      assert.isTrue(hasConverged(cluster))
+      assert.strictEqual(cluster.lagMs("n1"), 0)
+    })
+  )
+
+  it.effect("is delivered once a peer's digest is equal, though no offer is acknowledged", () =>
+    Effect.gen(function* () {
+      const cluster = yield* service({ count: 2, delaysMs: ({ kind }) => (kind === "gossip_ack" ? [] : [10]) })
+      for (const name of cluster.names) cluster.load(name, blocklist(0, 3))
+      for (const name of cluster.names) cluster.announce(name)
+      assert.strictEqual(cluster.health("n1").undelivered, 3)
+      advanceUntil(cluster, () => cluster.names.some((name) => cluster.health(name).undelivered === 0))
+    })
+  )
+
+  it.effect("shows no lag at a node that is connected and alone", () =>
+    Effect.gen(function* () {
+      const cluster = yield* service({ count: 1 })
+      cluster.load("n1", blocklist(0, 3))
+      cluster.announce("n1", ["n1"], { isConnected: false })
+      cluster.announce("n1", ["n1"], { isConnected: true })
+      cluster.advance(10_000)
+      assert.deepStrictEqual([cluster.health("n1").undelivered, cluster.lagMs("n1")], [0, 0])
+    })
+  )
+})
+
 describe("delivery", () => {
   it.effect("a node that has always been alone has no lag, and leaves at once", () =>
     Effect.gen(function* () {
