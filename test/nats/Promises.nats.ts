@@ -52,7 +52,9 @@ describe.concurrent("an application that joins a cluster", () => {
       assert.sameDeepMembers([...(await learning)], [{ block: "203.0.113.9" }, "later"])
       await b.add("from b")
       assert.include(await b.known(), "from b")
-      await Promise.all([a.close(), b.close()])
+      // One after the other: a node that is leaving without a disk acknowledges nothing.
+      await a.close()
+      await b.close()
       await a.closed()
     })
   )
