@@ -9,7 +9,7 @@ import * as CliConfig from "effect/cli/CliConfig"
 import * as Completions from "effect/cli/Completions"
 import * as GlobalFlag from "effect/cli/GlobalFlag"
 import * as Models from "../../harness/checker/txn/Models.ts"
-import { kinds, processKinds } from "../../harness/faults/Fault.ts"
+import { kinds, lockstepKinds } from "../../harness/faults/Fault.ts"
 
 const file = { _tag: "Path", pathType: "file" } as const
 const directory = { _tag: "Path", pathType: "directory" } as const
@@ -31,7 +31,7 @@ const offers: Readonly<Record<string, Completions.ArgumentType>> = {
   availability: choice(["total"]),
   "consistency-models": choice(Models.names),
   "simulate nemesis": choice(["none", ...kinds]),
-  "test nemesis": choice(["none", ...processKinds])
+  "test nemesis": choice(["none", ...lockstepKinds])
 }
 
 const withOffers = (command: Completions.CommandDescriptor): Completions.CommandDescriptor => {

@@ -75,7 +75,7 @@ export const basicKinds = [
 export const kinds = [...basicKinds, "restore", "join", "leave"] as const
 
 /** The kinds of fault that the nemesis can inject into real processes. */
-export const processKinds = ["partition", "one-way", "loss", "duplicate", "reorder", "pause", "kill"] as const
+const processKinds = ["partition", "one-way", "loss", "duplicate", "reorder", "pause", "kill"] as const
 
 /** The kinds of fault that the nemesis can inject into processes in virtual time. */
 export const lockstepKinds = [...processKinds, "clock"] as const

@@ -25,6 +25,7 @@ describe("completion", () => {
     ["simulate --out READ", ""],
     ["test --nemesis p", "partition pause"],
     ["test --nemesis k", "kill"],
+    ["test --nemesis c", "clock"],
     ["simulate --nemesis k", ""],
     ["simulate --nemesis c", "crash clock"],
     ["test --consistency-models read-c", "read-committed"],
