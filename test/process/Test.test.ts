@@ -200,11 +200,11 @@ describe("the test command", () => {
   it.live("--service-faults loses messages to services, and without it the verdict says that they were spared", () =>
     live(
       Effect.gen(function* () {
-        const flags = "-w echo -n a --time-limit 1 --rate 20 --nemesis loss --loss-rate 1 --json"
+        const flags = "-w echo -n a --time-limit 1 --rate 20 --nemesis loss --loss-rate 1"
         const spared = yield* test("asks-kv.cjs", flags)
-        assert.match(JSON.parse(spared.stdout).ineffective_faults[0].text, /seq-kv.*--service-faults/)
+        assert.match(spared.stdout, /no effect.*seq-kv.*--service-faults/s)
         const { by_type, ineffective_faults } = JSON.parse(
-          (yield* test("asks-kv.cjs", `${flags} --service-faults`)).stdout
+          (yield* test("asks-kv.cjs", `${flags} --service-faults --json`)).stdout
         )
         assert.isUndefined(ineffective_faults)
         assert.isAbove(by_type.write, by_type.write_ok ?? 0)

@@ -77,7 +77,7 @@ export const finish = Effect.fnUntraced(function* (
   const traces = Report.isBroadcast(result) ? values.flatMap((value) => explain(result, value)) : []
   const done: Result = {
     outline: outline(result),
-    report: TextReport.account(result, options),
+    report: TextReport.account(result, { ...options, settingNames: "flags" }),
     explanation: traces.flatMap((sentence) => Terminal.paragraph(sentence)),
     files
   }

@@ -37,11 +37,17 @@ export interface Options {
   readonly flags?: boolean
   /** Whether the report shows the messages behind the first failures, and warnings. Default: false. */
   readonly evidence?: boolean
+  /**
+   * Whether advice names a setting by its flag or by its field in a scenario. Default: by its flag if `flags` is set.
+   *
+   * @since 0.3.0
+   */
+  readonly settingNames?: "flags" | "fields"
 }
 
-/** Advice for a caller of the library, who has the fields of a scenario in place of flags. */
-const withFieldNames = (advice: string): string =>
-  advice.replaceAll(/--([a-z-]+)/g, (_, flag: string) => flag.replaceAll("-", "_"))
+/** Advice is written with flags. A caller of the library has the fields of a scenario in their place. */
+const formatAdvice = (advice: string, { flags = false, settingNames = flags ? "flags" : "fields" }: Options): string =>
+  settingNames === "flags" ? advice : advice.replaceAll(/--([a-z-]+)/g, (_, flag: string) => flag.replaceAll("-", "_"))
 
 const maxRows = 10
 const maxDefects = 3
@@ -347,9 +353,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...evidence(report, options),
     ...logs(report, options),
     "",
-    ...(verdict.ineffective_faults ?? []).flatMap(({ text }) =>
-      entry("warning       ", options.flags === true ? text : withFieldNames(text))
-    ),
+    ...(verdict.ineffective_faults ?? []).flatMap(({ text }) => entry("warning       ", formatAdvice(text, options))),
     ...entry(
       "verdict       ",
       verdictOf(verdict.valid, verdict.complete) + (verdict.valid === "unknown" ? `: ${whyUnknown(report)}` : "")

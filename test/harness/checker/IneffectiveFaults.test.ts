@@ -119,7 +119,8 @@ describe("faults without effect", () => {
         report.verdict.ineffective_faults?.map(({ fault }) => fault),
         ["loss"]
       )
-      assertMentions(account(report).join("\n"), "loss had no effect", "--loss-rate", "verdict")
+      assertMentions(account(report).join("\n"), "loss had no effect", "loss_rate", "verdict")
+      assertMentions(account(report, { settingNames: "flags" }).join("\n"), "loss had no effect", "--loss-rate")
       assertMentions(RunTable.footer([outline(report), outline(report)], 2).join("\n"), "2 runs", "--loss-rate")
       assert.match(RunPage.page(report), /<p>[^\n]*loss had no effect/)
     })
