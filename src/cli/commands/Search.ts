@@ -2,6 +2,7 @@
  * `search`: tries varied runs until one fails, and shrinks that to a small script.
  */
 import { availableParallelism } from "node:os"
+import * as Config from "effect/Config"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -11,6 +12,7 @@ import * as Record from "effect/Record"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
+import * as Settings from "../../gossip/Settings.ts"
 import * as Launcher from "../../harness/drivers/lockstep/Launcher.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import { unsupportedReason } from "../../harness/drivers/Validation.ts"
@@ -27,6 +29,7 @@ import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import * as Bin from "../input/Bin.ts"
+import type * as Node from "../node/Node.ts"
 import * as Folder from "../output/Folder.ts"
 import * as Process from "../Process.ts"
 import * as ProgramSubject from "../runs/ProgramSubject.ts"
@@ -123,6 +126,16 @@ const checkFaults = (nemesis: ReadonlyArray<Faults.Kind>, hasBin: boolean) => {
     : refuse(`--nemesis: ${other} is not a fault ${hasBin ? "with" : "without"} --bin; those are ${kinds.join(", ")}`)
 }
 
+/** Fails if a flag of the simulated nodes was given. Their variables are allowed, because a program inherits them. */
+const refuseNodeFlags = Effect.fnUntraced(function* ({ peers, profile, settings }: Node.Options) {
+  const withoutFlags: Readonly<Record<string, unknown>> = {
+    ...(yield* nodeDefaults),
+    ...(yield* Effect.orElseSucceed(Config.all(Settings.config), () => ({})))
+  }
+  const given = Object.entries({ profile, ...settings, peers }).find(([name, value]) => value !== withoutFlags[name])
+  if (given !== undefined) return yield* refuse(`--${flagOf(given[0])}: works only without --bin`)
+})
+
 /** The subject for `--bin`, and the quiet period that `test` gives its workload. */
 const prepareProgram = Effect.fnUntraced(function* (
   options: Omit<ProgramSubject.Options, "launch" | "workload">,
@@ -158,6 +171,7 @@ export const search = Command.make(
       const [unsupported] = nemesis.flatMap((kind) => unsupportedReason(kind, { publish }) ?? [])
       if (unsupported !== undefined) return yield* refuse(`--nemesis: ${unsupported}`)
       if (bin !== undefined && publish) return yield* refuse("--publish: works only without --bin")
+      if (bin !== undefined) yield* refuseNodeFlags(node)
       if (numbers.concurrency !== undefined && !(numbers.concurrency >= (numbers.node_count ?? Infinity))) {
         return yield* refuse("--concurrency: needs a --node-count that is not larger, so that every node has a client")
       }
@@ -183,6 +197,7 @@ export const search = Command.make(
       const timeMs = budget === undefined ? (runs === undefined ? Searches.defaultBudgetMs : Infinity) : 1000 * budget
       const plan: Searches.Options = {
         scriptOf: (index) => Script.fromScenario(workload, Swarm.draw({ fixed, nemesis, seed }, index)),
+        fixed,
         budget: { runs: runs ?? Infinity, timeMs },
         shrinkMs: Math.max(Searches.defaultBudgetMs, 1000 * (budget ?? 0)),
         jobs: jobs ?? availableParallelism(),

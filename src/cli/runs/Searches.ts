@@ -12,6 +12,7 @@ import * as Exploration from "../../harness/search/Exploration.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Shrinker from "../../harness/search/Shrinker.ts"
+import type { Settings } from "../../harness/search/Swarm.ts"
 import type { Failure, Trial } from "../../harness/search/Trial.ts"
 import { number, plural } from "../../text/Words.ts"
 import * as Folder from "../output/Folder.ts"
@@ -36,6 +37,8 @@ export interface Subject<E, R> {
 /** What to try, and where the result goes. */
 export interface Options {
   readonly scriptOf: (index: number) => Script.Script
+  /** The settings that shrinking must keep. Default: none. */
+  readonly fixed?: Settings
   readonly budget: Exploration.Budget
   /** The limit on the time of shrinking. */
   readonly shrinkMs: number
@@ -103,7 +106,7 @@ const formatProgress = (runs: number, shrinking: Found | undefined, elapsedMs: n
 
 /** Searches. Fails after printing the failing run if there is one, and otherwise returns what was tried. */
 export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>, options: Options) {
-  const { budget, folder, isJson, scriptOf } = options
+  const { budget, fixed = {}, folder, isJson, scriptOf } = options
   const startedAt = yield* Clock.currentTimeMillis
   let tally = Exploration.emptyTally
   let found: Found | undefined
@@ -131,15 +134,17 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       }
     })
     if (first === undefined) return
-    const { failure } = first
-    if (!failure.hasRun) return yield* new Process.NoResult({ message: failure.evidence.join("\n") })
+    const { failure, index } = first
+    // If even the first run cannot be made, the program is the cause, and no script would help.
+    if (!failure.hasRun && index === 0) return yield* new Process.NoResult({ message: failure.evidence.join("\n") })
     const shrunk: Shrinker.Shrunk =
-      warning.length > 0
-        ? { smallest: failure, runs: 0, ending: "not-deterministic" }
+      warning.length > 0 || !failure.hasRun
+        ? { smallest: failure, runs: 0, ending: warning.length > 0 ? "not-deterministic" : "cannot-run" }
         : yield* Shrinker.shrink({
             failure,
             trial,
             simplify: subject.simplify,
+            fixed,
             budget: { runs: Shrinker.defaultRuns, timeMs: options.shrinkMs },
             onProgress: (state) => (found = { ...first, shrunk: { ...state, ending: "interrupted" } })
           })
@@ -170,6 +175,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     yield* writeScript(script, folder)
     yield* Console.error(`The page of the run: ${folder}/index.html`)
   }
+  if (!result.failure.hasRun) return yield* new Process.NoResult({ message: "a node hangs or does not start" })
   return yield* new RunFailed({ message: "a run fails" })
 })
 

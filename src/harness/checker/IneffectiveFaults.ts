@@ -3,9 +3,10 @@
  * nothing about such a fault.
  */
 import * as Arr from "effect/Array"
-import { shortList } from "../../text/Words.ts"
+import { plural, shortList } from "../../text/Words.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type History, type Transmission } from "../history/History.ts"
+import { keyOf, type MessageFate } from "../history/Inputs.ts"
 
 /**
  * A kind of fault that the nemesis injected without any effect.
@@ -14,7 +15,7 @@ import { betweenServers, type FaultPeriod, type History, type Transmission } fro
  * @since 0.3.0
  */
 export interface IneffectiveFault {
-  /** The kind, as `--nemesis` names it. */
+  /** The kind, as `--nemesis` names it, or `fates` for those of a script. */
   readonly fault: string
   /** One sentence: why it had no effect, and what to change. */
   readonly text: string
@@ -24,6 +25,8 @@ export interface IneffectiveFault {
 export interface Settings {
   /** The kinds of fault that the nemesis injected. Default: none. */
   readonly nemesis?: ReadonlyArray<string>
+  /** The scripted fates of single messages. Default: none. */
+  readonly fates?: ReadonlyArray<MessageFate>
   /** Whether network faults applied to services. Default: false. */
   readonly service_faults?: boolean
   /** The maximum offset of the fault `clock`, in ms. */
@@ -143,11 +146,27 @@ const explain = (history: History, kind: string, settings: Settings): string | u
   return undefined
 }
 
-/** The kinds of fault in the scenario's nemesis that had no effect. An aborted run has none. */
+/** One warning for all scripted fates that matched no message. */
+const findUnmatchedFates = ({ inputs }: History, { fates = [] }: Settings): ReadonlyArray<IneffectiveFault> => {
+  if (inputs === undefined || fates.length === 0) return []
+  const applied = new Set(inputs.fates.map(keyOf))
+  const unmatched = fates.filter((fate) => !applied.has(keyOf(fate)))
+  const [first] = unmatched
+  if (first === undefined) return []
+  const { cause, dest, nth = 1, src, type } = first
+  const name = `${type} number ${nth} from ${src} to ${dest} with cause ${cause}`
+  const text = `${plural(unmatched.length, "fate", "fates")} matched no message, first ${name}; messages.jsonl names those that were sent`
+  return [{ fault: "fates", text }]
+}
+
+/** The kinds of fault in the scenario's nemesis, and its fates, that had no effect. An aborted run has none. */
 export const find = (history: History, settings: Settings): ReadonlyArray<IneffectiveFault> =>
   (history.failures ?? []).length > 0
     ? []
-    : [...new Set(settings.nemesis)].flatMap((fault) => {
-        const reason = explain(history, fault, settings)
-        return reason === undefined ? [] : [{ fault, text: `${fault} had no effect: ${reason}` }]
-      })
+    : [
+        ...[...new Set(settings.nemesis)].flatMap((fault) => {
+          const reason = explain(history, fault, settings)
+          return reason === undefined ? [] : [{ fault, text: `${fault} had no effect: ${reason}` }]
+        }),
+        ...findUnmatchedFates(history, settings)
+      ]

@@ -6,10 +6,30 @@ import type { NodeId } from "../../protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import type { Fault } from "../faults/Fault.ts"
 import { nodeSeed } from "../world/MessageNames.ts"
-import type { Script } from "./Script.ts"
+import { type Script, toScenario } from "./Script.ts"
+import type { Settings } from "./Swarm.ts"
 
 /** The duration of the workload. */
 export const durationOf = ({ time_limit = Scenario.defaults.time_limit }: Script): number => time_limit
+
+/** The settings that edits change, apart from the nodes and the load. */
+const editedSettings = [
+  "concurrency",
+  "latency",
+  "latency_dist",
+  "max_messages",
+  "scatter",
+  "sync_time",
+  "timer_lateness",
+  "topology"
+] as const
+
+/** Undoes the changes that an edit made to fixed settings. */
+export const restoreSettings = (script: Script, fixed: Settings): Script => {
+  const scenario = toScenario(script)
+  const changed = editedSettings.filter((name) => fixed[name] !== undefined && fixed[name] !== scenario[name])
+  return { ...script, ...Struct.pick(fixed, changed) }
+}
 
 /** Ends the workload at this time. */
 export const truncate = (script: Script, endMs: number): Script => ({

@@ -123,6 +123,7 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
     failure: found.failure,
     trial,
     simplify: Shrinker.simplifierOf(workload),
+    fixed,
     budget: { runs: options.shrinkRuns ?? Shrinker.defaultRuns, timeMs: Infinity }
   })
   return yield* counterexample(`Run ${found.index + 1} fails. ${SearchText.formatEnding(shrunk)}`, shrunk.smallest)

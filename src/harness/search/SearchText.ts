@@ -83,6 +83,7 @@ const endings: Readonly<Record<Ending, (runs: string) => string>> = {
   budget: (runs) => `Shrunk for ${runs}, until the budget was spent.`,
   interrupted: (runs) => `Shrunk for ${runs}, until it was interrupted.`,
   "not-deterministic": () => "Not shrunk: the nodes are not deterministic, so the script may not repeat the failure.",
+  "cannot-run": () => "Not shrunk: a node hangs or does not start.",
   "depends-on-size": () => "Its requests are all kept: with fewer, correct nodes could fail in the same way."
 }
 

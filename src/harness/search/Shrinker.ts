@@ -8,9 +8,11 @@ import type { WireBody } from "../../protocol/Message.ts"
 import * as Requests from "../drivers/Requests.ts"
 import type { Operation } from "../history/History.ts"
 import type { Workload } from "../workload/Workload.ts"
+import { restoreSettings } from "./Edits.ts"
 import type { Budget } from "./Exploration.ts"
 import * as Passes from "./Passes.ts"
 import { format, type Script } from "./Script.ts"
+import type { Settings } from "./Swarm.ts"
 import { dependsOnSize, type Failure, type Trial } from "./Trial.ts"
 
 /** Simpler requests to try in the place of one. */
@@ -32,10 +34,10 @@ export interface State {
 }
 
 /**
- * Why shrinking ended: no pass made the run smaller, the budget was spent, the user interrupted it, the nodes are not deterministic, or correct nodes
- * might fail a run with fewer requests in the same way.
+ * Why shrinking ended: no pass made the run smaller, the budget was spent, the user interrupted it, the nodes are not deterministic,
+ * a node hangs or does not start, or correct nodes might fail a run with fewer requests in the same way.
  */
-export type Ending = "done" | "budget" | "interrupted" | "not-deterministic" | "depends-on-size"
+export type Ending = "done" | "budget" | "interrupted" | "not-deterministic" | "cannot-run" | "depends-on-size"
 
 /** The result of a shrink. */
 export interface Shrunk extends State {
@@ -50,8 +52,10 @@ const fewRequests = 3
 
 const { repeat, sequence } = Passes
 
-const allPasses = (simplify: Simplify): Passes.Pass => {
-  const remove = sequence(Passes.removeFaults, Passes.removeRequests, Passes.removeNodes)
+const allPasses = (simplify: Simplify, fixed: Settings): Passes.Pass => {
+  // A fixed number of clients has no room for the requests of a removed node.
+  const keepsNodes = fixed.node_count !== undefined || fixed.concurrency !== undefined
+  const remove = sequence(Passes.removeFaults, Passes.removeRequests, ...(keepsNodes ? [] : [Passes.removeNodes]))
   const reseed = Passes.withMoreSeeds(remove)
   return sequence(
     Passes.shortenWorkload,
@@ -87,17 +91,20 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: {
   readonly failure: Failure
   readonly trial: Trial<E, R>
   readonly simplify: Simplify
+  /** Settings that the nodes may depend on. All are kept, except for the load: `rate` and `time_limit`. */
+  readonly fixed: Settings
   readonly budget: Budget
   readonly onProgress?: (state: State) => void
 }) {
-  const { budget, failure, onProgress, simplify, trial } = options
+  const { budget, failure, fixed, onProgress, simplify, trial } = options
   const deadline = (yield* Clock.currentTimeMillis) + budget.timeMs
   let state: State = { smallest: failure, runs: 0 }
   const end = (ending: Ending, smallest: Failure): Shrunk => ({ runs: state.runs, smallest, ending })
 
   const attempt = Effect.fnUntraced(function* (script: Script) {
     const { failure: found } = yield* trial(script)
-    const accepted = found?.kind === failure.kind ? { ...found, script } : undefined
+    const isSame = found?.kind === failure.kind && found.exception === failure.exception
+    const accepted = isSame ? { ...found, script } : undefined
     const isSmallest = accepted !== undefined && sizeOf(accepted) <= sizeOf(state.smallest)
     state = { smallest: isSmallest ? accepted : state.smallest, runs: state.runs + 1 }
     onProgress?.(state)
@@ -120,13 +127,14 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: {
 
   // No candidate is tried twice. One that was accepted before is no progress, so the passes cannot cycle.
   const tried = new Set([cacheKey(replayed.script)])
-  const steps = (isSizeDependent ? Passes.removeFaults : allPasses(simplify))(replayed)
+  const steps = (isSizeDependent ? Passes.removeFaults : allPasses(simplify, fixed))(replayed)
   let step = steps.next()
   while (step.done !== true) {
-    const key = cacheKey(step.value)
+    const candidate = restoreSettings(step.value, fixed)
+    const key = cacheKey(candidate)
     const isSpent = state.runs >= budget.runs || (yield* Clock.currentTimeMillis) >= deadline
     if (isSpent) return yield* confirm("budget", state.smallest)
-    step = steps.next(tried.has(key) ? undefined : yield* attempt(step.value))
+    step = steps.next(tried.has(key) ? undefined : yield* attempt(candidate))
     tried.add(key)
   }
   return yield* confirm(isSizeDependent ? "depends-on-size" : "done", step.value)

@@ -3,7 +3,7 @@
  */
 import type * as Effect from "effect/Effect"
 import * as Hash from "effect/Hash"
-import type { Finding } from "../checker/Finding.ts"
+import { type Finding, patternFor } from "../checker/Finding.ts"
 import { isInconclusive } from "../checker/Inconclusive.ts"
 import type { Report } from "../checker/Report.ts"
 import * as MessageLimit from "../drivers/MessageLimit.ts"
@@ -13,12 +13,16 @@ import type { History } from "../history/History.ts"
 import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
+import * as Terminal from "../report/Terminal.ts"
+import * as Crashes from "./Crashes.ts"
 import * as Script from "./Script.ts"
 
 /** A run that failed. */
 export interface Failure {
-  /** The kind of its first finding. Two runs fail for the same reason if this is equal. */
+  /** The kind of its first finding. Two runs fail for the same reason if this and `exception` are equal. */
   readonly kind: string
+  /** The exception that ended a node, with numbers, node names and values masked. */
+  readonly exception: string | undefined
   /** That finding with its requests and likely causes, as lines. */
   readonly evidence: ReadonlyArray<string>
   readonly script: Script.Script
@@ -67,11 +71,17 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   const { begunAt = 0, requests = [] } = history.inputs ?? {}
   const named = finding.operations.filter(({ invoked }) => invoked < history.lastRequestsAt)
   const times = [...named.map(({ completed }) => completed), ...(finding.event ? [finding.event.at] : [])]
+  const evidence = Evidence.collect(history, [finding]).map((all) => ({ ...all, steps: [], omitted: 0 }))
+  const stderr = Crashes.stderrOf(history, finding)
+  const exception = Crashes.findException(stderr)
+  const shown = exception ?? stderr.at(-1)
   return {
     kind: finding.kind,
-    evidence: EvidenceText.format(
-      Evidence.collect(history, [finding]).map((all) => ({ ...all, steps: [], omitted: 0 }))
-    ).slice(1),
+    exception: exception && patternFor(history.nodes)(exception),
+    evidence: [
+      ...EvidenceText.format(evidence).slice(1),
+      ...(shown === undefined ? [] : Terminal.entry("  stderr: ", shown))
+    ],
     begunAt,
     script: Script.fromReport(report),
     hasRun: (history.failures ?? []).every(({ hasRun }) => hasRun),

@@ -5,6 +5,7 @@ import * as Effect from "effect/Effect"
 import { names as serviceNames } from "../../services/Services.ts"
 import * as Validation from "../drivers/Validation.ts"
 import type { Operation } from "../history/History.ts"
+import { defaultId } from "../history/Inputs.ts"
 import type { Workload } from "../workload/Workload.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import * as NodeNames from "../world/NodeNames.ts"
@@ -18,9 +19,18 @@ export const validate = Effect.fnUntraced(function* <Op extends Operation>(scrip
   }
   yield* NodeNames.validate(nodes, serviceNames)
   const scenario = { ...toScenario(script), requests: [], client_requests: [] }
+  const causes = new Set(script.fates.map(({ cause }) => String(cause)))
   for (const [index, request] of script.requests.entries()) {
     const reason = Validation.invalidRequestReason({ client: 0, ...request }, workload, nodes, scenario)
     if (reason !== undefined) return yield* new InvalidOptions({ message: `requests.${index}.${reason}` })
+    // The messages that a temporary client causes always have the default id.
+    const { at, client, id, node } = request
+    const losesId =
+      client === undefined && request.request !== undefined && id !== undefined && id !== defaultId(node, at)
+    if (losesId && causes.has(String(id))) {
+      const message = `requests.${index}.client: is missing, but a fate names this request by its id; add "client": 0`
+      return yield* new InvalidOptions({ message })
+    }
   }
   yield* Validation.validate(scenario, nodes)
   yield* Validation.validateInputs(scenario, workload, nodes)

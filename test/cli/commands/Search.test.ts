@@ -47,4 +47,14 @@ describe("search and --shrink", () => {
       })
     )
   )
+
+  it.live.each(["--fanout 3", "--peers topology"])("search --bin refuses %s", (flag) =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, stderr } = yield* run(`search --bin node.js ${flag}`.split(" "))
+        assert.strictEqual(exitCode, 2)
+        assert.include(stderr, `${flag.split(" ")[0]}: works only without --bin`)
+      })
+    )
+  )
 })

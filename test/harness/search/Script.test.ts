@@ -56,11 +56,38 @@ describe("a script", () => {
   )
 
   it.effect.each([
+    ["gossip", []],
+    ["typo", ["fates"]]
+  ] as const)("a fate for a message of type %s gives the warnings %j", ([type, warnings]) =>
+    Effect.gen(function* () {
+      const { verdict } = yield* replay("broadcast", {
+        workload: "broadcast",
+        nodes: ["n0", "n1"],
+        time_limit: 1000,
+        requests: [{ id: 1, at: 10, node: "n0", client: 0, request: { type: "broadcast", message: 0 } }],
+        faults: [],
+        fates: [{ fate: "lost", cause: 1, src: "n0", dest: "n1", type }]
+      })
+      assert.deepStrictEqual(
+        (verdict.ineffective_faults ?? []).map(({ fault }) => fault),
+        [...warnings]
+      )
+    })
+  )
+
+  it.effect.each([
     [{ latncy: 5 }, "latncy"],
     [{ nodes: [] }, "nodes"],
     [{ workload: "echo" }, "workload"],
     [{ requests: [{ at: 0, node: "n7", request: { type: "read" } }] }, "requests.0.node"],
     [{ requests: [{ at: 0, node: "n0", request: { type: "broadcast" } }] }, "requests.0.request"],
+    [
+      {
+        requests: [{ id: 1, at: 0, node: "n0", request: { type: "read" } }],
+        fates: [{ fate: "lost", cause: 1, src: "n0", dest: "n1", type: "gossip" }]
+      },
+      "requests.0.client"
+    ],
     [{ faults: [{ from: 5, to: 1, fault: { _tag: "Pause", nodes: ["n0"] } }] }, "faults.0"],
     [{ fates: [{ fate: "late", cause: 1, src: "n0", dest: "n1", type: "gossip" }] }, "fates.0.delay"]
   ] as const)("a script with %j is refused, and the error names %s", ([changes, field]) =>

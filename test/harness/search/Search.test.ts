@@ -59,4 +59,15 @@ describe("a search", () => {
       assert.deepStrictEqual([tried.runs, tried.node_counts, Object.keys(tried.faults)], [6, [2], ["loss"]])
     })
   )
+
+  it.effect("shrinking keeps the settings that are fixed", () =>
+    Effect.gen(function* () {
+      const fixed = { node_count: 3, concurrency: 6, latency: 7, latency_dist: "uniform", topology: "line" } as const
+      const { script } = yield* counterexampleOf(
+        Search.search({ parts: neverRetries, workload: broadcast, nemesis: ["loss"], fixed })
+      )
+      assert.deepInclude(Script.toScenario(script), fixed)
+      assert.lengthOf(script.requests, 1)
+    })
+  )
 })

@@ -69,9 +69,9 @@ const outputOf = (name: string, args: ReadonlyArray<string>, cwd: string) =>
 
 /**
  * The executable behind the name of a Python; undefined if it does not run. Version managers put a shell script in
- * front of it, which takes ten times as long to start.
+ * front of it, which takes ten times as long to start. Without `-I`, the probe would import from its working directory.
  */
-const resolvePython = (name: string, shim: string) => outputOf(name, ["-c", pythonProbe, shim], tmpdir())
+const resolvePython = (name: string, shim: string) => outputOf(name, ["-I", "-c", pythonProbe, shim], tmpdir())
 
 const isExecutable = (file: string) =>
   FileSystem.FileSystem.use((fs) => fs.stat(file)).pipe(

@@ -8,7 +8,9 @@ import sys
 import threading
 from collections import deque
 from collections.abc import Callable
+from types import ModuleType
 
+from .imports import on_import
 from .scheduler import Scheduler, Task, Waiter
 
 
@@ -114,6 +116,16 @@ def _refuse_fork() -> None:
     raise RuntimeError("a process cannot fork in virtual time; plain test takes any program")
 
 
+def _refuse_subprocess(*_: object) -> None:
+    # An OSError, because modules such as uuid and platform have a fallback for a helper program that cannot start.
+    raise OSError("a process cannot start a subprocess in virtual time; plain test takes any program")
+
+
+def _patch_subprocess(module: ModuleType) -> None:
+    """A child runs in real time, so every virtual timeout would pass while the node waits for it."""
+    module.Popen._execute_child = _refuse_subprocess
+
+
 def install(scheduler: Scheduler) -> None:
     Lock.scheduler = scheduler
     threading.Lock = threading._allocate_lock = _thread.allocate_lock = Lock
@@ -129,3 +141,4 @@ def install(scheduler: Scheduler) -> None:
     # The first to be registered runs last, after executors have told their workers to end.
     threading._register_atexit(_join_all)
     os.fork = _refuse_fork
+    on_import("subprocess", _patch_subprocess)

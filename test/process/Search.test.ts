@@ -1,0 +1,43 @@
+/**
+ * `search --bin`, with the built executable.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { emptyFolder, file, live, root, run } from "./Executable.ts"
+
+const bin = `${root}test/harness/drivers/lockstep/nodes/breaks.cjs`
+
+const search = Effect.fnUntraced(function* (mode: string) {
+  const folder = yield* emptyFolder
+  const flags = "-w echo --rate 5 --time-limit 1 --runs 20 --jobs 1 --json".split(" ")
+  const { exitCode, stdout } = yield* run("", {
+    args: ["search", "--bin", bin, ...flags, "--out", folder, "--", mode],
+    // Unlike the flag, the variable is allowed.
+    env: { MAELSTROM_GOSSIP_FANOUT: "3" }
+  })
+  return { exitCode, found: JSON.parse(stdout), script: JSON.parse(yield* file(folder, "script.json")) }
+})
+
+describe("search --bin", () => {
+  it.live("a crash shrinks to one with the same exception, which is shown", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, found, script } = yield* search("crashes")
+        assert.deepStrictEqual([exitCode, script.nodes.length, script.requests.length], [1, 2, 1])
+        assert.include(found.evidence.join("\n"), "Error: planted")
+      })
+    )
+  )
+
+  it.live("a hang after the first run gives a script and a command that repeats it", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, found } = yield* search("hangs")
+        assert.strictEqual(exitCode, 3)
+        assert.isAbove(found.run, 1)
+        const { stdout } = yield* run("", { args: found.command.split(" ").slice(1) })
+        assert.include(stdout, "never waits")
+      })
+    )
+  )
+})
