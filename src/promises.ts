@@ -91,8 +91,10 @@ export interface JoinOptions extends Omit<Options, "servers"> {
  * @category models
  * @since 0.3.0
  */
-export interface StandaloneOptions extends Pick<Options, "data" | "durability" | "maxMemoryMb" | "node"> {
+export interface StandaloneOptions extends Pick<Options, "data" | "durability" | "maxMemoryMb"> {
   readonly standalone: true
+  /** The name of this node, and of its subfolder of `data`. Default: `standalone`. */
+  readonly node?: string | undefined
   /** The cluster that the folder in `data` belongs to. Default: the first that it joins later. */
   readonly cluster?: string | undefined
 }
@@ -185,9 +187,14 @@ const files = Layer.unwrap(
 )
 
 const withJournal =
-  ({ cluster, data, durability = "disk" }: JoinOptions | StandaloneOptions) =>
+  ({ cluster, data, durability = "disk", node: name }: JoinOptions | StandaloneOptions) =>
   <E, R>(node: Effect.Effect<void, E, R>) =>
-    data === undefined ? node : Effect.provide(FileJournal.keepIn({ folder: data, durability, cluster })(node), files)
+    data === undefined
+      ? node
+      : Effect.provide(
+          FileJournal.keepIn({ folder: data, durability, cluster, hasDefaultName: name === undefined })(node),
+          files
+        )
 
 /** Catching up counts as stalled after this long without a new value. */
 const stallTimeoutMs = 30_000
@@ -222,10 +229,7 @@ const catchUp = Effect.fnUntraced(function* ({ status }: GossipNode.LocalNode["S
 })
 
 const transportOf = Effect.fnUntraced(function* (options: JoinOptions | StandaloneOptions) {
-  if (options.standalone === true) {
-    const { hostname } = yield* Effect.promise(() => import("node:os"))
-    return StandaloneTransport.layer(options.node ?? hostname())
-  }
+  if (options.standalone === true) return StandaloneTransport.layer(options.node ?? StandaloneTransport.defaultName)
   const { data, waitForServer = data === undefined } = options
   return NatsTransport.layer({ ...(yield* withEnvironment(options)), waitForServer })
 })

@@ -54,6 +54,13 @@ export interface Options {
    * @since 0.3.0
    */
   readonly cluster?: string | undefined
+  /**
+   * Whether nobody chose the node's name, so that it may differ from the last start's. Creating a journal beside another one then logs a
+   * warning. Default: false.
+   *
+   * @since 0.3.0
+   */
+  readonly hasDefaultName?: boolean | undefined
 }
 
 const platform: Writer.Platform = { lock: Lock.hold, bootId, fastPath, tickMs: 1000 }
@@ -81,10 +88,11 @@ const platform: Writer.Platform = { lock: Lock.hold, bootId, fastPath, tickMs: 1
  * @since 0.2.0
  */
 export const keepIn =
-  ({ cluster, durability = "disk", folder }: Options) =>
+  ({ cluster, durability = "disk", folder, hasDefaultName }: Options) =>
   <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | JournalError, R | FileSystem.FileSystem | Path.Path> =>
     Effect.flatMap(Path.Path, (path) => {
       // Absolute, because the program may change its working directory later.
       const absolute = path.isAbsolute(folder) ? folder : `${path.resolve()}/${folder}`
-      return Writer.keepIn({ folder: absolute, cluster, syncsEachCommit: durability === "disk", platform })(node)
+      const syncsEachCommit = durability === "disk"
+      return Writer.keepIn({ folder: absolute, cluster, hasDefaultName, syncsEachCommit, platform })(node)
     })

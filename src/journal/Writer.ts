@@ -8,7 +8,7 @@ import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import type * as FileSystem from "effect/FileSystem"
+import * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import type * as Path from "effect/Path"
 import type { PlatformError } from "effect/PlatformError"
@@ -45,6 +45,8 @@ export interface Options {
   readonly folder: string
   /** Default: none. */
   readonly cluster?: string | undefined
+  /** Whether nobody chose the node's name. Default: false. */
+  readonly hasDefaultName?: boolean | undefined
   /** Whether records are acknowledged only after their fsync. */
   readonly syncsEachCommit: boolean
   readonly platform: Platform
@@ -137,7 +139,23 @@ const start = Effect.fnUntraced(function* (
 const folderNameOf = (node: NodeId): string =>
   encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
 
-const make = Effect.fnUntraced(function* ({ cluster, folder: parent, platform, syncsEachCommit }: Options) {
+/** Warns if a node has no journal yet, and others have: most likely one of these is its own, under an earlier name. */
+const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: string) {
+  const fs = yield* FileSystem.FileSystem
+  const hasJournal = (name: string) => Effect.orElseSucceed(fs.exists(`${parent}/${name}/journal`), () => false)
+  if (yield* hasJournal(own)) return
+  const names = yield* Effect.orElseSucceed(fs.readDirectory(parent), () => [])
+  const [first, ...others] = (yield* Effect.filter(names, hasJournal)).toSorted()
+  if (first === undefined) return
+  const found = others.length === 0 ? first : `${first} and ${others.length} more`
+  yield* Effect.logWarning(
+    `this node starts with an empty journal under its default name, ${own}, but ${parent} has that of ${found}: ` +
+      "to go on with earlier data, give the node its earlier name with --node (node)"
+  )
+})
+
+const make = Effect.fnUntraced(function* (options: Options) {
+  const { cluster, folder: parent, hasDefaultName = false, platform, syncsEachCommit } = options
   const context = yield* Effect.context<FileSystem.FileSystem | Path.Path | Scope.Scope>()
   const backlog: Backlog = {
     pending: undefined,
@@ -152,6 +170,7 @@ const make = Effect.fnUntraced(function* ({ cluster, folder: parent, platform, s
     return Effect.gen(function* () {
       yield* Folders.make(folder, { mode: Modes.folder })
       yield* platform.lock(folder)
+      if (hasDefaultName) yield* warnIfRenamed(parent, folderNameOf(node))
       const target: Recovery.Target = {
         folder,
         path: `${folder}/journal`,

@@ -26,6 +26,15 @@ const link: Link = {
 }
 
 /**
+ * The name of a standalone node that is given none. It is fixed, because the journal's folder is named after the node, and a container's host
+ * name changes.
+ *
+ * @category constants
+ * @since 0.3.0
+ */
+export const defaultName = "standalone"
+
+/**
  * Runs the named node as a cluster of one, until it is interrupted.
  *
  * @category layers

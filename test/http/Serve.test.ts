@@ -47,6 +47,23 @@ describe.concurrent("serve --standalone", () => {
     )
   )
 
+  it.live("without --node the name is fixed, and a new journal beside another one is warned of", () =>
+    live(
+      Effect.gen(function* () {
+        const data = yield* emptyFolder
+        const logOf = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
+          const node = yield* standalone("--data", data, ...args)
+          yield* node.put("a", "1")
+          yield* node.signal("SIGTERM")
+          return yield* node.log
+        })
+        assert.notInclude(yield* logOf("--node", "old"), "--node")
+        assert.match(yield* logOf(), /old.*--node/)
+        assert.sameMembers(yield* FileSystem.FileSystem.use((fs) => fs.readDirectory(data)), ["old", "standalone"])
+      })
+    )
+  )
+
   it.live("--standalone with --nats, neither of them, and --nats without --cluster are usage errors", () =>
     live(
       Effect.gen(function* () {

@@ -1,9 +1,9 @@
 /**
  * The map of a cluster of one, as programs use it: with promises, and as a service with a schema.
  */
-import { mkdtempSync, rmSync } from "node:fs"
+import { mkdtempSync, readdirSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { assert, describe, expect, it } from "@effect/vitest"
+import { assert, describe, expect, it, vi } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -19,6 +19,32 @@ const withNode = async <A>(options: Partial<StandaloneOptions>, use: (node: Memb
   const node = await join({ ...options, standalone: true })
   return use(node).finally(node.close)
 }
+
+/** What a node logs from its start to its end. */
+const logOf = async (options: object): Promise<string> => {
+  const logged = vi.spyOn(console, "error").mockImplementation(() => undefined)
+  try {
+    await withNode(options, ({ status }) => status())
+    return logged.mock.calls.join("\n")
+  } finally {
+    logged.mockRestore()
+  }
+}
+
+describe("the options of a node", () => {
+  it("the default name is fixed, and a new journal under it beside another one is warned of", async () => {
+    const data = mkdtempSync(`${tmpdir()}/map-`)
+    try {
+      assert.strictEqual(await logOf({ data, node: "old" }), "")
+      assert.strictEqual(await logOf({ data, node: "other" }), "")
+      assert.match(await logOf({ data }), /old.*--node/)
+      assert.strictEqual(await logOf({ data }), "")
+      assert.sameMembers(readdirSync(data), ["old", "other", "standalone"])
+    } finally {
+      rmSync(data, { recursive: true })
+    }
+  })
+})
 
 describe("the map with promises", () => {
   it("a watcher gets what is there, then puts, removals and expiries of its prefix, and ends with the node", () =>

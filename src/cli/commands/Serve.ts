@@ -37,7 +37,7 @@ export const described = {
   standalone: Flags.toggle("standalone", "Runs a cluster of one, without NATS; it needs no --cluster"),
   node: Flags.describe(
     "--node NAME",
-    "The name of this node, unique among the cluster's running nodes (the host name)",
+    "The name of this node, unique among the cluster's running nodes (the host name, or standalone)",
     Flags.optionalText("node", "name")
   ),
   ...NodeFlags.storage,
@@ -108,7 +108,7 @@ export const serve = Command.make(
       maxMemoryMb,
       metricsHost,
       metricsPort,
-      node = hostname(),
+      node = flags.standalone ? StandaloneTransport.defaultName : hostname(),
       refuseConfigure
     } = flags
     const transport = yield* transportOf(flags, node)
@@ -122,7 +122,10 @@ export const serve = Command.make(
     const map = Layer.provide(ReplicatedMap.layerNoDeps, Parts.configuration(options))
     const parts = http === undefined ? map : Layer.provide(Layer.effectDiscard(Sidecar.serve(http)), map)
     yield* Monitor.withMetrics({ host: metricsHost, port: metricsPort }, node, (monitor) =>
-      Storage.withJournal({ data, durability, cluster }, Node.runOn(options, transport, Layer.merge(parts, monitor)))
+      Storage.withJournal(
+        { data, durability, cluster, hasDefaultName: flags.node === undefined },
+        Node.runOn(options, transport, Layer.merge(parts, monitor))
+      )
     ).pipe(
       Effect.catchTag("OutputClosed", (error) => Effect.fail(NatsTransport.reasonOf(error))),
       Effect.catchTag("NatsError", ({ message }) => Effect.fail(new Process.Failed({ message }))),

@@ -13,6 +13,8 @@ export interface Options {
   readonly durability: FileJournal.Durability
   /** Default: none, as under Maelstrom. */
   readonly cluster?: string | undefined
+  /** Whether `--node` was left out. Default: false. */
+  readonly hasDefaultName?: boolean | undefined
 }
 
 /** Maps a journal error to its exit code: 2 at startup, 3 later. */
@@ -21,12 +23,12 @@ const toProcessError = ({ during, message }: FileJournal.JournalError) =>
 
 /** Runs a node, with a journal if `data` is given. */
 export const withJournal = Effect.fnUntraced(function* <E, R>(
-  { cluster, data, durability }: Options,
+  { cluster, data, durability, hasDefaultName }: Options,
   node: Effect.Effect<void, E, R>
 ) {
   if (data === undefined) return yield* node
   yield* node.pipe(
-    FileJournal.keepIn({ folder: data, durability, cluster }),
+    FileJournal.keepIn({ folder: data, durability, cluster, hasDefaultName }),
     Effect.mapError((error) => (error instanceof FileJournal.JournalError ? toProcessError(error) : error))
   )
 })
