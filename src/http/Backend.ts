@@ -46,7 +46,8 @@ export interface Page<A> {
 /** A key that the node announces. */
 export interface Announcement {
   readonly version: string
-  /** Does nothing if a later announcement of the key has replaced this one. */
+  /** Resolves if the node has refused to announce the value again, after a later announcement of the key. */
+  readonly lost: Promise<void>
   readonly withdraw: () => Promise<void>
 }
 
@@ -146,8 +147,14 @@ export const make: Effect.Effect<
 
   const announce = Effect.fnUntraced(function* (key: string, value: Value) {
     const scope = yield* Scope.make()
-    const version = yield* Scope.provide(map.announce(key, value), scope)
-    return { version, withdraw: () => runPromise(Scope.close(scope, Exit.void)) }
+    const lost = yield* Deferred.make<void>()
+    const onLost = () => void Deferred.doneUnsafe(lost, Effect.void)
+    const version = yield* Scope.provide(map.announce(key, value, { onLost }), scope)
+    return {
+      version,
+      lost: runPromise(Deferred.await(lost)),
+      withdraw: () => runPromise(Scope.close(scope, Exit.void))
+    }
   })
 
   const values = Effect.fnUntraced(function* (from: number, limit: number) {

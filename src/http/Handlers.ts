@@ -1,7 +1,6 @@
 /**
  * What each endpoint does.
  */
-import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Stream from "effect/Stream"
@@ -13,7 +12,6 @@ import { limits as mapLimits } from "../map/Messages.ts"
 import * as Ttl from "../map/Ttl.ts"
 import * as Issue from "../protocol/Issue.ts"
 import type { Value } from "../protocol/Value.ts"
-import * as Announcer from "./Announcer.ts"
 import { api, CatchUp, Checks } from "./Api.ts"
 import type { Backend } from "./Backend.ts"
 import * as Body from "./Body.ts"
@@ -41,7 +39,6 @@ const noSuchKey = (): Problems.NotFound => new Problems.NotFound({ detail: "this
 const mapHandlers = ({ backend, closing }: Options) => {
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
   const takeAnnouncementSlot = EventStreams.makeSlots(limits.announcements, "announcements")
-  const announce = Announcer.make(backend)
   const entriesOf = (key: string) => Problems.read(() => backend.entries(key))
 
   return HttpApiBuilder.group(api, "map", (handlers) =>
@@ -114,11 +111,18 @@ const mapHandlers = ({ backend, closing }: Options) => {
         "announce",
         Effect.fnUntraced(function* ({ params: { key }, request }) {
           yield* takeAnnouncementSlot
-          const { announcement, lost } = yield* announce(key, yield* Body.read(request, mapLimits.announcedBytes))
-          const announced = Stream.succeed([{ type: "announced", key, version: announcement.version }])
+          const value = yield* Body.read(request, mapLimits.announcedBytes)
+          const { lost, version } = yield* Effect.acquireRelease(
+            Problems.write(() => backend.announce(key, value)),
+            ({ withdraw }) => Effect.promise(withdraw)
+          )
+          const announced = Stream.succeed([{ type: "announced", key, version }])
           return EventStreams.respond(
             Stream.concat(announced, Stream.never),
-            Effect.raceFirst(closing, Deferred.await(lost))
+            Effect.raceFirst(
+              closing,
+              Effect.promise(() => lost)
+            )
           )
         })
       )

@@ -26,6 +26,7 @@ import type { NodeState } from "../node/State.ts"
 import * as Issue from "../protocol/Issue.ts"
 import { ErrorCode } from "../protocol/Message.ts"
 import type { Value } from "../protocol/Value.ts"
+import * as Announcer from "./Announcer.ts"
 import { component } from "./Component.ts"
 import { emptyTable, type Table } from "./data/Table.ts"
 import * as Views from "./data/Views.ts"
@@ -100,6 +101,20 @@ export interface PutOptions extends RemoveOptions {
 }
 
 /**
+ * The options of an announcement.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface AnnounceOptions {
+  /**
+   * Called if the announcement ends early: a later one of its key has ended, and the node refuses to announce this value again. It must not
+   * block. Default: a lack of room is logged.
+   */
+  readonly onLost?: ((error: MapError) => void) | undefined
+}
+
+/**
  * A write was refused, and has changed nothing; or a value does not fit its schema.
  *
  * @category errors
@@ -122,8 +137,11 @@ export interface Api<A, E = never> {
   readonly put: (key: string, value: A, options?: PutOptions) => Effect.Effect<string, MapError>
   /** Removes the versions of a key that this node holds. A concurrent put at another node survives. */
   readonly remove: (key: string, options?: RemoveOptions) => Effect.Effect<void, MapError>
-  /** Sets a key until the scope closes or the process ends, and returns its version. It is not stored. */
-  readonly announce: (key: string, value: A) => Effect.Effect<string, MapError, Scope.Scope>
+  /**
+   * Sets a key until the scope closes or the process ends, and returns its version. It is not stored. Of several announcements of a key at
+   * this node the latest shows; when that ends, the one before shows again, with a new version.
+   */
+  readonly announce: (key: string, value: A, options?: AnnounceOptions) => Effect.Effect<string, MapError, Scope.Scope>
   /** The value that a key shows. */
   readonly get: (key: string) => Effect.Effect<Option.Option<A>, E>
   /** The entry that a key shows, and then those of concurrent writes: its conflicts. Empty if it shows nothing. */
@@ -177,6 +195,24 @@ function* shownEntries(table: Table, prefix: string, after: string | undefined):
 
 const decodeRequest = Schema.decodeUnknownResult(Messages.Request)
 
+type Body = { readonly type: string; readonly [field: string]: unknown }
+
+/** Validates a request, and copies its value: the caller may change what it has handed over. */
+const requestOf = Effect.fnUntraced(function* (body: Body): Effect.fn.Return<Messages.Request, MapError> {
+  const decoded = decodeRequest(body)
+  if (Result.isFailure(decoded)) return yield* invalid(Issue.format(decoded.failure.issue))
+  const request = decoded.success
+  return "value" in request ? { ...request, value: Packed.unpack(Packed.pack(request.value)) } : request
+})
+
+/** A node that shuts down withdraws all its keys anyway. */
+const warnLost = (key: string, { code, message }: MapError): Effect.Effect<void> =>
+  code === ErrorCode.temporarilyUnavailable
+    ? Effect.void
+    : Effect.logWarning(
+        `an earlier announcement of ${JSON.stringify(key)} cannot show again, and has ended (${message})`
+      )
+
 const ttlField = (ttl: Duration.Input | undefined): Effect.Effect<{ readonly ttl_ms?: number }, MapError> => {
   if (ttl === undefined) return Effect.succeed({})
   const ttlMs = Option.getOrUndefined(Option.map(Duration.fromInput(ttl), Duration.toMillis))
@@ -200,18 +236,15 @@ const make = Effect.gen(function* () {
   const table = Effect.flatMap(Effect.andThen(running(self, "a read of the map"), state), tableNow)
 
   /** Hands a request to the component as a client's would be, and returns the `version` of the answer. */
-  const write = Effect.fnUntraced(function* (body: { readonly type: string; readonly [field: string]: unknown }) {
-    const decoded = decodeRequest(body)
-    if (Result.isFailure(decoded)) return yield* invalid(Issue.format(decoded.failure.issue))
-    const request = decoded.success
-    // The caller may change what it has handed over.
-    const answer = yield* ask(
-      "value" in request ? { ...request, value: Packed.unpack(Packed.pack(request.value)) } : request
-    )
+  const submit = Effect.fnUntraced(function* (request: Messages.Request) {
+    const answer = yield* ask(request)
     if (answer?.type === "error")
       return yield* new MapError({ code: Number(answer["code"]), message: String(answer["text"]) })
     return String(answer?.["version"])
   })
+  const write = (body: Body) => Effect.flatMap(requestOf(body), submit)
+
+  const hold = Announcer.make((key, version) => write({ type: "map_withdraw", key, version }))
 
   const entries = (key: string) => Effect.map(table, (now) => Views.lookup(now, key).map(fromWire))
 
@@ -234,10 +267,12 @@ const make = Effect.gen(function* () {
     put: (key, value, { replaces = [], ttl } = {}) =>
       Effect.flatMap(ttlField(ttl), (field) => write({ type: "map_put", key, value, replaces, ...field })),
     remove: (key, { replaces = [] } = {}) => Effect.asVoid(write({ type: "map_remove", key, replaces })),
-    announce: (key, value) =>
-      Effect.acquireRelease(write({ type: "map_announce", key, value }), (version) =>
-        // It is interrupted if the node has ended, and then the key has gone with it.
-        Effect.exit(write({ type: "map_withdraw", key, version }))
+    announce: (key, value, { onLost } = {}) =>
+      Effect.flatMap(requestOf({ type: "map_announce", key, value }), (request) =>
+        hold(key, {
+          announce: submit(request),
+          onLost: (error) => (onLost === undefined ? warnLost(key, error) : Effect.sync(() => onLost(error)))
+        })
       ),
     get: (key) =>
       Effect.map(entries(key), ([entry]) => (entry === undefined ? Option.none() : Option.some(entry.value))),
@@ -326,7 +361,8 @@ export const schema = <A>(map: Api<Value>, values: Schema.Codec<A, unknown>): Ap
   return {
     put: (key, value, options) => Effect.flatMap(encode(key, value), (encoded) => map.put(key, encoded, options)),
     remove: map.remove,
-    announce: (key, value) => Effect.flatMap(encode(key, value), (encoded) => map.announce(key, encoded)),
+    announce: (key, value, options) =>
+      Effect.flatMap(encode(key, value), (encoded) => map.announce(key, encoded, options)),
     get: (key) =>
       Effect.flatMap(map.entries(key), ([entry]) =>
         entry === undefined ? Effect.succeedNone : Effect.map(decode(entry), ({ value }) => Option.some(value))

@@ -30,7 +30,7 @@ export interface PutOptions extends RemoveOptions {
  */
 export interface Announcement {
   readonly version: string
-  /** Ends the announcement, unless a later one of the same key has replaced it. */
+  /** Ends this announcement. The key stays while this node holds another one of it, and shows the latest of those. */
   readonly withdraw: () => Promise<void>
 }
 
@@ -57,7 +57,7 @@ export interface SharedMap {
   readonly list: (prefix?: string) => Promise<ReadonlyArray<Entry>>
   /** A put for each key with a prefix, and then their puts, removals and expiries. It ends when the node leaves. */
   readonly watch: (prefix?: string) => AsyncIterable<Change>
-  /** Sets a key for as long as this process is in the cluster. */
+  /** Sets a key for as long as this process is in the cluster. To change its value, announce the new one, and then withdraw the old one. */
   readonly announce: (key: string, value: Value | object) => Promise<Announcement>
 }
 

@@ -84,6 +84,19 @@ describe.concurrent("event streams", () => {
     )
   )
 
+  it.live("the stream of an announcement ends if its value finds no room to show again", () =>
+    live(
+      Effect.gen(function* () {
+        const { announce } = yield* standalone()
+        const large = JSON.stringify("x".repeat(40_000))
+        const [first, second] = [yield* announce("k", large), yield* announce("k", "2")]
+        yield* announce("other", large)
+        yield* second.close
+        assert.lengthOf(yield* first.rest, 1)
+      })
+    )
+  )
+
   it.live("announcements that are pipelined on one connection all end with it", () =>
     live(
       Effect.gen(function* () {

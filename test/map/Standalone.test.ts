@@ -82,6 +82,29 @@ describe("the map with promises", () => {
       assert.isUndefined(await map.get("k"))
     }))
 
+  it("withdrawing the latest announcement of a key shows the one before again, as it was announced", () =>
+    withNode({}, async ({ map }) => {
+      const value = { port: 1 }
+      const [first, second] = [await map.announce("k", value), await map.announce("k", 2)]
+      value.port = 3
+      await second.withdraw()
+      assert.deepStrictEqual(await map.get("k"), { port: 1 })
+      await first.withdraw()
+      assert.isUndefined(await map.get("k"))
+    }))
+
+  it("an earlier announcement that no longer finds room is skipped, and withdrawing after the end resolves", () =>
+    withNode({}, async ({ close, map }) => {
+      const large = "x".repeat(40_000)
+      const held = [await map.announce("k", 0), await map.announce("k", 1), await map.announce("k", large)]
+      const last = await map.announce("k", 3)
+      await map.announce("other", large)
+      await last.withdraw()
+      assert.strictEqual(await map.get("k"), 1)
+      await close()
+      await Promise.all(held.toReversed().map(({ withdraw }) => withdraw()))
+    }))
+
   it("a node with a folder starts again with its keys and their countdowns, and without what was removed or announced", async () => {
     const data = mkdtempSync(`${tmpdir()}/map-`)
     const [before] = await withNode({ data }, async ({ map }) => {

@@ -1,0 +1,72 @@
+/**
+ * Announcements that last as long as their scopes.
+ *
+ * A node announces one value for a key, but several callers may hold it, as while a service restarts. The latest shows. When that one
+ * lets go, the one before is announced again, so the key stays for as long as any of them holds it.
+ */
+import * as Effect from "effect/Effect"
+import type * as Scope from "effect/Scope"
+import * as Semaphore from "effect/Semaphore"
+
+/** What a caller wants announced. */
+export interface Claim<E> {
+  /** Announces the caller's value, and returns the new version. */
+  readonly announce: Effect.Effect<string, E>
+  /** Runs if the node refuses to announce the value again. That ends the hold. */
+  readonly onLost: (error: E) => Effect.Effect<void>
+}
+
+/** A caller's hold on a key. */
+interface Holder<E> extends Claim<E> {
+  version: string
+}
+
+/** Announces a key until the scope closes, and returns its first version. */
+export type Announce<E> = (key: string, claim: Claim<E>) => Effect.Effect<string, E, Scope.Scope>
+
+/** Makes the announcer of a node. `withdraw` must do nothing if the version has been replaced. */
+export const make = <E>(withdraw: (key: string, version: string) => Effect.Effect<unknown, E>): Announce<E> => {
+  /** By key, the latest last. */
+  const stacks = new Map<string, Array<Holder<E>>>()
+  const mutex = Semaphore.makeUnsafe(1)
+
+  const acquire = Effect.fnUntraced(function* (key: string, claim: Claim<E>) {
+    const holder: Holder<E> = { ...claim, version: yield* claim.announce }
+    const stack = stacks.get(key) ?? []
+    stack.push(holder)
+    stacks.set(key, stack)
+    return holder
+  })
+
+  /** Announces the latest value that the node accepts, and drops the holders of those that it refuses. */
+  const announceLatest = Effect.fnUntraced(function* (stack: Array<Holder<E>>) {
+    for (let holder = stack.pop(); holder !== undefined; holder = stack.pop()) {
+      const again = yield* Effect.result(holder.announce)
+      if (again._tag === "Success") {
+        holder.version = again.success
+        stack.push(holder)
+        return
+      }
+      yield* holder.onLost(again.failure)
+    }
+  })
+
+  const release = Effect.fnUntraced(function* (key: string, holder: Holder<E>) {
+    const stack = stacks.get(key) ?? []
+    const index = stack.lastIndexOf(holder)
+    if (index === -1) return
+    stack.splice(index, 1)
+    if (index < stack.length) return
+    // First the successor, so that watchers see no gap.
+    yield* announceLatest(stack)
+    if (stack.length > 0) return
+    stacks.delete(key)
+    yield* withdraw(key, holder.version)
+  })
+
+  return (key, claim) =>
+    Effect.acquireRelease(mutex.withPermit(acquire(key, claim)), (holder) =>
+      // It is interrupted if the node has ended, and then the key has gone with it.
+      Effect.exit(mutex.withPermit(release(key, holder)))
+    ).pipe(Effect.map(({ version }) => version))
+}
