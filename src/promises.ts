@@ -14,6 +14,7 @@ import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as Logger from "effect/Logger"
+import * as Predicate from "effect/Predicate"
 import * as Record from "effect/Record"
 import * as Ref from "effect/Ref"
 import * as References from "effect/References"
@@ -173,6 +174,40 @@ const checkOptions = Schema.decodeUnknownResult(
   )
 )
 
+const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
+  cluster: true,
+  credentials: true,
+  data: true,
+  durability: true,
+  maxMemoryMb: true,
+  node: true,
+  profile: true,
+  refuseConfigure: true,
+  servers: true,
+  settings: true,
+  standalone: true,
+  tls: true,
+  waitForServer: true
+}
+
+const tlsNames: Readonly<Record<keyof NonNullable<Options["tls"]>, true>> = { ca: true, certificate: true, key: true }
+
+const warnOfUnknownKeys = (path: string, given: unknown, known: object): Effect.Effect<void> =>
+  Effect.forEach(
+    Predicate.isObject(given) ? Object.keys(given).filter((key) => !Object.hasOwn(known, key)) : [],
+    (key) => Effect.logWarning(`${path}.${key}: is unknown, and ignored; use one of ${Object.keys(known).join(", ")}`),
+    { discard: true }
+  )
+
+/** Unknown options are not refused, because programs for 0.2.0 may pass them. */
+const warnOfUnknownOptions = Effect.fnUntraced(function* (
+  options: Partial<Pick<Options, "node" | "settings" | "tls">>
+) {
+  yield* warnOfUnknownKeys("options", options, optionNames)
+  yield* warnOfUnknownKeys("options.settings", options.settings, Settings.fields)
+  yield* warnOfUnknownKeys("options.tls", options.tls, tlsNames)
+})
+
 const isValue = Schema.is(Value)
 
 /** Standard output belongs to the application. */
@@ -247,6 +282,7 @@ const runNode = Effect.fnUntraced(
     state: Ref.Ref<State.State>,
     onAwake: Effect.Effect<unknown, never, GossipNode.Gossip | GossipNode.LocalNode | ReplicatedMap>
   ) {
+    yield* warnOfUnknownOptions(options)
     const transport = yield* transportOf(options)
     const awaken = Effect.flatMap(Self, ({ awake }) => Effect.andThen(Deferred.await(awake), onAwake))
     yield* Node.runIn(state, Layer.provideMerge(Layer.effectDiscard(Effect.forkScoped(awaken)), partsOf(options))).pipe(

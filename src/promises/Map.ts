@@ -4,6 +4,7 @@
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Option from "effect/Option"
+import * as Predicate from "effect/Predicate"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import { type Api, type Change, type Entry, MapError, type RemoveOptions } from "../map/ReplicatedMap.ts"
@@ -81,6 +82,18 @@ const isValue = (value: unknown): value is Value => areValues([value])
 const checkValue = (value: unknown): Effect.Effect<Value, MapError> =>
   isValue(value) ? Effect.succeed(value) : invalid("value: must be JSON, with finite numbers and nothing undefined")
 
+/** A misspelt option must not be ignored: its key would never expire. */
+const checkOptions = <A extends object>(
+  options: A,
+  names: ReadonlyArray<keyof A & string>
+): Effect.Effect<A, MapError> => {
+  if (!Predicate.isObject(options)) return invalid("options: must be an object")
+  const unknown = Object.keys(options).find((key) => !names.some((name) => name === key))
+  return unknown === undefined
+    ? Effect.succeed(options)
+    : invalid(`options.${unknown}: is unknown; use ${names.join(" or ")}`)
+}
+
 const ttlMsOf = (ttl: PutOptions["ttl"]): Effect.Effect<number | undefined, MapError> => {
   if (typeof ttl !== "string") return Effect.succeed(ttl)
   const ms = Ttl.parseMs(ttl)
@@ -89,15 +102,17 @@ const ttlMsOf = (ttl: PutOptions["ttl"]): Effect.Effect<number | undefined, MapE
 
 /** The map of a running node. */
 export const make = (map: Api<Value>, { iterate, run }: Runner): SharedMap => ({
-  put: (key, value, { replaces, ttl } = {}) =>
+  put: (key, value, options = {}) =>
     run(
-      Effect.flatMap(Effect.all([checkValue(value), ttlMsOf(ttl)]), ([json, ttlMs]) =>
-        map.put(key, json, { replaces, ttl: ttlMs })
-      )
+      Effect.gen(function* () {
+        const { replaces, ttl } = yield* checkOptions(options, ["ttl", "replaces"])
+        return yield* map.put(key, yield* checkValue(value), { replaces, ttl: yield* ttlMsOf(ttl) })
+      })
     ),
   get: (key) => run(Effect.map(Effect.flatMap(checkText("key", key), map.get), Option.getOrUndefined)),
   entries: (key) => run(Effect.flatMap(checkText("key", key), map.entries)),
-  remove: (key, options) => run(map.remove(key, options)),
+  remove: (key, options = {}) =>
+    run(Effect.flatMap(checkOptions(options, ["replaces"]), (checked) => map.remove(key, checked))),
   list: (prefix = "") => run(Effect.flatMap(checkText("prefix", prefix), (text) => Stream.runCollect(map.list(text)))),
   watch: (prefix = "") => iterate(Stream.unwrap(Effect.map(checkText("prefix", prefix), map.watch))),
   announce: async (key, value) => {

@@ -32,6 +32,12 @@ const logOf = async (options: object): Promise<string> => {
 }
 
 describe("the options of a node", () => {
+  it("an unknown option is warned of by name, and the node starts", async () => {
+    const log = await logOf({ dataDir: "unused", settings: { fanOut: 1 }, tls: { cert: "unused" } })
+    for (const name of ["options.dataDir", "options.settings.fanOut", "options.tls.cert"]) assert.include(log, name)
+    assert.strictEqual(await logOf({ maxMemoryMb: 1, settings: { fanout: 1 }, waitForServer: true }), "")
+  })
+
   it("the default name is fixed, and a new journal under it beside another one is warned of", async () => {
     const data = mkdtempSync(`${tmpdir()}/map-`)
     try {
@@ -148,6 +154,15 @@ describe("the map with promises", () => {
         map.put(key, 1, { replaces: unknown(`${round}`.padStart(14, "w")) })
       )
       await expect(Promise.all(overwrites)).rejects.toMatchObject({ code: 14 })
+    }))
+
+  it("a write with an unknown option rejects by its name, and changes nothing", () =>
+    withNode({}, async ({ map }) => {
+      await map.put("k", 1)
+      await expect(map.put("k", 2, { ttlMs: 5 } as object)).rejects.toThrow(/options\.ttlMs/)
+      await expect(map.put("k", 2, 5 as never)).rejects.toMatchObject({ code: 12 })
+      await expect(map.remove("k", { replace: [] } as object)).rejects.toMatchObject({ code: 12 })
+      assert.strictEqual(await map.get("k"), 1)
     }))
 
   it("a standalone node with servers is refused", () =>
