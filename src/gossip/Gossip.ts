@@ -20,6 +20,7 @@ import * as Output from "../node/Output.ts"
 import type { Registry } from "../node/Registry.ts"
 import type { Self } from "../node/Self.ts"
 import { NodeState } from "../node/State.ts"
+import { requireKind } from "../node/UnknownKind.ts"
 import { ErrorCode, type NodeId } from "../protocol/Message.ts"
 import { areValues, maxDepth, type Value, Values } from "../protocol/Value.ts"
 import * as Admission from "./Admission.ts"
@@ -185,7 +186,7 @@ const kept: Component.Kept<State> = {
     store === before ? [] : [{ kind: "add", at: clock.timeMs, values: asGSet(store).slice(before.size) }],
   // Everything that was stored is restored, even if the memory limit is lower now.
   restore: (state, record) =>
-    State.update(state, { store: state.store.merge(decodeAdd(record).values, Infinity).replica }),
+    State.update(state, { store: state.store.merge(decodeAdd(requireKind(record, "add")).values, Infinity).replica }),
   without: ({ options, selection, settings }) => State.initial(GSet.empty, settings, selection, options),
   // Nothing in a set becomes obsolete, but compaction still pays: one record per value takes more room than a small
   // value itself.

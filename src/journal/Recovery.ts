@@ -6,6 +6,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Predicate from "effect/Predicate"
 import type { Entry } from "../node/Journal.ts"
+import { UnknownKind } from "../node/UnknownKind.ts"
 import * as AppendFile from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
 import { type JournalError, refusal } from "./JournalError.ts"
@@ -108,7 +109,7 @@ const cutOff = Effect.fnUntraced(function* (file: AppendFile.AppendFile, { folde
   )
 }, Effect.scoped)
 
-/** Hands each record of a component to `apply`, oldest first, and repairs a torn write. `apply` throws if it does not know a record. */
+/** Hands each record of a component to `apply`, oldest first, and repairs a torn write. `apply` throws if it cannot use a record. */
 const replay = Effect.fnUntraced(function* (
   file: AppendFile.AppendFile,
   target: Target,
@@ -122,22 +123,32 @@ const replay = Effect.fnUntraced(function* (
       `${path} has a record of kind "${kind}" in the set "${set}", which this program does not know: start a newer one`
     )
 
-  const applyMetadata = (entry: Entry): JournalError | undefined => {
+  const failed = ({ kind, set }: Entry, offset: number, cause: string) =>
+    refusal(
+      `${path} has a record of kind "${kind}" in the set "${set}" at byte ${offset}, which cannot be replayed (${cause}): ` +
+        "start the program that wrote it, or restore a backup"
+    )
+
+  const applyMetadata = (entry: Entry, offset: number): JournalError | undefined => {
     const { boot, kind, name } = entry
     if (kind === "checkpoint" && Predicate.isString(boot)) metadata.bootId = boot
     else if (kind === "cluster" && Predicate.isString(name)) metadata.cluster = name
+    else if (kind === "checkpoint" || kind === "cluster")
+      return failed(entry, offset, "a field is missing or no string")
     else return unknown(entry)
     if (cluster === undefined || (metadata.cluster ?? cluster) === cluster) return undefined
     const clusters = `the cluster ${JSON.stringify(metadata.cluster)}, not to ${JSON.stringify(cluster)}`
     return refusal(`${folder} belongs to ${clusters}: join that cluster, or use another folder`)
   }
 
-  const applyRecord = (entry: Entry, bytes: number): JournalError | undefined => {
-    if (entry.set === Records.metadataSet) return applyMetadata(entry)
+  const applyRecord = (entry: Entry, offset: number, bytes: number): JournalError | undefined => {
+    if (entry.set === Records.metadataSet) return applyMetadata(entry, offset)
     try {
       return void apply(entry, bytes)
-    } catch {
-      return unknown(entry)
+    } catch (error) {
+      return error instanceof UnknownKind
+        ? unknown(entry)
+        : failed(entry, offset, String(error).replaceAll(/\s+/g, " "))
     }
   }
 
@@ -145,7 +156,7 @@ const replay = Effect.fnUntraced(function* (
     yield* requireTorn(file, target, metadata, line.offset)
     const salvaged = TornWrite.salvage(line) ?? new Uint8Array()
     const entry = Records.decode(salvaged)
-    const error = entry && applyRecord(entry, salvaged.length + 1)
+    const error = entry && applyRecord(entry, line.offset, salvaged.length + 1)
     if (error !== undefined) return yield* error
     const end = line.offset + (entry === undefined ? 0 : salvaged.length)
     if (end < file.size()) yield* cutOff(file, target, end)
@@ -161,7 +172,7 @@ const replay = Effect.fnUntraced(function* (
       }
       const entry = line.isComplete ? Records.decode(line.bytes) : undefined
       if (entry === undefined) return yield* Effect.as(repair(line), metadata)
-      const error = applyRecord(entry, line.end - line.offset)
+      const error = applyRecord(entry, line.offset, line.end - line.offset)
       if (error !== undefined) return yield* error
     }
   }

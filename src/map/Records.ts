@@ -5,6 +5,7 @@
 import * as Schema from "effect/Schema"
 import * as Batches from "../gossip/data/Batches.ts"
 import type { Fact, Kept } from "../node/Component.ts"
+import { requireKind } from "../node/UnknownKind.ts"
 import { type Value, Values } from "../protocol/Value.ts"
 import { type State, tableOf, withTable } from "./State.ts"
 
@@ -29,7 +30,7 @@ export const kept = (empty: (state: State) => State): Kept<State> => ({
     return facts.length === 0 && after.checkpointMs === before.checkpointMs ? [] : [recordOf(after, facts)]
   },
   restore: (state, record) => {
-    const { facts, uptime } = decodeRecord(record)
+    const { facts, uptime } = decodeRecord(requireKind(record, "merge"))
     return withTable(state, tableOf(state).at(uptime).restore(facts))
   },
   without: empty,

@@ -1,7 +1,7 @@
 /**
  * The map of a cluster of one, as programs use it: with promises, and as a service with a schema.
  */
-import { mkdtempSync, readdirSync, rmSync } from "node:fs"
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { assert, describe, expect, it, vi } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
@@ -10,6 +10,7 @@ import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
 import * as Version from "../../src/map/data/Version.ts"
+import * as Records from "../../src/journal/Records.ts"
 import * as ReplicatedMap from "../../src/map/ReplicatedMap.ts"
 import * as Node from "../../src/node/Node.ts"
 import { join, type Member, type StandaloneOptions } from "../../src/promises.ts"
@@ -50,6 +51,31 @@ describe("the options of a node", () => {
       rmSync(data, { recursive: true })
     }
   })
+})
+
+describe("a record that cannot be replayed", () => {
+  const refusalOf = async (set: string, kind: string): Promise<string> => {
+    const data = mkdtempSync(`${tmpdir()}/map-`)
+    mkdirSync(`${data}/n`)
+    writeFileSync(`${data}/n/journal`, Buffer.concat([Records.header, Records.encode([{ set, kind, at: 0 }])]))
+    return withNode({ data, node: "n" }, () => Promise.resolve("started"))
+      .catch(String)
+      .finally(() => rmSync(data, { recursive: true }))
+  }
+
+  it.each([
+    ["gossip", "add", "values"],
+    ["map", "merge", "uptime"],
+    ["$journal", "cluster", "field"]
+  ])(
+    "in the set %s, only an unknown kind asks for a newer program; others give cause and offset",
+    async (set, kind, cause) => {
+      assert.include(await refusalOf(set, "future"), "newer")
+      const refusal = await refusalOf(set, kind)
+      assert.match(refusal, new RegExp(`byte ${Records.header.length}\\b.*${cause}`))
+      assert.notInclude(refusal, "newer")
+    }
+  )
 })
 
 describe("the map with promises", () => {
