@@ -30,6 +30,9 @@ const fitsMessage = (value: Value, packed: Packed, maxBytes: number): boolean =>
   return isShort || Batches.bytesOf(value) <= roomBytes
 }
 
+/** How the refusal of a fact that no message can carry begins. On the wire it has the same code as a malformed request. */
+export const tooLarge = "message: too large to be spread"
+
 /** Why a fact that would add `addedBytes` to the replica is refused; undefined if it is not. */
 export const refusalOf = (state: State, value: Value, packed: Packed, addedBytes: number): Refusal | undefined => {
   const { delivery, options, store } = state
@@ -38,7 +41,7 @@ export const refusalOf = (state: State, value: Value, packed: Packed, addedBytes
   }
   const maxBytes = maxMessageBytes(state)
   if (!fitsMessage(value, packed, maxBytes)) {
-    const text = `message: too large to be spread, where no message has more than ${maxBytes} bytes`
+    const text = `${tooLarge}, where no message has more than ${maxBytes} bytes`
     return { code: ErrorCode.malformedRequest, text }
   }
   if (addedBytes <= 0 || store.heapBytes + addedBytes <= options.maxHeapBytes) return undefined

@@ -12,6 +12,7 @@ import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import { tooLarge } from "../gossip/Admission.ts"
 import { asGSet } from "../gossip/data/GSet.ts"
 import { Gossip, LocalNode, type Status } from "../gossip/Gossip.ts"
 import { stateIn } from "../gossip/Status.ts"
@@ -32,6 +33,8 @@ import { limits } from "./Limits.ts"
 export interface Refusal {
   readonly code: number
   readonly message: string
+  /** Whether no message can carry the value. The code does not tell that from a malformed one. */
+  readonly isTooLarge?: boolean
 }
 
 /** The result of a call. Its promise rejects only for a defect. */
@@ -101,7 +104,7 @@ const settle = <A>(effect: Effect.Effect<A, Refusal>): Effect.Effect<Outcome<A>>
     Effect.catchCauseIf(Cause.hasInterruptsOnly, () => unavailable("this node is shutting down: ask another one")),
     Effect.match({
       onSuccess: (value) => ({ value }),
-      onFailure: ({ code, message }) => ({ refusal: { code, message } })
+      onFailure: ({ code, message }) => ({ refusal: { code, message, isTooLarge: message.startsWith(tooLarge) } })
     })
   )
 

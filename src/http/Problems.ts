@@ -31,13 +31,10 @@ export class NoRoom extends Problem<NoRoom>()("NoRoom", declare(507, "Insufficie
 /** What a write can fail with. */
 export type WriteProblem = BadRequest | TooLarge | Unavailable | NoRoom
 
-const fromRefusal = ({ code, message: detail }: Refusal): WriteProblem => {
+const fromRefusal = ({ code, isTooLarge, message: detail }: Refusal): WriteProblem => {
   if (code === ErrorCode.temporarilyUnavailable) return new Unavailable({ detail })
   if (code === ErrorCode.abort) return new NoRoom({ detail })
-  // Messages have one code for what is malformed and what is too large.
-  return detail.startsWith("message: too large")
-    ? new TooLarge({ detail: detail.replace("message", "value") })
-    : new BadRequest({ detail })
+  return isTooLarge === true ? new TooLarge({ detail: detail.replace("message", "value") }) : new BadRequest({ detail })
 }
 
 const awaitOutcome =
