@@ -70,7 +70,7 @@ interface Batch {
 }
 
 /** The records that the node has queued for the writer. */
-interface Backlog {
+interface CommitQueue {
   /** The batch that takes new records. */
   pending: Batch | undefined
   /** The batch that is being committed. */
@@ -80,9 +80,9 @@ interface Backlog {
   readonly failure: Deferred.Deferred<never, JournalError>
 }
 
-/** Starts the fibers that commit a backlog to an open journal and compact it, until the scope closes. */
+/** Starts the fibers that commit a queue to an open journal and compact it, until the scope closes. */
 const start = Effect.fnUntraced(function* (
-  backlog: Backlog,
+  commitQueue: CommitQueue,
   target: Recovery.Target,
   { cluster, file }: Recovery.Opened,
   usage: Usage,
@@ -90,13 +90,13 @@ const start = Effect.fnUntraced(function* (
 ) {
   const clock = yield* Clock.Clock
   const metrics = yield* Effect.context<never>()
-  const wakeUp = () => void Queue.offerUnsafe(backlog.wakeUp, undefined)
+  const wakeUp = () => void Queue.offerUnsafe(commitQueue.wakeUp, undefined)
   const fail = (cause: Cause.Cause<IoError>) => {
     const toJournalError = (error: IoError) =>
       new JournalError({ during: "work", message: `${target.path} cannot be written (${reasonOf(error)})` })
     return Cause.hasInterruptsOnly(cause)
       ? Effect.void
-      : Effect.asVoid(Deferred.failCause(backlog.failure, Cause.map(cause, toJournalError)))
+      : Effect.asVoid(Deferred.failCause(commitQueue.failure, Cause.map(cause, toJournalError)))
   }
   // A scope closes in reverse order: the fibers end, then the last records are synced, then the files are closed.
   const fileScope = yield* Scope.fork(yield* Effect.scope)
@@ -108,16 +108,16 @@ const start = Effect.fnUntraced(function* (
     if (compactor.isBehind()) return
     const began = clock.monotonicTimeNanosUnsafe()
     // No `yield*` until the plan is made: a step in between would be in the snapshots, but not in this batch.
-    const batch = (backlog.inFlight = backlog.pending)
-    backlog.pending = undefined
+    const batch = (commitQueue.inFlight = commitQueue.pending)
+    commitQueue.pending = undefined
     const entries = batch?.entries ?? []
     const bytes = Records.encode(entries)
     usage.addAll(entries, bytes)
-    const plan = compactor.plan(backlog.sources, bytes.length)
+    const plan = compactor.plan(commitQueue.sources, bytes.length)
     if (batch !== undefined) {
       yield* active.commit(bytes)
       writeTime.updateUnsafe(Number(clock.monotonicTimeNanosUnsafe() - began) / 1e9, metrics)
-      backlog.inFlight = undefined
+      commitQueue.inFlight = undefined
       yield* Deferred.succeed(batch.committed, undefined)
     }
     if (plan !== undefined) yield* compactor.start(plan)
@@ -127,7 +127,7 @@ const start = Effect.fnUntraced(function* (
   yield* Metric.value(writeTime)
   yield* Metric.value(Compactor.compactions)
   yield* Effect.forkScoped(
-    Effect.onError(Effect.forever(Effect.andThen(Queue.take(backlog.wakeUp), commitPending)), fail)
+    Effect.onError(Effect.forever(Effect.andThen(Queue.take(commitQueue.wakeUp), commitPending)), fail)
   )
   if (tickMs === undefined) return
   // Live data also shrinks without new records, so the commit loop is woken to look at it.
@@ -157,7 +157,7 @@ const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: string) 
 const make = Effect.fnUntraced(function* (options: Options) {
   const { cluster, folder: parent, hasDefaultName = false, platform, syncsEachCommit } = options
   const context = yield* Effect.context<FileSystem.FileSystem | Path.Path | Scope.Scope>()
-  const backlog: Backlog = {
+  const commitQueue: CommitQueue = {
     pending: undefined,
     inFlight: undefined,
     sources: [],
@@ -186,13 +186,13 @@ const make = Effect.fnUntraced(function* (options: Options) {
         state = restore(state, entry)
         usage.add(entry, bytes)
       })
-      yield* start(backlog, target, opened, usage, platform.tickMs)
+      yield* start(commitQueue, target, opened, usage, platform.tickMs)
       return state
     }).pipe(
       Effect.mapError((error) =>
         error._tag === "JournalError" ? error : refusal(`${folder} cannot be used (${reasonOf(error)})`)
       ),
-      Effect.catch((error) => Effect.andThen(Deferred.fail(backlog.failure, error), Effect.never)),
+      Effect.catch((error) => Effect.andThen(Deferred.fail(commitQueue.failure, error), Effect.never)),
       Effect.provideContext(context)
     )
   }
@@ -201,24 +201,24 @@ const make = Effect.fnUntraced(function* (options: Options) {
     open,
     note: (entries) => {
       if (entries.length === 0) return
-      if (backlog.pending === undefined) {
-        backlog.pending = { entries: [], committed: Deferred.makeUnsafe() }
-        Queue.offerUnsafe(backlog.wakeUp, undefined)
+      if (commitQueue.pending === undefined) {
+        commitQueue.pending = { entries: [], committed: Deferred.makeUnsafe() }
+        Queue.offerUnsafe(commitQueue.wakeUp, undefined)
       }
-      for (const entry of entries) backlog.pending.entries.push(entry)
+      for (const entry of entries) commitQueue.pending.entries.push(entry)
     },
     enableCompaction: (sources) => {
-      backlog.sources = sources
-      Queue.offerUnsafe(backlog.wakeUp, undefined)
+      commitQueue.sources = sources
+      Queue.offerUnsafe(commitQueue.wakeUp, undefined)
     },
     synced: Effect.interruptible(
       Effect.suspend(() => {
-        const last = backlog.pending ?? backlog.inFlight
+        const last = commitQueue.pending ?? commitQueue.inFlight
         return last === undefined ? Effect.void : Deferred.await(last.committed)
       })
     )
   }
-  return { journal, failed: Deferred.await(backlog.failure) }
+  return { journal, failed: Deferred.await(commitQueue.failure) }
 })
 
 /** Gives a node a journal. Fails when the journal does. */

@@ -21,7 +21,7 @@ import * as Membership from "./Membership.ts"
 import * as Subjects from "./Subjects.ts"
 
 /** What a node publishes on the membership subject. */
-const Announcement = Schema.Union([
+const MembershipMessage = Schema.Union([
   /** A heartbeat. */
   Schema.Struct({
     type: Schema.tag("here"),
@@ -38,9 +38,9 @@ const Announcement = Schema.Union([
   /** Asks all nodes for a heartbeat. */
   Schema.Struct({ type: Schema.tag("who") })
 ]).pipe(Schema.toTaggedUnion("type"))
-type Announcement = typeof Announcement.Type
+type MembershipMessage = typeof MembershipMessage.Type
 
-const decodeAnnouncement = Schema.decodeUnknownOption(Schema.fromJsonString(Announcement))
+const decodeMembershipMessage = Schema.decodeUnknownOption(Schema.fromJsonString(MembershipMessage))
 const decoder = new TextDecoder()
 
 /** After one change of members, others are likely to follow: when a server is back, nodes return one by one. */
@@ -102,14 +102,14 @@ export const make = Effect.fnUntraced(function* (
     membership = next
     updateServing()
   }
-  const announce = (announcement: Announcement, reply?: string): void =>
-    void connection.publish(Subjects.toGroup(cluster, Subjects.members, self), JSON.stringify(announcement), reply)
+  const publish = (message: MembershipMessage, reply?: string): void =>
+    void connection.publish(Subjects.toGroup(cluster, Subjects.members, self), JSON.stringify(message), reply)
   const sendHeartbeat = Effect.sync(() =>
-    announce({ type: "here", process, ...description, age: Math.round(nowMs() - (joinedMs ?? 0)) })
+    publish({ type: "here", process, ...description, age: Math.round(nowMs() - (joinedMs ?? 0)) })
   )
   const ask = (): void => {
     discovery = { ...discovery, askedMs: nowMs() }
-    announce({ type: "who" }, Subjects.probe(cluster, self))
+    publish({ type: "who" }, Subjects.probe(cluster, self))
   }
 
   /** Resolves a name conflict: the younger of the two processes leaves. Wall clocks only break ties between ages. */
@@ -122,11 +122,11 @@ export const make = Effect.fnUntraced(function* (
     const message = `the cluster ${cluster} has a node named ${self} already: give this one another name, with --node`
     Deferred.doneUnsafe(nameTaken, new NatsError({ message }))
   }
-  const onAnnouncement = ({ payload, subject }: Message): void => {
+  const onMembershipMessage = ({ payload, subject }: Message): void => {
     const from = Subjects.senderOf(subject)
-    const announcement = decodeAnnouncement(decoder.decode(payload))
-    if (from === undefined || Option.isNone(announcement)) return
-    Announcement.match(announcement.value, {
+    const message = decodeMembershipMessage(decoder.decode(payload))
+    if (from === undefined || Option.isNone(message)) return
+    MembershipMessage.match(message.value, {
       here: (heartbeat) =>
         from === self
           ? onNameConflict(heartbeat.process, heartbeat.age)
@@ -136,7 +136,7 @@ export const make = Effect.fnUntraced(function* (
         if (from !== self) discovery = Discovery.onStarting(discovery, from, nowMs())
       },
       who: () =>
-        joinedMs === undefined ? announce({ type: "starting" }) : void Queue.offerUnsafe(heartbeatWanted, undefined)
+        joinedMs === undefined ? publish({ type: "starting" }) : void Queue.offerUnsafe(heartbeatWanted, undefined)
     })
   }
 
@@ -167,7 +167,7 @@ export const make = Effect.fnUntraced(function* (
     yield* Queue.offer(linkChanged, undefined)
   })
 
-  connection.subscribe(Subjects.groupWildcard(cluster, Subjects.members), onAnnouncement)
+  connection.subscribe(Subjects.groupWildcard(cluster, Subjects.members), onMembershipMessage)
   connection.subscribe(Subjects.probe(cluster, self), ({ isNoResponders }) => {
     if (isNoResponders) discovery = Discovery.onNoResponders(discovery)
     updateServing()
@@ -221,7 +221,7 @@ export const make = Effect.fnUntraced(function* (
       onServing = listener
       updateServing()
       yield* Effect.addFinalizer(() => {
-        announce({ type: "gone", process })
+        publish({ type: "gone", process })
         return Effect.timeoutOption(connection.flush, goodbyeTimeout)
       })
       yield* Queue.clear(heartbeatWanted)
