@@ -17,7 +17,7 @@ if (!("groupBy" in Map)) {
 }
 
 /** Files that are small and take long. */
-const slow = ["planning/Forecast.slow", "gossip/Profiles", "soak/Soak.slow"]
+const slow = ["planning/Forecast.slow", "gossip/Profiles.slow", "soak/Soak.slow"]
 
 const isSlow = ({ moduleId }: TestSpecification): boolean => slow.some((name) => moduleId.endsWith(`/${name}.test.ts`))
 
