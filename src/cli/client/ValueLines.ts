@@ -42,15 +42,21 @@ export const format = (value: Value): string =>
     (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
   )
 
+/** Formats a value of the set. Scripts compare these lines, so they stay byte for byte as in 0.2.0. */
+export const formatPlain = (value: Value): string => JSON.stringify(value)
+
 /** Parses a line, or returns why a node could not carry its value unaltered. */
 export const parse = (line: Lines.Line): Result.Result<Value, string> =>
   typeof line === "string" ? readValue(forNodes(line), "value", "not JSON") : Result.fail(line.reason || "not UTF-8")
 
 /** Prints pages of values with backpressure, until they end or stdout is closed. */
-export const print = Effect.fnUntraced(function* <E, R>(pages: Stream.Stream<ReadonlyArray<Value>, E, R>) {
+export const print = Effect.fnUntraced(function* <E, R>(
+  pages: Stream.Stream<ReadonlyArray<Value>, E, R>,
+  formatLine = format
+) {
   const stdio = yield* Stdio.Stdio
   const write = (values: ReadonlyArray<Value>) =>
-    Stream.run(Stream.make(`${values.map(format).join("\n")}\n`), stdio.stdout()).pipe(
+    Stream.run(Stream.make(`${values.map(formatLine).join("\n")}\n`), stdio.stdout()).pipe(
       // `outputClosed` ends the race, and `Process` reports the error unless the reader has simply left.
       Effect.catch(() => Effect.never)
     )

@@ -17,7 +17,9 @@ const pages = (client: Cluster.Client, node: string) =>
 /** The subcommand. */
 export const read = Command.make("read", Cluster.flags, ({ node, ...options }) =>
   Cluster.withClient(options, (client) =>
-    Effect.flatMap(Cluster.pickNode(client, node), (name) => ValueLines.print(pages(client, name)))
+    Effect.flatMap(Cluster.pickNode(client, node), (name) =>
+      ValueLines.print(pages(client, name), ValueLines.formatPlain)
+    )
   )
 ).pipe(
   Command.withDescription(

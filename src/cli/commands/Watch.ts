@@ -35,7 +35,10 @@ const watchValues = Effect.fnUntraced(function* (client: Cluster.Client, node: s
   yield* pick
   const printed = new Fingerprints(`${yield* Random.nextInt} `)
   const pages = LongPoll.forever(Stream.unwrap(Effect.map(pick, (name) => follow(client, name))))
-  yield* ValueLines.print(Stream.map(pages, (page) => page.filter((value) => printed.add(value))))
+  yield* ValueLines.print(
+    Stream.map(pages, (page) => page.filter((value) => printed.add(value))),
+    ValueLines.formatPlain
+  )
 })
 
 /** The subcommand. */
