@@ -78,6 +78,7 @@ describe.concurrent("readiness and delivery", () => {
       Effect.gen(function* () {
         const nats = yield* server()
         const [inMemory, onDisk] = [yield* member(nats.url, "a"), yield* member(nats.url, "b", yield* emptyFolder)]
+        yield* until(statusOf(inMemory), ({ members }) => members.includes("b"))
         yield* nats.kill
         yield* Effect.promise(async () => {
           await Promise.all([inMemory.add(1), onDisk.add(2)])

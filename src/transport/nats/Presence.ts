@@ -99,6 +99,8 @@ export const make = Effect.fnUntraced(function* (
   }
   const updateMembership = (next: Membership.Membership): void => {
     if (next.version !== membership.version) Queue.offerUnsafe(changed, undefined)
+    // A node that takes itself for alone closes without handing over its writes, so its first peer is not debounced.
+    if (isDiscovered && membership.peers.size === 0 && next.peers.size > 0) Queue.offerUnsafe(linkChanged, undefined)
     membership = next
     updateServing()
   }
