@@ -18,7 +18,7 @@ import * as Profiles from "./Profiles.ts"
 const folder = "docs"
 
 const underFaults = `Each profile in the standard run, with faults that come and go every few seconds: one kind of them, or all but amnesia together.
-\`npm run soak\` writes this table, and says of each run that failed what was wrong and how to repeat it.
+\`npm run soak -- --seeds 4\` writes this table, and says of each run that failed what was wrong and how to repeat it.
 
 - **complete**: runs that were valid and complete.
 - **healings**: partitions after which nothing else was wrong until every node had every value. The next columns are how long
