@@ -36,6 +36,7 @@ const main = Effect.gen(function* () {
   const exponential = yield* Profiles.exponential
   const sections = [
     "# Measurements",
+    "These are of the simulator. [BENCHMARKS.md](BENCHMARKS.md) has the service beside etcd and JetStream KV.",
     "`npm run figures` writes this page, but for the table [under faults](#under-faults). The standard run has 25 nodes, a\n" +
       "constant latency of 100 ms, 100 requests a second (half of them broadcasts) for 20 s, then 10 s of quiet, and Maelstrom's\n" +
       "network and judge. Unless a section says otherwise, tables show means over the seeds 1 to 20, with the worst seed in\n" +
