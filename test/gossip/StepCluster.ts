@@ -172,9 +172,9 @@ export const makeCluster = Effect.fnUntraced(function* (options: Options = {}) {
     time,
     servers: new Map(allNodes.map((name) => [name, name])),
     queue: (carrier) => new Ideal(carrier),
-    latencies: ({ text }) => {
+    transits: ({ text }) => {
       const sentMessage = inFlight.get(text)
-      return sentMessage === undefined ? [] : delaysMs(sentMessage, random)
+      return sentMessage === undefined ? [] : delaysMs(sentMessage, random).map((latencyMs) => ({ latencyMs }))
     },
     receive: ({ dest, src, text }) => {
       const sentMessage = inFlight.get(text)

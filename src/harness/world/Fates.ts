@@ -7,7 +7,7 @@ import type * as Random from "effect/Random"
 import type { Conditions } from "../faults/Injector.ts"
 import { keyOf, type MessageFate, type MessageName } from "../history/Inputs.ts"
 import * as Latency from "./Latency.ts"
-import type { Frame } from "./Network.ts"
+import type { Frame, Transit } from "./Network.ts"
 
 /** The fates that faults give to a message. It always draws the same numbers, so that one fault does not affect another. */
 const drawFates = (
@@ -26,15 +26,15 @@ const drawFates = (
   return fates
 }
 
-/** The latency of each copy of a message with these fates. */
-const applyFates = (fates: ReadonlyArray<MessageFate>, originalMs: number, copyMs: number): ReadonlyArray<number> => {
-  let delayedMs = originalMs
-  const copies: Array<number> = []
+/** The transit of each copy of a message with these fates. */
+const applyFates = (fates: ReadonlyArray<MessageFate>, originalMs: number, copyMs: number): ReadonlyArray<Transit> => {
+  let delayMs = 0
+  const copies: Array<Transit> = []
   for (const { delay = 0, fate } of fates) {
-    if (fate === "twice") copies.push(copyMs + delay)
-    else delayedMs += fate === "lost" ? Infinity : delay
+    if (fate === "twice") copies.push({ latencyMs: copyMs, delayMs: delay })
+    else delayMs += fate === "lost" ? Infinity : delay
   }
-  return [delayedMs, ...copies]
+  return [{ latencyMs: originalMs, delayMs }, ...copies]
 }
 
 /** The fates of the messages of one run. */
@@ -55,12 +55,12 @@ export class Fates {
     this.#scripted = new Map(Object.entries(Arr.groupBy(fates, keyOf)))
   }
 
-  /** The latency of each copy of a message, in ms; infinite for a lost copy. Faults apply only if `isExposed`. */
-  readonly latencies = (message: Frame, conditions: Conditions, isExposed: boolean): ReadonlyArray<number> => {
+  /** The transit of each copy of a message. Faults apply only if `isExposed`. */
+  readonly transits = (message: Frame, conditions: Conditions, isExposed: boolean): ReadonlyArray<Transit> => {
     const random = this.#rngOf(message)
     const originalMs = Latency.draw(this.#latency, random)
     const isFaulty = isExposed && conditions.loss + conditions.duplication + conditions.jitter > 0
-    if (!isFaulty && this.#scripted.size === 0) return [originalMs]
+    if (!isFaulty && this.#scripted.size === 0) return [{ latencyMs: originalMs }]
 
     const copyMs = Latency.draw(this.#latency, random)
     const { cause = "timer", dest, nth = 1, src, type } = message

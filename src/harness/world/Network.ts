@@ -30,6 +30,16 @@ export interface Frame {
   readonly nth?: number
 }
 
+/** How long one copy of a message travels. It is lost if that is infinite. */
+export interface Transit {
+  readonly latencyMs: number
+  /**
+   * For how long a fault holds it back before that. It is not in its receiver's queue meanwhile,
+   * where it would block the messages that are to overtake it. Default: 0.
+   */
+  readonly delayMs?: number
+}
+
 /** Holds messages until they are due. */
 export interface DeliveryQueue {
   /** Enqueues a message that is due at `deadline`, in ms since the start. */
@@ -60,8 +70,8 @@ export interface Options<P extends DeliveryQueue> {
   readonly queue: (router: Router, servers: Iterable<NodeId>) => P
   /** Adds its name to a message between servers. Default: messages have none. */
   readonly name?: (frame: Frame, by: NodeId) => Frame
-  /** The latency of each copy of a message between servers, in ms; infinite for a lost copy. */
-  readonly latencies: (frame: Frame, conditions: Conditions, isExposed: boolean) => ReadonlyArray<number>
+  /** The transit of each copy of a message between servers. */
+  readonly transits: (frame: Frame, conditions: Conditions, isExposed: boolean) => ReadonlyArray<Transit>
   /** Hands a message to its receiver. Returns false if the receiver is down. */
   readonly receive: (transmission: Transmission) => boolean
   /**
@@ -73,7 +83,7 @@ export interface Options<P extends DeliveryQueue> {
 }
 
 const inFlight: Fate = { _tag: "InFlight" }
-const noLatency = [0]
+const instant: Transit = { latencyMs: 0 }
 
 /** Transports messages and records their fates. */
 export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router {
@@ -103,16 +113,16 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
    * whatever `src` claims.
    */
   send(frame: Frame, by: NodeId = frame.src): void {
-    const { latencies, isClient, name: addName, servers } = this.#options
+    const { isClient, name: addName, servers, transits } = this.#options
     const { dest, src } = frame
     const isKnown = (name: NodeId) => servers.has(name) || isClient === undefined || isClient(name)
     if (this.#silent.has(by)) return
     if (servers.has(src) && servers.has(dest)) {
       const isExposed = servers.get(src) !== undefined && servers.get(dest) !== undefined
       const named = addName?.(frame, by) ?? frame
-      for (const delay of latencies(named, this.conditions, isExposed)) this.#transmit(named, by, delay)
+      for (const transit of transits(named, this.conditions, isExposed)) this.#transmit(named, by, transit)
     } else if (isKnown(src) && isKnown(dest)) {
-      for (const delay of noLatency) this.#transmit(frame, by, delay)
+      this.#transmit(frame, by, instant)
     } else this.#silence(frame, by, isKnown(src))
   }
 
@@ -157,14 +167,16 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
     this.#record(frame, node, { _tag: "Dropped", at, why: "nobody" })
   }
 
-  #transmit(frame: Frame, by: NodeId, delay: number): void {
+  #transmit(frame: Frame, by: NodeId, { delayMs = 0, latencyMs }: Transit): void {
     const { now } = this.time
-    const isLost = delay === Infinity
+    const isLost = delayMs + latencyMs === Infinity
     const transmission = this.#record(frame, by, isLost ? { _tag: "Dropped", at: now, why: "loss" } : inFlight)
     // Pool a message to a client only after delivery: the client parses it at once, and an unpooled text is faster to
     // read.
     if (this.#options.servers.has(transmission.dest)) this.#intern(transmission)
-    if (!isLost) this.queue.put(transmission, now + delay)
+    if (isLost) return
+    if (delayMs === 0) this.queue.put(transmission, now + latencyMs)
+    else this.time.after(delayMs, () => this.queue.put(transmission, now + delayMs + latencyMs))
   }
 
   #record({ cause, dest, line, nth = 1, src, text, type }: Frame, by: NodeId, fate: Fate): Transmission {

@@ -122,7 +122,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
         ? (router) => new Ideal(router)
         : (router, servers) => Inboxes.make(router, servers, scatter),
     name: messageNames.name,
-    latencies: fates.latencies,
+    transits: fates.transits,
     ...(settings.network === "ideal" ? {} : { isClient: (name) => clients.has(name) }),
     tap: options.tap,
     receive: (transmission) => {

@@ -39,7 +39,7 @@ const make = (reply: Reply, count = 1) => {
       ["n1", "n1"]
     ]),
     queue: Inboxes.make,
-    latencies: () => [0],
+    transits: () => [{ latencyMs: 0 }],
     isClient: (name) => clients.has(name),
     receive: (transmission) => {
       if (transmission.dest !== "n0") {

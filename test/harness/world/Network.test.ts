@@ -25,7 +25,7 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
     time,
     servers: new Map(["n0", "n1", "n2"].map((node) => [node, node])),
     queue: settings.network === "ideal" ? (router) => new Ideal(router) : Inboxes.make,
-    latencies: new Fates(settings, () => random).latencies,
+    transits: new Fates(settings, () => random).transits,
     isClient: (name) => name !== "nobody",
     receive: ({ dest, text }) => {
       delivered.push([text, time.now])
@@ -57,6 +57,23 @@ describe("Maelstrom's inbox", () => {
         ["n1→n0", 100],
         ["c0→n0", 100]
       ])
+    })
+  )
+
+  it.effect("a message that a fault holds back is overtaken by later ones, and blocks no client", () =>
+    Effect.gen(function* () {
+      const { delivered, network, run, send, time } = yield* make({ latency: 10 })
+      network.conditions.jitter = 1e6
+      send(0, "n1", "n0", "late")
+      time.at(1, () => (network.conditions.jitter = 0))
+      send(2, "n1", "n0", "punctual")
+      send(20, "c0", "n0")
+      run()
+      assert.deepStrictEqual(delivered.slice(0, 2), [
+        ["punctual", 12],
+        ["c0→n0", 20]
+      ])
+      assert.strictEqual(delivered[2]?.[0], "late")
     })
   )
 

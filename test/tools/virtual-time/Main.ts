@@ -8,6 +8,8 @@ import * as Effect from "effect/Effect"
 
 const flags = "--node-count 5 --time-limit 30 --rate 10 --latency 20 --nemesis partition --json".split(" ")
 const repeats = 10
+/** Runs in real time start this far apart. Starting together would slow them, and flatter virtual time. */
+const staggerMs = 3000
 
 const test = (workload: string, file: string, ...more: ReadonlyArray<string>) =>
   Effect.callback<{ readonly seconds: number; readonly stdout: string; readonly stderr: string }>((resume) => {
@@ -27,8 +29,11 @@ const main = Effect.gen(function* () {
   const nodes = process.argv.slice(2).map((word) => word.split(":"))
   const inRealTime = yield* Effect.forEach(
     nodes,
-    ([workload = "", file = ""]) =>
-      Effect.map(test(workload, file.replace(/\.wasm$/, "")), (real) => ({ file, real, workload })),
+    ([workload = "", file = ""], index) =>
+      test(workload, file.replace(/\.wasm$/, "")).pipe(
+        Effect.delay(index * staggerMs),
+        Effect.map((real) => ({ file, real, workload }))
+      ),
     { concurrency: "unbounded" }
   )
   console.log("| node | real s | virtual s | times as fast | identical runs | real: verdict, messages | virtual |")

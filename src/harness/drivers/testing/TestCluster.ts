@@ -300,7 +300,7 @@ const make = Effect.fnUntraced(function* <A, E, R, R2>(
     time,
     servers: new Map([...names, ...others.keys()].map((name) => [name, name])),
     queue: (router) => new Ideal(router),
-    latencies: (frame) => [latency + rules.delayOf(messageOf(frame))],
+    transits: (frame) => [{ latencyMs: latency + rules.delayOf(messageOf(frame)) }],
     receive: (transmission) => {
       const answer = others.get(transmission.dest)
       if (answer === undefined) return nodes.receive(transmission)
