@@ -53,15 +53,16 @@ const awaitExit = ({ child, stderr, stdout }: Pipes.Spawned, program: Inspected)
 
 const attach = (spawned: Pipes.Spawned, program: Inspected, options: Options): SteppedProcess => {
   const { child, stderr, stdin, stdout } = spawned
-  /** The step in progress. */
-  let current: { readonly resume: (outcome: Effect.Effect<Outcome>) => void; ticks: number } | undefined
+  /** Ends the step in progress. */
+  let current: ((outcome: Effect.Effect<Outcome>) => void) | undefined
+  let ticks = 0
   let unread: Buffer = Buffer.alloc(0)
   let exit: Outcome | undefined
 
   const endStep = (outcome: Outcome) => {
-    const ended = current
+    const resume = current
     current = undefined
-    ended?.resume(Effect.succeed(outcome))
+    resume?.(Effect.succeed(outcome))
   }
   const readOutput = () => {
     const { output, rest, untilNs } = Markers.split(unread)
@@ -71,7 +72,7 @@ const attach = (spawned: Pipes.Spawned, program: Inspected, options: Options): S
   }
   // oxlint-disable-next-line no-restricted-globals -- this is real time, beside a run in virtual time
   const watchdog = setInterval(() => {
-    if (current !== undefined && ++current.ticks > ticksPerTimeout) endStep({ _tag: "Stalled" })
+    if (current !== undefined && ++ticks > ticksPerTimeout) endStep({ _tag: "Stalled" })
   }, options.stepTimeoutMs / ticksPerTimeout)
 
   stdout.on("data", (bytes: Buffer) => {
@@ -91,9 +92,10 @@ const attach = (spawned: Pipes.Spawned, program: Inspected, options: Options): S
   })
 
   return {
-    step: (step) =>
+    step: (step, isBusy) =>
       Effect.callback<Outcome>((resume) => {
-        current = { resume, ticks: 0 }
+        current = resume
+        if (!isBusy) ticks = 0
         if (exit === undefined) stdin.write(formatStep(step))
         stdout.resume()
         if (unread.length > 0) readOutput()

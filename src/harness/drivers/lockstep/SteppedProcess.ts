@@ -15,7 +15,8 @@ export type Outcome =
 
 /** A running process. */
 export interface SteppedProcess {
-  readonly step: (step: Step) => Effect.Effect<Outcome>
+  /** Takes a step. If the process `isBusy` since earlier ones, their real time counts towards the limit of this one. */
+  readonly step: (step: Step, isBusy: boolean) => Effect.Effect<Outcome>
   /** Kills it at once. */
   readonly kill: () => void
   /** Waits until the process has ended and its log is complete. */
@@ -28,7 +29,7 @@ export interface Options {
   readonly folder: string
   /** The seed of all its randomness: a safe integer, not negative. */
   readonly seed: number
-  /** The limit on the real time of one step. */
+  /** The limit on the real time for which it computes without waiting. */
   readonly stepTimeoutMs: number
   /** Called with each chunk of stdout, and only during a step. */
   readonly onOutput: (bytes: Uint8Array) => void

@@ -93,7 +93,7 @@ export class Stepper {
       line: message === undefined ? undefined : formatLine(message)
     }
     const sentBefore = sentCount()
-    return Effect.map(process.step(step), (outcome) => {
+    return Effect.map(process.step(step, this.#busySince !== undefined), (outcome) => {
       // A process that works through a long backlog is not spinning.
       if (message === undefined && sentCount() > sentBefore) this.#busySince = undefined
       this.#onOutcome(outcome, step)
@@ -107,7 +107,7 @@ export class Stepper {
       return onExit(outcome.reason)
     }
     if (outcome._tag === "Stalled") {
-      return this.#giveUp(`one step took more than ${number(stepTimeoutMs / 1000)} s of real time`)
+      return this.#giveUp(`it computed for more than ${number(stepTimeoutMs / 1000)} s of real time`)
     }
     if (this.#unread.length > 0) return this.#scheduleStep(0)
 

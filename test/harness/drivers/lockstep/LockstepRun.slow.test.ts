@@ -3,11 +3,19 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import { assertMentions } from "../../../Mentions.ts"
 import { conformance, nodeFolder, observations, runEcho } from "./Conformance.ts"
 
 describe("a run in lock-step", () => {
   conformance("CommonJS", () => `${nodeFolder}/probe.cjs`)
   conformance("an ES module", () => `${nodeFolder}/probe.mjs`)
+
+  it.live("a node that computes without end is named after the limit on real time, although it reads the clock", () =>
+    Effect.gen(function* () {
+      const { failures = [] } = yield* runEcho(`${nodeFolder}/probe.cjs`, { args: ["hashes"], stepTimeoutMs: 2000 })
+      assertMentions(failures[0]?.text, "never waits", "of real time")
+    })
+  )
 
   it.live("a program that speaks the protocol needs no shim", () =>
     Effect.gen(function* () {

@@ -9,6 +9,7 @@ let starts
 require("../../process/nodes/serve.cjs").serve((_, reply, { self }) => {
   if (mode === "spins") for (;;);
   if (mode === "polls") for (;;) Date.now()
+  if (mode === "hashes") for (;;) crypto.pbkdf2Sync("", String(Date.now()), 1000, 32, "sha256")
   if (mode === "crashes") throw new Error("out of luck")
   if (starts === undefined) {
     fs.appendFileSync(self, ".")

@@ -116,7 +116,7 @@ def _refuse_fork() -> None:
     raise RuntimeError("a process cannot fork in virtual time; plain test takes any program")
 
 
-def _refuse_subprocess(*_: object) -> None:
+def _refuse_subprocess(*_: object, **__: object) -> None:
     # An OSError, because modules such as uuid and platform have a fallback for a helper program that cannot start.
     raise OSError("a process cannot start a subprocess in virtual time; plain test takes any program")
 
@@ -141,4 +141,5 @@ def install(scheduler: Scheduler) -> None:
     # The first to be registered runs last, after executors have told their workers to end.
     threading._register_atexit(_join_all)
     os.fork = _refuse_fork
+    os.system = os.posix_spawn = os.posix_spawnp = _refuse_subprocess
     on_import("subprocess", _patch_subprocess)
