@@ -11,6 +11,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
 import * as Queue from "effect/Queue"
+import * as Schedule from "effect/Schedule"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
@@ -137,6 +138,16 @@ export const linesOf = (stream: Bytes) =>
   Stream.toQueue(Stream.splitLines(Stream.decodeText(stream)), { capacity: "unbounded" })
 
 const takeRest = <E>(lines: Queue.Dequeue<string, E | Cause.Done>) => Stream.runCollect(Stream.fromQueue(lines))
+
+/** The states of those processes that are still alive. Zombies (state Z) count as dead. */
+const alive = Effect.fnUntraced(function* (pids: string) {
+  const { stdout } = yield* ChildProcess.make("ps", ["-o", "stat=", "-p", pids])
+  return (yield* text(stdout)).split("\n").filter((state) => state !== "" && !state.startsWith("Z"))
+}, Effect.scoped)
+
+/** Waits until all of these processes have exited. */
+export const awaitExit = (pids: string) =>
+  Effect.repeat(alive(pids), { until: ({ length }) => length === 0, schedule: Schedule.spaced("50 millis") })
 
 /** Runs an effect with the real file system and child processes, and cleans up afterwards. */
 export const live = <A, E>(effect: Effect.Effect<A, E, NodeServices.NodeServices | Scope.Scope>) =>

@@ -3,7 +3,8 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { emptyFolder, file, live, root, run } from "./Executable.ts"
+import * as Schedule from "effect/Schedule"
+import { awaitExit, emptyFolder, file, live, root, run, start } from "./Executable.ts"
 
 const bin = `${root}test/harness/drivers/lockstep/nodes/breaks.cjs`
 
@@ -25,6 +26,37 @@ describe("search --bin", () => {
         const { exitCode, found, script } = yield* search("crashes")
         assert.deepStrictEqual([exitCode, script.nodes.length, script.requests.length], [1, 2, 1])
         assert.include(found.evidence.join("\n"), "Error: planted")
+      })
+    )
+  )
+
+  it.live("Ctrl-C while shrinking prints and writes the smallest run so far, and ends the nodes", () =>
+    live(
+      Effect.gen(function* () {
+        const [folder, other] = [yield* emptyFolder, yield* emptyFolder]
+        const flags = ["-w", "echo", "--jobs", "1", "--json", "--out", folder]
+        const command = yield* start({ args: ["search", "--bin", bin, ...flags, "--", "crashes", `${other}/pid`] })
+        const pid = yield* file(other, "pid").pipe(
+          Effect.filterOrFail((text) => text !== ""),
+          Effect.retry(Schedule.spaced("20 millis"))
+        )
+        yield* command.signal("SIGINT")
+        const { ending, script } = JSON.parse(yield* command.next)
+        assert.deepStrictEqual([ending, script.requests.length, yield* command.exitCode], ["interrupted", 1, 1])
+        assert.deepStrictEqual(JSON.parse(yield* file(folder, "script.json")), script)
+        yield* awaitExit(pid)
+      })
+    )
+  )
+
+  it.live("nodes whose first run does not repeat get a warning, and their failure is not shrunk", () =>
+    live(
+      Effect.gen(function* () {
+        const flags = ["-w", "echo", "--node-count", "1", "--runs", "1", "--json", "--out", yield* emptyFolder]
+        const probe = bin.replace("breaks", "probe")
+        const { stderr, stdout } = yield* run("", { args: ["search", "--bin", probe, ...flags, "--", "leaks"] })
+        assert.include(JSON.parse(stdout), { ending: "not-deterministic", shrink_runs: 0 })
+        assert.include(stderr, "not deterministic")
       })
     )
   )

@@ -5,10 +5,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Schedule from "effect/Schedule"
 import * as Schema from "effect/Schema"
-import * as ChildProcess from "effect/process/ChildProcess"
-import { assertRefused, emptyFolder, file, live, root, run, start, text } from "./Executable.ts"
+import { assertRefused, awaitExit, emptyFolder, file, live, root, run, start } from "./Executable.ts"
 
 const nodes = `${root}/test/harness/drivers/process/nodes`
 
@@ -26,16 +24,6 @@ const decode = Schema.decodeEffect(
     })
   )
 )
-
-/** The states of those processes that are still alive. Zombies (state Z) count as dead. */
-const alive = Effect.fnUntraced(function* (pids: string) {
-  const { stdout } = yield* ChildProcess.make("ps", ["-o", "stat=", "-p", pids])
-  return (yield* text(stdout)).split("\n").filter((state) => state !== "" && !state.startsWith("Z"))
-}, Effect.scoped)
-
-/** Waits until all of these processes have exited. */
-const awaitExit = (pids: string) =>
-  Effect.repeat(alive(pids), { until: ({ length }) => length === 0, schedule: Schedule.spaced("50 millis") })
 
 describe("the test command", () => {
   it.live("a correct node passes, exit code 0", () =>
@@ -114,20 +102,23 @@ describe("the test command", () => {
     )
   )
 
-  it.live.each(["SIGINT", "SIGTERM", "SIGKILL"] as const)(
-    "%s ends the run, the nodes and all their descendants",
-    (name) =>
-      live(
-        Effect.gen(function* () {
-          const args = ["test", "--bin", `${nodes}/forks.cjs`, "-w", "echo", "--nodes", "a", "--log-stderr"]
-          const { exitCode, nextLog, signal } = yield* start({ args })
-          const line = yield* nextLog
-          assert.match(line, /^a: \d+,\d+,\d+$/)
-          yield* signal(name)
-          yield* Effect.exit(exitCode)
-          yield* awaitExit(line.slice("a: ".length))
-        })
-      )
+  it.live.each(
+    (["SIGINT", "SIGTERM", "SIGKILL"] as const).flatMap((name) => [
+      { name, time: "real", flags: [] },
+      { name, time: "virtual", flags: ["--virtual-time", "--time-limit", "86400"] }
+    ])
+  )("$name ends a run in $time time, the nodes and all their descendants", ({ flags, name }) =>
+    live(
+      Effect.gen(function* () {
+        const args = ["test", "--bin", `${nodes}/forks.cjs`, "-w", "echo", "--nodes", "a", "--log-stderr", ...flags]
+        const { exitCode, nextLog, signal } = yield* start({ args })
+        const line = yield* nextLog
+        assert.match(line, /^a: \d+,\d+,\d+$/)
+        yield* signal(name)
+        yield* Effect.exit(exitCode)
+        yield* awaitExit(line.slice("a: ".length))
+      })
+    )
   )
 
   it.live("all descendants of the nodes are killed at the end of the run", () =>

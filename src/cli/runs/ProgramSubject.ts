@@ -53,11 +53,11 @@ export const make = (program: Options): Subject<Folder.NotWritten, FileSystem.Fi
   return {
     start: () => Effect.succeed((script) => Effect.map(run(script), outcomeOf)),
     simplify: Workloads.workloads[name]((makeWorkload) => simplifierOf(makeWorkload(options))),
-    checkDeterminism: Effect.fnUntraced(function* (script) {
-      const [first, second] = yield* Effect.all([run(script), run(script)], { concurrency: 2 })
-      if (first.history.failures?.some(({ hasRun }) => !hasRun) === true) return []
-      const divergence = Divergence.find(first.history, second.history)
-      return divergence === undefined ? [] : Divergence.explain(divergence)
+    runTwice: Effect.fnUntraced(function* (script) {
+      const first = yield* run(script)
+      const couldRun = (first.history.failures ?? []).every(({ hasRun }) => hasRun)
+      const divergence = couldRun ? Divergence.find(first.history, (yield* run(script)).history) : undefined
+      return { outcome: outcomeOf(first), warning: divergence === undefined ? [] : Divergence.explain(divergence) }
     }),
     writeRun: Effect.fnUntraced(
       function* (script, folder, command) {

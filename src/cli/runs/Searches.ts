@@ -13,7 +13,7 @@ import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Shrinker from "../../harness/search/Shrinker.ts"
 import type { Settings } from "../../harness/search/Swarm.ts"
-import type { Failure, Trial } from "../../harness/search/Trial.ts"
+import type { Failure, Outcome, Trial } from "../../harness/search/Trial.ts"
 import { number, plural } from "../../text/Words.ts"
 import * as Folder from "../output/Folder.ts"
 import * as RunFiles from "../output/RunFiles.ts"
@@ -21,13 +21,20 @@ import * as Process from "../Process.ts"
 import * as Progress from "./Progress.ts"
 import { RunFailed } from "./Runs.ts"
 
+/** The outcome of a run that was made twice. */
+export interface Repeated {
+  readonly outcome: Outcome
+  /** The lines of a warning, if the two runs differ. */
+  readonly warning: ReadonlyArray<string>
+}
+
 /** The nodes under test: simulated ones, or a program in virtual time. */
 export interface Subject<E, R> {
   /** Prepares `count` parallel workers. */
   readonly start: (count: number) => Effect.Effect<Trial<E, R>, never, R | Scope.Scope>
   readonly simplify: Shrinker.Simplify
-  /** Runs a script twice, and returns a warning if the runs differ. Default: the nodes are deterministic. */
-  readonly checkDeterminism?: (script: Script.Script) => Effect.Effect<ReadonlyArray<string>, E, R>
+  /** Runs a script twice, to check that the nodes are deterministic. Default: they are. */
+  readonly runTwice?: (script: Script.Script) => Effect.Effect<Repeated, E, R>
   /** Runs a script, and writes the files of the run into a folder. */
   readonly writeRun: (script: Script.Script, folder: string, command: string) => Effect.Effect<unknown, E, R>
   /** The command that replays the script in this file. */
@@ -113,16 +120,21 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   const current = (): Found | undefined => found
 
   const findAndShrink = Effect.gen(function* () {
-    const warning = subject.checkDeterminism === undefined ? [] : yield* subject.checkDeterminism(scriptOf(0))
-    if (warning.length > 0) yield* Console.error(warning.join("\n"))
     const concurrency = Math.min(options.jobs, budget.runs)
     const trial = yield* subject.start(concurrency)
-    yield* Progress.showLine(
+    const line = yield* Progress.showLine(
       Effect.map(Clock.currentTimeMillis, (now) => formatProgress(tally.runs, found, now - startedAt))
     )
+    let hasDiverged = false
+    const run = Effect.fnUntraced(function* (index: number) {
+      if (index > 0 || subject.runTwice === undefined) return yield* trial(scriptOf(index))
+      const { outcome, warning } = yield* subject.runTwice(scriptOf(index))
+      hasDiverged = warning.length > 0
+      if (hasDiverged) yield* Effect.andThen(line.clear, Console.error(warning.join("\n")))
+      return outcome
+    })
     const { found: first } = yield* Exploration.explore({
-      scriptOf,
-      trial,
+      run,
       budget: { ...budget, timeMs: budget.timeMs - ((yield* Clock.currentTimeMillis) - startedAt) },
       concurrency,
       onProgress: (state) => {
@@ -138,8 +150,8 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     // If even the first run cannot be made, the program is the cause, and no script would help.
     if (!failure.hasRun && index === 0) return yield* new Process.NoResult({ message: failure.evidence.join("\n") })
     const shrunk: Shrinker.Shrunk =
-      warning.length > 0 || !failure.hasRun
-        ? { smallest: failure, runs: 0, ending: warning.length > 0 ? "not-deterministic" : "cannot-run" }
+      hasDiverged || !failure.hasRun
+        ? { smallest: failure, runs: 0, ending: hasDiverged ? "not-deterministic" : "cannot-run" }
         : yield* Shrinker.shrink({
             failure,
             trial,

@@ -3,8 +3,7 @@
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
-import type { Script } from "./Script.ts"
-import type { Failure, Outcome, Trial } from "./Trial.ts"
+import type { Failure, Outcome } from "./Trial.ts"
 
 /** No run begins after this many runs, or after this much time. */
 export interface Budget {
@@ -51,15 +50,14 @@ export interface State {
   readonly found: { readonly index: number; readonly failure: Failure } | undefined
 }
 
-/** Runs the script of each index, from 0. */
+/** Makes the run of each index, from 0. */
 export const explore = Effect.fnUntraced(function* <E, R>(options: {
-  readonly scriptOf: (index: number) => Script
-  readonly trial: Trial<E, R>
+  readonly run: (index: number) => Effect.Effect<Outcome, E, R>
   readonly budget: Budget
   readonly concurrency: number
   readonly onProgress?: (state: State) => void
 }) {
-  const { budget, concurrency, onProgress, scriptOf, trial } = options
+  const { budget, concurrency, onProgress, run } = options
   const deadline = (yield* Clock.currentTimeMillis) + budget.timeMs
   let state: State = { tally: emptyTally, found: undefined }
   let nextIndex = 0
@@ -68,7 +66,7 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: {
   const worker = Effect.gen(function* () {
     while (state.found === undefined && nextIndex < budget.runs) {
       const index = nextIndex++
-      const outcome = yield* trial(scriptOf(index))
+      const outcome = yield* run(index)
       const { failure } = outcome
       const { found, tally } = current()
       const isFirst = failure !== undefined && (found === undefined || index < found.index)

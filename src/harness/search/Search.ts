@@ -113,8 +113,7 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
   }
   const trial = trialOf(options)
   const { found, tally } = yield* Exploration.explore({
-    scriptOf: (index) => Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index)),
-    trial,
+    run: (index) => trial(Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index))),
     budget: { runs, timeMs: Infinity },
     concurrency: 1
   })

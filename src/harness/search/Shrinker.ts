@@ -110,20 +110,24 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: {
     onProgress?.(state)
     return accepted
   })
+  const repeats = ({ digest, script }: Failure) => Effect.map(attempt(script), (again) => again?.digest === digest)
   /** Runs the result again, because nodes that are not deterministic may have failed by luck. */
   const confirm = Effect.fnUntraced(function* (ending: Ending, smallest: Failure) {
-    const again = yield* attempt(smallest.script)
-    return again?.digest === smallest.digest ? end(ending, smallest) : end("not-deterministic", failure)
+    return (yield* repeats(smallest)) ? end(ending, smallest) : end("not-deterministic", failure)
   })
 
   const isSizeDependent = dependsOnSize(failure.kind)
   const replayed = yield* attempt({
+    // Without latency, say, nodes may send without end.
+    max_messages: 20_000 + 10 * failure.messageCount,
     ...failure.script,
     ...(!isSizeDependent && { allow_inconclusive: true }),
     // Removing the last crash must not remove the disks.
     ...(needsDisks(failure.script) && { disks: failure.script.disks ?? true })
   })
   if (replayed === undefined) return end("not-deterministic", failure)
+  // The additions to the script may explain a difference. Only another run of the same script tells.
+  if (replayed.digest !== failure.digest && !(yield* repeats(replayed))) return end("not-deterministic", failure)
 
   // No candidate is tried twice. One that was accepted before is no progress, so the passes cannot cycle.
   const tried = new Set([cacheKey(replayed.script)])

@@ -36,6 +36,7 @@ export interface Failure {
   readonly provenAt: number | undefined
   /** What faults and fates did to single messages. */
   readonly fates: ReadonlyArray<MessageFate>
+  readonly messageCount: number
   /** A hash of all messages and their times. */
   readonly digest: number
 }
@@ -92,6 +93,7 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
     }),
     provenAt: times.length === 0 ? undefined : Math.max(...times) - begunAt,
     fates: fatesOf(history),
+    messageCount: history.transmissions.length,
     digest: digestOf(history)
   }
 }

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // An echo node that hangs unless the cluster has three nodes, or that crashes: one way with a peer, and another way alone.
-const [, , mode] = process.argv
+// Given a file, a node that is alone writes its process id there, and hangs.
+const [, , mode, pidFile] = process.argv
 let nodeCount = 0
 
 require("node:readline")
@@ -8,7 +9,10 @@ require("node:readline")
   .on("line", (line) => {
     const { body, dest, src } = JSON.parse(line)
     if (body.type === "init") nodeCount = body.node_ids.length
-    else if (mode === "crashes") throw new Error(nodeCount > 1 ? `planted in ${dest} at ${Date.now()}` : "alone")
+    else if (pidFile !== undefined && nodeCount === 1) {
+      require("node:fs").writeFileSync(pidFile, String(process.pid))
+      for (;;);
+    } else if (mode === "crashes") throw new Error(nodeCount > 1 ? `planted in ${dest} at ${Date.now()}` : "alone")
     else if (nodeCount !== 3) for (;;) Date.now()
     const reply = { type: `${body.type}_ok`, in_reply_to: body.msg_id, echo: body.echo }
     console.log(JSON.stringify({ src: dest, dest: src, body: reply }))
