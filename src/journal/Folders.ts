@@ -23,7 +23,13 @@ export const sync = Effect.fnUntraced(
   )
 )
 
-/** Makes a folder and its missing parents. Node's recursive `mkdir` never returns in /proc, where nothing can be made. */
+/** Fsyncs all folders above one, which makes its whole path durable. */
+export const syncAncestors = Effect.fnUntraced(function* (folder: string) {
+  const { dirname } = yield* Path.Path
+  for (let child = folder; dirname(child) !== child; child = dirname(child)) yield* sync(dirname(child))
+})
+
+/** Makes a folder and its missing parents, without fsync. Node's recursive `mkdir` never returns in /proc, where nothing can be made. */
 export const make: (
   folder: string,
   options?: { readonly mode?: number }
@@ -33,7 +39,6 @@ export const make: (
     const parent = (yield* Path.Path).dirname(folder)
     const mkdir = fs.makeDirectory(folder, options)
     yield* Effect.catchReason(mkdir, "PlatformError", "NotFound", () => Effect.andThen(make(parent, options), mkdir))
-    yield* sync(parent)
   },
   Effect.catchReason("PlatformError", "AlreadyExists", () => Effect.void)
 )

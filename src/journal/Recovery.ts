@@ -47,8 +47,10 @@ interface Metadata {
 }
 
 /** Creates an empty journal. It has its header as soon as it has its name. */
-const create = Effect.fnUntraced(function* ({ draftPath, path }: Target) {
+const create = Effect.fnUntraced(function* ({ draftPath, folder, path }: Target) {
   const fs = yield* FileSystem.FileSystem
+  // Even folders that this process has not made: their maker may have been killed before it synced them.
+  yield* Folders.syncAncestors(folder)
   const file = yield* fs.open(draftPath, { flag: "w", mode: Modes.file })
   yield* file.writeAll(Uint8Array.of(...Records.header, ...Records.marker))
   yield* file.sync

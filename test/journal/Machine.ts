@@ -59,7 +59,7 @@ export const intercepting =
     }
   }
 
-/** A machine whose disk has the folder of n1. An fsync takes up to 10 ms. */
+/** A machine whose disk has the folder of n1, by default durably. An fsync takes up to 10 ms. */
 export class Machine {
   readonly time = new VirtualTime()
   readonly log: Array<string> = []
@@ -69,11 +69,12 @@ export class Machine {
   #powered
   #boots = 0
 
-  constructor(seed: number = 1) {
+  constructor(seed: number = 1, { isFolderSynced = true } = {}) {
     this.#disk = new Disk(this.time, Effect.runSync(seeded(`disk ${seed}`)), 10)
     this.#powered = this.#disk.start((run) => run())
     const { files } = this.#powered
     this.#await(Effect.forEach(["data", "data/n1"], (folder) => files.makeDirectory(folder)))
+    if (!isFolderSynced) return
     this.#await(Effect.forEach([".", "data"], (folder) => Effect.flatMap(files.open(folder), ({ sync }) => sync)))
   }
 

@@ -50,6 +50,15 @@ describe("the journal writer", () => {
     assert.deepStrictEqual([found[0], found.at(-1)], [records[0], records.at(-1)])
   })
 
+  it("a record survives a power cut in folders that an earlier process had made, and was killed before it synced", () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const machine = new Machine(seed, { isFolderSynced: false })
+      machine.run(Effect.andThen(open, commit([add(1)])))
+      machine.powerCycle()
+      assert.deepStrictEqual(Result.getOrThrow(machine.replay()), [add(1)])
+    }
+  })
+
   it("without fsync for each commit, a record is acknowledged at once, and survives a power cut seconds later", () => {
     for (let seed = 1; seed <= 10; seed++) {
       const machine = new Machine(seed)
