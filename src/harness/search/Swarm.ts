@@ -27,8 +27,13 @@ const pick = <const A>(random: Random.Random, values: readonly [A, ...Array<A>])
 const logUniform = (random: Random.Random, minimum: number, maximum: number): number =>
   Math.round(minimum * (maximum / minimum) ** random.nextDoubleUnsafe())
 
-const drawLoad = (random: Random.Random): Pick<Scenario.Scenario, "rate" | "time_limit"> => {
-  switch (pick(random, ["light", "light", "light", "light", "light", "burst", "burst", "busy"])) {
+/** The kinds of run, each as often as it is drawn. */
+const shapes = ["light", "light", "light", "burst", "burst", "long", "busy", "busy"] as const
+type Shape = (typeof shapes)[number]
+
+/** What a kind of run prescribes. The other settings are drawn alike for all. */
+const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenario.Scenario, "rate" | "time_limit"> => {
+  switch (shape) {
     case "light": {
       const seconds = logUniform(random, 1, 30)
       return { time_limit: 1000 * seconds, rate: Math.ceil(logUniform(random, 10, 300) / seconds) }
@@ -36,33 +41,51 @@ const drawLoad = (random: Random.Random): Pick<Scenario.Scenario, "rate" | "time
     // For requests that must meet within a millisecond.
     case "burst":
       return { time_limit: logUniform(random, 200, 1000), rate: logUniform(random, 200, 1000) }
-    // For bugs that need much state, or a rare coincidence.
+    // For faults that must outlast a lease, a timeout or all retries.
+    case "long":
+      return {
+        time_limit: 60_000,
+        rate: pick(random, [2, 5, 10]),
+        nemesis_interval: pick(random, [3000, 6000, 15_000])
+      }
+    // For bugs that need much state, or a rare coincidence of messages.
     case "busy":
-      return { time_limit: 20_000, rate: 50 }
+      return {
+        time_limit: 20_000,
+        rate: 50,
+        node_count: pick(random, [3, 5]),
+        latency: pick(random, [5, 20, 50]),
+        latency_dist: "exponential"
+      }
   }
 }
 
-const drawFaults = <Kind>(random: Random.Random, kinds: ReadonlyArray<Kind>): ReadonlyArray<Kind> => {
-  const count = pick(random, [1, 2, randomInt(random, kinds.length + 1), Math.ceil(kinds.length / 2), kinds.length])
+const drawFaults = <Kind>(random: Random.Random, kinds: ReadonlyArray<Kind>, shape: Shape): ReadonlyArray<Kind> => {
+  const half = Math.ceil(kinds.length / 2)
+  // A busy run costs several others, so it is not spent on a single kind.
+  const count =
+    shape === "busy"
+      ? pick(random, [half, kinds.length])
+      : pick(random, [1, 2, randomInt(random, kinds.length + 1), half, kinds.length])
   return shuffle(random, kinds).slice(0, count)
 }
 
-const drawSettings = (random: Random.Random, fixed: Settings) => {
-  const load = { ...drawLoad(random), node_count: pick(random, [1, 2, 2, 3, 3, 3, 3, 4, 5, 5]), ...fixed }
+const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings) => {
+  const given = { node_count: pick(random, [1, 2, 2, 3, 3, 3, 3, 4, 5, 5]), ...drawShape(random, shape), ...fixed }
   return {
-    concurrency: load.node_count * pick(random, [1, 2, 2, 4]),
+    concurrency: given.node_count * pick(random, [1, 2, 2, 4]),
     latency: pick(random, [0, 1, 5, 10, 20, 50, 100]),
     latency_dist: pick(random, Scenario.latencyDistributions),
     topology: pick(random, Scenario.topologies),
     scatter: pick(random, [0, Scenario.defaults.scatter]),
-    nemesis_interval: Math.max(1, load.time_limit / pick(random, [2, 4, 8, 16])),
+    nemesis_interval: Math.max(1, given.time_limit / pick(random, [2, 4, 8, 16])),
     loss_rate: pick(random, [0.05, 0.3, 0.7]),
     duplicate_rate: pick(random, [0.1, 0.5, 1]),
     reorder_jitter: pick(random, [10, 100, 1000]),
     clock_offset: pick(random, [10_000, Scenario.defaults.clock_offset]),
     sync_time: pick(random, [Scenario.defaults.sync_time, 40]),
     allow_inconclusive: true,
-    ...load
+    ...given
   }
 }
 
@@ -87,12 +110,13 @@ export const draw = <Kind extends Faults.Kind>(
 ): Omit<Scenario.Scenario, "nemesis"> & { readonly nemesis: ReadonlyArray<Kind> } => {
   const seed = firstSeed + index
   const random = new KeyedRng(seed, "swarm")
+  const shape = pick(random, shapes)
   const scenario = {
     ...Scenario.defaults,
     // A paused node answers late through no fault of its own.
     allow_late_replies: true,
-    ...(index === 0 ? baselineSettings(fixed) : drawSettings(random, fixed)),
-    nemesis: index === 0 ? [] : drawFaults(random, [...new Set(nemesis)]),
+    ...(index === 0 ? baselineSettings(fixed) : drawSettings(random, shape, fixed)),
+    nemesis: index === 0 ? [] : drawFaults(random, [...new Set(nemesis)], shape),
     seed
   }
   return { max_messages: messageLimit(scenario), ...scenario }
