@@ -94,6 +94,7 @@ export const described = {
   latency_dist: drawnChoice("latency-dist", "The latency distribution", Scenario.latencyDistributions),
   topology: drawnChoice("topology", "The topology that is suggested to the nodes", Scenario.topologies),
   nemesis_interval: drawn("nemesis_interval", "The mean duration of a fault, in seconds", Range.number(0.001, 86_400)),
+  availability: shared.availability,
   service_faults: shared.service_faults,
   publish: Flags.toggle("publish", "Without --bin: spreads values as serve does over NATS"),
   consistency_models: Flags.describe(

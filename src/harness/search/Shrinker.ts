@@ -116,7 +116,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: {
     return (yield* repeats(smallest)) ? end(ending, smallest) : end("not-deterministic", failure)
   })
 
-  const isSizeDependent = dependsOnSize(failure.kind)
+  const isSizeDependent = dependsOnSize(failure.kind, failure.script.availability)
   const replayed = yield* attempt({
     // Without latency, say, nodes may send without end.
     max_messages: 20_000 + 10 * failure.messageCount,

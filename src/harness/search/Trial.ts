@@ -98,8 +98,9 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   }
 }
 
-/** Whether a smaller run could have this kind of finding although its nodes are correct. */
-export const dependsOnSize = (kind: string): boolean => isInconclusive(kind) || kind.startsWith("unavailable")
+/** Whether a smaller run could have this kind of finding although its nodes are correct, given the availability demanded. */
+export const dependsOnSize = (kind: string, availability = 0): boolean =>
+  isInconclusive(kind) || (kind.startsWith("unavailable") && availability < 1)
 
 /** The kind of finding for a run that exceeded `max_messages`. */
 export const tooManyMessages = `node-failed: ${MessageLimit.exceeded}`
