@@ -147,7 +147,10 @@ const explain = (history: History, kind: string, settings: Settings): string | u
 }
 
 /** One warning for all scripted fates that matched no message. */
-const findUnmatchedFates = ({ inputs }: History, { fates = [] }: Settings): ReadonlyArray<IneffectiveFault> => {
+const findUnmatchedFates = (
+  { inputs, transmissions }: History,
+  { fates = [] }: Settings
+): ReadonlyArray<IneffectiveFault> => {
   if (inputs === undefined || fates.length === 0) return []
   const applied = new Set(inputs.fates.map(keyOf))
   const unmatched = fates.filter((fate) => !applied.has(keyOf(fate)))
@@ -155,7 +158,13 @@ const findUnmatchedFates = ({ inputs }: History, { fates = [] }: Settings): Read
   if (first === undefined) return []
   const { cause, dest, nth = 1, src, type } = first
   const name = `${type} number ${nth} from ${src} to ${dest} with cause ${cause}`
-  const text = `${plural(unmatched.length, "fate", "fates")} matched no message, first ${name}; messages.jsonl names those that were sent`
+  const wasSent = transmissions.some(
+    (message) => message.cause !== undefined && keyOf({ ...message, cause: message.cause }) === keyOf(first)
+  )
+  const advice = wasSent
+    ? "it was not sent while fates apply, from the start of the workload to time_limit"
+    : "messages.jsonl names those that were sent"
+  const text = `${plural(unmatched.length, "fate", "fates")} matched no message, first ${name}; ${advice}`
   return [{ fault: "fates", text }]
 }
 

@@ -13,6 +13,7 @@ import * as Schema from "effect/Schema"
 import * as Struct from "effect/Struct"
 import * as Issue from "../../protocol/Issue.ts"
 import type { NodeId } from "../../protocol/Message.ts"
+import { list } from "../../text/Words.ts"
 import * as Models from "../checker/txn/Models.ts"
 import type { Report } from "../checker/Report.ts"
 import * as Scenario from "../drivers/Scenario.ts"
@@ -35,7 +36,13 @@ const Request = Schema.Struct({
   )
 })
 
-const TimedFault = Schema.Struct({ from: Schema.Finite, to: Schema.Finite, fault: Faults.schema })
+const faultTags = Faults.schema.members.map(({ fields }) => fields._tag.schema.literal)
+
+const TimedFault = Schema.Struct({
+  from: Schema.Finite,
+  to: Schema.Finite,
+  fault: Faults.schema.annotate({ message: `needs a "_tag" of ${list(faultTags, "or")}; a kill is a Crash` })
+})
 
 const MessageFate = Schema.Struct({
   fate: Schema.Literals(["lost", "late", "twice"]),
@@ -102,11 +109,11 @@ export const parse = (text: string): Effect.Effect<Script, InvalidOptions> =>
  * @since 0.3.0
  */
 export const format = ({ fates, faults, requests, ...rest }: Script): string => {
-  const list = (items: ReadonlyArray<unknown>) =>
+  const formatList = (items: ReadonlyArray<unknown>) =>
     items.length === 0 ? "[]" : `[\n${items.map((item) => `    ${JSON.stringify(item)}`).join(",\n")}\n  ]`
   const fields = [
     ...Object.entries(rest).map(([name, value]) => `  "${name}": ${JSON.stringify(value)}`),
-    ...Object.entries({ requests, faults, fates }).map(([name, items]) => `  "${name}": ${list(items)}`)
+    ...Object.entries({ requests, faults, fates }).map(([name, items]) => `  "${name}": ${formatList(items)}`)
   ]
   return `{\n${fields.join(",\n")}\n}\n`
 }

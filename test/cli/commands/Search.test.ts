@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import { emptyFolder, file, live } from "../../process/Executable.ts"
 import { run, simulate } from "../CommandLine.ts"
 
@@ -20,6 +21,34 @@ describe("search and --shrink", () => {
         const [, ...again] = (found.lines.at(-1) ?? "").trim().split(" ")
         assert.strictEqual((yield* run(again)).exitCode, 1)
         assert.strictEqual((yield* simulate(`--script ${folder}/script.json`)).exitCode, 0)
+      })
+    )
+  )
+
+  it.live("total availability is searched for, and a failed request is all that its script needs", () =>
+    live(
+      Effect.gen(function* () {
+        const command = "search -w lin-kv --nemesis partition --service-faults --availability total --jobs 1 --json"
+        const { kind, script } = JSON.parse((yield* run([...command.split(" "), "--out", yield* emptyFolder])).stdout)
+        assert.include(kind, "unavailable")
+        assert.lengthOf(script.requests, 1)
+      })
+    )
+  )
+
+  it.live("a fate whose message is sent after the time limit gets a warning that names the limit", () =>
+    live(
+      Effect.gen(function* () {
+        const path = `${yield* emptyFolder}/script.json`
+        const script = {
+          workload: "broadcast",
+          nodes: ["n0", "n1"],
+          time_limit: 10,
+          requests: [{ id: 1, at: 500, node: "n0", client: 0, request: { type: "broadcast", message: 0 } }],
+          fates: [{ fate: "lost", cause: 1, src: "n0", dest: "n1", type: "gossip" }]
+        }
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(path, JSON.stringify(script)))
+        assert.include((yield* simulate(`${neverRetries} --script ${path}`)).stdout, "time_limit")
       })
     )
   )

@@ -89,6 +89,7 @@ describe("a script", () => {
       "requests.0.client"
     ],
     [{ faults: [{ from: 5, to: 1, fault: { _tag: "Pause", nodes: ["n0"] } }] }, "faults.0"],
+    [{ faults: [{ from: 1, to: 5, fault: { _tag: "Kill", nodes: ["n0"] } }] }, "a Crash"],
     [{ fates: [{ fate: "late", cause: 1, src: "n0", dest: "n1", type: "gossip" }] }, "fates.0.delay"]
   ] as const)("a script with %j is refused, and the error names %s", ([changes, field]) =>
     Effect.gen(function* () {
