@@ -144,6 +144,8 @@ export interface PullTarget {
   readonly ackId: number | undefined
   /** Whether this node then invites the peer to pull in turn, if their digests still differ. */
   readonly mayOffer: boolean
+  /** Whether it has preempted a pull that got no answer. */
+  readonly hasPreempted?: boolean
 }
 
 /** A pull in progress. One request at a time is outstanding. */

@@ -51,6 +51,10 @@ const maxQueued = 64
 const updatePulls = (state: State, changes: Partial<Pulls>): State =>
   update(state, { pulls: { ...state.pulls, ...changes } })
 
+/** A pull got no answer. Only a page corrects the timeout, so if round trips have outgrown it, none would ever be in time again. */
+const resetTimeout = (state: State): State =>
+  updatePulls(state, { timeoutMs: Math.max(state.pulls.timeoutMs, initialTimeoutMs) })
+
 /** This node has all that a peer had confirmed up to a time of the meeting clock. */
 export const markVerified = (state: State, { up_to }: Digest.AsOf): State =>
   updatePulls(state, { verifiedMs: Math.max(state.pulls.verifiedMs, up_to - state.clock.leadMs) })
@@ -171,9 +175,12 @@ export const enqueue = (state: State, target: PullTarget, env: Env): Step => {
     target.ackId === undefined ? ackId !== undefined : peer !== target.peer
   )
   if (isRepeat || others.length >= maxQueued) return [state, []]
-  // Prefer a peer that has just sent a message to one that has never answered.
-  const isStuck = active !== undefined && active.pages === 0 && active.timeouts > 0 && active.peer !== target.peer
-  return advance(updatePulls(state, { active: isStuck ? undefined : active, queue: [...others, target] }), env)
+  // Prefer a peer that has just sent a message to one that has never answered. But only once: all peers may be slow.
+  const isStuck =
+    active?.pages === 0 && active.timeouts > 0 && active.peer !== target.peer && active.hasPreempted !== true
+  if (!isStuck) return advance(updatePulls(state, { queue: [...others, target] }), env)
+  const queued = [...others, { ...target, hasPreempted: true }]
+  return advance(updatePulls(resetTimeout(state), { active: undefined, queue: queued }), env)
 }
 
 const abort = (state: State, { peer }: Pull, env: Env): Step => {
@@ -195,6 +202,8 @@ const complete = (before: State, pull: Pull, differs: boolean, env: Env): Step =
   const state = updatePulls(update(before, { isFull: false }), {
     active: undefined,
     omitted,
+    // The next pull begins with a small page.
+    timeoutMs: Math.min(before.pulls.timeoutMs, initialTimeoutMs),
     verifiedMs: Math.max(before.pulls.verifiedMs, pull.beganMs),
     catchUp: catchUp === undefined || isPeerCurrent ? undefined : { ...catchUp, pulled: [...catchUp.pulled, peer] }
   })
@@ -225,12 +234,21 @@ const storePage = (before: State, { messages }: typeof GossipPage.Type): Ingest.
   return [updateMeetings(state, { confirmed: Confirmed.invalidateBefore(state.meetings.confirmed, untilMs) }), merged]
 }
 
+/**
+ * The retransmission timeout after a page. Only facts take long on a slow link. A slow page without any comes from a peer that was
+ * paused, and must not put off the retries for half a minute.
+ */
+const timeoutAfter = ({ messages }: typeof GossipPage.Type, roundTripMs: number): number =>
+  Math.min(
+    messages.length > 0 ? maxTimeoutMs : initialTimeoutMs,
+    Math.max(minTimeoutMs, roundTripsPerTimeout * roundTripMs)
+  )
+
 /** `gossip_page`: stores its facts, and asks for the next one. */
 export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId, env: Env): Step => {
   const { active, catchUp } = before.pulls
   if (active?.peer !== peer || active.requestId !== page.id) return [before, []]
-  const timeoutMs = Math.min(maxTimeoutMs, Math.max(minTimeoutMs, roundTripsPerTimeout * (env.now - active.sentMs)))
-  const timed = updatePulls(before, { timeoutMs })
+  const timed = updatePulls(before, { timeoutMs: timeoutAfter(page, env.now - active.sentMs) })
   // By now both nodes have worked off what was queued when the digests were taken. If that was the difference, nothing is lost.
   const ours = page.confirmed === undefined ? undefined : digestAsOf(before, page.confirmed.up_to)
   if (ours !== undefined && page.confirmed !== undefined && Digest.equals(ours, page.confirmed)) {
@@ -280,9 +298,8 @@ export const onTick = (state: State, env: Env): Step => {
   if (catchUp !== undefined && active.pages === 0) {
     return abort(updatePulls(state, { timeoutMs: Math.min(maxTimeoutMs, 2 * timeoutMs) }), active, env)
   }
-  return active.timeouts < maxRetries
-    ? sendRequest(state, { ...active, timeouts: active.timeouts + 1 }, env)
-    : abort(state, active, env)
+  if (active.timeouts < maxRetries) return sendRequest(state, { ...active, timeouts: active.timeouts + 1 }, env)
+  return abort(resetTimeout(state), active, env)
 }
 
 /** The members or the link have changed. `previous` is the link before. */

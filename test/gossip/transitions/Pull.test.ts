@@ -26,6 +26,51 @@ describe("a pull", () => {
     })
   )
 
+  it.effect("a peer that was slow to answer once does not put off the retries of lost requests", () =>
+    Effect.gen(function* () {
+      let isCut = false
+      let isPeerPaused = false
+      let lostRequests = 0
+      const cluster = yield* service({
+        count: 3,
+        delaysMs: ({ body, kind, to }) => {
+          if (isCut && to === "n2") return []
+          if (!isPeerPaused) return [10]
+          if (kind === "gossip_page" && lostRequests === 0) return [1700]
+          const isFurtherRequest = kind === "gossip_pull" && !JSON.stringify(body).includes('"buckets":[[1,')
+          return isFurtherRequest && lostRequests++ < 2 ? [] : [10]
+        }
+      })
+      for (const name of cluster.names) cluster.load(name, blocklist(0, 500))
+      connect(cluster)
+      isCut = true
+      for (let value = 0; value < 20; value++) cluster.broadcast("n1", value)
+      cluster.advance(5000)
+      isCut = false
+      isPeerPaused = true
+      advanceUntil(cluster, () => lostRequests > 0)
+      cluster.advance(5000)
+      assert.isTrue(hasConverged(cluster))
+    })
+  )
+
+  it.effect("a node still repairs a loss after its round trips have become a hundred times as long", () =>
+    Effect.gen(function* () {
+      let [isCut, pageMs] = [false, 10]
+      const cluster = yield* connected({
+        count: 3,
+        delaysMs: ({ kind, to }) => (isCut && to === "n2" ? [] : [kind === "gossip_page" ? pageMs : 10])
+      })
+      isCut = true
+      cluster.broadcast("n1", "missed")
+      cluster.advance(5000)
+      isCut = false
+      pageMs = 2000
+      advanceUntil(cluster, () => hasConverged(cluster))
+      assert.deepStrictEqual(cluster.known("n2"), ['"missed"'])
+    })
+  )
+
   it.effect("nodes whose clocks are days apart still repair a lost publish", () =>
     Effect.gen(function* () {
       let isCut = false
