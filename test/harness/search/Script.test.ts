@@ -36,6 +36,14 @@ describe("a script", () => {
     })
   )
 
+  it.live("the map passes a script without requests, although its final requests write a key", () =>
+    Effect.gen(function* () {
+      const script = { workload: "map", nodes: ["n0", "n1"], time_limit: 10, requests: [], faults: [], fates: [] }
+      const { verdict } = yield* replay("map", { ...script, seed: 689, allow_inconclusive: true, publish: true })
+      assert.deepInclude(verdict, { valid: true, complete: true })
+    })
+  )
+
   it.live("removing a request leaves the latencies of the messages of other requests as they were", () =>
     Effect.gen(function* () {
       const calm = { ...stormy, nemesis: [], network: "ideal" as const, rate: 5 }
