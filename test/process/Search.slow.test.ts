@@ -1,5 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import { execFile } from "node:child_process"
 import { emptyFolder, file, live, root } from "./Executable.ts"
 
@@ -24,6 +25,39 @@ it.live.each([
       const replay = (twin: string) =>
         exitCodeOf("test", "--virtual-time", ...bin(twin), "--script", `${folder}/script.json`)
       assert.deepStrictEqual([yield* replay("wrong"), yield* replay("right")], [1, 0])
+    })
+  )
+)
+
+it.live("requests that only delay others in a node's inbox are shrunk away", () =>
+  live(
+    Effect.gen(function* () {
+      const [given, out] = [`${yield* emptyFolder}/script.json`, yield* emptyFolder]
+      // Without the first and the third request, the copy of the write arrives too early to do harm.
+      const script = {
+        workload: "lin-kv",
+        nodes: ["n0", "n1"],
+        time_limit: 306,
+        latency: 50,
+        latency_dist: "exponential",
+        seed: 24,
+        quiet: 0,
+        allow_inconclusive: true,
+        scatter: 0,
+        timer_lateness: 0,
+        requests: [
+          { id: 327, at: 10, node: "n1", client: 0, request: { type: "read", key: 1 } },
+          { id: 330, at: 74, node: "n1", client: 1, request: { type: "write", key: 1, value: 3 } },
+          { id: 332, at: 123, node: "n1", client: 2, request: { type: "read", key: 0 } },
+          { id: 337, at: 204, node: "n0", client: 0, request: { type: "write", key: 1, value: 2 } },
+          { id: 346, at: 304, node: "n0", client: 1, request: { type: "read", key: 1 } }
+        ],
+        fates: [{ fate: "twice", cause: 330, src: "n1", dest: "n0", type: "pass" }]
+      }
+      yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(given, JSON.stringify(script)))
+      const node = `${root}/test/tools/search/nodes/replayed-write.wrong.cjs`
+      yield* exitCodeOf("test", "--virtual-time", "--shrink", "--bin", node, "--script", given, "--out", out)
+      assert.lengthOf(JSON.parse(yield* file(out, "script.json")).requests, 3)
     })
   )
 )

@@ -8,6 +8,7 @@ import { descriptorOf, type Fault } from "../faults/Fault.ts"
 import { defaultId, keyOf } from "../history/Inputs.ts"
 import * as Edits from "./Edits.ts"
 import type { Script } from "./Script.ts"
+import * as Timing from "./Timing.ts"
 import { type Failure, tooManyMessages } from "./Trial.ts"
 
 /** Yields candidates, receives the failure of each that is accepted, and returns the smallest. */
@@ -58,6 +59,16 @@ export const withMoreSeeds = (pass: Pass): Pass =>
     }
     return step.value
   }
+
+/** Runs a pass, and gives up after this many candidates. Returns its result only if it has finished. */
+const within = function* (
+  maxCandidates: number,
+  steps: Steps
+): Generator<Script, Failure | undefined, Failure | undefined> {
+  let step = steps.next()
+  for (let left = maxCandidates; step.done !== true && left > 0; left--) step = steps.next(yield step.value)
+  return step.done === true ? step.value : undefined
+}
 
 /** Delta debugging: removes the whole list, then halves, quarters and so on, from the end. */
 const deltaDebug = (list: "requests" | "faults" | "fates"): Pass =>
@@ -135,27 +146,45 @@ export const removeNodes: Pass = repeat(
   })
 )
 
-const networkFaults: ReadonlySet<string> = new Set(["partition", "one-way", "loss", "duplicate", "reorder"])
-
 /** More fates than this are harder to read than the fault that caused them. */
 const maxFates = 3
 
 /** Replaces the network faults by the fates that they gave to single messages, if a few of those suffice. */
 export const isolateMessages: Pass = function* (best) {
   const { script } = best
-  const faults = script.faults.filter(({ fault }) => !networkFaults.has(descriptorOf(fault).name))
+  const faults = Timing.nodeFaultsOf(script)
   if (faults.length === script.faults.length) return best
   const distinct = new Map(best.fates.map((fate) => [`${fate.fate} ${keyOf(fate)}`, fate]))
   const converted = yield { ...script, faults, fates: [...distinct.values()] }
   if (converted === undefined) return best
   // Give up as soon as it is clear that many are needed: each costs several runs.
-  const steps = deltaDebug("fates")(converted)
-  let step = steps.next()
-  for (let runs = 2 * maxFates * Math.log2(2 + distinct.size); step.done !== true && runs > 0; runs--) {
-    step = steps.next(yield step.value)
-  }
+  const isolated = yield* within(2 * maxFates * Math.log2(2 + distinct.size), deltaDebug("fates")(converted))
   const allowed = Math.max(maxFates, script.faults.length - faults.length + script.fates.length)
-  return step.done === true && step.value.script.fates.length <= allowed ? step.value : best
+  return isolated !== undefined && isolated.script.fates.length <= allowed ? isolated : best
+}
+
+/** Removes the fates that no message had. */
+const removeUnusedFates: Pass = firstOf((script, { fates }) => {
+  const used = new Set(fates.map(keyOf))
+  return [{ ...script, fates: script.fates.filter((fate) => used.has(keyOf(fate))) }]
+})
+
+/** A run with more requests than this is worth the passes that cost many runs. */
+export const fewRequests = 3
+
+/** The limit on the candidates of {@link pinTiming}. */
+const maxPinnedCandidates = 100
+
+/** Removes requests from a run whose failure depends on its latencies, with the timing pinned. Gives up if many fates are needed. */
+export const pinTiming: Pass = function* (best) {
+  const { script, timing } = best
+  if ((script.latency ?? 0) === 0 || script.requests.length <= fewRequests) return best
+  const pinned = yield Timing.pin(script, timing)
+  if (pinned === undefined) return best
+  const remove = sequence(keepSuspects, deltaDebug("faults"), removeRequests, removeUnusedFates, deltaDebug("fates"))
+  const smaller = yield* within(maxPinnedCandidates, remove(pinned))
+  const isReadable = smaller !== undefined && smaller.script.fates.length <= maxFates + script.fates.length
+  return isReadable && smaller.script.requests.length < script.requests.length ? smaller : best
 }
 
 /** Replaces requests by the simpler ones that their workload offers. */

@@ -47,24 +47,24 @@ export interface Shrunk extends State {
 /** The default limit on the runs of a shrink. */
 export const defaultRuns = 1000
 
-/** A run with more requests than this is worth the passes with further seeds. */
-const fewRequests = 3
-
-const { repeat, sequence } = Passes
+const { fewRequests, repeat, sequence } = Passes
 
 const allPasses = (simplify: Simplify, fixed: Settings): Passes.Pass => {
   // A fixed number of clients has no room for the requests of a removed node.
   const keepsNodes = fixed.node_count !== undefined || fixed.concurrency !== undefined
   const remove = sequence(Passes.removeFaults, Passes.removeRequests, ...(keepsNodes ? [] : [Passes.removeNodes]))
+  const pinTiming = fixed.latency === undefined && fixed.latency_dist === undefined ? Passes.pinTiming : sequence()
   const reseed = Passes.withMoreSeeds(remove)
   return sequence(
     Passes.shortenWorkload,
     Passes.keepSuspects,
     Passes.simplifyTiming,
+    pinTiming,
     repeat(
       sequence(
         repeat(sequence(remove, Passes.isolateMessages, Passes.simplifyRequests(simplify), Passes.simplifyTiming)),
         Passes.narrowFaults,
+        pinTiming,
         function* (best) {
           return best.script.requests.length > fewRequests ? yield* reseed(best) : best
         }

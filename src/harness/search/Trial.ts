@@ -16,6 +16,7 @@ import * as Evidence from "../report/evidence/Evidence.ts"
 import * as Terminal from "../report/Terminal.ts"
 import * as Crashes from "./Crashes.ts"
 import * as Script from "./Script.ts"
+import * as Timing from "./Timing.ts"
 
 /** A run that failed. */
 export interface Failure {
@@ -36,6 +37,7 @@ export interface Failure {
   readonly provenAt: number | undefined
   /** What faults and fates did to single messages. */
   readonly fates: ReadonlyArray<MessageFate>
+  readonly timing: Timing.Timing
   readonly messageCount: number
   /** A hash of all messages and their times. */
   readonly digest: number
@@ -93,6 +95,7 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
     }),
     provenAt: times.length === 0 ? undefined : Math.max(...times) - begunAt,
     fates: fatesOf(history),
+    timing: Timing.fromHistory(history),
     messageCount: history.transmissions.length,
     digest: digestOf(history)
   }

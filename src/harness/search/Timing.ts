@@ -1,0 +1,78 @@
+/**
+ * Pins the timing of a run: the same arrival times, on a network without latency.
+ *
+ * With latency, a message waits behind others in its receiver's inbox, so a failure may depend on requests that have nothing to do
+ * with it. A late message blocks nothing. So once every delay is a fate, requests can be removed independently.
+ */
+import * as Arr from "effect/Array"
+import * as Struct from "effect/Struct"
+import { descriptorOf } from "../faults/Fault.ts"
+import type { History, Transmission } from "../history/History.ts"
+import { type Cause, defaultId, keyOf, type MessageFate, type TimedFault } from "../history/Inputs.ts"
+import type { Script } from "./Script.ts"
+
+/** When the messages of a run arrived. */
+export interface Timing {
+  /** For each request by its id, when it reached its node, in ms since the start of the workload. */
+  readonly arrivals: ReadonlyMap<Cause, number>
+  /** The fates that give each message between servers its whole transit time, or lose it. */
+  readonly fates: ReadonlyArray<MessageFate>
+}
+
+const networkFaults: ReadonlySet<string> = new Set(["partition", "one-way", "loss", "duplicate", "reorder"])
+
+/** The faults of a script that fates cannot replace. */
+export const nodeFaultsOf = ({ faults }: Script): ReadonlyArray<TimedFault> =>
+  faults.filter(({ fault }) => !networkFaults.has(descriptorOf(fault).name))
+
+/** A request that waited behind a message must not tie with it. */
+const tieBreakMs = 0.001
+
+/** When a message reached its receiver, even one that was down; undefined if it did not. */
+const arrivalOf = ({ fate }: Transmission): number | undefined =>
+  fate._tag === "Delivered" || (fate._tag === "Dropped" && fate.why === "crash") ? fate.at : undefined
+
+const arrivalsOf = ({ inputs, transmissions }: History): Timing["arrivals"] => {
+  const { begunAt = 0, requests = [] } = inputs ?? {}
+  const fromClients = transmissions.filter(({ cause }) => cause === undefined)
+  const bySend = new Map(fromClients.map((message) => [defaultId(message.dest, message.sent - begunAt), message]))
+  return new Map(
+    requests.map(({ at, node, id = defaultId(node, at) }) => {
+      const message = bySend.get(defaultId(node, at))
+      const waitedMs = message === undefined ? 0 : (arrivalOf(message) ?? message.sent) - message.sent
+      return [id, waitedMs > 0 ? at + waitedMs + tieBreakMs : at]
+    })
+  )
+}
+
+const fatesOf = ({ inputs, lastRequestsAt, transmissions }: History): Timing["fates"] => {
+  const copies = transmissions.flatMap((message) => {
+    const { cause, dest, nth = 1, sent, src, type } = message
+    const isScripted = cause !== undefined && sent >= (inputs?.begunAt ?? 0) && sent < lastRequestsAt
+    return isScripted ? [{ name: { cause, src, dest, type, nth }, delay: (arrivalOf(message) ?? Infinity) - sent }] : []
+  })
+  return Object.values(Arr.groupBy(copies, ({ name }) => keyOf(name))).flatMap((same): Timing["fates"] => {
+    const [{ name }] = same
+    const [first, ...others] = same.flatMap(({ delay }) => (delay < Infinity ? [delay] : [])).toSorted((a, b) => a - b)
+    if (first === undefined) return [{ fate: "lost", ...name }]
+    return [
+      ...(first > 0 ? [{ fate: "late" as const, ...name, delay: first }] : []),
+      ...others.map((delay) => ({ fate: "twice" as const, ...name, delay }))
+    ]
+  })
+}
+
+/** The timing of a run. */
+export const fromHistory = (history: History): Timing => ({ arrivals: arrivalsOf(history), fates: fatesOf(history) })
+
+/** Replaces the latency and the network faults of a script by the timing that its run had. */
+export const pin = (script: Script, { arrivals, fates }: Timing): Script => ({
+  ...Struct.omit(script, ["latency", "latency_dist"]),
+  scatter: 0,
+  requests: script.requests.map((request) => {
+    const { at, node, id = defaultId(node, at) } = request
+    return { ...request, id, at: arrivals.get(id) ?? at }
+  }),
+  faults: nodeFaultsOf(script),
+  fates
+})
