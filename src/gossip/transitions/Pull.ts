@@ -52,7 +52,7 @@ const updatePulls = (state: State, changes: Partial<Pulls>): State =>
   update(state, { pulls: { ...state.pulls, ...changes } })
 
 /** A pull got no answer. Only a page corrects the timeout, so if round trips have outgrown it, none would ever be in time again. */
-const resetTimeout = (state: State): State =>
+const raiseTimeoutToInitial = (state: State): State =>
   updatePulls(state, { timeoutMs: Math.max(state.pulls.timeoutMs, initialTimeoutMs) })
 
 /** This node has all that a peer had confirmed up to a time of the meeting clock. */
@@ -136,10 +136,12 @@ const requestPage = (
 }
 
 const begin = (state: State, target: PullTarget, env: Env): Step => {
+  const { catchUp, timeoutMs } = state.pulls
   // A node that catches up needs the latest facts too, so equal digests as of some time do not end its pull.
-  const upToMs = state.pulls.catchUp === undefined ? target.upToMs : undefined
+  const upToMs = catchUp === undefined ? target.upToMs : undefined
   return requestPage(
-    state,
+    // A repair begins with a small page, however long the last transfer took for its own.
+    catchUp === undefined ? updatePulls(state, { timeoutMs: Math.min(timeoutMs, initialTimeoutMs) }) : state,
     { ...target, upToMs, beganMs: env.now, buckets: [HashTrie.root], pages: 0, omitted: 0, isPeerCurrent: true },
     env
   )
@@ -179,8 +181,8 @@ export const enqueue = (state: State, target: PullTarget, env: Env): Step => {
   const isStuck =
     active?.pages === 0 && active.timeouts > 0 && active.peer !== target.peer && active.hasPreempted !== true
   if (!isStuck) return advance(updatePulls(state, { queue: [...others, target] }), env)
-  const queued = [...others, { ...target, hasPreempted: true }]
-  return advance(updatePulls(resetTimeout(state), { active: undefined, queue: queued }), env)
+  const queued = [{ ...target, hasPreempted: true }, ...others]
+  return advance(updatePulls(raiseTimeoutToInitial(state), { active: undefined, queue: queued }), env)
 }
 
 const abort = (state: State, { peer }: Pull, env: Env): Step => {
@@ -202,8 +204,6 @@ const complete = (before: State, pull: Pull, differs: boolean, env: Env): Step =
   const state = updatePulls(update(before, { isFull: false }), {
     active: undefined,
     omitted,
-    // The next pull begins with a small page.
-    timeoutMs: Math.min(before.pulls.timeoutMs, initialTimeoutMs),
     verifiedMs: Math.max(before.pulls.verifiedMs, pull.beganMs),
     catchUp: catchUp === undefined || isPeerCurrent ? undefined : { ...catchUp, pulled: [...catchUp.pulled, peer] }
   })
@@ -299,7 +299,7 @@ export const onTick = (state: State, env: Env): Step => {
     return abort(updatePulls(state, { timeoutMs: Math.min(maxTimeoutMs, 2 * timeoutMs) }), active, env)
   }
   if (active.timeouts < maxRetries) return sendRequest(state, { ...active, timeouts: active.timeouts + 1 }, env)
-  return abort(resetTimeout(state), active, env)
+  return abort(raiseTimeoutToInitial(state), active, env)
 }
 
 /** The members or the link have changed. `previous` is the link before. */
