@@ -58,6 +58,10 @@ it.live("requests that only delay others in a node's inbox are shrunk away", () 
       const node = `${root}/test/tools/search/nodes/replayed-write.wrong.cjs`
       yield* exitCodeOf("test", "--virtual-time", "--shrink", "--bin", node, "--script", given, "--out", out)
       assert.lengthOf(JSON.parse(yield* file(out, "script.json")).requests, 3)
+      assert.strictEqual(
+        yield* exitCodeOf("test", "--virtual-time", "--bin", node, "--script", `${out}/script.json`),
+        1
+      )
     })
   )
 )

@@ -195,4 +195,11 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
 export const shrinkFirstFailure = <E, R>(
   subject: Subject<E, R>,
   { runs, ...options }: Pick<Options, "folder" | "isJson" | "jobs" | "scriptOf"> & { readonly runs: number }
-) => execute(subject, { ...options, budget: { runs, timeMs: Infinity }, shrinkMs: defaultBudgetMs })
+) => {
+  const { faults, latency_dist = "constant", nemesis = [] } = options.scriptOf(0)
+  const reorders =
+    latency_dist !== "constant" || nemesis.includes("reorder") || faults.some(({ fault }) => fault._tag === "Reorder")
+  // The nodes may depend on links that keep the order of messages.
+  const fixed: Settings = reorders ? {} : { latency_dist }
+  return execute(subject, { ...options, fixed, budget: { runs, timeMs: Infinity }, shrinkMs: defaultBudgetMs })
+}

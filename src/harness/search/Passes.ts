@@ -152,7 +152,7 @@ const maxFates = 3
 /** Replaces the network faults by the fates that they gave to single messages, if a few of those suffice. */
 export const isolateMessages: Pass = function* (best) {
   const { script } = best
-  const faults = Timing.nodeFaultsOf(script)
+  const faults = Timing.withoutNetworkFaults(script)
   if (faults.length === script.faults.length) return best
   const distinct = new Map(best.fates.map((fate) => [`${fate.fate} ${keyOf(fate)}`, fate]))
   const converted = yield { ...script, faults, fates: [...distinct.values()] }
@@ -181,7 +181,14 @@ export const pinTiming: Pass = function* (best) {
   if ((script.latency ?? 0) === 0 || script.requests.length <= fewRequests) return best
   const pinned = yield Timing.pin(script, timing)
   if (pinned === undefined) return best
-  const remove = sequence(keepSuspects, deltaDebug("faults"), removeRequests, removeUnusedFates, deltaDebug("fates"))
+  const remove = sequence(
+    keepSuspects,
+    removeUnusedFates,
+    deltaDebug("faults"),
+    removeRequests,
+    removeUnusedFates,
+    deltaDebug("fates")
+  )
   const smaller = yield* within(maxPinnedCandidates, remove(pinned))
   const isReadable = smaller !== undefined && smaller.script.fates.length <= maxFates + script.fates.length
   return isReadable && smaller.script.requests.length < script.requests.length ? smaller : best

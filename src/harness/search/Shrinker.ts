@@ -3,6 +3,7 @@
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
+import * as Hash from "effect/Hash"
 import * as Result from "effect/Result"
 import type { WireBody } from "../../protocol/Message.ts"
 import * as Requests from "../drivers/Requests.ts"
@@ -53,7 +54,8 @@ const allPasses = (simplify: Simplify, fixed: Settings): Passes.Pass => {
   // A fixed number of clients has no room for the requests of a removed node.
   const keepsNodes = fixed.node_count !== undefined || fixed.concurrency !== undefined
   const remove = sequence(Passes.removeFaults, Passes.removeRequests, ...(keepsNodes ? [] : [Passes.removeNodes]))
-  const pinTiming = fixed.latency === undefined && fixed.latency_dist === undefined ? Passes.pinTiming : sequence()
+  // Removing a pinned delay reorders messages, which a constant latency never does.
+  const pinTiming = fixed.latency === undefined && fixed.latency_dist !== "constant" ? Passes.pinTiming : sequence()
   const reseed = Passes.withMoreSeeds(remove)
   return sequence(
     Passes.shortenWorkload,
@@ -77,8 +79,8 @@ const allPasses = (simplify: Simplify, fixed: Settings): Passes.Pass => {
   )
 }
 
-/** The same for scripts that differ only in the order of their settings. */
-const cacheKey = (script: Script): string => format(script).split(/,?\n/).toSorted().join()
+/** The same for scripts that differ only in the order of their settings. A script may have megabytes, and a collision only skips it. */
+const cacheKey = (script: Script): number => Hash.string(format(script).split(/,?\n/).toSorted().join())
 
 const needsDisks = ({ faults }: Script): boolean =>
   faults.some(({ fault: { _tag } }) => _tag === "Crash" || _tag === "Restore" || _tag === "Leave")

@@ -6,9 +6,10 @@
  */
 import * as Arr from "effect/Array"
 import * as Struct from "effect/Struct"
-import { descriptorOf } from "../faults/Fault.ts"
+import { descriptorOf, type Kind } from "../faults/Fault.ts"
 import type { History, Transmission } from "../history/History.ts"
 import { type Cause, defaultId, keyOf, type MessageFate, type TimedFault } from "../history/Inputs.ts"
+import { durationOf } from "./Edits.ts"
 import type { Script } from "./Script.ts"
 
 /** When the messages of a run arrived. */
@@ -19,10 +20,10 @@ export interface Timing {
   readonly fates: ReadonlyArray<MessageFate>
 }
 
-const networkFaults: ReadonlySet<string> = new Set(["partition", "one-way", "loss", "duplicate", "reorder"])
+const networkFaults: ReadonlySet<string> = new Set<Kind>(["partition", "one-way", "loss", "duplicate", "reorder"])
 
 /** The faults of a script that fates cannot replace. */
-export const nodeFaultsOf = ({ faults }: Script): ReadonlyArray<TimedFault> =>
+export const withoutNetworkFaults = ({ faults }: Script): ReadonlyArray<TimedFault> =>
   faults.filter(({ fault }) => !networkFaults.has(descriptorOf(fault).name))
 
 /** A request that waited behind a message must not tie with it. */
@@ -45,11 +46,16 @@ const arrivalsOf = ({ inputs, transmissions }: History): Timing["arrivals"] => {
   )
 }
 
-const fatesOf = ({ inputs, lastRequestsAt, transmissions }: History): Timing["fates"] => {
+const fatesOf = ({ inputs, lastRequestsAt, operations, transmissions }: History): Timing["fates"] => {
+  const endMs = operations.reduce((latest, { completed }) => Math.max(latest, completed), lastRequestsAt)
+  // A message that the run has not waited for is late, not lost: the nodes may not promise to survive a loss.
+  const transitOf = (message: Transmission): number =>
+    (message.fate._tag === "InFlight" ? Math.max(endMs, message.sent) + 1 : (arrivalOf(message) ?? Infinity)) -
+    message.sent
   const copies = transmissions.flatMap((message) => {
     const { cause, dest, nth = 1, sent, src, type } = message
     const isScripted = cause !== undefined && sent >= (inputs?.begunAt ?? 0) && sent < lastRequestsAt
-    return isScripted ? [{ name: { cause, src, dest, type, nth }, delay: (arrivalOf(message) ?? Infinity) - sent }] : []
+    return isScripted ? [{ name: { cause, src, dest, type, nth }, delay: transitOf(message) }] : []
   })
   return Object.values(Arr.groupBy(copies, ({ name }) => keyOf(name))).flatMap((same): Timing["fates"] => {
     const [{ name }] = same
@@ -66,13 +72,18 @@ const fatesOf = ({ inputs, lastRequestsAt, transmissions }: History): Timing["fa
 export const fromHistory = (history: History): Timing => ({ arrivals: arrivalsOf(history), fates: fatesOf(history) })
 
 /** Replaces the latency and the network faults of a script by the timing that its run had. */
-export const pin = (script: Script, { arrivals, fates }: Timing): Script => ({
-  ...Struct.omit(script, ["latency", "latency_dist"]),
-  scatter: 0,
-  requests: script.requests.map((request) => {
+export const pin = (script: Script, { arrivals, fates }: Timing): Script => {
+  const requests = script.requests.map((request) => {
     const { at, node, id = defaultId(node, at) } = request
     return { ...request, id, at: arrivals.get(id) ?? at }
-  }),
-  faults: nodeFaultsOf(script),
-  fates
-})
+  })
+  return {
+    ...Struct.omit(script, ["latency", "latency_dist"]),
+    // A request may have arrived after the end of the workload.
+    time_limit: requests.reduce((endMs, { at }) => Math.max(endMs, Math.floor(at) + 1), durationOf(script)),
+    scatter: 0,
+    requests,
+    faults: withoutNetworkFaults(script),
+    fates
+  }
+}

@@ -22,7 +22,7 @@ import * as Timing from "./Timing.ts"
 export interface Failure {
   /** The kind of its first finding. Two runs fail for the same reason if this and `exception` are equal. */
   readonly kind: string
-  /** The exception that ended a node, with numbers, node names and values masked. */
+  /** The exception that ended a node, or the error that made it unavailable, with numbers, node names and values masked. */
   readonly exception: string | undefined
   /** That finding with its requests and likely causes, as lines. */
   readonly evidence: ReadonlyArray<string>
@@ -78,9 +78,10 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   const stderr = Crashes.stderrOf(history, finding)
   const exception = Crashes.findException(stderr)
   const shown = exception ?? stderr.at(-1)
+  const error = finding.kind === "unavailable: error" ? finding.text : exception
   return {
     kind: finding.kind,
-    exception: exception && patternFor(history.nodes)(exception),
+    exception: error && patternFor(history.nodes)(error),
     evidence: [
       ...EvidenceText.format(evidence).slice(1),
       ...(shown === undefined ? [] : Terminal.entry("  stderr: ", shown))

@@ -25,13 +25,13 @@ describe("search and --shrink", () => {
     )
   )
 
-  it.live("total availability is searched for, and a failed request is all that its script needs", () =>
+  it.live("total availability is searched for, and its script needs one request and its fault", () =>
     live(
       Effect.gen(function* () {
-        const command = "search -w lin-kv --nemesis partition --service-faults --availability total --jobs 1 --json"
+        const command = "search -w echo --nemesis crash --availability total --jobs 1 --json"
         const { kind, script } = JSON.parse((yield* run([...command.split(" "), "--out", yield* emptyFolder])).stdout)
         assert.include(kind, "unavailable")
-        assert.lengthOf(script.requests, 1)
+        assert.deepStrictEqual([script.requests.length, script.faults.length], [1, 1])
       })
     )
   )

@@ -38,7 +38,7 @@ export const unreadNodes = (history: KeyHistory, nodes: ReadonlyArray<NodeId>): 
 /** The first anomaly in the final reads of a key, if there is one. */
 export const check = (history: KeyHistory): Anomaly | undefined => {
   const { key, updates } = history
-  // It has had no time to converge.
+  // A key that a final request has written has had no time to converge.
   if (updates.some(({ final }) => final)) return undefined
   const gets = [...lastFinal(history, "map_get").values()]
   const [first] = gets
