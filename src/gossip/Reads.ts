@@ -2,23 +2,14 @@
  * `read`: all values, a page of them, or a long poll for the next ones.
  */
 import type { Env } from "../node/Component.ts"
-import type { Output } from "../node/Output.ts"
 import { byteLength, Printed } from "../protocol/JsonText.ts"
 import { ErrorCode } from "../protocol/Message.ts"
 import type { Header } from "../protocol/Wire.ts"
 import * as Batches from "./data/Batches.ts"
 import { asGSet } from "./data/GSet.ts"
+import * as LongPolls from "./LongPolls.ts"
 import { type Read, reply, type Sent } from "./Messages.ts"
 import { boundsOf, maxMessageBytes, type Reader, type State, type Step, update } from "./State.ts"
-
-/** Long polls beyond this many are answered at once, so their clients fall back to polling. */
-const maxReaders = 1024
-
-/** A long poll ends this long before the node's deadline for replies, because its timer may be late. */
-const replyMarginMs = 250
-
-/** One step answers long polls until their answers have this many bytes. The others wait for the next ms. */
-export const maxAnswerBytesPerStep = 2 * 1024 * 1024
 
 interface Page {
   readonly texts: ReadonlyArray<string>
@@ -60,9 +51,9 @@ const readAll = (state: State): Sent => {
 /** `read`: answers at once, or registers a long poll. */
 export const onRead = (state: State, { after, limit, wait_ms }: typeof Read.Type, request: Header, env: Env): Step => {
   if (after === undefined && limit === undefined && wait_ms === undefined) return [state, [reply(readAll(state))]]
-  const deadlineMs = Math.min(env.now + (wait_ms ?? 0), (request.replyBy ?? Infinity) - replyMarginMs)
+  const deadlineMs = LongPolls.deadlineOf(request, wait_ms ?? 0, env)
   const from = after ?? 0
-  if (from !== state.store.size || deadlineMs <= env.now || state.readers.length >= maxReaders) {
+  if (from !== state.store.size || deadlineMs <= env.now || state.readers.length >= LongPolls.maxWaiting) {
     return [state, [reply(readPage(state, from, limit).body)]]
   }
   return [
@@ -81,15 +72,10 @@ export const dueMs = (state: State): number =>
 /** Answers the long polls that are due at this time. At an infinite time that is all of them, however large. */
 export const answerDue = (state: State, nowMs: number): Step => {
   if (dueMs(state) > nowMs) return [state, []]
-  const outputs: Array<Output<Sent>> = []
-  let leftBytes = nowMs === Infinity ? Infinity : maxAnswerBytesPerStep
-  const readers = state.readers.flatMap((reader) => {
-    if (dueOf(state, reader) > nowMs) return [reader]
-    if (leftBytes <= 0) return [{ ...reader, notBeforeMs: nowMs + 1 }]
+  const [readers, outputs] = LongPolls.answerWithinBudget(state.readers, nowMs, (reader) => {
+    if (dueOf(state, reader) > nowMs) return { waiting: reader }
     const { body, bytes } = readPage(state, reader.after, reader.limit)
-    outputs.push(reply(body, reader.request))
-    leftBytes -= bytes
-    return []
+    return { answer: reply(body, reader.request), bytes }
   })
   return [update(state, { readers }), outputs]
 }

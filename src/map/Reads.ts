@@ -2,22 +2,15 @@
  * `map_get`, `map_list` and `map_watch`. Each answer fits into one message, and takes bounded work.
  */
 import * as Batches from "../gossip/data/Batches.ts"
-import { maxAnswerBytesPerStep } from "../gossip/Reads.ts"
+import * as LongPolls from "../gossip/LongPolls.ts"
 import { boundsOf } from "../gossip/State.ts"
 import type { Env } from "../node/Component.ts"
-import type { Output } from "../node/Output.ts"
 import { byteLength, print } from "../protocol/JsonText.ts"
 import type { Header } from "../protocol/Wire.ts"
 import * as Version from "./data/Version.ts"
 import * as Views from "./data/Views.ts"
-import { type Get, limits, type List, reply, type Sent, type Watch } from "./Messages.ts"
+import { type Get, limits, type List, reply, type Watch } from "./Messages.ts"
 import { type State, type Step, tableOf, timeOf, type Watcher } from "./State.ts"
-
-/** Further long polls are answered at once, and their clients poll. */
-const maxWatchers = 1024
-
-/** A long poll ends this long before the node's deadline for replies, because its timer may be late. */
-const replyMarginMs = 250
 
 /** A page ends after this many keys, even if none of them shows anything. */
 export const maxScannedKeys = 20_000
@@ -99,8 +92,8 @@ export const onWatch = (
   const from = parseCursor(cursor)
   if (from === undefined || from.process !== state.process?.id)
     return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null })]]
-  const waitMs = state.watchers.length < maxWatchers ? wait_ms : 0
-  const deadlineMs = Math.min(env.now + waitMs, (request.replyBy ?? Infinity) - replyMarginMs)
+  const waitMs = state.watchers.length < LongPolls.maxWaiting ? wait_ms : 0
+  const deadlineMs = LongPolls.deadlineOf(request, waitMs, env)
   return [
     {
       ...state,
@@ -123,21 +116,15 @@ export const dueMs = (state: State): number =>
 /** Answers the long polls that have news, or whose time is up at `nowMs`, until the step's budget is spent. */
 export const answerDue = (state: State, nowMs: number): Step => {
   if (dueMs(state) > nowMs) return [state, []]
-  const outputs: Array<Output<Sent>> = []
-  let leftBytes = nowMs === Infinity ? Infinity : maxAnswerBytesPerStep
-  const watchers = state.watchers.flatMap((watcher) => {
-    if (leftBytes <= 0) return [{ ...watcher, notBeforeMs: nowMs + 1 }]
+  const [watchers, outputs] = LongPolls.answerWithinBudget(state.watchers, nowMs, (watcher) => {
     const { changes, next } = poll(state, watcher)
     const waits = changes.length === 0 && watcher.deadlineMs > nowMs && state.gossip.delivery.drain === undefined
-    if (waits && next !== undefined) return [{ ...watcher, next }]
-    leftBytes -= byteLength(print(changes))
-    outputs.push(
-      reply(
-        { type: "map_watch_ok", changes, cursor: next === undefined ? null : cursorOf(state, next) },
-        watcher.request
-      )
-    )
-    return []
+    if (waits && next !== undefined) return { waiting: { ...watcher, next } }
+    const cursor = next === undefined ? null : cursorOf(state, next)
+    return {
+      answer: reply({ type: "map_watch_ok", changes, cursor }, watcher.request),
+      bytes: byteLength(print(changes))
+    }
   })
   return [{ ...state, watchers }, outputs]
 }
