@@ -3,30 +3,34 @@
  */
 
 /**
- * The rooms that each room may import from. A room is a folder of `src/` or of `src/harness/`; `cli` and `build` may import from all.
- * docs/ARCHITECTURE.md says what each is for.
+ * The rooms that each room may import from. A room is a folder of one of the parts `node`, `service` and `harness`; `cli` and `build`
+ * may import from all. docs/ARCHITECTURE.md says what each is for.
  *
  * @type {Readonly<Record<string, ReadonlyArray<string>>>}
  */
 const layers = {
-  text: [],
-  protocol: [],
-  node: ["protocol"],
-  transport: ["node", "protocol"],
-  journal: ["node", "protocol"],
-  services: ["node", "protocol"],
-  gossip: ["node", "protocol", "text"],
-  map: ["gossip", "node", "protocol"],
-  http: ["map", "gossip", "node", "protocol"],
-  promises: ["map", "protocol"],
-  planning: ["gossip"],
+  "node/text": [],
+  "node/protocol": [],
+  "node/runtime": ["protocol"],
+  "node/kv": ["runtime", "protocol"],
+  "node/gossip": ["runtime", "protocol", "text"],
+  "node/planning": ["gossip"],
+  service: ["nats", "journal", "map", "gossip", "runtime", "protocol", "text"],
+  "service/nats": ["runtime", "protocol"],
+  "service/journal": ["runtime", "protocol"],
+  "service/map": ["gossip", "runtime", "protocol"],
+  "service/http": ["map", "gossip", "runtime", "protocol"],
+  "service/metrics": ["map", "gossip", "runtime", "protocol"],
+  "service/client": ["nats", "map", "gossip", "runtime", "protocol", "text"],
+  "service/promises": ["nats", "journal", "map", "gossip", "runtime", "protocol", "text"],
   "harness/faults": ["protocol", "text"],
   "harness/history": ["faults", "protocol"],
   "harness/checker": ["history", "faults", "map", "protocol", "text"],
-  "harness/world": ["history", "faults", "journal", "services", "node", "protocol", "text"],
+  "harness/world": ["history", "faults", "journal", "nats", "kv", "runtime", "protocol", "text"],
   "harness/workload": ["checker", "world", "history", "map", "protocol", "text"],
-  "harness/drivers": ["workload", "checker", "world", "history", "faults", "services", "node", "protocol", "text"],
-  "harness/programs": ["drivers", "workload", "checker", "history", "map", "gossip", "node", "protocol"],
+  "harness/readers": ["workload", "checker", "history", "protocol", "text"],
+  "harness/drivers": ["workload", "checker", "world", "history", "faults", "kv", "runtime", "protocol", "text"],
+  "harness/programs": ["drivers", "workload", "checker", "history", "map", "gossip", "runtime", "protocol"],
   "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
   "harness/search": [
     "report",
@@ -36,7 +40,7 @@ const layers = {
     "world",
     "history",
     "faults",
-    "services",
+    "kv",
     "protocol",
     "text"
   ],
@@ -44,9 +48,15 @@ const layers = {
 }
 
 /** @param {string} folder */
-const nameOf = (folder) => folder.replace("harness/", "")
+const nameOf = (folder) => folder.slice(folder.indexOf("/") + 1)
 
-const rooms = [...Object.keys(layers).map(nameOf), "cli", "build"]
+const rooms = [
+  ...Object.keys(layers)
+    .filter((folder) => folder !== "service")
+    .map(nameOf),
+  "cli",
+  "build"
+]
 
 const outsideSrc = { regex: "^(\\.\\./)+(docs|test)/", message: "src/ imports nothing from docs/ or test/." }
 
@@ -54,7 +64,7 @@ const outsideSrc = { regex: "^(\\.\\./)+(docs|test)/", message: "src/ imports no
 const restrictImports = ([folder, allowed]) => {
   const forbidden = rooms.filter((room) => room !== nameOf(folder) && !allowed.includes(room))
   // Only modules count: the pages also import texts from the folder build/ beside src/.
-  const regex = `^(\\.\\./)+(harness/)?(${forbidden.join("|")})/.*\\.ts$`
+  const regex = `^(\\.\\./)+(\\w+/)?(${forbidden.join("|")})/.*\\.ts$`
   const message = `${folder}/ may import from: ${allowed.join(", ") || "no other room"}. The table is in .oxlintrc.mjs.`
   return {
     files: [`src/${folder}/**`],

@@ -21,27 +21,27 @@ import * as References from "effect/References"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
-import * as GossipNode from "./gossip/Gossip.ts"
-import * as Parts from "./gossip/Parts.ts"
-import * as Settings from "./gossip/Settings.ts"
-import { outOfMemory } from "./gossip/transitions/Pull.ts"
-import * as FileJournal from "./journal/FileJournal.ts"
-import { ReplicatedMap } from "./map/ReplicatedMap.ts"
-import * as Node from "./node/Node.ts"
-import { Self } from "./node/Self.ts"
-import { Undelivered } from "./node/Shutdown.ts"
-import * as State from "./node/State.ts"
-import * as SharedMap from "./promises/Map.ts"
-import * as Issue from "./protocol/Issue.ts"
-import { Value } from "./protocol/Value.ts"
-import * as Range from "./text/Range.ts"
-import { withEnvironment } from "./transport/nats/Options.ts"
-import * as NatsTransport from "./transport/NatsTransport.ts"
-import * as StandaloneTransport from "./transport/StandaloneTransport.ts"
+import * as GossipNode from "./node/gossip/Gossip.ts"
+import * as Parts from "./node/gossip/Parts.ts"
+import * as Settings from "./node/gossip/Settings.ts"
+import { outOfMemory } from "./node/gossip/transitions/Pull.ts"
+import * as FileJournal from "./service/journal/FileJournal.ts"
+import { ReplicatedMap } from "./service/map/ReplicatedMap.ts"
+import * as Node from "./node/runtime/Node.ts"
+import { Self } from "./node/runtime/Self.ts"
+import { Undelivered } from "./node/runtime/Shutdown.ts"
+import * as State from "./node/runtime/State.ts"
+import * as SharedMap from "./service/promises/Map.ts"
+import * as Issue from "./node/protocol/Issue.ts"
+import { Value } from "./node/protocol/Value.ts"
+import * as Range from "./node/text/Range.ts"
+import { withEnvironment } from "./service/nats/Options.ts"
+import * as NatsTransport from "./service/nats/NatsTransport.ts"
+import * as StandaloneTransport from "./service/StandaloneTransport.ts"
 
-export type { Status } from "./gossip/Gossip.ts"
-export type { Change, Entry, RemoveOptions } from "./map/ReplicatedMap.ts"
-export type { Announcement, PutOptions, SharedMap } from "./promises/Map.ts"
+export type { Status } from "./node/gossip/Gossip.ts"
+export type { Change, Entry, RemoveOptions } from "./service/map/ReplicatedMap.ts"
+export type { Announcement, PutOptions, SharedMap } from "./service/promises/Map.ts"
 
 /**
  * Which cluster to join, and how.
@@ -216,7 +216,7 @@ const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
 /** Loaded only for nodes with a journal. */
 const files = Layer.unwrap(
   Effect.map(
-    Effect.promise(() => import("./journal/NodeFiles.ts")),
+    Effect.promise(() => import("./service/journal/NodeFiles.ts")),
     ({ layer }) => layer
   )
 )

@@ -45,8 +45,8 @@ const page = Effect.promise(() =>
 
 NodeRuntime.runMain(
   Effect.all([
-    inline("dist/lib/journal/NodeFiles.js", "node"),
-    inline("dist/lib/map/data/SortedMap.js", "browser"),
+    inline("dist/lib/service/journal/NodeFiles.js", "node"),
+    inline("dist/lib/service/map/data/SortedMap.js", "browser"),
     page
   ])
 )

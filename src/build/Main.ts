@@ -98,9 +98,9 @@ const executable = bundle({
     "cli/Node": "src/cli/node/Node.ts",
     "cli/Main": "src/cli/Main.ts",
     "cli/Thread": "src/cli/runs/Thread.ts",
-    "cli/Nats": "src/transport/nats/Client.ts",
-    "cli/Exporters": "src/cli/metrics/Exporters.ts",
-    "cli/Http": "src/http/Server.ts"
+    "cli/Nats": "src/service/nats/Client.ts",
+    "cli/Exporters": "src/service/metrics/Exporters.ts",
+    "cli/Http": "src/service/http/Server.ts"
   },
   plugins: [externalizeLazy],
   // The lazy bundles are CommonJS too. With `require`, Node need not start its ES module loader and scan them for

@@ -9,7 +9,7 @@ import type * as CliError from "effect/cli/CliError"
 import * as CliOutput from "effect/cli/CliOutput"
 import * as Command from "effect/cli/Command"
 import manifest from "../../package.json" with { type: "json" }
-import * as Words from "../text/Words.ts"
+import * as Words from "../node/text/Words.ts"
 import * as Completion from "./flags/Completion.ts"
 import * as Storage from "./node/Storage.ts"
 import * as Flags from "./flags/Flags.ts"

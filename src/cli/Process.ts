@@ -17,8 +17,8 @@ import * as Result from "effect/Result"
 import * as Runtime from "effect/Runtime"
 import * as Schema from "effect/Schema"
 import type * as Stdio from "effect/Stdio"
-import * as Issue from "../protocol/Issue.ts"
-import { quote } from "../text/Shell.ts"
+import * as Issue from "../node/protocol/Issue.ts"
+import { quote } from "../node/text/Shell.ts"
 
 /** A usage error: exit code 2. The message names the flag or variable and the values that it accepts. */
 export class UsageError extends Data.TaggedError("UsageError")<{ readonly message: string }> {

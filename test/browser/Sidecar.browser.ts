@@ -4,7 +4,7 @@
 import { createServer } from "node:http"
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { standalone } from "../http/Sidecar.ts"
+import { standalone } from "../service/http/Sidecar.ts"
 import { freePort } from "../nats/Servers.ts"
 import { live } from "../process/Executable.ts"
 import { Chromium, emptyPage } from "./Chromium.ts"

@@ -6,9 +6,9 @@ import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
-import { Fingerprints } from "../../src/cli/client/Fingerprints.ts"
+import { Fingerprints } from "../../src/service/client/Fingerprints.ts"
 import { parse, split } from "../../src/cli/client/ValueLines.ts"
-import { key } from "../../src/protocol/Value.ts"
+import { key } from "../../src/node/protocol/Value.ts"
 import { parseArgument } from "../../src/cli/client/ValueInput.ts"
 
 describe("the value of broadcast", () => {

@@ -11,13 +11,13 @@ const foldersIn = (folder: string) =>
     .filter((entry) => entry.isDirectory())
     .map(({ name }) => `${folder}/${name}`)
 
-const folders = foldersIn("src").flatMap((folder) => (folder === "src/harness" ? foldersIn(folder) : [folder]))
+const folders = [...["src/node", "src/service", "src/harness"].flatMap(foldersIn), "src/cli", "src/build"]
 
 const captures = (file: string, pattern: RegExp) =>
   [...readFileSync(`${root}/${file}`, "utf8").matchAll(pattern)].map(([, captured]) => captured)
 
 describe("the page on the architecture", () => {
-  it("the architecture page lists every top-level folder of src and of the harness", () => {
+  it("the architecture page lists every folder of the node, the service and the harness", () => {
     assert.sameMembers(captures("docs/ARCHITECTURE.md", /\[`(src\/[\w/]+)`\]/g), folders)
   })
 

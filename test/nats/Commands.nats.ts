@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
-import * as Connection from "../../src/transport/nats/Connection.ts"
+import * as Connection from "../../src/service/nats/Connection.ts"
 import { live, run as runExecutable, start } from "../process/Executable.ts"
 import { client, cluster, node, run, server } from "./Servers.ts"
 

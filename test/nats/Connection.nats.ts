@@ -6,7 +6,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import * as ChildProcess from "effect/process/ChildProcess"
-import * as Connection from "../../src/transport/nats/Connection.ts"
+import * as Connection from "../../src/service/nats/Connection.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { freePort, server, servers } from "./Servers.ts"
 

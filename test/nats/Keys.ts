@@ -4,8 +4,8 @@
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
-import { AnnounceOk, type Entry, GetOk, ListOk, PutOk, RemoveOk } from "../../src/map/Messages.ts"
-import type { Value } from "../../src/protocol/Value.ts"
+import { AnnounceOk, type Entry, GetOk, ListOk, PutOk, RemoveOk } from "../../src/service/map/Messages.ts"
+import type { Value } from "../../src/node/protocol/Value.ts"
 import { spawn } from "../process/Executable.ts"
 import { client, cluster, NotYet, pollSchedule } from "./Servers.ts"
 

@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { join } from "../../src/promises.ts"
-import * as Connection from "../../src/transport/nats/Connection.ts"
+import * as Connection from "../../src/service/nats/Connection.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { node, pollSchedule, run, server } from "./Servers.ts"
 

@@ -7,7 +7,7 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { type Gossip, join, type Options } from "../../src/promises.ts"
-import type { Value } from "../../src/protocol/Value.ts"
+import type { Value } from "../../src/node/protocol/Value.ts"
 import { client, cluster, server } from "./Servers.ts"
 
 /** An application's value type. Unlike the JSON type, it has no index signature. */

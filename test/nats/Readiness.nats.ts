@@ -7,7 +7,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import { join, type Member } from "../../src/promises.ts"
-import { blocklist } from "../gossip/Sets.ts"
+import { blocklist } from "../node/gossip/Sets.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { client, cluster, freePort, node, pollSchedule, server } from "./Servers.ts"
 

@@ -6,7 +6,7 @@ import * as FileSystem from "effect/FileSystem"
 import { constVoid } from "effect/Function"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
-import { BroadcastOk } from "../../src/protocol/Broadcast.ts"
+import { BroadcastOk } from "../../src/node/protocol/Broadcast.ts"
 import { emptyFolder, live, start } from "../process/Executable.ts"
 import { client, cluster, node, run, server } from "./Servers.ts"
 

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import { assertProblem, serve, until } from "../http/Sidecar.ts"
+import { assertProblem, serve, until } from "../service/http/Sidecar.ts"
 import { emptyFolder, live } from "../process/Executable.ts"
 import { cluster, pollSchedule, server } from "./Servers.ts"
 

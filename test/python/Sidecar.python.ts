@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { serve, standalone } from "../http/Sidecar.ts"
+import { serve, standalone } from "../service/http/Sidecar.ts"
 import { linesOf, live, root } from "../process/Executable.ts"
 
 const python = Effect.fnUntraced(function* (url: string, ...args: ReadonlyArray<string>) {

@@ -4,10 +4,10 @@
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import * as Flag from "effect/cli/Flag"
-import * as Message from "../../protocol/Message.ts"
-import { Values } from "../../protocol/Value.ts"
-import * as Connection from "../../transport/nats/Connection.ts"
-import * as Requests from "../../transport/nats/Requests.ts"
+import * as Message from "../../node/protocol/Message.ts"
+import { Values } from "../../node/protocol/Value.ts"
+import * as Connection from "../../service/nats/Connection.ts"
+import * as Requests from "../../service/nats/Requests.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
 import * as Process from "../Process.ts"
@@ -27,7 +27,7 @@ export const flags = Flags.parsers({
 })
 
 /** Sends requests to the nodes of a cluster. */
-export type Client = ReturnType<typeof Requests.make>
+export type Client = Requests.Client
 
 /** The sender name in these commands' subjects, to which NATS permissions refer. */
 const self = "cli"

@@ -4,11 +4,11 @@
 import * as Effect from "effect/Effect"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
-import { readValue } from "../../protocol/Literals.ts"
-import type { Value } from "../../protocol/Value.ts"
-import * as Words from "../../text/Words.ts"
+import { readValue } from "../../node/protocol/Literals.ts"
+import type { Value } from "../../node/protocol/Value.ts"
+import * as Words from "../../node/text/Words.ts"
+import { forNodes } from "../../service/client/RequestJson.ts"
 import * as Process from "../Process.ts"
-import * as ValueLines from "./ValueLines.ts"
 
 /** Quotes a string as JSON, and that for the shell. */
 const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
@@ -17,7 +17,7 @@ const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'"
 export const parseArgument = (text: string): Effect.Effect<Value, Process.UsageError> =>
   Effect.fromResult(
     readValue(
-      ValueLines.forNodes(text),
+      forNodes(text),
       "VALUE",
       `VALUE: must be JSON, quoted for the shell; a text is written as ${quoted(text)}`
     )
@@ -43,7 +43,7 @@ export const readInput = Effect.gen(function* () {
     catch: () => invalidInput("is not UTF-8")
   })
   return yield* Effect.mapError(
-    Effect.fromResult(readValue(ValueLines.forNodes(text), "VALUE", "must be one JSON value")),
+    Effect.fromResult(readValue(forNodes(text), "VALUE", "must be one JSON value")),
     invalidInput
   )
 })

@@ -9,16 +9,17 @@ import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
-import { BroadcastOk } from "../../protocol/Broadcast.ts"
-import type { Value } from "../../protocol/Value.ts"
-import * as Words from "../../text/Words.ts"
+import { BroadcastOk } from "../../node/protocol/Broadcast.ts"
+import type { Value } from "../../node/protocol/Value.ts"
+import * as Words from "../../node/text/Words.ts"
+import { forRequest } from "../../service/client/RequestJson.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as ValueInput from "../client/ValueInput.ts"
 import * as ValueLines from "../client/ValueLines.ts"
 import * as Process from "../Process.ts"
 
 const callFor = (value: Value) => ({
-  request: { type: "broadcast", message: ValueLines.forRequest(value) },
+  request: { type: "broadcast", message: forRequest(value) },
   reply: BroadcastOk
 })
 

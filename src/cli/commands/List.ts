@@ -6,10 +6,10 @@ import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
-import type { Entry } from "../../map/Messages.ts"
+import type { Entry } from "../../service/map/Messages.ts"
 import * as Cluster from "../client/Cluster.ts"
-import * as Calls from "../client/map/Calls.ts"
-import * as Nodes from "../client/map/Nodes.ts"
+import * as Calls from "../../service/client/map/Calls.ts"
+import * as Nodes from "../../service/client/map/Nodes.ts"
 import * as ValueLines from "../client/ValueLines.ts"
 
 /** Keys are sorted the same way on all nodes, so paging can fail over to any of them. */

@@ -3,10 +3,10 @@
  */
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
-import * as Words from "../../text/Words.ts"
+import * as Words from "../../node/text/Words.ts"
 import * as Cluster from "../client/Cluster.ts"
-import * as Key from "../client/map/Key.ts"
-import * as Write from "../client/map/Write.ts"
+import * as Key from "../client/Key.ts"
+import * as Write from "../../service/client/map/Write.ts"
 import * as ValueLines from "../client/ValueLines.ts"
 import * as Process from "../Process.ts"
 

@@ -4,10 +4,10 @@
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
-import * as Settings from "../../gossip/Settings.ts"
-import * as Words from "../../text/Words.ts"
+import * as Settings from "../../node/gossip/Settings.ts"
+import * as Words from "../../node/text/Words.ts"
 import * as Cluster from "../client/Cluster.ts"
-import { getStatus, isComplete, type Status, unanswered } from "../client/Statuses.ts"
+import { getStatus, isComplete, type Status, unanswered } from "../../service/client/Statuses.ts"
 import * as Flags from "../flags/Flags.ts"
 
 const describeMeeting = ({ meeting: { confirmed } }: Status, now: number): string =>

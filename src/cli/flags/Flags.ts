@@ -9,8 +9,8 @@ import * as Schema from "effect/Schema"
 import * as Struct from "effect/Struct"
 import * as CliError from "effect/cli/CliError"
 import * as Flag from "effect/cli/Flag"
-import * as Issue from "../../protocol/Issue.ts"
-import * as Range from "../../text/Range.ts"
+import * as Issue from "../../node/protocol/Issue.ts"
+import * as Range from "../../node/text/Range.ts"
 import * as Process from "../Process.ts"
 
 /** The documentation of a flag. */

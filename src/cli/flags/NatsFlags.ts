@@ -5,7 +5,7 @@ import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import * as CliError from "effect/cli/CliError"
 import * as Flag from "effect/cli/Flag"
-import { type Options as ConnectionOptions, variables } from "../../transport/nats/Options.ts"
+import { type Options as ConnectionOptions, variables } from "../../service/nats/Options.ts"
 import * as Flags from "./Flags.ts"
 
 const text = (name: string, metavar: string) => Flags.last(Flag.String(name)).pipe(Flag.withMetavar(metavar))

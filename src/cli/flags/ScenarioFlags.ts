@@ -10,9 +10,9 @@ import * as Flag from "effect/cli/Flag"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import { flagOf, msPerUnit } from "../../harness/playground/Flags.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
-import * as Issue from "../../protocol/Issue.ts"
-import * as Range from "../../text/Range.ts"
-import { quote } from "../../text/Shell.ts"
+import * as Issue from "../../node/protocol/Issue.ts"
+import * as Range from "../../node/text/Range.ts"
+import { quote } from "../../node/text/Shell.ts"
 import * as Flags from "./Flags.ts"
 
 const { defaults, ranges } = Scenario

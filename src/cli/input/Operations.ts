@@ -12,11 +12,11 @@ import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import type * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Process from "../Process.ts"
-import * as Invalid from "./history/Invalid.ts"
-import * as Numbers from "./history/Numbers.ts"
-import * as Reader from "./history/Reader.ts"
-import * as Restore from "./history/Restore.ts"
-import * as RunFolder from "./history/RunFolder.ts"
+import * as Invalid from "../../harness/readers/Invalid.ts"
+import * as Numbers from "../../harness/readers/Numbers.ts"
+import * as Reader from "../../harness/readers/Reader.ts"
+import * as Restore from "../../harness/readers/Restore.ts"
+import * as RunFolder from "../../harness/readers/RunFolder.ts"
 
 /** A history that is ready to be checked. */
 export interface Loaded extends Restore.Restored {
@@ -64,18 +64,21 @@ const openStandardInput = Effect.fnUntraced(function* (isNamed: boolean) {
   return input
 })
 
-const openPath = Effect.fnUntraced(function* (path: string) {
-  const fs = yield* FileSystem.FileSystem
-  const { size, type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
-  const isFolder = type === "Directory"
-  const file = isFolder ? yield* RunFolder.findHistory(path) : path
-  // A file is judged by itself. But an empty one does not show its workload.
-  const usesFolder = isFolder || (type === "File" && size === 0n)
-  const run = usesFolder ? yield* RunFolder.describe(file) : undefined
-  const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
-  const input: Input = { source: file, bytes: streamFile(file), run: isFolder ? run : undefined, workload }
-  return input
-})
+const openPath = Effect.fnUntraced(
+  function* (path: string) {
+    const fs = yield* FileSystem.FileSystem
+    const { size, type } = yield* Effect.mapError(fs.stat(path), (error) => refuse(path, toInvalid(error)))
+    const isFolder = type === "Directory"
+    const file = isFolder ? yield* RunFolder.findHistory(path) : path
+    // A file is judged by itself. But an empty one does not show its workload.
+    const usesFolder = isFolder || (type === "File" && size === 0n)
+    const run = usesFolder ? yield* RunFolder.describe(file) : undefined
+    const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
+    const input: Input = { source: file, bytes: streamFile(file), run: isFolder ? run : undefined, workload }
+    return input
+  },
+  Effect.catchTag("FolderError", ({ message }) => new Process.UsageError({ message }))
+)
 
 /** Reads a history; from standard input if the path is `-` or absent. Without `given`, it finds out the workload. */
 export const load = Effect.fnUntraced(function* (path: Option.Option<string>, given: Workloads.Name | undefined) {

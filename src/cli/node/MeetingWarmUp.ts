@@ -14,12 +14,12 @@ import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
 import * as References from "effect/References"
 import * as Stream from "effect/Stream"
-import { parts } from "../../gossip/Parts.ts"
-import * as Journal from "../../node/Journal.ts"
-import * as Node from "../../node/Node.ts"
-import * as Self from "../../node/Self.ts"
-import { Transport } from "../../node/Transport.ts"
-import { printer } from "../../protocol/Wire.ts"
+import { parts } from "../../node/gossip/Parts.ts"
+import * as Journal from "../../node/runtime/Journal.ts"
+import * as Node from "../../node/runtime/Node.ts"
+import * as Self from "../../node/runtime/Self.ts"
+import { Transport } from "../../node/runtime/Transport.ts"
+import { printer } from "../../node/protocol/Wire.ts"
 
 const names = Array.from({ length: 25 }, (_, index) => `n${index}`)
 

@@ -7,8 +7,8 @@ import * as Predicate from "effect/Predicate"
 import * as Redacted from "effect/Redacted"
 import * as References from "effect/References"
 import manifest from "../../../package.json" with { type: "json" }
-import * as Backend from "../../http/Backend.ts"
-import { isLoopback } from "../../http/Loopback.ts"
+import * as Backend from "../../service/http/Backend.ts"
+import { isLoopback } from "../../service/http/Loopback.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
 
@@ -96,7 +96,7 @@ export const serve = Effect.fnUntraced(function* ({ host, port, token }: Options
   }
   yield* Effect.acquireRelease(
     Effect.tryPromise({
-      try: async () => (await import("../../http/Server.ts")).open(options),
+      try: async () => (await import("../../service/http/Server.ts")).open(options),
       catch: (error) => usage(`--http-port ${port}: ${Predicate.isError(error) ? error.message : String(error)}`)
     }),
     // The server's own grace period is shorter. This bounds the withdrawal of an announcement that waits for a failed

@@ -2,7 +2,7 @@
  * `--data`: a node with a journal.
  */
 import * as Effect from "effect/Effect"
-import * as FileJournal from "../../journal/FileJournal.ts"
+import * as FileJournal from "../../service/journal/FileJournal.ts"
 import * as Node from "./Node.ts"
 import * as Process from "../Process.ts"
 

@@ -5,9 +5,9 @@ import * as FileSystem from "effect/FileSystem"
 import type * as PlatformError from "effect/PlatformError"
 import * as Predicate from "effect/Predicate"
 import * as Runtime from "effect/Runtime"
-import * as Folders from "../../journal/Folders.ts"
+import * as Folders from "../../service/journal/Folders.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
-import * as Words from "../../text/Words.ts"
+import * as Words from "../../node/text/Words.ts"
 import * as RunFiles from "./RunFiles.ts"
 
 /** The output cannot be written, or would overwrite earlier runs: exit code 3. The message needs no stack trace. */

@@ -9,8 +9,8 @@ import * as Path from "effect/Path"
 import * as Predicate from "effect/Predicate"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
-import * as Lines from "../../protocol/Lines.ts"
-import type { NodeId } from "../../protocol/Message.ts"
+import * as Lines from "../../node/protocol/Lines.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 
 /** The subfolder for the logs, within the folder of the run. */
 const name = "node-logs"

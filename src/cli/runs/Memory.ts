@@ -7,9 +7,9 @@
  */
 import { getHeapStatistics } from "node:v8"
 import * as Effect from "effect/Effect"
-import type * as Settings from "../../gossip/Settings.ts"
+import type * as Settings from "../../node/gossip/Settings.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
-import { number, size } from "../../text/Words.ts"
+import { number, size } from "../../node/text/Words.ts"
 import { UsageError } from "../Process.ts"
 
 /** Bytes per item, measured in broadcast runs with 5 to 2,000 nodes. */

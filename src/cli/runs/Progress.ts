@@ -10,7 +10,7 @@ import * as Ref from "effect/Ref"
 import * as Schedule from "effect/Schedule"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
-import * as Words from "../../text/Words.ts"
+import * as Words from "../../node/text/Words.ts"
 import type * as Scenario from "../../harness/drivers/Scenario.ts"
 import type * as Simulation from "../../harness/drivers/simulation/Simulation.ts"
 

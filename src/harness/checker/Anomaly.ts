@@ -3,9 +3,9 @@
  */
 import * as Arr from "effect/Array"
 import type { Operation } from "../history/History.ts"
-import { print } from "../../protocol/JsonText.ts"
-import type { Value } from "../../protocol/Value.ts"
-import * as Words from "../../text/Words.ts"
+import { print } from "../../node/protocol/JsonText.ts"
+import type { Value } from "../../node/protocol/Value.ts"
+import * as Words from "../../node/text/Words.ts"
 import * as Finding from "./Finding.ts"
 
 /**

@@ -2,7 +2,7 @@
  * Formats defects for verdicts and reports.
  */
 import type { Defect, History } from "../history/History.ts"
-import { number } from "../../text/Words.ts"
+import { number } from "../../node/text/Words.ts"
 import * as Finding from "./Finding.ts"
 
 /** Formats where a defect occurred, with the sender of the message that triggered it, if any. */

@@ -5,7 +5,7 @@
 import * as Arr from "effect/Array"
 import { type History, left, type Operation } from "../history/History.ts"
 import * as Unanswered from "../history/Unanswered.ts"
-import * as Words from "../../text/Words.ts"
+import * as Words from "../../node/text/Words.ts"
 import * as Finding from "./Finding.ts"
 
 /** Why an operation did not succeed. A client crash is part of some workloads, and sends no request. */

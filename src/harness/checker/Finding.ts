@@ -3,8 +3,8 @@
  * evidence from them.
  */
 import * as Arr from "effect/Array"
-import type { NodeId } from "../../protocol/Message.ts"
-import type { Value } from "../../protocol/Value.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import type { Value } from "../../node/protocol/Value.ts"
 import type { Operation } from "../history/History.ts"
 
 /**

@@ -3,7 +3,7 @@
  * nothing about such a fault.
  */
 import * as Arr from "effect/Array"
-import { plural, shortList } from "../../text/Words.ts"
+import { plural, shortList } from "../../node/text/Words.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type History, type Transmission } from "../history/History.ts"
 import { keyOf, type MessageFate } from "../history/Inputs.ts"

@@ -2,7 +2,7 @@
  * Nodes that dropped out of a run: they failed and aborted it, or their output was no longer read.
  */
 import type { Failure, History, Operation, Silence } from "../history/History.ts"
-import { number } from "../../text/Words.ts"
+import { number } from "../../node/text/Words.ts"
 import * as Finding from "./Finding.ts"
 
 /** Formats a node failure that aborted the run. */

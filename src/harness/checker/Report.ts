@@ -7,7 +7,7 @@
  * @since 0.1.0
  */
 import * as Predicate from "effect/Predicate"
-import type { Broadcast, BroadcastOk, Read, ReadOk } from "../../protocol/Broadcast.ts"
+import type { Broadcast, BroadcastOk, Read, ReadOk } from "../../node/protocol/Broadcast.ts"
 import * as Propagation from "./propagation/Propagation.ts"
 import * as Forgotten from "./set/Forgotten.ts"
 import type { History, Operation } from "../history/History.ts"

@@ -14,7 +14,7 @@ import type { IneffectiveFault } from "./IneffectiveFaults.ts"
 import { formatFailure, formatSilence } from "./NodeFailures.ts"
 import { type Quantiles, quantiles } from "./Quantiles.ts"
 import { explainNeverSucceeded } from "./Failures.ts"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import {
   betweenServers,
   type Defect,
@@ -24,7 +24,7 @@ import {
   type Transmission
 } from "../history/History.ts"
 import { timedOut } from "../history/Unanswered.ts"
-import { number, percent } from "../../text/Words.ts"
+import { number, percent } from "../../node/text/Words.ts"
 
 export type { Finding, OperationRef } from "./Finding.ts"
 export type { IneffectiveFault } from "./IneffectiveFaults.ts"

@@ -6,7 +6,7 @@
  */
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import type * as Fault from "../faults/Fault.ts"
 import type { History, Operation } from "../history/History.ts"
 import { defaultId, type TimedFault } from "../history/Inputs.ts"

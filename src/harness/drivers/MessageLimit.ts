@@ -1,8 +1,8 @@
 /**
  * Aborts a run whose nodes send messages without end. Virtual time may then never reach the end of the run.
  */
-import type { NodeId } from "../../protocol/Message.ts"
-import { number } from "../../text/Words.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import { number } from "../../node/text/Words.ts"
 import type { Failure, History, Operation } from "../history/History.ts"
 import type { Tap } from "../world/Network.ts"
 

@@ -6,7 +6,7 @@
  */
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
-import type { NodeId, WireBody } from "../../protocol/Message.ts"
+import type { NodeId, WireBody } from "../../node/protocol/Message.ts"
 import type { Operation } from "../history/History.ts"
 import { type Cause, type ClientRequest, defaultId } from "../history/Inputs.ts"
 import * as Workload from "../workload/Workload.ts"

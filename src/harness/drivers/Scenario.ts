@@ -16,8 +16,8 @@ import * as Faults from "../faults/Fault.ts"
 import * as Latency from "../world/Latency.ts"
 import * as NodeNames from "../world/NodeNames.ts"
 import * as Topologies from "../world/Topology.ts"
-import type { NodeId } from "../../protocol/Message.ts"
-import * as Range from "../../text/Range.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import * as Range from "../../node/text/Range.ts"
 
 export type { Cause, ClientRequest, MessageFate, MessageName, TimedFault, TimedRequest } from "../history/Inputs.ts"
 

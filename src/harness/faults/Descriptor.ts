@@ -2,8 +2,8 @@
  * The interface that every kind of fault implements: its description, the nodes it names, and how to inject it.
  */
 import type * as Schema from "effect/Schema"
-import type { NodeId } from "../../protocol/Message.ts"
-import { abbreviate } from "../../text/Words.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import { abbreviate } from "../../node/text/Words.ts"
 import type { Impact } from "./Impact.ts"
 import type { Injector, Undo } from "./Injector.ts"
 

@@ -2,7 +2,7 @@
  * Duplication: a fraction of the messages between nodes is delivered twice.
  */
 import * as Schema from "effect/Schema"
-import { percent } from "../../text/Words.ts"
+import { percent } from "../../node/text/Words.ts"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import type { Draw } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"

@@ -5,7 +5,7 @@
 import * as Data from "effect/Data"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Amnesia from "./Amnesia.ts"
 import * as Clock from "./Clock.ts"
 import * as Crash from "./Crash.ts"

@@ -1,8 +1,8 @@
 /**
  * The impact of a fault: whom it affected and how, short enough for a label.
  */
-import type { NodeId } from "../../protocol/Message.ts"
-import { list, number } from "../../text/Words.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import { list, number } from "../../node/text/Words.ts"
 
 /** Whom a fault affected, and how. */
 export interface Impact {

@@ -7,7 +7,7 @@
  * - A node that is paused or crashed twice continues when both faults have ended. It loses its state if either was
  *   amnesia or a join. Otherwise, of two backups it gets the older.
  */
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 
 /** Heals a fault. */
 export type Undo = () => void

@@ -5,7 +5,7 @@
 import { constTrue } from "effect/Function"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import { randomInt } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"

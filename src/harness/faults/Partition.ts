@@ -5,7 +5,7 @@
  * two halves, or a majorities ring.
  */
 import * as Schema from "effect/Schema"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
 import { randomInt, type Draw, shuffle, split } from "./Sampling.ts"
 import * as MajoritiesRing from "./MajoritiesRing.ts"

@@ -2,7 +2,7 @@
  * Reordering: each message between nodes gets a random extra delay of up to `jitter` ms, so later ones can overtake it.
  */
 import * as Schema from "effect/Schema"
-import { number } from "../../text/Words.ts"
+import { number } from "../../node/text/Words.ts"
 import type { Descriptor, TypeOf } from "./Descriptor.ts"
 import type { Draw } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"

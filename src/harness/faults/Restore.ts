@@ -2,7 +2,7 @@
  * Restore: nodes are killed, and restart from an old backup of their disks. A backup has what was synced when it was taken.
  */
 import * as Schema from "effect/Schema"
-import { number } from "../../text/Words.ts"
+import { number } from "../../node/text/Words.ts"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
 import { type Draw, randomInt, sampleTargets } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"

@@ -2,7 +2,7 @@
  * Random sampling for the nemesis: which nodes a fault targets, and how severe it is.
  */
 import type * as Random from "effect/Random"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 
 /** The scenario settings that determine how severe faults are. */
 export interface Severity {

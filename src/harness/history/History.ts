@@ -6,7 +6,7 @@
  * @since 0.1.0
  */
 import * as Data from "effect/Data"
-import type { NodeId, Tagged } from "../../protocol/Message.ts"
+import type { NodeId, Tagged } from "../../node/protocol/Message.ts"
 import type * as Clock from "../faults/Clock.ts"
 import type * as Faults from "../faults/Fault.ts"
 import type { Cause, Inputs } from "./Inputs.ts"

@@ -4,7 +4,7 @@
  *
  * Times are in ms since the start of the workload.
  */
-import type { NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
+import type { NodeId, Tagged, WireBody } from "../../node/protocol/Message.ts"
 import type { Fault } from "../faults/Fault.ts"
 
 /**

@@ -7,10 +7,10 @@
  * its own prefix. The sharing is invisible: a getter returns each reply's full list.
  */
 import * as Result from "effect/Result"
-import type { Unreadable } from "../../protocol/Lines.ts"
-import { keepDigits } from "../../protocol/Literals.ts"
-import type { Tagged } from "../../protocol/Message.ts"
-import * as Wire from "../../protocol/Wire.ts"
+import type { Unreadable } from "../../node/protocol/Lines.ts"
+import { keepDigits } from "../../node/protocol/Literals.ts"
+import type { Tagged } from "../../node/protocol/Message.ts"
+import * as Wire from "../../node/protocol/Wire.ts"
 import { beginsWith, findListSpan } from "./TextPool.ts"
 
 /** A view of the list in a reply, which may be a prefix of an array that is shared with later replies. */

@@ -2,9 +2,9 @@
  * Diagnoses client timeouts. Often the node did write a reply, but a malformed or late one.
  */
 import * as Result from "effect/Result"
-import { print } from "../../protocol/JsonText.ts"
-import { keepDigits } from "../../protocol/Literals.ts"
-import * as Wire from "../../protocol/Wire.ts"
+import { print } from "../../node/protocol/JsonText.ts"
+import { keepDigits } from "../../node/protocol/Literals.ts"
+import * as Wire from "../../node/protocol/Wire.ts"
 import type { History, Operation, Transmission } from "./History.ts"
 
 /** The `reason` of an operation that timed out. */

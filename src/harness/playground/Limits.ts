@@ -2,7 +2,7 @@
  * The limits of a run in the playground. A link may ask for anything, and a tab that draws too much stops responding.
  */
 import * as Effect from "effect/Effect"
-import { number } from "../../text/Words.ts"
+import { number } from "../../node/text/Words.ts"
 import type { Scenario } from "../drivers/Scenario.ts"
 import type { History } from "../history/History.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"

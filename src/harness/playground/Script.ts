@@ -5,10 +5,10 @@
 import * as Effect from "effect/Effect"
 import * as Record from "effect/Record"
 import * as Result from "effect/Result"
-import { readValue } from "../../protocol/Literals.ts"
-import type { NodeId } from "../../protocol/Message.ts"
+import { readValue } from "../../node/protocol/Literals.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
-import { list, number } from "../../text/Words.ts"
+import { list, number } from "../../node/text/Words.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import { Fault } from "../history/History.ts"
 

@@ -4,9 +4,9 @@
  */
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import { Gossip } from "../../gossip/Gossip.ts"
-import * as Handler from "../../node/Handler.ts"
-import type { Value } from "../../protocol/Value.ts"
+import { Gossip } from "../../node/gossip/Gossip.ts"
+import * as Handler from "../../node/runtime/Handler.ts"
+import type { Value } from "../../node/protocol/Value.ts"
 import * as Counter from "../workload/Counter.ts"
 import * as GSet from "../workload/GSet.ts"
 

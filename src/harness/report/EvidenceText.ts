@@ -1,7 +1,7 @@
 /**
  * Formats evidence for the terminal.
  */
-import { number, plural } from "../../text/Words.ts"
+import { number, plural } from "../../node/text/Words.ts"
 import { nameOf } from "../checker/Finding.ts"
 import type { Evidence } from "./evidence/Evidence.ts"
 import type { Step } from "./evidence/Steps.ts"

@@ -5,7 +5,7 @@
  * @module
  * @since 0.1.0
  */
-import { key, type Value } from "../../protocol/Value.ts"
+import { key, type Value } from "../../node/protocol/Value.ts"
 import { record } from "./recording/Recorder.ts"
 import type { BroadcastReport } from "../checker/Report.ts"
 import { formatTrace } from "./recording/ValueTrace.ts"

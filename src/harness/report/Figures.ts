@@ -1,7 +1,7 @@
 /**
  * Labels, explanations and number formats for the figures that checkers return.
  */
-import { number } from "../../text/Words.ts"
+import { number } from "../../node/text/Words.ts"
 
 /** The label of a figure: `in_doubt` becomes "in doubt". */
 export const label = (name: string): string => name.replaceAll("_", " ")

@@ -1,7 +1,7 @@
 /**
  * Formats what a checker found for the terminal: its problems, and the evidence for the first of them.
  */
-import { plural } from "../../text/Words.ts"
+import { plural } from "../../node/text/Words.ts"
 import type { Finding, Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
 import * as Evidence from "./evidence/Evidence.ts"

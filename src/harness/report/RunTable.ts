@@ -7,7 +7,7 @@ import * as TextReport from "./TextReport.ts"
 import { type Figure, type FigurePath, type Outline, type Summary, summarise } from "./Summary.ts"
 import * as Figures from "./Figures.ts"
 import * as Terminal from "./Terminal.ts"
-import * as Words from "../../text/Words.ts"
+import * as Words from "../../node/text/Words.ts"
 
 interface Column {
   readonly name: string

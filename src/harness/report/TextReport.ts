@@ -6,8 +6,8 @@
  */
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
-import * as Range from "../../text/Range.ts"
-import { key, type Value } from "../../protocol/Value.ts"
+import * as Range from "../../node/text/Range.ts"
+import { key, type Value } from "../../node/protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
 import * as Failures from "../checker/Failures.ts"
 import * as Forgotten from "../checker/set/Forgotten.ts"
@@ -21,7 +21,7 @@ import { descriptorOf } from "../faults/Fault.ts"
 import { left } from "../history/History.ts"
 import { formatLocation } from "../checker/Defects.ts"
 import * as Terminal from "./Terminal.ts"
-import * as Words from "../../text/Words.ts"
+import * as Words from "../../node/text/Words.ts"
 
 const { entry } = Terminal
 const { number, percent, plural, seconds } = Words

@@ -2,7 +2,7 @@
  * Edits that make a script smaller. None shortens the quiet period or moves a fault into it, so correct nodes pass the result.
  */
 import * as Struct from "effect/Struct"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import type { Fault } from "../faults/Fault.ts"
 import { nodeSeed } from "../world/MessageNames.ts"

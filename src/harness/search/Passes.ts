@@ -3,7 +3,7 @@
  * for the same reason.
  */
 import * as Struct from "effect/Struct"
-import type { WireBody } from "../../protocol/Message.ts"
+import type { WireBody } from "../../node/protocol/Message.ts"
 import { descriptorOf, type Fault } from "../faults/Fault.ts"
 import { defaultId, keyOf } from "../history/Inputs.ts"
 import * as Edits from "./Edits.ts"

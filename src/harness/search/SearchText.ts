@@ -1,7 +1,7 @@
 /**
  * Formats the result of a search for the terminal.
  */
-import * as Words from "../../text/Words.ts"
+import * as Words from "../../node/text/Words.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import type { MessageFate } from "../history/Inputs.ts"
 import * as Terminal from "../report/Terminal.ts"

@@ -2,7 +2,7 @@
  * Validates a script before it runs, so that errors name its own fields.
  */
 import * as Effect from "effect/Effect"
-import { names as serviceNames } from "../../services/Services.ts"
+import { names as serviceNames } from "../../node/kv/Services.ts"
 import * as Validation from "../drivers/Validation.ts"
 import type { Operation } from "../history/History.ts"
 import { defaultId } from "../history/Inputs.ts"

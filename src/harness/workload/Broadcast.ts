@@ -6,8 +6,8 @@
  * @since 0.1.0
  */
 import * as SetFull from "../checker/set/SetFull.ts"
-import { Broadcast, BroadcastOk, Read } from "../../protocol/Broadcast.ts"
-import * as Message from "../../protocol/Message.ts"
+import { Broadcast, BroadcastOk, Read } from "../../node/protocol/Broadcast.ts"
+import * as Message from "../../node/protocol/Message.ts"
 import { listIn } from "../history/Replies.ts"
 import { withLateReplies } from "./MaelstromClient.ts"
 import { SetContents } from "./SetContents.ts"

@@ -12,7 +12,7 @@
 import * as Schema from "effect/Schema"
 import * as CounterChecker from "../checker/counter/Counter.ts"
 import type { History, Operation } from "../history/History.ts"
-import * as Message from "../../protocol/Message.ts"
+import * as Message from "../../node/protocol/Message.ts"
 import * as Workload from "./Workload.ts"
 
 export type { CounterJudgement, LastRead } from "../checker/counter/Counter.ts"

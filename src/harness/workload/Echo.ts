@@ -5,8 +5,8 @@
  * @since 0.1.0
  */
 import * as EchoChecker from "../checker/echo/Echo.ts"
-import * as Message from "../../protocol/Message.ts"
-import { Value } from "../../protocol/Value.ts"
+import * as Message from "../../node/protocol/Message.ts"
+import { Value } from "../../node/protocol/Value.ts"
 import * as Workload from "./Workload.ts"
 
 /**

@@ -6,8 +6,8 @@
  * @since 0.1.0
  */
 import * as SetFull from "../checker/set/SetFull.ts"
-import * as Message from "../../protocol/Message.ts"
-import { Value, Values } from "../../protocol/Value.ts"
+import * as Message from "../../node/protocol/Message.ts"
+import { Value, Values } from "../../node/protocol/Value.ts"
 import { listIn } from "../history/Replies.ts"
 import { SetContents } from "./SetContents.ts"
 import * as Workload from "./Workload.ts"

@@ -2,7 +2,7 @@
  * The schema of a set's contents in the reply to a read.
  */
 import * as Schema from "effect/Schema"
-import { areValues, maxDepth, type Value } from "../../protocol/Value.ts"
+import { areValues, maxDepth, type Value } from "../../node/protocol/Value.ts"
 import { nullAsEmpty } from "./MaelstromClient.ts"
 
 /**

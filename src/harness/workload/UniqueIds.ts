@@ -5,8 +5,8 @@
  * @since 0.1.0
  */
 import * as IdsChecker from "../checker/ids/UniqueIds.ts"
-import * as Message from "../../protocol/Message.ts"
-import { Value } from "../../protocol/Value.ts"
+import * as Message from "../../node/protocol/Message.ts"
+import { Value } from "../../node/protocol/Value.ts"
 import * as Workload from "./Workload.ts"
 
 export type { Duplicate, IdsJudgement } from "../checker/ids/UniqueIds.ts"

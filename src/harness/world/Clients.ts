@@ -7,8 +7,8 @@
  */
 import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
-import type * as Message from "../../protocol/Message.ts"
-import * as Wire from "../../protocol/Wire.ts"
+import type * as Message from "../../node/protocol/Message.ts"
+import * as Wire from "../../node/protocol/Wire.ts"
 import type { Operation } from "../history/History.ts"
 import type { Cause } from "../history/Inputs.ts"
 import type { Frame } from "./Network.ts"

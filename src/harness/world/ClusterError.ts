@@ -7,9 +7,9 @@
  */
 import * as Data from "effect/Data"
 import type * as Schema from "effect/Schema"
-import { print } from "../../protocol/JsonText.ts"
-import type { NodeId } from "../../protocol/Message.ts"
-import type { Envelope, RawBody } from "../../protocol/Wire.ts"
+import { print } from "../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import type { Envelope, RawBody } from "../../node/protocol/Wire.ts"
 
 /**
  * Formats the source, destination and type of a message.

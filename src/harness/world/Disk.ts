@@ -13,7 +13,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import * as PlatformError from "effect/PlatformError"
 import type * as Random from "effect/Random"
-import { sectorBytes } from "../../journal/TornWrite.ts"
+import { sectorBytes } from "../../service/journal/TornWrite.ts"
 import type { Gate, Time } from "./Time.ts"
 
 /** A file or a folder. */

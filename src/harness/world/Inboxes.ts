@@ -5,7 +5,7 @@
  * Otherwise the reader waits until the message is due, and delivers it. Anything that arrives meanwhile waits behind
  * it, even a client's message, which has no latency.
  */
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Transmission } from "../history/History.ts"
 import type { Router, DeliveryQueue } from "./Network.ts"
 import * as Scatter from "./Scatter.ts"

@@ -3,12 +3,12 @@
  *
  * Components define invariants for their own state, which are checked here as well.
  */
-import type { Resolved } from "../../node/Registry.ts"
-import type { State } from "../../node/State.ts"
-import type { Turn } from "../../node/Turn.ts"
-import { minCallId } from "../../protocol/CallIds.ts"
-import type { NodeId } from "../../protocol/Message.ts"
-import { names } from "../../services/Services.ts"
+import type { Resolved } from "../../node/runtime/Registry.ts"
+import type { State } from "../../node/runtime/State.ts"
+import type { Turn } from "../../node/runtime/Turn.ts"
+import { minCallId } from "../../node/protocol/CallIds.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import { names } from "../../node/kv/Services.ts"
 
 /**
  * The invariants that a step violated, one sentence each. A node may send unsolicited messages only to cluster members,

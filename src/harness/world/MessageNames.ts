@@ -2,7 +2,7 @@
  * Names the messages between servers, and derives their randomness from their names.
  */
 import type * as Random from "effect/Random"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Cause } from "../history/Inputs.ts"
 import type { Frame } from "./Network.ts"
 import { KeyedRng } from "./Rng.ts"

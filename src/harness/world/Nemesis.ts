@@ -11,7 +11,7 @@
  *   clients see how they recover.
  */
 import type * as Random from "effect/Random"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Severity } from "../faults/Sampling.ts"
 import * as Fault from "../faults/Fault.ts"
 import type { Undo } from "../faults/Injector.ts"

@@ -7,8 +7,8 @@
  *
  * Queueing is pluggable: Maelstrom's `Inboxes`, or the `Ideal` network.
  */
-import { byteLength } from "../../protocol/JsonText.ts"
-import type { NodeId } from "../../protocol/Message.ts"
+import { byteLength } from "../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import { type Conditions, healthy } from "../faults/Injector.ts"
 import type { Fate, Silence, Transmission } from "../history/History.ts"
 import type { Cause } from "../history/Inputs.ts"

@@ -4,9 +4,9 @@
  * Every `init` lists all nodes. Parsing and storing that list for each of 10,000 nodes would take a minute and a
  * gigabyte. So an `init` with the cluster's own list is parsed without it, and gets the shared array.
  */
-import { print } from "../../protocol/JsonText.ts"
-import type { NodeId } from "../../protocol/Message.ts"
-import * as Wire from "../../protocol/Wire.ts"
+import { print } from "../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import * as Wire from "../../node/protocol/Wire.ts"
 
 /** What precedes and follows the list in an `init`, as the world prints it. */
 const prefix = /^\{"src": "[^"\\]*", "dest": "[^"\\]*", "body": \{"type": "init", "node_id": "[^"\\]*", "node_ids": $/

@@ -2,7 +2,7 @@
  * Node names for tests and simulations. The names of clients and services are reserved.
  */
 import * as Effect from "effect/Effect"
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import { InvalidOptions } from "./ClusterError.ts"
 
 /** Maelstrom's names for `count` nodes: n0, n1, … */

@@ -5,7 +5,7 @@
  * a node crashes while paused, its queued messages are lost, and the new process stays paused until the pause ends.
  * A node that leaves runs on until it has shut down, or until it is due to restart.
  */
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import type { NodeControl } from "../faults/Injector.ts"
 import type { Transmission } from "../history/History.ts"
 import type { Frame } from "./Network.ts"

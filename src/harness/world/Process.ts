@@ -1,7 +1,7 @@
 /**
  * The interface of a node's process, whether it is a set of layers in this process or an executable.
  */
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Transmission } from "../history/History.ts"
 import type { Frame } from "./Network.ts"
 import type { Gate } from "./Time.ts"

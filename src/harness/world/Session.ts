@@ -4,8 +4,8 @@
  * @module
  * @since 0.2.0
  */
-import type * as Message from "../../protocol/Message.ts"
-import type { RawBody } from "../../protocol/Wire.ts"
+import type * as Message from "../../node/protocol/Message.ts"
+import type { RawBody } from "../../node/protocol/Wire.ts"
 import type { Invocation, Operation } from "../history/History.ts"
 
 /**

@@ -5,9 +5,9 @@
  * clients do, so their messages are held back until then. The exception is a peer or service that the new process has
  * written to: it may need the reply to recover its state, before it answers `init`.
  */
-import { print, Printed } from "../../protocol/JsonText.ts"
-import type { NodeId, WireBody } from "../../protocol/Message.ts"
-import type { RawBody } from "../../protocol/Wire.ts"
+import { print, Printed } from "../../node/protocol/JsonText.ts"
+import type { NodeId, WireBody } from "../../node/protocol/Message.ts"
+import type { RawBody } from "../../node/protocol/Wire.ts"
 import type { Operation, Transmission } from "../history/History.ts"
 import type { Clients } from "./Clients.ts"
 import type { Nodes } from "./Nodes.ts"

@@ -1,7 +1,7 @@
 /**
  * Maelstrom's topologies, which the `topology` message suggests to the nodes.
  */
-import type { NodeId } from "../../protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 
 export const shapes = ["grid", "line", "tree", "tree2", "tree3", "tree4", "total"] as const
 export type Shape = (typeof shapes)[number]

@@ -5,8 +5,8 @@
  * else follows from advancing time.
  */
 import * as Effect from "effect/Effect"
-import type { NodeId } from "../../protocol/Message.ts"
-import type { Startable } from "../../services/Services.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import type { Startable } from "../../node/kv/Services.ts"
 import { Clients, type Issued, type SlotRequest } from "./Clients.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import { make as makeInjector, type Undo, type NodeControl } from "../faults/Injector.ts"

@@ -12,7 +12,7 @@ import { histories, lines } from "../../harness/checker/Jepsen.ts"
 import { assertMentions } from "../../Mentions.ts"
 import * as Executable from "../../process/Executable.ts"
 import { run, simulate } from "../CommandLine.ts"
-import { event, maelstromHistories, maelstromHistory, ok } from "../input/history/Fixtures.ts"
+import { event, maelstromHistories, maelstromHistory, ok } from "../../harness/readers/Fixtures.ts"
 
 const { assertRefused, emptyFolder, live } = Executable
 

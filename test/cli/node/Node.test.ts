@@ -11,9 +11,9 @@ import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import { TestClock } from "effect/testing"
 import * as Node from "../../../src/cli/node/Node.ts"
-import { print } from "../../../src/protocol/JsonText.ts"
-import type { Envelope } from "../../../src/protocol/Wire.ts"
-import { init, message } from "../../node/Cluster.ts"
+import { print } from "../../../src/node/protocol/JsonText.ts"
+import type { Envelope } from "../../../src/node/protocol/Wire.ts"
+import { init, message } from "../../node/runtime/Cluster.ts"
 
 /**
  * The log of a node after 11 s, at this level and above. The node has a third peer to forward to. Its input is these

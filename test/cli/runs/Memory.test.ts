@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Memory from "../../../src/cli/runs/Memory.ts"
-import * as Settings from "../../../src/gossip/Settings.ts"
+import * as Settings from "../../../src/node/gossip/Settings.ts"
 import { assertMentions } from "../../Mentions.ts"
 import { live } from "../../process/Executable.ts"
 import { run } from "../CommandLine.ts"

@@ -4,8 +4,8 @@
 import type { Fate, History, Outcome, Transmission } from "../../../src/harness/history/History.ts"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import * as Verdict from "../../../src/harness/checker/Verdict.ts"
-import type { WireBody } from "../../../src/protocol/Message.ts"
-import type { Value } from "../../../src/protocol/Value.ts"
+import type { WireBody } from "../../../src/node/protocol/Message.ts"
+import type { Value } from "../../../src/node/protocol/Value.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Workload from "../../../src/harness/workload/Broadcast.ts"
 

@@ -4,7 +4,7 @@
 import { readFileSync } from "node:fs"
 import { gunzipSync } from "node:zlib"
 import * as Result from "effect/Result"
-import * as Native from "../../../src/cli/input/history/Native.ts"
+import * as Native from "../../../src/harness/readers/Native.ts"
 import type { Workload } from "../../../src/harness/workload/Workload.ts"
 import type { History, Operation } from "../../../src/harness/history/History.ts"
 import { root } from "../../process/Executable.ts"

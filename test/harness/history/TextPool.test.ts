@@ -7,7 +7,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import { keepDigits } from "../../../src/protocol/Literals.ts"
+import { keepDigits } from "../../../src/node/protocol/Literals.ts"
 import { TextPool } from "../../../src/harness/history/TextPool.ts"
 import { Replies } from "../../../src/harness/history/Replies.ts"
 

@@ -2,7 +2,7 @@
  * Diagnoses of malformed replies.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Tagged } from "../../../src/protocol/Message.ts"
+import type { Tagged } from "../../../src/node/protocol/Message.ts"
 import type { Transmission } from "../../../src/harness/history/History.ts"
 import * as Unanswered from "../../../src/harness/history/Unanswered.ts"
 

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Explain from "../../../src/harness/report/Explain.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
-import type { Value } from "../../../src/protocol/Value.ts"
+import type { Value } from "../../../src/node/protocol/Value.ts"
 import { assess, broadcast, history, message, read } from "../checker/Histories.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 
 describe("broadcast", () => {
   it.effect("the workload broadcast makes as many reads as broadcasts, and the broadcasts count up from 0", () =>

@@ -4,9 +4,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Programs from "../../../src/harness/programs/Programs.ts"
-import * as Component from "../../../src/node/Component.ts"
-import * as Output from "../../../src/node/Output.ts"
-import * as Message from "../../../src/protocol/Message.ts"
+import * as Component from "../../../src/node/runtime/Component.ts"
+import * as Output from "../../../src/node/runtime/Output.ts"
+import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import {
@@ -18,7 +18,7 @@ import {
   Read,
   ReadOk
 } from "../../../src/harness/workload/Counter.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 import { answered, happened, unanswered } from "./Operations.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 

@@ -4,12 +4,12 @@
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import type { Judgement } from "../../../src/harness/checker/Verdict.ts"
-import * as Wire from "../../../src/protocol/Wire.ts"
+import * as Wire from "../../../src/node/protocol/Wire.ts"
 import * as Workload from "../../../src/harness/workload/Workload.ts"
 import { Clients } from "../../../src/harness/world/Clients.ts"
 import type { Operation } from "../../../src/harness/history/History.ts"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 import { happened } from "./Operations.ts"
 
 /** A store: applies a request and returns its reply, if any. */

@@ -3,12 +3,12 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Handler from "../../../src/node/Handler.ts"
-import type { Value } from "../../../src/protocol/Value.ts"
+import * as Handler from "../../../src/node/runtime/Handler.ts"
+import type { Value } from "../../../src/node/protocol/Value.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { Echo, echo, EchoOk } from "../../../src/harness/workload/Echo.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 import { assertEachMentions, assertMentions } from "../../Mentions.ts"
 import { answered, happened, unanswered } from "./Operations.ts"
 

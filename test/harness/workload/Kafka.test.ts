@@ -7,8 +7,8 @@ import * as Layer from "effect/Layer"
 import type * as Random from "effect/Random"
 import * as Record from "effect/Record"
 import { parts as example } from "../../../docs/examples/kafka.ts"
-import * as Handler from "../../../src/node/Handler.ts"
-import { RequestError } from "../../../src/node/RequestError.ts"
+import * as Handler from "../../../src/node/runtime/Handler.ts"
+import { RequestError } from "../../../src/node/runtime/RequestError.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import {
@@ -19,7 +19,7 @@ import {
   Poll,
   PollOk
 } from "../../../src/harness/workload/Kafka.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 import { happened } from "./Operations.ts"
 
 /** Simulates three nodes. */

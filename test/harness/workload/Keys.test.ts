@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Keys from "../../../src/harness/workload/Keys.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 
 it.effect.each([10, 2000, 1_000_000])("of %i keys, each is used about twice as often as the one before", (count) =>
   Effect.gen(function* () {

@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { linKv, type LinKvOperation } from "../../../src/harness/workload/LinKv.ts"
 import * as Workload from "../../../src/harness/workload/Workload.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 
 type Request = LinKvOperation["request"]
 

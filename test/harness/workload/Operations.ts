@@ -2,7 +2,7 @@
  * Builders for handwritten histories of any workload.
  */
 import type { History, Operation } from "../../../src/harness/history/History.ts"
-import type { Tagged } from "../../../src/protocol/Message.ts"
+import type { Tagged } from "../../../src/node/protocol/Message.ts"
 
 /** The optional fields of an operation. */
 interface Options {

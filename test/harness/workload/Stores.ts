@@ -2,8 +2,8 @@
  * In-memory stores that reply at once, and correctly unless a fault is injected.
  */
 import type * as Random from "effect/Random"
-import { key as identity, type Value } from "../../../src/protocol/Value.ts"
-import type { RawBody } from "../../../src/protocol/Wire.ts"
+import { key as identity, type Value } from "../../../src/node/protocol/Value.ts"
+import type { RawBody } from "../../../src/node/protocol/Wire.ts"
 import type { Answer } from "./Drive.ts"
 
 /** The messages that a poll shows of a key, each with its offset. */

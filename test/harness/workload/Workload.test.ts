@@ -4,10 +4,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
-import * as Message from "../../../src/protocol/Message.ts"
-import type { RawBody } from "../../../src/protocol/Wire.ts"
+import * as Message from "../../../src/node/protocol/Message.ts"
+import type { RawBody } from "../../../src/node/protocol/Wire.ts"
 import * as Workload from "../../../src/harness/workload/Workload.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 
 const Add = Message.body("add", { delta: Schema.Int })
 const AddOk = Message.body("add_ok", {})

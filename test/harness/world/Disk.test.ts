@@ -9,7 +9,7 @@ import type * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import { Disk } from "../../../src/harness/world/Disk.ts"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 
 const atOnce = (run: () => void) => run()
 const bytes = (text: string) => new TextEncoder().encode(text)

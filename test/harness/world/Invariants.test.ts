@@ -2,11 +2,11 @@
  * The invariants of every node, on handwritten steps.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Part, Resolved } from "../../../src/node/Registry.ts"
-import * as State from "../../../src/node/State.ts"
-import type { Turn } from "../../../src/node/Turn.ts"
-import { minCallId } from "../../../src/protocol/CallIds.ts"
-import type { Outgoing } from "../../../src/protocol/Wire.ts"
+import type { Part, Resolved } from "../../../src/node/runtime/Registry.ts"
+import * as State from "../../../src/node/runtime/State.ts"
+import type { Turn } from "../../../src/node/runtime/Turn.ts"
+import { minCallId } from "../../../src/node/protocol/CallIds.ts"
+import type { Outgoing } from "../../../src/node/protocol/Wire.ts"
 import * as Invariants from "../../../src/harness/world/Invariants.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 

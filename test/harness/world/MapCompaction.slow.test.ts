@@ -5,11 +5,11 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
-import { ReplicatedMap } from "../../../src/map/ReplicatedMap.ts"
-import * as Node from "../../../src/node/Node.ts"
-import { Transport } from "../../../src/node/Transport.ts"
-import * as Wire from "../../../src/protocol/Wire.ts"
-import { intercepting, Machine, path } from "../../journal/Machine.ts"
+import { ReplicatedMap } from "../../../src/service/map/ReplicatedMap.ts"
+import * as Node from "../../../src/node/runtime/Node.ts"
+import { Transport } from "../../../src/node/runtime/Transport.ts"
+import * as Wire from "../../../src/node/protocol/Wire.ts"
+import { intercepting, Machine, path } from "../../service/journal/Machine.ts"
 
 const draftPath = `${path}.new`
 const hourMs = 3_600_000

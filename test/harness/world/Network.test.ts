@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 import type { Fate } from "../../../src/harness/history/History.ts"
 import { Ideal } from "../../../src/harness/world/Ideal.ts"
 import * as Inboxes from "../../../src/harness/world/Inboxes.ts"

@@ -6,8 +6,8 @@ import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
 import * as NodeListCache from "../../../src/harness/world/NodeListCache.ts"
-import * as Handler from "../../../src/node/Handler.ts"
-import * as Message from "../../../src/protocol/Message.ts"
+import * as Handler from "../../../src/node/runtime/Handler.ts"
+import * as Message from "../../../src/node/protocol/Message.ts"
 
 const Note = Message.body("note", { node_ids: Schema.Unknown, about: Schema.Unknown })
 

@@ -3,12 +3,12 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { Gossip } from "../../../src/gossip/Gossip.ts"
+import { Gossip } from "../../../src/node/gossip/Gossip.ts"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import * as Scatter from "../../../src/harness/world/Scatter.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 
 /** The delays within bursts of simultaneous messages, one burst per second. */
 const bursts = (messages: number, times: number, scatter = Scenario.defaults.scatter) =>

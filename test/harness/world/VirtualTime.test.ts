@@ -11,7 +11,7 @@ import * as Schema from "effect/Schema"
 import { EventQueue } from "../../../src/harness/world/EventQueue.ts"
 import type { Gate } from "../../../src/harness/world/Time.ts"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
-import { seeded } from "../../gossip/Seeded.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
 
 const runAll = (time: VirtualTime) => {
   while (!time.isIdle) time.step()

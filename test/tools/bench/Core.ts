@@ -5,11 +5,11 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
-import { Gossip } from "../../../src/gossip/Gossip.ts"
-import * as Node from "../../../src/node/Node.ts"
-import { Registry } from "../../../src/node/Registry.ts"
-import { NodeState } from "../../../src/node/State.ts"
-import type { StepEnv } from "../../../src/node/Step.ts"
+import { Gossip } from "../../../src/node/gossip/Gossip.ts"
+import * as Node from "../../../src/node/runtime/Node.ts"
+import { Registry } from "../../../src/node/runtime/Registry.ts"
+import { NodeState } from "../../../src/node/runtime/State.ts"
+import type { StepEnv } from "../../../src/node/runtime/Step.ts"
 
 /** The core of a new node. */
 export const make = Effect.gen(function* () {

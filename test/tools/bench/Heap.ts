@@ -2,7 +2,7 @@
  * The memory of a million distinct integers in the store, compared with a `Set`.
  */
 import * as Effect from "effect/Effect"
-import { GSet } from "../../../src/gossip/data/GSet.ts"
+import { GSet } from "../../../src/node/gossip/data/GSet.ts"
 import type { Figure } from "./Figure.ts"
 
 const count = 1_000_000

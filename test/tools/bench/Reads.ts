@@ -2,8 +2,8 @@
  * One `read` of many integers, from the request line to the bytes of the reply, with a new value between any two reads.
  */
 import * as Effect from "effect/Effect"
-import * as Step from "../../../src/node/Step.ts"
-import { printer } from "../../../src/protocol/Wire.ts"
+import * as Step from "../../../src/node/runtime/Step.ts"
+import { printer } from "../../../src/node/protocol/Wire.ts"
 import * as Core from "./Core.ts"
 import type { Figure } from "./Figure.ts"
 import * as Lines from "./Lines.ts"

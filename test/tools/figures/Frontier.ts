@@ -4,7 +4,7 @@
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import { type Changes, profiles } from "../../../src/gossip/Settings.ts"
+import { type Changes, profiles } from "../../../src/node/gossip/Settings.ts"
 import * as Markdown from "../tables/Markdown.ts"
 import * as Picture from "./Picture.ts"
 import * as Rows from "./Rows.ts"

@@ -3,7 +3,7 @@
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import { profileNames } from "../../../src/gossip/Settings.ts"
+import { profileNames } from "../../../src/node/gossip/Settings.ts"
 import type { Result } from "../../../src/harness/drivers/simulation/Simulation.ts"
 import * as Picture from "./Picture.ts"
 import * as Sample from "./Sample.ts"

@@ -4,7 +4,7 @@
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import { type Changes, type Profile, profileNames, profiles } from "../../../src/gossip/Settings.ts"
+import { type Changes, type Profile, profileNames, profiles } from "../../../src/node/gossip/Settings.ts"
 import * as Markdown from "../tables/Markdown.ts"
 import { standard as scenario } from "../../harness/drivers/simulation/Standard.ts"
 import * as Rows from "./Rows.ts"

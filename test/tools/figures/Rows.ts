@@ -1,7 +1,7 @@
 /**
  * Formats samples as table rows.
  */
-import type { Changes } from "../../../src/gossip/Settings.ts"
+import type { Changes } from "../../../src/node/gossip/Settings.ts"
 import type { Figure, Sample, SampleWithCopies } from "./Sample.ts"
 
 /** A figure as text: the mean, and the worst seed in parentheses. */

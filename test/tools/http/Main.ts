@@ -7,7 +7,7 @@ import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { bare, head, serve } from "../../http/Sidecar.ts"
+import { bare, head, serve } from "../../service/http/Sidecar.ts"
 import { emptyFolder, linesOf, live } from "../../process/Executable.ts"
 
 const [connections, rounds, roundMs, keys] = [16, 5, 1000, 1000]

@@ -2,7 +2,7 @@
  * The soak's configurations: every profile under each kind of fault, and under most of them together, in the same
  * cluster.
  */
-import * as Settings from "../../../src/gossip/Settings.ts"
+import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { standard } from "../../harness/drivers/simulation/Standard.ts"
 

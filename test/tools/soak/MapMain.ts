@@ -9,7 +9,7 @@ import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import manifest from "../../../package.json" with { type: "json" }
 import { number } from "../../../src/cli/flags/Flags.ts"
-import * as Range from "../../../src/text/Range.ts"
+import * as Range from "../../../src/node/text/Range.ts"
 import * as MapSweep from "./MapSweep.ts"
 
 const flags = {

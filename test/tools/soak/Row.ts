@@ -1,9 +1,9 @@
 /**
  * Summarizes the runs of one configuration as a table row, with the commands that reproduce its failures.
  */
-import { number, percent } from "../../../src/text/Words.ts"
+import { number, percent } from "../../../src/node/text/Words.ts"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
-import type { Profile } from "../../../src/gossip/Settings.ts"
+import type { Profile } from "../../../src/node/gossip/Settings.ts"
 import { type Finding, healingLimitMs } from "./Finding.ts"
 import type { Config } from "./Configs.ts"
 

@@ -2,8 +2,8 @@
  * The counter checker: every final read must show the sum of the acknowledged additions, plus any subset of the indeterminate ones.
  */
 import * as Arr from "effect/Array"
-import type * as Message from "../../../protocol/Message.ts"
-import * as Words from "../../../text/Words.ts"
+import type * as Message from "../../../node/protocol/Message.ts"
+import * as Words from "../../../node/text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Failures from "../Failures.ts"
 import * as Finding from "../Finding.ts"

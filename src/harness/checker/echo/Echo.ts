@@ -1,8 +1,8 @@
 /**
  * The echo checker: every reply must equal its request.
  */
-import { key, type Value } from "../../../protocol/Value.ts"
-import * as Words from "../../../text/Words.ts"
+import { key, type Value } from "../../../node/protocol/Value.ts"
+import * as Words from "../../../node/text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Finding from "../Finding.ts"
 import type { Judgement } from "../Verdict.ts"

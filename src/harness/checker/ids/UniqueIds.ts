@@ -3,9 +3,9 @@
  */
 import * as Arr from "effect/Array"
 import * as Record from "effect/Record"
-import type * as Message from "../../../protocol/Message.ts"
-import { key, type Value } from "../../../protocol/Value.ts"
-import * as Words from "../../../text/Words.ts"
+import type * as Message from "../../../node/protocol/Message.ts"
+import { key, type Value } from "../../../node/protocol/Value.ts"
+import * as Words from "../../../node/text/Words.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Finding from "../Finding.ts"
 import type { Judgement } from "../Verdict.ts"

@@ -2,9 +2,9 @@
  * The Kafka checker, after Jepsen's. Consumers must observe every message of a log in offset order, without duplicates
  * or gaps.
  */
-import { key as canonical } from "../../../protocol/Value.ts"
+import { key as canonical } from "../../../node/protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
-import * as Words from "../../../text/Words.ts"
+import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
 import { type Log, type LogOperation, type Message, formatMessage, inferLog } from "./LogOrder.ts"
 import type { Judgement } from "../Verdict.ts"

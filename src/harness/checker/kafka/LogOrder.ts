@@ -5,8 +5,8 @@
  */
 import * as Predicate from "effect/Predicate"
 import type { Operation } from "../../history/History.ts"
-import type { Tagged } from "../../../protocol/Message.ts"
-import { key as canonical, type Value } from "../../../protocol/Value.ts"
+import type { Tagged } from "../../../node/protocol/Message.ts"
+import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
 
 /** An operation that appends a message to the log of a key. */
 export type Send = Operation<

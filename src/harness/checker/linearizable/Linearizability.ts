@@ -4,8 +4,8 @@
  */
 import * as Arr from "effect/Array"
 import type { Operation } from "../../history/History.ts"
-import { key as canonical, type Value } from "../../../protocol/Value.ts"
-import * as Words from "../../../text/Words.ts"
+import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
+import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Finding from "../Finding.ts"
 import * as Search from "./Search.ts"

@@ -2,9 +2,9 @@
  * Checks announced keys: they are there while their process lives and can be reached, and they go with it. All times are in ms since the start.
  */
 import * as Arr from "effect/Array"
-import type { NodeId } from "../../../protocol/Message.ts"
-import { key as textOf } from "../../../protocol/Value.ts"
-import { number } from "../../../text/Words.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { key as textOf } from "../../../node/protocol/Value.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { Disturbances } from "./Disturbances.ts"
 import { type Announce, formatKey, isWrite, type KeyHistory, type Observation, type Withdraw } from "./KeyHistory.ts"

@@ -3,7 +3,7 @@
  *
  * It takes vector clocks whose entries are real times, and so time in proportion to messages times nodes.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { History, Operation, Transmission } from "../../history/History.ts"
 import { isWrite, type KeyHistory, type Put, type Write } from "./KeyHistory.ts"
 

@@ -1,10 +1,10 @@
 /**
  * Checks the final reads of a key: all nodes show the same winner and the same conflicts, and hide nothing.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
-import type * as Messages from "../../../map/Messages.ts"
-import { key as textOf } from "../../../protocol/Value.ts"
-import { shortList } from "../../../text/Words.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import type * as Messages from "../../../service/map/Messages.ts"
+import { key as textOf } from "../../../node/protocol/Value.ts"
+import { shortList } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import { entriesOf, formatKey, type KeyHistory, type Observation } from "./KeyHistory.ts"
 

@@ -1,7 +1,7 @@
 /**
  * What the faults and the network of a run excuse: lost state, stopped countdowns and late news. All times are in ms since the start.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { FaultPeriod, History } from "../../history/History.ts"
 import { type Period, Periods } from "./Periods.ts"

@@ -2,8 +2,8 @@
  * Splits the history of a map by key: the updates of each, and what reads have observed of it. Values are unique within a key, so a value
  * identifies its update.
  */
-import type * as Messages from "../../../map/Messages.ts"
-import { key as textOf } from "../../../protocol/Value.ts"
+import type * as Messages from "../../../service/map/Messages.ts"
+import { key as textOf } from "../../../node/protocol/Value.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { History, Operation } from "../../history/History.ts"
 import { firstIndexWhere } from "./Periods.ts"

@@ -2,7 +2,7 @@
  * The checker of the replicated map. It reports only what no schedule of a correct map can explain, given the faults and the messages of the run.
  */
 import * as Arr from "effect/Array"
-import type { NodeId } from "../../../protocol/Message.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { History } from "../../history/History.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Failures from "../Failures.ts"

@@ -3,9 +3,9 @@
  *
  * A node that has missed a write still holds what that replaced, and a later removal would uncover it. The map masks it for a while.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
-import { key as textOf } from "../../../protocol/Value.ts"
-import { number } from "../../../text/Words.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { key as textOf } from "../../../node/protocol/Value.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { Disturbances } from "./Disturbances.ts"
 import { formatKey, type MapOperation, type Put } from "./KeyHistory.ts"

@@ -7,8 +7,8 @@
  *
  * All nodes must agree in the end. So whatever one of them has to keep or to drop, all of them have to.
  */
-import { key as textOf } from "../../../protocol/Value.ts"
-import { number } from "../../../text/Words.ts"
+import { key as textOf } from "../../../node/protocol/Value.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { Disturbances } from "./Disturbances.ts"
 import { formatKey, type KeyHistory, type MapOperation, type Observation, type Put, type Write } from "./KeyHistory.ts"

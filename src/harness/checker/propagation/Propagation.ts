@@ -11,9 +11,9 @@
  */
 import * as Arr from "effect/Array"
 import * as Result from "effect/Result"
-import type { NodeId } from "../../../protocol/Message.ts"
-import { areValues, key, type Value } from "../../../protocol/Value.ts"
-import * as Wire from "../../../protocol/Wire.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { areValues, key, type Value } from "../../../node/protocol/Value.ts"
+import * as Wire from "../../../node/protocol/Wire.ts"
 import type { History, Transmission } from "../../history/History.ts"
 
 /**

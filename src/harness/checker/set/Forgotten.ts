@@ -9,13 +9,13 @@
  * @since 0.1.0
  */
 import * as Arr from "effect/Array"
-import type { NodeId } from "../../../protocol/Message.ts"
-import { key, type Value } from "../../../protocol/Value.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { key, type Value } from "../../../node/protocol/Value.ts"
 import { carriages } from "../propagation/Propagation.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { History } from "../../history/History.ts"
 import type { Incomplete } from "./SetFull.ts"
-import { list, number } from "../../../text/Words.ts"
+import { list, number } from "../../../node/text/Words.ts"
 
 /**
  * A node that held a value until it lost its state. Times in ms since the start.

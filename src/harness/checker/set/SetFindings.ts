@@ -1,9 +1,9 @@
 /**
  * The findings of the set checker: for each wrong value, the addition and the reads that prove it.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
-import { key, type Value } from "../../../protocol/Value.ts"
-import * as Words from "../../../text/Words.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { key, type Value } from "../../../node/protocol/Value.ts"
+import * as Words from "../../../node/text/Words.ts"
 import type { Operation } from "../../history/History.ts"
 import type { ListView } from "../../history/Replies.ts"
 import * as Finding from "../Finding.ts"

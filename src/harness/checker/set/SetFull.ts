@@ -12,15 +12,15 @@
  * @module
  * @since 0.1.0
  */
-import { key, type Value } from "../../../protocol/Value.ts"
-import type { NodeId } from "../../../protocol/Message.ts"
+import { key, type Value } from "../../../node/protocol/Value.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as Failures from "../Failures.ts"
 import * as SetFindings from "./SetFindings.ts"
 import type { History, Operation } from "../../history/History.ts"
 import type { ListView } from "../../history/Replies.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
 import type { Judgement } from "../Verdict.ts"
-import * as Words from "../../../text/Words.ts"
+import * as Words from "../../../node/text/Words.ts"
 
 /**
  * A known value that does not appear exactly once in the final read of every node.

@@ -1,7 +1,7 @@
 /**
  * Which keys transactions read and write: the analysis that the register and list-append checkers share.
  */
-import { key as canonical, type Value } from "../../../protocol/Value.ts"
+import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import { steps, type Transaction } from "./Transactions.ts"
 

@@ -4,7 +4,7 @@
  * No element is appended twice, and a read shows all elements in order. So the longest list read gives the order of the
  * appends, and those that it lacks came after it.
  */
-import { isComposite, key as canonical, type Value } from "../../../protocol/Value.ts"
+import { isComposite, key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import { findLostUpdates, WriteIndex } from "./Access.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import { type Analysis, steps, type Transaction, type Version } from "./Transactions.ts"

@@ -5,7 +5,7 @@
  * transaction read one version and wrote another, and the initial (missing) version precedes all others. Elle infers no
  * more either: after blind writes, stale and fractured reads go undetected.
  */
-import { key as canonical, type Value } from "../../../protocol/Value.ts"
+import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import { accesses, findLostUpdates, WriteIndex } from "./Access.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import { type Analysis, steps, type Transaction, type Version } from "./Transactions.ts"

@@ -9,9 +9,9 @@
  * How versions are inferred depends on the data type: see `RwRegister.ts` and `ListAppend.ts`.
  */
 import * as Arr from "effect/Array"
-import { key as canonical, type Value } from "../../../protocol/Value.ts"
+import { key as canonical, type Value } from "../../../node/protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
-import * as Words from "../../../text/Words.ts"
+import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Cycles from "./Cycles.ts"
 import * as Models from "./Models.ts"

@@ -2,7 +2,7 @@
  * Compares two runs of one scenario. In virtual time they are identical, unless the nodes depend on something that the
  * harness does not control.
  */
-import { number } from "../../../text/Words.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { Failure, History, Transmission } from "../../history/History.ts"
 
 /** How many characters are shown on either side of the first one that differs. */

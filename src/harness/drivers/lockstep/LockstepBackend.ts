@@ -4,7 +4,7 @@
  */
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
-import type { NodeId } from "../../../protocol/Message.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import { nodeSeed } from "../../world/MessageNames.ts"
 import { NodeClock } from "../../world/NodeClock.ts"
 import type { Start } from "../../world/Process.ts"

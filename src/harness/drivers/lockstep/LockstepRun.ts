@@ -8,7 +8,7 @@
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { constVoid } from "effect/Function"
-import * as Services from "../../../services/Services.ts"
+import * as Services from "../../../node/kv/Services.ts"
 import type { History, Operation } from "../../history/History.ts"
 import type * as Driver from "../Driver.ts"
 import * as Script from "../Script.ts"

@@ -3,7 +3,7 @@
  * Virtual time stands still during a step.
  */
 import * as Effect from "effect/Effect"
-import { number } from "../../../text/Words.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { Transmission } from "../../history/History.ts"
 import type { NodeClock } from "../../world/NodeClock.ts"
 import type { Gate } from "../../world/Time.ts"

@@ -1,8 +1,8 @@
 /**
  * Diagnostics for a failed run of executables: why each node failed, and the tail of its log.
  */
-import { print } from "../../../protocol/JsonText.ts"
-import type { NodeId } from "../../../protocol/Message.ts"
+import { print } from "../../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Failure, History } from "../../history/History.ts"
 import * as Unanswered from "../../history/Unanswered.ts"
 import type { Unready } from "../../world/Setup.ts"

@@ -2,8 +2,8 @@
  * Formats messages for a node's stdin exactly as Maelstrom does. Shell scripts may parse them as plain text, so there
  * is no whitespace between members, and the member order is Maelstrom's.
  */
-import { print } from "../../../protocol/JsonText.ts"
-import type { NodeId } from "../../../protocol/Message.ts"
+import { print } from "../../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 
 /** Matches JSON strings, which are kept, and the whitespace outside them. */
 const stringsAndWhitespace = /("(?:[^"\\]|\\.)*")|\s+/g

@@ -1,7 +1,7 @@
 /**
  * The tail of each node's stderr.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 
 /** The limits on each tail: enough for an error with its stack trace. */
 const [maxBytes, maxLines] = [4096, 25]

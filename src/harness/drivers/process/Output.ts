@@ -3,10 +3,10 @@
  */
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
-import * as Lines from "../../../protocol/Lines.ts"
-import type { NodeId } from "../../../protocol/Message.ts"
-import * as Wire from "../../../protocol/Wire.ts"
-import * as Words from "../../../text/Words.ts"
+import * as Lines from "../../../node/protocol/Lines.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as Wire from "../../../node/protocol/Wire.ts"
+import * as Words from "../../../node/text/Words.ts"
 import type { Frame } from "../../world/Network.ts"
 
 /** Longer lines are truncated in error messages. */

@@ -7,7 +7,7 @@
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Schedule from "effect/Schedule"
-import * as Services from "../../../services/Services.ts"
+import * as Services from "../../../node/kv/Services.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Driver from "../Driver.ts"
 import * as Diagnostics from "./Diagnostics.ts"

@@ -2,8 +2,8 @@
  * A test's rules for delaying and dropping messages between nodes.
  */
 import type { Predicate } from "effect/Predicate"
-import type { NodeId } from "../../../protocol/Message.ts"
-import type { Envelope } from "../../../protocol/Wire.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { Envelope } from "../../../node/protocol/Wire.ts"
 
 /** A rule that delays or drops matching messages. */
 export interface Rule {

@@ -18,13 +18,13 @@ import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import * as Scheduler from "effect/Scheduler"
 import * as Stream from "effect/Stream"
-import { print } from "../../../protocol/JsonText.ts"
-import { type Envelope, envelope, type Outgoing, printer, type RawBody } from "../../../protocol/Wire.ts"
-import * as Node from "../../../node/Node.ts"
-import { Observer } from "../../../node/Observer.ts"
+import { print } from "../../../node/protocol/JsonText.ts"
+import { type Envelope, envelope, type Outgoing, printer, type RawBody } from "../../../node/protocol/Wire.ts"
+import * as Node from "../../../node/runtime/Node.ts"
+import { Observer } from "../../../node/runtime/Observer.ts"
 import * as Defects from "./Defects.ts"
 import * as Quiescence from "./Quiescence.ts"
-import { Transport } from "../../../node/Transport.ts"
+import { Transport } from "../../../node/runtime/Transport.ts"
 
 interface Delivery {
   readonly lines: readonly [string, ...ReadonlyArray<string>]

@@ -5,7 +5,7 @@
 import { html } from "../../report/viewer/Svg.ts"
 import { mount } from "../../report/viewer/Viewer.ts"
 import { type Play, read, write } from "../Address.ts"
-import { quote } from "../../../text/Shell.ts"
+import { quote } from "../../../node/text/Shell.ts"
 import type { RunData } from "../Engine.ts"
 import type { Reply } from "./Worker.ts"
 

@@ -7,7 +7,7 @@
  * Background traffic that coincides with a request may be attributed to it.
  */
 import * as Arr from "effect/Array"
-import type { NodeId } from "../../../protocol/Message.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { History, Operation, Transmission } from "../../history/History.ts"
 import { bodyOf, callKey, isCopy, readAt } from "./Messages.ts"
 

@@ -3,7 +3,7 @@
  */
 import * as Arr from "effect/Array"
 import * as Predicate from "effect/Predicate"
-import { number, plural } from "../../../text/Words.ts"
+import { number, plural } from "../../../node/text/Words.ts"
 import * as Sums from "../../checker/counter/Sums.ts"
 import type { Operation } from "../../history/History.ts"
 import type { Case } from "./Case.ts"

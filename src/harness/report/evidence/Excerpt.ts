@@ -3,9 +3,9 @@
  */
 import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
-import { sealNumbers, unseal } from "../../../protocol/Literals.ts"
-import * as Wire from "../../../protocol/Wire.ts"
-import { number } from "../../../text/Words.ts"
+import { sealNumbers, unseal } from "../../../node/protocol/Literals.ts"
+import * as Wire from "../../../node/protocol/Wire.ts"
+import { number } from "../../../node/text/Words.ts"
 import { shorten } from "../PlainText.ts"
 
 /** What an excerpt must keep: scalars as JSON, and list indices as `@57`. */

@@ -2,8 +2,8 @@
  * Small questions about one message of a history.
  */
 import * as Result from "effect/Result"
-import * as Wire from "../../../protocol/Wire.ts"
-import { number } from "../../../text/Words.ts"
+import * as Wire from "../../../node/protocol/Wire.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { Transmission } from "../../history/History.ts"
 
 /** Formats a time in ms. */

@@ -2,8 +2,8 @@
  * What the network did to the messages of an operation: which arrived twice, and which never did.
  */
 import * as Arr from "effect/Array"
-import { key } from "../../../protocol/Value.ts"
-import { list } from "../../../text/Words.ts"
+import { key } from "../../../node/protocol/Value.ts"
+import { list } from "../../../node/text/Words.ts"
 import { causeOf } from "../../checker/Failures.ts"
 import { betweenServers, type Operation, type Transmission } from "../../history/History.ts"
 import type { Case } from "./Case.ts"

@@ -2,7 +2,7 @@
  * The faults of nodes that bear on a finding: crashes, pauses and wrong clocks. Faults of the network show in the fates
  * of its messages instead.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import { offsetAfter } from "../../faults/Clock.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { FaultPeriod, History, Operation } from "../../history/History.ts"

@@ -7,9 +7,9 @@
  */
 import * as Arr from "effect/Array"
 import * as Predicate from "effect/Predicate"
-import type { NodeId } from "../../../protocol/Message.ts"
-import { areValues, isComposite, key, type Value } from "../../../protocol/Value.ts"
-import { abbreviate, number } from "../../../text/Words.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { areValues, isComposite, key, type Value } from "../../../node/protocol/Value.ts"
+import { abbreviate, number } from "../../../node/text/Words.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
 import type { Case } from "./Case.ts"
 import { bodyOf, endedAt, formatDrop, ms, readAt } from "./Messages.ts"

@@ -1,8 +1,8 @@
 /**
  * The steps of a finding's evidence: its messages and faults in time order, ready to print or draw.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
-import { abbreviate } from "../../../text/Words.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { abbreviate } from "../../../node/text/Words.ts"
 import { causeOf } from "../../checker/Failures.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { FaultPeriod, Transmission } from "../../history/History.ts"

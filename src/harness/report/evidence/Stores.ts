@@ -4,8 +4,8 @@
  * A service replies as soon as it reads a request, so the order of its replies is the order of execution.
  */
 import type { History, Transmission } from "../../history/History.ts"
-import { print } from "../../../protocol/JsonText.ts"
-import { ErrorCode } from "../../../protocol/Message.ts"
+import { print } from "../../../node/protocol/JsonText.ts"
+import { ErrorCode } from "../../../node/protocol/Message.ts"
 import { bodyOf, callKey } from "./Messages.ts"
 
 /** A read of a key, or a write or compare-and-set that succeeded. */

@@ -1,7 +1,7 @@
 /**
  * Renders the findings of a run for its page: the first failure in full, and the others collapsed.
  */
-import { number, plural } from "../../../text/Words.ts"
+import { number, plural } from "../../../node/text/Words.ts"
 import { nameOf } from "../../checker/Finding.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
 import { logTail, shortenSentence } from "../PlainText.ts"

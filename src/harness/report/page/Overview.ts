@@ -4,7 +4,7 @@
  * Clicking a column header sorts the rows. Without JavaScript they are in seed order.
  */
 import program from "../../../../build/page/Sorting.js.txt"
-import { number } from "../../../text/Words.ts"
+import { number } from "../../../node/text/Words.ts"
 import { badge, document, escape, sentence } from "./Html.ts"
 
 /** A column: one figure of every run. Some runs may lack it. */

@@ -3,8 +3,8 @@
  * each message or fault. It is a table with a small SVG in each row, so it needs no script, and its text can be
  * searched and copied.
  */
-import type { NodeId } from "../../../protocol/Message.ts"
-import { number } from "../../../text/Words.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { number } from "../../../node/text/Words.ts"
 import type { FaultStep, MessageStep, Step } from "../evidence/Steps.ts"
 import { shorten } from "../PlainText.ts"
 import { escape, sentence } from "./Html.ts"

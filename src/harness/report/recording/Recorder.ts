@@ -1,7 +1,7 @@
 /**
  * Builds the recording of a run, from which the viewer draws, out of its report.
  */
-import { key } from "../../../protocol/Value.ts"
+import { key } from "../../../node/protocol/Value.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
 import { type Carriage, carriages } from "../../checker/propagation/Propagation.ts"
 import { reason } from "../../checker/set/Forgotten.ts"

@@ -5,7 +5,7 @@
  * The terminal and the page both use this module, so they print the same trace.
  */
 import { Fate, type Message, type Recording, type Value } from "./Recording.ts"
-import { number, abbreviate } from "../../../text/Words.ts"
+import { number, abbreviate } from "../../../node/text/Words.ts"
 
 const ms = (time: number): string => `${number(time / 1000)} ms`
 

@@ -1,7 +1,7 @@
 /**
  * The captions and titles of the viewer's diagrams.
  */
-import { number } from "../../../text/Words.ts"
+import { number } from "../../../node/text/Words.ts"
 import { Fate, type Recording } from "../recording/Recording.ts"
 import { firstDeliveries, dropReasons } from "../recording/ValueTrace.ts"
 import { meaning } from "../recording/Terms.ts"

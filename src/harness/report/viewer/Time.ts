@@ -1,7 +1,7 @@
 /**
  * Formats the times of a recording, which are in µs.
  */
-import { number } from "../../../text/Words.ts"
+import { number } from "../../../node/text/Words.ts"
 
 /** Formats a time in ms. */
 export const ms = (time: number): string => `${number(time / 1000)} ms`

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Sums from "../../../../src/harness/checker/counter/Sums.ts"
-import { seeded } from "../../../gossip/Seeded.ts"
+import { seeded } from "../../../node/gossip/Seeded.ts"
 
 /** All subset sums, by brute force. */
 const all = (base: number, numbers: ReadonlyArray<number>): ReadonlySet<number> => {

@@ -6,7 +6,7 @@ import * as Schema from "effect/Schema"
 import * as SetFull from "../../../../src/harness/checker/set/SetFull.ts"
 import type { ListView } from "../../../../src/harness/history/Replies.ts"
 import type { BroadcastOperation } from "../../../../src/harness/checker/Report.ts"
-import type { Value } from "../../../../src/protocol/Value.ts"
+import type { Value } from "../../../../src/node/protocol/Value.ts"
 import { broadcast, history, read } from "../Histories.ts"
 
 const upTo = (maximum: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum }))

@@ -9,7 +9,7 @@ import * as RwRegister from "../../../../src/harness/checker/txn/RwRegister.ts"
 import { check, type Step, steps, type Transaction } from "../../../../src/harness/checker/txn/Transactions.ts"
 import { txnListAppend } from "../../../../src/harness/workload/TxnListAppend.ts"
 import { txnRwRegister } from "../../../../src/harness/workload/TxnRwRegister.ts"
-import { seeded } from "../../../gossip/Seeded.ts"
+import { seeded } from "../../../node/gossip/Seeded.ts"
 import { drive } from "../../workload/Drive.ts"
 import * as Stores from "../../workload/Stores.ts"
 

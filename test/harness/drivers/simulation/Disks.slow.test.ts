@@ -4,14 +4,14 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import { Gossip } from "../../../../src/gossip/Gossip.ts"
-import * as Component from "../../../../src/node/Component.ts"
-import * as Message from "../../../../src/protocol/Message.ts"
-import * as Journal from "../../../../src/node/Journal.ts"
+import { Gossip } from "../../../../src/node/gossip/Gossip.ts"
+import * as Component from "../../../../src/node/runtime/Component.ts"
+import * as Message from "../../../../src/node/protocol/Message.ts"
+import * as Journal from "../../../../src/node/runtime/Journal.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { Fault } from "../../../../src/harness/history/History.ts"
-import { seeded } from "../../../gossip/Seeded.ts"
+import { seeded } from "../../../node/gossip/Seeded.ts"
 
 const nodes = Scenario.nodeIds(3)
 

@@ -2,14 +2,14 @@
  * The programs of simulated nodes in tests.
  */
 import * as Layer from "effect/Layer"
-import { Gossip } from "../../../../src/gossip/Gossip.ts"
-import { Peers } from "../../../../src/gossip/Peers.ts"
-import { Settings } from "../../../../src/gossip/Settings.ts"
-import type * as Component from "../../../../src/node/Component.ts"
-import * as Output from "../../../../src/node/Output.ts"
-import { Broadcast, BroadcastOk, Read, ReadOk, Topology, TopologyOk } from "../../../../src/protocol/Broadcast.ts"
-import * as Message from "../../../../src/protocol/Message.ts"
-import { key, type Value, Values } from "../../../../src/protocol/Value.ts"
+import { Gossip } from "../../../../src/node/gossip/Gossip.ts"
+import { Peers } from "../../../../src/node/gossip/Peers.ts"
+import { Settings } from "../../../../src/node/gossip/Settings.ts"
+import type * as Component from "../../../../src/node/runtime/Component.ts"
+import * as Output from "../../../../src/node/runtime/Output.ts"
+import { Broadcast, BroadcastOk, Read, ReadOk, Topology, TopologyOk } from "../../../../src/node/protocol/Broadcast.ts"
+import * as Message from "../../../../src/node/protocol/Message.ts"
+import { key, type Value, Values } from "../../../../src/node/protocol/Value.ts"
 
 /** Infect and die: forwards each new value once, immediately, to `fanout` peers. */
 export const infectAndDie = (fanout: number) =>

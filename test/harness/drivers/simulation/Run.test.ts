@@ -3,14 +3,14 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { Gossip } from "../../../../src/gossip/Gossip.ts"
+import { Gossip } from "../../../../src/node/gossip/Gossip.ts"
 import * as Run from "../../../../src/harness/drivers/simulation/Run.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
 import { InvalidOptions } from "../../../../src/harness/world/ClusterError.ts"
 import { Fault, type History } from "../../../../src/harness/history/History.ts"
-import { seeded } from "../../../gossip/Seeded.ts"
+import { seeded } from "../../../node/gossip/Seeded.ts"
 import { assertMentions } from "../../../Mentions.ts"
 
 const scenario: Scenario.Scenario = {

@@ -6,12 +6,12 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
-import { Gossip } from "../../../../src/gossip/Gossip.ts"
-import * as Handler from "../../../../src/node/Handler.ts"
+import { Gossip } from "../../../../src/node/gossip/Gossip.ts"
+import * as Handler from "../../../../src/node/runtime/Handler.ts"
 import { layerRandom, TestNode } from "../../../../src/harness/drivers/testing/TestNode.ts"
-import { body } from "../../../../src/protocol/Message.ts"
-import type { Envelope } from "../../../../src/protocol/Wire.ts"
-import { init, message } from "../../../node/Cluster.ts"
+import { body } from "../../../../src/node/protocol/Message.ts"
+import type { Envelope } from "../../../../src/node/protocol/Wire.ts"
+import { init, message } from "../../../node/runtime/Cluster.ts"
 
 const draw = Handler.layer({
   request: body("draw", {}),

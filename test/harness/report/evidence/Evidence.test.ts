@@ -8,7 +8,7 @@ import { gSet } from "../../../../src/harness/workload/GSet.ts"
 import { kafka } from "../../../../src/harness/workload/Kafka.ts"
 import { linKv } from "../../../../src/harness/workload/LinKv.ts"
 import { uniqueIds } from "../../../../src/harness/workload/UniqueIds.ts"
-import type { Value } from "../../../../src/protocol/Value.ts"
+import type { Value } from "../../../../src/node/protocol/Value.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 import { deliveredAt, evidenceOf, lost, Script } from "./Script.ts"
 

@@ -6,7 +6,7 @@ import type * as Verdict from "../../../../src/harness/checker/Verdict.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import type { Fate, History, Operation, Transmission } from "../../../../src/harness/history/History.ts"
 import { collect } from "../../../../src/harness/report/evidence/Evidence.ts"
-import type { WireBody } from "../../../../src/protocol/Message.ts"
+import type { WireBody } from "../../../../src/node/protocol/Message.ts"
 import { message } from "../../checker/Histories.ts"
 
 export const lost = (at: number): Fate => ({ _tag: "Dropped", at, why: "loss" })

@@ -2,7 +2,7 @@
  * Runs for the tests of the page.
  */
 import * as Node from "../../../../src/cli/node/Node.ts"
-import type { Value } from "../../../../src/protocol/Value.ts"
+import type { Value } from "../../../../src/node/protocol/Value.ts"
 import type { History, Transmission } from "../../../../src/harness/history/History.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"

@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { key } from "../../../../src/protocol/Value.ts"
+import { key } from "../../../../src/node/protocol/Value.ts"
 import { record } from "../../../../src/harness/report/recording/Recorder.ts"
 import { type Columns, pack, truncate, unpack } from "../../../../src/harness/report/recording/Recording.ts"
 import { firstDeliveries } from "../../../../src/harness/report/recording/ValueTrace.ts"

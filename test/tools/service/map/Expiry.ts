@@ -3,10 +3,10 @@
  */
 import * as Effect from "effect/Effect"
 import { sumAll } from "effect/Number"
-import type { Request } from "../../../../src/map/Messages.ts"
-import { tableOf } from "../../../../src/map/State.ts"
-import type { Input } from "../../../../src/node/Component.ts"
-import { LoneMap } from "../../../map/LoneMap.ts"
+import type { Request } from "../../../../src/service/map/Messages.ts"
+import { tableOf } from "../../../../src/service/map/State.ts"
+import type { Input } from "../../../../src/node/runtime/Component.ts"
+import { LoneMap } from "../../../service/map/LoneMap.ts"
 import { formatNumber, quantile } from "../Table.ts"
 import { advance, heapMB, put, scaled, type Scenario, shuffled, timeCpuMs } from "./Scenario.ts"
 

@@ -2,8 +2,8 @@
  * `map_get` and `map_list` of random keys, in a large map and in one with a tenth of its keys.
  */
 import * as Effect from "effect/Effect"
-import type { Request, Sent } from "../../../../src/map/Messages.ts"
-import { LoneMap } from "../../../map/LoneMap.ts"
+import type { Request, Sent } from "../../../../src/service/map/Messages.ts"
+import { LoneMap } from "../../../service/map/LoneMap.ts"
 import { formatNumber, median } from "../Table.ts"
 import { keyOf, put, scaled, type Scenario, shuffled, timeCpuMs } from "./Scenario.ts"
 

@@ -3,7 +3,7 @@
  */
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
-import type { LoneMap } from "../../../map/LoneMap.ts"
+import type { LoneMap } from "../../../service/map/LoneMap.ts"
 import { indices, type Run } from "../Processes.ts"
 import type { Row, Sample } from "../Table.ts"
 import { mainThreadCpuMs } from "../Usage.ts"

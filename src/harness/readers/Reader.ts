@@ -1,0 +1,93 @@
+/**
+ * Reads a history in any format: bytes → text → one text for each operation → parsed maps → operations.
+ *
+ * The contents decide the format, not the file's name.
+ */
+import { getHeapStatistics } from "node:v8"
+import * as Effect from "effect/Effect"
+import * as Predicate from "effect/Predicate"
+import * as Result from "effect/Result"
+import * as Stream from "effect/Stream"
+import * as Words from "../../node/text/Words.ts"
+import * as Edn from "./Edn.ts"
+import type { Collector, Recording } from "./Format.ts"
+import { Invalid } from "./Invalid.ts"
+import * as Jepsen from "./Jepsen.ts"
+import * as Native from "./Native.ts"
+import * as Numbers from "./Numbers.ts"
+import { type Entry, Splitter } from "./Splitter.ts"
+import * as Text from "./Text.ts"
+
+/** What `judge` reads, for errors. */
+export const forms =
+  "judge reads a run's folder, its operations.jsonl, or the history.edn of Maelstrom or Jepsen, also as JSON; " +
+  "a file may be gzipped"
+
+const parseEntry = ({ at, text }: Entry, readNumber: Numbers.ReadNumber): Result.Result<unknown, Invalid> =>
+  /^\{\s*"/.test(text)
+    ? Result.try({
+        try: () => Numbers.parseJson(text, readNumber),
+        // V8's message may quote the text, line breaks included.
+        catch: (error) => new Invalid({ reason: `not JSON (${String(error).replaceAll(/\p{Cc}+/gu, " ")})`, at })
+      })
+    : Result.mapError(Edn.parse(text), ({ offset, reason }) => {
+        const linesBefore = text.slice(0, offset).split(/\r\n?|\n/).length - 1
+        return new Invalid({
+          reason: `not EDN (${reason})`,
+          at: linesBefore === 0 ? at : { line: at.line + linesBefore, nth: 1 }
+        })
+      })
+
+/** Chooses the format by the first operation. */
+const detectFormat = (entry: Entry, cluster: Jepsen.Cluster | undefined): Result.Result<Collector, Invalid> =>
+  Result.flatMap(parseEntry(entry, Numbers.byValue), (fields) => {
+    if (Predicate.isObject(fields) && Native.matches(fields)) return Result.succeed(Native.makeCollector())
+    if (Predicate.isObject(fields) && Jepsen.matches(fields)) return Result.succeed(Jepsen.makeCollector(cluster))
+    const reason = "not an operation: it has neither invoked, completed and ending, nor type and process"
+    return Result.fail(new Invalid({ reason, at: entry.at }))
+  })
+
+/** Checking takes at least as much memory again as reading. */
+const maxHeapShare = 0.6
+
+/** Why reading must stop, if the heap is nearly full. V8 would abort the process instead. */
+const findHeapShortage = (): string | undefined => {
+  const { heap_size_limit: limitBytes, used_heap_size: usedBytes } = getHeapStatistics()
+  return usedBytes < maxHeapShare * limitBytes
+    ? undefined
+    : `the history up to here leaves too little of the ${Words.size(limitBytes)} of memory that Node.js has; give it ` +
+        `more, as in NODE_OPTIONS=--max-old-space-size=${Math.ceil((4 * limitBytes) / 2 ** 20)}`
+}
+
+/** Reads the operations in the bytes of a file. `cluster` names the nodes of a Jepsen history. */
+export const read = Effect.fnUntraced(function* (bytes: Stream.Stream<Uint8Array, Invalid>, cluster?: Jepsen.Cluster) {
+  const splitter = new Splitter()
+  let collector: Collector | undefined
+
+  const add = (entry: Entry): Result.Result<void, Invalid> => {
+    const chosen = collector === undefined ? detectFormat(entry, cluster) : Result.succeed(collector)
+    if (Result.isFailure(chosen)) return Result.fail(chosen.failure)
+    collector = chosen.success
+    return Result.flatMap(parseEntry(entry, collector.readNumber), (fields) => chosen.success.add(fields, entry.at))
+  }
+
+  const push = ({ isBeforeError, text }: Text.Chunk): Invalid | undefined => {
+    for (const entry of splitter.push(text)) {
+      const added = entry instanceof Invalid ? Result.fail(entry) : add(entry)
+      if (Result.isFailure(added)) return added.failure
+    }
+    const reason = isBeforeError ? "not text in UTF-8 or UTF-16; save it as UTF-8" : findHeapShortage()
+    return reason === undefined ? undefined : splitter.invalidHere(reason)
+  }
+
+  // A file that fails before its first operation is probably no history at all.
+  const failWith = (error: Invalid | undefined): Effect.Effect<void, Invalid> => {
+    if (error === undefined) return Effect.void
+    return Effect.fail(collector === undefined ? new Invalid({ ...error, reason: `${error.reason}; ${forms}` }) : error)
+  }
+
+  yield* Stream.runForEach(Text.decode(bytes), (chunk) => Effect.suspend(() => failWith(push(chunk))))
+  yield* failWith(splitter.end())
+  const recording: Recording = collector?.finish() ?? { operations: [], warnings: [] }
+  return recording
+})

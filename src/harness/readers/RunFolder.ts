@@ -1,0 +1,187 @@
+/**
+ * The folder of a run: one that `--out` wrote, or one in Maelstrom's `store`. It holds a history, and says how the run
+ * was configured.
+ */
+import * as Data from "effect/Data"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Option from "effect/Option"
+import * as Path from "effect/Path"
+import * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import * as Issue from "../../node/protocol/Issue.ts"
+import type { Failure } from "../history/History.ts"
+import * as Workloads from "../workload/Workloads.ts"
+import * as Edn from "./Edn.ts"
+import type { Cluster } from "./Jepsen.ts"
+import { forms } from "./Reader.ts"
+
+/** A folder holds no run that can be read. The message begins with the path. */
+export class FolderError extends Data.TaggedError("FolderError")<{ readonly message: string }> {}
+
+/** What a run recorded beside its history. */
+export interface Run {
+  readonly workload: Workloads.Name | undefined
+  readonly consistencyModels: ReadonlyArray<string> | undefined
+  /** The fraction of requests that had to succeed. */
+  readonly availability: number
+  readonly cluster: Cluster | undefined
+  /** The node failures that aborted it. */
+  readonly failures: ReadonlyArray<Failure>
+  readonly defectCount: number
+}
+
+const historyFiles = ["operations.jsonl", "history.edn", "history.json", "history.jsonl"].flatMap((name) => [
+  name,
+  `${name}.gz`
+])
+
+const toWorkload = (name: unknown): Workloads.Name | undefined => Workloads.names.find((one) => one === name)
+
+const decodeResults = Schema.decodeUnknownResult(
+  Schema.fromJsonString(
+    Schema.Struct({
+      workload: Schema.String,
+      consistency_models: Schema.optionalKey(Schema.Array(Schema.String)),
+      scenario: Schema.optionalKey(Schema.Struct({ availability: Schema.optionalKey(Schema.Finite) })),
+      failures: Schema.optionalKey(
+        Schema.Array(
+          Schema.Struct({ node: Schema.String, at: Schema.Finite, text: Schema.String, hasRun: Schema.Boolean })
+        )
+      ),
+      defect_count: Schema.optionalKey(Schema.Int)
+    })
+  )
+)
+
+/** Parses `results.json`, or returns why it cannot be used. */
+const parseResults = (text: string): Result.Result<Run, string> => {
+  if (text === "") return Result.fail("is empty, so the run is still being written or was interrupted")
+  return Result.mapBoth(decodeResults(text), {
+    onFailure: ({ issue }) => `is not the result of a run (${Issue.format(issue).replaceAll(/\p{Cc}+/gu, " ")})`,
+    onSuccess: ({ consistency_models, defect_count = 0, failures = [], scenario, workload }): Run => ({
+      workload: toWorkload(workload),
+      consistencyModels: consistency_models,
+      availability: scenario?.availability ?? 0,
+      cluster: undefined,
+      failures,
+      defectCount: defect_count
+    })
+  })
+}
+
+/**
+ * The consistency models of a run of transactions from before 0.3.0, whose `results.json` lacks them. Its page shows the
+ * command, which omits defaults.
+ */
+const modelsInPage = (html: string, workload: Workloads.Name): ReadonlyArray<string> | undefined => {
+  const [command, subcommand] = /<pre>[^<]*? (simulate|test) --[^<]*<\/pre>/.exec(html) ?? []
+  if (command === undefined) return undefined
+  const defaultModel =
+    subcommand === "simulate" && workload === "txn-rw-register" ? "read-committed" : "strict-serializable"
+  const [, models = defaultModel] = / --consistency-models ([\w,-]+)/.exec(command) ?? []
+  return models.split(",")
+}
+
+/** Jepsen logs its options first. The rest of the log, a line for each operation, may be huge. */
+const logHeadBytes = 1_000_000
+
+const isNames = Schema.is(Schema.NonEmptyArray(Schema.String))
+const isCount = Schema.is(Schema.Int.check(Schema.isGreaterThan(0)))
+
+/** Converts `:availability`: `nil`, `:total`, a number or a ratio. */
+const toFraction = (availability: unknown): number => {
+  if (availability === "total") return 1
+  const [numerator = 0, denominator = 1] = (String(availability).match(/[\d.E-]+/gi) ?? []).map(Number)
+  return numerator / denominator || 0
+}
+
+/**
+ * Finds the options in `jepsen.log`; undefined if it has none. The map of options holds objects that are not EDN, so only
+ * single entries are parsed. Those of its top level begin a line.
+ */
+const parseLog = (log: string): Run | undefined => {
+  const start = log.indexOf("Running test:")
+  if (start === -1) return undefined
+  const option = (key: string): unknown => {
+    const [, rest] = log.slice(start).split(new RegExp(`^[{ ]:${key}\\s`, "m"), 2)
+    return rest === undefined ? undefined : Result.getOrUndefined(Edn.parse(rest))
+  }
+  const [models, nodes, concurrency] = ["consistency-models", "nodes", "concurrency"].map(option)
+  return {
+    workload: toWorkload(option("workload")),
+    consistencyModels: isNames(models) ? models : undefined,
+    availability: toFraction(option("availability")),
+    cluster: isNames(nodes) && isCount(concurrency) ? { nodes, concurrency } : undefined,
+    failures: [],
+    defectCount: 0
+  }
+}
+
+/** The text at the beginning of a file; none if it cannot be read. */
+const readHead = (file: string, bytesToRead?: number) =>
+  FileSystem.FileSystem.use((fs) => Effect.option(Stream.mkString(Stream.decodeText(fs.stream(file, { bytesToRead })))))
+
+/** What the run that wrote this history recorded beside it; undefined if nothing. */
+export const describe = Effect.fnUntraced(function* (historyFile: string) {
+  const path = yield* Path.Path
+  const folder = path.dirname(historyFile)
+  if (!path.basename(historyFile).startsWith("operations.")) {
+    const log = yield* readHead(path.join(folder, "jepsen.log"), logHeadBytes)
+    return Option.getOrUndefined(Option.map(log, parseLog))
+  }
+  const file = path.join(folder, "results.json")
+  const text = yield* readHead(file)
+  if (Option.isNone(text)) return undefined
+  const run = yield* Effect.mapError(
+    Effect.fromResult(parseResults(text.value)),
+    (reason) => new FolderError({ message: `${file}: ${reason}; to judge the history alone, name ${historyFile}` })
+  )
+  const { consistencyModels, workload } = run
+  if (consistencyModels !== undefined || workload?.startsWith("txn-") !== true) return run
+  const page = yield* readHead(path.join(folder, "index.html"))
+  return {
+    ...run,
+    consistencyModels: modelsInPage(
+      Option.getOrElse(page, () => ""),
+      workload
+    )
+  }
+})
+
+/** The workload in the path of a folder of Maelstrom's: `store/<workload>/<time>`. */
+export const workloadInPath = Effect.fnUntraced(function* (historyFile: string) {
+  const path = yield* Path.Path
+  const real = yield* FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.realPath(historyFile), () => ""))
+  const [workload, time = ""] = real.split(path.sep).slice(-3)
+  return /^\d{8}T\d{6}/.test(time) ? toWorkload(workload) : undefined
+})
+
+/** The names in a folder; none if it is no folder. */
+const list = (folder: string) =>
+  FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.readDirectory(folder), (): Array<string> => []))
+
+const historyIn = Effect.fnUntraced(function* (folder: string) {
+  const names = yield* list(folder)
+  const name = historyFiles.find((one) => names.includes(one))
+  return name === undefined ? undefined : (yield* Path.Path).join(folder, name)
+})
+
+/** The history file of a folder. In Maelstrom's `store` and `store/<workload>`, it is that of the latest run. */
+export const findHistory = Effect.fnUntraced(function* (folder: string) {
+  const path = yield* Path.Path
+  const found = (yield* historyIn(folder)) ?? (yield* historyIn(path.join(folder, "latest")))
+  if (found !== undefined) return found
+  const refuse = (reason: string) => new FolderError({ message: `${folder}: ${reason}` })
+  const names = yield* list(folder)
+  for (const name of names.toSorted()) {
+    const run = path.join(folder, name)
+    if ((yield* historyIn(run)) !== undefined) return yield* refuse(`holds folders of runs; name one, such as ${run}`)
+  }
+  return yield* refuse(
+    names.includes("jepsen.log")
+      ? "has no history.edn, because the run ended before Maelstrom wrote it; jepsen.log says why"
+      : `holds no history; ${forms}`
+  )
+})

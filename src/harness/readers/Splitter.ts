@@ -1,0 +1,135 @@
+/**
+ * Splits a history into the texts of its operations, as its chunks arrive.
+ *
+ * An operation is a JSON object or an EDN map. Operations follow one another, with or without a vector or list around
+ * them, and line breaks mean nothing. So the whole text, which may exceed the length of a string, is never held, and
+ * each operation keeps its line number.
+ */
+import { maxBytes } from "../../node/protocol/Lines.ts"
+import { maxDepth } from "../../node/protocol/Value.ts"
+import * as Words from "../../node/text/Words.ts"
+import { excerpt, Invalid, type Location } from "./Invalid.ts"
+
+/** The text of one operation. */
+export interface Entry {
+  readonly text: string
+  readonly at: Location
+}
+
+/** What the current character is part of. A `tag` is one between operations, such as `#jepsen.history.Op`. */
+type Mode = "code" | "string" | "comment" | "tag"
+
+/** An operation adds a few levels around its values. */
+const maxNesting = maxDepth + 10
+
+const closers: Readonly<Record<string, string>> = { "[": "]", "(": ")" }
+
+/** Splits one history. It must not be used after an error. */
+export class Splitter {
+  #line = 1
+  #previous = ""
+  #mode: Mode = "code"
+  #isEscaped = false
+  /** How many brackets of the current operation are open; 0 between operations. */
+  #depth = 0
+  /** Where the current or latest operation began. */
+  #at: Location = { line: 0, nth: 0 }
+  /** The current operation's text in earlier chunks. */
+  #begun = ""
+  /** Whether `#_` discards the current or next operation. */
+  #isDiscarded = false
+  /** The open vector or list around the operations. */
+  #outer: { readonly closer: string; readonly line: number } | undefined
+
+  /** An error on the line that has been reached. */
+  invalidHere(reason: string): Invalid {
+    return new Invalid({ reason, at: { line: this.#line, nth: 1 } })
+  }
+
+  /** The operations that a chunk completes, followed by an error if there is one. */
+  push(chunk: string): ReadonlyArray<Entry | Invalid> {
+    const entries: Array<Entry> = []
+    let from = 0
+    for (let index = 0; index < chunk.length; index++) {
+      const char = chunk.charAt(index)
+      const isCode = this.#advance(char)
+      this.#previous = char
+      if (!isCode) continue
+      if (char === "{" && this.#depth === 0) {
+        from = index
+        this.#at = { line: this.#line, nth: this.#at.line === this.#line ? this.#at.nth + 1 : 1 }
+        this.#depth = 1
+      } else if (this.#depth === 0) {
+        if (this.#acceptBetween(char)) continue
+        const [rest = ""] = chunk.slice(index).split(/[\r\n]/, 1)
+        return [...entries, this.invalidHere(`expected an operation in braces, but found ${excerpt(rest)}`)]
+      } else if (this.#nest(char) === 0) {
+        if (!this.#isDiscarded) entries.push({ text: this.#begun + chunk.slice(from, index + 1), at: this.#at })
+        this.#begun = ""
+        this.#isDiscarded = false
+      } else if (this.#depth > maxNesting) {
+        return [...entries, this.#invalidEntry(`nests deeper than ${Words.number(maxDepth)} levels`)]
+      }
+    }
+    if (this.#depth > 0) this.#begun += chunk.slice(from)
+    return this.#begun.length > maxBytes
+      ? [...entries, this.#invalidEntry(`does not end within ${Words.size(maxBytes)}`)]
+      : entries
+  }
+
+  /** The error of a text that ends here, if any. */
+  end(): Invalid | undefined {
+    if (this.#depth > 0) return this.#invalidEntry("does not end")
+    if (this.#outer === undefined) return undefined
+    const { closer, line } = this.#outer
+    return this.invalidHere(`the list that begins on line ${line} lacks its ${closer}; is the file cut off?`)
+  }
+
+  #invalidEntry(problem: string): Invalid {
+    const reason = `the operation that begins here ${problem}; close its brackets and quotes, or remove it`
+    return new Invalid({ reason, at: this.#at })
+  }
+
+  /** Tracks lines, strings, comments and tags. Returns whether the character is outside all of them. */
+  #advance(char: string): boolean {
+    const isLineEnd = char === "\n" || char === "\r"
+    if (isLineEnd && !(char === "\n" && this.#previous === "\r")) this.#line++
+    if (this.#isEscaped) return (this.#isEscaped = false)
+    switch (this.#mode) {
+      case "string":
+        if (char === "\\") this.#isEscaped = true
+        else if (char === '"') this.#mode = "code"
+        return false
+      case "comment":
+        if (isLineEnd) this.#mode = "code"
+        return false
+      case "tag":
+        if (char === "_" && this.#previous === "#") this.#isDiscarded = true
+        if (!/[\w.$/:-]/.test(char)) this.#mode = "code"
+        return this.#mode === "code"
+      case "code":
+        if (char === ";") this.#mode = "comment"
+        return char !== ";"
+    }
+  }
+
+  /** Handles a character between operations. Returns whether it may stand there. */
+  #acceptBetween(char: string): boolean {
+    const closer = closers[char]
+    if (char === "#") this.#mode = "tag"
+    else if (closer !== undefined && this.#outer === undefined) this.#outer = { closer, line: this.#line }
+    else if (char === this.#outer?.closer) this.#outer = undefined
+    // `\s` includes the byte order marks of concatenated files.
+    else return /[\s,]/.test(char)
+    return true
+  }
+
+  /** Handles a character within an operation, and returns the depth after it. The parser checks that brackets match. */
+  #nest(char: string): number {
+    if (char === '"') this.#mode = "string"
+    else if (char === "\\") this.#isEscaped = true
+    else if (char === "{" || char === "[" || char === "(") this.#depth++
+    else if (char === "}" || char === "]" || char === ")") this.#depth--
+    return this.#depth
+  }
+}

@@ -1,0 +1,116 @@
+/**
+ * The metrics of a gossiping node.
+ *
+ * Most are read from the node's state at each scrape. The others are derived from how a step has changed it, so that the steps themselves
+ * need not count.
+ */
+import type * as Context from "effect/Context"
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
+import * as Metric from "effect/Metric"
+import * as Ref from "effect/Ref"
+import type { Observer } from "../runtime/Observer.ts"
+import { Self } from "../runtime/Self.ts"
+import { NodeState, type State as Node } from "../runtime/State.ts"
+import { neverHosted, type State } from "./State.ts"
+import { lagMs, stateIn, unconfirmedCount } from "./Status.ts"
+import { repairsSent } from "./transitions/Ingest.ts"
+
+/** Reads a metric. `nowMs` is the node's monotonic time. */
+type Read = (state: State, node: Node, nowMs: number) => number
+
+/** A metric that is read from the state of the protocol at each scrape. */
+export type Reading = readonly [name: string, description: string, read: Read]
+
+const gauges: ReadonlyArray<Reading> = [
+  ["gossip_values", "Values that the node knows", ({ store }) => store.size],
+  ["gossip_unconfirmed_values", "Writes that may not have reached another node", (_, node) => unconfirmedCount(node)],
+  [
+    "gossip_lag_seconds",
+    "For how long the oldest of these has been unconfirmed",
+    (_, node, nowMs) => lagMs(node, nowMs) / 1000
+  ],
+  ["gossip_nodes", "Nodes of the cluster, as far as this one knows", (_, { identity }) => identity?.nodes.length ?? 0],
+  ["gossip_connected", "1 if the node has a connection to NATS", ({ link }) => Number(link?.isConnected === true)],
+  [
+    "gossip_current",
+    "1 if the node has caught up with its cluster",
+    (_, { health }) => Number(health !== undefined && health.notCurrent === undefined)
+  ],
+  ["gossip_memory_bytes", "Heap that the values take", ({ store }) => store.heapBytes],
+  ["gossip_memory_limit_bytes", "Beyond this, clients' values are refused", ({ options }) => options.maxHeapBytes]
+]
+
+const counters: ReadonlyArray<Reading> = [
+  ["broadcasts_received", "Values from clients, duplicates included", ({ statistics }) => statistics.broadcasts],
+  ["gossip_messages_sent", "Messages sent to spread values", ({ statistics }) => statistics.gossipSent]
+]
+
+/** Meetings that this node has hosted. */
+export const meetings = Metric.counter("gossip_meetings_hosted", {
+  description: "Meetings that this node has hosted",
+  incremental: true
+})
+
+/** How long after a meeting's start its guests arrived. */
+export const lateness = Metric.histogram("gossip_meeting_lateness_seconds", {
+  description: "How long after the start of a meeting its guests arrived at this node",
+  boundaries: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5]
+})
+
+const lastHosted = (node: Node) => stateIn(node)?.meetings.hosted ?? neverHosted
+
+/** Makes the observer that counts what steps have done, in the metrics of this context. */
+export const observe =
+  (context: Context.Context<never>): Observer =>
+  (before, { messages }, after) => {
+    const [last, hosted] = [lastHosted(before), lastHosted(after)]
+    if (hosted !== last && hosted !== neverHosted) {
+      const isAnother = hosted.beginMs !== last.beginMs
+      if (isAnother) meetings.updateUnsafe(1, context)
+      // Late guests are added to a meeting that is over.
+      for (const latenessMs of hosted.latenessesMs.slice(isAnother ? 0 : last.latenessesMs.length)) {
+        lateness.updateUnsafe(Math.max(0, latenessMs) / 1000, context)
+      }
+    }
+    for (const { body } of messages) {
+      const isRepair = body.type === "gossip_repair" && Array.isArray(body["messages"]) && body["messages"].length > 0
+      if (isRepair) repairsSent.updateUnsafe(1, context)
+    }
+  }
+
+/** Registers metrics of the replica whose state `stateOf` finds, for as long as the scope is open. */
+export const registerReadings = Effect.fnUntraced(function* (
+  stateOf: (node: Node) => State | undefined,
+  readings: Readonly<Record<"gauges" | "counters", ReadonlyArray<Reading>>>
+) {
+  const context = yield* Effect.context<never>()
+  const ref = yield* NodeState
+  let nowMs: (() => number) | undefined
+  yield* Effect.forkScoped(Effect.map(Deferred.await((yield* Self).awake), (running) => (nowMs = running.nowMs)))
+  const scrape = (read: Read): number => {
+    const node = Ref.getUnsafe(ref)
+    const state = stateOf(node)
+    return state === undefined ? 0 : read(state, node, nowMs?.() ?? node.time)
+  }
+  const readOnly = { update: constVoid, modify: constVoid }
+  const registrations = [
+    ...readings.gauges.map(([name, description, read]) =>
+      Metric.registerUnsafe(Metric.gauge(name, { description }), context, {
+        ...readOnly,
+        get: () => ({ value: scrape(read) })
+      })
+    ),
+    ...readings.counters.map(([name, description, read]) =>
+      Metric.registerUnsafe(Metric.counter(name, { description }), context, {
+        ...readOnly,
+        get: () => ({ count: scrape(read), incremental: true })
+      })
+    )
+  ]
+  yield* Effect.addFinalizer(() => Effect.sync(() => registrations.forEach(({ remove }) => remove())))
+})
+
+/** Registers the metrics of the set, for as long as the scope is open. */
+export const register = registerReadings(stateIn, { gauges, counters })

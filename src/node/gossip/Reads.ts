@@ -1,0 +1,81 @@
+/**
+ * `read`: all values, a page of them, or a long poll for the next ones.
+ */
+import type { Env } from "../runtime/Component.ts"
+import { byteLength, Printed } from "../protocol/JsonText.ts"
+import { ErrorCode } from "../protocol/Message.ts"
+import type { Header } from "../protocol/Wire.ts"
+import * as Batches from "./data/Batches.ts"
+import { asGSet } from "./data/GSet.ts"
+import * as LongPolls from "./LongPolls.ts"
+import { type Read, reply, type Sent } from "./Messages.ts"
+import { boundsOf, maxMessageBytes, type Reader, type State, type Step, update } from "./State.ts"
+
+interface Page {
+  readonly texts: ReadonlyArray<string>
+  readonly bytes: number
+}
+
+/** The values from an index on, as many as fit the bounds, and at least one. It looks at no more than these. */
+const firstPage = (state: State, from: number, bounds: Batches.Bounds): Page => {
+  const texts: Array<string> = []
+  let bytes = 0
+  for (const text of asGSet(state.store).textsFrom(from)) {
+    const more = byteLength(text) + ", ".length
+    if (texts.length > 0 && (texts.length === bounds.message_values || bytes + more > Batches.roomBytes(bounds))) break
+    texts.push(text)
+    bytes += more
+  }
+  return { texts, bytes }
+}
+
+const readPage = (state: State, after: number, limit = Infinity): { readonly body: Sent; readonly bytes: number } => {
+  const from = Math.min(after, state.store.size)
+  const { message_bytes, message_values } = boundsOf(state)
+  const { bytes, texts } = firstPage(state, from, { message_bytes, message_values: Math.min(limit, message_values) })
+  const messages = new Printed(() => `[${texts.join(", ")}]`)
+  return { body: { type: "read_ok", messages, next: from + texts.length }, bytes }
+}
+
+const readAll = (state: State): Sent => {
+  const maxBytes = maxMessageBytes(state)
+  // Fail early: the transport would reject the reply too, but only after all values have been printed.
+  const bounds = { message_values: Infinity, message_bytes: 2 * maxBytes }
+  if (maxBytes === Infinity || firstPage(state, 0, bounds).texts.length === state.store.size) {
+    return { type: "read_ok", messages: asGSet(state.store).printed() }
+  }
+  const text = `read_ok has more than the ${maxBytes} bytes that a message may have here; a read may ask for a part`
+  return { type: "error", code: ErrorCode.crash, text }
+}
+
+/** `read`: answers at once, or registers a long poll. */
+export const onRead = (state: State, { after, limit, wait_ms }: typeof Read.Type, request: Header, env: Env): Step => {
+  if (after === undefined && limit === undefined && wait_ms === undefined) return [state, [reply(readAll(state))]]
+  const deadlineMs = LongPolls.deadlineOf(request, wait_ms ?? 0, env)
+  const from = after ?? 0
+  if (from !== state.store.size || deadlineMs <= env.now || state.readers.length >= LongPolls.maxWaiting) {
+    return [state, [reply(readPage(state, from, limit).body)]]
+  }
+  return [
+    update(state, { readers: [...state.readers, { request, after: from, limit, deadlineMs, notBeforeMs: -Infinity }] }),
+    []
+  ]
+}
+
+const dueOf = ({ clock, delivery, store }: State, { after, deadlineMs, notBeforeMs }: Reader): number =>
+  Math.max(notBeforeMs, after < store.size || delivery.drain !== undefined ? clock.timeMs - clock.leadMs : deadlineMs)
+
+/** When the next long poll is to be answered, in ms of `Env.now`. */
+export const dueMs = (state: State): number =>
+  state.readers.reduce((min, reader) => Math.min(min, dueOf(state, reader)), Infinity)
+
+/** Answers the long polls that are due at this time. At an infinite time that is all of them, however large. */
+export const answerDue = (state: State, nowMs: number): Step => {
+  if (dueMs(state) > nowMs) return [state, []]
+  const [readers, outputs] = LongPolls.answerWithinBudget(state.readers, nowMs, (reader) => {
+    if (dueOf(state, reader) > nowMs) return { waiting: reader }
+    const { body, bytes } = readPage(state, reader.after, reader.limit)
+    return { answer: reply(body, reader.request), bytes }
+  })
+  return [update(state, { readers }), outputs]
+}

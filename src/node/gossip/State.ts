@@ -1,0 +1,442 @@
+/**
+ * The state of the gossip protocol at one node: a component's slice of the node's state.
+ *
+ * Meetings and comparisons go by the meeting clock, which all nodes share. Timeouts that concern this node alone go by `Env.now`.
+ */
+import * as Chunk from "effect/Chunk"
+import type * as Component from "../runtime/Component.ts"
+import type { Link } from "../runtime/Link.ts"
+import type { NodeId } from "../protocol/Message.ts"
+import type { Header } from "../protocol/Wire.ts"
+import type { Backoff } from "./data/Backoff.ts"
+import type { Bounds } from "./data/Batches.ts"
+import * as Confirmed from "./data/Confirmed.ts"
+import * as Digest from "./data/Digest.ts"
+import type { Bucket } from "./data/HashTrie.ts"
+import * as MeetingClock from "./data/MeetingClock.ts"
+import type { Fact, Replica } from "./data/Replica.ts"
+import * as Unacknowledged from "./data/Unacknowledged.ts"
+import * as Unconfirmed from "./data/Unconfirmed.ts"
+import type { Sent } from "./Messages.ts"
+import type { Selection } from "./Peers.ts"
+import type { SettingsShape } from "./Settings.ts"
+
+/** Counters since the node started. */
+export interface Statistics {
+  /** Broadcast requests of clients and of the node's other parts, duplicates included. */
+  readonly broadcasts: number
+  /** Messages sent to peers to spread values. */
+  readonly gossipSent: number
+}
+
+/** What is fixed when a node starts, unlike its settings. */
+export interface Options {
+  /** Whether new facts are published to all, where the transport can do that. Otherwise they go to K random peers. */
+  readonly publishes: boolean
+  /** Whether the node accepts `configure`. */
+  readonly isConfigurable: boolean
+  /** How much of the heap the replica may take before clients' writes are refused. */
+  readonly maxHeapBytes: number
+  /** The message size limit of a transport without a {@link Link}. A link reports its own. */
+  readonly maxMessageBytes: number
+}
+
+/** The options of a node under Maelstrom. */
+export const defaultOptions: Options = {
+  publishes: false,
+  isConfigurable: true,
+  maxHeapBytes: Infinity,
+  maxMessageBytes: Infinity
+}
+
+/** A node that has sent an arrival to this one. */
+export interface Guest {
+  readonly name: NodeId
+  /** How long after the beginning of the meeting the arrival came. */
+  readonly latenessMs: number
+}
+
+/** The meeting that this node is hosting: from the first arrival until it sends the list. */
+export interface Hosting {
+  readonly beginMs: number
+  /** How long after the beginning it sends the list. */
+  readonly waitMs: number
+  /** Whether `waitMs` is a guess: the latencies are unknown, or they have changed. */
+  readonly isGuess: boolean
+  readonly guests: ReadonlyArray<Guest>
+  /** Confirmed facts that guests have brought: no list that names them has reached these guests. */
+  readonly repeats: ReadonlyArray<Fact>
+  /** How long other hosts should have waited. They found that out too late, and report it as guests. */
+  readonly reportedMs: ReadonlyArray<number>
+}
+
+/** The last meeting that this node has hosted. */
+export interface Hosted {
+  readonly beginMs: number
+  /** How many times it has sent a list. */
+  readonly lists: number
+  /** How many guests came in time for one of these. */
+  readonly inTime: number
+  /** The lateness of each guest, in time or not. */
+  readonly latenessesMs: ReadonlyArray<number>
+  /** Whether a guest has missed the list, and this node has not yet reported that to another host. */
+  readonly hasReport: boolean
+}
+
+/** A node that has hosted no meeting. */
+export const neverHosted: Hosted = { beginMs: -Infinity, lists: 0, inTime: 0, latenessesMs: [], hasReport: false }
+
+/** What a node knows about meetings. */
+export interface Meetings {
+  /** When the next meeting that this node attends begins; undefined while it has nothing to bring. */
+  readonly dueMs: number | undefined
+  /** Whether it was too late for the meeting before that one. */
+  readonly hasMissed: boolean
+  readonly hosting: Hosting | undefined
+  readonly hosted: Hosted
+  /** How long a host waits; undefined until a host has measured it. */
+  readonly waitMs: number | undefined
+  readonly confirmed: Confirmed.Confirmed
+}
+
+/**
+ * Peers that have the same digest, which differs from the one in this host's list. They all lack what the first of them
+ * lacks.
+ */
+export interface Group {
+  /** Their digest, as of the time of the host's. */
+  readonly confirmed: Digest.AsOf
+  /** The one with which the host reconciles. */
+  readonly first: NodeId
+  readonly others: ReadonlyArray<NodeId>
+  /** The hashes of what they were sent so far. */
+  readonly sent: ReadonlyArray<number>
+  readonly expiresMs: number
+}
+
+/** The state of comparisons, and of repair by IBLTs. */
+export interface Repair {
+  /** Undefined until something was received or sent. */
+  readonly backoff: Backoff | undefined
+  /** Other digest mismatches are ignored until then, because they most likely show the same loss. */
+  readonly busyUntilMs: number
+  /** The host whose digest showed the difference. What it sends was listed to everybody else. */
+  readonly host: NodeId | undefined
+  readonly groups: ReadonlyArray<Group>
+}
+
+/** A bulk transfer to a node before 0.3.0. Such a node cannot pull, so the values are pushed, one page per tick. */
+export interface Push {
+  readonly peer: NodeId
+  readonly hashes: ReadonlyArray<number>
+  /** How many of them were sent. */
+  readonly sent: number
+  /** In ms of `Env.now`. */
+  readonly dueMs: number
+}
+
+/** A reason to pull from a peer. */
+export interface PullTarget {
+  readonly peer: NodeId
+  /** Set if digests as of this time differed. That may have been a false alarm, so the first page checks it again. */
+  readonly upToMs: number | undefined
+  /** Set if the peer waits for an acknowledgement of the complete pull. */
+  readonly ackId: number | undefined
+  /** Whether this node then invites the peer to pull in turn, if their digests still differ. */
+  readonly mayOffer: boolean
+  /** Whether it has preempted a pull that got no answer. */
+  readonly hasPreempted?: boolean
+}
+
+/** A pull in progress. One request at a time is outstanding. */
+export interface Pull extends PullTarget {
+  /** In ms of `Env.now`. */
+  readonly beganMs: number
+  readonly requestId: number
+  /** The buckets that are left, those of the outstanding request first. */
+  readonly buckets: ReadonlyArray<Bucket>
+  readonly pages: number
+  /** How many facts the peer has left out, because the transport does not carry them any more. */
+  readonly omitted: number
+  /** Whether the peer was current at every page. */
+  readonly isPeerCurrent: boolean
+  /** How many times the request has timed out. */
+  readonly timeouts: number
+  /** When it was first sent, and when it times out next, in ms of `Env.now`. */
+  readonly sentMs: number
+  readonly deadlineMs: number
+}
+
+/** The progress of a node that has joined or reconnected, and is not current yet. */
+export interface CatchUp {
+  /** Peers from which it has pulled everything, but which were not current themselves. */
+  readonly pulled: ReadonlyArray<NodeId>
+  /** Peers that did not answer. The others are tried first. */
+  readonly failed: ReadonlyArray<NodeId>
+  /** Whether it has never been current, or has found that it lacks much. A node that has only reconnected may lack nothing. */
+  readonly isBehind: boolean
+}
+
+/** The state of repair by pull. */
+export interface Pulls {
+  readonly active: Pull | undefined
+  readonly queue: ReadonlyArray<PullTarget>
+  readonly lastRequestId: number
+  /** The retransmission timeout, which follows the round-trip time. */
+  readonly timeoutMs: number
+  /** Undefined once the node has caught up, and always without a link. */
+  readonly catchUp: CatchUp | undefined
+  /**
+   * The node has everything that some peer had at this time, in ms of `Env.now`, as a pull or an equal digest has
+   * shown.
+   */
+  readonly verifiedMs: number
+  /** How many facts the last complete pull has had to do without. */
+  readonly omitted: number
+}
+
+/** A graceful shutdown in progress. */
+export interface Drain {
+  /** Whether the facts are on disk, so that leaving loses nothing. */
+  readonly isDurable: boolean
+  /** When the node gives up, in ms of `Env.now`; undefined once it may leave. */
+  readonly deadlineMs: number | undefined
+}
+
+/** How far this node's writes have reached its peers. Only a node with a link keeps track. */
+export interface Delivery {
+  readonly unacknowledged: Unacknowledged.Unacknowledged
+  /** When it retransmits, in ms of `Env.now`; undefined while everything is acknowledged. */
+  readonly retryMs: number | undefined
+  /** How many retransmissions in a row went unanswered. */
+  readonly retries: number
+  /** Writes that were acknowledged while peers were lost: perhaps by a short job, which takes its copy with it. */
+  readonly provisional: Unacknowledged.Count
+  /** The id of the offer that covers what was replayed from the journal; undefined if nothing was. */
+  readonly replayOfferId: number | undefined
+  readonly hasHadPeers: boolean
+  /** Since when it has had peers without a gap, in ms of `Env.now`; undefined while it has none. */
+  readonly hasPeersSinceMs: number | undefined
+  /** Since when it cannot be sure that it is the only node, in ms of `Env.now`; undefined while it is sure. */
+  readonly expectsPeersSinceMs: number | undefined
+  readonly drain: Drain | undefined
+}
+
+/** New facts that wait for the rest of their input chunk, to be forwarded in one batch. */
+export interface Unforwarded {
+  readonly facts: Chunk.Chunk<Fact>
+  /** The peer that they came from; undefined for a client. */
+  readonly sender: NodeId | undefined
+  /** When forwarding ends; infinite if it does not. */
+  readonly untilMs: number
+}
+
+/** The state of publishing. Times are in ms of `Env.now`. */
+export interface Publishing {
+  /** The next batch. */
+  readonly facts: Chunk.Chunk<Fact>
+  readonly bytes: number
+  /** The batch is not sent before this time, unless it is full. */
+  readonly notBeforeMs: number
+  /** Lengthens this node's comparison interval by this share, so that one node compares first and the others need not. */
+  readonly jitter: number
+}
+
+/** A client's long poll. */
+export interface Reader {
+  readonly request: Header
+  readonly after: number
+  readonly limit: number | undefined
+  /** Both in ms of `Env.now`. */
+  readonly deadlineMs: number
+  readonly notBeforeMs: number
+}
+
+/** What a node knows, and how it spreads it. */
+export interface State {
+  readonly store: Replica
+  /** Whether facts of peers were dropped for lack of memory since the last complete pull. */
+  readonly isFull: boolean
+  readonly settings: SettingsShape
+  readonly options: Options
+  readonly statistics: Statistics
+  /** Chooses the peers that are sent to next. */
+  readonly selection: Selection
+  /** The transport's latest report on its connection; undefined under Maelstrom. */
+  readonly link: Link | undefined
+  readonly clock: MeetingClock.MeetingClock
+  readonly unforwarded: ReadonlyArray<Unforwarded>
+  readonly publishing: Publishing
+  readonly unconfirmed: Unconfirmed.Unconfirmed
+  readonly meetings: Meetings
+  readonly repair: Repair
+  readonly pushes: ReadonlyArray<Push>
+  readonly pulls: Pulls
+  readonly delivery: Delivery
+  readonly readers: ReadonlyArray<Reader>
+}
+
+/** The next state, and what is to be sent. */
+export type Step = Component.Step<State, Sent>
+
+/** What a node does with a message. */
+export type Transition = (state: State, received: Component.Received<unknown>, env: Component.Env) => Step
+
+/** Takes a further step, and keeps the outputs of both. */
+export const andThen = ([state, outputs]: Step, next: (state: State) => Step): Step => {
+  const [after, more] = next(state)
+  return [after, more.length === 0 ? outputs : [...outputs, ...more]]
+}
+
+/** A node before its first meeting. */
+export const noMeetings: Meetings = {
+  dueMs: undefined,
+  hasMissed: false,
+  hosting: undefined,
+  hosted: neverHosted,
+  waitMs: undefined,
+  confirmed: Confirmed.none
+}
+
+/** A node before its first comparison. */
+export const noRepair: Repair = { backoff: undefined, busyUntilMs: -Infinity, host: undefined, groups: [] }
+
+/** The retransmission timeout before a round trip was measured. */
+export const initialTimeoutMs = 1000
+
+/** A node that starts with this replica. All its facts count as confirmed: anti-entropy finds what peers lack. */
+export const initial = (
+  store: Replica,
+  settings: SettingsShape,
+  selection: Selection,
+  options: Options = defaultOptions
+): State => ({
+  store,
+  isFull: false,
+  settings,
+  options,
+  statistics: { broadcasts: 0, gossipSent: 0 },
+  selection,
+  link: undefined,
+  clock: MeetingClock.unread,
+  unforwarded: [],
+  publishing: { facts: Chunk.empty(), bytes: 0, notBeforeMs: -Infinity, jitter: 0 },
+  unconfirmed: Unconfirmed.none,
+  meetings: noMeetings,
+  repair: noRepair,
+  pushes: [],
+  pulls: {
+    active: undefined,
+    queue: [],
+    lastRequestId: 0,
+    timeoutMs: initialTimeoutMs,
+    catchUp: undefined,
+    verifiedMs: -Infinity,
+    omitted: 0
+  },
+  delivery: {
+    unacknowledged: Unacknowledged.none,
+    retryMs: undefined,
+    retries: 0,
+    provisional: Unacknowledged.zero,
+    replayOfferId: undefined,
+    hasHadPeers: false,
+    hasPeersSinceMs: undefined,
+    expectsPeersSinceMs: undefined,
+    drain: undefined
+  },
+  readers: []
+})
+
+/**
+ * A state with some fields replaced. Written out, because Node 20 takes 300 ns for a spread that replaces a field, and
+ * 10 ns for this; a busy node does it several times a message.
+ */
+export const update = (state: State, changes: Partial<State>): State => ({
+  store: changes.store ?? state.store,
+  isFull: changes.isFull ?? state.isFull,
+  settings: changes.settings ?? state.settings,
+  options: changes.options ?? state.options,
+  statistics: changes.statistics ?? state.statistics,
+  selection: changes.selection ?? state.selection,
+  link: changes.link ?? state.link,
+  clock: changes.clock ?? state.clock,
+  unforwarded: changes.unforwarded ?? state.unforwarded,
+  publishing: changes.publishing ?? state.publishing,
+  unconfirmed: changes.unconfirmed ?? state.unconfirmed,
+  meetings: changes.meetings ?? state.meetings,
+  repair: changes.repair ?? state.repair,
+  pushes: changes.pushes ?? state.pushes,
+  pulls: changes.pulls ?? state.pulls,
+  delivery: changes.delivery ?? state.delivery,
+  readers: changes.readers ?? state.readers
+})
+
+/** The state with fields of its meetings replaced. */
+export const updateMeetings = (state: State, changes: Partial<Meetings>): State =>
+  update(state, { meetings: { ...state.meetings, ...changes } })
+
+/** The state with fields of its repair replaced. */
+export const updateRepair = (state: State, changes: Partial<Repair>): State =>
+  update(state, { repair: { ...state.repair, ...changes } })
+
+/** Counts messages that were sent to spread values. */
+export const countSent = (state: State, messages: number): State => {
+  if (messages === 0) return state
+  const { broadcasts, gossipSent } = state.statistics
+  return update(state, { statistics: { broadcasts, gossipSent: gossipSent + messages } })
+}
+
+/** Counts a client's write. */
+export const countWrite = (state: State): State => {
+  const { broadcasts, gossipSent } = state.statistics
+  return update(state, { statistics: { broadcasts: broadcasts + 1, gossipSent } })
+}
+
+/** The largest message that the transport carries at present. */
+export const maxMessageBytes = ({ link, options }: State): number => link?.maxBytes ?? options.maxMessageBytes
+
+/** How large this node's messages may be. */
+export const boundsOf = (state: State): Bounds => {
+  const { message_bytes, message_values } = state.settings
+  return { message_values, message_bytes: Math.min(message_bytes, maxMessageBytes(state)) }
+}
+
+/** The address to which new facts are published; undefined if they go to K random peers. */
+export const publishAddress = ({ link, options }: State): NodeId | undefined =>
+  options.publishes ? link?.all : undefined
+
+/** The facts that this node has, but that have not been sent to all nodes yet. Comparisons exclude them. */
+export const inFlight = ({ publishing, unconfirmed }: State): ReadonlyArray<Fact> => [
+  ...Unconfirmed.facts(unconfirmed),
+  ...publishing.facts
+]
+
+/** The digest of what was confirmed at this node up to a time; undefined if that is not known any more. */
+export const digestAsOf = (state: State, up_to: number): Digest.AsOf | undefined => {
+  const confirmed = Digest.without(state.store.digest, Digest.unionAll(inFlight(state)))
+  const digest = Confirmed.asOf(state.meetings.confirmed, confirmed, up_to)
+  return digest === undefined ? undefined : { up_to, count: digest.count, sum: digest.sum }
+}
+
+/** The state after a crash: the replica and the settings have survived. */
+export const recover = ({ options, settings, store }: State, selection: Selection): State =>
+  initial(store, settings, selection, options)
+
+/**
+ * The invariants of docs/ALGORITHM.md that a step has broken at one node, one sentence each: every fact is either confirmed or
+ * unconfirmed (2), and unconfirmed facts are brought to a meeting (3).
+ */
+export const violations = (before: State, after: State): ReadonlyArray<string> => {
+  const { meetings, store, unconfirmed } = after
+  const found: Array<string> = []
+  if (unconfirmed !== before.unconfirmed || meetings.confirmed !== before.meetings.confirmed) {
+    const facts = Unconfirmed.facts(unconfirmed)
+    if (new Set(facts.map(({ hash }) => hash)).size < facts.length) found.push("a value is unconfirmed twice")
+    found.push(...Confirmed.violations(before.meetings.confirmed, meetings.confirmed, facts, store.digest.count))
+  }
+  if (unconfirmed.length > 0 && meetings.dueMs === undefined && meetings.hosting === undefined) {
+    found.push("values are unconfirmed, but no meeting is due")
+  }
+  return found
+}

@@ -1,0 +1,147 @@
+/**
+ * `gossip_status`: all that an operator may want to know about a node.
+ *
+ * The counters are Effect metrics, which only an Effect can read. So this is a handler, and it reads the state of the component beside it.
+ */
+import * as Effect from "effect/Effect"
+import type * as Layer from "effect/Layer"
+import * as Record from "effect/Record"
+import * as Ref from "effect/Ref"
+import * as Schema from "effect/Schema"
+import * as Handler from "../runtime/Handler.ts"
+import * as Metrics from "../runtime/Metrics.ts"
+import type { Registry } from "../runtime/Registry.ts"
+import * as Slices from "../runtime/Slices.ts"
+import { NodeState, type State as Node } from "../runtime/State.ts"
+import * as Message from "../protocol/Message.ts"
+import * as Settings from "./Settings.ts"
+import { boundsOf, type Meetings, publishAddress, type State } from "./State.ts"
+import * as Protocol from "./transitions/Protocol.ts"
+
+/** The name of the set's component. */
+export const componentName = "gossip"
+
+/** The state of the set's component in that of a node; undefined before the component is registered. */
+export const stateIn = ({ slices }: Node): State | undefined =>
+  Slices.get<State | undefined>(slices, { name: componentName, initial: undefined })
+
+/** The name of the map's component, the other user of the protocol. */
+export const mapComponentName = "map"
+
+/** The state of the protocol that replicates the map; undefined at a node without one. */
+export const mapStateIn = ({ slices }: Node): State | undefined =>
+  Slices.get<{ readonly gossip: State } | undefined>(slices, { name: mapComponentName, initial: undefined })?.gossip
+
+const replicasIn = (node: Node): ReadonlyArray<State> =>
+  [stateIn(node), mapStateIn(node)].filter((state) => state !== undefined)
+
+/** How many writes to the set and the map may not have reached another node. */
+export const unconfirmedCount = (node: Node): number =>
+  replicasIn(node).reduce((sum, state) => sum + Protocol.unconfirmedCount(state), 0)
+
+/** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
+export const lagMs = (node: Node, nowMs: number): number =>
+  Math.max(0, ...replicasIn(node).map((state) => Protocol.lagMs(state, Math.floor(nowMs))))
+
+/** Asks a node for its status. */
+export const GossipStatus = Message.body("gossip_status", {})
+
+/** What a node knows about its meetings. Times are in ms since the epoch by the meeting clock; null where there was none. */
+const Meeting = Schema.Struct({
+  /** How long hosts wait for guests, as far as this node knows, in ms. */
+  wait: Schema.NullOr(Schema.Finite),
+  /** When the next meeting that the node attends begins. */
+  due: Schema.NullOr(Schema.Finite),
+  /** When the last meeting began that confirmed anything. A publish counts as a meeting. */
+  confirmed: Schema.NullOr(Schema.Finite),
+  /** The last meeting that this node hosted. */
+  hosted: Schema.NullOr(
+    Schema.Struct({
+      /** When it began. */
+      meeting: Schema.Finite,
+      /** How many arrivals came before the list was sent. */
+      in_time: Schema.Int,
+      /** How many arrivals came in total. */
+      arrivals: Schema.Int
+    })
+  )
+})
+
+/** The status of a node. Nodes before 0.3.0 send none of the optional fields. */
+export const GossipStatusOk = Message.body("gossip_status_ok", {
+  /** Its name. */
+  node: Schema.String,
+  /** All nodes of the cluster, as far as it knows. */
+  nodes: Schema.Array(Schema.String),
+  /** Counters since the node started: the first two of `gossip_stats`, and every metric that is a counter. */
+  counters: Schema.Record(Schema.String, Schema.Finite),
+  settings: Schema.Struct(Settings.fields),
+  /** How many values the node knows. */
+  values: Schema.Int,
+  /** How many writes to the set and the map may not have reached another node. */
+  unconfirmed: Schema.Int,
+  /** How long the oldest of these has been unconfirmed, in ms; 0 if there is none. */
+  lag: Schema.Finite,
+  meeting: Meeting,
+  /** How it sends its clients' values. */
+  spreading: Schema.optionalKey(Schema.Literals(["publish", "fanout"])),
+  /** Whether it has caught up with its cluster. */
+  current: Schema.optionalKey(Schema.Boolean),
+  /** How much of the heap its values take, and may take; null if there is no limit. */
+  memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) })),
+  /** How many live keys its map has, and how much of the heap that takes, if it has one. The limit is the same. */
+  map: Schema.optionalKey(Schema.Struct({ keys: Schema.Int, bytes: Schema.Int }))
+})
+
+/** All counters of a node since it started: those in the state of gossip, and every metric that is a counter. */
+export const counters: Effect.Effect<Readonly<Record<string, number>>, never, NodeState> = Effect.gen(function* () {
+  const { broadcasts = 0, gossipSent = 0 } = stateIn(yield* Ref.get(yield* NodeState))?.statistics ?? {}
+  const metrics = Record.map(yield* Metrics.report, Number)
+  return { broadcasts_received: broadcasts, gossip_messages_sent: gossipSent, ...metrics }
+})
+
+const meetingOf = ({ confirmed, dueMs, hosted, waitMs }: Meetings): typeof Meeting.Type => ({
+  wait: waitMs === undefined ? null : Math.round(waitMs),
+  due: dueMs ?? null,
+  confirmed: confirmed.meetings.at(-1)?.beginMs ?? null,
+  hosted:
+    hosted.beginMs === -Infinity
+      ? null
+      : { meeting: hosted.beginMs, in_time: hosted.inTime, arrivals: hosted.latenessesMs.length }
+})
+
+/** Adds the handler of `gossip_status` to a node, for the component that has this state. */
+export const layer = (current: Effect.Effect<State>): Layer.Layer<never, never, NodeState | Registry> =>
+  Handler.layer({
+    request: GossipStatus,
+    sends: [GossipStatusOk],
+    handle: Effect.fnUntraced(function* (_, { nodes, reply, self }) {
+      const state = yield* current
+      const node = yield* Ref.get(yield* NodeState)
+      const map = mapStateIn(node)?.store
+      const { maxHeapBytes } = state.options
+      // A server's max_payload may be below the range of the setting, which clients check.
+      const bounds = boundsOf(state)
+      return [
+        reply({
+          type: "gossip_status_ok",
+          node: self,
+          nodes,
+          counters: yield* counters,
+          settings: {
+            ...state.settings,
+            ...bounds,
+            message_bytes: Math.max(bounds.message_bytes, Settings.descriptions.message_bytes.range.minimum)
+          },
+          values: state.store.size,
+          unconfirmed: unconfirmedCount(node),
+          lag: lagMs(node, node.time),
+          meeting: meetingOf(state.meetings),
+          spreading: publishAddress(state) === undefined ? "fanout" : "publish",
+          current: node.health?.notCurrent === undefined,
+          memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes },
+          ...(map === undefined ? {} : { map: { keys: map.size, bytes: map.heapBytes } })
+        })
+      ]
+    })
+  })

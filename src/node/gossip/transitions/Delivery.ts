@@ -1,0 +1,300 @@
+/**
+ * Delivery: a node with a link knows which of its clients' writes no other node has yet.
+ *
+ * The first message that carries a write asks one receiver for an acknowledgement. Without one, the write is retransmitted with
+ * exponential backoff. Before a graceful shutdown the node drains: it waits until a peer has everything.
+ *
+ * Under Maelstrom there is no link, and so no acknowledgement: every message counts there.
+ */
+import type { Env } from "../../runtime/Component.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import * as Batches from "../data/Batches.ts"
+import * as Digest from "../data/Digest.ts"
+import * as Packed from "../data/Packed.ts"
+import * as Pages from "../data/Pages.ts"
+import type { Fact } from "../data/Replica.ts"
+import * as Unacknowledged from "../data/Unacknowledged.ts"
+import { type Arrival, type Forward, type List, send } from "../Messages.ts"
+import {
+  andThen,
+  boundsOf,
+  type Delivery,
+  initialTimeoutMs,
+  publishAddress,
+  type State,
+  type Step,
+  update
+} from "../State.ts"
+import * as Outbound from "./Outbound.ts"
+
+/** The retransmission timeout doubles at most this many times. */
+const maxBackoffExponent = 3
+
+/** A draining node retransmits at this interval, each time to a random peer. A legacy peer gets longer for an offer, which costs it an IBLT. */
+const drainRetryMs = 250
+/** A drain gives up after this long without progress, if leaving would lose writes. */
+const drainTimeoutMs = 3000
+/** A drain gives up after this long if leaving would lose nothing. */
+const losslessDrainTimeoutMs = 400
+
+const updateDelivery = (state: State, changes: Partial<Delivery>): State =>
+  update(state, { delivery: { ...state.delivery, ...changes } })
+
+/** How long a write may wait for its acknowledgement. Unless it is published, it may first wait for a meeting. */
+const ackTimeoutMs = (state: State): number =>
+  initialTimeoutMs + (publishAddress(state) === undefined ? state.settings.meeting_ms : 0)
+
+/** Whether the node is connected and certain that it has no peers. */
+export const isAlone = ({ link }: State, { nodes }: Env): boolean =>
+  link !== undefined && link.isConnected && link.isDiscovered && !link.hasLostPeers && nodes.length === 1
+
+/** Tracks new writes of this node's clients. */
+export const track = (state: State, facts: ReadonlyArray<Fact>, env: Env): State => {
+  if (state.link === undefined) return state
+  const { retryMs = env.now + ackTimeoutMs(state), unacknowledged } = state.delivery
+  return updateDelivery(state, { unacknowledged: Unacknowledged.add(unacknowledged, facts, env.now), retryMs })
+}
+
+/**
+ * Counts what the node has started with as backlog, when it gets its link. The journal does not say which facts were
+ * acknowledged, so any of them may be on this node alone.
+ */
+export const trackReplayed = (state: State, env: Env): State => {
+  const { count } = state.store.digest
+  if (count === 0) return state
+  const backlog = Unacknowledged.addToBacklog(state.delivery.unacknowledged, { count, oldestMs: env.now })
+  const [replayOfferId, unacknowledged] = Unacknowledged.offer(backlog, env.now)
+  return updateDelivery(state, { replayOfferId, unacknowledged })
+}
+
+/** Whether this node's acknowledgement would mean anything: it has room for the values, and is not about to forget them. */
+export const mayAcknowledge = ({ delivery: { drain }, isFull }: State): boolean =>
+  !isFull && (drain === undefined || drain.isDurable)
+
+/** Acknowledges a message whose values were stored, if this node was asked to. The journal syncs them before it is sent. */
+export const acknowledge = (state: State, { ack }: Forward | Arrival | List, sender: NodeId, env: Env): Step => [
+  state,
+  ack?.by === env.self && mayAcknowledge(state) ? [send(sender, { type: "gossip_ack", id: ack.id })] : []
+]
+
+/** A peer is receiving this node's data. A drain without a disk extends its deadline for as long as that goes on. */
+export const onProgress = (state: State, env: Env): State => {
+  const { drain } = state.delivery
+  if (drain?.deadlineMs === undefined || drain.isDurable) return state
+  return updateDelivery(state, { drain: { ...drain, deadlineMs: env.now + drainTimeoutMs } })
+}
+
+const endDrain = (state: State): State => {
+  const { drain } = state.delivery
+  return drain === undefined
+    ? state
+    : updateDelivery(state, { drain: { ...drain, deadlineMs: undefined }, retryMs: undefined })
+}
+
+const isSettled = (unacknowledged: Unacknowledged.Unacknowledged): boolean =>
+  Unacknowledged.size(unacknowledged) === 0 && unacknowledged.backlog.offer === undefined
+
+const countProvisional = (state: State, after: Unacknowledged.Unacknowledged): State => {
+  if (state.link?.hasLostPeers !== true) return state
+  const { provisional, unacknowledged } = state.delivery
+  const count = provisional.count + Unacknowledged.size(unacknowledged) - Unacknowledged.size(after)
+  const oldestMs = provisional.count > 0 ? provisional.oldestMs : Unacknowledged.oldestMs(unacknowledged)
+  return updateDelivery(state, { provisional: { count, oldestMs } })
+}
+
+const settle = (before: State, unacknowledged: Unacknowledged.Unacknowledged, env: Env): State => {
+  const { retries, retryMs } = before.delivery
+  if (unacknowledged === before.delivery.unacknowledged) return before
+  const state = countProvisional(before, unacknowledged)
+  if (isSettled(unacknowledged)) {
+    return endDrain(updateDelivery(state, { unacknowledged, retries: 0, retryMs: undefined }))
+  }
+  // After a retransmission has arrived, the next page follows at once.
+  return onProgress(
+    updateDelivery(state, { unacknowledged, retries: 0, retryMs: retries > 0 ? env.now : retryMs }),
+    env
+  )
+}
+
+/** `gossip_ack`: the writes of that request or offer are delivered. */
+export const onAck = (state: State, id: number, env: Env): State =>
+  settle(state, Unacknowledged.acknowledge(state.delivery.unacknowledged, id), env)
+
+/** A legacy peer sends no `gossip_ack`, but its list shows that it has these values. */
+export const onList = (state: State, { values }: List, host: NodeId, env: Env): State => {
+  const { unacknowledged } = state.delivery
+  if (unacknowledged.tracked.count === 0 || !Outbound.isLegacy(state, host)) return state
+  return settle(state, Unacknowledged.removeHashes(unacknowledged, values.map(Digest.hash)), env)
+}
+
+/** A peer without a disk is leaving. If it is the only one, what it has acknowledged is on this node alone again. */
+export const onPeerLeaving = (state: State, env: Env): State => {
+  const { provisional, unacknowledged } = state.delivery
+  if (provisional.count === 0 || Outbound.peersOf(env).length > 1) return state
+  return updateDelivery(state, {
+    unacknowledged: Unacknowledged.addToBacklog(unacknowledged, provisional),
+    provisional: Unacknowledged.zero
+  })
+}
+
+/** A peer's IBLT shows that it lacks nothing. That stands for the acknowledgement of an offer. */
+export const onPeerComplete = (state: State, env: Env): State => {
+  const { offer } = state.delivery.unacknowledged.backlog
+  return offer === undefined ? state : onAck(state, offer.id, env)
+}
+
+/** A peer's digest equals this node's. Replayed facts are in every digest, so the peer has them. */
+export const onEqualDigest = (state: State, env: Env): State => {
+  const { replayOfferId } = state.delivery
+  return replayOfferId === undefined ? state : onAck(state, replayOfferId, env)
+}
+
+/** The first of these facts, as many as fit into a page. */
+const firstPage = (state: State, facts: ReadonlyArray<Fact>): ReadonlyArray<Fact> => {
+  const bounds = Pages.boundsOf(boundsOf(state))
+  const page: Array<Fact> = []
+  let bytes = 0
+  for (const fact of facts) {
+    if (bytes > Batches.roomBytes(bounds) || page.length === bounds.message_values) break
+    // A fact that exceeds the transport's current size limit must not block the others.
+    bytes += Math.min(Packed.heapBytes(fact.packed), Batches.roomBytes(bounds) / 8)
+    page.push(fact)
+  }
+  return page
+}
+
+const resend = (state: State, facts: ReadonlyArray<Fact>, peer: NodeId, env: Env): Step => {
+  if (facts.length === 0) return [state, []]
+  if (Outbound.isLegacy(state, peer)) {
+    // A legacy peer hosts a meeting for any arrival, and answers with a list.
+    const meeting = state.clock.timeMs
+    return Outbound.sendFacts(state, [peer], facts, env, (values) => ({
+      type: "gossip",
+      kind: "arrival",
+      values,
+      meeting
+    }))
+  }
+  const all = publishAddress(state)
+  return all === undefined
+    ? Outbound.sendFacts(state, [peer], facts, env, (values) => ({ type: "gossip", kind: "forward", values }))
+    : Outbound.publish(state, all, facts, env)
+}
+
+const offer = (state: State, peer: NodeId, env: Env): Step => {
+  const [ack, unacknowledged] = Unacknowledged.offer(state.delivery.unacknowledged, env.now)
+  const output = Outbound.isLegacy(state, peer)
+    ? Outbound.probe(state, peer)
+    : send(peer, { type: "gossip_offer", ack, ...(state.delivery.drain?.isDurable === false ? { leaving: true } : {}) })
+  return [updateDelivery(state, { unacknowledged }), [output]]
+}
+
+/**
+ * Whether the offer of replayed facts waits for this node's own pull. Until that ends, the peer would search all buckets that differ, mostly for
+ * facts that it has itself.
+ */
+const defersOffer = ({ delivery: { drain, replayOfferId, unacknowledged }, pulls }: State): boolean =>
+  drain === undefined &&
+  pulls.active !== undefined &&
+  replayOfferId !== undefined &&
+  replayOfferId === unacknowledged.backlog.offer?.id
+
+/** Retransmits a page of the writes that are overdue, and offers a peer to pull the backlog. */
+const retransmit = (before: State, env: Env): Step => {
+  const { drain, retries, unacknowledged } = before.delivery
+  const peer = before.link?.isConnected === true ? Outbound.choosePeer(before, Outbound.peersOf(env), env) : undefined
+  if (peer === undefined) {
+    // The next node to join pulls everything anyway. A change of members starts the timer again.
+    const rest = isAlone(before, env) ? Unacknowledged.untrack(unacknowledged) : unacknowledged
+    return [updateDelivery(before, { unacknowledged: rest, retryMs: undefined }), []]
+  }
+  const overdue = Unacknowledged.writtenUntil(
+    unacknowledged,
+    env.now - (drain === undefined ? ackTimeoutMs(before) : 0)
+  )
+  const hasBacklog =
+    !defersOffer(before) && (unacknowledged.backlog.count > 0 || unacknowledged.backlog.offer !== undefined)
+  const backoffMs = initialTimeoutMs * 2 ** Math.min(retries, maxBackoffExponent)
+  const state = updateDelivery(before, {
+    retries: overdue.length > 0 || hasBacklog ? retries + 1 : 0,
+    retryMs:
+      env.now +
+      (drain === undefined
+        ? backoffMs
+        : Outbound.isLegacy(before, peer) && hasBacklog
+          ? initialTimeoutMs
+          : drainRetryMs)
+  })
+  return andThen(resend(state, firstPage(state, overdue), peer, env), (next) =>
+    hasBacklog ? offer(next, peer, env) : [next, []]
+  )
+}
+
+/** When the next tick is due, in ms of `Env.now`. */
+export const dueMs = ({ delivery: { drain, retryMs = Infinity } }: State): number =>
+  Math.min(retryMs, drain?.deadlineMs ?? Infinity)
+
+/** Gives up a drain, or retransmits. */
+export const onTick = (state: State, env: Env): Step => {
+  const { drain, retryMs = Infinity } = state.delivery
+  if ((drain?.deadlineMs ?? Infinity) <= env.now) return [endDrain(state), []]
+  return retryMs <= env.now ? retransmit(state, env) : [state, []]
+}
+
+/** The members or the link have changed. */
+export const onMembers = (before: State, env: Env): State => {
+  if (before.link === undefined) return before
+  const {
+    drain,
+    expectsPeersSinceMs = env.now,
+    hasPeersSinceMs = env.now,
+    provisional,
+    unacknowledged
+  } = before.delivery
+  const hasHadPeers = before.delivery.hasHadPeers || env.nodes.length > 1
+  const alone = isAlone(before, env)
+  const state = updateDelivery(before, {
+    provisional: before.link.hasLostPeers ? provisional : Unacknowledged.zero,
+    hasHadPeers,
+    hasPeersSinceMs: env.nodes.length > 1 ? hasPeersSinceMs : undefined,
+    expectsPeersSinceMs: alone && !hasHadPeers ? undefined : expectsPeersSinceMs,
+    retries: 0,
+    retryMs: isSettled(unacknowledged) ? undefined : env.now
+  })
+  // A node that is the last to leave has nobody to deliver to.
+  if (drain === undefined || !alone) return state
+  return endDrain(updateDelivery(state, { unacknowledged: Unacknowledged.none }))
+}
+
+/** Whether this node has caught up and none of its peers has. Legacy peers do not say, but an equal digest or a pull has shown it. */
+const holdsOnlyCopy = ({ delivery: { hasPeersSinceMs = -Infinity }, link, pulls }: State): boolean =>
+  pulls.catchUp === undefined &&
+  link?.hasCurrentPeer === false &&
+  (link.legacyPeers.size === 0 || pulls.verifiedMs < hasPeersSinceMs)
+
+/**
+ * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the
+ * peers that acknowledged its writes may have left. If the remaining ones are still catching up, all that it holds
+ * counts as undelivered until then.
+ */
+export const beginDrain = (before: State, isDurable: boolean, env: Env): Step => {
+  const { delivery, link, store } = before
+  const peers = !isDurable && link?.isConnected === true && store.digest.count > 0 ? Outbound.peersOf(env) : []
+  const isOnlyCopy = peers.length > 0 && holdsOnlyCopy(before)
+  const handsOff = isOnlyCopy || peers.some((peer) => !Outbound.isLegacy(before, peer))
+  const own = isAlone(before, env) ? Unacknowledged.none : delivery.unacknowledged
+  const others = { count: Math.max(0, store.size - Unacknowledged.size(own)), oldestMs: env.now }
+  const pending = isOnlyCopy ? Unacknowledged.addToBacklog(own, others) : own
+  const unacknowledged = handsOff ? Unacknowledged.offer(pending, env.now)[1] : pending
+  const timeoutMs = !isDurable && Unacknowledged.size(pending) > 0 ? drainTimeoutMs : losslessDrainTimeoutMs
+  const state = updateDelivery(before, { unacknowledged, drain: { isDurable, deadlineMs: env.now + timeoutMs } })
+  return isSettled(unacknowledged) ? [endDrain(state), []] : retransmit(state, env)
+}
+
+/** How many writes wait for a peer's acknowledgement. None do at a node that has always been alone. */
+export const pendingCount = ({ delivery }: State): number =>
+  delivery.expectsPeersSinceMs === undefined ? 0 : Unacknowledged.size(delivery.unacknowledged)
+
+/** Since when the oldest of them has waited, in ms of `Env.now`; infinite if there is none. */
+export const pendingSinceMs = ({ delivery }: State): number =>
+  Math.max(delivery.expectsPeersSinceMs ?? Infinity, Unacknowledged.oldestMs(delivery.unacknowledged))

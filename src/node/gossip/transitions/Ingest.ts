@@ -1,0 +1,96 @@
+/**
+ * Merges facts into the replica, and records how far they have spread.
+ *
+ * Facts that were sent to all nodes at once are confirmed. Others are unconfirmed, and the node brings them to
+ * meetings. A node that takes no part in meetings tracks nothing as unconfirmed: it only forwards and compares.
+ */
+import * as Metric from "effect/Metric"
+import type { Env } from "../../runtime/Component.ts"
+import * as Output from "../../runtime/Output.ts"
+import type { Value } from "../../protocol/Value.ts"
+import { maxPeerHeapBytes } from "../Admission.ts"
+import * as Backoff from "../data/Backoff.ts"
+import * as Confirmed from "../data/Confirmed.ts"
+import type { Fact, Merged } from "../data/Replica.ts"
+import * as Unconfirmed from "../data/Unconfirmed.ts"
+import { type State, update, updateMeetings, updateRepair } from "../State.ts"
+import * as Schedule from "./Schedule.ts"
+
+/** The state after a merge, and what the merge has found. */
+export type Stored = readonly [state: State, merged: Merged]
+
+/** Something new was learned, which peers may not have yet: comparisons go back to their base interval. */
+export const resetBackoff = (state: State): State => {
+  const { backoff } = state.repair
+  // The common case under load: the backoff is already reset.
+  if (backoff?.factor === 1) return state
+  const [nowMs, baseMs] = [state.clock.timeMs, Schedule.comparisonIntervalMs(state)]
+  return updateRepair(state, {
+    backoff: backoff === undefined ? Backoff.start(nowMs, baseMs) : Backoff.reset(backoff, nowMs, baseMs)
+  })
+}
+
+/** Merges facts, and records nothing else about them. A client's have passed admission, so no limit applies to them here. */
+export const merge = (before: State, values: ReadonlyArray<Value>, sender: "client" | "peer"): Stored => {
+  const merged = before.store.merge(values, sender === "peer" ? maxPeerHeapBytes(before) : Infinity)
+  const state = merged.dropped === 0 ? before : update(before, { isFull: true })
+  return [merged.fresh.length === 0 ? state : resetBackoff(update(state, { store: merged.replica })), merged]
+}
+
+/** Brings new facts to the first meeting that begins at `notBeforeMs` or later. */
+export const markUnconfirmed = (state: State, facts: ReadonlyArray<Fact>, notBeforeMs: number, env: Env): State => {
+  if (facts.length === 0 || !Schedule.meets(state, env)) return state
+  const { meetings, unconfirmed } = state
+  const dueMs = Schedule.nextMeetingMs(state, state.clock.timeMs, notBeforeMs)
+  return update(state, {
+    unconfirmed: Unconfirmed.add(unconfirmed, facts, notBeforeMs, env.now),
+    meetings: dueMs < (meetings.dueMs ?? Infinity) ? { ...meetings, dueMs, hasMissed: false } : meetings
+  })
+}
+
+/** Stores a peer's facts that, as far as this node knows, have not been sent to all nodes. */
+export const storeUnconfirmed = (
+  before: State,
+  values: ReadonlyArray<Value>,
+  notBeforeMs: number,
+  env: Env
+): Stored => {
+  const [state, merged] = merge(before, values, "peer")
+  return [markUnconfirmed(state, merged.fresh, notBeforeMs, env), merged]
+}
+
+/**
+ * Stores a peer's facts that were sent to all nodes: in the meeting that began at `beginMs`, or long ago if that is
+ * undefined. Also returns those that were not confirmed before.
+ */
+export const storeConfirmed = (
+  before: State,
+  values: ReadonlyArray<Value>,
+  beginMs: number | undefined
+): readonly [...Stored, newlyConfirmed: ReadonlyArray<Fact>] => {
+  const [stored, merged] = merge(before, values, "peer")
+  const known = new Set(merged.known.map(({ hash }) => hash))
+  const [listed, unconfirmed] = Unconfirmed.confirm(stored.unconfirmed, known)
+  const newly = listed.length === 0 ? merged.fresh : [...listed, ...merged.fresh]
+  const { confirmed, dueMs } = stored.meetings
+  const next = beginMs === undefined ? confirmed : Confirmed.add(confirmed, beginMs, newly, known)
+  if (newly.length === 0 && next === confirmed) return [stored, merged, newly]
+  const state = updateMeetings(stored, { confirmed: next, dueMs: unconfirmed.length === 0 ? undefined : dueMs })
+  return [resetBackoff(update(state, { unconfirmed })), merged, newly]
+}
+
+/** Values from peers that were known already. */
+export const duplicatesReceived = Metric.counter("gossip_duplicates_received", {
+  description: "Values from peers that were known already",
+  incremental: true
+})
+
+/** Counts the duplicates of a merge. */
+export const countDuplicates = ({ known }: Merged): ReadonlyArray<Output.Count> =>
+  known.length === 0 ? [] : [Output.count(duplicatesReceived, known.length)]
+
+/** Messages that sent a peer values that it had missed. */
+export const repairsSent = Metric.counter("gossip_repairs", {
+  description: "Messages that sent a peer values that it had missed",
+  incremental: true
+})

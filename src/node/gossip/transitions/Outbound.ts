@@ -1,0 +1,89 @@
+/**
+ * Sends facts to peers: in messages of bounded size, with a request for an acknowledgement if some of them need one.
+ */
+import type { Env } from "../../runtime/Component.ts"
+import type { Output } from "../../runtime/Output.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import type { Value } from "../../protocol/Value.ts"
+import * as Batches from "../data/Batches.ts"
+import { type Fact, valuesOf } from "../data/Replica.ts"
+import * as Unacknowledged from "../data/Unacknowledged.ts"
+import { type Arrival, type Forward, type List, send, type Sent } from "../Messages.ts"
+import { boundsOf, countSent, type State, type Step, update } from "../State.ts"
+
+/** All other nodes. */
+export const peersOf = ({ nodes, self }: Env): ReadonlyArray<NodeId> => nodes.filter((node) => node !== self)
+
+/** Whether a peer runs a version before 0.3.0, which neither pulls nor acknowledges. */
+export const isLegacy = ({ link }: State, peer: NodeId): boolean => link?.legacyPeers.has(peer) === true
+
+/** Chooses a random peer, and a legacy one (before 0.3.0) only if there is no other. */
+export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
+  const modern = peers.filter((peer) => !isLegacy(state, peer))
+  const candidates = modern.length > 0 ? modern : peers
+  return candidates[Math.floor(random.nextDoubleUnsafe() * candidates.length)]
+}
+
+type Carrier = Forward | Arrival | List
+
+/** Asks one of the receivers to acknowledge a message, if it carries an unacknowledged write. */
+const requestAck = (
+  state: State,
+  body: Carrier,
+  facts: ReadonlyArray<Fact>,
+  receivers: ReadonlyArray<NodeId>,
+  env: Env
+): readonly [State, Carrier] => {
+  const { delivery, link } = state
+  if (delivery.unacknowledged.tracked.count === 0) return [state, body]
+  const [id, unacknowledged] = Unacknowledged.request(delivery.unacknowledged, facts, env.now)
+  const by = choosePeer(state, receivers[0] === link?.all ? peersOf(env) : receivers, env)
+  if (id === undefined || by === undefined || isLegacy(state, by)) return [state, body]
+  return [update(state, { delivery: { ...delivery, unacknowledged } }), { ...body, ack: { id, by } }]
+}
+
+/** Sends all these facts to each of the receivers. `bodyOf` makes the message for one batch. */
+export const sendFacts = (
+  before: State,
+  receivers: ReadonlyArray<NodeId>,
+  facts: ReadonlyArray<Fact>,
+  env: Env,
+  bodyOf: (values: ReadonlyArray<Value>, isLast: boolean) => Carrier
+): Step => {
+  let state = before
+  const outputs: Array<Output<Sent>> = []
+  let from = 0
+  for (const values of Batches.chunk(valuesOf(facts), boundsOf(state))) {
+    const to = from + values.length
+    const [next, body] = requestAck(state, bodyOf(values, to === facts.length), facts.slice(from, to), receivers, env)
+    // Batch by batch, because a body that goes to many nodes in a row is encoded and printed once.
+    for (const receiver of receivers) outputs.push(send(receiver, body))
+    state = next
+    from = to
+  }
+  return [countSent(state, outputs.length), outputs]
+}
+
+/** Publishes of this span of time count as one meeting, so that a node need not remember each of them. */
+const slotMs = 20
+
+/** The meeting that a publish belongs to if it is sent now, in ms of the meeting clock. */
+export const publishSlotMs = ({ clock }: State): number => Math.floor(clock.timeMs / slotMs) * slotMs
+
+/** Sends facts to the address of all nodes, as a list. */
+export const publish = (state: State, all: NodeId, facts: ReadonlyArray<Fact>, env: Env): Step => {
+  const meeting = publishSlotMs(state)
+  const wait = state.clock.timeMs - meeting
+  return sendFacts(state, [all], facts, env, (values) => ({ type: "gossip", kind: "list", values, meeting, wait }))
+}
+
+/**
+ * Makes a legacy peer send an IBLT of its values, which shows what either side lacks. It answers only a digest that
+ * differs from its own, so this one matches no set.
+ */
+export const probe = (state: State, peer: NodeId): Output<Sent> =>
+  send(peer, {
+    type: "gossip",
+    kind: "compare",
+    confirmed: { up_to: state.clock.timeMs, count: state.store.digest.count, sum: -1 }
+  })

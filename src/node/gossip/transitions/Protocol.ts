@@ -1,0 +1,142 @@
+/**
+ * The gossip protocol for any replica: which transition handles which event. A component adds its clients' requests.
+ */
+import type { Env } from "../../runtime/Component.ts"
+import type { Health } from "../../runtime/Link.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import type { Value } from "../../protocol/Value.ts"
+import * as Backoff from "../data/Backoff.ts"
+import * as Unconfirmed from "../data/Unconfirmed.ts"
+import { type Gossip, matchGossip, PeerMessage } from "../Messages.ts"
+import type { SettingsShape } from "../Settings.ts"
+import { andThen, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
+import * as AntiEntropy from "./AntiEntropy.ts"
+import * as Delivery from "./Delivery.ts"
+import * as Fanout from "./Fanout.ts"
+import * as Meetings from "./Meetings.ts"
+import * as Publish from "./Publish.ts"
+import * as Pull from "./Pull.ts"
+import * as Schedule from "./Schedule.ts"
+import * as Sketches from "./Sketches.ts"
+
+export type { PeerMessage } from "../Messages.ts"
+export { verify } from "./AntiEntropy.ts"
+export { advanceClock } from "./Meetings.ts"
+
+/** A client's write: its facts are stored and spread. */
+export const write = (state: State, values: ReadonlyArray<Value>, env: Env): Step =>
+  publishAddress(state) === undefined
+    ? Fanout.originate(state, values, undefined, env)
+    : [Publish.enqueue(state, values, env), []]
+
+/**
+ * A write that every node would derive by itself, such as an expiry. It is spread, but nothing is lost if no peer gets
+ * it.
+ */
+export const derive = (state: State, values: ReadonlyArray<Value>, env: Env): Step => {
+  const [next, outputs] = write(state, values, env)
+  return [update(next, { delivery: state.delivery }), outputs]
+}
+
+const onGossip = (state: State, message: Gossip, peer: NodeId, env: Env): Step =>
+  matchGossip(message, {
+    forward: ({ until, values }) => Fanout.relay(state, values, peer, env, until),
+    arrival: (arrival) => Meetings.onArrival(state, arrival, peer, env),
+    list: (list) => Meetings.onList(Delivery.onList(state, list, peer, env), list, peer, env),
+    compare: ({ confirmed }) =>
+      AntiEntropy.onCompare(Meetings.observeClock(state, confirmed.up_to), confirmed, peer, env)
+  })
+
+/** A message from a peer. */
+export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env: Env): Step => {
+  const state = AntiEntropy.markPeerSeen(before)
+  return PeerMessage.match(message, {
+    gossip: (gossip): Step =>
+      gossip.kind === "compare" || gossip.ack === undefined
+        ? onGossip(state, gossip, peer, env)
+        : andThen(onGossip(state, gossip, peer, env), (next) => Delivery.acknowledge(next, gossip, peer, env)),
+    gossip_ack: ({ id }): Step => [Delivery.onAck(state, id, env), []],
+    gossip_offer: (offer) =>
+      AntiEntropy.onOffer(offer.leaving === true ? Delivery.onPeerLeaving(state, env) : state, offer, peer, env),
+    gossip_pull: (request) => Pull.onRequest(state, request, peer, env),
+    gossip_page: (page) => Pull.onPage(state, page, peer, env),
+    gossip_sketch: (summary) => Sketches.onSketch(state, summary, peer, env),
+    gossip_repair: (repair) => Sketches.onRepair(state, repair, peer, env)
+  })
+}
+
+/** Takes several transitions, one after the other. */
+const inOrder =
+  (...transitions: ReadonlyArray<(state: State, env: Env) => Step>) =>
+  (state: State, env: Env): Step =>
+    transitions.reduce<Step>((step, next) => andThen(step, (after) => next(after, env)), [state, []])
+
+/** Does all that is due. */
+export const onTick = inOrder(Meetings.onTick, AntiEntropy.onTick, Sketches.onTick, Pull.onTick, Delivery.onTick)
+
+/** The end of input: what was never sent is sent now. */
+export const onEnd = inOrder(Publish.flush, Meetings.flush)
+
+/** Sends the batches that need not wait any longer. */
+export const flush = (state: State, env: Env): Step =>
+  andThen(env.more === true ? [state, []] : Fanout.flush(state, env), (next) => Publish.flushIfDue(next, env))
+
+/** Takes a transition at the time of `env`, and then flushes. */
+export const step = (before: State, env: Env, transition: (state: State) => Step): Step => {
+  const [state, outputs] = transition(Meetings.advanceClock(before, env))
+  if (state.unforwarded.length === 0 && state.publishing.facts.length === 0) return [state, outputs]
+  return andThen(flush(state, env), (next) => [next, outputs])
+}
+
+/** The members or the link have changed. */
+export const onMembers = (before: State, env: Env): Step => {
+  const isFirstLink = before.link === undefined && env.link !== undefined
+  const timed = Meetings.advanceClock(isFirstLink ? Delivery.trackReplayed(before, env) : before, env)
+  const selection = timed.selection.withMembers?.(env) ?? timed.selection
+  const state = Meetings.reschedule(
+    update(timed, env.link === undefined ? { selection } : { selection, link: env.link }),
+    env
+  )
+  return Pull.onMembers(Delivery.onMembers(AntiEntropy.compareNow(state, env), env), before.link, env)
+}
+
+/** The settings have changed. */
+export const reconfigure = (state: State, settings: SettingsShape, publishes: boolean, env: Env): State => {
+  const next = Meetings.reschedule(update(state, { settings, options: { ...state.options, publishes } }), env)
+  const [nowMs, baseMs] = [next.clock.timeMs, Schedule.comparisonIntervalMs(next)]
+  return updateRepair(next, {
+    backoff: Backoff.reset(next.repair.backoff ?? Backoff.start(nowMs, baseMs), nowMs, baseMs)
+  })
+}
+
+/** A graceful shutdown begins. */
+export const onDrain = (before: State, env: Env, isDurable: boolean): Step =>
+  andThen(Publish.flush(Meetings.advanceClock(before, env), env), (state) => Delivery.beginDrain(state, isDurable, env))
+
+/** When the next tick is due, in ms of `Env.now`; infinite if none is. `awakeMs` is when the node handled its first message. */
+export const dueMs = (state: State, awakeMs: number): number => {
+  const { leadMs, timeMs } = state.clock
+  if (state.unforwarded.length > 0) return timeMs - leadMs
+  const byMeetingClock = Math.min(Meetings.dueMs(state), AntiEntropy.dueMs(state, awakeMs + leadMs))
+  const own = Math.min(Publish.dueMs(state), Sketches.dueMs(state), Pull.dueMs(state), Delivery.dueMs(state))
+  return Math.ceil(Math.min(byMeetingClock - leadMs, Math.max(own, timeMs - leadMs)))
+}
+
+/** Whether the replica is current, and what a shutdown would lose. */
+export const health = (state: State): Health => ({
+  notCurrent: state.delivery.drain === undefined ? Pull.whyNotCurrent(state) : "shutting down",
+  undelivered: Delivery.pendingCount(state),
+  isDraining: state.delivery.drain?.deadlineMs !== undefined
+})
+
+/** How many facts may not have left this node: no host has listed them, or no peer has acknowledged them. */
+export const unconfirmedCount = (state: State): number =>
+  Math.max(Unconfirmed.size(state.unconfirmed), Delivery.pendingCount(state))
+
+/** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
+export const lagMs = (state: State, nowMs: number): number =>
+  Math.max(0, nowMs - Math.min(Unconfirmed.oldestMs(state.unconfirmed), Delivery.pendingSinceMs(state)))
+
+/** Whether there is no other node, as far as this one can tell. */
+export const isAlone = (state: State, env: Env): boolean =>
+  state.link === undefined ? env.nodes.length === 1 : Delivery.isAlone(state, env)

@@ -1,0 +1,64 @@
+/**
+ * Publishing: where one message reaches all nodes, a node sends its clients' writes once, and anti-entropy repairs what is lost.
+ *
+ * On the wire a publish is the list of a meeting without guests. So every version stores its values as confirmed, and sends them nowhere.
+ */
+import * as Chunk from "effect/Chunk"
+import type { Env } from "../../runtime/Component.ts"
+import type { Value } from "../../protocol/Value.ts"
+import * as Confirmed from "../data/Confirmed.ts"
+import * as Packed from "../data/Packed.ts"
+import { type State, type Step, update, updateMeetings } from "../State.ts"
+import * as Delivery from "./Delivery.ts"
+import * as Ingest from "./Ingest.ts"
+import * as Outbound from "./Outbound.ts"
+
+/**
+ * An idle node publishes at once. After a publish it lingers, as Nagle's algorithm does, and longer after a larger one. So up to 250 writes a
+ * second are delayed by a few ms at most, and beyond that batches grow until there are 50 a second.
+ */
+const lingerMsPerFact = 4
+const maxLingerMs = 20
+/** A batch of this size is sent at once. */
+const maxBatchBytes = 64 * 1024
+
+/** Stores a client's values, and adds the new ones to the next batch. */
+export const enqueue = (before: State, values: ReadonlyArray<Value>, env: Env): State => {
+  const [stored, { fresh }] = Ingest.merge(before, values, "client")
+  if (fresh.length === 0) return stored
+  const { bytes, facts, jitter, notBeforeMs } = stored.publishing
+  return update(Delivery.track(stored, fresh, env), {
+    publishing: {
+      facts: Chunk.appendAll(facts, Chunk.fromIterable(fresh)),
+      bytes: fresh.reduce((sum, { packed }) => sum + Packed.heapBytes(packed), bytes),
+      notBeforeMs,
+      jitter
+    }
+  })
+}
+
+/**
+ * Publishes the batch now. It does so even without a known peer, because one may have subscribed while its heartbeat is
+ * still in transit.
+ */
+export const flush = (before: State, env: Env): Step => {
+  const { link, meetings, publishing } = before
+  if (publishing.facts.length === 0 || link?.all === undefined) return [before, []]
+  const facts = Chunk.toReadonlyArray(publishing.facts)
+  const lingerMs = Math.min(maxLingerMs, lingerMsPerFact * facts.length)
+  const state = updateMeetings(
+    update(before, { publishing: { ...publishing, facts: Chunk.empty(), bytes: 0, notBeforeMs: env.now + lingerMs } }),
+    { confirmed: Confirmed.add(meetings.confirmed, Outbound.publishSlotMs(before), facts, new Set()) }
+  )
+  return Outbound.publish(state, link.all, facts, env)
+}
+
+/** When the batch is due, in ms of `Env.now`; infinite if it is empty. */
+export const dueMs = ({ publishing: { bytes, facts, notBeforeMs } }: State): number =>
+  facts.length === 0 ? Infinity : bytes >= maxBatchBytes ? -Infinity : notBeforeMs
+
+/** Publishes the batch if it is due. */
+export const flushIfDue = (state: State, env: Env): Step => {
+  const isDue = env.more === true ? state.publishing.bytes >= maxBatchBytes : dueMs(state) <= env.now
+  return isDue ? flush(state, env) : [state, []]
+}

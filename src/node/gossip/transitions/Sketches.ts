@@ -1,0 +1,239 @@
+/**
+ * Repair by IBLTs (see Reconciliation): under Maelstrom for small differences, and with legacy peers for all.
+ *
+ * When a partition heals, many nodes find the same difference to the same host at once. The host reconciles with the first of them, sends
+ * the others what it sends the first, and lists what the first has sent to everybody else.
+ */
+import type { Env } from "../../runtime/Component.ts"
+import type { Output } from "../../runtime/Output.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import type { Value } from "../../protocol/Value.ts"
+import * as Backoff from "../data/Backoff.ts"
+import * as Batches from "../data/Batches.ts"
+import * as Digest from "../data/Digest.ts"
+import { unpack } from "../data/Packed.ts"
+import * as Pages from "../data/Pages.ts"
+import * as Reconciliation from "../data/Reconciliation.ts"
+import type { Fact } from "../data/Replica.ts"
+import * as Wait from "../data/Wait.ts"
+import { type GossipRepair, type GossipSketch, send, type Sent } from "../Messages.ts"
+import {
+  andThen,
+  boundsOf,
+  countSent,
+  type Group,
+  inFlight,
+  type State,
+  type Step,
+  update,
+  updateRepair
+} from "../State.ts"
+import * as Delivery from "./Delivery.ts"
+import * as Fanout from "./Fanout.ts"
+import * as Ingest from "./Ingest.ts"
+import * as Outbound from "./Outbound.ts"
+import * as Pull from "./Pull.ts"
+import * as Schedule from "./Schedule.ts"
+
+/** A step lists or sends at most this many values at once. Beyond it, repair goes in pages. */
+const maxValuesPerStep = 10_000
+
+/** The largest IBLT decodes a difference of about this size. */
+const maxDecodable = 1000
+
+/** The time between two pages of a push: 6 MB a second, which a legacy peer keeps up with. */
+const pushIntervalMs = 20
+
+/** A peer's answer is expected within this many waits of a host. */
+const waitsPerAnswer = 2.5
+
+const answerTimeoutMs = ({ meetings }: State): number =>
+  waitsPerAnswer * Math.min(meetings.waitMs ?? Wait.initialWaitMs, Wait.initialWaitMs)
+
+const sideOf = (state: State): Reconciliation.Side => ({
+  replica: state.store,
+  excluded: new Set(inFlight(state).map(({ hash }) => hash))
+})
+
+const sendSummary = (peer: NodeId, summary: Reconciliation.Summary, confirmed?: Digest.AsOf): Output<Sent> =>
+  send(peer, { type: "gossip_sketch", ...summary, confirmed, pulls: true })
+
+/** Begins a reconciliation. `ours` is this node's digest if it differs from that in a host's list. */
+export const begin = (before: State, peer: NodeId, minDifference: number, ours?: Digest.AsOf): Step => {
+  const summary = Reconciliation.begin(sideOf(before), minDifference, boundsOf(before).message_bytes)
+  const state = updateRepair(before, {
+    backoff: Backoff.start(before.clock.timeMs, Schedule.comparisonIntervalMs(before)),
+    busyUntilMs: before.clock.timeMs + answerTimeoutMs(before),
+    host: ours === undefined ? undefined : peer
+  })
+  return [state, [sendSummary(peer, summary, ours)]]
+}
+
+const sendRepair = (peer: NodeId, messages: ReadonlyArray<Value>, want: ReadonlyArray<number>): Output<Sent> =>
+  send(peer, { type: "gossip_repair", messages, want })
+
+/** Sends a peer the values with these hashes, and asks it for those in `want`: in the last message with values, as far as that fits. */
+const repairPeer = (
+  state: State,
+  peer: NodeId,
+  hashes: ReadonlyArray<number>,
+  want: ReadonlyArray<number>,
+  env: Env
+): Step => {
+  const bounds = boundsOf(state)
+  const isPaged = hashes.length > maxValuesPerStep
+  const values = isPaged ? [] : state.store.select(hashes).map(unpack)
+  const batches = values.length === 0 ? [] : Batches.chunk(values, bounds)
+  const wants = want.length === 0 ? [] : Batches.chunk(want, { ...bounds, message_values: Infinity })
+  const shared = Batches.fitTogether(batches.at(-1), wants[0], bounds) ? wants[0] : undefined
+  const outputs = [
+    ...batches.map((batch, index) => sendRepair(peer, batch, index === batches.length - 1 ? (shared ?? []) : [])),
+    ...wants.slice(shared === undefined ? 0 : 1).map((batch) => sendRepair(peer, [], batch))
+  ]
+  const pushes = isPaged ? [...state.pushes, { peer, hashes, sent: 0, dueMs: env.now }] : state.pushes
+  return [countSent(update(state, { pushes }), batches.length), outputs]
+}
+
+/** When the next page of a push is due, in ms of `Env.now`. */
+export const dueMs = ({ pushes }: State): number => pushes[0]?.dueMs ?? Infinity
+
+/** Pushes a page. Pushes take turns. */
+export const onTick = (state: State, env: Env): Step => {
+  const [push, ...others] = state.pushes
+  if (push === undefined || push.dueMs > env.now) return [state, []]
+  const bounds = Pages.boundsOf(boundsOf(state))
+  const values: Array<Value> = []
+  let { sent } = push
+  for (let bytes = 0; sent < push.hashes.length && bytes < bounds.message_bytes; sent++) {
+    for (const value of state.store.select(push.hashes.slice(sent, sent + 1)).map(unpack)) {
+      bytes += Batches.bytesOf(value)
+      values.push(value)
+    }
+  }
+  const batches = Batches.chunk(values, boundsOf(state))
+  const rest = sent < push.hashes.length ? [...others, { ...push, sent }] : others
+  const pushes = rest.map((other) => ({ ...other, dueMs: env.now + pushIntervalMs }))
+  return [
+    countSent(update(state, { pushes }), batches.length),
+    batches.map((batch) => sendRepair(push.peer, batch, []))
+  ]
+}
+
+const liveGroups = (state: State): ReadonlyArray<Group> =>
+  state.repair.groups.filter(({ expiresMs }) => state.clock.timeMs < expiresMs)
+
+/** The group for which the host reconciles with this peer. */
+const groupOf = (state: State, peer: NodeId): Group | undefined => liveGroups(state).find(({ first }) => first === peer)
+
+const putGroup = (state: State, group: Omit<Group, "expiresMs">): State =>
+  updateRepair(state, {
+    groups: [
+      ...liveGroups(state).filter(({ first }) => first !== group.first),
+      { ...group, expiresMs: state.clock.timeMs + answerTimeoutMs(state) }
+    ]
+  })
+
+/** Repairs a peer, and the others of its group, which lack the same values. */
+const repairGroup = (
+  state: State,
+  peer: NodeId,
+  hashes: ReadonlyArray<number>,
+  want: ReadonlyArray<number>,
+  env: Env
+): Step => {
+  const group = groupOf(state, peer)
+  if (group === undefined) return repairPeer(state, peer, hashes, want, env)
+  return group.others.reduce(
+    (step, other) => andThen(step, (next) => repairPeer(next, other, hashes, [], env)),
+    repairPeer(putGroup(state, { ...group, sent: [...group.sent, ...hashes] }), peer, hashes, want, env)
+  )
+}
+
+/** Whether a summary covers all hashes. */
+const isComplete = ({ parts }: Reconciliation.Summary): boolean => parts === 1
+
+/** Leaves a difference to a pull, by the node that has fewer values. */
+const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeId, env: Env): Step =>
+  Reconciliation.hashCount(summary) >= state.store.size
+    ? Pull.enqueue(state, { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
+    : [state, [send(peer, { type: "gossip_offer" })]]
+
+/** `gossip_sketch`: the peer is sent what it lacks and asked for the rest, or it gets summaries that show more. */
+export const onSketch = (received: State, summary: typeof GossipSketch.Type, peer: NodeId, env: Env): Step => {
+  const { confirmed, pulls = false } = summary
+  const isUnderWay = Pull.isTransferring(received) || received.pushes.some((push) => push.peer === peer)
+  if (isUnderWay && isComplete(summary)) return [received, []]
+  const side = sideOf(received)
+  const [ours, theirs] = [Reconciliation.sizeOf(side), Reconciliation.hashCount(summary)]
+  const prefersPull = pulls && isComplete(summary) && Math.max(ours, theirs) > maxValuesPerStep
+  let state = Ingest.resetBackoff(received)
+  if (prefersPull && Math.abs(ours - theirs) > maxDecodable) return switchToPull(state, summary, peer, env)
+  if (confirmed !== undefined) {
+    const group = liveGroups(state).find((other) => Digest.equals(other.confirmed, confirmed))
+    if (group !== undefined && group.first !== peer) {
+      return repairPeer(putGroup(state, { ...group, others: [...group.others, peer] }), peer, group.sent, [], env)
+    }
+    state = putGroup(state, { confirmed, first: peer, others: [], sent: [] })
+  }
+  const { message_bytes } = boundsOf(state)
+  const difference = Reconciliation.difference(side, summary)
+  if (difference === undefined) {
+    if (prefersPull && !Reconciliation.canGrow(summary, message_bytes)) return switchToPull(state, summary, peer, env)
+    return [state, Reconciliation.refine(side, summary, message_bytes).map((finer) => sendSummary(peer, finer))]
+  }
+  if (isComplete(summary) && difference.ours.length === 0) state = Delivery.onPeerComplete(state, env)
+  const lacksNothing = isComplete(summary) && difference.theirs.every((hash) => side.excluded.has(hash))
+  return andThen(repairGroup(state, peer, difference.ours, difference.theirs, env), (next) =>
+    lacksNothing ? Pull.onNothingMissing(next, peer, env) : [next, []]
+  )
+}
+
+/**
+ * A peer has sent values that this node had missed, so the next difference is another one. Unless the peer is the host that everybody
+ * reconciles with at present, another one is likely, and the next comparison comes soon.
+ */
+const onRepaired = (state: State, peer: NodeId): State => {
+  if (peer === state.repair.host) return updateRepair(state, { busyUntilMs: -Infinity })
+  const backoff = Backoff.startWithin(state.clock.timeMs, Schedule.comparisonIntervalMs(state), answerTimeoutMs(state))
+  return updateRepair(state, { backoff, busyUntilMs: -Infinity })
+}
+
+/** Sends the values from a group's first peer to all nodes outside the group, as a list. */
+const listToOthers = (
+  state: State,
+  { confirmed, first, others }: Group,
+  facts: ReadonlyArray<Fact>,
+  env: Env
+): Step => {
+  if (facts.length === 0) return [state, []]
+  const receivers = Outbound.peersOf(env).filter((node) => node !== first && !others.includes(node))
+  return Outbound.sendFacts(state, receivers, facts, env, (values) => ({
+    type: "gossip",
+    kind: "list",
+    values,
+    meeting: confirmed.up_to,
+    wait: 0
+  }))
+}
+
+/**
+ * `gossip_repair`: values are stored, and the peer is sent what it wants.
+ *
+ * What a host sends was listed to everybody, and what a joiner is sent is old news. What the first of a group sends is listed to everybody
+ * else at once. Everything else is brought to the next meeting, or forwarded if this node takes no part in meetings.
+ */
+export const onRepair = (before: State, { messages, want }: typeof GossipRepair.Type, peer: NodeId, env: Env): Step => {
+  const sendWanted = (state: State): Step => repairGroup(state, peer, want, [], env)
+  const isCatchingUp = before.pulls.catchUp !== undefined
+  if (!isCatchingUp && !Schedule.meets(before, env))
+    return andThen(Fanout.relay(before, messages, peer, env), sendWanted)
+  const group = groupOf(before, peer)
+  const [state, merged, newlyConfirmed = []] =
+    isCatchingUp || group !== undefined || peer === before.repair.host
+      ? Ingest.storeConfirmed(before, messages, undefined)
+      : Ingest.storeUnconfirmed(before, messages, -Infinity, env)
+  const listed = andThen(sendWanted(messages.length > 0 ? onRepaired(state, peer) : state), (next) =>
+    group === undefined ? [next, []] : listToOthers(next, group, newlyConfirmed, env)
+  )
+  return andThen(listed, (next) => [next, Ingest.countDuplicates(merged)])
+}

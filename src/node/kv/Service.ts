@@ -1,0 +1,99 @@
+/**
+ * The server side of a service such as Maelstrom's `seq-kv`. It answers nodes and clients, but is not a node itself.
+ *
+ * A service is a pure state machine: (state, request, random) → (state, reply). {@link start} holds its state, both in
+ * the simulated world and in the in-memory layers for tests.
+ */
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Random from "effect/Random"
+import * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
+import * as CallError from "../runtime/CallError.ts"
+import * as Rpc from "../runtime/Rpc.ts"
+import { type Bodies, ErrorReply, type NodeId, type Tagged, type WireBody } from "../protocol/Message.ts"
+import type { RawBody } from "../protocol/Wire.ts"
+
+/** A request and its sender. */
+export interface Request<Body> {
+  readonly from: NodeId
+  readonly body: Body
+}
+
+/** The definition of a service. */
+export interface Definition<State, Body extends Tagged, Reply extends WireBody> {
+  /** The service's address: the `dest` of messages to it. */
+  readonly name: NodeId
+  /** The requests that it accepts: `Message.union(…)`. */
+  readonly requests: Bodies<Body>
+  readonly initial: State
+  /** Answers a request. It must be pure, apart from drawing from `random`. */
+  readonly step: (state: State, request: Request<Body>, random: Random.Random) => readonly [state: State, reply: Reply]
+}
+
+/** A service, with its request type erased. */
+export interface Service<State> {
+  readonly name: NodeId
+  readonly initial: State
+  /** Handles any body. As in Maelstrom, an invalid request gets no reply, so the reply is undefined. */
+  readonly handle: (
+    state: State,
+    request: Request<RawBody>,
+    random: Random.Random
+  ) => readonly [state: State, reply: WireBody | undefined]
+  /**
+   * `handle`, typed for a caller that knows the request to be valid. For an invalid request the reply is undefined here
+   * too, despite the type.
+   */
+  readonly answer: (
+    state: State,
+    request: Request<RawBody>,
+    random: Random.Random
+  ) => readonly [state: State, reply: WireBody]
+}
+
+const isError = Schema.is(ErrorReply)
+
+/** Makes a service. */
+export const make = <State, Body extends Tagged, Reply extends WireBody>(
+  definition: Definition<State, Body, Reply>
+): Service<State> => {
+  const { initial, name, requests, step } = definition
+  const decode = Schema.decodeUnknownResult(requests)
+  const handle: Service<State>["handle"] = (state, { body, from }, random) =>
+    Result.match(decode(body), {
+      onFailure: () => [state, undefined],
+      onSuccess: (request) => step(state, { from, body: request }, random)
+    })
+  // Released programs force this cast: some read the reply of `answer` unchecked, others compare it with undefined.
+  return { name, initial, handle, answer: handle as Service<State>["answer"] }
+}
+
+/** A running service. It returns the reply, or undefined if there is none. */
+export type Answer = (from: NodeId, body: RawBody) => WireBody | undefined
+
+/** Starts a service in its initial state. */
+export const start = <State>({ handle, initial }: Service<State>, random: Random.Random): Answer => {
+  let state = initial
+  return (from, body) => {
+    const [next, reply] = handle(state, { from, body }, random)
+    state = next
+    return reply
+  }
+}
+
+/** An `Rpc` layer that routes every call to this service, in memory and without delay. It draws from `Random`. */
+export const layerRpc = <State>(service: Service<State>): Layer.Layer<Rpc.Rpc> =>
+  Layer.unwrap(
+    Effect.map(Random.Random, (random) => {
+      const answer = start(service, random)
+      return Rpc.Rpc.layerTest((dest, body) =>
+        Effect.suspend(() => {
+          const reply = answer("n0", body)
+          if (reply === undefined) return Effect.never
+          const called = { dest, request: body.type }
+          return isError(reply) ? Effect.fail(CallError.fromReply(called, reply)) : Effect.succeed(reply)
+        })
+      )
+    })
+  )

@@ -1,0 +1,50 @@
+/**
+ * The transport of a cluster of one: it receives and sends nothing. The node is reached through its own services.
+ *
+ * @module
+ * @since 0.3.0
+ */
+import * as Layer from "effect/Layer"
+import * as Stream from "effect/Stream"
+import * as Effect from "effect/Effect"
+import type { Link } from "../node/runtime/Link.ts"
+import { Transport } from "../node/runtime/Transport.ts"
+
+/**
+ * NATS's default `max_payload`, so that whatever a node stores alone can still be spread if it joins a cluster later.
+ */
+const maxBytes = 1024 * 1024
+
+const link: Link = {
+  isConnected: true,
+  connects: 1,
+  isDiscovered: true,
+  hasLostPeers: false,
+  legacyPeers: new Set(),
+  all: undefined,
+  maxBytes
+}
+
+/**
+ * The name of a standalone node that is given none. It is fixed, because the journal's folder is named after the node, and a container's host
+ * name changes.
+ *
+ * @category constants
+ * @since 0.3.0
+ */
+export const defaultName = "standalone"
+
+/**
+ * Runs the named node as a cluster of one, until it is interrupted.
+ *
+ * @category layers
+ * @since 0.3.0
+ */
+export const layer = (node: string): Layer.Layer<Transport> =>
+  Layer.succeed(Transport, {
+    members: Stream.succeed({ self: node, nodes: [node], link }),
+    incoming: Stream.never,
+    send: () => Effect.void,
+    maxBytes,
+    farewell: "450 millis"
+  })

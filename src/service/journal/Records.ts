@@ -1,0 +1,114 @@
+/**
+ * The journal's file format, version 1. docs/JOURNAL.md specifies it.
+ *
+ * The first line is the header. Every other line is a record (a checksum and a JSON object) or a sync marker (an empty line), which says
+ * that everything before it has reached the disk.
+ */
+import * as Predicate from "effect/Predicate"
+import type { Entry } from "../../node/runtime/Journal.ts"
+
+const format = "maelstrom-gossip"
+
+/** The version that is written. Every version up to this one can be read. */
+export const version = 1
+
+/** Ends a line. */
+export const lineFeed = 0x0a
+
+/** Eight hexadecimal digits and a space. */
+const checksumBytes = 9
+
+const encoder = new TextEncoder()
+const decoder = new TextDecoder("utf-8", { ignoreBOM: true, fatal: true })
+
+const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {
+  let crc = byte
+  for (let bit = 0; bit < 8; bit++) crc = (crc & 1) === 0 ? crc >>> 1 : (crc >>> 1) ^ 0xedb88320
+  return crc
+})
+
+/** CRC-32, as in gzip. Not that of `node:zlib`, because the simulator also runs in a browser. */
+const crc32 = (bytes: Uint8Array, from: number, to: number): number => {
+  let crc = -1
+  for (let index = from; index < to; index++) crc = (crc >>> 8) ^ (crcTable[(crc ^ (bytes[index] ?? 0)) & 0xff] ?? 0)
+  return ~crc
+}
+
+/** One byte of the field that a line with this CRC begins with. */
+const checksumByte = (crc: number, index: number): number =>
+  index === 8 ? 0x20 : "0123456789abcdef".charCodeAt((crc >>> (28 - 4 * index)) & 0xf)
+
+/** Makes a line of each JSON text. All are encoded at once, and the checksums filled in afterwards: a buffer for each line is slow. */
+export const frame = (texts: ReadonlyArray<string>): Uint8Array => {
+  const bytes = encoder.encode(texts.map((json) => `00000000 ${json}\n`).join(""))
+  for (let start = 0; start < bytes.length;) {
+    const end = bytes.indexOf(lineFeed, start)
+    const crc = crc32(bytes, start + checksumBytes, end)
+    for (let index = 0; index < checksumBytes; index++) bytes[start + index] = checksumByte(crc, index)
+    start = end + 1
+  }
+  return bytes
+}
+
+/** The lines of these records. */
+export const encode = (entries: ReadonlyArray<Entry>): Uint8Array =>
+  frame(entries.map((entry) => JSON.stringify(entry)))
+
+/** The first line. */
+export const header: Uint8Array = frame([JSON.stringify({ journal: format, version })])
+
+/** The sync marker. */
+export const marker: Uint8Array = Uint8Array.of(lineFeed)
+
+/** Whether a line, without its line feed, has the right checksum. */
+export const isIntact = (line: Uint8Array): boolean => {
+  const crc = crc32(line, checksumBytes, line.length)
+  for (let index = 0; index < checksumBytes; index++) if (line[index] !== checksumByte(crc, index)) return false
+  return true
+}
+
+const parse = (line: Uint8Array): unknown => {
+  try {
+    return isIntact(line) ? JSON.parse(decoder.decode(line.subarray(checksumBytes))) : undefined
+  } catch {
+    // Not UTF-8, or not JSON.
+    return undefined
+  }
+}
+
+const isEntry = (record: unknown): record is Entry =>
+  Predicate.isObject(record) &&
+  "set" in record &&
+  Predicate.isString(record.set) &&
+  "kind" in record &&
+  Predicate.isString(record.kind) &&
+  "at" in record &&
+  Predicate.isNumber(record.at)
+
+/** The record in a line without its line feed; undefined if the line is damaged. */
+export const decode = (line: Uint8Array): Entry | undefined => {
+  const record = parse(line)
+  return isEntry(record) ? record : undefined
+}
+
+/** The version that a header states; undefined if the line is no header. */
+export const decodeHeader = (line: Uint8Array): number | undefined => {
+  const record = parse(line)
+  const isHeader = Predicate.isObject(record) && "journal" in record && record.journal === format
+  return isHeader && "version" in record && Predicate.isNumber(record.version) ? record.version : undefined
+}
+
+/** The set of the records that describe the journal itself. Version 0.2.0 skips them like those of any component that it lacks. */
+export const metadataSet = "$journal"
+
+/** Says which cluster the journal belongs to. */
+export const clusterRecord = (name: string): Entry => ({ set: metadataSet, kind: "cluster", at: 0, name })
+
+/**
+ * Says that everything before the previous checkpoint has reached the disk, and during which boot of the machine records were
+ * acknowledged without fsync. A writer that never pauses for an fsync can rarely write a sync marker, and writes these instead.
+ */
+export const checkpointRecord = (boot: string): Entry => ({ set: metadataSet, kind: "checkpoint", at: 0, boot })
+
+/** Whether a record is a checkpoint. */
+export const isCheckpoint = ({ kind, set }: Entry): boolean => set === metadataSet && kind === "checkpoint"

@@ -1,0 +1,211 @@
+/**
+ * Opens a journal in whatever state its last process has left it: creates it, or replays it and cuts off a torn write. A journal that is
+ * refused is not changed.
+ */
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Predicate from "effect/Predicate"
+import type { Entry } from "../../node/runtime/Journal.ts"
+import { UnknownKind } from "../../node/runtime/UnknownKind.ts"
+import * as AppendFile from "./AppendFile.ts"
+import * as Folders from "./Folders.ts"
+import { type JournalError, refusal } from "./JournalError.ts"
+import * as Modes from "./Modes.ts"
+import * as Reader from "./Reader.ts"
+import * as Records from "./Records.ts"
+import * as TornWrite from "./TornWrite.ts"
+
+/** A journal, and who opens it. */
+export interface Target {
+  readonly folder: string
+  readonly path: string
+  /** Where a new file is written before it is renamed to `path`. */
+  readonly draftPath: string
+  /** The cluster of the node; undefined if it has none. */
+  readonly cluster: string | undefined
+  /** The machine's boot id; empty if the system has none. */
+  readonly bootId: string
+  /** Whether records are acknowledged only after their fsync. */
+  readonly syncsEachCommit: boolean
+  readonly fastPath: AppendFile.FastPath | undefined
+}
+
+/** A journal that is ready for commits. */
+export interface Opened {
+  readonly file: AppendFile.AppendFile
+  /** The cluster that it belongs to, even if the node has none. */
+  readonly cluster: string | undefined
+}
+
+/** What the lines that were replayed say about the journal itself. */
+interface Metadata {
+  cluster: string | undefined
+  /** The boot that the last checkpoint names. */
+  bootId: string | undefined
+  /** The offset after the last sync marker; 0 if there is none. */
+  markedBytes: number
+}
+
+/** Creates an empty journal. It has its header as soon as it has its name. */
+const create = Effect.fnUntraced(function* ({ draftPath, folder, path }: Target) {
+  const fs = yield* FileSystem.FileSystem
+  // Even folders that this process has not made: their maker may have been killed before it synced them.
+  yield* Folders.syncAncestors(folder)
+  const file = yield* fs.open(draftPath, { flag: "w", mode: Modes.file })
+  yield* file.writeAll(Uint8Array.of(...Records.header, ...Records.marker))
+  yield* file.sync
+  yield* fs.rename(draftPath, path)
+}, Effect.scoped)
+
+/** Checks the header, and returns the offset after it. */
+const readHeader = Effect.fnUntraced(function* (file: AppendFile.AppendFile, path: string) {
+  const bytes = yield* Reader.read(file.handle, 0, Math.min(file.size(), 1024))
+  const length = bytes.indexOf(Records.lineFeed)
+  const version = length === -1 ? undefined : Records.decodeHeader(bytes.subarray(0, length))
+  if (version === undefined) {
+    return yield* refusal(`${path} is no journal, or its first line is damaged: move it away, or use another folder`)
+  }
+  if (version > Records.version) {
+    const versions = `version ${version}, and this program reads up to version ${Records.version}`
+    return yield* refusal(`${path} has ${versions}: start a newer program, or use another folder`)
+  }
+  return length + 1
+})
+
+/** Refuses the journal unless everything from its first bad line on is a torn write. */
+const requireTorn = Effect.fnUntraced(function* (
+  file: AppendFile.AppendFile,
+  target: Target,
+  metadata: Metadata,
+  from: number
+) {
+  // Without any sync marker, a hole may be of any age. Without a reboot since the last checkpoint, there was no power cut.
+  const isSameBoot = target.bootId !== "" && target.bootId === metadata.bootId
+  const provesDamage = TornWrite.damageDetector(metadata.markedBytes > 0 && !isSameBoot)
+  for (let offset = from; offset < file.size();) {
+    for (const line of yield* Reader.readLines(file.handle, offset, file.size())) {
+      offset = line.end
+      if (!provesDamage(line)) continue
+      const advice = "restore a backup, or move it away, and this node learns again what the other nodes know"
+      return yield* refusal(`${target.path} is damaged at byte ${from}, and not by an unfinished write: ${advice}`)
+    }
+  }
+})
+
+/** Cuts off the end of the journal, once a copy of that is on disk. */
+const cutOff = Effect.fnUntraced(function* (file: AppendFile.AppendFile, { folder, path }: Target, from: number) {
+  const fs = yield* FileSystem.FileSystem
+  let number = 1
+  while (yield* fs.exists(`${path}.torn.${number}`)) number++
+  const copyPath = `${path}.torn.${number}`
+  const size = file.size()
+  const copy = yield* fs.open(copyPath, { flag: "wx", mode: Modes.file })
+  yield* Reader.copy(file.handle, from, size, (bytes) => copy.writeAll(bytes)).pipe(
+    Effect.andThen(copy.sync),
+    Effect.tapError(() => Effect.ignore(fs.remove(copyPath)))
+  )
+  yield* Folders.sync(folder)
+  yield* file.truncate(from)
+  yield* Effect.logWarning(
+    `${path}: the last write was not finished; its last ${size - from} bytes are cut off, and kept in ${copyPath}`
+  )
+}, Effect.scoped)
+
+/** Hands each record of a component to `apply`, oldest first, and repairs a torn write. `apply` throws if it cannot use a record. */
+const replay = Effect.fnUntraced(function* (
+  file: AppendFile.AppendFile,
+  target: Target,
+  apply: (entry: Entry, bytes: number) => void
+) {
+  const { cluster, folder, path } = target
+  const metadata: Metadata = { cluster: undefined, bootId: undefined, markedBytes: 0 }
+
+  const unknown = ({ kind, set }: Entry) =>
+    refusal(
+      `${path} has a record of kind "${kind}" in the set "${set}", which this program does not know: start a newer one`
+    )
+
+  const failed = ({ kind, set }: Entry, offset: number, cause: string) =>
+    refusal(
+      `${path} has a record of kind "${kind}" in the set "${set}" at byte ${offset}, which cannot be replayed (${cause}): ` +
+        "start the program that wrote it, or restore a backup"
+    )
+
+  const applyMetadata = (entry: Entry, offset: number): JournalError | undefined => {
+    const { boot, kind, name } = entry
+    if (kind === "checkpoint" && Predicate.isString(boot)) metadata.bootId = boot
+    else if (kind === "cluster" && Predicate.isString(name)) metadata.cluster = name
+    else if (kind === "checkpoint" || kind === "cluster")
+      return failed(entry, offset, "a field is missing or no string")
+    else return unknown(entry)
+    if (cluster === undefined || (metadata.cluster ?? cluster) === cluster) return undefined
+    const clusters = `the cluster ${JSON.stringify(metadata.cluster)}, not to ${JSON.stringify(cluster)}`
+    return refusal(`${folder} belongs to ${clusters}: join that cluster, or use another folder`)
+  }
+
+  const applyRecord = (entry: Entry, offset: number, bytes: number): JournalError | undefined => {
+    if (entry.set === Records.metadataSet) return applyMetadata(entry, offset)
+    try {
+      return void apply(entry, bytes)
+    } catch (error) {
+      return error instanceof UnknownKind
+        ? unknown(entry)
+        : failed(entry, offset, String(error).replaceAll(/\s+/g, " "))
+    }
+  }
+
+  const repair = Effect.fnUntraced(function* (line: Reader.Line) {
+    yield* requireTorn(file, target, metadata, line.offset)
+    const salvaged = TornWrite.salvage(line) ?? new Uint8Array()
+    const entry = Records.decode(salvaged)
+    const error = entry && applyRecord(entry, line.offset, salvaged.length + 1)
+    if (error !== undefined) return yield* error
+    const end = line.offset + (entry === undefined ? 0 : salvaged.length)
+    if (end < file.size()) yield* cutOff(file, target, end)
+    if (entry !== undefined) yield* file.append(Uint8Array.of(Records.lineFeed))
+  })
+
+  for (let offset = yield* readHeader(file, path); offset < file.size();) {
+    for (const line of yield* Reader.readLines(file.handle, offset, file.size())) {
+      offset = line.end
+      if (line.bytes.length === 0) {
+        metadata.markedBytes = offset
+        continue
+      }
+      const entry = line.isComplete ? Records.decode(line.bytes) : undefined
+      if (entry === undefined) return yield* Effect.as(repair(line), metadata)
+      const error = applyRecord(entry, line.offset, line.end - line.offset)
+      if (error !== undefined) return yield* error
+    }
+  }
+  return metadata
+})
+
+/** Opens the journal in a folder that is locked, until the scope closes. All that was replayed is on disk when it returns. */
+export const open = Effect.fnUntraced(function* (target: Target, apply: (entry: Entry, bytes: number) => void) {
+  const { bootId, cluster, draftPath, fastPath, folder, path, syncsEachCommit } = target
+  const fs = yield* FileSystem.FileSystem
+  if (!(yield* fs.exists(path))) yield* create(target)
+  const file = yield* AppendFile.open(path, fastPath)
+  const metadata = yield* replay(file, target, apply)
+  yield* Modes.restrict(folder, Modes.folder)
+  yield* Modes.restrict(path, Modes.file)
+  yield* fs.remove(draftPath, { force: true })
+  if (metadata.cluster === undefined && cluster !== undefined) {
+    yield* file.append(Records.encode([Records.clusterRecord(cluster)]))
+  } else if (metadata.cluster !== undefined && cluster === undefined) {
+    const name = JSON.stringify(metadata.cluster)
+    yield* Effect.logWarning(`${folder} belongs to the cluster ${name}, which will get whatever this node adds to it`)
+  }
+  // The last process may have been killed before it had synced its records, or the name of the file.
+  yield* Folders.sync(folder)
+  yield* file.sync
+  if (metadata.markedBytes < file.size()) yield* file.append(Records.marker)
+  // Recovery accepts holes only after a marker, so the first one must not be lost in a hole itself.
+  if (metadata.markedBytes === 0) yield* file.sync
+  if (!syncsEachCommit && metadata.bootId !== bootId) {
+    yield* file.append(Records.encode([Records.checkpointRecord(bootId)]))
+  }
+  const opened: Opened = { file, cluster: metadata.cluster ?? cluster }
+  return opened
+})

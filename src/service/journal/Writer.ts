@@ -1,0 +1,232 @@
+/**
+ * The journal writer, on any `FileSystem`.
+ *
+ * Group commit: all pending records get one write and one fsync, while the next batch accumulates. So the busier a node
+ * is, the less each record costs.
+ */
+import * as Cause from "effect/Cause"
+import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Metric from "effect/Metric"
+import type * as Path from "effect/Path"
+import type { PlatformError } from "effect/PlatformError"
+import * as Queue from "effect/Queue"
+import * as Scope from "effect/Scope"
+import * as Journal from "../../node/runtime/Journal.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import * as ActiveFile from "./ActiveFile.ts"
+import type { FastPath } from "./AppendFile.ts"
+import * as Folders from "./Folders.ts"
+import { type IoError, JournalError, reasonOf, refusal } from "./JournalError.ts"
+import * as Modes from "./Modes.ts"
+import * as Records from "./Records.ts"
+import * as Recovery from "./Recovery.ts"
+import * as Compactor from "./compaction/Compactor.ts"
+import { Usage } from "./compaction/Usage.ts"
+
+/** What differs between a real machine and a simulated one, besides the `FileSystem`. */
+export interface Platform {
+  /** Locks a folder until the scope closes. */
+  readonly lock: (
+    folder: string
+  ) => Effect.Effect<void, JournalError | PlatformError, FileSystem.FileSystem | Scope.Scope>
+  /** The machine's boot id; empty if the system has none. */
+  readonly bootId: Effect.Effect<string, never, FileSystem.FileSystem>
+  readonly fastPath?: FastPath
+  /** How often an idle writer verifies its file, and records that were acknowledged without fsync get one. Default: never. */
+  readonly tickMs?: number
+}
+
+/** Where and how a journal is written. */
+export interface Options {
+  /** The parent folder. Each node has a subfolder with its name. */
+  readonly folder: string
+  /** Default: none. */
+  readonly cluster?: string | undefined
+  /** Whether nobody chose the node's name. Default: false. */
+  readonly hasDefaultName?: boolean | undefined
+  /** Whether records are acknowledged only after their fsync. */
+  readonly syncsEachCommit: boolean
+  readonly platform: Platform
+}
+
+/**
+ * How long a group commit takes: the write and the fsync.
+ *
+ * @category metrics
+ * @since 0.2.0
+ */
+export const writeTime = Metric.histogram("journal_write_seconds", {
+  description: "The duration of a group commit: write and fsync",
+  boundaries: [0.0001, 0.0002, 0.0005, 0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1]
+})
+
+/** The records of one group commit. */
+interface Batch {
+  readonly entries: Array<Journal.Entry>
+  readonly committed: Deferred.Deferred<void>
+}
+
+/** The records that the node has queued for the writer. */
+interface CommitQueue {
+  /** The batch that takes new records. */
+  pending: Batch | undefined
+  /** The batch that is being committed. */
+  inFlight: Batch | undefined
+  sources: ReadonlyArray<Journal.SnapshotSource>
+  readonly wakeUp: Queue.Queue<void>
+  readonly failure: Deferred.Deferred<never, JournalError>
+}
+
+/** Starts the fibers that commit a queue to an open journal and compact it, until the scope closes. */
+const start = Effect.fnUntraced(function* (
+  commitQueue: CommitQueue,
+  target: Recovery.Target,
+  { cluster, file }: Recovery.Opened,
+  usage: Usage,
+  tickMs: number | undefined
+) {
+  const clock = yield* Clock.Clock
+  const metrics = yield* Effect.context<never>()
+  const wakeUp = () => void Queue.offerUnsafe(commitQueue.wakeUp, undefined)
+  const fail = (cause: Cause.Cause<IoError>) => {
+    const toJournalError = (error: IoError) =>
+      new JournalError({ during: "work", message: `${target.path} cannot be written (${reasonOf(error)})` })
+    return Cause.hasInterruptsOnly(cause)
+      ? Effect.void
+      : Effect.asVoid(Deferred.failCause(commitQueue.failure, Cause.map(cause, toJournalError)))
+  }
+  // A scope closes in reverse order: the fibers end, then the last records are synced, then the files are closed.
+  const fileScope = yield* Scope.fork(yield* Effect.scope)
+  const active = yield* ActiveFile.make(file, target, fail)
+  yield* Effect.addFinalizer(() => Effect.exit(active.flush))
+  const compactor = yield* Compactor.make({ active, target, usage, cluster, fileScope, onProgress: wakeUp })
+
+  const commitPending = Effect.gen(function* () {
+    if (compactor.isBehind()) return
+    const began = clock.monotonicTimeNanosUnsafe()
+    // No `yield*` until the plan is made: a step in between would be in the snapshots, but not in this batch.
+    const batch = (commitQueue.inFlight = commitQueue.pending)
+    commitQueue.pending = undefined
+    const entries = batch?.entries ?? []
+    const bytes = Records.encode(entries)
+    usage.addAll(entries, bytes)
+    const plan = compactor.plan(commitQueue.sources, bytes.length)
+    if (batch !== undefined) {
+      yield* active.commit(bytes)
+      writeTime.updateUnsafe(Number(clock.monotonicTimeNanosUnsafe() - began) / 1e9, metrics)
+      commitQueue.inFlight = undefined
+      yield* Deferred.succeed(batch.committed, undefined)
+    }
+    if (plan !== undefined) yield* compactor.start(plan)
+  })
+
+  // Registers the metrics, so that they are exported from the start.
+  yield* Metric.value(writeTime)
+  yield* Metric.value(Compactor.compactions)
+  yield* Effect.forkScoped(
+    Effect.onError(Effect.forever(Effect.andThen(Queue.take(commitQueue.wakeUp), commitPending)), fail)
+  )
+  if (tickMs === undefined) return
+  // Live data also shrinks without new records, so the commit loop is woken to look at it.
+  const tick = active.verify.pipe(Effect.andThen(active.flush), Effect.map(wakeUp))
+  yield* Effect.forkScoped(Effect.forever(Effect.delay(tick, tickMs)))
+})
+
+/** The name of a node as that of a folder. */
+const folderNameOf = (node: NodeId): string =>
+  encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
+
+/** Warns if a node has no journal yet, and others have: most likely one of these is its own, under an earlier name. */
+const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: string) {
+  const fs = yield* FileSystem.FileSystem
+  const hasJournal = (name: string) => Effect.orElseSucceed(fs.exists(`${parent}/${name}/journal`), () => false)
+  if (yield* hasJournal(own)) return
+  const names = yield* Effect.orElseSucceed(fs.readDirectory(parent), () => [])
+  const [first, ...others] = (yield* Effect.filter(names, hasJournal)).toSorted()
+  if (first === undefined) return
+  const found = others.length === 0 ? first : `${first} and ${others.length} more`
+  yield* Effect.logWarning(
+    `this node starts with an empty journal under its default name, ${own}, but ${parent} has that of ${found}: ` +
+      "to go on with earlier data, give the node its earlier name with --node (node)"
+  )
+})
+
+const make = Effect.fnUntraced(function* (options: Options) {
+  const { cluster, folder: parent, hasDefaultName = false, platform, syncsEachCommit } = options
+  const context = yield* Effect.context<FileSystem.FileSystem | Path.Path | Scope.Scope>()
+  const commitQueue: CommitQueue = {
+    pending: undefined,
+    inFlight: undefined,
+    sources: [],
+    wakeUp: yield* Queue.sliding<void>(1),
+    failure: yield* Deferred.make<never, JournalError>()
+  }
+
+  const open: Journal.Keeper["open"] = (node, initial, restore) => {
+    const folder = `${parent}/${folderNameOf(node)}`
+    return Effect.gen(function* () {
+      yield* Folders.make(folder, { mode: Modes.folder })
+      yield* platform.lock(folder)
+      if (hasDefaultName) yield* warnIfRenamed(parent, folderNameOf(node))
+      const target: Recovery.Target = {
+        folder,
+        path: `${folder}/journal`,
+        draftPath: `${folder}/journal.new`,
+        cluster,
+        bootId: yield* platform.bootId,
+        syncsEachCommit,
+        fastPath: platform.fastPath
+      }
+      let state = initial
+      const usage = new Usage()
+      const opened = yield* Recovery.open(target, (entry, bytes) => {
+        state = restore(state, entry)
+        usage.add(entry, bytes)
+      })
+      yield* start(commitQueue, target, opened, usage, platform.tickMs)
+      return state
+    }).pipe(
+      Effect.mapError((error) =>
+        error._tag === "JournalError" ? error : refusal(`${folder} cannot be used (${reasonOf(error)})`)
+      ),
+      Effect.catch((error) => Effect.andThen(Deferred.fail(commitQueue.failure, error), Effect.never)),
+      Effect.provideContext(context)
+    )
+  }
+
+  const journal: Journal.Keeper = {
+    open,
+    note: (entries) => {
+      if (entries.length === 0) return
+      if (commitQueue.pending === undefined) {
+        commitQueue.pending = { entries: [], committed: Deferred.makeUnsafe() }
+        Queue.offerUnsafe(commitQueue.wakeUp, undefined)
+      }
+      for (const entry of entries) commitQueue.pending.entries.push(entry)
+    },
+    enableCompaction: (sources) => {
+      commitQueue.sources = sources
+      Queue.offerUnsafe(commitQueue.wakeUp, undefined)
+    },
+    synced: Effect.interruptible(
+      Effect.suspend(() => {
+        const last = commitQueue.pending ?? commitQueue.inFlight
+        return last === undefined ? Effect.void : Deferred.await(last.committed)
+      })
+    )
+  }
+  return { journal, failed: Deferred.await(commitQueue.failure) }
+})
+
+/** Gives a node a journal. Fails when the journal does. */
+export const keepIn =
+  (options: Options) =>
+  <A, E, R>(node: Effect.Effect<A, E, R>): Effect.Effect<A, E | JournalError, R | FileSystem.FileSystem | Path.Path> =>
+    Effect.scoped(
+      Effect.flatMap(make(options), ({ failed, journal }) =>
+        Effect.raceFirst(Effect.provideService(node, Journal.Journal, journal), failed)
+      )
+    )

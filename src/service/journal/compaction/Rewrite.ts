@@ -1,0 +1,65 @@
+/**
+ * Writes the records of a compacted journal, in slices of one block with the node's other work between them.
+ */
+import * as Effect from "effect/Effect"
+import { anew, type Fact } from "../../../node/runtime/Journal.ts"
+import type { AppendFile } from "../AppendFile.ts"
+import { FileChanged, type IoError } from "../JournalError.ts"
+import * as Reader from "../Reader.ts"
+import * as Records from "../Records.ts"
+
+/** Takes the output of a slice, and how many bytes the slice has processed. */
+export type Sink = (bytes: Uint8Array, processedBytes: number) => Effect.Effect<void, IoError>
+
+/** The lines of a file one after the other, with their line feeds. */
+const concat = (lines: ReadonlyArray<Reader.Line>): Uint8Array => {
+  const bytes = new Uint8Array(lines.reduce((sum, { end, offset }) => sum + end - offset, 0)).fill(Records.lineFeed)
+  let offset = 0
+  for (const line of lines) {
+    bytes.set(line.bytes, offset)
+    offset += line.bytes.length + 1
+  }
+  return bytes
+}
+
+/** Copies the records before `end` byte for byte, except for those of some sets. */
+export const copyRecords = Effect.fnUntraced(function* (
+  file: AppendFile,
+  end: number,
+  droppedSets: ReadonlySet<string>,
+  sink: Sink
+) {
+  for (let offset = 0; offset < end;) {
+    const from = offset
+    const retained: Array<Reader.Line> = []
+    for (const line of yield* Reader.readLines(file.handle, offset, end)) {
+      offset = line.end
+      const isHeaderOrMarker = line.offset === 0 || line.bytes.length === 0
+      if (isHeaderOrMarker) continue
+      const set = Records.decode(line.bytes)?.set
+      // It may have been a record that must stay.
+      if (set === undefined) return yield* new FileChanged({ message: `it is damaged at byte ${line.offset}` })
+      if (!droppedSets.has(set)) retained.push(line)
+    }
+    yield* sink(concat(retained), offset - from)
+  }
+})
+
+/** Writes the snapshot of a set after an `anew` record of time `at`. */
+export const writeSnapshot = Effect.fnUntraced(function* (set: string, at: number, facts: Iterable<Fact>, sink: Sink) {
+  let texts = [JSON.stringify({ set, kind: anew, at })]
+  let length = 0
+  const endSlice = Effect.suspend(() => {
+    const bytes = Records.frame(texts)
+    texts = []
+    length = 0
+    return sink(bytes, bytes.length)
+  })
+  for (const fact of facts) {
+    const text = JSON.stringify({ set, ...fact })
+    texts.push(text)
+    length += text.length
+    if (length >= Reader.blockBytes) yield* endSlice
+  }
+  yield* endSlice
+})

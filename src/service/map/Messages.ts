@@ -1,0 +1,179 @@
+/**
+ * The messages of the map: those of clients, those of the gossip protocol in an envelope of the map's own, and announcements.
+ */
+import * as Schema from "effect/Schema"
+import * as Gossip from "../../node/gossip/Messages.ts"
+import * as Output from "../../node/runtime/Output.ts"
+import { nestsWithin } from "../../node/protocol/Depth.ts"
+import { byteLength } from "../../node/protocol/JsonText.ts"
+import * as Message from "../../node/protocol/Message.ts"
+import { Value } from "../../node/protocol/Value.ts"
+import { maxTtlMs } from "./data/Facts.ts"
+
+/** What a request may have at most. A value may also be no larger than one message of the transport. */
+export const limits = {
+  keyBytes: 1024,
+  valueDepth: 512,
+  ttlMs: maxTtlMs,
+  replaces: 256,
+  /** Entries in one page of a list. */
+  pageSize: 1000,
+  waitMs: 60_000,
+  /** All keys and values that one process announces. They travel in one message. */
+  announcedBytes: 64 * 1024
+} as const
+
+/** A key. Half of a surrogate pair would not survive a URL or a command line. */
+export const Key = Schema.String.check(
+  Schema.makeFilter(
+    (key) =>
+      (key !== "" && byteLength(key) <= limits.keyBytes && !/\p{Surrogate}/u.test(key)) ||
+      `must be Unicode text of 1 to ${limits.keyBytes} bytes`
+  )
+)
+
+/** The value of a key. It leaves room for the nesting of the messages that carry it. */
+const MapValue = Value.check(
+  Schema.makeFilter(
+    (value) => nestsWithin(value, limits.valueDepth) || `must be nested at most ${limits.valueDepth} levels deep`
+  )
+)
+
+/** Versions that the client has seen, perhaps at other nodes. The write replaces them, as it does those that this node holds. */
+const replaces = Schema.optionalKey(Schema.Array(Schema.String).check(Schema.isMaxLength(limits.replaces)))
+
+/** A key with one of its values. */
+export const Entry = Schema.Struct({
+  key: Schema.String,
+  value: Value,
+  /** Identifies the write, the same at every node. */
+  version: Schema.String,
+  /** How many ms are left of its time to live, if it has one. */
+  ttl_ms: Schema.optionalKey(Schema.Int),
+  /** The node that has announced it, if it is announced. */
+  node: Schema.optionalKey(Schema.String)
+})
+/** A key with one of its values. */
+export type Entry = typeof Entry.Type
+
+/** A change of what a key shows. */
+export const Change = Schema.Union([
+  Schema.Struct({ type: Schema.tag("put"), ...Entry.fields }),
+  Schema.Struct({ type: Schema.Literals(["remove", "expire"]), key: Schema.String })
+])
+/** A change of what a key shows. */
+export type Change = typeof Change.Type
+
+/** Sets a key. */
+export const Put = Message.body("map_put", {
+  key: Key,
+  value: MapValue,
+  ttl_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.ttlMs }))),
+  replaces
+})
+/** The node has the write, on disk if it has one. */
+export const PutOk = Message.body("map_put_ok", { version: Schema.String })
+
+/** Removes the versions of a key that the node holds or the request names. */
+export const Remove = Message.body("map_remove", { key: Key, replaces })
+/** The node has the removal, on disk if it has one. */
+export const RemoveOk = Message.body("map_remove_ok", {})
+
+/** Sets a key for as long as the node's process lives. */
+export const Announce = Message.body("map_announce", { key: Key, value: MapValue })
+/** The node has the announcement. */
+export const AnnounceOk = Message.body("map_announce_ok", { version: Schema.String })
+
+/** Ends the node's announcement of a key; with a `version`, only if it is still that one. */
+export const Withdraw = Message.body("map_withdraw", { key: Key, version: Schema.optionalKey(Schema.String) })
+/** The node does not announce that any more. */
+export const WithdrawOk = Message.body("map_withdraw_ok", {})
+
+/** Asks for a key. */
+export const Get = Message.body("map_get", { key: Key })
+/** What the node has for a key. */
+export const GetOk = Message.body("map_get_ok", {
+  /** What it shows; null if nothing. */
+  entry: Schema.NullOr(Entry),
+  /** The concurrent values, as many as fit into the message. */
+  conflicts: Schema.Array(Entry),
+  /** All replicated versions that it holds, hidden ones included: what a write elsewhere should name in `replaces`. */
+  versions: Schema.Array(Schema.String)
+})
+
+/** Asks for a page of the keys with a prefix, in the order of their UTF-16 code units. */
+export const List = Message.body("map_list", {
+  prefix: Schema.optionalKey(Schema.String),
+  /** The page begins after this key. */
+  after: Schema.optionalKey(Schema.String),
+  limit: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.pageSize })))
+})
+/** A page of keys. */
+export const ListOk = Message.body("map_list_ok", {
+  entries: Schema.Array(Entry),
+  /** The `after` of the next page; absent in the last one. */
+  next: Schema.optionalKey(Schema.String),
+  /** From where `map_watch` tells what has changed since this page. */
+  cursor: Schema.String
+})
+
+/** A long poll for the changes of the keys with a prefix. */
+export const Watch = Message.body("map_watch", {
+  prefix: Schema.optionalKey(Schema.String),
+  cursor: Schema.String,
+  wait_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.waitMs })))
+})
+/** Changes, oldest first. */
+export const WatchOk = Message.body("map_watch_ok", {
+  changes: Schema.Array(Change),
+  /** From where to go on. Null if the cursor was too old or of another process: list the keys again. */
+  cursor: Schema.NullOr(Schema.String)
+})
+
+/** The heartbeat of a process that announces keys. It has the `entries` after a change, and when a peer has asked. */
+export const Announced = Message.body("gossip_announced", {
+  process: Schema.String.check(Schema.isMaxLength(32)),
+  /** Grows with every change. */
+  revision: Schema.Natural,
+  /** `[seq, at, key, value]` for each. */
+  entries: Schema.optionalKey(Schema.Array(Schema.Tuple([Schema.Natural, Schema.Int, Key, Value])))
+})
+
+/** Asks a node for the keys that it announces. */
+export const AskAnnounced = Message.body("gossip_announced_ask", {})
+
+/** Every message that the map handles. */
+export const Request = Message.union(
+  Put,
+  Remove,
+  Announce,
+  Withdraw,
+  Get,
+  List,
+  Watch,
+  Announced,
+  AskAnnounced,
+  Message.body("gossip_map", { message: Gossip.PeerMessage })
+)
+/** A message that the map handles. */
+export type Request = typeof Request.Type
+
+/** Every body that the map sends. */
+export const Sent = Message.union(
+  PutOk,
+  RemoveOk,
+  AnnounceOk,
+  WithdrawOk,
+  GetOk,
+  ListOk,
+  WatchOk,
+  Message.ErrorReply,
+  Announced,
+  AskAnnounced,
+  Message.body("gossip_map", { message: Gossip.Sent })
+)
+/** A body that the map sends. */
+export type Sent = typeof Sent.Type
+
+/** Constructors of what the map sends. */
+export const { reply, send } = Output.of<Sent>()

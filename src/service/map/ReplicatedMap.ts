@@ -1,0 +1,378 @@
+/**
+ * A replicated map: keys that change, are removed and expire. Any node takes writes at any time, without a quorum, and all show the same once
+ * they reach each other. docs/MAP.md has the promises and what they cost.
+ *
+ * @module
+ * @since 0.3.0
+ */
+import * as Context from "effect/Context"
+import * as Data from "effect/Data"
+import * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Option from "effect/Option"
+import * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
+import type * as Scope from "effect/Scope"
+import * as Stream from "effect/Stream"
+import * as Packed from "../../node/gossip/data/Packed.ts"
+import * as Options from "../../node/gossip/Options.ts"
+import { Peers } from "../../node/gossip/Peers.ts"
+import * as Settings from "../../node/gossip/Settings.ts"
+import * as Component from "../../node/runtime/Component.ts"
+import type { Registry } from "../../node/runtime/Registry.ts"
+import { running, Self } from "../../node/runtime/Self.ts"
+import type { NodeState } from "../../node/runtime/State.ts"
+import * as Issue from "../../node/protocol/Issue.ts"
+import { ErrorCode } from "../../node/protocol/Message.ts"
+import type { Value } from "../../node/protocol/Value.ts"
+import * as Announcer from "./Announcer.ts"
+import { component } from "./Component.ts"
+import { emptyTable, type Table } from "./data/Table.ts"
+import * as Views from "./data/Views.ts"
+import * as Messages from "./Messages.ts"
+import { type State, tableOf, timeOf } from "./State.ts"
+
+/**
+ * What a key, a value, a time to live and a page may have at most.
+ *
+ * @category constants
+ * @since 0.3.0
+ */
+export const limits = Messages.limits
+
+/**
+ * A key with one of its values.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Entry<A = Value> {
+  readonly key: string
+  readonly value: A
+  /** Identifies the write, the same at every node. */
+  readonly version: string
+  /** What is left of its time to live, if it has one. */
+  readonly ttlMs?: number
+  /** The node that has announced it, if it is announced. */
+  readonly node?: string
+}
+
+/**
+ * A change of what a key shows. An announced key is removed when its process goes.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export type Change<A = Value> =
+  | ({ readonly type: "put" } & Entry<A>)
+  | { readonly type: "remove" | "expire"; readonly key: string }
+
+/**
+ * Marks the end of the keys that were there when a stream began.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Synced {
+  readonly type: "synced"
+}
+
+/**
+ * The options of a removal.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface RemoveOptions {
+  /** Versions that the caller has seen, perhaps at other nodes. They go too, even if this node has not heard of them yet. */
+  readonly replaces?: ReadonlyArray<string> | undefined
+}
+
+/**
+ * The options of a put.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface PutOptions extends RemoveOptions {
+  /** After how long the key expires: never earlier, but perhaps later. A number is in ms. Default: never. */
+  readonly ttl?: Duration.Input | undefined
+}
+
+/**
+ * The options of an announcement.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface AnnounceOptions {
+  /**
+   * Called if the announcement ends early: a later one of its key has ended, and the node refuses to announce this value again. It must not
+   * block. Default: a lack of room is logged.
+   */
+  readonly onLost?: ((error: MapError) => void) | undefined
+}
+
+/**
+ * A write was refused, and has changed nothing; or a value does not fit its schema.
+ *
+ * @category errors
+ * @since 0.3.0
+ */
+export class MapError extends Data.TaggedError("MapError")<{
+  /** 12: the key, the value or an option is invalid or too large. 14: there is no room for it. 11: the node is shutting down. */
+  readonly code: number
+  readonly message: string
+}> {}
+
+/**
+ * A map with values of the type `A`. Reads fail with `E`. Every value that a reader gets is a copy.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Api<A, E = never> {
+  /** Sets a key, and returns the new version. It is done when this node has the write, on disk if it has one. */
+  readonly put: (key: string, value: A, options?: PutOptions) => Effect.Effect<string, MapError>
+  /** Removes the versions of a key that this node holds. A concurrent put at another node survives. */
+  readonly remove: (key: string, options?: RemoveOptions) => Effect.Effect<void, MapError>
+  /**
+   * Sets a key until the scope closes or the process ends, and returns its version. It is not stored. Of several announcements of a key at
+   * this node the latest shows; when that ends, the one before shows again, with a new version.
+   */
+  readonly announce: (key: string, value: A, options?: AnnounceOptions) => Effect.Effect<string, MapError, Scope.Scope>
+  /** The value that a key shows. */
+  readonly get: (key: string) => Effect.Effect<Option.Option<A>, E>
+  /** The entry that a key shows, and then those of concurrent writes: its conflicts. Empty if it shows nothing. */
+  readonly entries: (key: string) => Effect.Effect<ReadonlyArray<Entry<A>>, E>
+  /** The keys with a prefix as they are when the stream begins, in the order of their UTF-16 code units; with `after`, those after that key. */
+  readonly list: (prefix?: string, options?: { readonly after?: string | undefined }) => Stream.Stream<Entry<A>, E>
+  /**
+   * A put for each key with a prefix, and then every change of these keys. It never ends. A reader that falls thousands of changes behind gets
+   * the net change of each key instead, so nothing is buffered for it.
+   */
+  readonly watch: (prefix?: string) => Stream.Stream<Change<A>, E>
+  /** As `watch`, with one `synced` after the first puts. A reader with a copy from earlier then drops the keys that were not among them. */
+  readonly mirror: (prefix?: string) => Stream.Stream<Change<A> | Synced, E>
+}
+
+const invalid = (message: string): MapError => new MapError({ code: ErrorCode.malformedRequest, message })
+
+const fromWire = <A extends Views.Entry>({ ttl_ms, ...entry }: A) =>
+  ttl_ms === undefined ? entry : { ...entry, ttlMs: ttl_ms }
+
+/** How many keys a reader looks at before other fibers get their turn. */
+const keysPerChunk = 1024
+
+/** A chunk also ends after about this much, because every reader has its own copy of it. */
+const bytesPerChunk = 256 * 1024
+
+/** Roughly the heap that parsed JSON takes. */
+const bytesOf = (json: unknown): number => {
+  if (typeof json !== "object" || json === null) return typeof json === "string" ? json.length : 8
+  return Object.values(json).reduce<number>((sum, member) => sum + bytesOf(member), 32)
+}
+
+/** The elements that are defined, in chunks between which the node goes on. */
+const sliced = <A>(elements: Iterable<A | undefined>): Stream.Stream<A> =>
+  Stream.paginate(elements[Symbol.iterator](), (iterator) =>
+    Effect.suspend(() => {
+      const found: Array<A> = []
+      for (let count = 0, bytes = 0; count < keysPerChunk && bytes < bytesPerChunk; count++) {
+        const { done, value } = iterator.next()
+        if (done === true) return Effect.succeed([found, Option.none()] as const)
+        if (value !== undefined) found.push(value)
+        bytes += bytesOf(value)
+      }
+      return Effect.as(Effect.yieldNow, [found, Option.some(iterator)] as const)
+    })
+  )
+
+function* shownEntries(table: Table, prefix: string, after: string | undefined): Iterable<Entry | undefined> {
+  for (const [, entry] of Views.scan(table, prefix, after)) yield entry && fromWire(entry)
+}
+
+const decodeRequest = Schema.decodeUnknownResult(Messages.Request)
+
+type Body = { readonly type: string; readonly [field: string]: unknown }
+
+/** Validates a request, and copies its value: the caller may change what it has handed over. */
+const requestOf = Effect.fnUntraced(function* (body: Body): Effect.fn.Return<Messages.Request, MapError> {
+  const decoded = decodeRequest(body)
+  if (Result.isFailure(decoded)) return yield* invalid(Issue.format(decoded.failure.issue))
+  const request = decoded.success
+  return "value" in request ? { ...request, value: Packed.unpack(Packed.pack(request.value)) } : request
+})
+
+/** A node that shuts down withdraws all its keys anyway. */
+const warnLost = (key: string, { code, message }: MapError): Effect.Effect<void> =>
+  code === ErrorCode.temporarilyUnavailable
+    ? Effect.void
+    : Effect.logWarning(
+        `an earlier announcement of ${JSON.stringify(key)} cannot show again, and has ended (${message})`
+      )
+
+const ttlField = (ttl: Duration.Input | undefined): Effect.Effect<{ readonly ttl_ms?: number }, MapError> => {
+  if (ttl === undefined) return Effect.succeed({})
+  const ttlMs = Option.getOrUndefined(Option.map(Duration.fromInput(ttl), Duration.toMillis))
+  return ttlMs !== undefined && ttlMs > 0 && ttlMs <= limits.ttlMs
+    ? Effect.succeed({ ttl_ms: Math.ceil(ttlMs) })
+    : Effect.fail(invalid('ttl: must be more than 0 and at most ten years, in ms or as in "30 seconds"'))
+}
+
+const make = Effect.gen(function* () {
+  const made = component(yield* Settings.Settings, yield* Peers, yield* Options.read)
+  const { ask, changes, state } = yield* Component.register(made)
+  const self = yield* Self
+
+  /** The table at this moment, which may be long after the last step. */
+  const tableNow = (current: State): Effect.Effect<Table> =>
+    Effect.map(running(self, "a read of the map"), ({ nowMs }) =>
+      current.process === undefined || nowMs === undefined
+        ? tableOf(current)
+        : tableOf(current).at(Math.floor(nowMs()) - timeOf(current, 0))
+    )
+  const table = Effect.flatMap(Effect.andThen(running(self, "a read of the map"), state), tableNow)
+
+  /** Hands a request to the component as a client's would be, and returns the `version` of the answer. */
+  const submit = Effect.fnUntraced(function* (request: Messages.Request) {
+    const answer = yield* ask(request)
+    if (answer?.type === "error")
+      return yield* new MapError({ code: Number(answer["code"]), message: String(answer["text"]) })
+    return String(answer?.["version"])
+  })
+  const write = (body: Body) => Effect.flatMap(requestOf(body), submit)
+
+  const hold = Announcer.make((key, version) => write({ type: "map_withdraw", key, version }))
+
+  const entries = (key: string) => Effect.map(table, (now) => Views.lookup(now, key).map(fromWire))
+
+  const mirror = (prefix = ""): Stream.Stream<Change | Synced> =>
+    changes.pipe(
+      Stream.mapEffect(tableNow),
+      Stream.mapAccum(
+        (): Table | undefined => undefined,
+        (seen, now): readonly [Table, ReadonlyArray<Stream.Stream<Views.Change | Synced>>] => {
+          if (seen?.keys.changes.next === now.keys.changes.next) return [now, []]
+          const found = sliced(Views.changesBetween(seen ?? emptyTable, now, prefix, seen === undefined))
+          return [now, seen === undefined ? [found, Stream.succeed({ type: "synced" })] : [found]]
+        }
+      ),
+      Stream.flatten(),
+      Stream.map((event): Change | Synced => (event.type === "put" ? { ...fromWire(event), type: "put" } : event))
+    )
+
+  return ReplicatedMap.of({
+    put: (key, value, { replaces = [], ttl } = {}) =>
+      Effect.flatMap(ttlField(ttl), (field) => write({ type: "map_put", key, value, replaces, ...field })),
+    remove: (key, { replaces = [] } = {}) => Effect.asVoid(write({ type: "map_remove", key, replaces })),
+    announce: (key, value, { onLost } = {}) =>
+      Effect.flatMap(requestOf({ type: "map_announce", key, value }), (request) =>
+        hold(key, {
+          announce: submit(request),
+          onLost: (error) => (onLost === undefined ? warnLost(key, error) : Effect.sync(() => onLost(error)))
+        })
+      ),
+    get: (key) =>
+      Effect.map(entries(key), ([entry]) => (entry === undefined ? Option.none() : Option.some(entry.value))),
+    entries,
+    list: (prefix = "", { after } = {}) =>
+      Stream.unwrap(Effect.map(table, (now) => sliced(shownEntries(now, prefix, after)))),
+    watch: (prefix) => Stream.filter(mirror(prefix), (event) => event.type !== "synced"),
+    mirror
+  })
+})
+
+/**
+ * The map of this node, with any JSON as values. {@link schema} gives them a type.
+ *
+ * @example
+ * ```ts
+ * import * as assert from "node:assert/strict"
+ * import * as Effect from "effect/Effect"
+ * import * as Layer from "effect/Layer"
+ * import * as Schema from "effect/Schema"
+ * import * as TestClock from "effect/testing/TestClock"
+ * import { Handler, Message, ReplicatedMap, TestCluster } from "maelstrom-gossip"
+ *
+ * const Block = Handler.layer({
+ *   request: Message.body("block", { address: Schema.String }),
+ *   sends: [Message.body("block_ok", {})],
+ *   handle: Effect.fnUntraced(function* ({ address }, { reply }) {
+ *     const blocks = ReplicatedMap.schema(yield* ReplicatedMap.ReplicatedMap, Schema.Struct({ why: Schema.String }))
+ *     yield* blocks.put(`block/${address}`, { why: "abuse" }, { ttl: "1 hour" })
+ *     return [reply({ type: "block_ok" })]
+ *   })
+ * })
+ *
+ * const parts = Layer.provideMerge(Block, ReplicatedMap.ReplicatedMap.layer)
+ * const cluster = TestCluster.TestCluster.layer(parts, { nodes: 3, seed: 1 })
+ *
+ * const program = Effect.gen(function* () {
+ *   const { ask } = yield* TestCluster.TestCluster
+ *   const get = ask("n2", { type: "map_get", key: "block/203.0.113.9" })
+ *   yield* ask("n0", { type: "block", address: "203.0.113.9" })
+ *   yield* TestClock.adjust("1 second")
+ *   assert.notEqual((yield* get)["entry"], null)
+ *   yield* TestClock.adjust("1 hour")
+ *   assert.equal((yield* get)["entry"], null)
+ * })
+ *
+ * await Effect.runPromise(Effect.provide(program, Layer.provideMerge(cluster, TestClock.layer())))
+ * ```
+ *
+ * @category services
+ * @since 0.3.0
+ */
+export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()("maelstrom-gossip/map/ReplicatedMap") {
+  /** Adds the map to a node, with the settings and the peers of these services. */
+  static readonly layerNoDeps: Layer.Layer<
+    ReplicatedMap,
+    never,
+    NodeState | Registry | Self | Peers | Settings.Settings
+  > = Layer.effect(
+    ReplicatedMap,
+    Effect.suspend(() => make)
+  )
+
+  /** Adds the map to a node, with everybody as peers and the default settings. Where the transport can reach all nodes with one message, it publishes. */
+  static readonly layer = this.layerNoDeps.pipe(
+    Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])
+  )
+}
+
+/**
+ * The same map, with values of a schema. They are stored in its JSON form. Reading one that does not fit fails, and names its key.
+ *
+ * @category constructors
+ * @since 0.3.0
+ */
+export const schema = <A>(map: Api<Value>, values: Schema.Codec<A, unknown>): Api<A, MapError> => {
+  const json = Schema.toCodecJson(values)
+  const misfit = (key: string) =>
+    Effect.mapError(({ issue }: Schema.SchemaError) => invalid(Issue.format(issue, [key])))
+  const [encodeJson, decodeJson] = [Schema.encodeEffect(json), Schema.decodeEffect(json)]
+  const encode = (key: string, value: A) => misfit(key)(encodeJson(value))
+  const decode = (entry: Entry): Effect.Effect<Entry<A>, MapError> =>
+    Effect.map(misfit(entry.key)(decodeJson(entry.value)), (value) => ({ ...entry, value }))
+  const decodeChange = (change: Change): Effect.Effect<Change<A>, MapError> =>
+    change.type === "put" ? Effect.map(decode(change), (entry) => ({ ...entry, type: "put" })) : Effect.succeed(change)
+  return {
+    put: (key, value, options) => Effect.flatMap(encode(key, value), (encoded) => map.put(key, encoded, options)),
+    remove: map.remove,
+    announce: (key, value, options) =>
+      Effect.flatMap(encode(key, value), (encoded) => map.announce(key, encoded, options)),
+    get: (key) =>
+      Effect.flatMap(map.entries(key), ([entry]) =>
+        entry === undefined ? Effect.succeedNone : Effect.map(decode(entry), ({ value }) => Option.some(value))
+      ),
+    entries: (key) => Effect.flatMap(map.entries(key), (found) => Effect.forEach(found, decode)),
+    list: (prefix, options) => Stream.mapEffect(map.list(prefix, options), decode),
+    watch: (prefix) => Stream.mapEffect(map.watch(prefix), decodeChange),
+    mirror: (prefix) =>
+      Stream.mapEffect(map.mirror(prefix), (event): Effect.Effect<Change<A> | Synced, MapError> =>
+        event.type === "synced" ? Effect.succeed(event) : decodeChange(event)
+      )
+  }
+}

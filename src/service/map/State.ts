@@ -1,0 +1,131 @@
+/**
+ * The state of the map at one node: that of the gossip protocol, whose replica is a Table, and what only the map needs. Times are in ms of
+ * `Env.now`.
+ */
+import * as Gossip from "../../node/gossip/State.ts"
+import type * as Component from "../../node/runtime/Component.ts"
+import type { Output } from "../../node/runtime/Output.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import type { Header } from "../../node/protocol/Wire.ts"
+import { asTable, type Table } from "./data/Table.ts"
+import type { Dot, Version } from "./data/Version.ts"
+import { send, type Sent } from "./Messages.ts"
+
+/** What is fixed at the first step of a process. */
+export interface Process {
+  /** Random. It is in announcements and in cursors, which mean nothing to the next process. */
+  readonly id: string
+  /** When the uptime was 0, had the node never been down. */
+  readonly originMs: number
+}
+
+/** The keys that one process announces. */
+export interface Announcement {
+  readonly revision: number
+  readonly versions: ReadonlyArray<Version>
+}
+
+/** A peer's announcement. It ends unless the peer's heartbeats renew it. */
+export interface Lease extends Announcement {
+  readonly owner: NodeId
+  readonly expiresMs: number
+}
+
+/** The announced keys of this process and of its peers. */
+export interface Announcements {
+  readonly own: Announcement
+  /** The revision whose entries were last sent to all. */
+  readonly sentRevision: number
+  /** When that happens next, or the next heartbeat; infinite if there is nothing to send. */
+  readonly sendMs: number
+  /** By process. */
+  readonly leases: ReadonlyMap<string, Lease>
+  /** When leases were last checked. */
+  readonly checkedMs: number
+}
+
+/** A client's long poll. */
+export interface Watcher {
+  readonly request: Header
+  readonly prefix: string
+  /** The number of the next change that it has not been checked against. */
+  readonly next: number
+  readonly deadlineMs: number
+  readonly notBeforeMs: number
+}
+
+/** All that the map's component knows. */
+export interface State {
+  readonly gossip: Gossip.State
+  /** Undefined before the first step. */
+  readonly process: Process | undefined
+  /** The members at the last step, and whether there were no others for certain. */
+  readonly nodes: ReadonlyArray<NodeId>
+  readonly isAlone: boolean
+  /** The dot of the next write; undefined before the first. */
+  readonly nextDot: Dot | undefined
+  /** The uptime that was last written to the journal for its own sake. */
+  readonly checkpointMs: number
+  /** No slice of background work begins earlier, so that other inputs get their turn. */
+  readonly nextSliceMs: number
+  /** Expired versions are not declared gone earlier. */
+  readonly nextReapMs: number
+  /** No pull is begun earlier for the sake of masks. */
+  readonly nextVerifyMs: number
+  readonly announcements: Announcements
+  readonly watchers: ReadonlyArray<Watcher>
+}
+
+/** The next state, and what is to be sent. */
+export type Step = Component.Step<State, Sent>
+
+/** A process that starts with this state of the protocol. */
+export const initial = (gossip: Gossip.State): State => ({
+  gossip,
+  process: undefined,
+  nodes: [],
+  isAlone: false,
+  nextDot: undefined,
+  checkpointMs: 0,
+  nextSliceMs: -Infinity,
+  nextReapMs: -Infinity,
+  nextVerifyMs: -Infinity,
+  announcements: {
+    own: { revision: 0, versions: [] },
+    sentRevision: 0,
+    sendMs: Infinity,
+    leases: new Map(),
+    checkedMs: -Infinity
+  },
+  watchers: []
+})
+
+/** The replica. */
+export const tableOf = ({ gossip }: State): Table => asTable(gossip.store)
+
+/** The state with a table that has changed otherwise than by new facts. */
+export const withTable = (state: State, table: Table): State =>
+  table === state.gossip.store ? state : { ...state, gossip: Gossip.update(state.gossip, { store: table }) }
+
+/** The time at which the node has this uptime. */
+export const timeOf = ({ process }: State, uptimeMs: number): number => (process?.originMs ?? 0) + uptimeMs
+
+/** Takes a further step, and keeps the outputs of both. */
+export const andThen = ([state, outputs]: Step, next: (state: State) => Step): Step => {
+  const [after, more] = next(state)
+  return [after, more.length === 0 ? outputs : [...outputs, ...more]]
+}
+
+/** A step of the protocol as one of the map: its messages go into the map's envelope. */
+export const lift = (state: State, [gossip, outputs]: Gossip.Step): Step => {
+  // A body that goes to many nodes stays one object, so that it is encoded and printed once.
+  let body: Extract<Sent, { type: "gossip_map" }> | undefined
+  const wrapped = outputs.flatMap((output): ReadonlyArray<Output<Sent>> => {
+    if (output._tag === "Count") return [output]
+    if (output._tag === "Note") return [{ ...output, text: `map: ${output.text}` }]
+    if (output._tag === "Reply") return []
+    if (body?.message !== output.body) body = { type: "gossip_map", message: output.body }
+    return [send(output.to, body)]
+  })
+  return [gossip === state.gossip ? state : { ...state, gossip }, wrapped]
+}

@@ -1,0 +1,122 @@
+/**
+ * The map's background work: expiry, the backlog of removals, and masks. Each tick does one bounded slice of it.
+ */
+import * as Batches from "../../node/gossip/data/Batches.ts"
+import * as Hosts from "../../node/gossip/Hosts.ts"
+import { boundsOf } from "../../node/gossip/State.ts"
+import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
+import * as Pull from "../../node/gossip/transitions/Pull.ts"
+import type { Env } from "../../node/runtime/Component.ts"
+import * as Facts from "./data/Facts.ts"
+import { isExpired, type Keys } from "./data/Keys.ts"
+import { sliceSize } from "./data/Table.ts"
+import * as Version from "./data/Version.ts"
+import { lift, type State, type Step, tableOf, timeOf, withTable } from "./State.ts"
+
+/** While there are countdowns, the uptime goes into the journal at this interval. A restart renews them by no more than that. */
+const checkpointIntervalMs = 1000
+
+/** Every node hides what has expired. In each such span of the meeting clock, one host declares it gone for all. */
+const reapIntervalMs = 1000
+
+/** The most that a range takes in a message. */
+const rangeBytes = 60
+
+/** A mask is lifted by a comparison that begins this long after it was set. By then the writes that were in flight have reached the peer. */
+export const maskMs = 3000
+/** If no comparison has come by itself for this much longer, the node pulls, and then again at this interval. */
+const verifyIntervalMs = 2000
+/** A node that reaches no peer lifts the masks that hide nothing by this timeout. Otherwise every removal would stay in its memory. */
+const maskTimeoutMs = 600_000
+
+/** Of the first elements, those that satisfy a condition, up to a limit. */
+const takeWhile = <A>(all: Iterable<A>, limit: number, holds: (element: A) => boolean): ReadonlyArray<A> => {
+  const taken: Array<A> = []
+  for (const element of all) {
+    if (taken.length === limit || !holds(element)) break
+    taken.push(element)
+  }
+  return taken
+}
+
+const backlogDueMs = (state: State): number =>
+  tableOf(state).hasBacklog && !Pull.isTransferring(state.gossip) ? -Infinity : Infinity
+
+/** Applies a slice of the removals that a pull has brought, once that is over. */
+export const applyBacklog = (state: State): State =>
+  backlogDueMs(state) === Infinity ? state : withTable(state, tableOf(state).applyBacklog())
+
+const reapDueMs = (state: State): number =>
+  Math.max(state.nextReapMs, timeOf(state, tableOf(state).keys.countdowns.minKey()?.deadlineMs ?? Infinity))
+
+const reap = (state: State, env: Env): Step => {
+  const { gossip } = state
+  const table = tableOf(state)
+  const spanMs = Math.floor(gossip.clock.timeMs / reapIntervalMs) * reapIntervalMs
+  const waiting = { ...state, nextReapMs: env.now + spanMs + reapIntervalMs - gossip.clock.timeMs }
+  // A node without a connection would take turns with peers that it does not reach.
+  const isHost = gossip.link?.isConnected === false || Hosts.of(env.nodes, spanMs, 1)[0] === env.self
+  if (!isHost || gossip.delivery.drain !== undefined) return [waiting, []]
+  const limit = Math.min(sliceSize, Math.floor(Batches.roomBytes(boundsOf(gossip)) / rangeBytes))
+  const expired = takeWhile(table.keys.countdowns.keys(), limit, (version) => isExpired(version, table.uptimeMs))
+  const fact: Facts.Fact = { expired: Version.coalesce(expired).map(Facts.encodeRange) }
+  return lift(expired.length === limit ? state : waiting, Protocol.derive(gossip, [fact], env))
+}
+
+/** The queues of masks, each with the uptime up to which its masks may be lifted. */
+const maskQueues = (state: State): ReadonlyArray<{ readonly masks: Keys["masks"]; readonly upToMs: number }> => {
+  const { hasBacklog, keys, uptimeMs } = tableOf(state)
+  const verifiedMs = state.isAlone ? uptimeMs : state.gossip.pulls.verifiedMs - timeOf(state, 0)
+  return [
+    { masks: keys.hidingMasks, upToMs: hasBacklog ? -Infinity : verifiedMs - maskMs },
+    { masks: keys.masks, upToMs: hasBacklog ? -Infinity : Math.max(verifiedMs - maskMs, uptimeMs - maskTimeoutMs) }
+  ]
+}
+
+const masksDueMs = (state: State): number => {
+  const waitMs = state.isAlone ? maskMs : maskMs + verifyIntervalMs
+  return maskQueues(state).reduce((minMs, { masks, upToMs }) => {
+    const sinceMs = masks.minKey()?.sinceMs ?? Infinity
+    return sinceMs <= upToMs
+      ? -Infinity
+      : Math.min(minMs, Math.max(state.nextVerifyMs, timeOf(state, sinceMs + waitMs)))
+  }, Infinity)
+}
+
+const liftMasks = (state: State, env: Env): Step => {
+  const liftable = maskQueues(state)
+    .flatMap(({ masks, upToMs }) => takeWhile(masks.keys(), sliceSize, ({ sinceMs }) => sinceMs <= upToMs))
+    .slice(0, sliceSize)
+  if (liftable.length > 0) return [withTable(state, tableOf(state).liftMasks(liftable.map(({ key }) => key))), []]
+  return lift({ ...state, nextVerifyMs: env.now + verifyIntervalMs }, Protocol.verify(state.gossip, env))
+}
+
+const hideDueMs = (state: State): number => timeOf(state, tableOf(state).keys.nextDeadlineMs)
+
+const checkpointDueMs = (state: State): number =>
+  tableOf(state).keys.countdowns.size === 0 ? Infinity : timeOf(state, state.checkpointMs + checkpointIntervalMs)
+
+/** Has the uptime written to the journal, if a countdown depends on it. */
+export const checkpoint = (state: State): State =>
+  checkpointDueMs(state) === Infinity ? state : { ...state, checkpointMs: tableOf(state).uptimeMs }
+
+/** The kinds of slices, the most urgent first. */
+const slices: ReadonlyArray<readonly [dueMs: (state: State) => number, run: (state: State, env: Env) => Step]> = [
+  [backlogDueMs, (state) => [applyBacklog(state), []]],
+  [hideDueMs, (state) => [withTable(state, tableOf(state).hideExpired()), []]],
+  [reapDueMs, reap],
+  [masksDueMs, liftMasks]
+]
+
+/** When the next tick is due, in ms of `Env.now`. */
+export const dueMs = (state: State): number => {
+  const sliceMs = slices.reduce((min, [dueOf]) => Math.min(min, dueOf(state)), Infinity)
+  return Math.min(checkpointDueMs(state), Math.max(sliceMs, state.nextSliceMs, timeOf(state, tableOf(state).uptimeMs)))
+}
+
+/** Does the most urgent slice that is due. */
+export const onTick = (before: State, env: Env): Step => {
+  const state = checkpointDueMs(before) <= env.now ? checkpoint(before) : before
+  const due = env.now < state.nextSliceMs ? undefined : slices.find(([dueOf]) => dueOf(state) <= env.now)
+  return due === undefined ? [state, []] : due[1]({ ...state, nextSliceMs: env.now + 1 }, env)
+}

@@ -1,0 +1,105 @@
+/**
+ * `map_put` and `map_remove`. A write declares gone every version of its key that the node holds, in the same fact that has its own. Nothing else
+ * destroys a version but expiry, so a put survives a concurrent remove.
+ */
+import * as Admission from "../../node/gossip/Admission.ts"
+import * as Packed from "../../node/gossip/data/Packed.ts"
+import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
+import type { Env } from "../../node/runtime/Component.ts"
+import { ErrorCode } from "../../node/protocol/Message.ts"
+import * as Facts from "./data/Facts.ts"
+import { heapBytesOf } from "./data/Keys.ts"
+import { rangeBytes } from "./data/Table.ts"
+import * as Version from "./data/Version.ts"
+import { heldVersions } from "./data/Views.ts"
+import { type Put, type Remove, reply, type Sent } from "./Messages.ts"
+import { andThen, lift, type State, type Step, tableOf } from "./State.ts"
+
+/** Answers with an error, and changes nothing. */
+export const refuse = (state: State, refusal: Admission.Refusal): Step => [
+  state,
+  [reply({ type: "error", ...refusal })]
+]
+
+/** The stamp of a new version of a key. It is above all that the node has for the key, so that the node shows its own write, whatever its clock says. */
+export const nextStamp = (state: State, key: string): number => {
+  const slot = tableOf(state).keys.slots.get(key)
+  return Math.max(state.gossip.clock.timeMs, (slot?.versions[0]?.at ?? 0) + 1, (slot?.mask?.at ?? 0) + 1)
+}
+
+/** The dots that a write replaces, or the text that is no version of its key. */
+const replacedDots = (state: State, key: string, named: ReadonlyArray<string>): ReadonlyArray<Version.Dot> | string => {
+  const dots: Array<Version.Dot> = [...heldVersions(tableOf(state), key)]
+  for (const text of named) {
+    const parsed = Version.parse(text, key)
+    if (parsed === undefined) return text
+    dots.push(...parsed)
+  }
+  return dots
+}
+
+const refuseVersion = (state: State, text: string): Step =>
+  refuse(state, {
+    code: ErrorCode.malformedRequest,
+    text: `replaces: ${JSON.stringify(text.slice(0, 60))} is no version of this key`
+  })
+
+const goneOf = (dots: ReadonlyArray<Version.Dot>): Pick<Facts.Fact, "gone"> =>
+  dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Facts.encodeRange) }
+
+/** What replacing these dots adds to the heap. Each that this node has never heard of leaves a range; the key's versions are freed. */
+const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Version.Dot>): number => {
+  const table = tableOf(state)
+  const unknown = replaced.filter((dot) => table.dots.find(dot) === undefined)
+  const freedBytes = heldVersions(table, key).reduce((sum, version) => sum + heapBytesOf(version), 0)
+  return rangeBytes.heap * unknown.length - freedBytes
+}
+
+/** Stores and spreads a fact, if it is admitted. */
+const commit = (before: State, after: State, fact: Facts.Fact, addedBytes: number, ok: Sent, env: Env): Step => {
+  const refusal = Admission.refusalOf(before.gossip, fact, Packed.pack(fact), addedBytes)
+  if (refusal !== undefined) return refuse(before, refusal)
+  return andThen(lift(after, Protocol.write(after.gossip, [fact], env)), (next) => [next, [reply(ok)]])
+}
+
+/** The dot of this write. If a client has named that as replaced already, the write would be lost, so the process becomes another writer. */
+const takeDot = (state: State, replaced: ReadonlyArray<Version.Dot>, env: Env): Version.Dot => {
+  const { nextDot } = state
+  const isFree =
+    nextDot !== undefined &&
+    tableOf(state).dots.find(nextDot) === undefined &&
+    !replaced.some((dot) => Version.compareDots(dot, nextDot) === 0)
+  return isFree ? nextDot : { writer: Version.drawWriter(env.random), seq: 0 }
+}
+
+/** `map_put`. */
+export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeof Put.Type, env: Env): Step => {
+  const replaced = replacedDots(state, key, replaces)
+  if (typeof replaced === "string") return refuseVersion(state, replaced)
+  const { seq, writer } = takeDot(state, replaced, env)
+  const fact: Facts.Fact = {
+    put: [writer, seq, nextStamp(state, key), key],
+    value,
+    // The uptime is rounded down, and the countdown must not be early by that.
+    ...(ttl_ms === undefined ? {} : { ttl: ttl_ms + 1 }),
+    ...goneOf(replaced)
+  }
+  const addedBytes = heapBytesOf({ key, packed: Packed.pack(value) }) + growthByReplacing(state, key, replaced)
+  const version = Version.format({ writer, seq, key, owner: undefined })
+  return commit(
+    state,
+    { ...state, nextDot: { writer, seq: seq + 1 } },
+    fact,
+    addedBytes,
+    { type: "map_put_ok", version },
+    env
+  )
+}
+
+/** `map_remove`. At a node that has heard of no version of the key, it does nothing. */
+export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Type, env: Env): Step => {
+  const replaced = replacedDots(state, key, replaces)
+  if (typeof replaced === "string") return refuseVersion(state, replaced)
+  const addedBytes = growthByReplacing(state, key, replaced)
+  return commit(state, state, goneOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
+}

@@ -1,0 +1,61 @@
+/**
+ * The facts of the map, as messages and the journal have them. Each is true by itself, so they may be lost, duplicated and reordered.
+ *
+ * There are two things to say: that a dot is a version of a key, and that a range of dots is gone for ever. There is no tombstone for a key
+ * and no grace period, and absence never means removal.
+ */
+import * as Schema from "effect/Schema"
+import * as Packed from "../../../node/gossip/data/Packed.ts"
+import * as Compiled from "../../../node/protocol/Compiled.ts"
+import type { Value } from "../../../node/protocol/Value.ts"
+import { type DotRange, maxSeq, type Version } from "./Version.ts"
+
+/** A time to live may be ten years at most. */
+export const maxTtlMs = 10 * 366 * 86_400_000
+
+const Writer = Schema.String.check(Schema.isMaxLength(32))
+const Seq = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxSeq }))
+
+/** `[writer, from, to]`, without `to`. */
+const Range = Schema.Tuple([Writer, Seq, Seq])
+
+/** A fact. Its values were checked as JSON with the message or record that it came in. */
+const Fact = Schema.Struct({
+  /** `[writer, seq, at, key]`. */
+  put: Schema.optionalKey(Schema.Tuple([Writer, Seq, Schema.Int, Schema.String])),
+  value: Schema.optionalKey(Schema.declare((value): value is Value => value !== undefined)),
+  /** How many ms the version had left when the fact was sent. */
+  ttl: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxTtlMs + 1 }))),
+  /** The versions that a write replaces or removes. */
+  gone: Schema.optionalKey(Schema.Array(Range)),
+  /** Versions whose time to live is over. */
+  expired: Schema.optionalKey(Schema.Array(Range)),
+  /** One of the merged ranges that a replica keeps of all that is gone. */
+  range: Schema.optionalKey(Range)
+})
+/** A fact of the map. */
+export type Fact = typeof Fact.Type
+
+/** Whether a value is a fact of the map. */
+export const isFact = Compiled.is(Fact)
+
+/** A range as facts have it. */
+export const encodeRange = ({ end, seq, writer }: DotRange): typeof Range.Type => [writer, seq, end]
+
+/** The range that a fact names. */
+export const decodeRange = ([writer, seq, end]: typeof Range.Type): DotRange => ({ writer, seq, end })
+
+/** The fact that there is this version, at a node with this uptime. */
+export const encodeVersion = ({ at, deadlineMs, key, packed, seq, writer }: Version, uptimeMs: number): Fact => ({
+  put: [writer, seq, at, key],
+  value: Packed.unpack(packed),
+  ...(deadlineMs === undefined ? {} : { ttl: Math.max(0, Math.ceil(deadlineMs - uptimeMs)) })
+})
+
+/** The version in a fact, if it has one. Its countdown starts now, so time in transit makes it expire late, never early. */
+export const decodeVersion = ({ put, ttl, value = null }: Fact, uptimeMs: number): Version | undefined => {
+  if (put === undefined) return undefined
+  const [writer, seq, at, key] = put
+  const deadlineMs = ttl === undefined ? undefined : uptimeMs + ttl
+  return { writer, seq, at, key, packed: Packed.pack(value), deadlineMs, owner: undefined }
+}

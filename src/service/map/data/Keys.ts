@@ -1,0 +1,196 @@
+/**
+ * The map as readers see it: for each key its versions, and the one that it shows.
+ *
+ * Concurrent versions all stay, as in a multi-value register, and the one with the highest stamp is shown. All times are in ms of uptime.
+ */
+import * as Packed from "../../../node/gossip/data/Packed.ts"
+import { type Change, ChangeLog } from "./ChangeLog.ts"
+import * as SortedMap from "./SortedMap.ts"
+import { compareDots, compareStamps, type Stamp, type Version } from "./Version.ts"
+
+/**
+ * Hides the versions of a key that are older than one that has gone. A node that has missed a write still holds what that replaced, and a
+ * removal would uncover it. A mask is local: it is not sent or hashed. It is lifted once the node has found that it misses nothing.
+ */
+interface Mask extends Stamp {
+  readonly key: string
+  readonly sinceMs: number
+}
+
+/** What a node has for one key. */
+export interface Slot {
+  readonly key: string
+  /** The highest stamp first. */
+  readonly versions: ReadonlyArray<Version>
+  readonly mask: Mask | undefined
+  /** As of the last update of the slot. It may have expired since. */
+  readonly shown: Version | undefined
+}
+
+/** Whether a version's time to live is over. */
+export const isExpired = ({ deadlineMs }: Version, nowMs: number): boolean =>
+  deadlineMs !== undefined && deadlineMs <= nowMs
+
+/** The versions that readers may see: the one that is shown, and then its conflicts. An expired one hides older ones as a mask does. */
+export const visible = ({ mask, versions }: Pick<Slot, "mask" | "versions">, nowMs: number): ReadonlyArray<Version> => {
+  let isHidden = false
+  let hasShown = false
+  return versions.filter((version) => {
+    if (version.owner !== undefined) return true
+    if (isExpired(version, nowMs)) {
+      isHidden ||= !hasShown
+      return false
+    }
+    isHidden ||= mask !== undefined && compareStamps(mask, version) > 0
+    hasShown ||= !isHidden
+    return !isHidden
+  })
+}
+
+/** What a version takes in the heap besides its key and value: itself, its slot, and its share of the trees and of the trie. */
+const overheadBytes = 280
+
+/** How much of the heap a version takes. */
+export const heapBytesOf = ({ key, packed }: Pick<Version, "key" | "packed">): number =>
+  overheadBytes + Packed.heapBytes(key) + Packed.heapBytes(packed)
+
+/** What a mask takes in the heap besides its key: itself, and the slot that it keeps alive. */
+const maskOverheadBytes = 200
+
+/** What a version takes in the journal besides its key and value. */
+const recordBytes = 60
+
+const textBytesOf = ({ key, packed }: Version): number => recordBytes + key.length + Packed.textOf(packed).length
+
+const compareDeadlines = (a: Version, b: Version): number =>
+  (a.deadlineMs ?? 0) - (b.deadlineMs ?? 0) || compareDots(a, b)
+
+const compareMasks = (a: Mask, b: Mask): number => a.sinceMs - b.sinceMs || SortedMap.ascending(a.key, b.key)
+
+/** Running sums over all keys. */
+export interface Counts {
+  /** Keys that show a version. */
+  shown: number
+  /** Keys with concurrent versions. */
+  conflicts: number
+  /** How many times a key has expired. */
+  expiries: number
+  heapBytes: number
+  textBytes: number
+}
+
+/** A change of one key. */
+export interface Update {
+  readonly added?: Version | undefined
+  readonly removed?: ReadonlyArray<Version>
+  /** Whether they are removed because their time is over, by another node's countdown perhaps. */
+  readonly isExpiry?: boolean
+  readonly liftsMask?: boolean
+}
+
+/** Mutable. To keep a version, change only its forks. */
+export class Keys {
+  slots = SortedMap.make<string, Slot>(SortedMap.ascending)
+  /** The versions that have a time to live, the earliest deadline first. */
+  countdowns = SortedMap.make<Version>(compareDeadlines)
+  /** The last of them whose key was updated for its expiry. */
+  #lastHidden: Version | undefined
+  /** The masks that hide nothing, the oldest first. */
+  masks = SortedMap.make<Mask>(compareMasks)
+  /** The masks that hide a version, the oldest first. Without one of these, a removed key could come back. */
+  hidingMasks = SortedMap.make<Mask>(compareMasks)
+  changes = new ChangeLog()
+  counts: Counts = { shown: 0, conflicts: 0, expiries: 0, heapBytes: 0, textBytes: 0 }
+
+  fork(): Keys {
+    const fork = new Keys()
+    fork.slots = this.slots.clone()
+    fork.countdowns = this.countdowns.clone()
+    fork.#lastHidden = this.#lastHidden
+    fork.masks = this.masks.clone()
+    fork.hidingMasks = this.hidingMasks.clone()
+    fork.changes = this.changes.fork()
+    fork.counts = { ...this.counts }
+    return fork
+  }
+
+  /** Adds and removes versions of a key, and logs what that changes for readers. */
+  update(key: string, { added, isExpiry = false, liftsMask = false, removed = [] }: Update, nowMs: number): void {
+    const before = this.slots.get(key)
+    const rest = before?.versions.filter((version) => !removed.includes(version)) ?? []
+    // A literal has no spare room, unlike an array that has grown.
+    const versions =
+      added === undefined
+        ? rest
+        : rest.length === 0
+          ? [added]
+          : [added, ...rest].toSorted((a, b) => compareStamps(b, a))
+    const mask = nextMask(liftsMask ? undefined : before?.mask, removed, versions, nowMs)
+    const [shown] = visible({ mask, versions }, nowMs)
+    if (versions.length === 0 && mask === undefined) this.slots.delete(key)
+    else this.slots.set(key, { key, versions, mask, shown })
+
+    if (before !== undefined) this.#accountMask(before, -1)
+    this.#accountMask({ mask, versions }, 1)
+    for (const version of removed) this.#account(version, -1)
+    if (added !== undefined) this.#account(added, 1)
+    this.counts.conflicts += Number(versions.length > 1) - Number((before?.versions.length ?? 0) > 1)
+    this.counts.shown += Number(shown !== undefined) - Number(before?.shown !== undefined)
+
+    if (shown === before?.shown) return
+    const hasExpired = before?.shown !== undefined && (isExpiry || isExpired(before.shown, nowMs))
+    const change: Change =
+      shown === undefined ? { type: hasExpired ? "expire" : "remove", key } : { type: "put", key, version: shown }
+    if (change.type === "expire") this.counts.expiries++
+    this.changes.append(change)
+  }
+
+  #accountMask({ mask, versions }: Pick<Slot, "mask" | "versions">, sign: 1 | -1): void {
+    if (mask === undefined) return
+    this.counts.heapBytes += sign * (maskOverheadBytes + Packed.heapBytes(mask.key))
+    const masks = versions.some(({ owner }) => owner === undefined) ? this.hidingMasks : this.masks
+    if (sign === 1) masks.set(mask, true)
+    else masks.delete(mask)
+  }
+
+  #account(version: Version, sign: 1 | -1): void {
+    this.counts.heapBytes += sign * heapBytesOf(version)
+    if (version.owner === undefined) this.counts.textBytes += sign * textBytesOf(version)
+    if (version.deadlineMs === undefined) return
+    if (sign === 1) this.countdowns.set(version, true)
+    else this.countdowns.delete(version)
+  }
+
+  /** The next deadline for which no key was updated yet; infinite if there is none. */
+  get nextDeadlineMs(): number {
+    return this.countdowns.nextHigherKey(this.#lastHidden)?.deadlineMs ?? Infinity
+  }
+
+  /** Updates the keys of up to `budget` versions that have expired, so that watchers hear of it. */
+  hideExpired(nowMs: number, budget: number): void {
+    for (let left = budget; left > 0; left--) {
+      const next = this.countdowns.nextHigherKey(this.#lastHidden)
+      if (next === undefined || !isExpired(next, nowMs)) return
+      this.#lastHidden = next
+      this.update(next.key, {}, nowMs)
+    }
+  }
+}
+
+/** The mask of a key after some of its versions have gone. None is needed while a later replicated version hides the same. */
+const nextMask = (
+  before: Mask | undefined,
+  removed: ReadonlyArray<Version>,
+  versions: ReadonlyArray<Version>,
+  nowMs: number
+): Mask | undefined => {
+  let mask = before
+  for (const version of removed) {
+    const { at, key, owner, seq, writer } = version
+    if (owner === undefined && (mask === undefined || compareStamps(version, mask) > 0)) {
+      mask = { writer, seq, at, key, sinceMs: nowMs }
+    }
+  }
+  const latest = versions.find(({ owner }) => owner === undefined)
+  return mask !== undefined && latest !== undefined && compareStamps(latest, mask) > 0 ? undefined : mask
+}

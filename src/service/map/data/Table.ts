@@ -1,0 +1,284 @@
+/**
+ * One node's replica of the map: an observed-remove map without tombstones (Bieniusa et al.: An Optimized Conflict-free Replicated Set, 2012).
+ *
+ * A table is immutable. Every change forks its trees, which copy only the nodes that it touches. No change does more than a bounded amount of
+ * work: what is left of a large removal waits in a backlog.
+ */
+import * as Digest from "../../../node/gossip/data/Digest.ts"
+import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
+import * as Packed from "../../../node/gossip/data/Packed.ts"
+import type { Fact as MergedFact, Merged, Replica } from "../../../node/gossip/data/Replica.ts"
+import type { Value } from "../../../node/protocol/Value.ts"
+import { Dots, hashOfDot, hashOfRange, isRange, type Segment } from "./Dots.ts"
+import * as Facts from "./Facts.ts"
+import { heapBytesOf, Keys } from "./Keys.ts"
+import * as SortedMap from "./SortedMap.ts"
+import { compareDots, type DotRange, type Version } from "./Version.ts"
+
+/** How many versions one step removes, hides or unmasks at most: some tens of ms. */
+export const sliceSize = 1000
+
+/** What a gone range takes in the heap, and in the journal. */
+export const rangeBytes = { heap: 120, text: 45 }
+
+/** What a table is made of. Mutable until it is handed to a table. */
+interface Parts {
+  readonly dots: Dots
+  readonly keys: Keys
+  /** Gone ranges that are known, but not applied yet. */
+  readonly backlog: SortedMap.SortedSet<DotRange>
+}
+
+const heapBytes = ({ backlog, dots, keys }: Parts): number =>
+  keys.counts.heapBytes + rangeBytes.heap * (dots.rangeCount + backlog.size)
+
+/** A table in the making. */
+class Draft implements Parts {
+  readonly dots: Dots
+  readonly keys: Keys
+  readonly backlog: SortedMap.SortedSet<DotRange>
+  readonly #uptimeMs: number
+  /** How many more segments this draft may touch. */
+  budget: number
+
+  constructor({ backlog, dots, keys }: Parts, uptimeMs: number, budget: number) {
+    this.dots = dots.fork()
+    this.keys = keys.fork()
+    this.backlog = backlog.clone()
+    this.#uptimeMs = uptimeMs
+    this.budget = budget
+  }
+
+  /** Declares ranges gone and adds a version, as one change of its key. */
+  write(ranges: ReadonlyArray<DotRange>, added: Version | undefined, isExpiry: boolean): void {
+    const replaced: Array<Version> = []
+    for (const range of ranges) {
+      const { rest, versions, work } = this.dots.remove(range, this.budget)
+      // A range of one dot is the work that its message has paid for.
+      if (range.end - range.seq > 1) this.budget -= work
+      if (rest !== undefined) this.backlog.set(rest, true)
+      for (const version of versions) {
+        if (version.key === added?.key) replaced.push(version)
+        else this.keys.update(version.key, { removed: [version], isExpiry }, this.#uptimeMs)
+      }
+    }
+    if (added === undefined) return
+    const stored =
+      this.dots.find(added) === undefined ? { ...added, writer: this.dots.intern(added.writer) } : undefined
+    if (stored !== undefined) this.dots.add(stored)
+    if (stored !== undefined || replaced.length > 0) {
+      this.keys.update(added.key, { added: stored, removed: replaced }, this.#uptimeMs)
+    }
+  }
+
+  /**
+   * Takes a range that repair has brought. If it removes anything, it waits until the pull is over: the version that has replaced the removed one
+   * may come in a later page, and the key must not seem removed meanwhile.
+   */
+  takeRange(range: DotRange): void {
+    if (this.dots.hasVersionIn(range)) this.backlog.set(range, true)
+    else this.write([range], undefined, false)
+  }
+
+  /** Applies the backlog, as far as the budget goes. */
+  applyBacklog(): void {
+    for (let range = this.backlog.minKey(); range !== undefined && this.budget > 0; range = this.backlog.minKey()) {
+      this.backlog.delete(range)
+      this.budget--
+      this.write([range], undefined, false)
+    }
+  }
+
+  /** How many bytes of the heap a version would add, less those of the versions that it replaces. */
+  growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
+    if (this.dots.find(version) !== undefined) return 0
+    return ranges.reduce((bytes, range) => {
+      const found = this.dots.find(range)
+      return found === undefined || isRange(found) ? bytes : bytes - heapBytesOf(found)
+    }, heapBytesOf(version))
+  }
+}
+
+/** An immutable replica of the map. */
+export class Table implements Replica {
+  readonly #parts: Parts
+  /** For how long this node and its earlier processes have run. Countdowns go by it, so no wall clock has a say in them. */
+  readonly uptimeMs: number
+
+  constructor(parts: Parts, uptimeMs: number) {
+    this.#parts = parts
+    this.uptimeMs = uptimeMs
+  }
+
+  /** For reading only. */
+  get keys(): Keys {
+    return this.#parts.keys
+  }
+
+  /** For reading only. */
+  get dots(): Dots {
+    return this.#parts.dots
+  }
+
+  /** How many keys show a value. */
+  get size(): number {
+    return this.keys.counts.shown
+  }
+
+  get heapBytes(): number {
+    return heapBytes(this.#parts)
+  }
+
+  /** About how many bytes all facts have as JSON. */
+  get textBytes(): number {
+    return this.keys.counts.textBytes + rangeBytes.text * (this.dots.rangeCount + this.#parts.backlog.size)
+  }
+
+  get digest(): Digest.Digest {
+    return this.dots.digest
+  }
+
+  /** Whether it may still show versions of which it knows that they are gone. */
+  get hasBacklog(): boolean {
+    return this.#parts.backlog.size > 0
+  }
+
+  /** The same table at a later uptime. */
+  at(uptimeMs: number): Table {
+    return uptimeMs <= this.uptimeMs ? this : new Table(this.#parts, uptimeMs)
+  }
+
+  #edit(change: (draft: Draft) => void, budget = sliceSize): Table {
+    const draft = new Draft(this.#parts, this.uptimeMs, budget)
+    change(draft)
+    return new Table(draft, this.uptimeMs)
+  }
+
+  merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged<Table> {
+    const fresh: Array<MergedFact> = []
+    const known: Array<MergedFact> = []
+    let dropped = 0
+    const merged = this.#edit((draft) => {
+      // What is no fact comes from no node, and is ignored.
+      for (const value of values) {
+        if (!Facts.isFact(value)) continue
+        const version = Facts.decodeVersion(value, this.uptimeMs)
+        const ranges = [...(value.gone ?? []), ...(value.expired ?? [])].map(Facts.decodeRange)
+        const range = value.range && Facts.decodeRange(value.range)
+        const growth =
+          version === undefined ? growthByRanges(draft, range ? [range] : ranges) : draft.growthBy(version, ranges)
+        if (growth > 0 && heapBytes(draft) + growth > maxHeapBytes) {
+          dropped++
+          continue
+        }
+        const [digest, backlogSize] = [draft.dots.digest, draft.backlog.size]
+        if (range !== undefined) draft.takeRange(range)
+        draft.write(ranges, version, value.expired !== undefined)
+        const { count, sum } = Digest.without(draft.dots.digest, digest)
+        const hash = version ? hashOfDot(version) : (range ? [range] : ranges).map(hashOfRange).reduce(Digest.plus, 0)
+        const isFresh = count > 0 || draft.backlog.size > backlogSize
+        ;(isFresh ? fresh : known).push({ hash, count, sum, packed: Packed.pack(value) })
+      }
+    })
+    return { replica: fresh.length === 0 ? this : merged, fresh, known, dropped }
+  }
+
+  /** Merges facts from the journal, all at once. */
+  restore(values: ReadonlyArray<Value>): Table {
+    return this.merge(values, Infinity).replica.applyBacklog(Infinity)
+  }
+
+  /** Applies a slice of the backlog. */
+  applyBacklog(budget = sliceSize): Table {
+    return this.hasBacklog ? this.#edit((draft) => draft.applyBacklog(), budget) : this
+  }
+
+  /** Hides a slice of the versions that have expired. */
+  hideExpired(): Table {
+    if (this.keys.nextDeadlineMs > this.uptimeMs) return this
+    return this.#edit(({ keys }) => keys.hideExpired(this.uptimeMs, sliceSize))
+  }
+
+  /** Lifts the masks of these keys. */
+  liftMasks(keys: ReadonlyArray<string>): Table {
+    if (keys.length === 0) return this
+    return this.#edit((draft) => keys.forEach((key) => draft.keys.update(key, { liftsMask: true }, this.uptimeMs)))
+  }
+
+  /** Replaces the announced versions of one process. They are shown with the others, but they are no facts. */
+  replaceAnnounced(before: ReadonlyArray<Version>, after: ReadonlyArray<Version>): Table {
+    if (before.length + after.length === 0) return this
+    return this.#edit(({ keys }) => {
+      const old = new Map(before.map((version) => [version.key, version]))
+      for (const added of after) {
+        const removed = old.get(added.key)
+        old.delete(added.key)
+        if (removed !== added) keys.update(added.key, { added, removed: removed ? [removed] : [] }, this.uptimeMs)
+      }
+      for (const removed of old.values()) keys.update(removed.key, { removed: [removed] }, this.uptimeMs)
+    })
+  }
+
+  #factOf(segment: Segment): Facts.Fact {
+    return isRange(segment) ? { range: Facts.encodeRange(segment) } : Facts.encodeVersion(segment, this.uptimeMs)
+  }
+
+  /** What {@link restore} needs to make this table again: its facts, and the masks that hide a version. */
+  *snapshot(): Iterable<Facts.Fact> {
+    // A mask is stored as the version that it was made from. One of the ranges removes that again, which sets the mask.
+    for (const { at, key, seq, writer } of this.keys.hidingMasks.keys()) yield { put: [writer, seq, at, key] }
+    yield* this.facts()
+  }
+
+  /** All facts, each made when it is asked for. */
+  *facts(): Iterable<Facts.Fact> {
+    for (const segment of this.dots.all()) yield this.#factOf(segment)
+    for (const range of this.#parts.backlog.keys()) yield this.#factOf(range)
+  }
+
+  /** The facts that make an earlier table this one. */
+  factsSince(before: Table): ReadonlyArray<Facts.Fact> {
+    if (before.#parts === this.#parts) return []
+    const added = [
+      ...this.dots.addedSince(before.dots),
+      ...SortedMap.addedKeys(before.#parts.backlog, this.#parts.backlog)
+    ]
+    return added.map((segment) => this.#factOf(segment))
+  }
+
+  digestOf(bucket: HashTrie.Bucket): Digest.Digest {
+    return HashTrie.digestOf(this.dots.trie, bucket)
+  }
+
+  hashesIn(bucket: HashTrie.Bucket): ReadonlyArray<number> {
+    return HashTrie.hashesIn(this.dots.trie, bucket)
+  }
+
+  select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed.Packed> {
+    return [...new Set(hashes)]
+      .flatMap((hash) => HashTrie.get(this.dots.trie, hash))
+      .map((segment) => Packed.pack(this.#factOf(segment)))
+  }
+}
+
+/** A table without any facts. */
+export const emptyTable: Table = new Table(
+  {
+    dots: new Dots(),
+    keys: new Keys(),
+    backlog: SortedMap.make<DotRange>((a, b) => compareDots(a, b) || a.end - b.end)
+  },
+  0
+)
+
+/** A removal frees more than its range takes, unless this replica has never heard of what it removes. */
+const growthByRanges = ({ dots }: Parts, ranges: ReadonlyArray<DotRange>): number =>
+  ranges.some((range) => dots.hasVersionIn(range))
+    ? 0
+    : rangeBytes.heap * ranges.filter((range) => !dots.covers(range)).length
+
+/** The table that the map's component has put into the state of the protocol, which knows it as a replica only. */
+export const asTable = (replica: Replica): Table => {
+  if (replica instanceof Table) return replica
+  throw new TypeError("the replica of the map component is no table")
+}

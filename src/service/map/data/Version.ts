@@ -1,0 +1,85 @@
+/**
+ * Versions: every write has an id that no other has, a dot `(writer, seq)`.
+ *
+ * A writer is a process. Its id is 64 random bits and is never stored: a node that resumed a counter from an old backup would use ids twice.
+ */
+import type * as Random from "effect/Random"
+import * as Digest from "../../../node/gossip/data/Digest.ts"
+import type { Packed } from "../../../node/gossip/data/Packed.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { ascending } from "./SortedMap.ts"
+
+/** The id of a write. */
+export interface Dot {
+  readonly writer: string
+  /** Counts the writes of its writer, from 0. */
+  readonly seq: number
+}
+
+/** The dots of one writer from `seq` up to but not including `end`. */
+export interface DotRange extends Dot {
+  readonly end: number
+}
+
+/** What orders the versions of a key. */
+export interface Stamp extends Dot {
+  /** A hybrid logical time, in ms. It decides which of concurrent versions is shown, and never destroys one. */
+  readonly at: number
+}
+
+/** A value of a key. */
+export interface Version extends Stamp {
+  readonly key: string
+  readonly packed: Packed
+  /** When it expires, in ms of this node's uptime; undefined for never. */
+  readonly deadlineMs: number | undefined
+  /** The node that has announced it; undefined for a replicated version. */
+  readonly owner: NodeId | undefined
+}
+
+/** No writer gets this far: it is 55 years at 10,000 writes a second. The bound keeps sums of counts exact. */
+export const maxSeq = 2 ** 44
+
+/** Draws the id of a writer. */
+export const drawWriter = (random: Random.Random): string => {
+  const half = () =>
+    Math.floor(random.nextDoubleUnsafe() * 2 ** 32)
+      .toString(36)
+      .padStart(7, "0")
+  return half() + half()
+}
+
+/** Orders by writer, and then by sequence number. */
+export const compareDots = (a: Dot, b: Dot): number =>
+  a.writer === b.writer ? a.seq - b.seq : ascending(a.writer, b.writer)
+
+/** Orders versions from the oldest to the one that is shown. */
+export const compareStamps = (a: Stamp, b: Stamp): number => a.at - b.at || compareDots(a, b)
+
+/** The range of one dot. */
+export const rangeOf = ({ seq, writer }: Dot): DotRange => ({ writer, seq, end: seq + 1 })
+
+/** As few ranges as cover these dots. */
+export const coalesce = (dots: ReadonlyArray<Dot>): ReadonlyArray<DotRange> => {
+  const ranges: Array<DotRange> = []
+  for (const dot of dots.toSorted(compareDots)) {
+    const last = ranges.at(-1)
+    if (last?.writer === dot.writer && last.end >= dot.seq) ranges[ranges.length - 1] = { ...last, end: dot.seq + 1 }
+    else ranges.push(rangeOf(dot))
+  }
+  return ranges
+}
+
+/** Ties a version's text to its key. A client that names the version of another key would destroy that. */
+const checksumOf = (key: string): string => (Digest.hashText(key) % 36 ** 4).toString(36)
+
+/** A version as clients see it. An announced one begins with `~`. */
+export const format = ({ key, owner, seq, writer }: Dot & Pick<Version, "key" | "owner">): string =>
+  `${owner === undefined ? "" : "~"}${writer}-${seq}-${checksumOf(key)}`
+
+/** The dots that a client's text names: none for an announced version; undefined if it is no version of this key. */
+export const parse = (text: string, key: string): ReadonlyArray<Dot> | undefined => {
+  const [, tilde, writer, digits, checksum] = /^(~?)([0-9a-z]{14})-(\d{1,13})-([0-9a-z]+)$/.exec(text) ?? []
+  if (writer === undefined || checksum !== checksumOf(key)) return undefined
+  return tilde === "" ? [{ writer, seq: Number(digits) }] : []
+}

@@ -1,0 +1,111 @@
+/**
+ * Sets up the metrics of a running node: for Prometheus at `--metrics-port`, and for an OpenTelemetry collector if the
+ * standard variables name one.
+ */
+import * as Config from "effect/Config"
+import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
+import * as Layer from "effect/Layer"
+import * as Metric from "effect/Metric"
+import * as Predicate from "effect/Predicate"
+import * as Ref from "effect/Ref"
+import * as References from "effect/References"
+import { duplicatesReceived, repairsSent } from "../../node/gossip/transitions/Ingest.ts"
+import { PeerMessage } from "../../node/gossip/Messages.ts"
+import * as Monitoring from "../../node/gossip/Monitoring.ts"
+import * as MapMonitoring from "../map/Monitoring.ts"
+import * as Metrics from "../../node/runtime/Metrics.ts"
+import { Observer } from "../../node/runtime/Observer.ts"
+import type { Self } from "../../node/runtime/Self.ts"
+import { NodeState } from "../../node/runtime/State.ts"
+import * as Process from "../../cli/Process.ts"
+
+/** The listen address of the metrics endpoint. */
+export interface Options {
+  /** Undefined disables the endpoint. */
+  readonly port: number | undefined
+  readonly host: string
+}
+
+/** The message types between peers, and the requests of clients. */
+const peerTypes = [...Object.keys(PeerMessage.cases), "gossip_map", "gossip_announced", "gossip_announced_ask"]
+const clientTypes = ["broadcast", "read", "map_put", "map_remove", "map_get", "map_list", "map_watch"]
+const types = { in: [...peerTypes, ...clientTypes], out: [...peerTypes, ...clientTypes.map((type) => `${type}_ok`)] }
+
+/**
+ * Counters that may not be incremented for a long time. They are initialized to 0, so that their series never look
+ * absent.
+ */
+const zeroInitialized = [
+  Monitoring.meetings,
+  repairsSent,
+  duplicatesReceived,
+  Metrics.messagesDropped,
+  Metrics.linesSkipped,
+  Metrics.errorsReplied,
+  Metrics.repliesLate,
+  ...types.in.flatMap((type) => [Metrics.messagesIn, Metrics.bytesIn].map(Metric.withAttributes({ type }))),
+  ...types.out.flatMap((type) => [Metrics.messagesOut, Metrics.bytesOut].map(Metric.withAttributes({ type })))
+]
+
+const memory = Metric.gauge("process_resident_memory_bytes", {
+  description: "Resident memory of the process, in bytes"
+})
+
+/** Registers the gauge of resident memory until the scope closes. */
+const registerMemory = Effect.gen(function* () {
+  const { remove } = Metric.registerUnsafe(memory, yield* Effect.context<never>(), {
+    // oxlint-disable-next-line no-restricted-globals -- Effect has no service for this
+    get: () => ({ value: process.memoryUsage.rss() }),
+    update: constVoid,
+    modify: constVoid
+  })
+  yield* Effect.addFinalizer(() => Effect.sync(remove))
+})
+
+/** The variables that name a collector. */
+const collectorVariables = ["OTEL_EXPORTER_OTLP_ENDPOINT", "OTEL_EXPORTER_OTLP_METRICS_ENDPOINT"]
+
+const hasCollector = Effect.map(
+  Effect.forEach(collectorVariables, (name) => Config.withDefault(Config.String(name), "")),
+  (urls) => urls.some((url) => url !== "")
+)
+
+/** How long a shutdown waits for the final export to the collector. */
+const lastExportTimeout = "300 millis"
+
+/** Exports the metrics of a node until the scope closes. */
+const exportMetrics = Effect.fnUntraced(function* (options: Options, node: string) {
+  const context = yield* Effect.context<never>()
+  yield* Monitoring.register
+  yield* MapMonitoring.register
+  yield* registerMemory
+  for (const counter of zeroInitialized) counter.updateUnsafe(0, context)
+  Monitoring.lateness.valueUnsafe(context)
+  const metrics = yield* Metric.MetricRegistry
+  const logLevel = yield* References.MinimumLogLevel
+  const state = yield* NodeState
+  const notReady = (): string | undefined => {
+    const { health } = Ref.getUnsafe(state)
+    return health === undefined ? "starting" : health.notCurrent
+  }
+  yield* Effect.acquireRelease(
+    Effect.tryPromise({
+      try: async () => (await import("./Exporters.ts")).open({ ...options, node, metrics, logLevel, notReady }),
+      catch: (error) => new Process.UsageError({ message: Predicate.isError(error) ? error.message : String(error) })
+    }),
+    (close) => Effect.promise(close).pipe(Effect.interruptible, Effect.timeoutOption(lastExportTimeout))
+  )
+})
+
+/** Runs a node, and exports its metrics if a port or a collector is configured. `run` gets the layer that does so. */
+export const withMetrics = Effect.fnUntraced(function* <E, R>(
+  options: Options,
+  node: string,
+  run: (monitor: Layer.Layer<never, Process.UsageError, NodeState | Self>) => Effect.Effect<void, E, R>
+) {
+  if (options.port === undefined && !(yield* hasCollector)) return yield* run(Layer.empty)
+  yield* Effect.flatMap(Effect.context<never>(), (context) =>
+    Effect.provideService(run(Layer.effectDiscard(exportMetrics(options, node))), Observer, Monitoring.observe(context))
+  ).pipe(Effect.provideService(Metric.CurrentMetricAttributes, { node }))
+})

@@ -1,0 +1,200 @@
+/**
+ * The transport of nodes on several machines: they talk over [NATS](https://nats.io), and find each other by heartbeats.
+ *
+ * NATS drops messages silently, for instance while its server is down. Anti-entropy detects and repairs such losses.
+ * Clients may also write to a node: a plain NATS request to `gossip.<cluster>.<node>.<your name>`, with the body of a
+ * message, is answered.
+ *
+ * @module
+ * @since 0.2.0
+ */
+import * as Clock from "effect/Clock"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Scope from "effect/Scope"
+import * as Stream from "effect/Stream"
+import * as Metrics from "../../node/runtime/Metrics.ts"
+import { OutputClosed, Transport } from "../../node/runtime/Transport.ts"
+import { byteLength } from "../../node/protocol/JsonText.ts"
+import type { Line } from "../../node/protocol/Lines.ts"
+import { ErrorCode, ErrorReply } from "../../node/protocol/Message.ts"
+import type { Outgoing } from "../../node/protocol/Wire.ts"
+import * as Connection from "./Connection.ts"
+import * as Inbox from "./Inbox.ts"
+import * as Codec from "./Codec.ts"
+import * as Presence from "./Presence.ts"
+import * as Subjects from "./Subjects.ts"
+import * as Traffic from "./Traffic.ts"
+
+export { NatsError } from "./Connection.ts"
+
+/**
+ * Which cluster a node joins, and how.
+ *
+ * @category models
+ * @since 0.2.0
+ */
+export interface Options extends Omit<Connection.Options, "name"> {
+  /** The name of the cluster. Several may share their servers. */
+  readonly cluster: string
+  /** The name of this node, unique among the live nodes of the cluster. Default: the host name. */
+  readonly node?: string | undefined
+  /**
+   * Whether the node fails if no server answers at its start. Otherwise it starts without one, and connects in the background. Default: true.
+   *
+   * @since 0.3.0
+   */
+  readonly waitForServer?: boolean | undefined
+}
+
+/**
+ * Why a node had to leave its cluster: another node took its name, or the server denied it access.
+ *
+ * @category errors
+ * @since 0.2.0
+ */
+export const reasonOf = ({ cause }: OutputClosed): Connection.NatsError =>
+  cause instanceof Connection.NatsError ? cause : new Connection.NatsError({ message: Connection.reasonOf(cause) })
+
+/** How many bytes may be on their way to the server before the node waits for it: backpressure. */
+const windowBytes = 4 * 1024 * 1024
+
+/** How long each phase of a graceful shutdown may take. */
+const shutdownGrace = "450 millis"
+
+/** A message that is too large for the server is logged at most once in this time. */
+const warningIntervalMs = 10_000
+
+/** Makes the function that publishes a node's messages. `onDrop` is called for each one that is not sent. */
+const makeSender = Effect.fnUntraced(function* (
+  connection: Connection.Connection,
+  cluster: string,
+  count: Traffic.Count,
+  onDrop: () => void
+) {
+  const clock = yield* Clock.Clock
+  let unflushedBytes = 0
+  let warnedMs = -Infinity
+
+  /**
+   * An oversized reply is replaced by an error reply. Any other oversized message is dropped, and the reason returned
+   * for the log.
+   */
+  const publish = (message: Outgoing, print: (message: Outgoing) => string): string | undefined => {
+    const { body, dest, in_reply_to, src } = message
+    const text = print(message)
+    const [bytes, maxBytes] = [byteLength(text), connection.maxBytes()]
+    if (bytes > maxBytes) {
+      const reason = `${body.type} has ${bytes} bytes, and the server's max_payload is ${maxBytes}`
+      if (in_reply_to === undefined || body.type === "error") {
+        onDrop()
+        return reason
+      }
+      const error = ErrorReply.make({ code: ErrorCode.crash, text: `${reason}; a read may ask for a part` })
+      return publish({ ...message, body: error }, print)
+    }
+    unflushedBytes += bytes
+    count("out", body.type, bytes)
+    if (!connection.publish(Subjects.route(cluster, dest, src), text)) onDrop()
+    return undefined
+  }
+
+  const warn = (reason: string): Effect.Effect<void> => {
+    const nowMs = Number(clock.monotonicTimeNanosUnsafe()) / 1e6
+    if (nowMs - warnedMs < warningIntervalMs) return Effect.void
+    warnedMs = nowMs
+    return Effect.logWarning(`${reason}: it is dropped; raise max_payload of the NATS server`)
+  }
+
+  return (messages: ReadonlyArray<Outgoing>): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      const print = Codec.printer()
+      let tooLarge: string | undefined
+      for (const message of messages) tooLarge = publish(message, print) ?? tooLarge
+      const warned = tooLarge === undefined ? Effect.void : warn(tooLarge)
+      if (unflushedBytes < windowBytes) return warned
+      unflushedBytes = 0
+      return Effect.andThen(warned, connection.flush)
+    })
+})
+
+const make = Effect.fnUntraced(function* (options: Options) {
+  const { host } = yield* Connection.client
+  const { cluster, node: self = host(), waitForServer } = options
+  if (/^$|\s/.test(self)) {
+    return yield* new Connection.NatsError({ message: `"${self}" cannot be the name of a node: it has white space` })
+  }
+  // A subject cannot have an empty token, so the server would deliver nothing.
+  if (cluster === "") return yield* new Connection.NatsError({ message: "the name of the cluster is empty" })
+  const name = `maelstrom-gossip ${cluster} ${self}`
+  const connection = yield* Connection.open({ ...options, name }, { waitForServer })
+  const presence = yield* Presence.make(connection, cluster, self)
+  const context = yield* Effect.context<never>()
+  const scope = yield* Effect.scope
+  const onDrop = () => Metrics.messagesDropped.updateUnsafe(1, context)
+  const count = Traffic.make(context)
+  const inbox = yield* Inbox.make<Connection.Message>(onDrop)
+
+  const enqueue = (message: Connection.Message): void => {
+    if (!message.isNoResponders) inbox.offer(message)
+  }
+
+  const decode = ({ payload, reply, subject }: Connection.Message): Line => {
+    const from = Subjects.senderOf(subject)
+    if (from === undefined || (reply !== undefined && !Subjects.isSafeInbox(reply))) {
+      onDrop()
+      return ""
+    }
+    const line = Codec.toLine(
+      payload,
+      reply === undefined ? from : Subjects.atInbox(from, reply),
+      self,
+      reply !== undefined
+    )
+    count("in", typeof line === "string" ? Traffic.typeOf(line) : "other", payload.length)
+    return line
+  }
+
+  let leaveQueueGroup: (() => void) | undefined
+  const onServing = (isServing: boolean): void => {
+    if (isServing) {
+      leaveQueueGroup ??= connection.subscribe(Subjects.groupWildcard(cluster, Subjects.anyNode), enqueue, "nodes")
+    } else {
+      leaveQueueGroup?.()
+      leaveQueueGroup = undefined
+    }
+  }
+
+  return Transport.of({
+    members: presence.members,
+    incoming: Stream.unwrap(
+      Effect.gen(function* () {
+        // Subscribe only when the node starts reading, because replaying its journal may take a while.
+        connection.subscribe(Subjects.wildcard(cluster, self), enqueue)
+        connection.subscribe(Subjects.groupWildcard(cluster, Subjects.allNodes), enqueue)
+        yield* Scope.provide(presence.join(onServing), scope)
+        return Stream.map(inbox.messages, decode)
+      })
+    ),
+    send: yield* makeSender(connection, cluster, count, onDrop),
+    closed: Effect.mapError(
+      Effect.raceFirst(presence.nameTaken, connection.refused),
+      (cause) => new OutputClosed({ cause })
+    ),
+    onHealth: ({ notCurrent }, components) => presence.describe({ current: notCurrent === undefined, components }),
+    get maxBytes() {
+      return connection.maxBytes()
+    },
+    batches: true,
+    farewell: shutdownGrace
+  })
+})
+
+/**
+ * Connects a node to a cluster on NATS. The package `@nats-io/transport-node` must be installed.
+ *
+ * @category layers
+ * @since 0.2.0
+ */
+export const layer = (options: Options): Layer.Layer<Transport, Connection.NatsError> =>
+  Layer.effect(Transport, make(options))

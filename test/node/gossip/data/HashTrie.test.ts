@@ -1,0 +1,77 @@
+/** A trie matches a plain list of hashes, and old versions are never changed. */
+import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
+import * as Schema from "effect/Schema"
+import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
+import * as HashTrie from "../../../../src/node/gossip/data/HashTrie.ts"
+
+const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
+
+/** The root, a bucket at each depth that this hash is in, and their siblings. */
+const bucketsAround = (hash: number): ReadonlyArray<HashTrie.Bucket> => [
+  HashTrie.root,
+  ...Arr.range(0, 12).flatMap((depth) => HashTrie.split(16 ** depth + (hash % 16 ** depth)))
+]
+
+const isIn = (bucket: HashTrie.Bucket) => {
+  const modulus = 16 ** (Arr.range(0, 13).findLast((depth) => 16 ** depth <= bucket) ?? 0)
+  return (hash: number) => hash % modulus === bucket - modulus
+}
+
+const assertMatches = (trie: HashTrie.HashTrie<number>, items: ReadonlySet<number>) => {
+  assert.sameMembers([...HashTrie.values(trie)], [...items])
+  const hashes = [...items].map(Digest.hash)
+  for (const bucket of bucketsAround(hashes[0] ?? 0)) {
+    const inside = hashes.filter(isIn(bucket))
+    assert.deepStrictEqual(HashTrie.hashesIn(trie, bucket).toSorted(), inside.toSorted())
+    assert.deepStrictEqual(HashTrie.digestOf(trie, bucket), {
+      count: inside.length,
+      sum: inside.reduce(Digest.plus, 0)
+    })
+  }
+}
+
+describe("HashTrie", () => {
+  it.prop(
+    "every version of a trie keeps its items and the digests of its buckets, whatever later owners insert and remove",
+    {
+      batches: Schema.Array(Schema.Struct({ from: below(600), count: below(400), removes: Schema.Boolean })).check(
+        Schema.isMaxLength(6)
+      )
+    },
+    ({ batches }) => {
+      const versions: Array<readonly [HashTrie.HashTrie<number>, ReadonlySet<number>]> = []
+      let trie: HashTrie.HashTrie<number> = HashTrie.empty
+      const items = new Set<number>()
+      for (const { count, from, removes } of batches) {
+        const owner = {}
+        for (const item of Arr.range(from, from + count)) {
+          if (removes) trie = HashTrie.remove(trie, Digest.hash(item), item, owner)
+          else if (!items.has(item)) trie = HashTrie.insert(trie, Digest.hash(item), item, owner)
+          if (removes) items.delete(item)
+          else items.add(item)
+        }
+        versions.push([trie, new Set(items)])
+      }
+      for (const [version, expected] of versions) assertMatches(version, expected)
+    },
+    { arbitrary: { runs: 30, seed: 1 } }
+  )
+
+  it("items whose hashes collide are all kept, however many they are", () => {
+    const owner = {}
+    const trie = Arr.range(1, 300).reduce<HashTrie.HashTrie<number>>(
+      (before, item) => HashTrie.insert(before, 77, item, owner),
+      HashTrie.empty
+    )
+    assert.deepStrictEqual(HashTrie.get(trie, 77), Arr.range(1, 300))
+    assert.deepStrictEqual(HashTrie.get(HashTrie.remove(trie, 77, 1, {}), 77), Arr.range(2, 300))
+  })
+
+  it("a bucket is a power of 16 plus a remainder below it", () => {
+    assert.deepStrictEqual(
+      [0, 1, 2, 15, 16, 31, 32, 256, 511, 512, 1.5, -16].filter(HashTrie.isBucket),
+      [1, 16, 31, 256, 511]
+    )
+  })
+})

@@ -1,0 +1,54 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Random from "effect/Random"
+import { among } from "../../../src/node/runtime/Among.ts"
+import * as Output from "../../../src/node/runtime/Output.ts"
+import * as Membership from "../../../src/service/nats/Membership.ts"
+
+const { send } = Output.of<{ readonly type: "news" }>()
+
+const heartbeats = {
+  both: { process: "1", current: true, components: ["gossip", "map"] },
+  released: { process: "2" },
+  setOnly: { process: "3", current: true, components: ["gossip"] }
+}
+const membership = Object.entries(heartbeats).reduce(
+  (before, [name, heartbeat]) => Membership.onHeartbeat(before, name, heartbeat, 0),
+  Membership.empty(0)
+)
+
+/** The members that a component sees, and the receivers of its publish. */
+const publish = Effect.fnUntraced(function* (component: string) {
+  const link = {
+    isConnected: true,
+    connects: 1,
+    isDiscovered: true,
+    hasLostPeers: false,
+    legacyPeers: Membership.legacyPeers(membership),
+    peersWithout: Membership.peersWithout(membership, ["gossip", "map"]),
+    all: "all",
+    maxBytes: Infinity
+  }
+  const env = {
+    self: "self",
+    nodes: Membership.nodes(membership, "self"),
+    now: 0,
+    wall: 0,
+    random: yield* Random.Random,
+    link
+  }
+  const [nodes, outputs] = among(component, env, (own) => [own.nodes, [send("all", { type: "news" })]])
+  return { nodes, receivers: outputs.map((output) => output._tag === "Send" && output.to) }
+})
+
+describe("a cluster whose nodes run different components", () => {
+  it.effect("a component that some peers lack sees and sends to the others only", () =>
+    Effect.map(publish("map"), (seen) => assert.deepStrictEqual(seen, { nodes: ["both", "self"], receivers: ["both"] }))
+  )
+
+  it.effect("a component that all peers have publishes once", () =>
+    Effect.map(publish("gossip"), (seen) =>
+      assert.deepStrictEqual(seen, { nodes: ["both", "released", "self", "setOnly"], receivers: ["all"] })
+    )
+  )
+})

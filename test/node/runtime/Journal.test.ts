@@ -1,0 +1,194 @@
+/**
+ * Persist, then send: nothing that a node has learned is visible outside before the fsync, and the next process replays
+ * it.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Queue from "effect/Queue"
+import * as Ref from "effect/Ref"
+import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import * as TestClock from "effect/testing/TestClock"
+import { Gossip } from "../../../src/node/gossip/Gossip.ts"
+import * as Component from "../../../src/node/runtime/Component.ts"
+import * as Journal from "../../../src/node/runtime/Journal.ts"
+import * as Node from "../../../src/node/runtime/Node.ts"
+import * as Output from "../../../src/node/runtime/Output.ts"
+import { Transport } from "../../../src/node/runtime/Transport.ts"
+import { print } from "../../../src/node/protocol/JsonText.ts"
+import * as Message from "../../../src/node/protocol/Message.ts"
+import type { Value } from "../../../src/node/protocol/Value.ts"
+import type { Envelope, Outgoing } from "../../../src/node/protocol/Wire.ts"
+import { layerRandom } from "../../../src/harness/drivers/testing/TestNode.ts"
+import { init, message } from "./Cluster.ts"
+
+/** Lets all other fibers run until they block. */
+const yieldToOthers = Effect.repeat(Effect.yieldNow, { times: 20 })
+
+/** A journal whose fsync completes only when the test calls `sync`. */
+const slowDisk = (entries: ReadonlyArray<Journal.Entry> = []) => {
+  const records = [...entries]
+  const opened: Array<string> = []
+  // The pending fsync; undefined if everything is on disk.
+  let pendingSync: Deferred.Deferred<void> | undefined
+  const journal: Journal.Keeper = {
+    open: (node, start, restore) =>
+      Effect.sync(() => {
+        opened.push(node)
+        return records.reduce(restore, start)
+      }),
+    note: (more) => {
+      records.push(...more)
+      if (more.length > 0) pendingSync ??= Deferred.makeUnsafe<void>()
+    },
+    synced: Effect.interruptible(
+      Effect.suspend(() => (pendingSync === undefined ? Effect.void : Deferred.await(pendingSync)))
+    )
+  }
+  /** Completes the pending fsync. */
+  const sync = Effect.suspend(() => {
+    const done = pendingSync
+    pendingSync = undefined
+    return Effect.andThen(done === undefined ? Effect.void : Deferred.succeed(done, undefined), yieldToOthers)
+  })
+  /** Makes later callers of `synced` wait for this fsync. */
+  const hold = (fsync: Deferred.Deferred<void> | undefined) => void (pendingSync = fsync)
+  return { hold, records, journal, opened, sync }
+}
+
+/** Runs a gossip node on this disk, and returns the test's end of its transport. */
+const runNode = Effect.fnUntraced(function* (
+  journal: Journal.Keeper,
+  parts: Layer.Layer<never, never, Gossip | Node.Provided> = Layer.empty
+) {
+  const incoming = yield* Queue.unbounded<string>()
+  const sent = yield* Ref.make<ReadonlyArray<Outgoing>>([])
+  const transport = Transport.of({
+    incoming: Stream.fromQueue(incoming),
+    send: (messages) => Ref.update(sent, (all) => [...all, ...messages])
+  })
+  yield* Node.run(Layer.provideMerge(parts, Gossip.layer)).pipe(
+    Effect.provideService(Transport, transport),
+    Effect.provideService(Journal.Journal, journal),
+    Effect.provide(layerRandom(1)),
+    Effect.forkScoped
+  )
+  return {
+    /** Delivers messages as one chunk. */
+    write: (...messages: ReadonlyArray<Envelope>) =>
+      Effect.andThen(Queue.offerAll(incoming, messages.map(print)), yieldToOthers),
+    /** Takes the messages sent since the last call. */
+    sent: Ref.getAndSet(sent, [])
+  }
+})
+
+const broadcast = (value: Value) => message({ type: "broadcast", message: value, msg_id: 2 })
+const read = message({ type: "read", msg_id: 3 })
+
+const added = (values: ReadonlyArray<Value>, at = 0): Journal.Entry => ({ set: "gossip", kind: "add", at, values })
+
+describe("a node with a disk", () => {
+  it.effect("a node with a journal answers a broadcast when the value is on disk, not before", () =>
+    Effect.gen(function* () {
+      const { journal, records, sync } = slowDisk()
+      const { sent, write } = yield* runNode(journal)
+      yield* write(init(2), broadcast("x"))
+      assert.deepStrictEqual(records, [added(["x"])])
+      assert.deepStrictEqual(yield* sent, [])
+      yield* sync
+      assert.deepStrictEqual(
+        (yield* sent).map(({ body }) => body.type),
+        ["init_ok", "gossip", "broadcast_ok"]
+      )
+    })
+  )
+
+  it.effect("a node with a journal notifies its other parts of a value when it is on disk, not before", () =>
+    Effect.gen(function* () {
+      const learned: Array<Value> = []
+      const listening = Layer.effectDiscard(
+        Gossip.use((gossip) =>
+          Effect.forkScoped(Stream.runForEach(gossip.learned, (value) => Effect.sync(() => learned.push(value))))
+        )
+      )
+      const { journal, sync } = slowDisk()
+      const { write } = yield* runNode(journal, listening)
+      yield* write(init(1), broadcast("x"))
+      assert.deepStrictEqual(learned, [])
+      yield* sync
+      assert.deepStrictEqual(learned, ["x"])
+    })
+  )
+
+  it.effect("a node replays the journal of its name, and continues its message ids from the last record's time", () =>
+    Effect.gen(function* () {
+      const other: Journal.Entry = { set: "another", kind: "unheard-of", at: 7000 }
+      const { journal, opened } = slowDisk([added(["a", "b"], 5000), other, added(["c"], 6000)])
+      const { sent, write } = yield* runNode(journal)
+      yield* write(read, init(1), read, broadcast("a"))
+      assert.deepStrictEqual(opened, ["n1"])
+      const [refused, welcome, answer] = yield* sent
+      assert.deepInclude(refused?.body, { code: 11 })
+      assert.strictEqual(welcome?.body.type, "init_ok")
+      assert.include(print(answer?.body), `["a", "b", "c"]`)
+      // The wall clock shows 0, but the previous process of this name reached 7000.
+      assert.deepStrictEqual([refused?.msg_id, answer?.msg_id], [700_000, 700_002])
+    })
+  )
+
+  it.effect("replay discards a component's records before a reset record", () =>
+    Effect.gen(function* () {
+      const { journal } = slowDisk([added(["a"]), { set: "gossip", kind: Journal.anew, at: 0 }, added(["b"])])
+      const { sent, write } = yield* runNode(journal)
+      yield* write(init(1), read)
+      assert.include(print((yield* sent)[1]?.body), `["b"]`)
+    })
+  )
+
+  it.effect("a node journals a value once, however often it arrives", () =>
+    Effect.gen(function* () {
+      const { journal, records, sync } = slowDisk()
+      const { write } = yield* runNode(journal)
+      yield* write(init(2), broadcast("x"), broadcast("x"))
+      yield* sync
+      yield* TestClock.adjust("1 second")
+      yield* write(message({ type: "gossip", messages: ["x", "y"] }, "n2"))
+      assert.deepStrictEqual(records, [added(["x"]), added(["y"], 1000)])
+    })
+  )
+})
+
+describe("a tick that waits for the fsync", () => {
+  it.effect("the messages of a tick are sent even if another step resets the timer before the fsync", () =>
+    Effect.gen(function* () {
+      const Rang = Message.body("rang", {})
+      const alarmClock = Component.layer({
+        name: "alarm-clock",
+        requests: Message.union(Message.body("set", { at: Schema.Int })),
+        sends: Message.union(Rang),
+        initial: Infinity,
+        step: (_, input) =>
+          input._tag === "Received"
+            ? [input.message.at, []]
+            : [Infinity, [Output.of<typeof Rang.Type>().send("c1", { type: "rang" })]],
+        due: (at) => at
+      })
+      const disk = slowDisk()
+      const node = yield* runNode(disk.journal, alarmClock)
+      yield* node.write(init(1), message({ type: "set", at: 10 }))
+      const gate = Deferred.makeUnsafe<void>()
+      disk.hold(gate)
+      yield* TestClock.adjust(10)
+      disk.hold(undefined)
+      yield* node.write(message({ type: "set", at: 20 }))
+      yield* Deferred.succeed(gate, undefined)
+      yield* yieldToOthers
+      assert.include(
+        (yield* node.sent).map(({ body }) => body.type),
+        "rang"
+      )
+    })
+  )
+})

@@ -1,0 +1,66 @@
+/**
+ * A client whose requests go straight to maps in this process. Nothing spreads unless the test says so.
+ */
+import * as Effect from "effect/Effect"
+import * as Logger from "effect/Logger"
+import type { Client } from "../../../../src/service/nats/Requests.ts"
+import type { Request } from "../../../../src/service/map/Messages.ts"
+import * as CallError from "../../../../src/node/runtime/CallError.ts"
+import { print } from "../../../../src/node/protocol/JsonText.ts"
+import { type NatsError, NoResponders } from "../../../../src/service/nats/NatsError.ts"
+import { LoneMap } from "../../map/LoneMap.ts"
+
+export class StubNode extends LoneMap {
+  isCurrent = true
+  isUp = true
+
+  put(key: string, value: number, ttl_ms?: number): void {
+    this.ask({ type: "map_put", key, value, ...(ttl_ms === undefined ? {} : { ttl_ms }) })
+  }
+
+  remove(key: string): void {
+    this.ask({ type: "map_remove", key })
+  }
+
+  /** The value that a key shows, and then its conflicts. */
+  values(key: string) {
+    const reply = this.ask({ type: "map_get", key })
+    return reply?.type === "map_get_ok" && reply.entry
+      ? [reply.entry, ...reply.conflicts].map(({ value }) => value)
+      : []
+  }
+}
+
+export class StubCluster {
+  readonly nodes = { a: new StubNode("a"), b: new StubNode("b") }
+  readonly warnings: Array<string> = []
+  readonly logger = Logger.layer([Logger.make(({ message }) => void this.warnings.push(String(message)))])
+  /** Runs before each request of the map, which is lost if it returns an error. */
+  intercept: (name: string, request: Request) => NatsError | CallError.CallError | void = () => undefined
+
+  #status(node: string, { isCurrent }: StubNode) {
+    return { node, nodes: this.#up().map(([name]) => name), current: isCurrent, map: {} }
+  }
+
+  #up() {
+    return Object.entries(this.nodes).filter(([, { isUp }]) => isUp)
+  }
+
+  #ask(name: string, printed: string): Effect.Effect<unknown, NatsError | CallError.CallError> {
+    const request = JSON.parse(printed)
+    const error = request.type === "gossip_status" ? undefined : this.intercept(name, request)
+    if (error) return Effect.fail(error)
+    const node = this.#up().find(([other]) => other === name)?.[1]
+    if (node === undefined) return Effect.fail(new NoResponders({ message: `${name} is not there` }))
+    if (request.type === "gossip_status") return Effect.succeed(this.#status(name, node))
+    // No request is held, so a watcher polls.
+    const reply = node.ask({ ...request, wait_ms: 0 })
+    if (reply?.type !== "error") return Effect.succeed(reply)
+    return Effect.fail(CallError.fromReply({ dest: name, request: request.type }, reply))
+  }
+
+  readonly client = {
+    ask: (name: string, { request }: { request: object }) => Effect.suspend(() => this.#ask(name, print(request))),
+    askAll: () => Effect.sync(() => ({ replies: this.#up().map((entry) => this.#status(...entry)), errors: [] }))
+  } as unknown as Client
+}

@@ -1,0 +1,105 @@
+/**
+ * `put` and `remove` among nodes that have not heard of each other's writes.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as TestClock from "effect/testing/TestClock"
+import * as Write from "../../../../src/service/client/map/Write.ts"
+import { TemporarilyUnavailable } from "../../../../src/node/runtime/CallError.ts"
+import { NatsError, NoResponders } from "../../../../src/service/nats/NatsError.ts"
+import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
+import { StubCluster } from "./Stub.ts"
+
+/** Starts a write, and lets some time pass. */
+const begin = <A, E>({ logger }: StubCluster, write: Effect.Effect<A, E>) =>
+  Effect.tap(Effect.forkChild(Effect.provide(write, logger)), () => TestClock.adjust("500 millis"))
+
+const finish = <A, E>(fiber: Fiber.Fiber<A, E>) => Effect.andThen(TestClock.adjust("5 seconds"), Fiber.join(fiber))
+
+const put = ({ client }: StubCluster, node: string | undefined, value: number) =>
+  Write.put(client, node, { key: "k", value, ttlMs: undefined })
+
+describe("the commands that write a key", () => {
+  it.effect("a removal at one node removes a version that only another has, and ends when that has heard of it", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const { a, b } = cluster.nodes
+      a.put("k", 1)
+      const removing = yield* begin(cluster, Write.remove(cluster.client, "b", "k"))
+      assert.isUndefined(removing.pollUnsafe())
+      a.pull(b)
+      yield* finish(removing)
+      assert.deepStrictEqual([a.values("k"), cluster.warnings], [[], []])
+    })
+  )
+
+  it.effect("a put replaces the versions at all nodes, and ends when all have it", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const { a, b } = cluster.nodes
+      a.put("k", 1)
+      b.put("k", 2)
+      const putting = yield* begin(cluster, put(cluster, "a", 3))
+      assert.isUndefined(putting.pollUnsafe())
+      b.pull(a)
+      yield* finish(putting)
+      assert.deepStrictEqual([a.values("k"), b.values("k"), cluster.warnings], [[3], [3], []])
+    })
+  )
+
+  it.effect("a put that does not spread succeeds, and names the node that lacks it", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      yield* finish(yield* begin(cluster, put(cluster, "a", 1)))
+      assertEachMentions(cluster.warnings, ["a", "b"])
+    })
+  )
+
+  it.effect("a put does not wait for its version to spread once a later write has replaced it", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const putting = yield* begin(cluster, put(cluster, "a", 1))
+      cluster.nodes.a.put("k", 2)
+      yield* finish(putting)
+      assert.isEmpty(cluster.warnings)
+    })
+  )
+
+  it.effect.each([
+    new NoResponders({ message: "no responders" }),
+    new TemporarilyUnavailable({ dest: "", request: "map_put", text: "shutting down" })
+  ])("a put that was certainly not carried out goes to another node: %s", (error) =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const asked: Array<string> = []
+      cluster.intercept = (name, { type }) => (type === "map_put" && asked.push(name) === 1 ? error : undefined)
+      yield* finish(yield* begin(cluster, put(cluster, undefined, 1)))
+      assert.sameMembers(asked, ["a", "b"])
+      assert.deepStrictEqual(
+        Object.values(cluster.nodes).flatMap((node) => node.values("k")),
+        [1]
+      )
+    })
+  )
+
+  it.effect("a put that got no answer is not retried, and fails as indeterminate", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const asked: Array<string> = []
+      cluster.intercept = (name, { type }) =>
+        type === "map_put" && asked.push(name) === 1 ? new NatsError({ message: "timeout" }) : undefined
+      const { message } = yield* Effect.flip(finish(yield* begin(cluster, put(cluster, undefined, 1))))
+      assert.lengthOf(asked, 1)
+      assertMentions(message, "timeout", "may have")
+    })
+  )
+
+  it.effect("a removal names the node that announces its key", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      cluster.nodes.a.ask({ type: "map_announce", key: "k", value: 1 })
+      assert.deepStrictEqual(yield* finish(yield* begin(cluster, Write.remove(cluster.client, "a", "k"))), ["n0"])
+    })
+  )
+})

@@ -1,0 +1,326 @@
+/**
+ * Keys and values over HTTP, at the real executable.
+ */
+import { assert, layer } from "@effect/vitest"
+import * as Context from "effect/Context"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Random from "effect/Random"
+import * as Schema from "effect/Schema"
+import * as FetchHttpClient from "effect/http/FetchHttpClient"
+import * as HttpApiClient from "effect/http-api/HttpApiClient"
+import * as NodeServices from "@effect/platform-node/NodeServices"
+import * as Stream from "effect/Stream"
+import { api } from "../../../src/service/http/Api.ts"
+import { assertProblem, bare, head, type Response, standalone, until } from "./Sidecar.ts"
+
+/** One node for all tests, each with keys of its own. */
+class Node extends Context.Service<Node, Effect.Success<ReturnType<typeof standalone>>>()("test/http/Node") {}
+
+const entriesOf = ({ json }: Response) =>
+  Schema.decodeUnknownSync(Schema.Array(Schema.Struct({ key: Schema.String, value: Schema.Json })))(json["entries"])
+
+const keysOf = (response: Response) => entriesOf(response).map(({ key }) => key)
+
+const shared = layer(Layer.provide(Layer.effect(Node, standalone()), NodeServices.layer), { excludeTestServices: true })
+
+shared("the HTTP API of a standalone node", (it) => {
+  it.effect("a key is put, read with its version as ETag, and removed", () =>
+    Effect.gen(function* () {
+      const { get, put, send } = yield* Node
+      assertProblem(yield* get("/v1/keys/life/a"), 404)
+      const written = yield* put("life/a", '{"why":"abuse"}')
+      assert.strictEqual(written.headers.etag, `"${written.json["version"]}"`)
+      const read = yield* get("/v1/keys/life/a")
+      assert.strictEqual(read.text, '{"why":"abuse"}')
+      assert.include(read.headers, { etag: written.headers.etag, "gossip-conflicts": "0", "gossip-current": "true" })
+      assert.include(yield* send("HEAD", "/v1/keys/life/a"), { status: 200, text: "" })
+      assert.strictEqual((yield* send("DELETE", "/v1/keys/life/a")).status, 204)
+      assertProblem(yield* get("/v1/keys/life/a"), 404)
+      assertProblem(yield* get("/v1/entries/life/a"), 404)
+      assertProblem(yield* send("DELETE", "/v1/keys/life/a"), 404)
+    })
+  )
+
+  it.effect("a path means exactly the key that it decodes to, and no other", () =>
+    Effect.gen(function* () {
+      const { get, put } = yield* Node
+      const keys = {
+        a: "a",
+        A: "A",
+        "a/": "a/",
+        "a/b": "a/b",
+        "a//b": "a//b",
+        "a/../b": "a/../b",
+        "a/./b": "a/./b",
+        "a%252Fb": "a%2Fb",
+        "a%3Fb": "a?b",
+        "a%23b": "a#b",
+        "a;b=1": "a;b=1",
+        "a+b": "a+b",
+        "a%20b": "a b",
+        "a:key$&": "a:key$&",
+        "%00%0A": "\0\n",
+        "gr%C3%BC%C3%9F%F0%9F%A6%8A": "grüß🦊",
+        [encodeURIComponent(`${"é".repeat(509)}x`)]: `${"é".repeat(509)}x`
+      }
+      for (const [path, key] of Object.entries(keys)) yield* put(`path/${path}`, JSON.stringify(key))
+      const listed = entriesOf(yield* get("/v1/keys?prefix=path/"))
+      assert.sameDeepMembers(
+        [...listed],
+        Object.values(keys).map((key) => ({ key: `path/${key}`, value: key }))
+      )
+      assert.strictEqual((yield* get("/v1/keys/path%2Fa%2fb")).text, '"a/b"')
+      assert.deepStrictEqual(keysOf(yield* get("/v1/keys?prefix=path/a%2B")), ["path/a+b"])
+      assert.deepStrictEqual(keysOf(yield* get("/v1/keys?prefix=path/a+")), ["path/a b"])
+      for (const key of ["..", ".", "/", "__proto__"]) {
+        yield* put(key, "1")
+        assert.deepStrictEqual(keysOf(yield* get(`/v1/entries/${encodeURIComponent(key)}`)), [key])
+      }
+    })
+  )
+
+  it.effect("random keys of awkward characters come back as they were put", () =>
+    Effect.gen(function* () {
+      const { get, put } = yield* Node
+      const parts = [..."/%?#;&=+ .:*$İß", "%2F", "%25", "%2", "25", "🦊"]
+      for (let count = 0; count < 150; count++) {
+        const key = `random${(yield* Random.shuffle([...parts, ...parts])).slice(0, 6).join("")}`
+        yield* put(encodeURIComponent(key), "1")
+        assert.strictEqual(keysOf(yield* get(`/v1/keys?limit=1&prefix=${encodeURIComponent(key)}`))[0], key)
+      }
+    }).pipe(Random.withSeed(1))
+  )
+
+  it.effect.each([
+    ["", "empty"],
+    ["x".repeat(1025), "1024 bytes"],
+    ["100%", "percent-encoded"],
+    ["%FF", "UTF-8"],
+    ["%ED%A0%80", "UTF-8"],
+    ["refused?tll=30s", "tll"],
+    ["refused?ttl=30", "ttl:"],
+    ["refused?ttl=", "ttl:"],
+    ["refused?ttl=1s&ttl=1h", "ttl:"],
+    ["refused?replaces=1", "replaces:"]
+  ] as const)("a put at a bad target is refused with the reason (%#)", ([target, reason]) =>
+    Effect.gen(function* () {
+      const { get, put } = yield* Node
+      assertProblem(yield* put(target, "1"), 400, reason)
+      assertProblem(yield* get("/v1/keys/refused"), 404)
+    })
+  )
+
+  it.effect("a URL that is not percent-encoded is refused with the reason, or read as UTF-8", () =>
+    Effect.gen(function* () {
+      const { port, put } = yield* Node
+      yield* put("raw/%C3%BC", "1")
+      const { read, write } = yield* bare(port)
+      yield* write(head("GET /v1/keys?prefix=raw/ü"))
+      assert.match(yield* read(/}$/), /^HTTP\/1.1 (400.*percent-encoded|200.*"raw\/ü")/s)
+    })
+  )
+
+  it.effect("every JSON value comes back unaltered, whatever the request's content type", () =>
+    Effect.gen(function* () {
+      const { get, put, send } = yield* Node
+      const headers = { "content-type": "application/x-www-form-urlencoded" }
+      for (const body of ["null", "false", "0", '""', '"a+b=%20&"', '{"__proto__":[0.1]}', '"\\ud800"', "1e+20"]) {
+        assert.strictEqual((yield* send("PUT", "/v1/keys/value", { body, headers })).status, 200)
+        assert.include(yield* get("/v1/keys/value"), { status: 200, text: body })
+      }
+      yield* put("value", "\uFEFF 9007199254740991\r\n")
+      assert.strictEqual((yield* get("/v1/keys/value")).text, "9007199254740991")
+    })
+  )
+
+  it.effect.each([
+    ["", "empty"],
+    ["on", "not JSON"],
+    ['{"a":1} 2', "not JSON"],
+    [Uint8Array.of(0x22, 0xff, 0x22), "UTF-8"],
+    ['{"id":9007199254740993}', "value.id"],
+    ["1e400", "float"],
+    ["[".repeat(1001) + "]".repeat(1001), "nested"],
+    ["[".repeat(20_000) + "]".repeat(20_000), "nested"]
+  ] as const)("a body that cannot be carried unaltered is refused with the reason (%#)", ([body, reason]) =>
+    Effect.gen(function* () {
+      const { send } = yield* Node
+      assertProblem(yield* send("PUT", "/v1/keys/refused", { body }), 400, reason)
+      assertProblem(yield* send("PUT", "/v1/announcements/refused", { body }), 400, reason)
+      assertProblem(yield* send("POST", "/v1/values", { body }), 400, reason)
+    })
+  )
+
+  it.effect(
+    "a body over the limit is refused before its end: by its length, in chunks, and instead of 100 Continue",
+    () =>
+      Effect.gen(function* () {
+        const { port } = yield* Node
+        const chunk = `100000\r\n${" ".repeat(0x10_0000)}\r\n`
+        for (const request of [
+          head("PUT /v1/keys/large", "Content-Length: 1048577"),
+          head("PUT /v1/keys/large", "Content-Length: 1048577", "Expect: 100-continue"),
+          head("PUT /v1/announcements/large", "Content-Length: 65537"),
+          head("POST /v1/values", "Transfer-Encoding: chunked") + chunk + chunk
+        ]) {
+          const { read, write } = yield* bare(port)
+          yield* write(request)
+          assert.match(yield* read(/}$/), /^HTTP\/1.1 413 .*at most \d+ bytes/s)
+        }
+      })
+  )
+
+  it.effect("a value of a million bytes is taken, and one that no message could carry gets 413", () =>
+    Effect.gen(function* () {
+      const { put, send } = yield* Node
+      assert.strictEqual((yield* put("large", `"${"x".repeat(999_998)}"`)).status, 200)
+      const body = `"${"x".repeat(1024 * 1024 - 2)}"`
+      assertProblem(yield* put("large", body), 413)
+      assertProblem(yield* send("POST", "/v1/values", { body }), 413)
+    })
+  )
+
+  it.effect("one connection serves requests with Expect, with Upgrade and through a proxy, and survives a 404", () =>
+    Effect.gen(function* () {
+      const { read, write } = yield* bare((yield* Node).port)
+      yield* write(head("PUT /v1/keys/reuse", "Content-Length: 1", "Expect: 100-continue"))
+      assert.match(yield* read(/\r\n\r\n/), /^HTTP\/1.1 100 /)
+      yield* write("1")
+      assert.match(yield* read(/}$/), /^HTTP\/1.1 200 /)
+      yield* write(head("GET /v1/keys/reuse/none"))
+      assert.match(yield* read(/}$/), /^HTTP\/1.1 404 /)
+      const upgrade = ["Connection: Upgrade", "Upgrade: h2c", "Transfer-Encoding: chunked"]
+      yield* write(`${head("PUT /v1/keys/reuse", ...upgrade)}2\r\n{}\r\n0\r\n\r\n`)
+      assert.match(yield* read(/}$/), /^HTTP\/1.1 200 /)
+      yield* write(head("GET http://localhost/v1/keys/reuse"))
+      assert.match(yield* read(/}$/), /^HTTP\/1.1 200 .*\r\n\{}$/s)
+    })
+  )
+
+  it.effect("a body that breaks off writes nothing", () =>
+    Effect.gen(function* () {
+      const { get, port } = yield* Node
+      const { read, socket } = yield* bare(port)
+      socket.end(`${head("PUT /v1/keys/partial", "Content-Length: 4")}12`)
+      yield* read(/}$/)
+      assertProblem(yield* get("/v1/keys/partial"), 404)
+    })
+  )
+
+  it.effect("a key with a ttl says what is left of it, and expires", () =>
+    Effect.gen(function* () {
+      const { get, put } = yield* Node
+      yield* put("ttl/long?ttl=1+hour", "1")
+      const leftMs = Number((yield* get("/v1/keys/ttl/long")).headers["gossip-ttl-ms"])
+      assert.isTrue(leftMs <= 3_600_000 && leftMs > 3_000_000, `${leftMs}`)
+      assert.match((yield* get("/v1/keys?prefix=ttl/long")).text, /"ttl_ms":3\d{6}\b/)
+      assert.strictEqual((yield* put("ttl/short?ttl=50ms", "1")).status, 200)
+      yield* until(404, get("/v1/keys/ttl/short"))
+    })
+  )
+
+  it.effect("conditional reads are evaluated, and conditional writes are refused", () =>
+    Effect.gen(function* () {
+      const { get, put, send } = yield* Node
+      const etag = (yield* put("if", "1")).headers.etag ?? ""
+      for (const headers of [{ "if-match": etag }, { "if-none-match": "*" }]) {
+        assertProblem(yield* send("PUT", "/v1/keys/if", { body: "2", headers }), 400, "compare-and-set")
+        assertProblem(yield* send("DELETE", "/v1/keys/if", { headers }), 400, "compare-and-set")
+      }
+      assert.include(yield* get("/v1/keys/if", { "if-none-match": `"x", W/${etag}` }), { status: 304, text: "" })
+      yield* put("if", "3")
+      assert.include(yield* get("/v1/keys/if", { "if-none-match": etag }), { status: 200, text: "3" })
+      assertProblem(yield* get("/v1/keys/if", { "if-match": etag }), 412)
+    })
+  )
+
+  it.effect("pages of keys have each key once, and end at their limit or after a megabyte", () =>
+    Effect.gen(function* () {
+      const { get, put } = yield* Node
+      const pagesOf = (query: string) =>
+        Stream.runCollect(
+          Stream.paginate("", (after) =>
+            Effect.map(get(`/v1/keys?${query}&after=${encodeURIComponent(after)}`), (page) => [
+              [keysOf(page).join("")],
+              Schema.decodeUnknownOption(Schema.String)(page.json["next"])
+            ])
+          )
+        )
+      for (const key of ["p4", "p3", "p2", "p1"]) yield* put(`~${key}`, `"${"x".repeat(300_000)}"`)
+      assert.deepStrictEqual(yield* pagesOf("prefix=~p&limit=2"), ["~p1~p2", "~p3~p4"])
+      assert.deepStrictEqual(yield* pagesOf("prefix=~p"), ["~p1~p2~p3", "~p4"])
+      for (const limit of ["0", "1001", "1.5", ""]) assertProblem(yield* get(`/v1/keys?limit=${limit}`), 400, "limit")
+    })
+  )
+
+  it.effect("the set takes each value once, and is read in pages", () =>
+    Effect.gen(function* () {
+      const { get, send } = yield* Node
+      for (const body of ["null", '{"a":1,"b":2}', '{"b":2,"a":1}', "1e20"]) {
+        assert.strictEqual((yield* send("POST", "/v1/values", { body })).status, 204)
+      }
+      const { json } = yield* get("/v1/values?limit=2")
+      assert.deepStrictEqual(json["values"], [null, { a: 1, b: 2 }])
+      assert.strictEqual(
+        (yield* get(`/v1/values?after=${json["next"]}`)).text.replaceAll(" ", ""),
+        '{"values":[1e+20]}'
+      )
+      assertProblem(yield* get("/v1/values?after=2"), 400, "after")
+    })
+  )
+
+  it.effect("an unknown path gets 404, and an unknown method 405 with those that are allowed", () =>
+    Effect.gen(function* () {
+      const { get, send } = yield* Node
+      for (const path of ["/", "/v1/key/a", "/V1/keys", "/v1/values/1"]) assertProblem(yield* get(path), 404, "openapi")
+      const response = yield* send("POST", "/v1/keys/a", { body: "1" })
+      assertProblem(response, 405)
+      assert.sameMembers(response.headers.allow?.split(", ") ?? [], ["GET", "HEAD", "PUT", "DELETE"])
+      assertProblem(yield* get("/v1/members?all"), 400, "all")
+    })
+  )
+
+  it.effect("a client that is derived from the API's schemas decodes every endpoint's response", () =>
+    Effect.gen(function* () {
+      const { map, node, set } = yield* HttpApiClient.make(api, { baseUrl: (yield* Node).url })
+      const params = { key: "typed/a b" }
+      const { version } = (yield* map.put({ params, query: { ttl: "1h" }, payload: [1] })).body
+      assert.deepStrictEqual((yield* map.get({ params, headers: {} })).body, [1])
+      assert.deepInclude((yield* map.entries({ params })).entries[0], { ...params, value: [1], version })
+      assert.lengthOf((yield* map.list({ query: { prefix: "typed/" } })).entries, 1)
+      const watched = yield* Stream.runCollect(Stream.take(yield* map.watch({ query: { prefix: "typed/" } }), 2))
+      assert.deepStrictEqual(
+        watched.map(({ event }) => event),
+        ["put", "synced"]
+      )
+      yield* map.remove({ params, query: { replaces: [version] } })
+      assert.lengthOf(yield* Stream.runCollect(Stream.take(yield* map.announce({ params, payload: 1 }), 1)), 1)
+      assert.isArray((yield* set.read({ query: {} })).values)
+      const { members, node: name } = yield* node.members()
+      assert.deepStrictEqual(members, [name])
+      assert.include(yield* node.health(), { node: name, ready: true, connected: true })
+      assert.deepStrictEqual([yield* node.alive(), yield* node.ready()], ["ok\n", "ok\n"])
+    }).pipe(Effect.provide(FetchHttpClient.layer))
+  )
+
+  it.effect("the OpenAPI document describes every parameter, and all its references resolve", () =>
+    Effect.gen(function* () {
+      const { document, get } = yield* Node
+      const references = [...(yield* get("/openapi.json")).text.matchAll(/"#\/components\/schemas\/(\w+)"/g)]
+      assert.includeMembers(
+        Object.keys(document.components.schemas),
+        references.map(([, name]) => name)
+      )
+      const parameters = Object.values(document.paths).flatMap(({ get: read, put }) => [
+        ...(read?.parameters ?? []),
+        ...(put?.parameters ?? [])
+      ])
+      assert.includeMembers(
+        parameters.map(({ name }) => name),
+        ["key", "ttl", "replaces", "prefix", "after", "limit"]
+      )
+      for (const { name, schema } of parameters) assert.property(schema, "description", name)
+    })
+  )
+})

@@ -1,0 +1,207 @@
+/**
+ * `serve` with an HTTP port or standalone: its flags, durability and access control.
+ */
+import { createServer } from "node:net"
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import { isLoopback } from "../../../src/service/http/Loopback.ts"
+import { freePort } from "../../nats/Servers.ts"
+import { assertRefused, dist, emptyFolder, live, run } from "../../process/Executable.ts"
+import { assertProblem, serve, standalone } from "./Sidecar.ts"
+
+/** A port that the test listens on. A node that got past its checks could not listen there. */
+const takenPort = Effect.gen(function* () {
+  const port = yield* freePort
+  const seen = { connections: 0 }
+  const server = createServer((socket) => {
+    seen.connections++
+    socket.destroy()
+  })
+  yield* Effect.acquireRelease(
+    Effect.callback<void>((resume) => void server.listen(port, "127.0.0.1", () => resume(Effect.void))),
+    () => Effect.sync(() => server.close())
+  )
+  return { port, seen }
+})
+
+const fileWith = Effect.fnUntraced(function* (text: string) {
+  const path = `${yield* emptyFolder}/token`
+  yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(path, text))
+  return path
+})
+
+describe.concurrent("serve --standalone", () => {
+  it.live("a standalone node needs no NATS client, and ignores NATS_URL", () =>
+    live(
+      Effect.gen(function* () {
+        const fs = yield* FileSystem.FileSystem
+        const folder = yield* emptyFolder
+        yield* fs.copy(yield* dist, folder)
+        yield* fs.remove(`${folder}/cli/Nats.cjs`)
+        const { port, seen } = yield* takenPort
+        const { put } = yield* serve(["--standalone"], { folder, env: { NATS_URL: `nats://127.0.0.1:${port}` } })
+        assert.strictEqual((yield* put("a", "1")).status, 200)
+        assert.strictEqual(seen.connections, 0)
+      })
+    )
+  )
+
+  it.live("without --node the name is fixed, and a new journal beside another one is warned of", () =>
+    live(
+      Effect.gen(function* () {
+        const data = yield* emptyFolder
+        const logOf = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
+          const node = yield* standalone("--data", data, ...args)
+          yield* node.put("a", "1")
+          yield* node.signal("SIGTERM")
+          return yield* node.log
+        })
+        assert.notInclude(yield* logOf("--node", "old"), "--node")
+        assert.match(yield* logOf(), /old.*--node/)
+        assert.sameMembers(yield* FileSystem.FileSystem.use((fs) => fs.readDirectory(data)), ["old", "standalone"])
+      })
+    )
+  )
+
+  it.live("--standalone with --nats, neither of them, and --nats without --cluster are usage errors", () =>
+    live(
+      Effect.gen(function* () {
+        const nats = ["--nats", `nats://127.0.0.1:${(yield* takenPort).port}`]
+        assertRefused(yield* run("", { args: ["serve", "--standalone", ...nats] }), "--standalone", "--nats")
+        assertRefused(yield* run("", { args: ["serve", "--cluster", "shop"] }), "--nats", "--standalone")
+        assertRefused(yield* run("", { args: ["serve", ...nats] }), "--cluster")
+      })
+    )
+  )
+
+  it.live("every write that was answered survives kill -9; announcements and cursors do not", () =>
+    live(
+      Effect.gen(function* () {
+        const data = yield* emptyFolder
+        const before = yield* standalone("--data", data)
+        yield* before.announce("announced", "1")
+        yield* before.put("removed", "1")
+        yield* before.send("DELETE", "/v1/keys/removed")
+        for (const body of ["1", "2"]) yield* before.send("POST", "/v1/values", { body })
+        const { next } = (yield* before.get("/v1/values?limit=1")).json
+        const answered: Array<string> = []
+        const write = (key: string) => Effect.map(before.put(key, "1"), () => answered.push(key))
+        const keys = Array.from({ length: 500 }, (_, index) => `k${index}`)
+        yield* Effect.forkChild(Effect.forEach(keys, write, { concurrency: 16 }))
+        yield* Effect.repeat(Effect.sleep(1), { until: () => answered.length >= 50 })
+        yield* before.kill
+
+        const { get } = yield* standalone("--data", data)
+        const { text } = yield* get("/v1/keys")
+        for (const key of answered) assert.include(text, `"${key}"`)
+        assert.notMatch(text, /announced|removed/)
+        assert.deepStrictEqual((yield* get("/v1/values")).json, { values: [1, 2] })
+        assertProblem(yield* get(`/v1/values?after=${next}`), 410)
+      })
+    )
+  )
+
+  it.live("a write that cannot reach the disk is not answered as done", () =>
+    live(
+      Effect.gen(function* () {
+        const data = yield* emptyFolder
+        const { exitCode, put } = yield* standalone("--data", data, "--node", "n1")
+        yield* put("a", "1")
+        yield* FileSystem.FileSystem.use((fs) => fs.remove(`${data}/n1/journal`))
+        const status = yield* Effect.catchDefect(
+          Effect.map(put("b", "1"), (response) => response.status),
+          () => Effect.succeed("closed")
+        )
+        assert.oneOf(status, [503, "closed"])
+        assert.strictEqual(yield* exitCode, 3)
+      })
+    )
+  )
+
+  it.live("a full node answers writes with 507, until a key is removed", () =>
+    live(
+      Effect.gen(function* () {
+        const { put, send } = yield* standalone("--max-memory-mb", "1")
+        const [x, y] = [`"${"x".repeat(600_000)}"`, `"${"y".repeat(600_000)}"`]
+        yield* put("a", x)
+        assertProblem(yield* put("b", y), 507, "--max-memory-mb")
+        yield* send("DELETE", "/v1/keys/a")
+        assert.strictEqual((yield* put("b", y)).status, 200)
+        yield* send("POST", "/v1/values", { body: x })
+        assertProblem(yield* send("POST", "/v1/values", { body: y }), 507)
+      })
+    )
+  )
+})
+
+describe.concurrent("access to the HTTP port", () => {
+  it("only names that cannot lead elsewhere count as loopback", () => {
+    const loopback = ["localhost", "LOCALHOST", "127.0.0.1", "127.8.9.10", "::1"]
+    const others = ["", "0.0.0.0", "::", "128.0.0.1", "127.0.0.1.example", "localhost.example", "a.localhost"]
+    assert.deepStrictEqual([...loopback, ...others].filter(isLoopback), loopback)
+  })
+
+  it.live("a request from a web page, or for another host, neither reads nor writes", () =>
+    live(
+      Effect.gen(function* () {
+        const { get, send } = yield* standalone()
+        for (const headers of [
+          { origin: "https://shop.example" },
+          { origin: "null" },
+          { origin: "http://localhost:3000" },
+          { "sec-fetch-site": "cross-site" },
+          { "sec-fetch-site": "same-site" },
+          { host: "rebound.example:8080" },
+          { host: "127.0.0.1.example" }
+        ]) {
+          assertProblem(yield* send("POST", "/v1/values", { body: "1", headers }), 403)
+          assertProblem(yield* get("/v1/keys", headers), 403)
+          const preflight = yield* send("OPTIONS", "/v1/keys/a", { headers })
+          assert.notMatch(Object.keys(preflight.headers).join(), /access-control/)
+        }
+        for (const headers of [{ host: "localhost:1" }, { host: "[::1]:80" }, { "sec-fetch-site": "none" }]) {
+          assert.deepStrictEqual((yield* get("/v1/values", headers)).json, { values: [] })
+        }
+      })
+    )
+  )
+
+  it.live("with a token file every request needs the token, under any host name, and the log never has it", () =>
+    live(
+      Effect.gen(function* () {
+        const token = "s3cr3t+/="
+        const args = ["--standalone", "--log-level", "all", "--http-token-file", yield* fileWith(`\uFEFF${token}\r\n`)]
+        const { document, get, log, signal } = yield* serve(args, { headers: { authorization: `Bearer ${token}` } })
+        for (const authorization of ["", "Bearer", token, `Basic ${token}`, `Bearer ${token}x`, "Bearer s3cr3t"]) {
+          assertProblem(yield* get("/v1/keys", { authorization }), 401)
+        }
+        assertProblem(yield* get("/healthz", { authorization: "" }), 401)
+        assert.strictEqual((yield* get("/v1/keys", { authorization: `bearer ${token}`, host: "m1" })).status, 200)
+        assertProblem(yield* get("/v1/keys", { origin: "https://shop.example" }), 403)
+        assert.deepStrictEqual(document.paths["/v1/keys"]?.get?.security, [{ bearer: [] }])
+        yield* signal("SIGTERM")
+        assert.notInclude(yield* log, "s3cr3t")
+      })
+    )
+  )
+
+  it.live("an open address without a token, a bad token file and a port that is taken are usage errors", () =>
+    live(
+      Effect.gen(function* () {
+        const { port } = yield* takenPort
+        const start = (...args: ReadonlyArray<string>) =>
+          run("", { args: ["serve", "--standalone", "--log-level", "warn", "--http-port", `${port}`, ...args] })
+        assertRefused(yield* start(), `--http-port ${port}`, "EADDRINUSE")
+        assertRefused(yield* start("--http-host", "0.0.0.0"), "--http-token-file")
+        assertRefused(yield* start("--http-host", "", "--http-token-file", yield* fileWith("t")), "--http-host")
+        assertRefused(yield* start("--http-token-file", yield* fileWith(" \r\n")), "empty")
+        assertRefused(yield* start("--http-token-file", `${yield* emptyFolder}/none`), "cannot be read")
+        const twoLines = yield* start("--http-token-file", yield* fileWith("s3cr3t\nother\n"))
+        assertRefused(twoLines, "one line")
+        assert.notInclude(twoLines.stderr, "s3cr3t")
+        assertRefused(yield* run("", { args: ["serve", "--standalone", "--http-host", "::1"] }), "--http-port")
+      })
+    )
+  )
+})

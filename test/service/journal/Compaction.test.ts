@@ -1,0 +1,258 @@
+/**
+ * Compaction on a simulated disk, with a crash at every operation.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+import * as Metric from "effect/Metric"
+import * as PlatformError from "effect/PlatformError"
+import * as Result from "effect/Result"
+import { compactions } from "../../../src/service/journal/FileJournal.ts"
+import * as Records from "../../../src/service/journal/Records.ts"
+import * as Journal from "../../../src/node/runtime/Journal.ts"
+import { commit, intercepting, Machine, open, path } from "./Machine.ts"
+
+const draftPath = `${path}.new`
+
+type Rows = ReadonlyMap<string, string>
+
+const record = (key: string, value: string, at = 0): Journal.Entry => ({ set: "table", kind: "put", at, key, value })
+
+/** The rows that these records leave. */
+const rowsOf = (entries: ReadonlyArray<Journal.Entry>): Map<string, string> => {
+  const rows = new Map<string, string>()
+  for (const { key, kind, set, value } of entries) {
+    if (set !== "table") continue
+    if (kind === Journal.anew) rows.clear()
+    else rows.set(String(key), String(value))
+  }
+  return rows
+}
+
+/** Opens the journal for a table. `report` makes its `liveBytes` from the true figure. */
+const openTable = Effect.fnUntraced(function* (report = (bytes: number) => bytes, onFact = () => {}) {
+  const rows = rowsOf(yield* open)
+  const sizeOf = (key: string) => (rows.has(key) ? key.length + (rows.get(key)?.length ?? 0) + 66 : 0)
+  let bytes = [...rows.keys()].reduce((sum, key) => sum + sizeOf(key), 0)
+  function* facts(copy: Rows) {
+    for (const [key, value] of copy) {
+      onFact()
+      yield { kind: "put", at: 0, key, value }
+    }
+  }
+  const journal = yield* Journal.Journal
+  journal.enableCompaction?.([{ set: "table", liveBytes: () => report(bytes), snapshot: () => facts(new Map(rows)) }])
+  return {
+    rows,
+    liveBytes: () => bytes,
+    /** Forgets all rows without a record, as expiry may. */
+    clear: () => void (rows.clear(), (bytes = 0)),
+    put: (key: string, value: string, at = 0) =>
+      Effect.suspend(() => {
+        bytes -= sizeOf(key)
+        rows.set(key, value)
+        bytes += sizeOf(key)
+        journal.note([record(key, value, at)])
+        return journal.synced
+      })
+  }
+})
+
+/** Runs a process to its end, and returns its result. */
+const runOn = <A>(machine: Machine, process: Effect.Effect<A>, options = {}): A =>
+  Effect.runSync(machine.run(process, options))
+
+const compactionCount = Effect.map(Metric.value(compactions), ({ count }) => count)
+
+/** Key order and spacing that this program would not write. */
+const foreign = Records.frame(['{ "kind": "unheard-of", "set": "future", "at": 5, "big": 12345678901234567890 }'])
+
+/** A journal that is due for compaction: 30 versions of one key. */
+const bloated = Buffer.concat([
+  Records.header,
+  foreign,
+  Records.encode(
+    Array.from({ length: 30 }, (_, version) => record("old", `${version}`.padEnd(20_000), 9000 - version))
+  ),
+  Records.marker
+])
+
+describe("compaction on a simulated disk", () => {
+  it("a compacted journal has the same rows, time and cluster, and the records of other sets byte for byte", () => {
+    const machine = new Machine().write(bloated)
+    const before = Result.getOrThrow(machine.replay({ cluster: "shop" }))
+    // A node without a cluster compacts it.
+    const count = runOn(machine, openTable().pipe(Effect.andThen(Effect.sleep(500)), Effect.andThen(compactionCount)))
+    assert.strictEqual(count, 1)
+    assert.isBelow(machine.size(), 21_000)
+    assert.isTrue(machine.read().includes(Buffer.from(foreign)))
+    assert.isTrue(Result.isFailure(machine.replay({ cluster: "prod" })))
+    const after = Result.getOrThrow(machine.replay({ cluster: "shop" }))
+    assert.deepStrictEqual(rowsOf(after), rowsOf(before))
+    assert.strictEqual(Math.max(...after.map(({ at }) => at)), 9000)
+  })
+
+  it.each([
+    { crash: "a power cut", syncsEachCommit: true },
+    { crash: "a power cut", syncsEachCommit: false },
+    { crash: "kill -9", syncsEachCommit: true },
+    { crash: "kill -9", syncsEachCommit: false }
+  ])(
+    "$crash at any operation of a compaction loses nothing promised: fsync for each commit $syncsEachCommit",
+    ({ crash, syncsEachCommit }) => {
+      const crashedAt = new Set<string>()
+      for (let point = 0, isDone = false; !isDone; point++) {
+        for (let seed = 1; seed <= 3; seed++) {
+          const machine = new Machine(100 * point + seed).write(bloated)
+          let operations = 0
+          let acknowledged = 0
+          const isDead = () => operations > point
+          machine.intercept = intercepting((operation, name) => {
+            if (operations++ === point) crashedAt.add(`${operation} ${name}`)
+            return isDead() ? Effect.interrupt : Effect.void
+          })
+          const process = Effect.gen(function* () {
+            const { put } = yield* openTable()
+            for (let count = 1; count <= 12; count++) {
+              yield* Effect.delay(put(`key ${count}`, "x".repeat(300)), 4)
+              acknowledged = count
+            }
+            yield* Effect.sleep(100)
+          })
+          const fiber = machine.start(process, { syncsEachCommit })
+          machine.time.advance(machine.time.now + 900, Infinity, isDead)
+          isDone = !isDead()
+          if (crash === "a power cut") machine.powerCycle()
+          fiber.interruptUnsafe()
+          machine.advance(100)
+          machine.intercept = (files) => files
+
+          const where = `operation ${point}, seed ${seed}`
+          const rows = rowsOf(Result.getOrThrow(machine.replay()))
+          const keys = Array.from({ length: rows.size - 1 }, (_, index) => `key ${index + 1}`)
+          assert.deepStrictEqual([...rows.keys()], ["old", ...keys], where)
+          assert.strictEqual(rows.get("old")?.trim(), "29", where)
+          if (syncsEachCommit || crash === "kill -9") assert.isAtLeast(keys.length, acknowledged, where)
+          assert.isTrue(machine.read().includes(Buffer.from(foreign)), where)
+          assert.isFalse(machine.exists(draftPath), where)
+          // What a process has replayed it may have sent, so that must survive the next power cut.
+          machine.powerCycle()
+          assert.deepStrictEqual(rowsOf(Result.getOrThrow(machine.replay())), rows, where)
+        }
+      }
+      assert.includeMembers(
+        [...crashedAt],
+        ["open", "write", "sync", "rename"].map((operation) => `${operation} ${draftPath}`)
+      )
+    }
+  )
+
+  it.each([true, false])(
+    "under overwrites that never pause, a journal stays within twice the live data plus 1 MB: fsync for each commit %s",
+    (syncsEachCommit) => {
+      const machine = new Machine()
+      // The draft is written more slowly than the node writes.
+      machine.intercept = intercepting((operation, name) =>
+        operation === "write" && name === draftPath && machine.exists(draftPath) ? Effect.sleep(20) : Effect.void
+      )
+      const process = Effect.gen(function* () {
+        const { liveBytes, put, rows } = yield* openTable()
+        let longestWaitMs = 0
+        for (let batch = 0; batch < 400; batch++) {
+          const began = machine.time.now
+          const keys = Array.from({ length: 25 }, (_, index) => `key ${(25 * batch + index) % 1000}`)
+          yield* Effect.forEach(keys, (key) => put(key, `${batch}`.padEnd(3000)), { concurrency: "unbounded" })
+          longestWaitMs = Math.max(longestWaitMs, machine.time.now - began)
+          assert.isAtMost(machine.size(), 2 * liveBytes() + 1_000_000)
+        }
+        return { rows, longestWaitMs, count: yield* compactionCount }
+      })
+      const { count, longestWaitMs, rows } = runOn(machine, process, { syncsEachCommit })
+      assert.isAbove(count, 5)
+      // The snapshot alone takes 460 ms.
+      assert.isBelow(longestWaitMs, 400)
+      assert.deepStrictEqual(rowsOf(Result.getOrThrow(machine.replay())), rows)
+    }
+  )
+
+  it.each([5000, 50_000])(
+    "a snapshot of %i rows is iterated in slices of the same size, with other work between them",
+    (size) => {
+      const rows = Array.from({ length: size }, (_, index) => record(`key ${index}`, "value"))
+      const machine = new Machine().write(Buffer.concat([Records.header, Records.encode([...rows, ...rows, ...rows])]))
+      let [facts, inSlice, largestSlice] = [0, 0, 0]
+      const onFact = () => {
+        facts++
+        if (inSlice++ === 0) machine.time.soon(() => (inSlice = 0))
+        largestSlice = Math.max(largestSlice, inSlice)
+      }
+      runOn(machine, Effect.andThen(openTable(undefined, onFact), Effect.sleep(500)))
+      assert.strictEqual(facts, size)
+      assert.isBelow(largestSlice, 2500)
+    }
+  )
+
+  it("an idle journal is compacted when its live data shrinks without a record", () => {
+    const machine = new Machine()
+    const process = Effect.gen(function* () {
+      const { clear, put } = yield* openTable()
+      yield* put("key", "x".repeat(2_000_000))
+      yield* Effect.sleep("5 seconds")
+      assert.strictEqual(yield* compactionCount, 0)
+      clear()
+      yield* Effect.sleep("2 seconds")
+    })
+    runOn(machine, process)
+    assert.isBelow(machine.size(), 1000)
+  })
+
+  it.each([0, 0.1])("a component that reports %d of its size is not compacted again and again", (share) => {
+    const process = Effect.gen(function* () {
+      const { put } = yield* openTable((bytes: number) => share * bytes)
+      yield* put("large", "x".repeat(2_000_000))
+      for (let count = 0; count < 100; count++) yield* Effect.delay(put("small", `${count}`), 100)
+      return yield* compactionCount
+    })
+    assert.strictEqual(runOn(new Machine(), process), 1)
+  })
+
+  it("a journal without any snapshot is never rewritten", () => {
+    const machine = new Machine().write(bloated)
+    runOn(
+      machine,
+      open.pipe(Effect.andThen(commit([record("key", "value")])), Effect.andThen(Effect.sleep("5 seconds")))
+    )
+    assert.isTrue(machine.read().subarray(0, bloated.length).equals(bloated))
+  })
+
+  it.each(["open", "write", "sync", "rename"])(
+    "when the draft's %s fails, the node continues, and retries a minute later",
+    (failing) => {
+      const machine = new Machine().write(bloated)
+      const error = PlatformError.systemError({ _tag: "Unknown", module: "FileSystem", method: failing })
+      machine.intercept = intercepting((operation, name) =>
+        operation === failing && name === draftPath && machine.time.now < 30_000 ? Effect.fail(error) : Effect.void
+      )
+      const process = Effect.gen(function* () {
+        const { put, rows } = yield* openTable()
+        for (let count = 0; count < 50; count++) yield* Effect.delay(put(`key ${count}`, "value"), "1 second")
+        assert.deepStrictEqual([machine.log.length, machine.exists(draftPath), yield* compactionCount], [1, false, 0])
+        yield* Effect.sleep("15 seconds")
+        assert.strictEqual(yield* compactionCount, 1)
+        return rows
+      })
+      const rows = runOn(machine, process)
+      assert.deepStrictEqual(rowsOf(Result.getOrThrow(machine.replay())), rows)
+    }
+  )
+
+  it("a compaction does not put back a journal that was removed meanwhile", () => {
+    const machine = new Machine().write(bloated)
+    machine.intercept = (files) =>
+      intercepting((operation, name) =>
+        operation === "sync" && name === draftPath ? files.remove(path, { force: true }) : Effect.void
+      )(files)
+    assert.isTrue(Exit.hasFails(machine.run(Effect.andThen(openTable(), Effect.sleep(500)))))
+    assert.isFalse(machine.exists(path))
+  })
+})

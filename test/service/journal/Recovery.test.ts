@@ -1,0 +1,194 @@
+/**
+ * Recovery of a journal that is torn, damaged, or of another cluster.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+import * as Records from "../../../src/service/journal/Records.ts"
+import type { Entry } from "../../../src/node/runtime/Journal.ts"
+import { seeded } from "../../node/gossip/Seeded.ts"
+import { commit, Machine, open, path } from "./Machine.ts"
+
+type Batches = ReadonlyArray<ReadonlyArray<Entry>>
+
+/** Batches of one to three records. */
+const randomBatches = (seed: number, count: number, maxLength: number): Batches => {
+  const random = Effect.runSync(seeded(`records ${seed}`))
+  const below = (limit: number) => Math.floor(random.nextDoubleUnsafe() * limit)
+  const record = (at: number) => ({ set: "gossip", kind: "add", at, values: ["é\n".padEnd(below(maxLength), "x")] })
+  return Array.from({ length: count }, (_, at) => Array.from({ length: 1 + below(3) }, () => record(at)))
+}
+
+/** The file of a process that has committed these batches, one a millisecond, and was then closed or killed. */
+const written = (batches: Batches, syncsEachCommit: boolean, end: "closed" | "killed"): Buffer => {
+  const machine = new Machine()
+  const work = Effect.forEach(batches, (batch) => Effect.delay(commit(batch), 1))
+  const process = open.pipe(
+    Effect.andThen(work),
+    Effect.map(() => machine.read())
+  )
+  const atLastAcknowledgement = Effect.runSync(machine.run(process, { syncsEachCommit, cluster: "shop" }))
+  return end === "killed" ? atLastAcknowledgement : machine.read()
+}
+
+/** The file of version 0.2.0 after `kill -9`. It wrote a sync marker before each batch, and none with durability `process`. */
+const writtenByRelease = (batches: Batches, syncs: boolean): Buffer =>
+  Buffer.concat([
+    Records.header,
+    ...batches.flatMap((batch) => [Buffer.from(syncs ? "\n" : ""), Records.encode(batch)])
+  ])
+
+const writers: Record<string, (batches: Batches) => Buffer> = {
+  "disk, closed": (batches) => written(batches, true, "closed"),
+  "disk, killed": (batches) => written(batches, true, "killed"),
+  "process, closed": (batches) => written(batches, false, "closed"),
+  "process, killed": (batches) => written(batches, false, "killed"),
+  "disk, version 0.2.0": (batches) => writtenByRelease(batches, true),
+  "process, version 0.2.0": (batches) => writtenByRelease(batches, false)
+}
+
+const spliced = (file: Buffer, offset: number, removed: number, ...inserted: ReadonlyArray<number>) =>
+  Buffer.concat([file.subarray(0, offset), Buffer.from(inserted), file.subarray(offset + removed)])
+
+const zeroed = (file: Buffer, from: number, to: number) => Buffer.from(file).fill(0, from, to)
+
+/** Why a journal is refused. It must stay untouched. */
+const refusalOf = (machine: Machine, options = {}): string => {
+  const before = machine.read()
+  const { message } = Result.getOrThrow(Result.flip(machine.replay(options)))
+  assert.isTrue(machine.read().equals(before))
+  return message
+}
+
+describe("a damaged journal", () => {
+  it.each(Object.entries(writers))(
+    "a journal with any one byte changed, lost or added is refused untouched, or opens with all its records: %s",
+    (name, write) => {
+      const random = Effect.runSync(seeded(name))
+      const batches = randomBatches(name.length, 3, 20)
+      const file = write(batches)
+      for (const [offset, byte] of file.entries()) {
+        const other = Math.floor(random.nextDoubleUnsafe() * 256)
+        const changes = [[byte ^ (1 << (other % 8))], [other], [0], [Records.lineFeed], [], [other, byte]]
+        for (const bytes of changes) {
+          const damaged = spliced(file, offset, 1, ...bytes)
+          const machine = new Machine().write(damaged)
+          const result = machine.replay()
+          const where = `byte ${offset} replaced by [${bytes.join()}]`
+          if (Result.isSuccess(result)) assert.deepStrictEqual(result.success, batches.flat(), where)
+          else assert.isTrue(machine.read().equals(damaged), where)
+        }
+      }
+    }
+  )
+
+  it.each(Object.entries(writers))("a journal with a sector of zeros in its middle is refused: %s", (_, write) => {
+    const file = write(randomBatches(1, 30, 100))
+    assert.include(refusalOf(new Machine().write(zeroed(file, 1024, 1536))), "is damaged at byte")
+  })
+
+  it("after a reboot, a hole is a torn write only in the last seconds of a writer that never waits for fsync", () => {
+    // Five seconds without a pause, and so without a sync marker.
+    const batches = randomBatches(1, 5000, 10)
+    const file = written(batches, false, "killed")
+    const afterReboot = (share: number) => {
+      const sector = 512 * Math.floor((share * file.length) / 512)
+      const machine = new Machine().write(zeroed(file, sector, sector + 512))
+      machine.powerCycle()
+      return machine
+    }
+    assert.include(refusalOf(afterReboot(0.5)), "is damaged at byte")
+    assert.isAbove(Result.getOrThrow(afterReboot(0.98).replay()).length, 0.95 * batches.flat().length)
+  })
+})
+
+describe("a torn journal", () => {
+  it("a journal that ends anywhere opens with its complete records, and the rest is kept in a copy", () => {
+    const batches = randomBatches(1, 3, 20)
+    const file = writtenByRelease(batches, true)
+    for (let size = Records.header.length; size < file.length; size++) {
+      const machine = new Machine().write(file.subarray(0, size))
+      // A record that lacks only its line feed counts as complete.
+      const whole = file.lastIndexOf("\n", size) + 1
+      const count = file.subarray(0, whole).toString().split('"kind"').length - 1
+      assert.deepStrictEqual(Result.getOrThrow(machine.replay()), batches.flat().slice(0, count))
+      assert.deepStrictEqual(machine.read(`${path}.torn.1`), file.subarray(whole, size))
+      assert.lengthOf(Result.getOrThrow(machine.replay()), count)
+      assert.isFalse(machine.exists(`${path}.torn.2`))
+    }
+  })
+
+  it.each([
+    ["zeros", "\0".repeat(5000)],
+    ["stale blocks", "dear diary,\nnothing happened\n"]
+  ])("%s after the last record are cut off, and no copy replaces an earlier one", (_, tail) => {
+    const batches = randomBatches(1, 3, 20)
+    const machine = new Machine().write(written(batches, true, "killed"))
+    for (const number of [1, 2]) {
+      machine.write(Buffer.concat([machine.read(), Buffer.from(`${tail}${number}`)]))
+      assert.deepStrictEqual(Result.getOrThrow(machine.replay()), batches.flat())
+    }
+    assert.strictEqual(machine.read(`${path}.torn.1`).toString(), `${tail}1`)
+    assert.strictEqual(machine.read(`${path}.torn.2`).toString(), `${tail}2`)
+    assert.include(machine.log.join(), `${path}.torn.2`)
+  })
+
+  it.each([true, false])(
+    "a journal opens after any power cut, with all that was synced: fsync for each commit %s",
+    (syncsEachCommit) => {
+      let holes = 0
+      for (let seed = 1; seed <= 150; seed++) {
+        const machine = new Machine(seed)
+        const records = randomBatches(seed, 60, 1000).flat()
+        let acknowledged = 0
+        // The early power cuts hit recovery itself.
+        for (const lifeMs of [seed % 40, 30 + seed, seed % 30, 50 + seed]) {
+          const process = Effect.gen(function* () {
+            for (let count = (yield* open).length; count < records.length; count += 3) {
+              yield* commit(records.slice(count, count + 3))
+              acknowledged = Math.min(records.length, count + 3)
+              yield* Effect.sleep(1)
+            }
+            return yield* Effect.never
+          })
+          const fiber = machine.start(process, { syncsEachCommit, cluster: "shop" })
+          machine.advance(lifeMs)
+          assert.isUndefined(fiber.pollUnsafe(), `seed ${seed}`)
+          machine.powerCycle()
+          fiber.interruptUnsafe()
+          if (/\0.*\n.*\n/.test(machine.read().toString())) holes++
+        }
+        const found = Result.getOrThrow(machine.replay())
+        assert.deepStrictEqual(found, records.slice(0, found.length), `seed ${seed}`)
+        if (syncsEachCommit) assert.isAtLeast(found.length, acknowledged, `seed ${seed}`)
+      }
+      assert.isAbove(holes, 10)
+    }
+  )
+})
+
+describe("the cluster of a journal", () => {
+  const batches = randomBatches(1, 2, 20)
+
+  it("a journal belongs to the first cluster that opens it, also one of version 0.2.0", () => {
+    for (const machine of [new Machine(), new Machine().write(writtenByRelease(batches, true))]) {
+      const records = Result.getOrThrow(machine.replay())
+      assert.deepStrictEqual(Result.getOrThrow(machine.replay({ cluster: "staging" })), records)
+      machine.powerCycle()
+      assert.include(refusalOf(machine, { cluster: "prod" }), 'belongs to the cluster "staging", not to "prod"')
+      assert.deepStrictEqual(Result.getOrThrow(machine.replay({ cluster: "staging" })), records)
+    }
+  })
+
+  it("another cluster does not even cut off a torn write", () => {
+    const machine = new Machine().write(written(batches, true, "killed").subarray(0, -10))
+    assert.include(refusalOf(machine, { cluster: "prod" }), '"shop"')
+  })
+
+  it("a node without a cluster opens the journal of one with a warning, and leaves it to that cluster", () => {
+    const machine = new Machine().write(written(batches, true, "closed"))
+    assert.deepStrictEqual(Result.getOrThrow(machine.replay()), batches.flat())
+    assert.include(machine.log[0], '"shop"')
+    assert.include(refusalOf(machine, { cluster: "prod" }), '"shop"')
+  })
+})

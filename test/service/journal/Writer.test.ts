@@ -1,0 +1,102 @@
+/**
+ * The journal writer on a simulated disk.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+import * as PlatformError from "effect/PlatformError"
+import * as Result from "effect/Result"
+import type { Entry } from "../../../src/node/runtime/Journal.ts"
+import { commit, Machine, open, path } from "./Machine.ts"
+
+const add = (value: number | string): Entry => ({ set: "gossip", kind: "add", at: 0, values: [value] })
+
+/** Runs `before` ahead of every fsync of the journal. */
+const onSync = (machine: Machine, before: Effect.Effect<void, PlatformError.PlatformError>) => {
+  machine.intercept = (files) => ({
+    ...files,
+    open: (name, options) =>
+      Effect.map(files.open(name, options), (file) =>
+        name === path ? { ...file, sync: Effect.andThen(before, file.sync) } : file
+      )
+  })
+}
+
+describe("the journal writer", () => {
+  it("records that wait together share one fsync", () => {
+    const machine = new Machine()
+    let syncs = 0
+    onSync(
+      machine,
+      Effect.sync(() => void syncs++)
+    )
+    const records = Array.from({ length: 100 }, (_, index) => add(index))
+    const process = Effect.gen(function* () {
+      yield* open
+      syncs = 0
+      yield* Effect.forEach(records, (record) => commit([record]), { concurrency: "unbounded" })
+      return syncs
+    })
+    assert.deepStrictEqual(machine.run(process), Exit.succeed(1))
+    assert.deepStrictEqual(Result.getOrThrow(machine.replay()), records)
+  })
+
+  it("one step may have more records than a call has arguments, and a record may be longer than a block", () => {
+    const machine = new Machine()
+    const records = [add("x".repeat(1_000_000)), ...Array.from({ length: 200_000 }, (_, index) => add(index))]
+    assert.isTrue(Exit.isSuccess(machine.run(Effect.andThen(open, commit(records)))))
+    const found = Result.getOrThrow(machine.replay())
+    assert.lengthOf(found, records.length)
+    assert.deepStrictEqual([found[0], found.at(-1)], [records[0], records.at(-1)])
+  })
+
+  it("a record survives a power cut in folders that an earlier process had made, and was killed before it synced", () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const machine = new Machine(seed, { isFolderSynced: false })
+      machine.run(Effect.andThen(open, commit([add(1)])))
+      machine.powerCycle()
+      assert.deepStrictEqual(Result.getOrThrow(machine.replay()), [add(1)])
+    }
+  })
+
+  it("without fsync for each commit, a record is acknowledged at once, and survives a power cut seconds later", () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const machine = new Machine(seed)
+      let waitedMs = NaN
+      const process = Effect.gen(function* () {
+        yield* open
+        const began = machine.time.now
+        yield* commit([add(1)])
+        waitedMs = machine.time.now - began
+        return yield* Effect.never
+      })
+      machine.start(process, { syncsEachCommit: false })
+      machine.advance(1500)
+      machine.powerCycle()
+      assert.strictEqual(waitedMs, 0)
+      assert.deepStrictEqual(Result.getOrThrow(machine.replay()), [add(1)])
+    }
+  })
+
+  it.each([true, false])(
+    "a failed fsync ends the node, and no sync marker follows it: fsync for each commit %s",
+    (syncsEachCommit) => {
+      const machine = new Machine()
+      let failures = 0
+      const error = PlatformError.systemError({ _tag: "Unknown", module: "FileSystem", method: "sync" })
+      // As on Linux, where only the first fsync reports the error.
+      onSync(
+        machine,
+        Effect.suspend(() => (failures-- > 0 ? Effect.fail(error) : Effect.void))
+      )
+      const process = Effect.gen(function* () {
+        yield* open
+        failures = 1
+        yield* commit([add(1)])
+        if (!syncsEachCommit) return yield* Effect.never
+      })
+      assert.strictEqual(Effect.runSync(Effect.flip(machine.run(process, { syncsEachCommit }))).during, "work")
+      assert.match(machine.read().toString(), /\[1\]\}\n$/)
+    }
+  )
+})

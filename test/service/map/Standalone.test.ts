@@ -1,0 +1,216 @@
+/**
+ * The map of a cluster of one, as programs use it: with promises, and as a service with a schema.
+ */
+import { mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { assert, describe, expect, it, vi } from "@effect/vitest"
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Option from "effect/Option"
+import * as Schema from "effect/Schema"
+import * as Version from "../../../src/service/map/data/Version.ts"
+import * as Records from "../../../src/service/journal/Records.ts"
+import * as ReplicatedMap from "../../../src/service/map/ReplicatedMap.ts"
+import * as Node from "../../../src/node/runtime/Node.ts"
+import { join, type Member, type StandaloneOptions } from "../../../src/promises.ts"
+import * as StandaloneTransport from "../../../src/service/StandaloneTransport.ts"
+
+const withNode = async <A>(options: Partial<StandaloneOptions>, use: (node: Member) => Promise<A>): Promise<A> => {
+  const node = await join({ ...options, standalone: true })
+  return use(node).finally(node.close)
+}
+
+/** What a node logs from its start to its end. */
+const logOf = async (options: object): Promise<string> => {
+  const logged = vi.spyOn(console, "error").mockImplementation(() => undefined)
+  try {
+    await withNode(options, ({ status }) => status())
+    return logged.mock.calls.join("\n")
+  } finally {
+    logged.mockRestore()
+  }
+}
+
+describe("the options of a node", () => {
+  it("an unknown option is warned of by name, and the node starts", async () => {
+    const log = await logOf({ dataDir: "unused", settings: { fanOut: 1 }, tls: { cert: "unused" } })
+    for (const name of ["options.dataDir", "options.settings.fanOut", "options.tls.cert"]) assert.include(log, name)
+    assert.strictEqual(await logOf({ maxMemoryMb: 1, settings: { fanout: 1 }, waitForServer: true }), "")
+  })
+
+  it("the default name is fixed, and a new journal under it beside another one is warned of", async () => {
+    const data = mkdtempSync(`${tmpdir()}/map-`)
+    try {
+      assert.strictEqual(await logOf({ data, node: "old" }), "")
+      assert.strictEqual(await logOf({ data, node: "other" }), "")
+      assert.match(await logOf({ data }), /old.*--node/)
+      assert.strictEqual(await logOf({ data }), "")
+      assert.sameMembers(readdirSync(data), ["old", "other", "standalone"])
+    } finally {
+      rmSync(data, { recursive: true })
+    }
+  })
+})
+
+describe("a record that cannot be replayed", () => {
+  const refusalOf = async (set: string, kind: string): Promise<string> => {
+    const data = mkdtempSync(`${tmpdir()}/map-`)
+    mkdirSync(`${data}/n`)
+    writeFileSync(`${data}/n/journal`, Buffer.concat([Records.header, Records.encode([{ set, kind, at: 0 }])]))
+    return withNode({ data, node: "n" }, () => Promise.resolve("started"))
+      .catch(String)
+      .finally(() => rmSync(data, { recursive: true }))
+  }
+
+  it.each([
+    ["gossip", "add", "values"],
+    ["map", "merge", "uptime"],
+    ["$journal", "cluster", "field"]
+  ])(
+    "in the set %s, only an unknown kind asks for a newer program; others give cause and offset",
+    async (set, kind, cause) => {
+      assert.include(await refusalOf(set, "future"), "newer")
+      const refusal = await refusalOf(set, kind)
+      assert.match(refusal, new RegExp(`byte ${Records.header.length}\\b.*${cause}`))
+      assert.notInclude(refusal, "newer")
+    }
+  )
+})
+
+describe("the map with promises", () => {
+  it("a watcher gets what is there, then puts, removals and expiries of its prefix, and ends with the node", () =>
+    withNode({}, async ({ close, map }) => {
+      await map.put("a/old", 0)
+      const changes = map.watch("a/")[Symbol.asyncIterator]()
+      const next = async () => (await changes.next()).value
+      assert.containSubset(await next(), { type: "put", key: "a/old", value: 0 })
+      await map.put("b/other", 1)
+      await map.remove("a/old")
+      await map.put("a/brief", 2, { ttl: "50ms" })
+      assert.deepStrictEqual(await next(), { type: "remove", key: "a/old" })
+      assert.containSubset(await next(), { type: "put", key: "a/brief" })
+      assert.deepStrictEqual(await next(), { type: "expire", key: "a/brief" })
+      await close()
+      assert.isTrue((await changes.next()).done)
+    }))
+
+  it("neither the writer nor a reader can change a stored value", () =>
+    withNode({}, async ({ map }) => {
+      const value = { ports: [80] }
+      const written = map.put("k", value)
+      await written
+      value.ports.push(1)
+      Object.assign((await map.get("k")) ?? {}, { ports: [] })
+      assert.deepStrictEqual(await map.get("k"), { ports: [80] })
+    }))
+
+  it("withdrawing an announcement that a later one has replaced leaves the later one", () =>
+    withNode({}, async ({ map }) => {
+      const [first, second] = [await map.announce("k", 1), await map.announce("k", 2)]
+      await first.withdraw()
+      assert.strictEqual(await map.get("k"), 2)
+      await second.withdraw()
+      assert.isUndefined(await map.get("k"))
+    }))
+
+  it("withdrawing the latest announcement of a key shows the one before again, as it was announced", () =>
+    withNode({}, async ({ map }) => {
+      const value = { port: 1 }
+      const [first, second] = [await map.announce("k", value), await map.announce("k", 2)]
+      value.port = 3
+      await second.withdraw()
+      assert.deepStrictEqual(await map.get("k"), { port: 1 })
+      await first.withdraw()
+      assert.isUndefined(await map.get("k"))
+    }))
+
+  it("an earlier announcement that no longer finds room is skipped, and withdrawing after the end resolves", () =>
+    withNode({}, async ({ close, map }) => {
+      const large = "x".repeat(40_000)
+      const held = [await map.announce("k", 0), await map.announce("k", 1), await map.announce("k", large)]
+      const last = await map.announce("k", 3)
+      await map.announce("other", large)
+      await last.withdraw()
+      assert.strictEqual(await map.get("k"), 1)
+      await close()
+      await Promise.all(held.toReversed().map(({ withdraw }) => withdraw()))
+    }))
+
+  it("a node with a folder starts again with its keys and their countdowns, and without what was removed or announced", async () => {
+    const data = mkdtempSync(`${tmpdir()}/map-`)
+    const [before] = await withNode({ data }, async ({ map }) => {
+      await Promise.all([map.put("kept", 1, { ttl: "1 hour" }), map.put("removed", 2), map.announce("announced", 3)])
+      await map.remove("removed")
+      return map.entries("kept")
+    })
+    const after = await withNode({ data }, ({ map }) => map.list()).finally(() => rmSync(data, { recursive: true }))
+    assert.deepStrictEqual(
+      after.map(({ key, version }) => [key, version]),
+      [["kept", before?.version]]
+    )
+    assert.isAtMost(after[0]?.ttlMs ?? NaN, before?.ttlMs ?? NaN)
+  })
+
+  it("a standalone node has nothing unconfirmed after a restart", async () => {
+    const data = mkdtempSync(`${tmpdir()}/map-`)
+    await withNode({ data }, ({ add, map }) => Promise.all([add(1), map.put("k", 1)]))
+    const after = await withNode({ data }, ({ status }) => status()).finally(() => rmSync(data, { recursive: true }))
+    assert.include(after, { keys: 1, unconfirmed: 0, lagMs: 0 })
+  })
+
+  it("a write that is invalid, too large or finds no room rejects with its code, and a removal makes room", () =>
+    withNode({ maxMemoryMb: 1 }, async ({ map }) => {
+      await expect(map.put("k", NaN)).rejects.toMatchObject({ code: 12 })
+      await expect(map.put("k", 1, { ttl: "30" })).rejects.toMatchObject({ code: 12 })
+      await expect(map.put("k", "x".repeat(2 ** 20))).rejects.toMatchObject({ code: 12 })
+      const large = "x".repeat(600_000)
+      await map.put("first", large)
+      await expect(map.put("second", large)).rejects.toMatchObject({ code: 14 })
+      await map.remove("first")
+      await map.put("second", large)
+    }))
+
+  it("versions that a write names but the node has never heard of count towards the memory limit", () =>
+    withNode({ maxMemoryMb: 1 }, async ({ map }) => {
+      const key = "k"
+      const unknown = (writer: string) =>
+        Array.from({ length: 256 }, (_, index) => Version.format({ writer, seq: 2 * index, key, owner: undefined }))
+      const overwrites = Array.from({ length: 40 }, (_, round) =>
+        map.put(key, 1, { replaces: unknown(`${round}`.padStart(14, "w")) })
+      )
+      await expect(Promise.all(overwrites)).rejects.toMatchObject({ code: 14 })
+    }))
+
+  it("a write with an unknown option rejects by its name, and changes nothing", () =>
+    withNode({}, async ({ map }) => {
+      await map.put("k", 1)
+      await expect(map.put("k", 2, { ttlMs: 5 } as object)).rejects.toThrow(/options\.ttlMs/)
+      await expect(map.put("k", 2, 5 as never)).rejects.toMatchObject({ code: 12 })
+      await expect(map.remove("k", { replace: [] } as object)).rejects.toMatchObject({ code: 12 })
+      assert.strictEqual(await map.get("k"), 1)
+    }))
+
+  it("a standalone node with servers is refused", () =>
+    expect(join({ standalone: true, servers: "nats://127.0.0.1:1" } as StandaloneOptions)).rejects.toThrow(/servers/))
+})
+
+describe("the map as a service", () => {
+  it.effect("values of a schema are stored in their JSON form, and one that does not fit fails with its key", () =>
+    Effect.gen(function* () {
+      const service = yield* Deferred.make<ReplicatedMap.ReplicatedMap["Service"]>()
+      const parts = Layer.provide(
+        Layer.effectDiscard(Deferred.into(ReplicatedMap.ReplicatedMap, service)),
+        ReplicatedMap.ReplicatedMap.layer
+      )
+      yield* Effect.forkScoped(Effect.provide(Node.run(parts), StandaloneTransport.layer("n0")))
+      const map = yield* Deferred.await(service)
+      const dates = ReplicatedMap.schema(map, Schema.Date)
+      yield* dates.put("since", new Date(0))
+      assert.deepStrictEqual(yield* map.get("since"), Option.some("1970-01-01T00:00:00.000Z"))
+      assert.deepStrictEqual(yield* dates.get("since"), Option.some(new Date(0)))
+      yield* map.put("misfit", 7)
+      assert.include((yield* Effect.flip(dates.get("misfit"))).message, "misfit")
+    })
+  )
+})

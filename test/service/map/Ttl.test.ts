@@ -1,0 +1,18 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as Ttl from "../../../src/service/map/Ttl.ts"
+
+describe("a time to live as text", () => {
+  it.each([
+    ["500ms", 500],
+    ["30s", 30_000],
+    ["1.5m", 90_000],
+    ["1 hour", 3_600_000],
+    ["7 days", 604_800_000]
+  ])("the time to live %s is %d ms", (text, ms) => {
+    assert.strictEqual(Ttl.parseMs(text), ms)
+  })
+
+  it.each(["", "30", "0s", "-1s", "1M", "1 year", "4000d", "30s "])("%j is no time to live", (text) => {
+    assert.isUndefined(Ttl.parseMs(text))
+  })
+})

@@ -1,0 +1,175 @@
+/**
+ * A table is a CRDT: the facts that it has decide what it holds, whatever their order, and old tables stay as they were.
+ */
+import { setFlagsFromString } from "node:v8"
+import { runInNewContext } from "node:vm"
+import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
+import * as Schema from "effect/Schema"
+import * as HashTrie from "../../../../src/node/gossip/data/HashTrie.ts"
+import * as Packed from "../../../../src/node/gossip/data/Packed.ts"
+import type { Fact } from "../../../../src/service/map/data/Facts.ts"
+import { emptyTable, sliceSize, type Table } from "../../../../src/service/map/data/Table.ts"
+import * as Views from "../../../../src/service/map/data/Views.ts"
+
+const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
+
+const put = (writer: string, seq: number, key: string, more: Fact = {}): Fact => ({
+  put: [writer, seq, seq, key],
+  value: `${writer}${seq}`,
+  ...more
+})
+
+const merge = (table: Table, ...facts: ReadonlyArray<Fact>) => table.merge(facts, Infinity).replica
+
+/** Stretches of puts and of removals by three writers. A dot is always of the same key. */
+const Stretches = Schema.Array(
+  Schema.Struct({
+    writer: below(3),
+    from: below(300),
+    count: below(80),
+    kind: Schema.Literals(["put", "gone", "range"])
+  })
+).check(Schema.isMinLength(2))
+
+const factsOf = ({ count, from, kind, writer }: (typeof Stretches.Type)[number]): ReadonlyArray<Fact> => {
+  const range = [`w${writer}`, from, from + count + 1] as const
+  if (kind === "put") return Arr.range(from, from + count).map((seq) => put(range[0], seq, `k${seq % 50}`))
+  return [kind === "gone" ? { gone: [range] } : { range }]
+}
+
+const mergeAll = (stretches: typeof Stretches.Type, from = emptyTable) =>
+  stretches.reduce((table, stretch) => merge(table, ...factsOf(stretch)), from).applyBacklog(Infinity)
+
+const held = (table: Table) =>
+  Arr.range(0, 49)
+    .flatMap((key) => Views.heldVersions(table, `k${key}`).map(({ seq, writer }) => `${writer}${seq}`))
+    .toSorted()
+
+const shown = (table: Table, key: string) => Views.lookup(table, key).map(({ value }) => value)
+
+describe("the table of the map", () => {
+  it.prop(
+    "a table holds the versions that were put and are in no gone range",
+    { stretches: Stretches },
+    ({ stretches }) => {
+      const dots = (isPut: boolean) =>
+        stretches
+          .filter(({ kind }) => (kind === "put") === isPut)
+          .flatMap(({ count, from, writer }) => Arr.range(from, from + count).map((seq) => `w${writer}${seq}`))
+      const gone = new Set(dots(false))
+      assert.deepStrictEqual(
+        held(mergeAll(stretches)),
+        [...new Set(dots(true))].filter((dot) => !gone.has(dot)).toSorted()
+      )
+    }
+  )
+
+  it.prop(
+    "the order and repetition of facts change neither digest nor ranges",
+    { stretches: Stretches },
+    ({ stretches }) => {
+      const [forwards, backwards] = [mergeAll(stretches), mergeAll([...stretches.toReversed(), ...stretches])]
+      assert.deepStrictEqual(backwards.digest, forwards.digest)
+      assert.deepStrictEqual([...backwards.facts()], [...forwards.facts()])
+      // Masks depend on the order.
+      const unmasked = (table: Table) => table.liftMasks([...table.keys.slots.keys()])
+      assert.strictEqual(unmasked(backwards).heapBytes, unmasked(forwards).heapBytes)
+    }
+  )
+
+  it.prop(
+    "the facts since an earlier table make it the later one, and it stays as it was",
+    { stretches: Stretches },
+    ({ stretches }) => {
+      const earlier = mergeAll(stretches.slice(0, stretches.length >> 1))
+      const before = [...earlier.facts()]
+      const later = stretches.reduce((table, stretch) => merge(table, ...factsOf(stretch)), earlier)
+      assert.deepStrictEqual([...earlier.facts()], before)
+      const replayed = emptyTable.restore(before).restore(later.factsSince(earlier))
+      assert.deepStrictEqual([...replayed.facts()], [...later.applyBacklog(Infinity).facts()])
+    }
+  )
+
+  it.prop(
+    "the facts that repair selects by their hashes make an equal table",
+    { stretches: Stretches },
+    ({ stretches }) => {
+      const table = mergeAll(stretches)
+      const pulled = emptyTable.restore(table.select(table.hashesIn(HashTrie.root)).map(Packed.unpack))
+      assert.deepStrictEqual([pulled.digest, held(pulled)], [table.digest, held(table)])
+    }
+  )
+
+  it("overwriting a key a thousand times leaves one version and one range", () => {
+    const overwrite = (seq: number) => put("w", seq, "k", { gone: [["w", seq - 1, seq]] })
+    const table = merge(emptyTable, put("w", 0, "k"), ...Arr.range(1, 1000).map(overwrite))
+    assert.deepStrictEqual([...table.facts()], [{ range: ["w", 0, 1000] }, put("w", 1000, "k")])
+  })
+
+  it("removing the shown version does not uncover an older one until its mask is lifted", () => {
+    const table = merge(emptyTable, put("a", 1, "k"), put("b", 2, "k"))
+    assert.deepStrictEqual(shown(table, "k"), ["b2", "a1"])
+    const removed = merge(table, { gone: [["b", 2, 3]] })
+    assert.deepStrictEqual(shown(removed, "k"), [])
+    assert.deepStrictEqual(shown(removed.liftMasks(["k"]), "k"), ["a1"])
+  })
+
+  it("a table that is restored from its snapshot still hides the version under a removed one", () => {
+    const removed = merge(emptyTable, put("a", 1, "k"), put("b", 2, "k"), { gone: [["b", 2, 3]] })
+    const restored = [...removed.snapshot()].reduce((table, fact) => table.restore([fact]), emptyTable)
+    assert.deepStrictEqual([shown(restored, "k"), restored.digest], [[], removed.digest])
+    assert.deepStrictEqual(shown(restored.liftMasks(["k"]), "k"), ["a1"])
+  })
+
+  it("a removed key counts towards the memory limit until its mask is lifted", () => {
+    const key = "k".repeat(1000)
+    const removed = merge(emptyTable, put("a", 1, key), { gone: [["a", 1, 2]] })
+    assert.isAbove(removed.heapBytes, 1000)
+    assert.isBelow(removed.liftMasks([key]).heapBytes, 200)
+  })
+
+  it("a range that covers many versions is applied in bounded slices", () => {
+    const count = 3.5 * sliceSize
+    const full = merge(emptyTable, ...Arr.makeBy(count, (seq) => put("w", seq, `k${seq}`)))
+    const sizes = [count]
+    let table = merge(full, { gone: [["w", 0, count]] })
+    for (; table.hasBacklog; table = table.applyBacklog()) sizes.push(table.size)
+    assert.strictEqual(table.size, 0)
+    for (const [before, after] of Arr.zip(sizes, [...sizes.slice(1), 0])) assert.isAtMost(before - after, sliceSize)
+  })
+
+  it("a table at its limit drops a new key, and takes an overwrite and a removal", () => {
+    const table = merge(emptyTable, put("w", 1, "k"))
+    const dropped = (fact: Fact) => table.merge([fact], table.heapBytes).dropped
+    const gone = [["w", 1, 2]] as const
+    assert.deepStrictEqual([put("w", 2, "new"), put("w", 2, "k", { gone }), { gone }].map(dropped), [1, 0, 0])
+  })
+
+  it("a watcher that is further behind than the log gets the net change of each key", () => {
+    const before = merge(emptyTable, put("a", 0, "gone"), put("a", 1, "same"))
+    const overwrite = (seq: number) => put("w", seq, "busy", { gone: [["w", seq - 1, seq]] })
+    const after = merge(before, { gone: [["a", 0, 1]] }, ...Arr.range(1, 10_000).map(overwrite))
+    const changes = [...Views.changesBetween(before, after, "", false)].filter((change) => change !== undefined)
+    assert.containSubset(changes, [
+      { type: "put", key: "busy", value: "w10000" },
+      { type: "remove", key: "gone" }
+    ])
+    assert.lengthOf(changes, 2)
+  })
+
+  it("a table keeps no earlier table in memory", async () => {
+    setFlagsFromString("--expose-gc")
+    let table = emptyTable
+    const earlier = Arr.range(0, 999).map((seq) => {
+      table = merge(table, put("w", seq, `k${seq}`))
+      return new WeakRef(table.dots)
+    })
+    // A weak reference holds its target until the present job ends.
+    await new Promise((resolve) => setImmediate(resolve))
+    runInNewContext("gc")()
+    // The engine's caches may hold a few.
+    assert.isBelow(earlier.filter((dots) => dots.deref() !== undefined).length, 10)
+    assert.strictEqual(table.size, 1000)
+  })
+})

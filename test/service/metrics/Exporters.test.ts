@@ -1,0 +1,140 @@
+/**
+ * What a node exports: its probes, and its metrics as OpenTelemetry's variables say.
+ */
+import { createServer, type IncomingHttpHeaders } from "node:http"
+import { gunzipSync } from "node:zlib"
+import { assert, describe, it } from "@effect/vitest"
+import * as ConfigProvider from "effect/ConfigProvider"
+import * as Effect from "effect/Effect"
+import * as Logger from "effect/Logger"
+import * as Metric from "effect/Metric"
+import * as Queue from "effect/Queue"
+import * as Http from "../../../src/service/metrics/Http.ts"
+import * as OtelConfig from "../../../src/service/metrics/OtelConfig.ts"
+import * as Otlp from "../../../src/service/metrics/Otlp.ts"
+import { freePort } from "../../nats/Servers.ts"
+
+const load = Effect.fnUntraced(function* (env: Record<string, string>) {
+  const warnings: Array<string> = []
+  const config = yield* OtelConfig.load.pipe(
+    Effect.provideService(
+      ConfigProvider.ConfigProvider,
+      ConfigProvider.fromEnv({ env: { OTEL_EXPORTER_OTLP_ENDPOINT: "http://collector/base", ...env } })
+    ),
+    Effect.provide(Logger.layer([Logger.make(({ message }) => warnings.push(String(message)))]))
+  )
+  return { config, warnings }
+})
+
+describe("OpenTelemetry's variables", () => {
+  it.effect.each<Record<string, string>>([
+    { OTEL_SDK_DISABLED: "TRUE" },
+    { OTEL_METRICS_EXPORTER: "None", OTEL_EXPORTER_OTLP_PROTOCOL: "grpc" },
+    { OTEL_EXPORTER_OTLP_ENDPOINT: "" }
+  ])("nothing is exported, and nothing logged, with %o", (env) =>
+    Effect.map(load(env), (loaded) => assert.deepStrictEqual(loaded, { config: undefined, warnings: [] }))
+  )
+
+  it.effect.each<readonly [string, string]>([
+    ["OTEL_SDK_DISABLED", "1"],
+    ["OTEL_METRICS_EXPORTER", "otpl"],
+    ["OTEL_EXPORTER_OTLP_METRICS_ENDPOINT", "collector:4318"],
+    ["OTEL_EXPORTER_OTLP_PROTOCOL", "grpc"],
+    ["OTEL_EXPORTER_OTLP_HEADERS", "a=b,secret"],
+    ["OTEL_EXPORTER_OTLP_HEADERS", "a=secret%0Ab"],
+    ["OTEL_EXPORTER_OTLP_TIMEOUT", "-1"],
+    ["OTEL_METRIC_EXPORT_INTERVAL", "5s"],
+    ["OTEL_RESOURCE_ATTRIBUTES", "a=b,c=%"]
+  ])("an invalid value is ignored with a warning, an empty one without: %s", ([name, value]) =>
+    Effect.gen(function* () {
+      const [unset, empty, invalid] = yield* Effect.all([load({}), load({ [name]: "" }), load({ [name]: value })])
+      assert.deepStrictEqual(empty, unset)
+      assert.deepStrictEqual(invalid.config, unset.config)
+      assert.include(invalid.warnings.join(), name)
+      assert.notInclude(invalid.warnings.join(), "secret")
+    })
+  )
+
+  it.effect("a variable for metrics overrides that for all signals", () =>
+    Effect.gen(function* () {
+      const general = { OTEL_EXPORTER_OTLP_HEADERS: "a=1", OTEL_EXPORTER_OTLP_TIMEOUT: "5" }
+      assert.deepInclude((yield* load(general)).config, {
+        url: "http://collector/base/v1/metrics",
+        headers: { a: "1" },
+        timeoutMs: 5,
+        intervalMs: 60_000
+      })
+      const { config } = yield* load({
+        ...general,
+        OTEL_EXPORTER_OTLP_METRICS_ENDPOINT: "https://other/as/is",
+        OTEL_EXPORTER_OTLP_METRICS_HEADERS: " b = Basic%20x== ",
+        OTEL_EXPORTER_OTLP_METRICS_TIMEOUT: "0"
+      })
+      assert.deepInclude(config, { url: "https://other/as/is", headers: { b: "Basic x==" }, timeoutMs: 30_000 })
+    })
+  )
+
+  it.live(
+    "a collector gets the service's name, attributes, headers and units, after a request that has timed out",
+    () =>
+      Effect.gen(function* () {
+        const port = yield* freePort
+        const posts = yield* Queue.unbounded<{ headers: IncomingHttpHeaders; body: Buffer }>()
+        // It does not answer the first request.
+        let requests = 0
+        const collector = createServer(async (request, response) => {
+          Queue.offerUnsafe(posts, { headers: request.headers, body: Buffer.concat(await request.toArray()) })
+          if (requests++ > 0) response.end()
+        }).listen(port, "127.0.0.1")
+        yield* Effect.addFinalizer(() => Effect.sync(() => collector.close()))
+        const { config } = yield* load({
+          OTEL_EXPORTER_OTLP_ENDPOINT: `http://127.0.0.1:${port}`,
+          OTEL_EXPORTER_OTLP_PROTOCOL: "HTTP/JSON",
+          OTEL_EXPORTER_OTLP_COMPRESSION: "gzip",
+          OTEL_EXPORTER_OTLP_HEADERS: "x-team=shop",
+          OTEL_EXPORTER_OTLP_TIMEOUT: "1000",
+          OTEL_METRIC_EXPORT_INTERVAL: "10",
+          OTEL_SERVICE_NAME: "blocklist",
+          OTEL_RESOURCE_ATTRIBUTES: "service.name=other,zone=a%2Cb"
+        })
+        const registry: Metric.MetricRegistry = new Map()
+        yield* Effect.forEach(["lag_seconds", "memory_bytes", "values"], (name) =>
+          Metric.update(Metric.gauge(name), 1)
+        ).pipe(Effect.provideService(Metric.MetricRegistry, registry))
+        if (config !== undefined) yield* Otlp.start(config, registry, "a")
+        const { body, headers } = yield* Effect.andThen(Queue.take(posts), Queue.take(posts))
+        assert.deepInclude(headers, { "x-team": "shop", "content-encoding": "gzip" })
+        const [{ resource, scopeMetrics }] = JSON.parse(gunzipSync(body).toString()).resourceMetrics
+        const expected = { "service.name": "blocklist", "service.instance.id": "a", zone: "a,b" }
+        for (const [key, stringValue] of Object.entries(expected)) {
+          assert.deepInclude(resource.attributes, { key, value: { stringValue } })
+        }
+        assert.deepStrictEqual(
+          scopeMetrics[0].metrics.map(({ unit }: { unit: string }) => unit),
+          ["s", "By", ""]
+        )
+      })
+  )
+})
+
+describe("the probes of a node", () => {
+  it.live("/healthz answers 200 while /readyz gives the reason why the node is not ready", () =>
+    Effect.gen(function* () {
+      const port = yield* freePort
+      let reason: string | undefined = "catching up"
+      yield* Http.serve({ host: "127.0.0.1", port, metrics: new Map(), notReady: () => reason })
+      const probe = (path: string, method = "GET") =>
+        Effect.promise(async () => {
+          const response = await fetch(`http://127.0.0.1:${port}${path}`, { method })
+          return [response.status, await response.text()]
+        })
+      assert.deepStrictEqual(yield* probe("/healthz"), [200, "ok\n"])
+      assert.deepStrictEqual(yield* probe("/readyz?verbose"), [503, "catching up\n"])
+      assert.deepStrictEqual(yield* probe("/readyz", "HEAD"), [503, ""])
+      reason = undefined
+      assert.deepStrictEqual(yield* probe("/readyz"), [200, "ok\n"])
+      assert.deepStrictEqual(yield* probe("/metrics", "HEAD"), [200, ""])
+      assert.strictEqual((yield* probe("/readyz", "POST"))[0], 405)
+    })
+  )
+})

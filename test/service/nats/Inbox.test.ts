@@ -1,0 +1,24 @@
+/** The bounded queue of incoming NATS messages. */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Stream from "effect/Stream"
+import * as Inbox from "../../../src/service/nats/Inbox.ts"
+
+describe("Inbox", () => {
+  it.effect("when the inbox overflows, the oldest messages are dropped and counted", () =>
+    Effect.gen(function* () {
+      let dropped = 0
+      const { messages, offer } = yield* Inbox.make<{ payload: Uint8Array; index: number }>(() => dropped++)
+      const megabyte = new Uint8Array(1024 * 1024)
+      for (let index = 0; index < 100; index++) offer({ index, payload: megabyte })
+      const kept = 100 - dropped
+      assert.isAbove(dropped, 0)
+      assert.isAbove(kept, 50)
+      const left = yield* Stream.runCollect(Stream.take(messages, kept))
+      assert.deepStrictEqual(
+        left.map(({ index }) => index),
+        Array.from({ length: kept }, (_, index) => dropped + index)
+      )
+    })
+  )
+})
