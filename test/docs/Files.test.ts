@@ -18,7 +18,7 @@ describe("the page on the simulator", () => {
   it.live("the page on the simulator describes the fields of all files that --out writes", () =>
     live(
       Effect.gen(function* () {
-        const page = yield* (yield* FileSystem.FileSystem).readFileString(`${root}/docs/SIMULATOR.md`)
+        const page = yield* (yield* FileSystem.FileSystem).readFileString(`${root}/docs/VERDICTS.md`)
         const described = (name: string) => {
           const [, table = ""] = page.split(`| field of \`${name}\``)
           const [cells = ""] = table.split("\n\n")

@@ -105,7 +105,15 @@ class Project extends Context.Service<
 
       const topics = (yield* fs.readDirectory(path.join(root, "docs/library"))).map((name) => `docs/library/${name}`)
       const pages = yield* Effect.forEach(
-        ["docs/LIBRARY.md", ...topics, "docs/JOURNAL.md", "docs/MAP.md", "docs/OPERATIONS.md", "AGENTS.md"],
+        [
+          "docs/LIBRARY.md",
+          ...topics,
+          "docs/JOURNAL.md",
+          "docs/MAP.md",
+          "docs/OPERATIONS.md",
+          "docs/PROMISES.md",
+          "AGENTS.md"
+        ],
         (page) => fs.readFileString(path.join(root, page))
       )
       const guides = pages.join("\n")
