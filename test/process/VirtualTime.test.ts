@@ -47,7 +47,7 @@ describe("test --virtual-time", () => {
   it.live("any other program is refused, with what works", () =>
     Effect.gen(function* () {
       const { exitCode, stderr } = yield* test("process/nodes/shell.sh", "-w echo")
-      assertMentions(stderr, "shell.sh", "Node.js", "Python", "GOOS=js GOARCH=wasm", "without --virtual-time")
+      assertMentions(stderr, "shell.sh", "node", "python3", "--lockstep", "without --virtual-time")
       assert.strictEqual(exitCode, 3)
     })
   )

@@ -10,13 +10,20 @@ export type Kind = Data.TaggedEnum<{
   /** `interpreter` is the name that a shebang of the form `#!/usr/bin/env NAME` looks up. */
   Python: { readonly interpreter: string | undefined }
   WebAssembly: {}
-  /** `reason` is phrased to follow the file's name. */
-  Unsupported: { readonly reason: string }
+  /** The fields are those of the error of this name. */
+  Unsupported: { readonly reason: string; readonly advice: string }
 }>
 export const Kind = Data.taggedEnum<Kind>()
 
 /** How much of a file is needed. */
 export const headBytes = 512
+
+const lockstepAdvice = "speak the protocol of docs/LOCKSTEP.md and add --lockstep"
+
+/** How a compiled program gets virtual time. */
+export const nativeAdvice = `build Go with GOOS=js GOARCH=wasm go build -o node.wasm; in other languages, ${lockstepAdvice}`
+
+const scriptAdvice = `give --bin a script with the shebang #!/usr/bin/env node or #!/usr/bin/env python3, or ${lockstepAdvice}`
 
 const isNode = (word: string): boolean => /^node(?:js)?$/.test(basename(word))
 const isPython = (word: string): boolean => /^python[\d.]*$/.test(basename(word))
@@ -34,7 +41,10 @@ const ofCommand = ([program = "", ...args]: ReadonlyArray<string>, interpreter?:
   const option = isolatingOption(args)
   return option === undefined
     ? Kind.Python({ interpreter })
-    : Kind.Unsupported({ reason: `runs Python with ${option}, which keeps it from loading the shim` })
+    : Kind.Unsupported({
+        reason: `runs Python with ${option}, which keeps it from loading the shim`,
+        advice: `leave out ${option}`
+      })
 }
 
 const ofShebang = (line: string): Kind => {
@@ -47,7 +57,7 @@ const ofShebang = (line: string): Kind => {
   const isLookup = isEnv && args.length === 1 && !line.endsWith("\r")
   return (
     ofCommand(command, isLookup ? args[0] : undefined) ??
-    Kind.Unsupported({ reason: `is a script for ${basename(command[0] ?? "")}` })
+    Kind.Unsupported({ reason: `is a script for ${basename(command[0] ?? "")}`, advice: scriptAdvice })
   )
 }
 
@@ -59,5 +69,7 @@ export const detect = (file: string, args: ReadonlyArray<string>, head: string):
   const interpreter = hasScript && !head.startsWith("#!") ? ofCommand([file, ...args]) : undefined
   if (interpreter !== undefined) return interpreter
   if (head.startsWith("#!")) return ofShebang(head.split("\n", 1)[0] ?? "")
-  return Kind.Unsupported({ reason: head.includes("\0") ? "is a native executable" : "has no shebang" })
+  return head.includes("\0")
+    ? Kind.Unsupported({ reason: "is a native executable", advice: nativeAdvice })
+    : Kind.Unsupported({ reason: "has no shebang", advice: scriptAdvice })
 }

@@ -7,13 +7,13 @@ import { tmpdir } from "node:os"
 import { delimiter, dirname, join } from "node:path"
 import { execPath } from "node:process"
 import * as Context from "effect/Context"
-import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as ChildProcesses from "./ChildProcesses.ts"
-import { detect, headBytes, Kind } from "./Kind.ts"
+import { detect, headBytes, Kind, nativeAdvice } from "./Kind.ts"
+import { Unsupported } from "./Unsupported.ts"
 
 /** The program to run. */
 export interface Options {
@@ -23,21 +23,6 @@ export interface Options {
   /** Whether it speaks the lock-step protocol itself. Otherwise its kind is told from the file. */
   readonly speaksLockstep: boolean
 }
-
-/** The program cannot run in virtual time. The message says which programs can. */
-export class Unsupported extends Data.TaggedError("Unsupported")<{ readonly message: string }> {}
-
-const unsupported = (file: string, reason: string) =>
-  new Unsupported({
-    message: [
-      `${file} ${reason}, so it cannot run in virtual time. These can:`,
-      "  Node.js   a script with the shebang #!/usr/bin/env node",
-      "  Python    a script with the shebang #!/usr/bin/env python3",
-      "  Go        built with GOOS=js GOARCH=wasm go build -o node.wasm",
-      "  others    with --lockstep, if they speak the protocol in docs/LOCKSTEP.md",
-      "Plain test, without --virtual-time, takes any program."
-    ].join("\n")
-  })
 
 /** The folder of the built shims. Default: beside this module's bundle. */
 export const ShimFolder = Context.Reference<string>("maelstrom-gossip/ShimFolder", {
@@ -102,17 +87,18 @@ const findWasmExec = Effect.fnUntraced(function* (file: string) {
     const path = join(folder, "wasm_exec.js")
     if (yield* Effect.orElseSucceed(fs.exists(path), () => false)) return path
   }
-  const remedy = "put go on the PATH, or copy that file from the toolchain to the program's folder"
-  return yield* new Unsupported({ message: `${file} needs Go's wasm_exec.js; ${remedy}` })
+  const advice = "put go on the PATH, or copy that file from the toolchain to the program's folder"
+  return yield* new Unsupported({ subject: file, reason: "lacks Go's wasm_exec.js", advice })
 })
 
 const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) {
   const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(file)).pipe(
-    Effect.mapError(() => unsupported(file, "cannot be read"))
+    Effect.mapError(() => new Unsupported({ subject: file, reason: "cannot be read", advice: undefined }))
   )
   // Every Go program for GOOS=js imports this function. One for WASI does not.
   if (!Buffer.from(bytes).includes("runtime.scheduleTimeoutEvent")) {
-    return yield* unsupported(file, "is WebAssembly, but not from Go with GOOS=js")
+    const reason = "is WebAssembly, but not from Go with GOOS=js"
+    return yield* new Unsupported({ subject: file, reason, advice: nativeAdvice })
   }
   const command: ChildProcesses.Command = {
     file: execPath,
@@ -139,6 +125,6 @@ export const make = Effect.fnUntraced(function* (options: Options) {
     Node: () => ChildProcesses.make(node(options, shims)),
     Python: ({ interpreter }) => Effect.flatMap(python(options, shims, interpreter), ChildProcesses.make),
     WebAssembly: () => Effect.flatMap(go(options, shims), ChildProcesses.make),
-    Unsupported: ({ reason }) => Effect.fail(unsupported(file, reason))
+    Unsupported: ({ advice, reason }) => Effect.fail(new Unsupported({ subject: file, reason, advice }))
   })
 })

@@ -16,6 +16,7 @@ import * as Input from "../process/Input.ts"
 import { Output, OutputBudget, unendedLines } from "../process/Output.ts"
 import type { Launch } from "./SteppedProcess.ts"
 import { Stepper } from "./Stepper.ts"
+import { Unsupported } from "./Unsupported.ts"
 
 /** Options for the backend. */
 export interface Options {
@@ -28,6 +29,8 @@ export interface Options {
   readonly log: (node: NodeId, bytes: Uint8Array) => void
   /** The limit on the real time of one step. */
   readonly stepTimeoutMs: number
+  /** Called when a node does what virtual time cannot follow. That ends the run. */
+  readonly onUnsupported: (unsupported: Unsupported) => void
 }
 
 /** The machine of a node, which outlives its processes. */
@@ -46,7 +49,7 @@ const startupMsOf = ({ index, random }: Machine): number => 1 + (index % 1000) +
 
 /** Makes the backend. The caller must kill the processes that it launches. */
 export const make = Effect.fnUntraced(function* (
-  { folder, launch, log, nodes, scenario, stepTimeoutMs }: Options,
+  { folder, launch, log, nodes, onUnsupported, scenario, stepTimeoutMs }: Options,
   control: Driver.Control<VirtualTime>
 ) {
   const { time } = control
@@ -97,8 +100,12 @@ export const make = Effect.fnUntraced(function* (
         reportOnce(() => diagnostics.fail(node, reason, true))
       },
       onNeverWaits: (symptom) => {
-        const advice = "Virtual time passes only while all nodes wait for input or a timer; test in real time instead"
-        reportOnce(() => diagnostics.cannotRun(node, `never waits: ${symptom}. ${advice}`))
+        const advice = "let it wait for input or a timer, because time passes only while all nodes wait"
+        const unsupported = new Unsupported({ subject: node, reason: `never waits: ${symptom}`, advice })
+        reportOnce(() => {
+          diagnostics.cannotRun(node, unsupported.predicate)
+          onUnsupported(unsupported)
+        })
         // No grace period: each of the other nodes would probably cost another timeout.
         control.abort()
       }

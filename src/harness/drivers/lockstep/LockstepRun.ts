@@ -17,6 +17,7 @@ import * as VirtualRun from "../VirtualRun.ts"
 import * as Divergence from "./Divergence.ts"
 import * as LockstepBackend from "./LockstepBackend.ts"
 import type { Launch, SteppedProcess } from "./SteppedProcess.ts"
+import type { Unsupported } from "./Unsupported.ts"
 
 /** What to run. */
 export interface Options<Op extends Operation>
@@ -27,6 +28,12 @@ export interface Options<Op extends Operation>
   readonly launch: Launch
   /** Called periodically. `at` counts from the start of the run. */
   readonly progress?: (progress: Driver.Progress) => Effect.Effect<void>
+}
+
+/** The history of a run. */
+export interface Result<Op extends Operation> extends History<Op> {
+  /** Present if the run ended because virtual time cannot run a node. The history then has that as a failure, too. */
+  readonly unsupported?: Unsupported
 }
 
 /** In real time, a node that computes for this long has missed every timeout, even that of `init`. */
@@ -55,15 +62,22 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
   })
   yield* Effect.addFinalizer(() => killAll)
 
+  let unsupported: Unsupported | undefined
+  const onUnsupported = (error: Unsupported) => void (unsupported ??= error)
   const started = yield* VirtualRun.start(
     { clients, nodes, scenario, tap, workload, services: Services.asImplemented, clientScheduling: "jepsen" },
-    (control) => LockstepBackend.make({ folder, launch, log, nodes, scenario, stepTimeoutMs }, control),
+    (control) => LockstepBackend.make({ folder, launch, log, nodes, onUnsupported, scenario, stepTimeoutMs }, control),
     progress
   )
   const history = yield* Script.play(started, scenario)
   // The logs are complete only when the processes have ended.
   yield* Effect.uninterruptible(killAll)
-  return { ...history, logs: (yield* started.history).logs ?? {} }
+  const result: Result<Op> = {
+    ...history,
+    logs: (yield* started.history).logs ?? {},
+    ...(unsupported && { unsupported })
+  }
+  return result
 }, Effect.scoped)
 
 /**

@@ -9,7 +9,7 @@
 export const seedVariable = "MAELSTROM_LOCKSTEP_SEED"
 
 /** What a process is given in one step. */
-export interface Step {
+export interface StepInput {
   /** The monotonic clock, in ns. */
   readonly nowNs: number
   /** The wall clock, in ns since the Unix epoch. */
@@ -19,11 +19,11 @@ export interface Step {
 }
 
 /** The line that begins a step. */
-export const formatStep = ({ line, nowNs, wallNs }: Step): string =>
+export const formatStep = ({ line, nowNs, wallNs }: StepInput): string =>
   `${BigInt(nowNs)} ${wallNs}${line === undefined ? "" : ` ${line}`}\n`
 
 /** Parses the line that begins a step. */
-export const parseStep = (text: string): Step => {
+export const parseStep = (text: string): StepInput => {
   const [, now = "", wall = "", line] = /^(\d+) (-?\d+)(?: (.*))?\n$/s.exec(text) ?? []
   return { nowNs: Number(now), wallNs: BigInt(wall), line }
 }

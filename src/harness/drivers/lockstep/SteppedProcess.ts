@@ -2,7 +2,7 @@
  * A process that runs only during its steps.
  */
 import type * as Effect from "effect/Effect"
-import type { Step } from "./Protocol.ts"
+import type { StepInput } from "./Protocol.ts"
 
 /** How a step ended. */
 export type Outcome =
@@ -16,7 +16,7 @@ export type Outcome =
 /** A running process. */
 export interface SteppedProcess {
   /** Takes a step. If the process `isBusy` since earlier ones, their real time counts towards the limit of this one. */
-  readonly step: (step: Step, isBusy: boolean) => Effect.Effect<Outcome>
+  readonly step: (step: StepInput, isBusy: boolean) => Effect.Effect<Outcome>
   /** Kills it at once. */
   readonly kill: () => void
   /** Waits until the process has ended and its log is complete. */

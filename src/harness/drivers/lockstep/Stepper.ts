@@ -8,7 +8,7 @@ import type { Transmission } from "../../history/History.ts"
 import type { NodeClock } from "../../world/NodeClock.ts"
 import type { Gate } from "../../world/Time.ts"
 import type { VirtualTime } from "../../world/VirtualTime.ts"
-import type { Step } from "./Protocol.ts"
+import type { StepInput } from "./Protocol.ts"
 import type { Outcome, SteppedProcess } from "./SteppedProcess.ts"
 
 /** The monotonic clock at the start of a run. As on a real machine, it is far from 0, which programs use for "never". */
@@ -87,7 +87,7 @@ export class Stepper {
     if (this.#state === "ended") return Effect.void
     const { clock, formatLine, process, sentCount, time } = this.#options
     const message = this.#unread.shift()
-    const step: Step = {
+    const step: StepInput = {
       nowNs: Math.ceil((uptimeMs + time.now) * 1e6),
       wallNs: epochNs + BigInt(Math.ceil((time.now + clock.offsetMs()) * 1e6)),
       line: message === undefined ? undefined : formatLine(message)
@@ -100,7 +100,7 @@ export class Stepper {
     })
   })
 
-  #onOutcome(outcome: Outcome, { nowNs }: Step): void {
+  #onOutcome(outcome: Outcome, { nowNs }: StepInput): void {
     const { onExit, stepTimeoutMs, time } = this.#options
     if (outcome._tag === "Exited") {
       this.#state = "ended"

@@ -1,0 +1,27 @@
+/**
+ * How virtual time says that it cannot run a program: at launch, or in the middle of a run.
+ */
+import * as Data from "effect/Data"
+
+/** Virtual time cannot run a program. This says nothing about whether the program is right: real time can run it. */
+export class Unsupported extends Data.TaggedError("Unsupported")<{
+  /** The program's path, or the name of the node if a run had begun. */
+  readonly subject: string
+  /** Phrased to follow the subject: "is a native executable", "starts a child process". */
+  readonly reason: string
+  /** How to get virtual time, as a clause without a full stop; undefined if there is no way. */
+  readonly advice: string | undefined
+}> {
+  /** What is wrong and what to do, phrased to follow the subject. */
+  get predicate(): string {
+    return [
+      `${this.reason}, so it cannot run in virtual time.`,
+      ...(this.advice === undefined ? [] : [`For virtual time, ${this.advice}.`]),
+      "Plain test, without --virtual-time, runs any program in real time"
+    ].join(" ")
+  }
+
+  override get message(): string {
+    return `${this.subject} ${this.predicate}.`
+  }
+}
