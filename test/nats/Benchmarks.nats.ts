@@ -12,9 +12,11 @@ import type { System } from "../tools/service/systems/System.ts"
 import { trackTraffic } from "../tools/service/Usage.ts"
 import { throughput } from "../tools/service/Workloads.ts"
 
-/** Runs an npm script, which must succeed. Returns the cells in the body of its table. */
-const tableOf = Effect.fnUntraced(function* (script: string, flags: string) {
-  const child = yield* ChildProcess.make("npm", ["run", "--silent", script, "--", ...flags.split(" ")], { cwd: root })
+/** Runs a benchmark, which must succeed. Returns the cells in the body of its table. */
+const tableOf = Effect.fnUntraced(function* (benchmark: string, flags: string) {
+  const child = yield* ChildProcess.make("npm", ["run", "--silent", "bench", "--", benchmark, ...flags.split(" ")], {
+    cwd: root
+  })
   const [stdout, stderr, exitCode] = yield* Effect.all([text(child.stdout), text(child.stderr), child.exitCode], {
     concurrency: "unbounded"
   })
@@ -26,10 +28,10 @@ const tableOf = Effect.fnUntraced(function* (script: string, flags: string) {
 const numberOf = (cell = "") => Number.parseFloat(cell.replaceAll(",", ""))
 
 describe("the benchmarks of the service", () => {
-  it.live("bench:service has a figure in every row for the set, the map, etcd and JetStream", () =>
+  it.live("the benchmark service has a figure in every row for the set, the map, etcd and JetStream", () =>
     live(
       Effect.gen(function* () {
-        const rows = yield* tableOf("bench:service", "--runs 1 --seconds 0.2 --only throughput,latency-5")
+        const rows = yield* tableOf("service", "--runs 1 --seconds 0.2 --only throughput,latency-5")
         assert.isNotEmpty(rows)
         for (const [label, ...cells] of rows) {
           for (const cell of cells.slice(0, 4)) assert.isAbove(numberOf(cell), 0, label)
@@ -38,21 +40,21 @@ describe("the benchmarks of the service", () => {
     )
   )
 
-  it.live("bench:repair has a figure in every row, and sees at least one copy of the set go to a joiner", () =>
+  it.live("the benchmark repair has a figure in every row, and sees at least one copy of the set go to a joiner", () =>
     live(
       Effect.gen(function* () {
         const only = "difference,return,join,copies-3,saturation,slow-link"
-        const rows = yield* tableOf("bench:repair", `--runs 1 --scale 0.002 --seconds 0.2 --idle 0.1 --only ${only}`)
+        const rows = yield* tableOf("repair", `--runs 1 --scale 0.002 --seconds 0.2 --idle 0.1 --only ${only}`)
         for (const [, label, measured] of rows) assert.isAtLeast(numberOf(measured), 0, label)
         assert.isAtLeast(numberOf(rows.find(([name]) => name?.trim() === "copies-3")?.[2]), 1)
       })
     )
   )
 
-  it.live("bench:map has a figure in every row", () =>
+  it.live("the benchmark map has a figure in every row", () =>
     live(
       Effect.gen(function* () {
-        const rows = yield* tableOf("bench:map", "--runs 1 --scale 0.005 --rounds 2")
+        const rows = yield* tableOf("map", "--runs 1 --scale 0.005 --rounds 2")
         assert.isNotEmpty(rows)
         for (const [, label, measured] of rows) assert.isFinite(numberOf(measured), label)
       })

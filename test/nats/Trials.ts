@@ -2,7 +2,7 @@
  * Recovery trials: failures that a cluster on NATS must survive, and how long recovery takes.
  *
  * The tests run the short versions and check only the outcome: each trial fails if anything is missing.
- * `npm run trials` runs the long ones and prints their times.
+ * `npm run bench -- trials` runs the long ones and prints their times.
  */
 import { strict as assert } from "node:assert"
 import * as Clock from "effect/Clock"
@@ -17,6 +17,7 @@ import type { Value } from "../../src/node/protocol/Value.ts"
 import { join } from "../../src/promises.ts"
 import type { NatsError } from "../../src/service/nats/Connection.ts"
 import { emptyFolder } from "../process/Executable.ts"
+import { median, quantile } from "../tools/Results.ts"
 import { client, echo, node, partitionableServers, pollSchedule, server, servers } from "./Servers.ts"
 
 const numbers = (count: number) => Array.from({ length: count }, (_, index) => index)
@@ -271,12 +272,9 @@ const load = Effect.fnUntraced(function* (
   const totalMs = yield* timed(all)
   return {
     rate: (1000 * requests) / totalMs,
-    p99Ms: times.toSorted((a, b) => a - b)[Math.floor(0.99 * requests)] ?? NaN
+    p99Ms: quantile(times, 0.99)
   }
 })
-
-const median = (values: ReadonlyArray<number>): number =>
-  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? NaN
 
 /**
  * Compares broadcasts to one node of three with requests to a bare echo process, interleaved. Returns the median ratios

@@ -1,14 +1,14 @@
 /**
- * `npm run bench:http`: requests a second at a standalone node over keep-alive connections, beside a bare `node:http` server with a `Map`.
+ * `npm run bench -- http`: requests a second at a standalone node over keep-alive connections, beside a bare `node:http` server with a `Map`.
  * Each figure is the median of five interleaved rounds.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { bare, head, serve } from "../../service/http/Sidecar.ts"
 import { emptyFolder, linesOf, live } from "../../process/Executable.ts"
+import { formatNumber, median, printTable } from "../Results.ts"
 
 const [connections, rounds, roundMs, keys] = [16, 5, 1000, 1000]
 
@@ -55,8 +55,6 @@ const measure = Effect.fnUntraced(function* (port: number, request: (key: number
   return (1000 * answered) / (performance.now() - beginMs)
 }, Effect.scoped)
 
-const median = (figures: ReadonlyArray<number>): number => figures.toSorted((a, b) => a - b)[figures.length >> 1] ?? NaN
-
 const main = Effect.gen(function* () {
   const [barePort, plain] = [yield* baseline, yield* sidecar(0)]
   const cases = [
@@ -65,12 +63,15 @@ const main = Effect.gen(function* () {
     ["PUT with --data", yield* sidecar(0, "--data", yield* emptyFolder), requests.PUT],
     ["PUT with 256 watchers of other keys", yield* sidecar(256), requests.PUT]
   ] as const
-  for (const [name, port, request] of cases) {
-    const pair = Effect.all([measure(port, request), measure(barePort, request)])
-    const [, ...pairs] = yield* Effect.replicateEffect(pair, 1 + rounds)
-    const [perSecond, ratio] = [median(pairs.map(([own]) => own)), median(pairs.map(([own, other]) => own / other))]
-    yield* Console.log(`${name}: ${Math.round(perSecond)} a second, ${ratio.toFixed(2)} times the bare server`)
-  }
+  const rows = cases.map(
+    Effect.fnUntraced(function* ([name, port, request]) {
+      const pair = Effect.all([measure(port, request), measure(barePort, request)])
+      const [, ...pairs] = yield* Effect.replicateEffect(pair, 1 + rounds)
+      const ratio = median(pairs.map(([own, other]) => own / other))
+      return [name, formatNumber(median(pairs.map(([own]) => own))), ratio.toFixed(2)]
+    })
+  )
+  yield* printTable(["request", "per second", "times the bare server"], rows)
 })
 
 NodeRuntime.runMain(live(main))

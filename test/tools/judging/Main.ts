@@ -1,5 +1,5 @@
 /**
- * Checks that the time to check a history is linear in its length.
+ * `npm run bench -- judging`: checks that the time to check a history is linear in its length.
  *
  * The clients of each workload run against a correct store. Ten short histories and one of their total length are
  * checked, interleaved, five times, so that neither benefits more from CPU caches. Prints the median CPU times, and
@@ -8,7 +8,6 @@
  * Each workload is measured twice: with every request answered, and with one in a hundred indeterminate.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import type { Judgement } from "../../../src/harness/checker/Verdict.ts"
 import * as Words from "../../../src/node/text/Words.ts"
@@ -21,21 +20,14 @@ import type { Operation } from "../../../src/harness/history/History.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 import { type Answer, drive } from "../../harness/workload/Drive.ts"
 import * as Stores from "../../harness/workload/Stores.ts"
+import { median, printTable, reportFailure } from "../Results.ts"
 
 const short = 5000
 const times = 10
 const runs = 5
 const limit = 12
 
-const median = (values: ReadonlyArray<number>): number => values.toSorted((a, b) => a - b)[runs >> 1] ?? Number.NaN
-
-const row = (...[name, ...cells]: ReadonlyArray<string>): string =>
-  (name ?? "").padEnd(17) + cells.map((cell) => cell.padStart(12)).join("")
-
-/**
- * Measures a workload with this fraction of indeterminate requests, and prints its line. Returns whether the limit is
- * met.
- */
+/** Measures a workload with this fraction of indeterminate requests, and returns its row. */
 const measure = Effect.fnUntraced(function* <Op extends Operation>(
   workload: Workload<Op>,
   store: () => Answer,
@@ -58,22 +50,19 @@ const measure = Effect.fnUntraced(function* <Op extends Operation>(
   const pairs = Array.from({ length: runs }, () => [judged(few), judged([many])] as const)
   const [first, second] = [median(pairs.map(([one]) => one)), median(pairs.map(([, one]) => one))]
   const ratio = second / first
-  yield* Console.log(
-    row(workload.name, Words.percent(fraction), `${first.toFixed(0)} ms`, `${second.toFixed(0)} ms`, ratio.toFixed(1))
-  )
-  return ratio <= limit
+  if (!(ratio <= limit))
+    yield* reportFailure(`${workload.name}: ${ratio.toFixed(1)} times as long; the limit is ${limit}`)
+  return [workload.name, Words.percent(fraction), `${first.toFixed(0)} ms`, `${second.toFixed(0)} ms`, ratio.toFixed(1)]
 })
 
-const main = Effect.gen(function* () {
-  yield* Console.log(row("operations", "in doubt", String(short), String(short * times), "times"))
-  const met: Array<boolean> = []
-  for (const fraction of [0, 0.01]) {
-    met.push(yield* measure(kafka(), Stores.logs, fraction))
-    met.push(yield* measure(linKv, Stores.registers, fraction))
-    met.push(yield* measure(txnRwRegister(), Stores.transactions, fraction))
-    met.push(yield* measure(txnListAppend(), Stores.transactions, fraction))
-  }
-  if (met.includes(false)) process.exitCode = 1
-})
+const main = printTable(
+  ["workload", "indeterminate", `${short} operations`, `${short * times} operations`, "ratio"],
+  [0, 0.01].flatMap((fraction) => [
+    measure(kafka(), Stores.logs, fraction),
+    measure(linKv, Stores.registers, fraction),
+    measure(txnRwRegister(), Stores.transactions, fraction),
+    measure(txnListAppend(), Stores.transactions, fraction)
+  ])
+)
 
-main.pipe(NodeRuntime.runMain)
+NodeRuntime.runMain(main)

@@ -1,11 +1,13 @@
 /**
- * Searches nodes with planted bugs, and their correct twins. `npm run bench:search -- [SECONDS] [PATTERN]` prints a table: the
+ * Searches nodes with planted bugs, and their correct twins. `npm run bench -- search [SECONDS] [PATTERN]` prints a table: the
  * twins are searched for SECONDS (default: as long as the wrong nodes may be), and PATTERN selects files.
  */
 import { spawnSync } from "node:child_process"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
+import * as Effect from "effect/Effect"
+import { printTable } from "../Results.ts"
 
 const network = "partition,one-way,loss,duplicate,reorder,pause"
 const bugs = [
@@ -21,26 +23,35 @@ const [twinSeconds, pattern = ""] = process.argv.slice(2)
 const execute = (...args: ReadonlyArray<string>) =>
   spawnSync(process.execPath, ["dist/maelstrom-gossip.cjs", ...args], { encoding: "utf8" })
 
-console.log(
-  "| node | found in run | requests | shrunk in runs | seconds | twin passes the script | search of the twin |"
-)
-console.log("|---|---|---|---|---|---|---|")
-for (const [extension, seconds] of Object.entries(budgetSeconds)) {
-  for (const { name, nemesis, workload } of bugs.filter((bug) =>
-    new RegExp(pattern).test(`${bug.name}.${extension}`)
-  )) {
-    const out = mkdtempSync(join(tmpdir(), "bench-search-"))
-    const bin = (twin: string) => ["--bin", `test/tools/search/nodes/${name}.${twin}.${extension}`]
-    const search = (twin: string, ...flags: ReadonlyArray<string>) =>
-      JSON.parse(execute("search", "-w", workload, "--nemesis", nemesis, "--json", ...bin(twin), ...flags).stdout)
-    const startedAt = performance.now()
-    const wrong = search("wrong", "--budget", seconds, "--out", out)
-    const elapsed = Math.round((performance.now() - startedAt) / 1000)
-    const passes = execute("test", "--virtual-time", ...bin("right"), "--script", join(out, "script.json")).status === 0
-    const right = search("right", "--budget", twinSeconds ?? seconds)
-    const found = wrong.found ? [wrong.run, wrong.script.requests.length, wrong.shrink_runs] : ["not found", "", ""]
-    const twin = right.found ? `FAILS: ${right.kind}` : `no failure in ${right.runs} runs`
-    console.log(`| ${[`${name}.${extension}`, ...found, elapsed, passes ? "yes" : "NO", twin].join(" | ")} |`)
-    rmSync(out, { recursive: true })
-  }
+const measure = ({ name, nemesis, workload }: (typeof bugs)[number], extension: string, seconds: string) => {
+  const out = mkdtempSync(join(tmpdir(), "bench-search-"))
+  const bin = (twin: string) => ["--bin", `test/tools/search/nodes/${name}.${twin}.${extension}`]
+  const search = (twin: string, ...flags: ReadonlyArray<string>) =>
+    JSON.parse(execute("search", "-w", workload, "--nemesis", nemesis, "--json", ...bin(twin), ...flags).stdout)
+  const startedAt = performance.now()
+  const wrong = search("wrong", "--budget", seconds, "--out", out)
+  const elapsed = Math.round((performance.now() - startedAt) / 1000)
+  const passes = execute("test", "--virtual-time", ...bin("right"), "--script", join(out, "script.json")).status === 0
+  const right = search("right", "--budget", twinSeconds ?? seconds)
+  const found = wrong.found ? [wrong.run, wrong.script.requests.length, wrong.shrink_runs] : ["not found", "", ""]
+  const twin = right.found ? `FAILS: ${right.kind}` : `no failure in ${right.runs} runs`
+  rmSync(out, { recursive: true })
+  return [`${name}.${extension}`, ...found, elapsed, passes ? "yes" : "NO", twin].map(String)
 }
+
+const rows = Object.entries(budgetSeconds).flatMap(([extension, seconds]) =>
+  bugs
+    .filter(({ name }) => new RegExp(pattern).test(`${name}.${extension}`))
+    .map((bug) => Effect.sync(() => measure(bug, extension, seconds)))
+)
+const head = [
+  "node",
+  "found in run",
+  "requests",
+  "shrunk in runs",
+  "seconds",
+  "twin passes the script",
+  "search of the twin"
+]
+
+Effect.runSync(printTable(head, rows))

@@ -1,7 +1,7 @@
 /**
  * What the benchmark commands share. Progress goes to standard error, the table to standard output.
  *
- * The exit code is 1 if a run has failed. A goal that is not met does not change it.
+ * The exit code is 1 if a run has failed.
  */
 import { statfsSync } from "node:fs"
 import { availableParallelism, cpus, tmpdir } from "node:os"
@@ -12,8 +12,26 @@ import * as Effect from "effect/Effect"
 import * as Logger from "effect/Logger"
 import type * as Scope from "effect/Scope"
 import * as Flag from "effect/cli/Flag"
-import { type Run, RunFailed, supervise } from "./Processes.ts"
-import { formatSample, type Sample } from "./Table.ts"
+import { formatNumber, formatRuns, reportFailure } from "../Results.ts"
+import * as Markdown from "../tables/Markdown.ts"
+import { indices, type Run, RunFailed, supervise } from "./Processes.ts"
+
+/** What one run has measured, by the id of its row. */
+export type Sample = Readonly<Record<string, number>>
+
+export interface Row {
+  readonly id: string
+  readonly label: string
+}
+
+/** Something to measure. Each run gives one value for each of its rows. */
+export interface Scenario<Options> {
+  /** For `--only`. */
+  readonly name: string
+  readonly rows: (options: Options) => ReadonlyArray<Row>
+  /** A sample has `timeouts` above 0 if a deadline has cut the run short. */
+  readonly run: (options: Options) => Run<Sample>
+}
 
 export const positive = (flag: Flag.Flag<number>, fallback: number, description: string) =>
   flag.pipe(
@@ -47,11 +65,10 @@ export const flags = {
   seconds: positive(Flag.Finite("seconds"), 10, "How long the load of a run lasts")
 }
 
-const reportFailure = (message: string) =>
-  Effect.suspend(() => {
-    process.exitCode = 1
-    return Console.error(message)
-  })
+const formatSample = (sample: Sample): string =>
+  Object.entries(sample)
+    .map(([id, value]) => `${id} ${formatNumber(value)}`)
+    .join(", ")
 
 /** Carries out one run. If it fails, the result is empty and the other runs go on. */
 export const measure = (title: string, run: Run<Sample>) =>
@@ -60,6 +77,33 @@ export const measure = (title: string, run: Run<Sample>) =>
     Effect.catchDefect((defect) => Effect.fail(new RunFailed({ message: String(defect) }))),
     Effect.catch((error) => Effect.as(reportFailure(`${title} has failed: ${error.message}`), {} satisfies Sample))
   )
+
+/** A run that was cut short at its deadline has measured only a part, so the cell says so. */
+const formatCell = (id: string, samples: ReadonlyArray<Sample>): string => {
+  const timeouts = samples.filter((sample) => (sample["timeouts"] ?? 0) > 0).length
+  const note = timeouts > 0 ? `; ${timeouts} of ${samples.length} runs cut short` : ""
+  return formatRuns(samples.flatMap((sample) => sample[id] ?? [])) + note
+}
+
+/** Runs the scenarios interleaved, and returns the table of their results. */
+export const measureScenarios = Effect.fnUntraced(function* <Options>(
+  scenarios: ReadonlyArray<Scenario<Options>>,
+  options: Options,
+  runs: number
+) {
+  const results = scenarios.map((scenario) => ({ ...scenario, samples: new Array<Sample>() }))
+  for (const index of indices(runs)) {
+    for (const { name, run, samples } of results) {
+      samples.push(yield* measure(`run ${index + 1} of ${runs}, ${name}`, run(options)))
+    }
+  }
+  return Markdown.table(
+    ["scenario", "", "measured"],
+    results.flatMap(({ name, rows, samples }) =>
+      rows(options).map(({ id, label }, index) => [index === 0 ? name : "", label, formatCell(id, samples)])
+    )
+  )
+})
 
 const tmpfsMagic = 0x01021994
 

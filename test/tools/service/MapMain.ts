@@ -1,5 +1,5 @@
 /**
- * `npm run bench:map`: memory, journal, reads and expiry of the map at real size. Linux only.
+ * `npm run bench -- map`: memory, journal, reads and expiry of the map at real size. Linux only.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -9,14 +9,7 @@ import * as Benchmark from "./Benchmark.ts"
 import { expiry } from "./map/Expiry.ts"
 import { overwrites } from "./map/Overwrites.ts"
 import { reads } from "./map/Reads.ts"
-import { indices } from "./Processes.ts"
-import * as Table from "./Table.ts"
 import { keyBytes, valueBytes } from "./Workloads.ts"
-
-const formatRow = (name: string, { goal, id, label }: Table.Row, samples: ReadonlyArray<Table.Sample>) => {
-  const values = samples.flatMap((sample) => sample[id] ?? [])
-  return [name, label, Table.formatRuns(values), Table.formatGoal(goal), Table.formatMet(goal, values)]
-}
 
 const method =
   "The benchmark steps the map's component itself, from the sources: without peers, a transport or the decoding of messages, and in " +
@@ -25,7 +18,7 @@ const method =
   "Processor time is that of the main thread, with its garbage collection."
 
 const command = Command.make(
-  "bench:map",
+  "npm run bench -- map",
   {
     runs: Benchmark.flags.runs,
     scenarios: Benchmark.selection("only", [overwrites, reads, expiry]),
@@ -33,18 +26,7 @@ const command = Command.make(
     rounds: Benchmark.positive(Flag.Int("rounds"), 50, "How often each key is overwritten")
   },
   Effect.fnUntraced(function* ({ runs, scenarios, ...options }) {
-    const results = scenarios.map((scenario) => ({ ...scenario, samples: new Array<Table.Sample>() }))
-    for (const index of indices(runs)) {
-      for (const { name, run, samples } of results) {
-        samples.push(yield* Benchmark.measure(`run ${index + 1} of ${runs}, ${name}`, run(options)))
-      }
-    }
-    const table = Table.formatTable(
-      ["scenario", "", "measured", "goal", "met"],
-      results.flatMap(({ name, rows, samples }) =>
-        rows(options).map((row, index) => formatRow(index === 0 ? name : "", row, samples))
-      )
-    )
+    const table = yield* Benchmark.measureScenarios(scenarios, options, runs)
     yield* Console.log(`${table}\n\n- ${Benchmark.describeSetup(runs).replace(", on loopback", "")}\n- ${method}`)
   })
 )

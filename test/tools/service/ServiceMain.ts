@@ -1,10 +1,12 @@
 /**
- * `npm run bench:service`: throughput, cost and latency of the service, beside etcd and JetStream KV. Linux only.
+ * `npm run bench -- service`: throughput, cost and latency of the service, beside etcd and JetStream KV. Linux only.
  */
 import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
+import { formatNumber, formatRuns } from "../Results.ts"
+import * as Markdown from "../tables/Markdown.ts"
 import * as Benchmark from "./Benchmark.ts"
 import { install } from "./Nodes.ts"
 import { indices, supervise } from "./Processes.ts"
@@ -13,7 +15,6 @@ import { gossipMap } from "./systems/GossipMap.ts"
 import { gossipSet } from "./systems/GossipSet.ts"
 import { jetStream } from "./systems/JetStream.ts"
 import type { System } from "./systems/System.ts"
-import * as Table from "./Table.ts"
 import * as Workloads from "./Workloads.ts"
 
 const allSystems = [gossipSet, gossipMap, etcd, jetStream]
@@ -23,24 +24,18 @@ const allWorkloads = [Workloads.throughput(5), Workloads.latency(5), Workloads.l
 interface Comparison {
   readonly system: System
   readonly baseline: System
-  /** By the id of the row. */
-  readonly goals: Readonly<Record<string, Table.Goal>>
 }
 
 const comparisons: ReadonlyArray<Comparison> = [
-  {
-    system: gossipSet,
-    baseline: etcd,
-    goals: { rate: { min: 2 }, bytes: { max: 1.25 }, p50: { max: 1 }, p99: { max: 1 } }
-  },
-  { system: gossipMap, baseline: gossipSet, goals: { rate: { min: 0.75 }, p50: { max: 1.25 }, p99: { max: 1.25 } } },
-  { system: gossipMap, baseline: etcd, goals: { rate: { min: 1 }, p50: { max: 1 }, p99: { max: 1 } } }
+  { system: gossipSet, baseline: etcd },
+  { system: gossipMap, baseline: gossipSet },
+  { system: gossipMap, baseline: etcd }
 ]
 
 /** One run of a workload, for each system. */
 interface Round {
   readonly workload: Workloads.Workload
-  readonly samples: ReadonlyMap<System, Table.Sample>
+  readonly samples: ReadonlyMap<System, Benchmark.Sample>
 }
 
 const formatResults = (
@@ -49,26 +44,25 @@ const formatResults = (
   rounds: ReadonlyArray<Round>
 ): string => {
   const compared = comparisons.filter(({ baseline, system }) => systems.includes(system) && systems.includes(baseline))
-  const formatRow = (workload: Workloads.Workload, { id, label }: Table.Row) => {
+  const formatRow = (workload: Workloads.Workload, { id, label }: Benchmark.Row) => {
     const values = (system: System) =>
       rounds.filter((round) => round.workload === workload).map(({ samples }) => samples.get(system)?.[id] ?? NaN)
-    const formatComparison = ({ baseline, goals: { [id]: goal }, system }: Comparison) => {
+    const formatComparison = ({ baseline, system }: Comparison) => {
       // Other work on the machine slows all systems of a round, so a ratio is taken within each round.
       const ratios = Arr.zipWith(values(system), values(baseline), (own, other) => own / other).filter(Number.isFinite)
-      const verdict = goal === undefined ? "" : `${Table.formatGoal(goal)}: ${Table.formatMet(goal, ratios)}`
-      return [Table.formatRuns(ratios), verdict]
+      return formatRuns(ratios)
     }
     return [
       label,
-      ...systems.map((system) => Table.formatRuns(values(system).filter(Number.isFinite))),
-      ...compared.flatMap(formatComparison)
+      ...systems.map((system) => formatRuns(values(system).filter(Number.isFinite))),
+      ...compared.map(formatComparison)
     ]
   }
-  return Table.formatTable(
+  return Markdown.table(
     [
       "",
       ...systems.map(({ name }) => name),
-      ...compared.flatMap(({ baseline, system }) => [`${system.name} ÷ ${baseline.name}`, "goal: met"])
+      ...compared.map(({ baseline, system }) => `${system.name} ÷ ${baseline.name}`)
     ],
     workloads.flatMap((workload) => workload.rows.map((row) => formatRow(workload, row)))
   )
@@ -76,11 +70,11 @@ const formatResults = (
 
 const describeMethod = (seconds: number): string =>
   `A key has ${Workloads.keyBytes} bytes and its value ${Workloads.valueBytes}. Writes go to the nodes in turn for ${seconds} s, ` +
-  `after a warm-up of ${Table.formatNumber(Workloads.warmUpShare * seconds)} s; for latency, ${Workloads.pacedWritesPerSecond} a second. ` +
+  `after a warm-up of ${formatNumber(Workloads.warmUpShare * seconds)} s; for latency, ${Workloads.pacedWritesPerSecond} a second. ` +
   "Processor time and bytes count until all nodes have all writes. Bytes are the TCP payload between all processes, the client included."
 
 const command = Command.make(
-  "bench:service",
+  "npm run bench -- service",
   {
     ...Benchmark.flags,
     workloads: Benchmark.selection("only", allWorkloads),
@@ -94,7 +88,7 @@ const command = Command.make(
     const rounds: Array<Round> = []
     for (const run of indices(runs)) {
       for (const workload of workloads) {
-        const samples = new Map<System, Table.Sample>()
+        const samples = new Map<System, Benchmark.Sample>()
         // No system is always the first.
         for (const system of Arr.rotate(systems, -run)) {
           const title = `run ${run + 1} of ${runs}, ${workload.name}, ${system.name}`

@@ -1,5 +1,5 @@
 /**
- * The workloads of `bench:service`. Each run has a new cluster, warms it up, measures, and checks that no write is missing.
+ * The workloads of `npm run bench -- service`. Each run has a new cluster, warms it up, measures, and checks that no write is missing.
  */
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
@@ -7,7 +7,8 @@ import { nowMs } from "./Clock.ts"
 import { inFlight, saturate } from "./Load.ts"
 import { concurrently, indices, poll, type Run, RunFailed, within } from "./Processes.ts"
 import type { Cluster, StartOptions, System } from "./systems/System.ts"
-import { quantile, type Row, type Sample } from "./Table.ts"
+import { quantile } from "../Results.ts"
+import type { Row, Sample } from "./Benchmark.ts"
 import * as Usage from "./Usage.ts"
 
 export interface Options {

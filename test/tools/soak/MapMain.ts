@@ -26,7 +26,7 @@ const flags = {
 const progressInterval = 100
 
 const soak = Command.make(
-  "soak:map",
+  "npm run soak -- map",
   flags,
   Effect.fnUntraced(function* ({ first, seeds }) {
     let failed = 0

@@ -1,5 +1,5 @@
 /**
- * Searches the project's own nodes for 10,000 runs, under every fault that they promise to survive. `npm run soak:search -- [FLAGS]`
+ * Searches the project's own nodes for 10,000 runs, under every fault that they promise to survive. `npm run soak -- search [FLAGS]`
  * passes the flags on to `search`. It prints what each search found, and exits with code 1 if one found a failure.
  */
 import { spawnSync } from "node:child_process"

@@ -2,7 +2,8 @@
  * Markdown tables, laid out as the formatter would.
  */
 
-type Row = ReadonlyArray<string>
+/** The cells of a row. */
+export type Row = ReadonlyArray<string>
 
 /** A table. */
 export const table = (head: Row, rows: ReadonlyArray<Row>): string => {

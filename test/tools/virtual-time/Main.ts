@@ -1,10 +1,11 @@
 /**
- * Compares `test` in virtual and in real time: `npm run bench:virtual-time -- WORKLOAD:FILE...`.
+ * Compares `test` in virtual and in real time: `npm run bench -- virtual-time WORKLOAD:FILE...`.
  *
  * For `NAME.wasm`, the native build `NAME` runs in real time. The runs in real time mostly wait, so they run together.
  */
 import { execFile } from "node:child_process"
 import * as Effect from "effect/Effect"
+import { median, printTable } from "../Results.ts"
 
 const flags = "--node-count 5 --time-limit 30 --rate 10 --latency 20 --nemesis partition --json".split(" ")
 const repeats = 10
@@ -36,17 +37,19 @@ const main = Effect.gen(function* () {
       ),
     { concurrency: "unbounded" }
   )
-  console.log("| node | real s | virtual s | times as fast | identical runs | real: verdict, messages | virtual |")
-  for (const { file, real, workload } of inRealTime) {
-    // Each command runs its seed twice, and warns if the two differ.
-    const runs = yield* Effect.replicateEffect(test(workload, file, "--virtual-time"), repeats / 2)
-    const seconds = runs.map((run) => run.seconds).toSorted((a, b) => a - b)[Math.floor(runs.length / 2)] ?? NaN
-    const first = runs[0]?.stdout ?? ""
-    const identical = runs.filter(({ stderr, stdout }) => stdout === first && !stderr.includes("not deterministic"))
-    const times = [real.seconds, seconds, real.seconds / seconds].map((value) => value.toFixed(1))
-    const cells = [file, ...times, `${2 * identical.length} of ${repeats}`, summarize(real.stdout), summarize(first)]
-    console.log(`| ${cells.join(" | ")} |`)
-  }
+  const rows = inRealTime.map(
+    Effect.fnUntraced(function* ({ file, real, workload }) {
+      // Each command runs its seed twice, and warns if the two differ.
+      const runs = yield* Effect.replicateEffect(test(workload, file, "--virtual-time"), repeats / 2)
+      const seconds = median(runs.map((run) => run.seconds))
+      const first = runs[0]?.stdout ?? ""
+      const identical = runs.filter(({ stderr, stdout }) => stdout === first && !stderr.includes("not deterministic"))
+      const times = [real.seconds, seconds, real.seconds / seconds].map((value) => value.toFixed(1))
+      return [file, ...times, `${2 * identical.length} of ${repeats}`, summarize(real.stdout), summarize(first)]
+    })
+  )
+  const head = ["node", "real s", "virtual s", "times as fast", "identical runs", "real: verdict, messages", "virtual"]
+  yield* printTable(head, rows)
 })
 
 void Effect.runPromise(main)

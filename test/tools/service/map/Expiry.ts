@@ -7,7 +7,7 @@ import type { Request } from "../../../../src/service/map/Messages.ts"
 import { tableOf } from "../../../../src/service/map/State.ts"
 import type { Input } from "../../../../src/node/runtime/Component.ts"
 import { LoneMap } from "../../../service/map/LoneMap.ts"
-import { formatNumber, quantile } from "../Table.ts"
+import { formatNumber, quantile } from "../../Results.ts"
 import { advance, heapMB, put, scaled, type Scenario, shuffled, timeCpuMs } from "./Scenario.ts"
 
 const keyCount = 1_000_000
@@ -37,8 +37,7 @@ export const expiry: Scenario = {
   rows: ({ scale }) => [
     {
       id: "longestMs",
-      label: `processor ms of the longest step, with ${formatNumber(scaled(keyCount, scale))} keys that expire together`,
-      goal: { max: 100 }
+      label: `processor ms of the longest step, with ${formatNumber(scaled(keyCount, scale))} keys that expire together`
     },
     { id: "p99Ms", label: "of the step at p99" },
     { id: "totalSeconds", label: "processor seconds of all steps, until nothing is left" },

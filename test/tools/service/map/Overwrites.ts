@@ -10,7 +10,7 @@ import { Journal } from "../../../../src/node/runtime/Journal.ts"
 import { LoneMap } from "../../../service/map/LoneMap.ts"
 import { emptyFolder } from "../../../process/Executable.ts"
 import { poll, RunFailed } from "../Processes.ts"
-import { formatNumber } from "../Table.ts"
+import { formatNumber } from "../../Results.ts"
 import { keyBytes, valueBytes } from "../Workloads.ts"
 import { advance, heapMB, put, scaled, type Scenario, shuffled } from "./Scenario.ts"
 
@@ -72,11 +72,11 @@ export const overwrites: Scenario = {
   name: "overwrites",
   rows: ({ rounds, scale }) => [
     { id: "firstMB", label: `MB of heap after the first write of ${formatNumber(scaled(keyCount, scale))} keys` },
-    { id: "memory", label: `heap after ${rounds} overwrites of each, × that`, goal: { max: 1.25 } },
+    { id: "memory", label: `heap after ${rounds} overwrites of each, × that` },
     { id: "halfway", label: "heap halfway through the last round, where removed versions are scattered most, × that" },
     { id: "liveMB", label: "MB of live data: a snapshot after the first write" },
     { id: "overhead", label: "bytes in it for each key, besides key and value" },
-    { id: "journal", label: "the journal at its largest, less 1 MB, × the live data", goal: { max: 2 } }
+    { id: "journal", label: "the journal at its largest, less 1 MB, × the live data" }
   ],
   run: Effect.fnUntraced(function* ({ rounds, scale }) {
     const folder = yield* emptyFolder

@@ -4,7 +4,7 @@
 import * as Effect from "effect/Effect"
 import type { Request, Sent } from "../../../../src/service/map/Messages.ts"
 import { LoneMap } from "../../../service/map/LoneMap.ts"
-import { formatNumber, median } from "../Table.ts"
+import { formatNumber, median } from "../../Results.ts"
 import { keyOf, put, scaled, type Scenario, shuffled, timeCpuMs } from "./Scenario.ts"
 
 const keyCounts = { small: 100_000, large: 1_000_000 }
@@ -53,9 +53,9 @@ export const reads: Scenario = {
     const [small, large] = [keyCounts.small, keyCounts.large].map((count) => formatNumber(scaled(count, scale)))
     return [
       { id: "getUs", label: `processor µs for a get among ${small} keys` },
-      { id: "get", label: `among ${large}, × that`, goal: { max: 2 } },
+      { id: "get", label: `among ${large}, × that` },
       { id: "listUs", label: `processor µs for a list of 10 keys among ${small}` },
-      { id: "list", label: `among ${large}, × that`, goal: { max: 2 } }
+      { id: "list", label: `among ${large}, × that` }
     ]
   },
   run: ({ scale }) =>

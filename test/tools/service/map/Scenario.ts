@@ -1,11 +1,11 @@
 /**
- * A scenario of `bench:map`, and the keys that scenarios share.
+ * A scenario of `npm run bench -- map`, and the keys that scenarios share.
  */
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import type { LoneMap } from "../../../service/map/LoneMap.ts"
-import { indices, type Run } from "../Processes.ts"
-import type { Row, Sample } from "../Table.ts"
+import { indices } from "../Processes.ts"
+import type * as Benchmark from "../Benchmark.ts"
 import { mainThreadCpuMs } from "../Usage.ts"
 import { keyBytes, valueBytes } from "../Workloads.ts"
 
@@ -16,12 +16,7 @@ export interface Options {
   readonly rounds: number
 }
 
-export interface Scenario {
-  /** For `--only`. */
-  readonly name: string
-  readonly rows: (options: Options) => ReadonlyArray<Row>
-  readonly run: (options: Options) => Run<Sample>
-}
+export type Scenario = Benchmark.Scenario<Options>
 
 /** A number of keys at a scale. It is a multiple of ten, so that each prefix without the last digit has ten keys. */
 export const scaled = (count: number, scale: number): number => 10 * Math.ceil((count * scale) / 10)

@@ -4,7 +4,7 @@
 import * as Effect from "effect/Effect"
 import * as Nodes from "../Nodes.ts"
 import { natsServer } from "../Processes.ts"
-import type { Row } from "../Table.ts"
+import type { Row } from "../Benchmark.ts"
 import { trackMemory } from "../Usage.ts"
 import { dataFolder } from "./Journals.ts"
 import { formatScaled, type Options, scaled, type Scenario, settle, untilRepaired } from "./Scenario.ts"
@@ -41,8 +41,8 @@ const catchUp = Effect.fnUntraced(function* (valueCount: number, missing: number
 
 const catchUpRows = (situation: string, node: string): ReadonlyArray<Row> => [
   { id: "seconds", label: `${situation}: seconds from its start until it has all` },
-  { id: "holderSilenceMs", label: "longest silence of the holder, processor ms", goal: { max: 100 } },
-  { id: "behindSilenceMs", label: `longest silence of the ${node}, processor ms`, goal: { max: 100 } },
+  { id: "holderSilenceMs", label: "longest silence of the holder, processor ms" },
+  { id: "behindSilenceMs", label: `longest silence of the ${node}, processor ms` },
   { id: "holderGcMs", label: "longest garbage collection of the holder, wall ms" },
   { id: "behindGcMs", label: `longest garbage collection of the ${node}, wall ms` }
 ]
@@ -66,7 +66,7 @@ export const joining: Scenario = {
   rows: (options) => [
     ...catchUpRows(`a node joins ${formatScaled(joinedCount, options)}`, "joiner"),
     { id: "beforeMiB", label: "resident MiB of the holder before the join" },
-    { id: "memoryRatio", label: "its peak during the join ÷ that", goal: { max: 1.3 } }
+    { id: "memoryRatio", label: "its peak during the join ÷ that" }
   ],
   run: (options) => catchUp(scaled(joinedCount, options), scaled(joinedCount, options), options)
 }

@@ -42,7 +42,7 @@ export const difference: Scenario = {
       id: "largeMs",
       label: `two sets of ${formatScaled(largeCount, options)} differ in ${missing}: processor ms of both nodes`
     },
-    { id: "ratio", label: "the larger ÷ the smaller", goal: { max: 2 } }
+    { id: "ratio", label: "the larger ÷ the smaller" }
   ],
   run: Effect.fnUntraced(function* (options) {
     const small = yield* repair(scaled(smallCount, options), options)

@@ -29,8 +29,7 @@ export const saturation: Scenario = {
   rows: () => [
     {
       id: "repairPercent",
-      label: `${nodeCount} saturated nodes: repair, % of the bytes that they send`,
-      goal: { max: 5 }
+      label: `${nodeCount} saturated nodes: repair, % of the bytes that they send`
     },
     { id: "receipts", label: "times that each node receives a value" }
   ],

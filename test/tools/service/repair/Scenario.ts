@@ -1,12 +1,13 @@
 /**
- * A scenario of `bench:repair`, and the steps that scenarios share.
+ * A scenario of `npm run bench -- repair`, and the steps that scenarios share.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import { nowMs } from "../Clock.ts"
 import type { Client } from "../Nodes.ts"
-import { poll, type Run, within } from "../Processes.ts"
-import { formatNumber, type Row, type Sample } from "../Table.ts"
+import { poll, within } from "../Processes.ts"
+import { formatNumber } from "../../Results.ts"
+import type * as Benchmark from "../Benchmark.ts"
 import { untilIdle } from "../Usage.ts"
 
 export interface Options {
@@ -18,13 +19,7 @@ export interface Options {
   readonly deadlineSeconds: number
 }
 
-export interface Scenario {
-  /** For `--only`. */
-  readonly name: string
-  readonly rows: (options: Options) => ReadonlyArray<Row>
-  /** A sample has `timeouts` above 0 if the deadline has cut the run short. */
-  readonly run: (options: Options) => Run<Sample>
-}
+export type Scenario = Benchmark.Scenario<Options>
 
 export const scaled = (count: number, { scale }: Options): number => Math.ceil(count * scale)
 

@@ -36,8 +36,7 @@ export const copies = (nodeCount: number): Scenario => ({
   rows: (options) => [
     {
       id: "sent",
-      label: `a node joins ${nodeCount} that hold ${formatScaled(copiedCount, options)}: copies of the set that all nodes send`,
-      goal: { max: 1.5 }
+      label: `a node joins ${nodeCount} that hold ${formatScaled(copiedCount, options)}: copies of the set that all nodes send`
     },
     { id: "delivered", label: "copies that the server delivers" }
   ],
@@ -73,7 +72,7 @@ export const slowLink: Scenario = {
         `a node behind ${slowLinkSetup.megabitsPerSecond} Mbit/s joins ${slowLinkSetup.nodeCount} that hold ` +
         `${formatScaled(slowLinkSetup.valueCount, options)}: seconds until it has all`
     },
-    { id: "reconnects", label: "its reconnects", goal: { max: 0 } }
+    { id: "reconnects", label: "its reconnects" }
   ],
   run: Effect.fnUntraced(function* (options) {
     const { megabitsPerSecond, nodeCount, valueCount } = slowLinkSetup

@@ -1,0 +1,58 @@
+/**
+ * Runs a benchmark or a soak test by name: `npm run bench -- NAME ARGUMENTS`, `npm run soak -- NAME ARGUMENTS`. Without
+ * a name, it runs the first of the list.
+ */
+import { spawnSync } from "node:child_process"
+import process from "node:process"
+
+/**
+ * @typedef {object} Tool
+ * @property {string} about
+ * @property {string} files The program, then those that it spawns; relative to this folder.
+ * @property {boolean} [builds] Whether the executable is built first.
+ */
+
+/** @type {Readonly<Record<string, Readonly<Record<string, Tool>>>>} */
+const lists = {
+  // prettier-ignore
+  bench: {
+    node: { about: "speed and memory of the node and the simulator", files: "bench/Main.ts bench/Bare.ts bench/EchoNode.ts bench/Router.ts", builds: true },
+    http: { about: "requests per second at the HTTP port", files: "http/Main.ts", builds: true },
+    map: { about: "the map's memory, journal, reads and expiry", files: "service/MapMain.ts" },
+    repair: { about: "what repair costs, on NATS", files: "service/RepairMain.ts" },
+    service: { about: "throughput and latency, beside etcd and JetStream KV", files: "service/ServiceMain.ts service/Member.ts" },
+    trials: { about: "recovery from kills, pauses and partitions, on NATS", files: "../nats/Main.ts", builds: true },
+    search: { about: "how soon search finds planted bugs", files: "search/Main.ts", builds: true },
+    "virtual-time": { about: "the nodes that you name, in real and in virtual time", files: "virtual-time/Main.ts" },
+    judging: { about: "how the time to judge a history grows with its length", files: "judging/Main.ts" }
+  },
+  // prettier-ignore
+  soak: {
+    gossip: { about: "many seeds of every profile under every fault", files: "soak/Main.ts soak/Worker.ts" },
+    map: { about: "the map in random clusters under random faults", files: "soak/MapMain.ts" },
+    search: { about: "search on the project's own nodes", files: "soak/SearchMain.ts", builds: true }
+  }
+}
+
+const bundleAndRun = "src/build/Run.mjs"
+
+const [node = "", , list = "", ...given] = process.argv
+const tools = new Map(Object.entries(lists[list] ?? {}))
+const [first = ""] = tools.keys()
+const [name = "", ...args] = given[0]?.startsWith("-") === false ? given : [first, ...given]
+const tool = tools.get(name)
+
+if (tool === undefined) {
+  const choices = [...tools].map(([known, { about }]) => `  ${known.padEnd(14)}${about}`)
+  console.error([`There is no "${name}". Use npm run ${list} -- NAME, with one of:`, ...choices].join("\n"))
+  process.exit(2)
+}
+
+if (tool.builds === true) {
+  const { status } = spawnSync(node, [bundleAndRun, "src/build/Main.ts"], { stdio: "inherit" })
+  if (status !== 0) process.exit(1)
+}
+
+// The tool runs in this process, so that signals reach it and it can stop the servers that it started.
+process.argv = [node, bundleAndRun, ...tool.files.split(" ").map((file) => `test/tools/${file}`), ...args]
+await import("../../src/build/Run.mjs")
