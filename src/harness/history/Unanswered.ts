@@ -1,17 +1,16 @@
 /**
  * Diagnoses client timeouts. Often the node did write a reply, but a malformed or late one.
  */
-import * as Result from "effect/Result"
 import { print } from "../../node/protocol/JsonText.ts"
 import { keepDigits } from "../../node/protocol/Literals.ts"
-import * as Wire from "../../node/protocol/Wire.ts"
 import type { History, Operation, Transmission } from "./History.ts"
+import { bodyOf } from "./Transmissions.ts"
 
 /** The `reason` of an operation that timed out. */
 export const timedOut = "no answer in time"
 
-const bodyOf = ({ text }: Transmission): Wire.RawBody =>
-  Result.match(Wire.envelope(keepDigits(text)), { onFailure: () => ({}), onSuccess: ({ body }) => body })
+/** Ids are compared digit by digit, because a node may have written `1.0` for `1`. */
+const exactBodyOf = ({ text }: Transmission) => bodyOf({ text: keepDigits(text) })
 
 /**
  * What the node did instead of replying properly, phrased to follow its name; undefined if the history shows no such
@@ -29,8 +28,8 @@ export const explainRequest = (
   }
   const answer = later.find(({ dest }) => dest === client)
   if (answer !== undefined) {
-    const { in_reply_to: replied } = bodyOf(answer)
-    const { msg_id: asked } = bodyOf(request)
+    const { in_reply_to: replied } = exactBodyOf(answer)
+    const { msg_id: asked } = exactBodyOf(request)
     if (replied === asked) return undefined
     const has = replied === undefined ? "without in_reply_to" : `with in_reply_to ${print(replied)}`
     return `wrote ${answer.type} ${has}, which must be ${print(asked)}, the msg_id of the request`
@@ -63,7 +62,7 @@ export const firstLateReply = ({
   for (const answer of transmissions) {
     const request = requests.get(answer.dest)
     if (request === undefined || answer.sent < (timeouts.get(answer.dest) ?? 0)) continue
-    if (bodyOf(answer)["in_reply_to"] === bodyOf(request)["msg_id"]) return { request, answer }
+    if (exactBodyOf(answer)["in_reply_to"] === exactBodyOf(request)["msg_id"]) return { request, answer }
   }
   return undefined
 }

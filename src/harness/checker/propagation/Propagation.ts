@@ -10,11 +10,11 @@
  * @since 0.1.0
  */
 import * as Arr from "effect/Array"
-import * as Result from "effect/Result"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, key, type Value } from "../../../node/protocol/Value.ts"
-import * as Wire from "../../../node/protocol/Wire.ts"
 import type { History, Transmission } from "../../history/History.ts"
+import { bodyOf, readAt } from "../../history/Transmissions.ts"
+import { trace } from "./Trace.ts"
 
 /**
  * The first delivery of a value to a node.
@@ -78,17 +78,14 @@ export interface Carriage {
   readonly values: ReadonlyArray<{ readonly id: string; readonly value: Value }>
 }
 
-const bodyOf = (line: string): Wire.RawBody =>
-  Result.match(Wire.envelope(line), { onFailure: () => ({}), onSuccess: ({ body }) => body })
-
 /**
  * The values that a message carries.
  *
  * @category getters
  * @since 0.1.0
  */
-export const valuesOf = ({ text }: Transmission): ReadonlyArray<Value> => {
-  const { message, messages } = bodyOf(text)
+export const valuesOf = (transmission: Transmission): ReadonlyArray<Value> => {
+  const { message, messages } = bodyOf(transmission)
   const list: ReadonlyArray<unknown> = Array.isArray(messages) ? messages : []
   const all = message === undefined ? list : [...list, message]
   return areValues(all) ? all : []
@@ -106,11 +103,11 @@ const findRefused = (transmissions: ReadonlyArray<Transmission>): ReadonlySet<Tr
   const byLink = Arr.groupBy(transmissions, ({ dest, src }) => linkKey(src, dest))
   return new Set(
     errors.flatMap((error) => {
-      const id = bodyOf(error.text)["in_reply_to"]
+      const id = bodyOf(error)["in_reply_to"]
       if (id === undefined) return []
       // A node reuses ids after amnesia, so the error answers the latest message with this id.
       const answered = byLink[linkKey(error.dest, error.src)]?.findLast(
-        (other) => other.fate._tag === "Delivered" && other.fate.at <= error.sent && bodyOf(other.text)["msg_id"] === id
+        (other) => other.fate._tag === "Delivered" && other.fate.at <= error.sent && bodyOf(other)["msg_id"] === id
       )
       return answered === undefined ? [] : [answered]
     })
@@ -130,41 +127,31 @@ export const carriages = ({ nodes, transmissions }: History): ReadonlyArray<Carr
     const fromClient = !isNode.has(transmission.src)
     if (!isNode.has(transmission.dest) || (fromClient && transmission.type !== "broadcast")) return []
     const values = valuesOf(transmission).map((value) => ({ id: key(value), value }))
-    const { fate } = transmission
-    const arrived = fate._tag === "Delivered" && !isRefused.has(transmission) ? (fate.read ?? fate.at) : Infinity
+    const arrived = isRefused.has(transmission) ? Infinity : (readAt(transmission) ?? Infinity)
     return values.length === 0 ? [] : [{ transmission, arrived, fromClient, values }]
   })
 }
 
-interface MutableCourse {
-  readonly value: Value
-  start: number
-  readonly lessons: Map<NodeId, Lesson>
-  carried: number
-}
+/** A carrying message, as the tracer sees it. */
+const arrivalOf = ({ arrived, fromClient, transmission: { dest, src, type } }: Carriage) => ({
+  from: src,
+  to: dest,
+  at: arrived,
+  isFromClient: fromClient,
+  type
+})
 
-const traceValues = (carried: ReadonlyArray<Carriage>): ReadonlyMap<string, Course> => {
-  const found = new Map<string, MutableCourse>()
-  for (const { fromClient, values } of carried) {
-    for (const { id, value } of values) {
-      const course = found.get(id) ?? { value, start: Infinity, lessons: new Map(), carried: 0 }
-      found.set(id, course)
-      if (!fromClient) course.carried++
-    }
+/** The course of a value, from all messages that carry it. */
+const courseOf = (value: Value, carriers: ReadonlyArray<ReturnType<typeof arrivalOf>>): Course => {
+  const deliveries = trace(carriers, { carries: ({ at }) => at < Infinity })
+  return {
+    value,
+    start: deliveries[0]?.arrival.at ?? Infinity,
+    lessons: new Map(
+      deliveries.map(({ arrival: { at, from, to, type }, hop }) => [to, { node: to, from, at, how: type, hop }])
+    ),
+    carried: Arr.countBy(carriers, ({ isFromClient }) => !isFromClient)
   }
-  const delivered = carried.filter((message) => message.arrived < Infinity)
-  for (const message of delivered.toSorted((a, b) => a.arrived - b.arrived)) {
-    const { dest: node, src: from, type: how } = message.transmission
-    const at = message.arrived
-    for (const { id } of message.values) {
-      const course = found.get(id)
-      if (course === undefined || course.lessons.has(node)) continue
-      course.start = Math.min(course.start, at)
-      const hop = message.fromClient ? 0 : (course.lessons.get(from)?.hop ?? 0) + 1
-      course.lessons.set(node, { node, from, at, how, hop })
-    }
-  }
-  return found
 }
 
 /**
@@ -175,7 +162,19 @@ const traceValues = (carried: ReadonlyArray<Carriage>): ReadonlyMap<string, Cour
  */
 export const courses = (history: History): Courses => {
   const messages = carriages(history)
-  return { byKey: traceValues(messages), carriers: messages.filter(({ fromClient }) => !fromClient).length }
+  const byValue = new Map<string, { readonly value: Value; readonly carriers: Array<ReturnType<typeof arrivalOf>> }>()
+  for (const message of messages) {
+    const arrival = arrivalOf(message)
+    for (const { id, value } of message.values) {
+      const found = byValue.get(id)
+      if (found === undefined) byValue.set(id, { value, carriers: [arrival] })
+      else found.carriers.push(arrival)
+    }
+  }
+  return {
+    byKey: new Map([...byValue].map(([id, { carriers, value }]) => [id, courseOf(value, carriers)])),
+    carriers: Arr.countBy(messages, ({ fromClient }) => !fromClient)
+  }
 }
 
 /**

@@ -9,6 +9,7 @@
  * @since 0.1.0
  */
 import { type Course, type Courses, started } from "./Propagation.ts"
+import { convergedAt, isDisturbed } from "./Trace.ts"
 import type { FaultPeriod, History } from "../../history/History.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -137,21 +138,21 @@ const isPartition = ({ fault }: FaultPeriod): boolean =>
  * @since 0.1.0
  */
 export const healings = (courses: Courses, { faults, nodes }: History): ReadonlyArray<Healing> => {
-  const spread = started(courses).map((course) => ({
+  // A course has only first deliveries, so a node that forgets a value later still counts as having it.
+  const values = started(courses).map((course) => ({
     start: course.start,
-    end: course.lessons.size < nodes.length ? Infinity : lastDeliveryAt(course)
+    gaps: [{ from: course.start, to: course.lessons.size < nodes.length ? Infinity : lastDeliveryAt(course) }]
   }))
   return faults
     .filter(isPartition)
     .map((period): Healing => {
       const { to } = period
-      const convergedAt = spread.reduce((latest, { end, start }) => (start <= to ? Math.max(latest, end) : latest), to)
-      const undisturbed = faults.every((other) => other === period || other.to <= to || other.from >= convergedAt)
+      const converged = convergedAt(values, to)
       return {
         fault: descriptorOf(period.fault).name,
         at: to,
-        after: convergedAt === Infinity ? null : convergedAt - to,
-        undisturbed
+        after: converged === Infinity ? null : converged - to,
+        undisturbed: !isDisturbed(period, faults, converged)
       }
     })
     .toSorted((a, b) => a.at - b.at)

@@ -9,7 +9,8 @@
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { History, Operation, Transmission } from "../../history/History.ts"
-import { bodyOf, callKey, isCopy, readAt } from "./Messages.ts"
+import { bodyOf, readAt } from "../../history/Transmissions.ts"
+import { callKey, isCopy } from "./Messages.ts"
 
 /** The messages of each operation, and the reverse. */
 export interface Attribution {

@@ -1,25 +1,11 @@
 /**
  * Small questions about one message of a history.
  */
-import * as Result from "effect/Result"
-import * as Wire from "../../../node/protocol/Wire.ts"
 import { number } from "../../../node/text/Words.ts"
 import type { Transmission } from "../../history/History.ts"
 
 /** Formats a time in ms. */
 export const ms = (time: number): string => `${number(time)} ms`
-
-/** Parses the body of a message; empty if it has none. */
-export const bodyOf = ({ text }: Transmission): Wire.RawBody =>
-  Result.match(Wire.envelope(text), { onFailure: () => ({}), onSuccess: ({ body }) => body })
-
-/** When the receiver read a message; undefined if it never did. */
-export const readAt = ({ fate }: Transmission): number | undefined =>
-  fate._tag === "Delivered" ? (fate.read ?? fate.at) : undefined
-
-/** When a message was read or dropped; when it was sent if it is still in flight. */
-export const endedAt = (message: Transmission): number =>
-  readAt(message) ?? (message.fate._tag === "Dropped" ? message.fate.at : message.sent)
 
 /** Identifies a request among servers by its sender, its receiver and its `msg_id`. */
 export const callKey = (caller: string, callee: string, id: unknown): string => JSON.stringify([caller, callee, id])

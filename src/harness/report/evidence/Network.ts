@@ -6,8 +6,9 @@ import { key } from "../../../node/protocol/Value.ts"
 import { list } from "../../../node/text/Words.ts"
 import { causeOf } from "../../checker/Failures.ts"
 import { betweenServers, type Operation, type Transmission } from "../../history/History.ts"
+import { bodyOf, endedAt, readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
-import { bodyOf, endedAt, formatDrop, ms, nameOf, readAt } from "./Messages.ts"
+import { formatDrop, ms, nameOf } from "./Messages.ts"
 
 /** How many operations of a finding get a note on each topic. */
 const maxNotes = 2

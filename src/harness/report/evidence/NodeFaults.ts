@@ -6,8 +6,9 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 import { offsetAfter } from "../../faults/Clock.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { FaultPeriod, History, Operation } from "../../history/History.ts"
+import { readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
-import { ms, readAt } from "./Messages.ts"
+import { ms } from "./Messages.ts"
 
 /** What a fault did to a node, phrased to follow its name; undefined if it did not end the node's process. */
 export const describeCrash = ({ fault }: FaultPeriod): string | undefined => {

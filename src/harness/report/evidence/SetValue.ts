@@ -10,9 +10,11 @@ import * as Predicate from "effect/Predicate"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, isComposite, key, type Value } from "../../../node/protocol/Value.ts"
 import { abbreviate, number } from "../../../node/text/Words.ts"
+import { trace } from "../../checker/propagation/Trace.ts"
 import { betweenServers, type History, type Operation, type Transmission } from "../../history/History.ts"
+import { bodyOf, endedAt, readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
-import { bodyOf, endedAt, formatDrop, ms, readAt } from "./Messages.ts"
+import { formatDrop, ms } from "./Messages.ts"
 import { describeCrash, firstCrash } from "./NodeFaults.ts"
 
 const maxDepth = 8
@@ -82,19 +84,29 @@ interface Flow {
 /** Follows a value from the node that a client gave it to. */
 const follow = (history: History, origin: NodeId, since: number, carries: (message: Transmission) => boolean): Flow => {
   const isBetweenServers = betweenServers(history)
-  const deliveries = new Map<NodeId, Transmission>()
-  const drops: Array<Transmission> = []
-  const has = (node: NodeId, at: number) => {
+  const messages = history.transmissions.filter(
+    (one) => one.sent >= since && one.dest !== origin && isBetweenServers(one)
+  )
+  // A part of a message may equal the value by chance, so it counts only if the sender had the value by then.
+  const passesOn = (message: Transmission, senderLearnedAt: number) =>
+    (message.src === origin || senderLearnedAt <= message.sent) && carries(message)
+  const arrivals = messages.flatMap((message) => {
+    const at = readAt(message)
+    return at === undefined ? [] : [{ from: message.src, to: message.dest, at, message }]
+  })
+  const deliveries = new Map(
+    trace(arrivals, { carries: ({ message }, senderLearnedAt) => passesOn(message, senderLearnedAt) })
+      .map(({ arrival }) => arrival.message)
+      .toSorted((a, b) => a.id - b.id)
+      .map((message) => [message.dest, message])
+  )
+  const learnedAt = (node: NodeId) => {
     const delivery = deliveries.get(node)
-    return node === origin || (delivery !== undefined && endedAt(delivery) <= at)
+    return delivery === undefined ? Infinity : endedAt(delivery)
   }
-  for (const message of history.transmissions) {
-    const { dest, sent, src } = message
-    if (sent < since || !isBetweenServers(message) || !has(src, sent) || has(dest, endedAt(message))) continue
-    if (!carries(message)) continue
-    if (readAt(message) === undefined) drops.push(message)
-    else deliveries.set(dest, message)
-  }
+  const drops = messages.filter(
+    (one) => readAt(one) === undefined && learnedAt(one.dest) > endedAt(one) && passesOn(one, learnedAt(one.src))
+  )
   return { deliveries, drops }
 }
 

@@ -7,9 +7,10 @@ import { causeOf } from "../../checker/Failures.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { FaultPeriod, Transmission } from "../../history/History.ts"
 import { shorten } from "../PlainText.ts"
+import { endedAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
 import * as Excerpt from "./Excerpt.ts"
-import { endedAt, formatDrop, ms } from "./Messages.ts"
+import { formatDrop, ms } from "./Messages.ts"
 import { describeCrash } from "./NodeFaults.ts"
 
 /** A message, at the time when it was read or dropped. */

@@ -6,7 +6,8 @@
 import type { History, Transmission } from "../../history/History.ts"
 import { print } from "../../../node/protocol/JsonText.ts"
 import { ErrorCode } from "../../../node/protocol/Message.ts"
-import { bodyOf, callKey } from "./Messages.ts"
+import { bodyOf } from "../../history/Transmissions.ts"
+import { callKey } from "./Messages.ts"
 
 /** A read of a key, or a write or compare-and-set that succeeded. */
 export interface Access {

@@ -4,6 +4,7 @@
 import * as Record from "effect/Record"
 import { type Cause, causeOf } from "../../checker/Failures.ts"
 import { shortenSentence } from "../PlainText.ts"
+import { isDisturbed } from "../../checker/propagation/Trace.ts"
 import * as Report from "../../checker/Report.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { capitalize, list, number, plural, shortList } from "../../../node/text/Words.ts"
@@ -102,8 +103,7 @@ const describeSpread = (times: ReadonlyArray<number>): string => {
 const describeRecovery = (recording: Recording, { period }: WorstFault, faults: ReadonlyArray<FaultPeriod>): string => {
   const convergedMs = convergedAt(recording, 1000 * period.to) / 1000
   if (convergedMs <= period.to) return "Every node had everything by then."
-  const isDisturbed = faults.some((other) => other !== period && other.to > period.to && other.from < convergedMs)
-  return `Every node had everything ${formatDuration(convergedMs - period.to)} after that${isDisturbed ? ", with other faults meanwhile" : ""}.`
+  return `Every node had everything ${formatDuration(convergedMs - period.to)} after that${isDisturbed(period, faults, convergedMs) ? ", with other faults meanwhile" : ""}.`
 }
 
 const causeWords: Record<Cause, string> = {

@@ -1,27 +1,22 @@
 /**
  * Derives from a recording's messages which nodes know which values at which times. Times in µs.
  */
-import type { FaultSpan, Recording } from "./Recording.ts"
+import * as Trace from "../../checker/propagation/Trace.ts"
+import { forgottenAt, type Recording } from "./Recording.ts"
 
-/** A time interval on one node. `to` is infinite if it lasts until the end of the run. */
-export interface Span {
+/** A time interval on one node. */
+export interface Span extends Trace.Interval {
   readonly node: number
-  readonly from: number
-  readonly to: number
 }
 
 /** The intervals during which nodes held a value. A node that lost its state may have several. */
 export const holdings = ({ faults, messages, values }: Recording, value: number): ReadonlyArray<Span> => {
   const amnesias = faults.filter(({ isAmnesia }) => isAmnesia)
-  const forgets =
-    (node: number, since: number) =>
-    ({ backup = -1, from, nodes }: FaultSpan): boolean =>
-      backup < since && from >= since && nodes.includes(node)
   return (values[value]?.deliveries ?? []).flatMap((delivery) => {
     const message = messages[delivery]
     if (message === undefined) return []
     const { ended: from, to: node } = message
-    return [{ node, from, to: amnesias.find(forgets(node, from))?.from ?? Infinity }]
+    return [{ node, from, to: forgottenAt(amnesias, node, from) }]
   })
 }
 
@@ -64,18 +59,13 @@ export const spread = ({ messages, nodeCount, values }: Recording, value: number
   return had.size === 0 ? undefined : { start, everywhere }
 }
 
-/**
- * The first time at or after `moment` when every node had all the values that any node had at `moment`. Values that
- * never reached every node are ignored.
- */
+/** When the cluster had converged after `moment`. Values that never reached every node are ignored. */
 export const convergedAt = (recording: Recording, moment: number): number => {
-  const lacking = [...recording.values.keys()].flatMap((value) => {
+  const values = [...recording.values.keys()].flatMap((value) => {
     const { everywhere = Infinity, start = Infinity } = spread(recording, value) ?? {}
-    return start > moment || everywhere === Infinity ? [] : gaps(recording, value)
+    return everywhere === Infinity ? [] : [{ start, gaps: gaps(recording, value) }]
   })
-  return lacking
-    .toSorted((a, b) => a.from - b.from)
-    .reduce((converged, { from, to }) => (from <= converged ? Math.max(converged, to) : converged), moment)
+  return Trace.convergedAt(values, moment)
 }
 
 /** A node's lag during an interval: how many values it has lacked for over a second. */

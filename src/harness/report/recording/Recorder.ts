@@ -7,6 +7,7 @@ import { type Carriage, carriages } from "../../checker/propagation/Propagation.
 import { reason } from "../../checker/set/Forgotten.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import { betweenServers, type FaultPeriod, type Operation, type Transmission } from "../../history/History.ts"
+import { endedAt } from "../../history/Transmissions.ts"
 import { timedOut } from "../../history/Unanswered.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
 import {
@@ -49,12 +50,6 @@ const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
     case "InFlight":
       return Fate.InFlight
   }
-}
-
-/** When a message was read or dropped; undefined if it is still in flight. */
-const endOf = ({ fate }: Transmission): number | undefined => {
-  if (fate._tag === "InFlight") return undefined
-  return fate._tag === "Delivered" ? (fate.read ?? fate.at) : fate.at
 }
 
 /** Each node's final read: the index of the node, and the keys of the values shown. */
@@ -127,20 +122,20 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
         to: names.intern(one.dest),
         type: types.intern(one.type),
         sent: micros(one.sent),
-        ended: micros(endOf(one) ?? Math.max(one.sent, lastRequestsAt)),
+        ended: micros(one.fate._tag === "InFlight" ? Math.max(one.sent, lastRequestsAt) : endedAt(one)),
         fate: fateOf(one, arrived === Infinity),
         carried: values.map(({ id }) => keys.intern(id))
       }
     })
 
   const reads = isBroadcast ? finalReads(report) : []
-  const gone = new Map((isBroadcast ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
+  const reasonsForgotten = new Map((isBroadcast ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
   const values = keys.texts.map((text) => {
-    const why = gone.get(text)
+    const why = reasonsForgotten.get(text)
     return {
       text,
       missing: reads.flatMap(({ node, shown }) => (shown.has(text) ? [] : [node])),
-      ...(why === undefined ? {} : { gone: `nobody has it: ${why}` })
+      ...(why === undefined ? {} : { forgotten: `nobody has it: ${why}` })
     }
   })
 

@@ -2,9 +2,10 @@
  * The recording of a run, from which the viewer draws, and its columnar encoding for a page.
  *
  * Names, types and values are stored once and referred to by index. Times are integer µs since the start, so figures
- * computed from them match the terminal's to the ms. Columns of integers are small and compress well. This module has
- * no imports, because browsers run it too.
+ * computed from them match the terminal's to the ms. Columns of integers are small and compress well. Browsers run
+ * this module too.
  */
+import { trace } from "../../checker/propagation/Trace.ts"
 
 /** The outcome of a message. */
 export const Fate = { Delivered: 0, Refused: 1, Partition: 2, Loss: 3, Crash: 4, InFlight: 5, Nobody: 6 } as const
@@ -47,7 +48,7 @@ interface Outcome {
   /** The nodes whose final read misses it. */
   readonly missing: ReadonlyArray<number>
   /** Why no node has it at the end, if it was lost to amnesia. */
-  readonly gone?: string
+  readonly forgotten?: string
 }
 
 /** A broadcast value and its propagation. */
@@ -117,36 +118,25 @@ export interface Recording extends Common {
 /** A recording without the deliveries, which are derived from the rest. */
 export type RawRecording = Omit<Recording, "values"> & { readonly values: ReadonlyArray<Outcome> }
 
-/** For each value, finds the messages that delivered it to a node that lacked it, in order of arrival. */
-const findDeliveries = ({ faults, messages, values }: RawRecording): ReadonlyArray<ReadonlyArray<number>> => {
-  const amnesias = faults.filter(({ isAmnesia }) => isAmnesia)
-  const hasForgotten = (node: number, learned: number, now: number): boolean =>
-    amnesias.some(
-      ({ backup = -1, from, nodes }) => backup < learned && learned <= from && from < now && nodes.includes(node)
-    )
-  const found = values.map((): { readonly by: Array<number>; readonly at: Map<number, number> } => ({
-    by: [],
-    at: new Map()
-  }))
-  const delivered = messages.flatMap(({ carried, ended, fate, to }, index) =>
-    fate === Fate.Delivered && carried.length > 0 ? [{ carried, ended, index, to }] : []
-  )
-  for (const { carried, ended, index, to } of delivered.toSorted((a, b) => a.ended - b.ended)) {
-    for (const value of carried) {
-      const known = found[value]
-      const learned = known?.at.get(to)
-      if (learned !== undefined && !hasForgotten(to, learned, ended)) continue
-      known?.at.set(to, ended)
-      known?.by.push(index)
-    }
-  }
-  return found.map(({ by }) => by)
-}
+/** When the first of these faults made a node lose what it had learned at a given time; infinite if none did. */
+export const forgottenAt = (amnesias: ReadonlyArray<FaultSpan>, node: number, learnedAt: number): number =>
+  amnesias.find(({ backup = -1, from, nodes }) => backup < learnedAt && learnedAt <= from && nodes.includes(node))
+    ?.from ?? Infinity
 
 /** Completes a recording by deriving the deliveries of each value from the messages. */
 export const withDeliveries = (raw: RawRecording): Recording => {
-  const deliveries = findDeliveries(raw)
-  return { ...raw, values: raw.values.map((value, index) => ({ ...value, deliveries: deliveries[index] ?? [] })) }
+  const amnesias = raw.faults.filter(({ isAmnesia }) => isAmnesia)
+  const arrivals = raw.values.map((): Array<{ from: number; to: number; at: number; index: number }> => [])
+  for (const [index, { carried, ended, fate, from, to }] of raw.messages.entries()) {
+    if (fate !== Fate.Delivered) continue
+    const arrival = { from, to, at: ended, index }
+    for (const value of carried) arrivals[value]?.push(arrival)
+  }
+  const deliveriesOf = (value: number) =>
+    trace(arrivals[value] ?? [], {
+      hasForgotten: ({ at, to }, learnedAt) => forgottenAt(amnesias, to, learnedAt) < at
+    }).map(({ arrival }) => arrival.index)
+  return { ...raw, values: raw.values.map((value, index) => ({ ...value, deliveries: deliveriesOf(index) })) }
 }
 
 type Column = ReadonlyArray<number>
@@ -197,10 +187,10 @@ const deltaDecode = (all: Column): Column => {
 /** Encodes a recording as columns. */
 export const pack = ({ messages, operations, values, ...common }: Recording): Columns => ({
   ...common,
-  values: values.map(({ gone, missing, text }) => ({
+  values: values.map(({ forgotten, missing, text }) => ({
     text: truncate(text),
     missing,
-    ...(gone === undefined ? {} : { gone })
+    ...(forgotten === undefined ? {} : { forgotten })
   })),
   messages: {
     id: deltaEncode(messages.map(({ id }) => id)),

@@ -4,6 +4,7 @@
  *
  * The terminal and the page both use this module, so they print the same trace.
  */
+import { trace } from "../../checker/propagation/Trace.ts"
 import { Fate, type Message, type Recording, type Value } from "./Recording.ts"
 import { number, abbreviate } from "../../../node/text/Words.ts"
 
@@ -49,16 +50,12 @@ interface FirstDelivery {
 export const firstDeliveries = (
   { messages, nodeCount }: Recording,
   { deliveries }: Value
-): ReadonlyArray<FirstDelivery> => {
-  const found = new Map<number, FirstDelivery>()
-  for (const index of deliveries) {
-    const message = messages[index]
-    if (message === undefined || found.has(message.to)) continue
-    const hop = message.from < nodeCount ? (found.get(message.from)?.hop ?? 0) + 1 : 0
-    found.set(message.to, { message, hop })
-  }
-  return [...found.values()]
-}
+): ReadonlyArray<FirstDelivery> =>
+  trace(
+    deliveries
+      .flatMap((index) => messages[index] ?? [])
+      .map((message) => ({ ...message, at: message.ended, isFromClient: message.from >= nodeCount }))
+  ).map(({ arrival, hop }) => ({ message: arrival, hop }))
 
 /**
  * Traces the value at `index`, in sentences: first the nodes that learned it, in the order in which they did; then
@@ -107,6 +104,6 @@ export const formatTrace = (recording: Recording, index: number): ReadonlyArray<
     ...groupConsecutive(never, ({ why }) => why).map(
       (group) => `${abbreviate(group.map(({ node }) => nameOf(node)))} never learned it: ${group[0].why}`
     ),
-    ...(value.gone === undefined ? [] : [value.gone])
+    ...(value.forgotten === undefined ? [] : [value.forgotten])
   ]
 }

@@ -67,7 +67,7 @@ describe("the headline of a run", () => {
     assertMentions(headlineOf(happened({ operations, transmissions: sent })), "1", "missing", "n1")
   })
 
-  it("the headline of a run says that a value is gone if every node that had it forgot it", () => {
+  it("the headline of a run says that a value is forgotten if every node that had it forgot it", () => {
     const operations = [broadcast(1, [0, 10]), read([], 90, { final: true }), read([], 90, { node: "n1", final: true })]
     const wiped = { fault: Fault.Amnesia({ nodes: ["n0"] }), from: 20, to: 50 }
     assertMentions(
@@ -80,7 +80,7 @@ describe("the headline of a run", () => {
     )
   })
 
-  it("the headline of a run names the node that forgot what is gone, not one that was down for longer", () => {
+  it("the headline of a run names the node that forgot a value, not one that was down for longer", () => {
     const operations = [broadcast(1, [0, 10]), read([], 90, { final: true }), read([], 90, { node: "n1", final: true })]
     const faults = [
       { fault: Fault.Amnesia({ nodes: ["n1"] }), from: 20, to: 80 },
