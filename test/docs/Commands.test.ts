@@ -1,5 +1,5 @@
 /**
- * The documented commands work, and the README shows their real output.
+ * The documented commands work, and the pages show their real output.
  *
  * An output block follows a block with one command, or a sentence about the previous command. `…` on a line of its own
  * stands for omitted lines.
@@ -65,12 +65,12 @@ describe("the library manual", () => {
   )
 })
 
-describe("the README", () => {
-  it.live("the README shows what its commands print", () =>
+describe("the documentation", () => {
+  it.live.each(["README.md", "docs/VERDICTS.md"])("%s shows what its commands print", (page) =>
     live(
       Effect.gen(function* () {
         const fs = yield* FileSystem.FileSystem
-        const all = shown(yield* fs.readFileString(`${root}/README.md`))
+        const all = shown(yield* fs.readFileString(`${root}/${page}`))
         assert.isNotEmpty(all)
         for (const { args, output } of all) {
           const { stdout } = yield* run(args)
@@ -79,7 +79,9 @@ describe("the README", () => {
       })
     ).pipe(Effect.provide(NodeServices.layer))
   )
+})
 
+describe("the README", () => {
   it.live("the README's two lines put the executable on the PATH", () =>
     live(
       Effect.gen(function* () {

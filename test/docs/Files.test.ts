@@ -1,5 +1,5 @@
 /**
- * The page on the simulator describes every field of every file that `--out` writes, and no others.
+ * The page on verdicts names every file that `--out` writes, and describes their fields.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -14,8 +14,8 @@ const decode = Schema.decodeSync(Schema.fromJsonString(Schema.Record(Schema.Stri
 /** The field names of these JSON objects. */
 const fieldsOf = (texts: ReadonlyArray<string>) => [...new Set(texts.flatMap((text) => Object.keys(decode(text))))]
 
-describe("the page on the simulator", () => {
-  it.live("the page on the simulator describes the fields of all files that --out writes", () =>
+describe("the page on verdicts", () => {
+  it.live("the page on verdicts names all files that --out writes, and describes their fields", () =>
     live(
       Effect.gen(function* () {
         const page = yield* (yield* FileSystem.FileSystem).readFileString(`${root}/docs/VERDICTS.md`)
@@ -27,6 +27,11 @@ describe("the page on the simulator", () => {
         const folder = yield* emptyFolder
         // Make some requests fail, so that `reason` appears instead of `reply`.
         yield* simulate(`--latency 50 --nemesis crash --nemesis-interval 0.5 --time-limit 5 --out ${folder}`)
+        const [, files = ""] = /^(\| file .*?)\n\n/ms.exec(page) ?? []
+        assert.sameMembers(
+          Markdown.rows(files).map(([name = ""]) => name.replaceAll("`", "")),
+          yield* (yield* FileSystem.FileSystem).readDirectory(folder)
+        )
         const lines = (text: string) => text.trimEnd().split("\n")
         const written = {
           "results.json": [yield* file(folder, "results.json")],
