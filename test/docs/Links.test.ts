@@ -47,16 +47,19 @@ describe("the documentation", () => {
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const path = yield* Path.Path
+      const broken: Array<string> = []
       for (const document of yield* documents) {
         const text = yield* fs.readFileString(`${root}/${document}`)
         for (const { target } of targets(text)) {
           const [file = "", anchor] = target.split("#")
           const linked = file === "" ? `${root}/${document}` : path.join(root, path.dirname(document), file)
-          assert.isTrue(yield* fs.exists(linked), `${document} links to ${target}`)
-          if (anchor === undefined) continue
-          assert.include(anchors(yield* fs.readFileString(linked)), anchor, `${document} links to ${target}`)
+          const resolves =
+            (yield* fs.exists(linked)) &&
+            (anchor === undefined || anchors(yield* fs.readFileString(linked)).includes(anchor))
+          if (!resolves) broken.push(`${document} links to ${target}`)
         }
       }
+      assert.deepStrictEqual(broken, [])
     }).pipe(Effect.provide(NodeServices.layer))
   )
 
