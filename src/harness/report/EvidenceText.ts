@@ -4,16 +4,16 @@
 import { number, plural } from "../../node/text/Words.ts"
 import { nameOf } from "../checker/Finding.ts"
 import type { Evidence } from "./evidence/Evidence.ts"
-import type { Step } from "./evidence/Steps.ts"
+import type { EvidenceStep } from "./evidence/Steps.ts"
 import * as Terminal from "./Terminal.ts"
 
 /** The widest column of senders and receivers. Longer names push their own line only. */
 const maxRouteChars = 16
 
-const routeOf = (step: Step): string => (step._tag === "Message" ? `${step.src} → ${step.dest}` : "")
+const routeOf = (step: EvidenceStep): string => (step._tag === "Message" ? `${step.src} → ${step.dest}` : "")
 
-const formatSteps = (steps: ReadonlyArray<Step>): ReadonlyArray<string> => {
-  const widthOf = (cell: (step: Step) => string) => Math.max(...steps.map((step) => cell(step).length))
+const formatSteps = (steps: ReadonlyArray<EvidenceStep>): ReadonlyArray<string> => {
+  const widthOf = (cell: (step: EvidenceStep) => string) => Math.max(...steps.map((step) => cell(step).length))
   const timeWidth = widthOf(({ at }) => number(at))
   const routeWidth = Math.min(maxRouteChars, widthOf(routeOf))
   return steps.flatMap((step) => {

@@ -278,11 +278,11 @@ const requests = (report: Report.Report): string => {
     return `${plural(attempt_count, "broadcast", "broadcasts")}, ${plural(verdict.ops - attempt_count, "read", "reads")}`
   }
   const asked = history.operations.filter(({ reason }) => reason !== left)
-  const gone = history.operations.length - asked.length
+  const leftCount = history.operations.length - asked.length
   const byType = Record.toEntries(Arr.groupBy(asked, ({ f }) => f))
   return [
     ...byType.map(([f, same]) => `${number(same.length)} ${f}`),
-    ...(gone === 0 ? [] : [plural(gone, "client that left", "clients that left")])
+    ...(leftCount === 0 ? [] : [plural(leftCount, "client that left", "clients that left")])
   ].join(", ")
 }
 

@@ -44,7 +44,7 @@ export interface Options {
 }
 
 /** One request of the setup. */
-interface Step {
+interface SetupStep {
   readonly bodyOf: (node: NodeId) => WireBody
   readonly timeoutMs: number
 }
@@ -52,14 +52,14 @@ interface Step {
 /** The timeout of `init`, as in Maelstrom. A longer request timeout takes precedence. */
 const initTimeoutMs = 10_000
 
-const stepsOf = ({ names, requestTimeoutMs, topology, topologyScope }: Options): ReadonlyArray<Step> => {
+const stepsOf = ({ names, requestTimeoutMs, topology, topologyScope }: Options): ReadonlyArray<SetupStep> => {
   // Serialize the node list and the topology once: they are the same for every node, and long in a large cluster.
   const printOnce = (value: Parameters<typeof print>[0]) => {
     const text = print(value)
     return new Printed(() => text)
   }
   const node_ids = printOnce(names)
-  const init: Step = {
+  const init: SetupStep = {
     bodyOf: (node_id) => ({ type: "init", node_id, node_ids }),
     timeoutMs: Math.max(initTimeoutMs, requestTimeoutMs)
   }
@@ -89,7 +89,7 @@ interface Restart {
 /** Sets up the nodes of a world. */
 export class Setup {
   readonly #options: Options
-  readonly #steps: ReadonlyArray<Step>
+  readonly #steps: ReadonlyArray<SetupStep>
   readonly #restarts = new Map<NodeId, Restart>()
   /** The clients of setups that a crash cut short. Their requests must not reach the next process. */
   readonly #abandoned = new Set<NodeId>()
@@ -118,7 +118,7 @@ export class Setup {
     const restart: Restart = { client: name, contacted: new Set(), held: [] }
     this.#restarts.set(node, restart)
     const isCurrent = () => this.#restarts.get(node) === restart
-    const perform = ([step, ...rest]: ReadonlyArray<Step>): void => {
+    const perform = ([step, ...rest]: ReadonlyArray<SetupStep>): void => {
       if (step === undefined) {
         this.#restarts.delete(node)
         return this.#release(restart.held)

@@ -1,6 +1,7 @@
 /**
  * In-memory stores that reply at once, and correctly unless a fault is injected.
  */
+import type { TxnStep } from "../../../src/harness/checker/txn/Transactions.ts"
 import type * as Random from "effect/Random"
 import { key as identity, type Value } from "../../../src/node/protocol/Value.ts"
 import type { RawBody } from "../../../src/node/protocol/Wire.ts"
@@ -57,19 +58,17 @@ export const registers = (): Answer => {
   }
 }
 
-type Step = readonly [f: string, key: Value, value: Value]
-
 /** Registers and lists for transactions, which run serially. */
 export const transactions = (): Answer => {
   const all = new Map<string, Value>()
-  const perform = ([f, key, value]: Step): Step => {
+  const perform = ([f, key, value]: TxnStep): TxnStep => {
     const name = identity(key)
     const before = all.get(name) ?? null
     if (f === "r") return [f, key, before]
     all.set(name, f === "w" ? value : [...(Array.isArray(before) ? before : []), value])
     return [f, key, value]
   }
-  return ({ txn }): RawBody => ({ type: "txn_ok", txn: (txn as ReadonlyArray<Step>).map(perform) })
+  return ({ txn }): RawBody => ({ type: "txn_ok", txn: (txn as ReadonlyArray<TxnStep>).map(perform) })
 }
 
 /** Wraps a store so that `share` of the requests get no reply. Every second one of those still takes effect. */

@@ -18,7 +18,7 @@ export type RegisterOperation =
   | Operation<{ readonly type: "cas"; readonly key: Value; readonly from: Value; readonly to: Value }>
 
 /** A step of the search, with the operation that it models. */
-interface Step extends Search.Step {
+interface RequestStep extends Search.RegisterStep {
   readonly request: RegisterOperation
 }
 
@@ -29,9 +29,9 @@ const missing = canonical(null)
  * Converts an operation to at most one step. Failed operations constrain nothing, and neither do reads of a missing
  * key, which Jepsen accepts at any time.
  */
-const toSteps = (request: RegisterOperation): ReadonlyArray<Step> => {
+const toSteps = (request: RegisterOperation): ReadonlyArray<RequestStep> => {
   const { completed, ending, invoked } = request
-  const step = (from: Value | undefined, to: Value): ReadonlyArray<Step> => [
+  const step = (from: Value | undefined, to: Value): ReadonlyArray<RequestStep> => [
     {
       request,
       from: from === undefined ? undefined : canonical(from),
@@ -68,7 +68,7 @@ const foundBy = (operation: RegisterOperation): Value => {
  * Makes the steps in `free` optional: they may or may not have taken effect. Optional reads constrain nothing and are
  * dropped.
  */
-const relax = (steps: ReadonlyArray<Step>, free: ReadonlySet<Step>): ReadonlyArray<Step> =>
+const relax = (steps: ReadonlyArray<RequestStep>, free: ReadonlySet<RequestStep>): ReadonlyArray<RequestStep> =>
   steps.flatMap((step) => {
     if (!free.has(step)) return [step]
     return Search.isRead(step) ? [] : [{ ...step, isDefinite: false }]
@@ -82,11 +82,11 @@ const maxBudget = 5_000_000
  * cannot be linearized. Returns the steps that remain required.
  */
 const shrink = (
-  all: ReadonlyArray<Step>,
-  culprit: Step,
+  all: ReadonlyArray<RequestStep>,
+  culprit: RequestStep,
   values: ReadonlyArray<string>,
   budget: Search.Budget
-): ReadonlyArray<Step> => {
+): ReadonlyArray<RequestStep> => {
   let steps = all
   const required = () => steps.filter((step) => step !== culprit && step.isDefinite)
   for (let size = required().length; size >= 1; size = Math.floor(size / 2)) {
@@ -100,7 +100,7 @@ const shrink = (
 }
 
 /** Finds a small set of steps that proves that `culprit` cannot be linearized. */
-const findCounterexample = (all: ReadonlyArray<Step>, culprit: Step): ReadonlyArray<Step> => {
+const findCounterexample = (all: ReadonlyArray<RequestStep>, culprit: RequestStep): ReadonlyArray<RequestStep> => {
   const steps = all.filter(({ begin }) => begin <= culprit.end)
   const anyValue = ["", ...new Set(steps.flatMap(({ from }) => from ?? []))]
   const required = steps.filter(({ isDefinite }) => isDefinite)
@@ -119,8 +119,8 @@ const findCounterexample = (all: ReadonlyArray<Step>, culprit: Step): ReadonlyAr
 /** Builds the anomaly for a step that cannot be linearized, given all operations on its register. */
 const toAnomaly = (
   operations: ReadonlyArray<RegisterOperation>,
-  steps: ReadonlyArray<Step>,
-  culprit: Step
+  steps: ReadonlyArray<RequestStep>,
+  culprit: RequestStep
 ): Anomaly.Anomaly => {
   const { request, from: value } = culprit
   const counterexample = findCounterexample(steps, culprit).toSorted((a, b) => a.begin - b.begin)
@@ -156,7 +156,7 @@ const toAnomaly = (
  * The first step that cannot be linearized; undefined if the steps are linearizable, and unknown if the budget runs
  * out.
  */
-const findCulprit = (steps: ReadonlyArray<Step>): Step | "unknown" | undefined =>
+const findCulprit = (steps: ReadonlyArray<RequestStep>): RequestStep | "unknown" | undefined =>
   Search.findsLinearization(steps, missing, { left: 20 * steps.length })
     ? undefined
     : Search.findNonlinearizable(steps, [missing], { left: maxBudget })

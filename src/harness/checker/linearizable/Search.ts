@@ -11,7 +11,7 @@ import * as Arr from "effect/Array"
 import * as Order from "effect/Order"
 
 /** An operation on a register, modelled as a compare-and-set. */
-export interface Step {
+export interface RegisterStep {
   /** The value that the register must have; undefined for an unconditional write. */
   readonly from: string | undefined
   /** The value that the register has after it. */
@@ -23,17 +23,17 @@ export interface Step {
   readonly isDefinite: boolean
 }
 
-const isWrite = ({ from }: Step): boolean => from === undefined
+const isWrite = ({ from }: RegisterStep): boolean => from === undefined
 
 /** Whether a step is a read, or a compare-and-set that leaves the value unchanged. */
-export const isRead = ({ from, to }: Step): boolean => from === to
+export const isRead = ({ from, to }: RegisterStep): boolean => from === to
 
 /** Whether a step can be linearized without changing a register that has this value. */
-const isNoOp = ({ from = "", to }: Step, value: string): boolean => to === value && (from === "" || from === value)
+const isNoOp = ({ from = "", to }: RegisterStep, value: string): boolean => to === value && (from === "" || from === value)
 
 /** A pending step, which has begun and not ended, with the masks of its two bits in a {@link State}. */
 interface Pending {
-  readonly step: Step
+  readonly step: RegisterStep
   /** Set while a definite step still needs a linearization point. */
   readonly owed: bigint
   /** Set once the step has changed the register, so that it cannot do so again. */
@@ -121,10 +121,10 @@ class Timeline {
   #cursor = 0
   #anyOwed = 0n
 
-  constructor(steps: ReadonlyArray<Step>) {
+  constructor(steps: ReadonlyArray<RegisterStep>) {
     const free: Array<bigint> = []
-    const pending = new Map<Step, Pending>()
-    const begin = (step: Step): Event => {
+    const pending = new Map<RegisterStep, Pending>()
+    const begin = (step: RegisterStep): Event => {
       const owed = free.pop() ?? 1n << BigInt(2 * pending.size)
       const entry = { step, owed, applied: owed << 1n }
       this.#anyOwed |= owed
@@ -193,7 +193,7 @@ class Timeline {
  * Searches depth-first for a linearization from this initial value. Returns false if there is none, or if the budget
  * runs out.
  */
-export const findsLinearization = (steps: ReadonlyArray<Step>, value: string, budget: Budget): boolean => {
+export const findsLinearization = (steps: ReadonlyArray<RegisterStep>, value: string, budget: Budget): boolean => {
   const timeline = new Timeline(steps)
   const visited = new Map<number, StateSet>()
   const stack = [{ index: 0, state: { value, bits: 0n } }]
@@ -218,7 +218,7 @@ export const findsLinearization = (steps: ReadonlyArray<Step>, value: string, bu
  * Searches breadth-first from all these initial values, and returns the first step that cannot be linearized; undefined
  * if there is none, and unknown if the budget runs out.
  */
-export const findNonlinearizable = <One extends Step>(
+export const findNonlinearizable = <One extends RegisterStep>(
   steps: ReadonlyArray<One>,
   values: Iterable<string>,
   budget: Budget

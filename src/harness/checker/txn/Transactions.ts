@@ -23,7 +23,7 @@ import type { Judgement } from "../Verdict.ts"
  * @category models
  * @since 0.2.0
  */
-export type Step = readonly [f: string, key: Value, value: Value]
+export type TxnStep = readonly [f: string, key: Value, value: Value]
 
 /**
  * A transaction and its outcome. Its steps are those of the reply, which include the values read, or of the request if
@@ -33,12 +33,12 @@ export type Step = readonly [f: string, key: Value, value: Value]
  * @since 0.2.0
  */
 export type Transaction = Operation<
-  { readonly type: "txn"; readonly txn: ReadonlyArray<Step> },
-  { readonly type: "txn_ok"; readonly txn: ReadonlyArray<Step> }
+  { readonly type: "txn"; readonly txn: ReadonlyArray<TxnStep> },
+  { readonly type: "txn_ok"; readonly txn: ReadonlyArray<TxnStep> }
 >
 
 /** The steps of a transaction. */
-export const steps = (transaction: Transaction): ReadonlyArray<Step> =>
+export const steps = (transaction: Transaction): ReadonlyArray<TxnStep> =>
   transaction.ending === "ok" ? transaction.reply.txn : transaction.request.txn
 
 /** A version of a key and the transactions that touched it, as indices into {@link Analysis.included}. */
@@ -258,7 +258,7 @@ const findGraphAnomalies = (analysis: Analysis, { rule, time }: Models.Model): R
 const isEqual = (a: Value, b: Value): boolean => a === b || canonical(a) === canonical(b)
 
 /** Whether a step of a reply is this step of the request, with the value filled in if it is a read. */
-const answers = (step: Step | undefined, [f, key, value]: Step): boolean =>
+const answers = (step: TxnStep | undefined, [f, key, value]: TxnStep): boolean =>
   step !== undefined && step[0] === f && isEqual(step[1], key) && (f === "r" || isEqual(step[2], value))
 
 /**

@@ -28,7 +28,7 @@ export interface Evidence {
   /** The operations, one line each. */
   readonly requests: ReadonlyArray<string>
   readonly notes: ReadonlyArray<string>
-  readonly steps: ReadonlyArray<Steps.Step>
+  readonly steps: ReadonlyArray<Steps.EvidenceStep>
   /** How many related messages the steps omit. */
   readonly omitted: number
 }

@@ -39,7 +39,7 @@ export interface FaultStep {
   readonly text: string
 }
 
-export type Step = MessageStep | FaultStep
+export type EvidenceStep = MessageStep | FaultStep
 
 const maxNameChars = 60
 const maxRemarkChars = 160
@@ -111,7 +111,7 @@ const select = (found: Case, all: ReadonlyArray<Transmission>): ReadonlyArray<Tr
 }
 
 /** The steps of a case, and how many of its messages they omit. */
-export const of = (found: Case, focus: Excerpt.Focus): { steps: ReadonlyArray<Step>; omitted: number } => {
+export const of = (found: Case, focus: Excerpt.Focus): { steps: ReadonlyArray<EvidenceStep>; omitted: number } => {
   const all = [...found.messages].toSorted((a, b) => endedAt(a) - endedAt(b) || a.id - b.id)
   const messages = select(found, all).map((message) => messageStep(found, message, focus))
   // A fault comes before the messages of the same instant: those that a paused node reads when it resumes, for example.

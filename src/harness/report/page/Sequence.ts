@@ -5,7 +5,7 @@
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number } from "../../../node/text/Words.ts"
-import type { FaultStep, MessageStep, Step } from "../evidence/Steps.ts"
+import type { FaultStep, MessageStep, EvidenceStep } from "../evidence/Steps.ts"
 import { shorten } from "../PlainText.ts"
 import { escape, sentence } from "./Html.ts"
 
@@ -26,7 +26,7 @@ interface Lanes {
   readonly x: (name: NodeId) => number
 }
 
-const lanesOf = (steps: ReadonlyArray<Step>, servers: ReadonlyArray<NodeId>): Lanes => {
+const lanesOf = (steps: ReadonlyArray<EvidenceStep>, servers: ReadonlyArray<NodeId>): Lanes => {
   const used = new Set(steps.flatMap((step) => (step._tag === "Message" ? [step.src, step.dest] : [])))
   const shown = servers.filter((name) => used.has(name))
   const names = shown.length < used.size ? ["clients", ...shown] : shown
@@ -53,7 +53,7 @@ const arrow = ({ laneWidth, x }: Lanes, { dest, isDelivered, src }: MessageStep)
   return `<circle cx="${start}" cy="${middle}" r="2"/><path class="arrow" d="M${start} ${middle}H${end}${tip}"/>`
 }
 
-const timeCell = ({ at }: Step): string => `<td class="time">${number(at)}</td>`
+const timeCell = ({ at }: EvidenceStep): string => `<td class="time">${number(at)}</td>`
 
 const messageRow = (lanes: Lanes, step: MessageStep): string => {
   const { dest, id, isDelivered, isHighlighted, label, remark, src, text } = step
@@ -82,7 +82,7 @@ const header = ({ laneWidth, names, width }: Lanes): string => {
 }
 
 /** Renders the diagram. `servers` are the nodes and services, in the order of their lanes. */
-export const render = (steps: ReadonlyArray<Step>, servers: ReadonlyArray<NodeId>): string => {
+export const render = (steps: ReadonlyArray<EvidenceStep>, servers: ReadonlyArray<NodeId>): string => {
   if (steps.length === 0) return ""
   const lanes = lanesOf(steps, servers)
   const rows = steps.map((step) => (step._tag === "Message" ? messageRow(lanes, step) : faultRow(lanes, step)))

@@ -81,8 +81,8 @@ const missing = ({ forgotten, verdict: { set } }: Report.BroadcastReport, record
   const count = lacking.length
   if (forgotten.length === count) {
     return count === 1
-      ? `Value ${first.text} is gone: every node that had it forgot it.`
-      : `${number(count)} values are gone: every node that had them forgot them.`
+      ? `Value ${first.text} is forgotten: every node that had it lost its state.`
+      : `${number(count)} values are forgotten: every node that had them lost its state.`
   }
   const where = `missing at ${shortList(first.nodes)}`
   return count === 1

@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as ListAppend from "../../../../src/harness/checker/txn/ListAppend.ts"
 import * as Models from "../../../../src/harness/checker/txn/Models.ts"
 import * as RwRegister from "../../../../src/harness/checker/txn/RwRegister.ts"
-import { check, type Step, steps, type Transaction } from "../../../../src/harness/checker/txn/Transactions.ts"
+import { check, type TxnStep, steps, type Transaction } from "../../../../src/harness/checker/txn/Transactions.ts"
 import { txnListAppend } from "../../../../src/harness/workload/TxnListAppend.ts"
 import { txnRwRegister } from "../../../../src/harness/workload/TxnRwRegister.ts"
 import { seeded } from "../../../node/gossip/Seeded.ts"
@@ -15,7 +15,7 @@ import * as Stores from "../../workload/Stores.ts"
 
 const seeds = Array.from({ length: 20 }, (_, seed) => seed)
 
-type Access = readonly [transaction: Transaction, index: number, step: Step]
+type Access = readonly [transaction: Transaction, index: number, step: TxnStep]
 
 /** Every step of the transactions, except on keys that the same transaction accesses more than once. */
 const accesses = (transactions: ReadonlyArray<Transaction>): ReadonlyArray<Access> =>
@@ -26,7 +26,7 @@ const accesses = (transactions: ReadonlyArray<Transaction>): ReadonlyArray<Acces
   )
 
 /** Replaces the value that one step of a transaction read. */
-const reading = (transaction: Transaction, index: number, value: Step[2]): Transaction => {
+const reading = (transaction: Transaction, index: number, value: TxnStep[2]): Transaction => {
   const [f = "r", key = null] = steps(transaction)[index] ?? []
   const txn = steps(transaction).with(index, [f, key, value])
   return { ...transaction, ending: "ok", reply: { type: "txn_ok", txn }, reason: undefined }
@@ -48,7 +48,7 @@ interface Injection {
   readonly candidates: (all: ReadonlyArray<Transaction>) => ReadonlyArray<readonly [Transaction, Transaction]>
 }
 
-const isShown = (value: Step[2], by: Step[2]): boolean => value === by || (Array.isArray(by) && by.includes(value))
+const isShown = (value: TxnStep[2], by: TxnStep[2]): boolean => value === by || (Array.isArray(by) && by.includes(value))
 
 const injections: ReadonlyArray<Injection> = [
   {

@@ -76,7 +76,7 @@ describe("the headline of a run", () => {
       "wiped",
       "30 ms",
       "1",
-      "forgot"
+      "forgotten"
     )
   })
 
