@@ -34,3 +34,7 @@ export const formatNodes = (names: ReadonlyArray<NodeId>): string =>
 
 /** The decoded type of a schema. */
 export type TypeOf<Fault extends Schema.Top> = Fault["Type"]
+
+/** The `invalidReason` of a fault that affects each message with the probability `share`. */
+export const invalidShareReason = (share: number): string | undefined =>
+  share >= 0 && share <= 1 ? undefined : `share is ${share}; it must be from 0 to 1`

@@ -3,10 +3,9 @@
  */
 import * as Schema from "effect/Schema"
 import { percent } from "../../node/text/Words.ts"
-import type { Descriptor, TypeOf } from "./Descriptor.ts"
+import { type Descriptor, invalidShareReason, type TypeOf } from "./Descriptor.ts"
 import type { Draw } from "./Sampling.ts"
 import * as Impact from "./Impact.ts"
-import * as Probability from "./Probability.ts"
 
 /** `share` is the probability that a message is duplicated, from 0 to 1. */
 export const Duplicate = Schema.TaggedStruct("Duplicate", { share: Schema.Finite })
@@ -17,7 +16,7 @@ export const descriptor = ({ share }: Duplicate): Descriptor => ({
   detail: `${percent(share)} twice`,
   impact: Impact.ofNetwork(Impact.formatMessageShare(share), "delivered twice"),
   nodes: [],
-  invalidReason: Probability.invalidReason(share),
+  invalidReason: invalidShareReason(share),
   inflict: ({ duplicate }) => duplicate(share)
 })
 

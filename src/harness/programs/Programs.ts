@@ -26,7 +26,12 @@ import * as UniqueIds from "../workload/UniqueIds.ts"
 import type { Workload } from "../workload/Workload.ts"
 import type * as Scenario from "../drivers/Scenario.ts"
 import * as Simulation from "../drivers/simulation/Simulation.ts"
-import { echo, kafka, linKv, lists, registers, uniqueIds } from "./Examples.ts"
+import { parts as echo } from "./examples/echo.ts"
+import { parts as kafka } from "./examples/kafka.ts"
+import { parts as linKv } from "./examples/lin-kv.ts"
+import { parts as lists } from "./examples/txn-list-append.ts"
+import { parts as registers } from "./examples/txn-rw-register.ts"
+import { parts as uniqueIds } from "./examples/unique-ids.ts"
 import { counter, gSet } from "./OnGossip.ts"
 
 /** The node names and the progress callback of a simulation. */

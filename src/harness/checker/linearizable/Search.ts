@@ -29,7 +29,8 @@ const isWrite = ({ from }: RegisterStep): boolean => from === undefined
 export const isRead = ({ from, to }: RegisterStep): boolean => from === to
 
 /** Whether a step can be linearized without changing a register that has this value. */
-const isNoOp = ({ from = "", to }: RegisterStep, value: string): boolean => to === value && (from === "" || from === value)
+const isNoOp = ({ from = "", to }: RegisterStep, value: string): boolean =>
+  to === value && (from === "" || from === value)
 
 /** A pending step, which has begun and not ended, with the masks of its two bits in a {@link State}. */
 interface Pending {

@@ -7,8 +7,7 @@
 import { trace } from "../../checker/propagation/Trace.ts"
 import { Fate, type Message, type Recording, type Value } from "./Recording.ts"
 import { number, abbreviate } from "../../../node/text/Words.ts"
-
-const ms = (time: number): string => `${number(time / 1000)} ms`
+import { ms } from "./Time.ts"
 
 /** Groups consecutive elements that have the same key. */
 const groupConsecutive = <A>(

@@ -7,7 +7,7 @@ import { firstDeliveries, dropReasons } from "../recording/ValueTrace.ts"
 import { meaning } from "../recording/Terms.ts"
 import type { ViewState } from "./ViewState.ts"
 import type { TimelineDiagram } from "./Timeline.ts"
-import { ms, seconds } from "./Time.ts"
+import { ms, seconds } from "../recording/Time.ts"
 import { maxRows } from "./SpaceTime.ts"
 
 /** The legend of the timeline. */

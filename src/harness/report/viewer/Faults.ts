@@ -3,7 +3,7 @@
  */
 import type { FaultSpan } from "../recording/Recording.ts"
 import { label, svg, widthOf } from "./Svg.ts"
-import { seconds } from "./Time.ts"
+import { seconds } from "../recording/Time.ts"
 
 const height = 18
 

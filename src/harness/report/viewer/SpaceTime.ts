@@ -11,7 +11,7 @@ import { labelColumnWidth, nameLabel } from "./Names.ts"
 import { isDropped, type SceneMessage } from "./Scene.ts"
 import * as Suspects from "./Suspects.ts"
 import { label, type Line, lines, segment, svg, widthOf } from "./Svg.ts"
-import { duration, ms, seconds } from "./Time.ts"
+import { duration, ms, seconds } from "../recording/Time.ts"
 
 const foldWidth = 72
 

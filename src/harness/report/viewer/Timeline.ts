@@ -9,7 +9,7 @@ import * as Faults from "./Faults.ts"
 import * as Suspects from "./Suspects.ts"
 import { labelColumnWidth, nameLabel } from "./Names.ts"
 import { dot, label, lines, svg, widthOf } from "./Svg.ts"
-import { duration, seconds } from "./Time.ts"
+import { duration, seconds } from "../recording/Time.ts"
 
 const margin = 12
 const dotsTop = 22

@@ -12,7 +12,7 @@ import * as Cluster from "./Cluster.ts"
 import { layout } from "./Layout.ts"
 import * as Timeline from "./Timeline.ts"
 import { html } from "./Svg.ts"
-import { seconds } from "./Time.ts"
+import { seconds } from "../recording/Time.ts"
 import * as SpaceTime from "./SpaceTime.ts"
 
 /** Fetches the text of a message by its index in the columns, or a note on where to find it. */

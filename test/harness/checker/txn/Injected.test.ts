@@ -48,7 +48,8 @@ interface Injection {
   readonly candidates: (all: ReadonlyArray<Transaction>) => ReadonlyArray<readonly [Transaction, Transaction]>
 }
 
-const isShown = (value: TxnStep[2], by: TxnStep[2]): boolean => value === by || (Array.isArray(by) && by.includes(value))
+const isShown = (value: TxnStep[2], by: TxnStep[2]): boolean =>
+  value === by || (Array.isArray(by) && by.includes(value))
 
 const injections: ReadonlyArray<Injection> = [
   {
