@@ -32,13 +32,10 @@ type Cluster = Partial<Pick<Scenario.Scenario, "node_count" | "rate" | "time_lim
 const broadcasts: ReadonlyArray<Cluster & { readonly name: string; readonly profile: Profile }> = [
   { name: "3a", profile: "default", node_count: 1, rate: 10 },
   { name: "3b", profile: "default", node_count: 5, rate: 10 },
-  { name: "3c", profile: "default", node_count: 5, rate: 10, nemesis: ["partition"] },
-  { name: "3d", profile: "default", node_count: 25, rate: 100, latency: 100 },
-  { name: "3d", profile: "fast", node_count: 25, rate: 100, latency: 100 },
-  { name: "3e", profile: "frugal", node_count: 25, rate: 100, latency: 100 }
+  { name: "3c", profile: "default", node_count: 5, rate: 10, nemesis: ["partition"] }
 ]
 
-/** The table of the broadcast challenges. */
+/** The table of the small broadcast challenges. 3d and 3e are the standard run, which the table of profiles has. */
 export const broadcastTable = Effect.gen(function* () {
   const rows = yield* Effect.forEach(
     broadcasts,

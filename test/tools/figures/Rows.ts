@@ -25,7 +25,7 @@ export const verdict = "valid and complete"
 export const verdictOf = ({ flawless }: Sample): string => (flawless ? "all" : "NOT ALL")
 
 /** The headers of the traffic columns. */
-export const traffic = ["quiet messages", "bytes/op", "of the least", "RMR"]
+export const traffic = ["quiet messages", "bytes/op", "bytes ÷ minimum", "RMR"]
 
 /** The cells of these columns. */
 export const trafficOf = ({ bytes, overhead, quiet, rmr }: SampleWithCopies): ReadonlyArray<string> => [

@@ -12,7 +12,7 @@ const command = "npm run soak"
 export const document = "docs/MEASUREMENTS.md"
 
 /** The table in a document, with its marker comments. */
-export const find = (text: string): string => Sections.find(text, command, "soak")
+const find = (text: string): string => Sections.find(text, command, "soak")
 
 const isOf =
   ({ faults, profile }: Configs.Config) =>
