@@ -8,6 +8,7 @@ import * as Record from "effect/Record"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
+import * as Diagnosis from "../../harness/checker/Diagnosis.ts"
 import * as Models from "../../harness/checker/txn/Models.ts"
 import * as Verdict from "../../harness/checker/Verdict.ts"
 import * as Figures from "../../harness/report/Figures.ts"
@@ -109,6 +110,13 @@ const findTroubles = (history: History, run: Run | undefined): ReadonlyArray<str
   return [...Verdict.troubles(history, availability), ...(defectCount === 0 ? [] : [defects])]
 }
 
+/** The kinds of the findings that fail the history. A folder gets those that its run had, as far as it records them. */
+const signatureOf = (history: History, judgement: Verdict.Judgement, run: Run | undefined): ReadonlyArray<string> => {
+  if (run === undefined) return Diagnosis.signatureOf(Diagnosis.ofChecker(history, judgement))
+  const withDefects = { ...history, defects: run.defects }
+  return Verdict.judge({ name: "saved", check: () => judgement }, withDefects, run.availability).signature ?? []
+}
+
 const verdicts = new Map<Verdict.Judgement["valid"], string>([
   [true, "valid"],
   [false, "NOT VALID"],
@@ -152,7 +160,13 @@ export const judge = Command.make(
       (models.join() === model ? judgement : check(loaded, history, [model])).valid === true
     const valid = troubles.length > 0 ? false : judgement.valid
     const output = json
-      ? JSON.stringify({ workload, ...judgement, valid, problems: [...troubles, ...judgement.problems] })
+      ? JSON.stringify({
+          workload,
+          ...judgement,
+          valid,
+          problems: [...troubles, ...judgement.problems],
+          signature: signatureOf(history, judgement, run)
+        })
       : [
           ...Terminal.entry(
             "workload      ",

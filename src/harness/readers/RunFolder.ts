@@ -11,7 +11,7 @@ import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Issue from "../../node/protocol/Issue.ts"
-import type { Failure } from "../history/History.ts"
+import type { Defect, Failure } from "../history/History.ts"
 import * as Workloads from "../workload/Workloads.ts"
 import * as Edn from "./Edn.ts"
 import type { Cluster } from "./Jepsen.ts"
@@ -30,6 +30,8 @@ export interface Run {
   /** The node failures that aborted it. */
   readonly failures: ReadonlyArray<Failure>
   readonly defectCount: number
+  /** The first occurrence of each distinct defect. */
+  readonly defects: ReadonlyArray<Defect>
 }
 
 const historyFiles = ["operations.jsonl", "history.edn", "history.json", "history.jsonl"].flatMap((name) => [
@@ -50,7 +52,18 @@ const decodeResults = Schema.decodeUnknownResult(
           Schema.Struct({ node: Schema.String, at: Schema.Finite, text: Schema.String, hasRun: Schema.Boolean })
         )
       ),
-      defect_count: Schema.optionalKey(Schema.Int)
+      defect_count: Schema.optionalKey(Schema.Int),
+      defects: Schema.optionalKey(
+        Schema.Array(
+          Schema.Struct({
+            node: Schema.String,
+            at: Schema.Finite,
+            where: Schema.String,
+            text: Schema.String,
+            stack: Schema.Array(Schema.String)
+          })
+        )
+      )
     })
   )
 )
@@ -60,13 +73,14 @@ const parseResults = (text: string): Result.Result<Run, string> => {
   if (text === "") return Result.fail("is empty, so the run is still being written or was interrupted")
   return Result.mapBoth(decodeResults(text), {
     onFailure: ({ issue }) => `is not the result of a run (${Issue.format(issue).replaceAll(/\p{Cc}+/gu, " ")})`,
-    onSuccess: ({ consistency_models, defect_count = 0, failures = [], scenario, workload }): Run => ({
+    onSuccess: ({ consistency_models, defect_count = 0, defects = [], failures = [], scenario, workload }): Run => ({
       workload: toWorkload(workload),
       consistencyModels: consistency_models,
       availability: scenario?.availability ?? 0,
       cluster: undefined,
       failures,
-      defectCount: defect_count
+      defectCount: defect_count,
+      defects: defects.map((defect) => ({ ...defect, from: undefined }))
     })
   })
 }
@@ -115,7 +129,8 @@ const parseLog = (log: string): Run | undefined => {
     availability: toFraction(option("availability")),
     cluster: isNames(nodes) && isCount(concurrency) ? { nodes, concurrency } : undefined,
     failures: [],
-    defectCount: 0
+    defectCount: 0,
+    defects: []
   }
 }
 

@@ -306,6 +306,21 @@ describe("judge on folders", () => {
     )
   )
 
+  it.live("the signature of a folder is that of its run, and a file has that of its checker", () =>
+    live(
+      Effect.gen(function* () {
+        const out = `${yield* emptyFolder}/run`
+        const flags = "-w lin-kv --time-limit 3 --rate 20 --availability total --json"
+        const { signature } = JSON.parse((yield* simulate(flags, "--out", out)).stdout)
+        const signatureOf = ({ stdout }: { readonly stdout: string }) => JSON.parse(stdout).signature
+        assert.isNotEmpty(signature)
+        assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", out])), signature)
+        assert.deepStrictEqual(signatureOf(yield* run(["judge", "--json", `${out}/operations.jsonl`])), [])
+        assert.include(signatureOf(yield* judge("--json", saved("txn-list-append", "lost-update"))), "lost-update")
+      })
+    )
+  )
+
   it.live("a run that a node aborted is not valid", () =>
     live(
       Effect.gen(function* () {

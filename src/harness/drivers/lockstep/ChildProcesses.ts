@@ -1,18 +1,11 @@
 /**
  * Child processes that speak the lock-step protocol, by themselves or through a shim.
- *
- * They are spawned and cleaned up as in real time: each leads a process group, and the {@link Reaper} kills what is left.
  */
-import { finished } from "node:stream/promises"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
-import { drainTimeoutMs, exitReason, type Inspected, signal, spawnFailure } from "../process/Executables.ts"
-import * as Pipes from "../process/Pipes.ts"
-import * as Program from "../process/Program.ts"
-import * as Reaper from "../process/Reaper.ts"
-import * as Markers from "./Markers.ts"
-import { formatStep, seedVariable } from "./Protocol.ts"
+import * as Children from "../process/Children.ts"
+import { formatStep, seedVariable, splitAtMarker } from "./Protocol.ts"
 import type { Launch, Options, Outcome, SteppedProcess } from "./SteppedProcess.ts"
 
 /** How to start a process. */
@@ -35,24 +28,8 @@ const neverStarted = (reason: string): SteppedProcess => ({
   ended: Effect.void
 })
 
-/** Resolves when the process has ended and its output has been read, with the reason for its end. */
-const awaitExit = ({ child, stderr, stdout }: Pipes.Spawned, program: Inspected) =>
-  new Promise<string>((resolve) => {
-    child.on("error", (error) => resolve(spawnFailure(error, program)))
-    child.on("exit", (code, exitSignal) => {
-      signal(child, "SIGKILL")
-      const done = () => {
-        clearTimeout(timer)
-        resolve(exitReason(code, exitSignal, program))
-      }
-      // oxlint-disable-next-line no-restricted-globals -- this is real time, beside a run in virtual time
-      const timer = setTimeout(done, drainTimeoutMs)
-      void Promise.allSettled([finished(stdout), finished(stderr)]).then(done)
-    })
-  })
-
-const attach = (spawned: Pipes.Spawned, program: Inspected, options: Options): SteppedProcess => {
-  const { child, stderr, stdin, stdout } = spawned
+const attach = (child: Children.Child, options: Options): SteppedProcess => {
+  const { stderr, stdin, stdout } = child
   /** Ends the step in progress. */
   let current: ((outcome: Effect.Effect<Outcome>) => void) | undefined
   let ticks = 0
@@ -65,7 +42,7 @@ const attach = (spawned: Pipes.Spawned, program: Inspected, options: Options): S
     resume?.(Effect.succeed(outcome))
   }
   const readOutput = () => {
-    const { output, rest, untilNs } = Markers.split(unread)
+    const { output, rest, untilNs } = splitAtMarker(unread)
     unread = rest
     if (output.length > 0) options.onOutput(output)
     if (untilNs !== undefined) endStep({ _tag: "Idle", untilNs })
@@ -82,11 +59,8 @@ const attach = (spawned: Pipes.Spawned, program: Inspected, options: Options): S
     else stdout.pause()
   })
   stderr.on("data", options.onLog)
-  // Ignore EPIPE: the exit that follows is more informative.
-  stdin.on("error", constVoid)
-  const exited = awaitExit(spawned, program).then((reason) => {
+  const exited = child.ended.then(({ reason }) => {
     clearInterval(watchdog)
-    for (const stream of [stdin, stdout, stderr]) stream.destroy()
     exit = { _tag: "Exited", reason }
     return endStep(exit)
   })
@@ -103,9 +77,7 @@ const attach = (spawned: Pipes.Spawned, program: Inspected, options: Options): S
       }),
     kill: () => {
       current = undefined
-      stdout.destroy()
-      // Once the process has been waited for, its id may belong to another.
-      if (child.exitCode === null && child.signalCode === null) signal(child, "SIGKILL")
+      child.kill()
     },
     ended: Effect.promise(() => exited)
   }
@@ -113,18 +85,12 @@ const attach = (spawned: Pipes.Spawned, program: Inspected, options: Options): S
 
 /** Makes a function that starts processes of this command. Those that are left are killed when the scope closes. */
 export const make = Effect.fnUntraced(function* ({ args, env, file }: Command) {
-  const inherited = yield* Reaper.make
-  const spawn = yield* Pipes.makeSpawner
-  const program = yield* Program.inspect(file)
+  const spawn = yield* Children.make(file, args)
   const launch: Launch = (options) => {
-    const { folder: cwd, seed } = options
-    const variables = { ...inherited, ...env(inherited, seed), [seedVariable]: String(seed) }
+    const { folder, seed } = options
     return Result.match(
-      Result.try(() => spawn(file, args, { cwd, detached: true, env: variables })),
-      {
-        onSuccess: (spawned) => attach(spawned, program, options),
-        onFailure: (error) => neverStarted(spawnFailure(error, program))
-      }
+      spawn(folder, (inherited) => ({ ...env(inherited, seed), [seedVariable]: String(seed) })),
+      { onSuccess: (child) => attach(child, options), onFailure: neverStarted }
     )
   }
   return launch

@@ -29,17 +29,45 @@ export const parseStep = (text: string): StepInput => {
 }
 
 /** The first byte of a marker: ASCII's record separator, which JSON cannot contain. */
-export const markerByte = 0x1e
+const markerByte = 0x1e
 
 /** The marker of a process that is idle until `untilNs` on the monotonic clock, which may be infinite. */
 export const formatMarker = (untilNs: number): string =>
   `${String.fromCharCode(markerByte)}${untilNs === Infinity ? "" : BigInt(Math.ceil(untilNs))}\n`
 
 /** The time in a marker, given the text between its first byte and its line feed; undefined if it is no marker. */
-export const parseMarker = (text: string): number | undefined => {
+const parseMarker = (text: string): number | undefined => {
   const trimmed = text.trim()
   if (trimmed === "") return Infinity
   return /^\d+$/.test(trimmed) ? Number(trimmed) : undefined
+}
+
+const lineFeed = 0x0a
+
+/** Anything longer is not a marker. */
+const maxMarkerBytes = 64
+
+/** A process's stdout, split at its first marker. */
+export interface Split {
+  /** What the process itself printed. */
+  readonly output: Buffer
+  /** The time in the marker that follows `output`; undefined if the step goes on. */
+  readonly untilNs: number | undefined
+  /** The bytes to put before the next chunk: what follows the marker, or what may be the beginning of one. */
+  readonly rest: Buffer
+}
+
+/** Splits bytes at their first marker. What only begins like a marker is output, and so an invalid message. */
+export const splitAtMarker = (bytes: Buffer): Split => {
+  for (let start = bytes.indexOf(markerByte); start !== -1; start = bytes.indexOf(markerByte, start + 1)) {
+    const output = bytes.subarray(0, start)
+    const candidate = bytes.subarray(start, start + maxMarkerBytes)
+    const end = candidate.indexOf(lineFeed)
+    if (end === -1 && candidate.length < maxMarkerBytes) return { output, untilNs: undefined, rest: candidate }
+    const untilNs = end === -1 ? undefined : parseMarker(candidate.toString("latin1", 1, end))
+    if (untilNs !== undefined) return { output, untilNs, rest: bytes.subarray(start + end + 1) }
+  }
+  return { output: bytes, untilNs: undefined, rest: bytes.subarray(bytes.length) }
 }
 
 /**

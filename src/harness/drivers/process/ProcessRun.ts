@@ -55,7 +55,6 @@ const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
     file,
     folder,
     maxOutputBytes,
-    time: control.time,
     fail: diagnostics.fail,
     log: (node, bytes) => {
       diagnostics.log(node, bytes)
