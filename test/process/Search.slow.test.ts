@@ -2,6 +2,7 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { execFile } from "node:child_process"
+import * as Bugs from "../tools/search/Bugs.ts"
 import { emptyFolder, file, live, root } from "./Executable.ts"
 
 const exitCodeOf = (...args: ReadonlyArray<string>) =>
@@ -11,8 +12,6 @@ const exitCodeOf = (...args: ReadonlyArray<string>) =>
     )
   })
 
-const bin = (twin: string) => ["--bin", `${root}/test/tools/search/nodes/no-retry.${twin}.cjs`]
-
 it.live.each([
   "search -w broadcast --nemesis loss --node-count 2 --time-limit 2 --rate 10",
   "test --virtual-time --shrink -w broadcast --nemesis loss --node-count 2 --time-limit 10"
@@ -20,11 +19,12 @@ it.live.each([
   live(
     Effect.gen(function* () {
       const folder = yield* emptyFolder
-      assert.strictEqual(yield* exitCodeOf(...command.split(" "), ...bin("wrong"), "--out", folder), 1)
+      const [wrong, right] = [Bugs.wrongNode("no-retry", "cjs"), Bugs.writeTwin("no-retry", "cjs", folder)]
+      assert.strictEqual(yield* exitCodeOf(...command.split(" "), "--bin", wrong, "--out", folder), 1)
       assert.lengthOf(JSON.parse(yield* file(folder, "script.json")).requests, 1)
-      const replay = (twin: string) =>
-        exitCodeOf("test", "--virtual-time", ...bin(twin), "--script", `${folder}/script.json`)
-      assert.deepStrictEqual([yield* replay("wrong"), yield* replay("right")], [1, 0])
+      const replay = (bin: string) =>
+        exitCodeOf("test", "--virtual-time", "--bin", bin, "--script", `${folder}/script.json`)
+      assert.deepStrictEqual([yield* replay(wrong), yield* replay(right)], [1, 0])
     })
   )
 )

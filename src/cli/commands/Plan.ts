@@ -21,6 +21,7 @@ import * as Memory from "../runs/Memory.ts"
 import * as Node from "../node/Node.ts"
 import * as Process from "../Process.ts"
 import * as Runs from "../runs/Runs.ts"
+import { nodeDefaults } from "../runs/SimulatedSubject.ts"
 import * as Simulate from "./Simulate.ts"
 
 /** No settings meet the limits, or the planned ones exceeded them in simulation. */
@@ -84,7 +85,7 @@ const measure = Effect.fnUntraced(function* (scenario: Scenario.Scenario, settin
       const run = { ...scenario, seed: each }
       const { verdict } = yield* Simulation.simulate({ scenario: run, parts: Node.parts(node) })
       if (verdict.valid === true && verdict.complete) return verdict
-      const command = Simulate.reproCommand(run, node, "broadcast", yield* Simulate.nodeDefaults)
+      const command = Simulate.reproCommand(run, node, "broadcast", yield* nodeDefaults)
       const message = `a run is not valid and complete; this repeats it:\n  ${command}`
       yield* Console.error(message)
       return yield* new Runs.RunFailed({ message })

@@ -6,14 +6,12 @@ import * as Config from "effect/Config"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
-import * as Path from "effect/Path"
 import * as Predicate from "effect/Predicate"
 import * as Record from "effect/Record"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Settings from "../../node/gossip/Settings.ts"
-import * as Launcher from "../../harness/drivers/lockstep/Launcher.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import { unsupportedReason } from "../../harness/drivers/Validation.ts"
 import * as Faults from "../../harness/faults/Fault.ts"
@@ -28,14 +26,13 @@ import * as Range from "../../node/text/Range.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
-import * as Bin from "../input/Bin.ts"
 import type * as Node from "../node/Node.ts"
 import * as Folder from "../output/Folder.ts"
 import * as Process from "../Process.ts"
+import * as Program from "../runs/Program.ts"
 import * as ProgramSubject from "../runs/ProgramSubject.ts"
 import * as Searches from "../runs/Searches.ts"
 import * as SimulatedSubject from "../runs/SimulatedSubject.ts"
-import { nodeDefaults, nodeFlagsOf } from "./Simulate.ts"
 
 const { shared } = ScenarioFlags
 
@@ -130,7 +127,7 @@ const checkFaults = (nemesis: ReadonlyArray<Faults.Kind>, hasBin: boolean) => {
 /** Fails if a flag of the simulated nodes was given. Their variables are allowed, because a program inherits them. */
 const refuseNodeFlags = Effect.fnUntraced(function* ({ peers, profile, settings }: Node.Options) {
   const withoutFlags: Readonly<Record<string, unknown>> = {
-    ...(yield* nodeDefaults),
+    ...(yield* SimulatedSubject.nodeDefaults),
     ...(yield* Effect.orElseSucceed(Config.all(Settings.config), () => ({})))
   }
   const given = Object.entries({ profile, ...settings, peers }).find(([name, value]) => value !== withoutFlags[name])
@@ -139,22 +136,18 @@ const refuseNodeFlags = Effect.fnUntraced(function* ({ peers, profile, settings 
 
 /** The subject for `--bin`, and the quiet period that `test` gives its workload. */
 const prepareProgram = Effect.fnUntraced(function* (
-  options: Omit<ProgramSubject.Options, "launch" | "workload">,
+  given: Pick<Program.Program, "args" | "bin" | "speaksLockstep"> & Pick<Program.Run, "options">,
   name: string
 ) {
-  const { args, bin, speaksLockstep } = options
   const workload = Workloads.names.find((known) => known === name)
   if (workload === undefined) return yield* refuse(`--workload: ${name} works only without --bin`)
-  const advice = yield* Bin.adviseOnCommand(bin, args)
-  if (advice !== undefined) return yield* new Process.NoResult({ message: advice })
-  const launch = yield* Effect.mapError(
-    Launcher.make({ args, file: (yield* Path.Path).resolve(bin), speaksLockstep }),
+  const program = yield* Effect.mapError(
+    Program.inVirtualTime(yield* Program.locate(given.bin, given.args), given.speaksLockstep),
     ({ message }) => new Process.NoResult({ message })
   )
-  const asksLast = Workloads.workloads[workload]((make) => make().asksLast === true)
   return {
-    subject: ProgramSubject.make({ ...options, launch, workload }),
-    quiet: asksLast ? Scenario.defaults.quiet : 0
+    subject: ProgramSubject.make(program, { options: given.options, workload }),
+    quiet: Program.quietMs(workload)
   }
 })
 
@@ -207,7 +200,7 @@ export const search = Command.make(
         onInterrupt: printTally
       }
       if (program !== undefined) return yield* printTally(yield* Searches.execute(program.subject, plan))
-      const subject = yield* SimulatedSubject.make(workload, node, nodeFlagsOf(node, yield* nodeDefaults))
+      const subject = yield* SimulatedSubject.make(workload, node)
       yield* printTally(yield* Searches.execute(subject, plan))
     },
     Effect.tapErrorTag(["NotWritten", "NotFinished"], ({ message }) => Console.error(`maelstrom-gossip: ${message}`)),

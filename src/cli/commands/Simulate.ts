@@ -1,7 +1,6 @@
 /**
  * `simulate`: simulates a cluster under a scenario, and checks the history.
  */
-import * as Config from "effect/Config"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -21,7 +20,7 @@ import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as Folder from "../output/Folder.ts"
 import { type Job, Simulator } from "../runs/Job.ts"
 import * as Memory from "../runs/Memory.ts"
-import * as Node from "../node/Node.ts"
+import type * as Node from "../node/Node.ts"
 import * as Process from "../Process.ts"
 import * as Programs from "../../harness/programs/Programs.ts"
 import * as Runs from "../runs/Runs.ts"
@@ -33,7 +32,7 @@ import { toSimulated } from "../../harness/search/Validation.ts"
 import * as ScriptFile from "../input/ScriptFile.ts"
 
 const { defaults } = Scenario
-
+const { builtInNodeDefaults, nodeDefaults, nodeFlagsOf } = SimulatedSubject
 const { shared } = ScenarioFlags
 
 const decodeJsonText = Schema.decodeUnknownEffect(Schema.fromJsonString(Value))
@@ -112,23 +111,6 @@ export const described = {
 
 const flags = { node: NodeFlags.options, ...Flags.parsers(described) }
 
-/** The node options without any flag or environment variable. */
-const builtInNodeDefaults: Readonly<Record<string, unknown>> = { profile: "default", peers: "all" }
-
-/** The node options without flags in this environment, whose variables may override the defaults. */
-export const nodeDefaults = Config.all({ profile: Node.config.profile, peers: Node.config.peers }).pipe(
-  Effect.orElseSucceed((): typeof builtInNodeDefaults => ({}))
-)
-
-/** The flags that reproduce the options of the nodes. */
-export const nodeFlagsOf = (
-  { peers, profile, settings }: Node.Options,
-  localDefaults: typeof builtInNodeDefaults
-): ScenarioFlags.FlagValues =>
-  Object.entries({ profile, ...settings, peers }).filter(
-    ([name, value]) => value !== undefined && !(value === builtInNodeDefaults[name] && value === localDefaults[name])
-  )
-
 /** The flags that reproduce a run. Defaults are omitted, unless an environment variable overrides them here. */
 const flagsOf = (
   { faults: _faults, requests: _requests, ...scenario }: Scenario.Scenario,
@@ -186,7 +168,7 @@ const execute = Effect.fnUntraced(function* (
   const { command, node, workload } = job(0)
   if (folder !== undefined) yield* Folder.prepare(folder, force)
   if (shrink) {
-    const subject = yield* SimulatedSubject.make(workload, node, nodeFlagsOf(node, yield* nodeDefaults))
+    const subject = yield* SimulatedSubject.make(workload, node)
     const scriptOf = (index: number) => Script.fromScenario(workload, job(index).scenario, job(index).nodes)
     yield* Searches.shrinkFirstFailure(subject, { folder, isJson: json, jobs, runs, scriptOf })
   }
@@ -210,18 +192,14 @@ const replay = Effect.fnUntraced(function* (
   { explain, node }: Pick<Job, "explain" | "node">,
   execution: Execution
 ) {
-  if (execution.runs > 1) return yield* ScriptFile.refuseSettings([["runs", execution.runs]])
   const scenario = yield* Effect.mapError(
     toSimulated(script),
     ({ message }) => new Process.UsageError({ message: `--script: ${message}` })
   )
   yield* Memory.ensureEnough(scenario, undefined)
-  const { replayCommand } = yield* SimulatedSubject.make(workload, node, nodeFlagsOf(node, yield* nodeDefaults))
+  const { replayCommand } = yield* SimulatedSubject.make(workload, node)
   const job: Job = {
-    workload,
-    scenario,
-    nodes: script.nodes,
-    node: scenario.publish === true ? { ...node, publish: true } : node,
+    ...SimulatedSubject.jobOf(workload, node, scenario, script.nodes),
     command: replayCommand(path),
     explain,
     folder: execution.folder
@@ -239,15 +217,8 @@ export const simulate = Command.make(
       const execution = { folder, force, jobs, json, runs, shrink }
       const recorded = Option.isSome(script) ? yield* ScriptFile.readJson(script.value, Programs.workloads) : undefined
       if (Option.isSome(script) && recorded !== undefined) {
-        const settings = {
-          ...given,
-          nemesis: given.nemesis.join(),
-          publish,
-          workload: name === recorded.workload ? "broadcast" : name
-        }
-        yield* ScriptFile.refuseSettings(
-          ScenarioFlags.nonDefault(settings, { ...defaults, nemesis: "", publish: false, workload: "broadcast" })
-        )
+        const changed = yield* ScenarioFlags.changed(described, { workload: name, ...given, publish, runs })
+        yield* ScenarioFlags.refuseBesideScript(changed, recorded.workload)
         return yield* replay(script.value, recorded, { explain: Option.toArray(explain), node }, execution)
       }
       if (Option.isSome(explain) && name !== "broadcast") {

@@ -13,6 +13,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import * as Range from "../../node/text/Range.ts"
 import { quote } from "../../node/text/Shell.ts"
+import * as Process from "../Process.ts"
 import * as Flags from "./Flags.ts"
 
 const { defaults, ranges } = Scenario
@@ -226,6 +227,30 @@ export const nonDefault = (
   Record.toEntries(given)
     .filter(([name, value]) => defaultValue[name] !== value)
     .map(([name, value]) => [name, Predicate.isNumber(value) ? value / (msPerUnit[name] ?? 1) : value])
+
+/** A list stands on a command line with commas. */
+const asWritten = (value: unknown): unknown => (Array.isArray(value) ? value.join() : value)
+
+/** Those of the given values that differ from what their flags yield on an empty command line. */
+export const changed = Effect.fnUntraced(function* <Name extends string>(
+  described: Readonly<Record<NoInfer<Name>, Flags.Described<unknown>>>,
+  given: Readonly<Record<Name, unknown>>
+) {
+  const unset: Record<string, unknown> = {}
+  for (const name of Record.keys(given)) {
+    const [, value] = yield* Effect.orDie(described[name].parser.parse({ flags: {}, arguments: [] }))
+    unset[name] = asWritten(value)
+  }
+  return nonDefault(Record.map(given, asWritten), unset)
+})
+
+/** Fails if flags were given for settings, which a JSON script has itself. Naming its own workload does no harm. */
+export const refuseBesideScript = (flags: FlagValues, scripted: string): Effect.Effect<void, Process.UsageError> => {
+  const [name] = flags.find(([flag, value]) => flag !== "workload" || value !== scripted) ?? []
+  return name === undefined
+    ? Effect.void
+    : new Process.UsageError({ message: `--${flagOf(name)}: a JSON script has its own settings; edit them there` })
+}
 
 /** Formats a shell command with these flags. */
 export const formatCommand = (command: string, flags: FlagValues): string =>

@@ -9,8 +9,6 @@ import { number } from "../../node/text/Words.ts"
 import * as Script from "../../harness/search/Script.ts"
 import { validate } from "../../harness/search/Validation.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
-import { flagOf } from "../../harness/playground/Flags.ts"
-import type { FlagValues } from "../flags/ScenarioFlags.ts"
 import * as Process from "../Process.ts"
 
 /** A script must fit into the URL of the playground. */
@@ -40,12 +38,6 @@ export const readJson = Effect.fnUntraced(function* <Name extends string>(
   if (known !== undefined) yield* toUsageError(Workloads.workloads[known]((make) => validate(script, make())))
   return { script, workload }
 })
-
-/** Fails if flags were given for settings, which a JSON script has itself. */
-export const refuseSettings = ([given]: FlagValues): Effect.Effect<void, Process.UsageError> =>
-  given === undefined
-    ? Effect.void
-    : new Process.UsageError({ message: `--${flagOf(given[0])}: a JSON script has its own settings; edit them there` })
 
 /** Reads the lines of a script. */
 export const read = Effect.fnUntraced(function* (path: string) {

@@ -1,6 +1,7 @@
 /**
  * The nodes of `simulate` as the subject of a search. Their runs execute on worker threads.
  */
+import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import type * as Programs from "../../harness/programs/Programs.ts"
 import type { Script } from "../../harness/search/Script.ts"
@@ -8,42 +9,60 @@ import { simplifierOf } from "../../harness/search/Shrinker.ts"
 import { toSimulated } from "../../harness/search/Validation.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
-import type * as Node from "../node/Node.ts"
+import * as Node from "../node/Node.ts"
 import type { NotWritten } from "../output/Folder.ts"
 import * as Process from "../Process.ts"
 import { type Job, type NotFinished, Simulator } from "./Job.ts"
 import type { Subject } from "./Searches.ts"
 
-/** Makes the subject. `nodeFlags` reproduce the options of the nodes. */
-export const make = Effect.fnUntraced(function* (
+/** The node options without any flag or environment variable. */
+export const builtInNodeDefaults: Readonly<Record<string, unknown>> = { profile: "default", peers: "all" }
+
+/** The node options without flags in this environment, whose variables may override the defaults. */
+export const nodeDefaults = Config.all({ profile: Node.config.profile, peers: Node.config.peers }).pipe(
+  Effect.orElseSucceed((): typeof builtInNodeDefaults => ({}))
+)
+
+/** The flags that reproduce the options of the nodes. */
+export const nodeFlagsOf = (
+  { peers, profile, settings }: Node.Options,
+  localDefaults: typeof builtInNodeDefaults
+): ScenarioFlags.FlagValues =>
+  Object.entries({ profile, ...settings, peers }).filter(
+    ([name, value]) => value !== undefined && !(value === builtInNodeDefaults[name] && value === localDefaults[name])
+  )
+
+/** The job that simulates the scenario of a script, without any output. */
+export const jobOf = (
   workload: Programs.WorkloadName,
   node: Node.Options,
-  nodeFlags: ScenarioFlags.FlagValues
-) {
+  scenario: Job["scenario"],
+  nodes: Script["nodes"]
+): Job => ({
+  workload,
+  scenario,
+  nodes,
+  node: scenario.publish === true ? { ...node, publish: true } : node,
+  explain: [],
+  command: `the same command (the run has seed ${scenario.seed})`,
+  folder: undefined
+})
+
+/** Makes the subject. */
+export const make = Effect.fnUntraced(function* (workload: Programs.WorkloadName, node: Node.Options) {
   const simulator = yield* Simulator
-  const jobOf = (script: Script, command: string, folder?: string): Effect.Effect<Job> =>
-    Effect.map(Effect.orDie(toSimulated(script)), (scenario) => ({
-      workload,
-      scenario,
-      nodes: script.nodes,
-      node: scenario.publish === true ? { ...node, publish: true } : node,
-      explain: [],
-      command,
-      folder
-    }))
+  const nodeFlags = nodeFlagsOf(node, yield* nodeDefaults)
+  const toJob = (script: Script): Effect.Effect<Job> =>
+    Effect.map(Effect.orDie(toSimulated(script)), (scenario) => jobOf(workload, node, scenario, script.nodes))
   const replayCommand = (file: string) =>
     ScenarioFlags.formatCommand(`${Process.executablePath()} simulate`, [...nodeFlags, ["script", file]])
   const name = Workloads.names.find((known) => known === workload)
   const subject: Subject<NotFinished | NotWritten, never> = {
-    start: (count) =>
-      Effect.map(
-        simulator.startTrials(count),
-        (run) => (script) => Effect.flatMap(jobOf(script, `the same command (the run has seed ${script.seed})`), run)
-      ),
+    start: (count) => Effect.map(simulator.startTrials(count), (run) => (script) => Effect.flatMap(toJob(script), run)),
     simplify: name === undefined ? () => [] : Workloads.workloads[name]((makeOne) => simplifierOf(makeOne())),
     writeRun: Effect.fnUntraced(function* (script, folder, command) {
       const run = yield* simulator.start(1)
-      yield* run(yield* jobOf(script, command, folder), () => Effect.void)
+      yield* run({ ...(yield* toJob(script)), command, folder }, () => Effect.void)
     }, Effect.scoped),
     replayCommand
   }

@@ -7,25 +7,23 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import * as Effect from "effect/Effect"
+import * as Record from "effect/Record"
 import { printTable } from "../Results.ts"
+import * as Bugs from "./Bugs.ts"
 
-const network = "partition,one-way,loss,duplicate,reorder,pause"
-const bugs = [
-  { name: "no-retry", workload: "broadcast", nemesis: network },
-  { name: "ack-before-store", workload: "g-set", nemesis: `${network},kill` },
-  { name: "stale-cas", workload: "g-counter", nemesis: network },
-  { name: "clock-ids", workload: "unique-ids", nemesis: `${network},clock` },
-  { name: "replayed-write", workload: "lin-kv", nemesis: network }
-]
 const budgetSeconds = { cjs: "120", py: "300" }
 const [twinSeconds, pattern = ""] = process.argv.slice(2)
 
 const execute = (...args: ReadonlyArray<string>) =>
   spawnSync(process.execPath, ["dist/maelstrom-gossip.cjs", ...args], { encoding: "utf8" })
 
-const measure = ({ name, nemesis, workload }: (typeof bugs)[number], extension: string, seconds: string) => {
+const measure = (name: Bugs.Name, extension: (typeof Bugs.extensions)[number], seconds: string) => {
+  const { nemesis, workload } = Bugs.bugs[name]
   const out = mkdtempSync(join(tmpdir(), "bench-search-"))
-  const bin = (twin: string) => ["--bin", `test/tools/search/nodes/${name}.${twin}.${extension}`]
+  const bin = (twin: string) => [
+    "--bin",
+    twin === "wrong" ? Bugs.wrongNode(name, extension) : Bugs.writeTwin(name, extension, out)
+  ]
   const search = (twin: string, ...flags: ReadonlyArray<string>) =>
     JSON.parse(execute("search", "-w", workload, "--nemesis", nemesis, "--json", ...bin(twin), ...flags).stdout)
   const startedAt = performance.now()
@@ -39,10 +37,10 @@ const measure = ({ name, nemesis, workload }: (typeof bugs)[number], extension: 
   return [`${name}.${extension}`, ...found, elapsed, passes ? "yes" : "NO", twin].map(String)
 }
 
-const rows = Object.entries(budgetSeconds).flatMap(([extension, seconds]) =>
-  bugs
-    .filter(({ name }) => new RegExp(pattern).test(`${name}.${extension}`))
-    .map((bug) => Effect.sync(() => measure(bug, extension, seconds)))
+const rows = Bugs.extensions.flatMap((extension) =>
+  Record.keys(Bugs.bugs)
+    .filter((name) => new RegExp(pattern).test(`${name}.${extension}`))
+    .map((name) => Effect.sync(() => measure(name, extension, budgetSeconds[extension])))
 )
 const head = [
   "node",

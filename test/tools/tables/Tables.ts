@@ -9,7 +9,7 @@ import * as Serve from "../../../src/cli/commands/Serve.ts"
 import * as Plan from "../../../src/cli/commands/Plan.ts"
 import * as Search from "../../../src/cli/commands/Search.ts"
 import * as Simulate from "../../../src/cli/commands/Simulate.ts"
-import * as Test from "../../../src/cli/commands/Test.ts"
+import * as TestFlags from "../../../src/cli/flags/TestFlags.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Range from "../../../src/node/text/Range.ts"
 import * as Markdown from "./Markdown.ts"
@@ -52,7 +52,7 @@ const flagTable = (described: Readonly<Record<string, Flags.Doc>>): string =>
 const tables = {
   node,
   simulate: flagTable(Simulate.described),
-  test: flagTable(Test.described),
+  test: flagTable(TestFlags.described),
   search: flagTable(Search.described),
   plan: flagTable(Plan.described),
   serve: flagTable(Serve.described)

@@ -1,0 +1,155 @@
+/**
+ * The flags of `test`. Their names, syntax and defaults are Maelstrom's.
+ */
+import * as Effect from "effect/Effect"
+import * as Flag from "effect/cli/Flag"
+import type * as Models from "../../harness/checker/txn/Models.ts"
+import * as Scenario from "../../harness/drivers/Scenario.ts"
+import { lockstepKinds } from "../../harness/faults/Fault.ts"
+import * as Workloads from "../../harness/workload/Workloads.ts"
+import * as Range from "../../node/text/Range.ts"
+import * as Flags from "./Flags.ts"
+import * as NodeNameFlags from "./NodeNameFlags.ts"
+import * as ScenarioFlags from "./ScenarioFlags.ts"
+
+const { defaults } = Scenario
+const { shared } = ScenarioFlags
+
+const defaultWorkload = "lin-kv"
+const defaultTimeLimitMs = 60_000
+const defaultMaxWrites = 16
+export const defaultModel = "strict-serializable"
+
+const concurrency = (): Flags.Described<string> => {
+  const description = "The number of concurrent clients; 2n is twice the number of nodes"
+  const defaultText = "1n"
+  return {
+    flag: "--concurrency",
+    description,
+    accepts: "1 to 99,999, or that and `n`",
+    defaultText: Flags.code(defaultText),
+    parser: Flags.last(Flag.String("concurrency")).pipe(
+      Flag.withMetavar("number"),
+      Flag.withDefault(defaultText),
+      Flag.filter(
+        (text) => /^[1-9]\d{0,4}n?$/.test(text),
+        () => "a number from 1 to 99,999, or one followed by n, as in 2n"
+      ),
+      Flag.withDescription(`${description} (${defaultText})`)
+    )
+  }
+}
+
+/** Resolves a `--concurrency` value, such as `2n`, to a number of clients. */
+export const clientsOf = (text: string, nodes: number): number =>
+  Number.parseInt(text, 10) * (text.endsWith("n") ? nodes : 1)
+
+const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
+  const description = "The models that transactions must satisfy, separated by commas"
+  const parser = ScenarioFlags.consistencyModels.pipe(
+    Flag.withDefault([defaultModel]),
+    Flag.withDescription(`${description} (${defaultModel})`)
+  )
+  return {
+    flag: "--consistency-models",
+    description,
+    accepts: "Jepsen's names",
+    defaultText: Flags.code(defaultModel),
+    parser
+  }
+}
+
+const positive = Range.integer(1, 1_000_000)
+
+/** It has no upper limit, because a huge number is the way to keep keys for ever. */
+const maxWritesPerKey = (): Flags.Described<number> => {
+  const description = "The number of writes after which a key is retired for a new one"
+  const [name, accepts] = ["max-writes-per-key", "1 or more"]
+  const parser = Flags.last(Flag.String(name)).pipe(
+    Flag.withMetavar("number"),
+    Flag.map(Number),
+    Flag.mapEffect((count) =>
+      Number.isInteger(count) && count > 0
+        ? Effect.succeed(count)
+        : Effect.fail(Flags.invalid(name, `must be an integer, ${accepts}`))
+    ),
+    Flag.withDefault(defaultMaxWrites),
+    Flag.withDescription(`${description}. ${accepts} (${defaultMaxWrites})`)
+  )
+  return { flag: `--${name}`, description, accepts, defaultText: String(defaultMaxWrites), parser }
+}
+
+/** Maelstrom has no limit on the rate and the time, and people use huge numbers to mean "unlimited". */
+const unlimited = Range.number(0, 1e9)
+
+/** The flags, as the documentation shows them. */
+export const described = {
+  workload: ScenarioFlags.workload(Workloads.names, defaultWorkload),
+  bin: Flags.describe(
+    "--bin FILE",
+    "The program that each node runs",
+    Flags.last(Flag.String("bin")).pipe(Flag.withMetavar("file"))
+  ),
+  virtual_time: Flags.toggle(
+    "virtual-time",
+    "Runs Node.js, Python or Go nodes in virtual time: faster, repeatable, and with the fault clock"
+  ),
+  lockstep: Flags.toggle("lockstep", "Like --virtual-time, for a program that speaks the lock-step protocol itself"),
+  ...NodeNameFlags.described,
+  time_limit: Flags.numeric(
+    "time-limit",
+    "The duration of the workload, in seconds",
+    unlimited,
+    defaultTimeLimitMs / 1000,
+    1000
+  ),
+  // Rate 0 is allowed, because Maelstrom's chapter on Raft uses it to watch elections.
+  rate: Flags.numeric("rate", shared.rate.description, unlimited, defaults.rate),
+  concurrency: concurrency(),
+  latency: shared.latency,
+  latency_dist: shared.latency_dist,
+  topology: shared.topology,
+  nemesis: ScenarioFlags.nemesis(lockstepKinds),
+  nemesis_interval: shared.nemesis_interval,
+  loss_rate: shared.loss_rate,
+  duplicate_rate: shared.duplicate_rate,
+  service_faults: shared.service_faults,
+  availability: shared.availability,
+  consistency_models: consistencyModels(),
+  key_count: Flags.numeric("key-count", "How many keys are in use at a time", positive, 10),
+  max_txn_length: Flags.numeric(
+    "max-txn-length",
+    "The maximum number of micro-operations in a transaction",
+    positive,
+    4
+  ),
+  max_writes_per_key: maxWritesPerKey(),
+  seed: shared.seed,
+  // `--test-count` is Maelstrom's name.
+  runs: {
+    ...shared.runs,
+    flag: "--runs, --test-count",
+    parser: Flag.withAlias(shared.runs.parser, "test-count")
+  },
+  log_stderr: Flags.toggle("log-stderr", "Shows the nodes' standard error, each line prefixed with its node"),
+  log_net_send: Flags.toggle("log-net-send", "Shows every message on standard error when it is sent"),
+  log_net_recv: Flags.toggle("log-net-recv", "Shows every message on standard error when it is delivered"),
+  script: Flags.describe(
+    "--script FILE",
+    "With --virtual-time: replays a script.json",
+    Flags.optionalText("script", "file")
+  ),
+  shrink: Flags.toggle(
+    "shrink",
+    "With --virtual-time: shrinks the first failing run to a small script, and shows that instead"
+  ),
+  out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB), node logs and an HTML report"),
+  force: shared.force,
+  json: shared.json
+}
+
+/** Jepsen's flags for SSH, teardown and its own log. Maelstrom inherits them; here they are accepted and ignored. */
+export const ignored = [
+  ...["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"].map((name) => Flag.Boolean(name)),
+  ...["username", "password", "ssh-private-key"].map((name) => Flag.String(name))
+].map((flag: Flag.Flag<unknown>) => flag.pipe(Flag.withHidden, Flag.atLeast(0)))

@@ -1,0 +1,131 @@
+/**
+ * The program that `--bin` names, and its runs in real or in virtual time.
+ */
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import { constVoid } from "effect/Function"
+import * as Path from "effect/Path"
+import * as Report from "../../harness/checker/Report.ts"
+import type * as Driver from "../../harness/drivers/Driver.ts"
+import * as Launcher from "../../harness/drivers/lockstep/Launcher.ts"
+import * as LockstepRun from "../../harness/drivers/lockstep/LockstepRun.ts"
+import type { Launch } from "../../harness/drivers/lockstep/SteppedProcess.ts"
+import * as ProcessRun from "../../harness/drivers/process/ProcessRun.ts"
+import { clientCount } from "../../harness/drivers/Requests.ts"
+import * as Scenario from "../../harness/drivers/Scenario.ts"
+import type { History, Operation } from "../../harness/history/History.ts"
+import { record } from "../../harness/report/recording/Recorder.ts"
+import { type Script, toScenario } from "../../harness/search/Script.ts"
+import { broadcast } from "../../harness/workload/Broadcast.ts"
+import type { Workload } from "../../harness/workload/Workload.ts"
+import * as Workloads from "../../harness/workload/Workloads.ts"
+import { quote } from "../../node/text/Shell.ts"
+import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
+import * as Bin from "../input/Bin.ts"
+import * as Process from "../Process.ts"
+
+/** A program, and the time in which it runs. */
+export interface Program {
+  /** Its path, as the user gave it. */
+  readonly bin: string
+  /** Its absolute path. */
+  readonly file: string
+  readonly args: ReadonlyArray<string>
+  /** Starts its processes in virtual time; undefined in real time. */
+  readonly launch: Launch | undefined
+  readonly speaksLockstep: boolean
+}
+
+/** The program in real time. Fails if `bin` is meant as a shell command. */
+export const locate = Effect.fnUntraced(function* (bin: string, args: ReadonlyArray<string>) {
+  const advice = yield* Bin.adviseOnCommand(bin, args)
+  if (advice !== undefined) return yield* new Process.NoResult({ message: advice })
+  const program: Program = {
+    bin,
+    args,
+    file: (yield* Path.Path).resolve(bin),
+    launch: undefined,
+    speaksLockstep: false
+  }
+  return program
+})
+
+/** The same program in virtual time, until the scope closes. Fails if virtual time cannot run it. */
+export const inVirtualTime = (program: Program, speaksLockstep: boolean) =>
+  Effect.map(Launcher.make({ ...program, speaksLockstep }), (launch): Program => ({
+    ...program,
+    launch,
+    speaksLockstep
+  }))
+
+/** The `test` command that runs the program with these flags. */
+export const formatCommand = (
+  { args, bin, launch, speaksLockstep }: Program,
+  flags: ScenarioFlags.FlagValues
+): string => {
+  const time: ScenarioFlags.FlagValues =
+    launch === undefined ? [] : [[speaksLockstep ? "lockstep" : "virtual_time", true]]
+  const line = ScenarioFlags.formatCommand(`${Process.executablePath()} test`, [...time, ["bin", bin], ...flags])
+  return args.length === 0 ? line : `${line} -- ${args.map(quote).join(" ")}`
+}
+
+/** Maelstrom has a quiet period only before final requests. */
+export const quietMs = (workload: Workloads.Name): number =>
+  Workloads.workloads[workload]((make) => make().asksLast === true) ? Scenario.defaults.quiet : 0
+
+/** The specification of one run. */
+export interface Run extends Pick<Driver.Options<never>, "clients" | "nodes" | "scenario"> {
+  readonly workload: Workloads.Name
+  /** The options of the workload. */
+  readonly options: Workloads.Options
+}
+
+/** The run of a script, which must have been validated. */
+export const runOf = (script: Script, workload: Workloads.Name, options: Workloads.Options): Run => {
+  const scenario = toScenario(script)
+  return { workload, options, scenario, nodes: script.nodes, clients: clientCount(scenario) }
+}
+
+/** Who watches a run. Default: nobody. */
+export type Observers = Partial<Pick<ProcessRun.Options<never>, "log" | "progress" | "tap">>
+
+const historyOf = Effect.fnUntraced(
+  function* <Op extends Operation>(program: Program, spec: Run, workload: Workload<Op>, observers: Observers) {
+    const { args, file, launch } = program
+    const options = { ...spec, log: constVoid, ...observers, workload }
+    if (launch !== undefined) return yield* LockstepRun.run({ ...options, launch })
+    const folder = yield* FileSystem.FileSystem.use((fs) => fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
+    return yield* ProcessRun.run({ ...options, args, file, folder })
+  },
+  Effect.scoped,
+  Effect.orDie
+)
+
+/** Runs the program, and checks the history. */
+export const run = (program: Program, spec: Run, observers: Observers = {}) =>
+  Workloads.workloads[spec.workload]((make) => {
+    const workload = make(spec.options)
+    return Effect.map(historyOf(program, spec, workload, observers), (history): Report.Report<Driver.Scenario> =>
+      Report.assess(spec.scenario, workload, history)
+    )
+  })
+
+/** Like {@link run}. The report of a broadcast run also tells how values propagated, if the messages show that. */
+export const runAndTrace = (program: Program, spec: Run, observers: Observers) =>
+  spec.workload === "broadcast"
+    ? Effect.map(historyOf(program, spec, broadcast, observers), (history): Report.Report<Driver.Scenario> => {
+        const report = Report.assessBroadcast(spec.scenario, broadcast, history)
+        // Nodes may gossip values in message formats of their own.
+        return spec.nodes.length === 1 || record(report).isReadable
+          ? report
+          : Report.assess(spec.scenario, broadcast, history)
+      })
+    : run(program, spec, observers)
+
+/** Makes a run in virtual time again, and returns where it differs from `first`. Runs in real time are not compared. */
+export const findDivergence = ({ launch }: Program, spec: Run, first: History) =>
+  launch === undefined
+    ? Effect.undefined
+    : Workloads.workloads[spec.workload]((make) =>
+        Effect.orDie(LockstepRun.findDivergence({ ...spec, launch, workload: make(spec.options) }, first))
+      )
