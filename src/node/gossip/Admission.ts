@@ -15,7 +15,7 @@ export interface Refusal {
 }
 
 /**
- * The heap limit for facts from peers. It is above the limit for clients, because nodes accept writes concurrently and
+ * The heap limit for items from peers. It is above the limit for clients, because nodes accept writes concurrently and
  * each must have room for all of them.
  */
 export const maxPeerHeapBytes = ({ options }: State): number => 1.5 * options.maxHeapBytes
@@ -23,17 +23,17 @@ export const maxPeerHeapBytes = ({ options }: State): number => 1.5 * options.ma
 /** The wire form takes at most this many bytes per character of the compact JSON text. */
 const maxBytesPerCharacter = 3
 
-/** Whether one message can carry a fact. */
+/** Whether one message can carry an item. */
 const fitsMessage = (value: Value, packed: Packed, maxBytes: number): boolean => {
   const roomBytes = Batches.roomBytes({ message_bytes: maxBytes })
   const isShort = typeof packed !== "string" || maxBytesPerCharacter * packed.length < roomBytes / 2
   return isShort || Batches.bytesOf(value) <= roomBytes
 }
 
-/** How the refusal of a fact that no message can carry begins. On the wire it has the same code as a malformed request. */
+/** How the refusal of an item that no message can carry begins. On the wire it has the same code as a malformed request. */
 export const tooLarge = "message: too large to be spread"
 
-/** Why a fact that would add `addedBytes` to the replica is refused; undefined if it is not. */
+/** Why an item that would add `addedBytes` to the replica is refused; undefined if it is not. */
 export const refusalOf = (state: State, value: Value, packed: Packed, addedBytes: number): Refusal | undefined => {
   const { delivery, options, store } = state
   if (delivery.drain !== undefined) {

@@ -202,7 +202,7 @@ const violations = (before: State, after: State): ReadonlyArray<string> => {
   const set = asGSet(after.store)
   const broken = set === before.store ? [] : set.violations(asGSet(before.store))
   if (broken.length > 0) return broken
-  const unconfirmed = after.unconfirmed === before.unconfirmed ? [] : Unconfirmed.facts(after.unconfirmed)
+  const unconfirmed = after.unconfirmed === before.unconfirmed ? [] : Unconfirmed.items(after.unconfirmed)
   const unknown = unconfirmed.filter(({ hash }) => !set.hasHash(hash)).length
   return unknown > 0 ? [`${unknown} unconfirmed values are not known`] : State.violations(before, after)
 }

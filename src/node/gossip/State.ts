@@ -14,7 +14,7 @@ import * as Confirmed from "./data/Confirmed.ts"
 import * as Digest from "./data/Digest.ts"
 import type { Bucket } from "./data/HashTrie.ts"
 import * as MeetingClock from "./data/MeetingClock.ts"
-import type { Fact, Replica } from "./data/Replica.ts"
+import type { Item, Replica } from "./data/Replica.ts"
 import * as Unacknowledged from "./data/Unacknowledged.ts"
 import * as Unconfirmed from "./data/Unconfirmed.ts"
 import type { Sent } from "./Messages.ts"
@@ -31,7 +31,7 @@ export interface Statistics {
 
 /** What is fixed when a node starts, unlike its settings. */
 export interface Options {
-  /** Whether new facts are published to all, where the transport can do that. Otherwise they go to K random peers. */
+  /** Whether new items are published to all, where the transport can do that. Otherwise they go to K random peers. */
   readonly publishes: boolean
   /** Whether the node accepts `configure`. */
   readonly isConfigurable: boolean
@@ -64,8 +64,8 @@ export interface Hosting {
   /** Whether `waitMs` is a guess: the latencies are unknown, or they have changed. */
   readonly isGuess: boolean
   readonly guests: ReadonlyArray<Guest>
-  /** Confirmed facts that guests have brought: no list that names them has reached these guests. */
-  readonly repeats: ReadonlyArray<Fact>
+  /** Confirmed items that guests have brought: no list that names them has reached these guests. */
+  readonly repeats: ReadonlyArray<Item>
   /** How long other hosts should have waited. They found that out too late, and report it as guests. */
   readonly reportedMs: ReadonlyArray<number>
 }
@@ -156,7 +156,7 @@ export interface Pull extends PullTarget {
   /** The buckets that are left, those of the outstanding request first. */
   readonly buckets: ReadonlyArray<Bucket>
   readonly pages: number
-  /** How many facts the peer has left out, because the transport does not carry them any more. */
+  /** How many items the peer has left out, because the transport does not carry them any more. */
   readonly omitted: number
   /** Whether the peer was current at every page. */
   readonly isPeerCurrent: boolean
@@ -191,13 +191,13 @@ export interface Pulls {
    * shown.
    */
   readonly verifiedMs: number
-  /** How many facts the last complete pull has had to do without. */
+  /** How many items the last complete pull has had to do without. */
   readonly omitted: number
 }
 
 /** A graceful shutdown in progress. */
 export interface Drain {
-  /** Whether the facts are on disk, so that leaving loses nothing. */
+  /** Whether the items are on disk, so that leaving loses nothing. */
   readonly isDurable: boolean
   /** When the node gives up, in ms of `Env.now`; undefined once it may leave. */
   readonly deadlineMs: number | undefined
@@ -222,9 +222,9 @@ export interface Delivery {
   readonly drain: Drain | undefined
 }
 
-/** New facts that wait for the rest of their input chunk, to be forwarded in one batch. */
+/** New items that wait for the rest of their input chunk, to be forwarded in one batch. */
 export interface Unforwarded {
-  readonly facts: Chunk.Chunk<Fact>
+  readonly items: Chunk.Chunk<Item>
   /** The peer that they came from; undefined for a client. */
   readonly sender: NodeId | undefined
   /** When forwarding ends; infinite if it does not. */
@@ -234,7 +234,7 @@ export interface Unforwarded {
 /** The state of publishing. Times are in ms of `Env.now`. */
 export interface Publishing {
   /** The next batch. */
-  readonly facts: Chunk.Chunk<Fact>
+  readonly items: Chunk.Chunk<Item>
   readonly bytes: number
   /** The batch is not sent before this time, unless it is full. */
   readonly notBeforeMs: number
@@ -255,7 +255,7 @@ export interface Reader {
 /** What a node knows, and how it spreads it. */
 export interface State {
   readonly store: Replica
-  /** Whether facts of peers were dropped for lack of memory since the last complete pull. */
+  /** Whether items of peers were dropped for lack of memory since the last complete pull. */
   readonly isFull: boolean
   readonly settings: SettingsShape
   readonly options: Options
@@ -304,7 +304,7 @@ export const noRepair: Repair = { backoff: undefined, busyUntilMs: -Infinity, ho
 /** The retransmission timeout before a round trip was measured. */
 export const initialTimeoutMs = 1000
 
-/** A node that starts with this replica. All its facts count as confirmed: anti-entropy finds what peers lack. */
+/** A node that starts with this replica. All its items count as confirmed: anti-entropy finds what peers lack. */
 export const initial = (
   store: Replica,
   settings: SettingsShape,
@@ -320,7 +320,7 @@ export const initial = (
   link: undefined,
   clock: MeetingClock.unread,
   unforwarded: [],
-  publishing: { facts: Chunk.empty(), bytes: 0, notBeforeMs: -Infinity, jitter: 0 },
+  publishing: { items: Chunk.empty(), bytes: 0, notBeforeMs: -Infinity, jitter: 0 },
   unconfirmed: Unconfirmed.none,
   meetings: noMeetings,
   repair: noRepair,
@@ -402,14 +402,14 @@ export const boundsOf = (state: State): Bounds => {
   return { message_values, message_bytes: Math.min(message_bytes, maxMessageBytes(state)) }
 }
 
-/** The address to which new facts are published; undefined if they go to K random peers. */
+/** The address to which new items are published; undefined if they go to K random peers. */
 export const publishAddress = ({ link, options }: State): NodeId | undefined =>
   options.publishes ? link?.all : undefined
 
-/** The facts that this node has, but that have not been sent to all nodes yet. Comparisons exclude them. */
-export const inFlight = ({ publishing, unconfirmed }: State): ReadonlyArray<Fact> => [
-  ...Unconfirmed.facts(unconfirmed),
-  ...publishing.facts
+/** The items that this node has, but that have not been sent to all nodes yet. Comparisons exclude them. */
+export const inFlight = ({ publishing, unconfirmed }: State): ReadonlyArray<Item> => [
+  ...Unconfirmed.items(unconfirmed),
+  ...publishing.items
 ]
 
 /** The digest of what was confirmed at this node up to a time; undefined if that is not known any more. */
@@ -424,16 +424,16 @@ export const recover = ({ options, settings, store }: State, selection: Selectio
   initial(store, settings, selection, options)
 
 /**
- * The invariants of docs/ALGORITHM.md that a step has broken at one node, one sentence each: every fact is either confirmed or
- * unconfirmed (2), and unconfirmed facts are brought to a meeting (3).
+ * The invariants of docs/ALGORITHM.md that a step has broken at one node, one sentence each: every item is either confirmed or
+ * unconfirmed (2), and unconfirmed items are brought to a meeting (3).
  */
 export const violations = (before: State, after: State): ReadonlyArray<string> => {
   const { meetings, store, unconfirmed } = after
   const found: Array<string> = []
   if (unconfirmed !== before.unconfirmed || meetings.confirmed !== before.meetings.confirmed) {
-    const facts = Unconfirmed.facts(unconfirmed)
-    if (new Set(facts.map(({ hash }) => hash)).size < facts.length) found.push("a value is unconfirmed twice")
-    found.push(...Confirmed.violations(before.meetings.confirmed, meetings.confirmed, facts, store.digest.count))
+    const items = Unconfirmed.items(unconfirmed)
+    if (new Set(items.map(({ hash }) => hash)).size < items.length) found.push("a value is unconfirmed twice")
+    found.push(...Confirmed.violations(before.meetings.confirmed, meetings.confirmed, items, store.digest.count))
   }
   if (unconfirmed.length > 0 && meetings.dueMs === undefined && meetings.hosting === undefined) {
     found.push("values are unconfirmed, but no meeting is due")

@@ -1,7 +1,7 @@
 /**
  * Announced keys, for service discovery: they belong to a process, and go with it.
  *
- * They are no facts. They are never journalled and never relayed, because a peer that passed them on would keep a dead process alive. Their owner
+ * They are no deltas. They are never journalled and never relayed, because a peer that passed them on would keep a dead process alive. Their owner
  * sends a heartbeat with their revision; a node that is behind asks it for the entries, and drops them when the heartbeats stop.
  */
 import * as Admission from "../../node/gossip/Admission.ts"

@@ -1,8 +1,8 @@
 /**
  * The replicated map as a component: one pure step on one state.
  *
- * Its facts travel by the gossip protocol of the set, in messages of the type `gossip_map`. So it has forwarding or publishing, meetings, repair
- * and acknowledgements from there, and adds what its facts mean.
+ * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. So it has forwarding or publishing, meetings, repair
+ * and acknowledgements from there, and adds what its deltas mean.
  */
 import { mapComponentName } from "../../node/gossip/Status.ts"
 import type { Selection } from "../../node/gossip/Peers.ts"
@@ -42,7 +42,7 @@ const onRequest = (state: State, received: Component.Received<Request>, env: Env
     gossip_map: ({ message }) => {
       const merged = lift(state, Protocol.onMessage(state.gossip, message, received.from, env))
       // A small repair is complete in the step of its last page.
-      return message.type === "gossip_page" ? andThen(merged, (next) => [Upkeep.applyBacklog(next), []]) : merged
+      return message.type === "gossip_page" ? andThen(merged, (next) => [Upkeep.applyPendingRemovals(next), []]) : merged
     }
   })
 
@@ -126,7 +126,7 @@ const drain = (before: State, cluster: Env, isDurable: boolean): Step =>
 const health = (state: State): Health => {
   const own = Protocol.health(state.gossip)
   const isRemoving =
-    own.notCurrent === undefined && tableOf(state).hasBacklog && state.gossip.pulls.active === undefined
+    own.notCurrent === undefined && tableOf(state).hasPendingRemovals && state.gossip.pulls.active === undefined
   return isRemoving ? { ...own, notCurrent: "applying removals" } : own
 }
 
@@ -136,7 +136,7 @@ export const component = (
   selection: Selection,
   options: Gossip.Options = Gossip.defaultOptions
 ): Component.Component<State, Request, Sent> => {
-  // A fact of the map takes several times as long to merge as a value of the set.
+  // A delta of the map takes several times as long to merge as a value of the set.
   const bounded = { ...settings, message_values: Math.min(settings.message_values, sliceSize) }
   const start = (table: Table): State => initial(Gossip.initial(table, bounded, selection, options))
   return {

@@ -8,7 +8,7 @@ import { nestsWithin } from "../../node/protocol/Depth.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { Value } from "../../node/protocol/Value.ts"
-import { maxTtlMs } from "./data/Facts.ts"
+import { maxTtlMs } from "./data/Deltas.ts"
 
 /** What a request may have at most. A value may also be no larger than one message of the transport. */
 export const limits = {

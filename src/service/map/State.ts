@@ -68,7 +68,7 @@ export interface State {
   readonly checkpointMs: number
   /** No slice of background work begins earlier, so that other inputs get their turn. */
   readonly nextSliceMs: number
-  /** Expired versions are not declared gone earlier. */
+  /** Expired versions are not removed earlier. */
   readonly nextReapMs: number
   /** No pull is begun earlier for the sake of masks. */
   readonly nextVerifyMs: number
@@ -103,7 +103,7 @@ export const initial = (gossip: Gossip.State): State => ({
 /** The replica. */
 export const tableOf = ({ gossip }: State): Table => asTable(gossip.store)
 
-/** The state with a table that has changed otherwise than by new facts. */
+/** The state with a table that has changed otherwise than by new deltas. */
 export const withTable = (state: State, table: Table): State =>
   table === state.gossip.store ? state : { ...state, gossip: Gossip.update(state.gossip, { store: table }) }
 

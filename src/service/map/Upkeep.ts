@@ -1,5 +1,5 @@
 /**
- * The map's background work: expiry, the backlog of removals, and masks. Each tick does one bounded slice of it.
+ * The map's background work: expiry, pending removals, and masks. Each tick does one bounded slice of it.
  */
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Hosts from "../../node/gossip/Hosts.ts"
@@ -7,7 +7,7 @@ import { boundsOf } from "../../node/gossip/State.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import * as Pull from "../../node/gossip/transitions/Pull.ts"
 import type { Env } from "../../node/runtime/Component.ts"
-import * as Facts from "./data/Facts.ts"
+import * as Deltas from "./data/Deltas.ts"
 import { isExpired, type Keys } from "./data/Keys.ts"
 import { sliceSize } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
@@ -16,7 +16,7 @@ import { lift, type State, type Step, tableOf, timeOf, withTable } from "./State
 /** While there are countdowns, the uptime goes into the journal at this interval. A restart renews them by no more than that. */
 const checkpointIntervalMs = 1000
 
-/** Every node hides what has expired. In each such span of the meeting clock, one host declares it gone for all. */
+/** Every node hides what has expired. In each such span of the meeting clock, one host removes it for all. */
 const reapIntervalMs = 1000
 
 /** The most that a range takes in a message. */
@@ -39,12 +39,12 @@ const takeWhile = <A>(all: Iterable<A>, limit: number, holds: (element: A) => bo
   return taken
 }
 
-const backlogDueMs = (state: State): number =>
-  tableOf(state).hasBacklog && !Pull.isTransferring(state.gossip) ? -Infinity : Infinity
+const removalsDueMs = (state: State): number =>
+  tableOf(state).hasPendingRemovals && !Pull.isTransferring(state.gossip) ? -Infinity : Infinity
 
 /** Applies a slice of the removals that a pull has brought, once that is over. */
-export const applyBacklog = (state: State): State =>
-  backlogDueMs(state) === Infinity ? state : withTable(state, tableOf(state).applyBacklog())
+export const applyPendingRemovals = (state: State): State =>
+  removalsDueMs(state) === Infinity ? state : withTable(state, tableOf(state).applyPendingRemovals())
 
 const reapDueMs = (state: State): number =>
   Math.max(state.nextReapMs, timeOf(state, tableOf(state).keys.countdowns.minKey()?.deadlineMs ?? Infinity))
@@ -59,17 +59,17 @@ const reap = (state: State, env: Env): Step => {
   if (!isHost || gossip.delivery.drain !== undefined) return [waiting, []]
   const limit = Math.min(sliceSize, Math.floor(Batches.roomBytes(boundsOf(gossip)) / rangeBytes))
   const expired = takeWhile(table.keys.countdowns.keys(), limit, (version) => isExpired(version, table.uptimeMs))
-  const fact: Facts.Fact = { expired: Version.coalesce(expired).map(Facts.encodeRange) }
-  return lift(expired.length === limit ? state : waiting, Protocol.derive(gossip, [fact], env))
+  const delta: Deltas.Delta = { expired: Version.coalesce(expired).map(Deltas.encodeRange) }
+  return lift(expired.length === limit ? state : waiting, Protocol.derive(gossip, [delta], env))
 }
 
 /** The queues of masks, each with the uptime up to which its masks may be lifted. */
 const maskQueues = (state: State): ReadonlyArray<{ readonly masks: Keys["masks"]; readonly upToMs: number }> => {
-  const { hasBacklog, keys, uptimeMs } = tableOf(state)
+  const { hasPendingRemovals, keys, uptimeMs } = tableOf(state)
   const verifiedMs = state.isAlone ? uptimeMs : state.gossip.pulls.verifiedMs - timeOf(state, 0)
   return [
-    { masks: keys.hidingMasks, upToMs: hasBacklog ? -Infinity : verifiedMs - maskMs },
-    { masks: keys.masks, upToMs: hasBacklog ? -Infinity : Math.max(verifiedMs - maskMs, uptimeMs - maskTimeoutMs) }
+    { masks: keys.hidingMasks, upToMs: hasPendingRemovals ? -Infinity : verifiedMs - maskMs },
+    { masks: keys.masks, upToMs: hasPendingRemovals ? -Infinity : Math.max(verifiedMs - maskMs, uptimeMs - maskTimeoutMs) }
   ]
 }
 
@@ -102,7 +102,7 @@ export const checkpoint = (state: State): State =>
 
 /** The kinds of slices, the most urgent first. */
 const slices: ReadonlyArray<readonly [dueMs: (state: State) => number, run: (state: State, env: Env) => Step]> = [
-  [backlogDueMs, (state) => [applyBacklog(state), []]],
+  [removalsDueMs, (state) => [applyPendingRemovals(state), []]],
   [hideDueMs, (state) => [withTable(state, tableOf(state).hideExpired()), []]],
   [reapDueMs, reap],
   [masksDueMs, liftMasks]

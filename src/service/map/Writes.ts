@@ -1,5 +1,5 @@
 /**
- * `map_put` and `map_remove`. A write declares gone every version of its key that the node holds, in the same fact that has its own. Nothing else
+ * `map_put` and `map_remove`. A write removes every version of its key that the node holds, in the same delta that has its own. Nothing else
  * destroys a version but expiry, so a put survives a concurrent remove.
  */
 import * as Admission from "../../node/gossip/Admission.ts"
@@ -7,7 +7,7 @@ import * as Packed from "../../node/gossip/data/Packed.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import type { Env } from "../../node/runtime/Component.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
-import * as Facts from "./data/Facts.ts"
+import * as Deltas from "./data/Deltas.ts"
 import { heapBytesOf } from "./data/Keys.ts"
 import { rangeBytes } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
@@ -44,8 +44,8 @@ const refuseVersion = (state: State, text: string): Step =>
     text: `replaces: ${JSON.stringify(text.slice(0, 60))} is no version of this key`
   })
 
-const goneOf = (dots: ReadonlyArray<Version.Dot>): Pick<Facts.Fact, "gone"> =>
-  dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Facts.encodeRange) }
+const removalOf = (dots: ReadonlyArray<Version.Dot>): Pick<Deltas.Delta, "gone"> =>
+  dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Deltas.encodeRange) }
 
 /** What replacing these dots adds to the heap. Each that this node has never heard of leaves a range; the key's versions are freed. */
 const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Version.Dot>): number => {
@@ -55,11 +55,11 @@ const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Ve
   return rangeBytes.heap * unknown.length - freedBytes
 }
 
-/** Stores and spreads a fact, if it is admitted. */
-const commit = (before: State, after: State, fact: Facts.Fact, addedBytes: number, ok: Sent, env: Env): Step => {
-  const refusal = Admission.refusalOf(before.gossip, fact, Packed.pack(fact), addedBytes)
+/** Stores and spreads a delta, if it is admitted. */
+const commit = (before: State, after: State, delta: Deltas.Delta, addedBytes: number, ok: Sent, env: Env): Step => {
+  const refusal = Admission.refusalOf(before.gossip, delta, Packed.pack(delta), addedBytes)
   if (refusal !== undefined) return refuse(before, refusal)
-  return andThen(lift(after, Protocol.write(after.gossip, [fact], env)), (next) => [next, [reply(ok)]])
+  return andThen(lift(after, Protocol.write(after.gossip, [delta], env)), (next) => [next, [reply(ok)]])
 }
 
 /** The dot of this write. If a client has named that as replaced already, the write would be lost, so the process becomes another writer. */
@@ -77,19 +77,19 @@ export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeo
   const replaced = replacedDots(state, key, replaces)
   if (typeof replaced === "string") return refuseVersion(state, replaced)
   const { seq, writer } = takeDot(state, replaced, env)
-  const fact: Facts.Fact = {
+  const delta: Deltas.Delta = {
     put: [writer, seq, nextStamp(state, key), key],
     value,
     // The uptime is rounded down, and the countdown must not be early by that.
     ...(ttl_ms === undefined ? {} : { ttl: ttl_ms + 1 }),
-    ...goneOf(replaced)
+    ...removalOf(replaced)
   }
   const addedBytes = heapBytesOf({ key, packed: Packed.pack(value) }) + growthByReplacing(state, key, replaced)
   const version = Version.format({ writer, seq, key, owner: undefined })
   return commit(
     state,
     { ...state, nextDot: { writer, seq: seq + 1 } },
-    fact,
+    delta,
     addedBytes,
     { type: "map_put_ok", version },
     env
@@ -101,5 +101,5 @@ export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Typ
   const replaced = replacedDots(state, key, replaces)
   if (typeof replaced === "string") return refuseVersion(state, replaced)
   const addedBytes = growthByReplacing(state, key, replaced)
-  return commit(state, state, goneOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
+  return commit(state, state, removalOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
 }

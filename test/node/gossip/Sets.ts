@@ -1,10 +1,10 @@
 /**
- * Sets, facts and digests of given values.
+ * Sets, items and digests of given values.
  */
 import type { Digest } from "../../../src/node/gossip/data/Digest.ts"
 import { GSet } from "../../../src/node/gossip/data/GSet.ts"
 import type { Side } from "../../../src/node/gossip/data/Reconciliation.ts"
-import type { Fact } from "../../../src/node/gossip/data/Replica.ts"
+import type { Item } from "../../../src/node/gossip/data/Replica.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
 
 /** A set with these values added. */
@@ -13,8 +13,8 @@ export const addTo = (set: GSet, values: ReadonlyArray<Value>): GSet => set.merg
 /** The set of these values. */
 export const setOf = (values: ReadonlyArray<Value>): GSet => addTo(GSet.empty, values)
 
-/** These values as facts, each once. */
-export const factsOf = (values: ReadonlyArray<Value>): ReadonlyArray<Fact> => GSet.empty.merge(values).fresh
+/** These values as items, each once. */
+export const itemsOf = (values: ReadonlyArray<Value>): ReadonlyArray<Item> => GSet.empty.merge(values).fresh
 
 /** The digest of the set of these values. */
 export const digestOf = (values: ReadonlyArray<Value>): Digest => setOf(values).digest

@@ -25,7 +25,7 @@ type Ranges = ReadonlyArray<{ readonly from: number; readonly to: number }>
 
 const unconfirmedAt = (ranges: Ranges): Unconfirmed.Unconfirmed =>
   ranges.reduce(
-    (all, { from, to }) => Unconfirmed.add(all, Sets.factsOf(values(to).slice(from)), 0, 0),
+    (all, { from, to }) => Unconfirmed.add(all, Sets.itemsOf(values(to).slice(from)), 0, 0),
     Unconfirmed.none
   )
 
@@ -39,7 +39,7 @@ const withStore = (state: State, store: GSet, ranges: Ranges, due: number | unde
 
 /** The state after the meeting that began at `begin` has confirmed these values. */
 const confirming = (state: State, begin: number, fresh: ReadonlyArray<number>): State => {
-  const confirmed = Confirmed.add(state.meetings.confirmed, begin, Sets.factsOf(fresh), new Set())
+  const confirmed = Confirmed.add(state.meetings.confirmed, begin, Sets.itemsOf(fresh), new Set())
   return update(state, { meetings: { ...state.meetings, confirmed } })
 }
 

@@ -37,8 +37,8 @@ export class LoneMap {
     return this.component.due?.(this.state, this.nowMs) ?? Infinity
   }
 
-  /** Takes all facts of another map, as repair would. */
+  /** Takes all deltas of another map, as repair would. */
   pull(from: LoneMap): void {
-    this.state = withTable(this.state, tableOf(this.state).restore([...tableOf(from.state).facts()]))
+    this.state = withTable(this.state, tableOf(this.state).restore([...tableOf(from.state).deltas()]))
   }
 }

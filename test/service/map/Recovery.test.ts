@@ -37,13 +37,13 @@ it.effect(
   () =>
     Effect.gen(function* () {
       const { initial, kept } = component(Settings.defaults, yield* Peers)
-      const facts = [
+      const deltas = [
         { put: ["a", 0, 1, "stale"], value: 1 },
         { put: ["b", 0, 2, "stale"], value: 2 },
         { put: ["b", 1, 3, "plain"], value: 3 },
         { range: ["b", 0, 2] }
       ]
-      let state = kept?.restore(initial, { kind: "merge", at: 1, uptime: 0, facts }) ?? initial
+      let state = kept?.restore(initial, { kind: "merge", at: 1, uptime: 0, facts: deltas }) ?? initial
       const env = { self: "n0", nodes: ["n0", "n1"], random: yield* seeded(1) }
       for (let now = 0; now < 3_600_000; now += 60_000) [state] = step(state, { _tag: "Tick" }, { ...env, now })
       assert.deepStrictEqual([tableOf(state).size, [...tableOf(state).keys.slots.keys()]], [0, ["stale"]])

@@ -2,17 +2,17 @@
  * What recent meetings have confirmed, so that a node can compute its digest as of a past time.
  *
  * The present digests of two nodes differ all the time, by what is in flight. So they compare what was confirmed up to the same
- * time, early enough for all lists to have arrived. Then a difference is a loss. If several meetings confirm the same fact, the
+ * time, early enough for all lists to have arrived. Then a difference is a loss. If several meetings confirm the same item, the
  * earliest counts, whichever list comes first. A publish counts as a meeting.
  *
- * The digest as of a time is that of all confirmed facts, less what later meetings have confirmed. So only recent meetings are kept.
+ * The digest as of a time is that of all confirmed items, less what later meetings have confirmed. So only recent meetings are kept.
  */
 import * as Chunk from "effect/Chunk"
 import * as Digest from "./Digest.ts"
-import type { Fact } from "./Replica.ts"
+import type { Item } from "./Replica.ts"
 
-/** A fact without its value, which the replica may have dropped since. */
-type Delta = Omit<Fact, "packed">
+/** An item without its value, which the replica may have dropped since. */
+type Delta = Omit<Item, "packed">
 
 /** What the meeting that begins at `beginMs` has confirmed. */
 interface Meeting {
@@ -21,7 +21,7 @@ interface Meeting {
   readonly digest: Digest.Digest
 }
 
-/** All confirmed facts that are not in here were confirmed earlier. Times are in ms of the meeting clock. */
+/** All confirmed items that are not in here were confirmed earlier. Times are in ms of the meeting clock. */
 export interface Confirmed {
   /** No digest as of an earlier time is known. */
   readonly validFromMs: number
@@ -76,7 +76,7 @@ const insert = (confirmed: Confirmed, added: Meeting): Confirmed => {
 }
 
 /**
- * Adds what the meeting that begins at `beginMs` has confirmed: the `fresh` facts, which were not confirmed so far, and those with the
+ * Adds what the meeting that begins at `beginMs` has confirmed: the `fresh` items, which were not confirmed so far, and those with the
  * `known` hashes, which a later meeting may have confirmed already.
  */
 export const add = (
@@ -98,7 +98,7 @@ export const add = (
 }
 
 /**
- * The invariants that are broken if `after` follows `before`, one sentence each: no meeting has confirmed an unconfirmed fact, and all
+ * The invariants that are broken if `after` follows `before`, one sentence each: no meeting has confirmed an unconfirmed item, and all
  * meetings together no more than the replica's digest counts.
  */
 export const violations = (

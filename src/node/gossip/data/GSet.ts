@@ -11,7 +11,7 @@ import * as Digest from "./Digest.ts"
 import * as HashTrie from "./HashTrie.ts"
 import * as Iblt from "./Iblt.ts"
 import * as Packed from "./Packed.ts"
-import type { Fact, Merged, Replica } from "./Replica.ts"
+import type { Item, Merged, Replica } from "./Replica.ts"
 
 /** What the log and the trie take for each value, with the spare room of their arrays. */
 const overheadBytes = 56
@@ -106,20 +106,20 @@ export class GSet implements Replica {
 
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number = Infinity): Merged<GSet> {
     const log = this.#ownLog()
-    const fresh: Array<Fact> = []
-    const known: Array<Fact> = []
+    const fresh: Array<Item> = []
+    const known: Array<Item> = []
     let { heapBytes, textBytes } = this
     for (const value of values) {
       const packed = Packed.pack(value)
       const hash = Digest.hash(value)
-      const fact = { hash, packed, count: 1, sum: hash }
+      const item = { hash, packed, count: 1, sum: hash }
       const bytes = heapBytesOf(packed)
-      if (log.indexOf(packed, hash) !== -1) known.push(fact)
+      if (log.indexOf(packed, hash) !== -1) known.push(item)
       else if (heapBytes + bytes <= maxHeapBytes) {
         log.append(packed, hash)
         heapBytes += bytes
         textBytes += typeof packed === "string" ? packed.length + 1 : bytesPerScalar
-        fresh.push(fact)
+        fresh.push(item)
       }
     }
     const replica =

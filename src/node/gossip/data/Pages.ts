@@ -2,7 +2,7 @@
  * Set reconciliation by Merkle trie, one bounded page at a time. It finds a difference of any size, at a cost that follows the
  * difference. Meyer: Range-Based Set Reconciliation (2023).
  *
- * The puller sends its digests of some buckets. For each that differs, the peer sends the facts that the puller lacks if it can tell
+ * The puller sends its digests of some buckets. For each that differs, the peer sends the items that the puller lacks if it can tell
  * which, and otherwise its digests of the 16 sub-buckets. The puller goes on with those that differ. The peer keeps no state.
  */
 import { byteLength } from "../../protocol/JsonText.ts"
@@ -22,9 +22,9 @@ export type Split = ReadonlyArray<number>
 export interface Page {
   /** How many of the buckets it covers, from the first on. The puller asks again for the others. */
   readonly covered: number
-  readonly facts: ReadonlyArray<Packed>
+  readonly items: ReadonlyArray<Packed>
   readonly splits: ReadonlyArray<Split>
-  /** How many facts are left out for their size. */
+  /** How many items are left out for their size. */
   readonly omitted: number
 }
 
@@ -63,7 +63,7 @@ export const request = (
   })
 
 /**
- * If this replica has exactly one fact more than the peer in a bucket, the difference of their sums is that fact's
+ * If this replica has exactly one item more than the peer in a bucket, the difference of their sums is that item's
  * hash.
  */
 const soleSurplus = (replica: Replica, ours: Digest.Digest, theirs: Digest.Digest): number | undefined => {
@@ -77,14 +77,14 @@ interface Answer {
   readonly split?: Split
   readonly omitted?: number
   readonly bytes: number
-  /** The bytes of facts that were measured, but are not sent. */
+  /** The bytes of items that were measured, but are not sent. */
   readonly wastedBytes: number
 }
 
-/** From this many facts on, their mean size predicts that of their bucket. */
+/** From this many items on, their mean size predicts that of their bucket. */
 const sampleSize = 16
 
-/** Measures facts, and stops early if they are likely to take more than `maxBytes`. */
+/** Measures items, and stops early if they are likely to take more than `maxBytes`. */
 const measure = (
   replica: Replica,
   hashes: ReadonlyArray<number>,
@@ -103,16 +103,16 @@ const answerBucket = (
   replica: Replica,
   [bucket, count, sum]: BucketDigest,
   bounds: Batches.Bounds,
-  maxFactBytes: number
+  maxItemBytes: number
 ): Answer => {
   const ours = replica.digestOf(bucket)
   if (ours.count === 0 || Digest.equals(ours, { count, sum })) return { hashes: [], bytes: 0, wastedBytes: 0 }
   const surplus = soleSurplus(replica, ours, { count, sum })
   const children = HashTrie.split(bucket)
   if (surplus !== undefined || ours.count === 1 || children.length === 0) {
-    // A single fact may be larger than a page.
+    // A single item may be larger than a page.
     const hashes = surplus === undefined ? replica.hashesIn(bucket) : [surplus]
-    const { bytes, fits } = measure(replica, hashes, maxFactBytes)
+    const { bytes, fits } = measure(replica, hashes, maxItemBytes)
     return fits
       ? { hashes, bytes, wastedBytes: 0 }
       : { hashes: [], omitted: hashes.length, bytes: 0, wastedBytes: bytes }
@@ -127,19 +127,19 @@ const answerBucket = (
   return { hashes: [], split, bytes: splitBytes, wastedBytes: bytes }
 }
 
-/** The peer's answer to a request. A fact of more than `maxFactBytes`, which the transport does not carry any more, is left out. */
+/** The peer's answer to a request. An item of more than `maxItemBytes`, which the transport does not carry any more, is left out. */
 export const answer = (
   replica: Replica,
   buckets: ReadonlyArray<BucketDigest>,
   bounds: Batches.Bounds,
-  maxFactBytes: number
+  maxItemBytes: number
 ): Page => {
   const roomBytes = Batches.roomBytes(bounds)
   const hashes: Array<number> = []
   const splits: Array<Split> = []
   let [covered, bytes, wastedBytes, omitted] = [0, 0, 0, 0]
   for (const bucket of buckets) {
-    const next = answerBucket(replica, bucket, bounds, maxFactBytes)
+    const next = answerBucket(replica, bucket, bounds, maxItemBytes)
     const fits = bytes + next.bytes <= roomBytes && hashes.length + next.hashes.length <= bounds.message_values
     if (!fits && bytes > 0) break
     hashes.push(...next.hashes)
@@ -151,10 +151,10 @@ export const answer = (
     // The work of a step is bounded, not only its result.
     if (wastedBytes > roomBytes) break
   }
-  return { covered, facts: replica.select(hashes), splits, omitted }
+  return { covered, items: replica.select(hashes), splits, omitted }
 }
 
-/** The sub-buckets in which the peer may have a fact that this replica lacks. */
+/** The sub-buckets in which the peer may have an item that this replica lacks. */
 export const differing = (
   replica: Replica,
   [bucket = HashTrie.root, ...numbers]: Split

@@ -2,13 +2,13 @@
  * The writes of this node's clients that no peer has acknowledged yet.
  *
  * Recent ones are tracked individually, so that they can be retransmitted. Beyond a limit they are only counted, as a
- * backlog, which a peer acknowledges by pulling all that it lacks. Times are in ms of `Env.now`.
+ * overflow, which a peer acknowledges by pulling all that it lacks. Times are in ms of `Env.now`.
  */
 import * as HashTrie from "./HashTrie.ts"
-import type { Fact } from "./Replica.ts"
+import type { Item } from "./Replica.ts"
 
 interface Write {
-  readonly fact: Fact
+  readonly item: Item
   readonly writtenMs: number
   /** Orders the writes of one ms. */
   readonly sequence: number
@@ -31,7 +31,7 @@ export interface Count {
 export const zero: Count = { count: 0, oldestMs: Infinity }
 
 /** Writes that are only counted. */
-interface Backlog extends Count {
+interface Overflow extends Count {
   /** The offer to pull that waits for its acknowledgement, and how many of the writes it covers. */
   readonly offer: { readonly id: number; readonly count: number; readonly sentMs: number } | undefined
 }
@@ -40,7 +40,7 @@ interface Backlog extends Count {
 export interface Unacknowledged {
   readonly tracked: HashTrie.HashTrie<Write>
   readonly requests: ReadonlyArray<Request>
-  readonly backlog: Backlog
+  readonly overflow: Overflow
   /** How many writes were ever added. */
   readonly written: number
   readonly lastId: number
@@ -52,63 +52,63 @@ const maxTracked = 10_000
 /** An acknowledgement of an earlier request is ignored. The writes in it have been retransmitted by then. */
 const maxRequests = 256
 
-const noBacklog: Backlog = { ...zero, offer: undefined }
+const noOverflow: Overflow = { ...zero, offer: undefined }
 
 /** Everything is acknowledged. */
-export const none: Unacknowledged = { tracked: HashTrie.empty, requests: [], backlog: noBacklog, written: 0, lastId: 0 }
+export const none: Unacknowledged = { tracked: HashTrie.empty, requests: [], overflow: noOverflow, written: 0, lastId: 0 }
 
 /** How many writes are unacknowledged. */
-export const size = ({ backlog, tracked }: Unacknowledged): number => tracked.count + backlog.count
+export const size = ({ overflow, tracked }: Unacknowledged): number => tracked.count + overflow.count
 
 /** When the oldest of them was written; infinite if there is none. */
-export const oldestMs = ({ backlog, tracked }: Unacknowledged): number =>
-  [...HashTrie.values(tracked)].reduce((min, { writtenMs }) => Math.min(min, writtenMs), backlog.oldestMs)
+export const oldestMs = ({ overflow, tracked }: Unacknowledged): number =>
+  [...HashTrie.values(tracked)].reduce((min, { writtenMs }) => Math.min(min, writtenMs), overflow.oldestMs)
 
-/** Moves all tracked writes to the backlog. */
+/** Moves all tracked writes to the overflow. */
 export const untrack = (before: Unacknowledged): Unacknowledged => ({
   ...before,
   tracked: HashTrie.empty,
   requests: [],
-  backlog: { count: size(before), oldestMs: oldestMs(before), offer: before.backlog.offer }
+  overflow: { count: size(before), oldestMs: oldestMs(before), offer: before.overflow.offer }
 })
 
-/** Adds writes to the backlog. An offer that waits does not cover them. */
-export const addToBacklog = (before: Unacknowledged, added: Count): Unacknowledged => {
-  const { backlog } = before
+/** Adds writes to the overflow. An offer that waits does not cover them. */
+export const addToOverflow = (before: Unacknowledged, added: Count): Unacknowledged => {
+  const { overflow } = before
   return {
     ...before,
-    backlog: { ...backlog, count: backlog.count + added.count, oldestMs: Math.min(backlog.oldestMs, added.oldestMs) }
+    overflow: { ...overflow, count: overflow.count + added.count, oldestMs: Math.min(overflow.oldestMs, added.oldestMs) }
   }
 }
 
 /** Adds writes. */
-export const add = (before: Unacknowledged, facts: ReadonlyArray<Fact>, nowMs: number): Unacknowledged => {
+export const add = (before: Unacknowledged, items: ReadonlyArray<Item>, nowMs: number): Unacknowledged => {
   const owner = {}
   let { tracked, written } = before
-  for (const fact of facts) {
-    tracked = HashTrie.insert(tracked, fact.hash, { fact, writtenMs: nowMs, sequence: written++ }, owner)
+  for (const item of items) {
+    tracked = HashTrie.insert(tracked, item.hash, { item, writtenMs: nowMs, sequence: written++ }, owner)
   }
   const after = { ...before, tracked, written }
   return tracked.count > maxTracked ? untrack(after) : after
 }
 
 /** The tracked writes up to a time, oldest first. */
-export const writtenUntil = ({ tracked }: Unacknowledged, timeMs: number): ReadonlyArray<Fact> =>
+export const writtenUntil = ({ tracked }: Unacknowledged, timeMs: number): ReadonlyArray<Item> =>
   [...HashTrie.values(tracked)]
     .filter(({ writtenMs }) => writtenMs <= timeMs)
     .toSorted((a, b) => a.sequence - b.sequence)
-    .map(({ fact }) => fact)
+    .map(({ item }) => item)
 
 /** Ids follow the clock, so that an acknowledgement for an earlier process of this name matches nothing. */
 const nextId = ({ lastId }: Unacknowledged, nowMs: number): number => Math.max(lastId + 1, Math.floor(nowMs))
 
-/** Registers a message with these facts. Its id is undefined if none of them waits for an acknowledgement. */
+/** Registers a message with these items. Its id is undefined if none of them waits for an acknowledgement. */
 export const request = (
   before: Unacknowledged,
-  facts: ReadonlyArray<Fact>,
+  items: ReadonlyArray<Item>,
   nowMs: number
 ): readonly [id: number | undefined, after: Unacknowledged] => {
-  const hashes = facts.map(({ hash }) => hash).filter((hash) => HashTrie.get(before.tracked, hash).length > 0)
+  const hashes = items.map(({ hash }) => hash).filter((hash) => HashTrie.get(before.tracked, hash).length > 0)
   if (hashes.length === 0) return [undefined, before]
   const id = nextId(before, nowMs)
   return [id, { ...before, lastId: id, requests: [...before.requests.slice(1 - maxRequests), { id, hashes }] }]
@@ -116,10 +116,10 @@ export const request = (
 
 /** Registers an offer to pull. While one waits, it is repeated under the same id. */
 export const offer = (before: Unacknowledged, nowMs: number): readonly [id: number, after: Unacknowledged] => {
-  const { backlog } = before
-  if (backlog.offer !== undefined) return [backlog.offer.id, before]
+  const { overflow } = before
+  if (overflow.offer !== undefined) return [overflow.offer.id, before]
   const id = nextId(before, nowMs)
-  return [id, { ...before, lastId: id, backlog: { ...backlog, offer: { id, count: backlog.count, sentMs: nowMs } } }]
+  return [id, { ...before, lastId: id, overflow: { ...overflow, offer: { id, count: overflow.count, sentMs: nowMs } } }]
 }
 
 /** Removes the tracked writes with these hashes, because a peer has them. */
@@ -134,10 +134,10 @@ export const removeHashes = (before: Unacknowledged, hashes: Iterable<number>): 
 
 /** A peer has acknowledged the request or the offer with this id. */
 export const acknowledge = (before: Unacknowledged, id: number): Unacknowledged => {
-  const { backlog, requests } = before
-  if (backlog.offer?.id === id) {
-    const count = backlog.count - backlog.offer.count
-    return { ...before, backlog: count === 0 ? noBacklog : { count, oldestMs: backlog.offer.sentMs, offer: undefined } }
+  const { overflow, requests } = before
+  if (overflow.offer?.id === id) {
+    const count = overflow.count - overflow.offer.count
+    return { ...before, overflow: count === 0 ? noOverflow : { count, oldestMs: overflow.offer.sentMs, offer: undefined } }
   }
   const found = requests.find((other) => other.id === id)
   if (found === undefined) return before

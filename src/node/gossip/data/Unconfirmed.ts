@@ -1,15 +1,15 @@
 /**
- * The facts that no host has listed yet.
+ * The items that no host has listed yet.
  *
- * A fact from a client is unconfirmed, and so is one from a peer that is no host. The node brings it to meetings until a host's list
+ * An item from a client is unconfirmed, and so is one from a peer that is no host. The node brings it to meetings until a host's list
  * names it.
  */
 import * as Chunk from "effect/Chunk"
-import type { Fact } from "./Replica.ts"
+import type { Item } from "./Replica.ts"
 
-/** Facts that were learned in a row, and brought to the same meetings. Times of meetings are in ms of the meeting clock. */
+/** Items that were learned in a row, and brought to the same meetings. Times of meetings are in ms of the meeting clock. */
 interface Cohort {
-  readonly facts: Chunk.Chunk<Fact>
+  readonly items: Chunk.Chunk<Item>
   /** To how many meetings this node has brought them. */
   readonly attempts: number
   /** When the last of these meetings began; −∞ if there was none. */
@@ -26,60 +26,60 @@ export type Unconfirmed = ReadonlyArray<Cohort>
 /** Everything is confirmed. */
 export const none: Unconfirmed = []
 
-/** The unconfirmed facts, oldest first. */
-export const facts = (unconfirmed: Unconfirmed): ReadonlyArray<Fact> =>
-  unconfirmed.flatMap((cohort) => Chunk.toReadonlyArray(cohort.facts))
+/** The unconfirmed items, oldest first. */
+export const items = (unconfirmed: Unconfirmed): ReadonlyArray<Item> =>
+  unconfirmed.flatMap((cohort) => Chunk.toReadonlyArray(cohort.items))
 
-/** How many facts are unconfirmed. */
+/** How many items are unconfirmed. */
 export const size = (unconfirmed: Unconfirmed): number =>
-  unconfirmed.reduce((sum, cohort) => sum + cohort.facts.length, 0)
+  unconfirmed.reduce((sum, cohort) => sum + cohort.items.length, 0)
 
-/** Whether some fact was never brought to a meeting. */
+/** Whether some item was never brought to a meeting. */
 export const hasUnsent = (unconfirmed: Unconfirmed): boolean => unconfirmed.some(({ attempts }) => attempts === 0)
 
-/** When the oldest unconfirmed fact was learned, in ms of `Env.now`; infinite if there is none. */
+/** When the oldest unconfirmed item was learned, in ms of `Env.now`; infinite if there is none. */
 export const oldestMs = (unconfirmed: Unconfirmed): number =>
   unconfirmed.reduce((min, { learnedMs }) => Math.min(min, learnedMs), Infinity)
 
-/** When a fact may be brought to a meeting at the earliest; infinite if there is none. */
+/** When an item may be brought to a meeting at the earliest; infinite if there is none. */
 export const earliestMs = (unconfirmed: Unconfirmed): number =>
   unconfirmed.reduce((min, { notBeforeMs }) => Math.min(min, notBeforeMs), Infinity)
 
 const append = (unconfirmed: Unconfirmed, cohort: Cohort): Unconfirmed => {
-  if (cohort.facts.length === 0) return unconfirmed
+  if (cohort.items.length === 0) return unconfirmed
   const last = unconfirmed.at(-1)
   const { attempts, lastMeetingMs, notBeforeMs } = cohort
   return last?.attempts === attempts && last.lastMeetingMs === lastMeetingMs && last.notBeforeMs === notBeforeMs
-    ? unconfirmed.with(unconfirmed.length - 1, { ...last, facts: Chunk.appendAll(last.facts, cohort.facts) })
+    ? unconfirmed.with(unconfirmed.length - 1, { ...last, items: Chunk.appendAll(last.items, cohort.items) })
     : [...unconfirmed, cohort]
 }
 
-/** Adds facts that were just learned. */
+/** Adds items that were just learned. */
 export const add = (
   unconfirmed: Unconfirmed,
-  learned: Iterable<Fact>,
+  learned: Iterable<Item>,
   notBeforeMs: number,
   learnedMs: number
 ): Unconfirmed =>
   append(unconfirmed, {
-    facts: Chunk.fromIterable(learned),
+    items: Chunk.fromIterable(learned),
     attempts: 0,
     lastMeetingMs: -Infinity,
     notBeforeMs,
     learnedMs
   })
 
-/** The same facts, as if they had never been brought to a meeting. */
+/** The same items, as if they had never been brought to a meeting. */
 export const resetAttempts = (unconfirmed: Unconfirmed): Unconfirmed =>
-  unconfirmed.reduce((rest, cohort) => add(rest, cohort.facts, -Infinity, cohort.learnedMs), none)
+  unconfirmed.reduce((rest, cohort) => add(rest, cohort.items, -Infinity, cohort.learnedMs), none)
 
 /** The result of going to a meeting. */
 export interface Brought {
-  /** The facts that are brought, oldest first. */
-  readonly facts: ReadonlyArray<Fact>
+  /** The items that are brought, oldest first. */
+  readonly items: ReadonlyArray<Item>
   /** How many of them are retries. */
   readonly retried: number
-  /** How many other facts have used up their attempts. They are left to anti-entropy. */
+  /** How many other items have used up their attempts. They are left to anti-entropy. */
   readonly givenUp: number
   /** When the meetings began whose hosts have not answered, each once. */
   readonly unanswered: ReadonlyArray<number>
@@ -89,12 +89,12 @@ export interface Brought {
 /** A meeting that a node goes to. */
 export interface Attempt {
   readonly beginMs: number
-  /** Facts that no host confirms are brought again at this time or later. */
+  /** Items that no host confirms are brought again at this time or later. */
   readonly retryMs: number
   readonly maxAttempts: number
 }
 
-/** Takes the facts that are due for a meeting. */
+/** Takes the items that are due for a meeting. */
 export const bring = (unconfirmed: Unconfirmed, { beginMs, maxAttempts, retryMs }: Attempt): Brought => {
   const due = unconfirmed.filter(({ notBeforeMs }) => notBeforeMs <= beginMs)
   const brought = due.filter(({ attempts }) => attempts < maxAttempts)
@@ -104,7 +104,7 @@ export const bring = (unconfirmed: Unconfirmed, { beginMs, maxAttempts, retryMs 
     return append(rest, { ...cohort, attempts: cohort.attempts + 1, lastMeetingMs: beginMs, notBeforeMs: retryMs })
   }, none)
   return {
-    facts: facts(brought),
+    items: items(brought),
     retried: size(brought.filter(({ attempts }) => attempts > 0)),
     givenUp: size(due) - size(brought),
     unanswered: [...new Set(due.flatMap(({ attempts, lastMeetingMs }) => (attempts === 0 ? [] : [lastMeetingMs])))],
@@ -112,16 +112,16 @@ export const bring = (unconfirmed: Unconfirmed, { beginMs, maxAttempts, retryMs 
   }
 }
 
-/** Confirms the facts with these hashes; returns them, and what stays unconfirmed. */
+/** Confirms the items with these hashes; returns them, and what stays unconfirmed. */
 export const confirm = (
   unconfirmed: Unconfirmed,
   hashes: ReadonlySet<number>
-): readonly [confirmed: ReadonlyArray<Fact>, unconfirmed: Unconfirmed] => {
-  const confirmed = hashes.size === 0 ? [] : facts(unconfirmed).filter(({ hash }) => hashes.has(hash))
+): readonly [confirmed: ReadonlyArray<Item>, unconfirmed: Unconfirmed] => {
+  const confirmed = hashes.size === 0 ? [] : items(unconfirmed).filter(({ hash }) => hashes.has(hash))
   if (confirmed.length === 0) return [[], unconfirmed]
   const rest = unconfirmed.reduce(
     (others, cohort) =>
-      append(others, { ...cohort, facts: Chunk.filter(cohort.facts, ({ hash }) => !hashes.has(hash)) }),
+      append(others, { ...cohort, items: Chunk.filter(cohort.items, ({ hash }) => !hashes.has(hash)) }),
     none
   )
   return [confirmed, rest]

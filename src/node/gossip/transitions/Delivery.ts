@@ -12,7 +12,7 @@ import * as Batches from "../data/Batches.ts"
 import * as Digest from "../data/Digest.ts"
 import * as Packed from "../data/Packed.ts"
 import * as Pages from "../data/Pages.ts"
-import type { Fact } from "../data/Replica.ts"
+import type { Item } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
 import { type Arrival, type Forward, type List, send } from "../Messages.ts"
 import {
@@ -49,21 +49,21 @@ export const isAlone = ({ link }: State, { nodes }: Env): boolean =>
   link !== undefined && link.isConnected && link.isDiscovered && !link.hasLostPeers && nodes.length === 1
 
 /** Tracks new writes of this node's clients. */
-export const track = (state: State, facts: ReadonlyArray<Fact>, env: Env): State => {
+export const track = (state: State, items: ReadonlyArray<Item>, env: Env): State => {
   if (state.link === undefined) return state
   const { retryMs = env.now + ackTimeoutMs(state), unacknowledged } = state.delivery
-  return updateDelivery(state, { unacknowledged: Unacknowledged.add(unacknowledged, facts, env.now), retryMs })
+  return updateDelivery(state, { unacknowledged: Unacknowledged.add(unacknowledged, items, env.now), retryMs })
 }
 
 /**
- * Counts what the node has started with as backlog, when it gets its link. The journal does not say which facts were
+ * Counts what the node has started with as overflow, when it gets its link. The journal does not say which items were
  * acknowledged, so any of them may be on this node alone.
  */
 export const trackReplayed = (state: State, env: Env): State => {
   const { count } = state.store.digest
   if (count === 0) return state
-  const backlog = Unacknowledged.addToBacklog(state.delivery.unacknowledged, { count, oldestMs: env.now })
-  const [replayOfferId, unacknowledged] = Unacknowledged.offer(backlog, env.now)
+  const overflow = Unacknowledged.addToOverflow(state.delivery.unacknowledged, { count, oldestMs: env.now })
+  const [replayOfferId, unacknowledged] = Unacknowledged.offer(overflow, env.now)
   return updateDelivery(state, { replayOfferId, unacknowledged })
 }
 
@@ -92,7 +92,7 @@ const endDrain = (state: State): State => {
 }
 
 const isSettled = (unacknowledged: Unacknowledged.Unacknowledged): boolean =>
-  Unacknowledged.size(unacknowledged) === 0 && unacknowledged.backlog.offer === undefined
+  Unacknowledged.size(unacknowledged) === 0 && unacknowledged.overflow.offer === undefined
 
 const countProvisional = (state: State, after: Unacknowledged.Unacknowledged): State => {
   if (state.link?.hasLostPeers !== true) return state
@@ -132,43 +132,43 @@ export const onPeerLeaving = (state: State, env: Env): State => {
   const { provisional, unacknowledged } = state.delivery
   if (provisional.count === 0 || Outbound.peersOf(env).length > 1) return state
   return updateDelivery(state, {
-    unacknowledged: Unacknowledged.addToBacklog(unacknowledged, provisional),
+    unacknowledged: Unacknowledged.addToOverflow(unacknowledged, provisional),
     provisional: Unacknowledged.zero
   })
 }
 
 /** A peer's IBLT shows that it lacks nothing. That stands for the acknowledgement of an offer. */
 export const onPeerComplete = (state: State, env: Env): State => {
-  const { offer } = state.delivery.unacknowledged.backlog
+  const { offer } = state.delivery.unacknowledged.overflow
   return offer === undefined ? state : onAck(state, offer.id, env)
 }
 
-/** A peer's digest equals this node's. Replayed facts are in every digest, so the peer has them. */
+/** A peer's digest equals this node's. Replayed items are in every digest, so the peer has them. */
 export const onEqualDigest = (state: State, env: Env): State => {
   const { replayOfferId } = state.delivery
   return replayOfferId === undefined ? state : onAck(state, replayOfferId, env)
 }
 
-/** The first of these facts, as many as fit into a page. */
-const firstPage = (state: State, facts: ReadonlyArray<Fact>): ReadonlyArray<Fact> => {
+/** The first of these items, as many as fit into a page. */
+const firstPage = (state: State, items: ReadonlyArray<Item>): ReadonlyArray<Item> => {
   const bounds = Pages.boundsOf(boundsOf(state))
-  const page: Array<Fact> = []
+  const page: Array<Item> = []
   let bytes = 0
-  for (const fact of facts) {
+  for (const item of items) {
     if (bytes > Batches.roomBytes(bounds) || page.length === bounds.message_values) break
-    // A fact that exceeds the transport's current size limit must not block the others.
-    bytes += Math.min(Packed.heapBytes(fact.packed), Batches.roomBytes(bounds) / 8)
-    page.push(fact)
+    // An item that exceeds the transport's current size limit must not block the others.
+    bytes += Math.min(Packed.heapBytes(item.packed), Batches.roomBytes(bounds) / 8)
+    page.push(item)
   }
   return page
 }
 
-const resend = (state: State, facts: ReadonlyArray<Fact>, peer: NodeId, env: Env): Step => {
-  if (facts.length === 0) return [state, []]
+const resend = (state: State, items: ReadonlyArray<Item>, peer: NodeId, env: Env): Step => {
+  if (items.length === 0) return [state, []]
   if (Outbound.isLegacy(state, peer)) {
     // A legacy peer hosts a meeting for any arrival, and answers with a list.
     const meeting = state.clock.timeMs
-    return Outbound.sendFacts(state, [peer], facts, env, (values) => ({
+    return Outbound.sendItems(state, [peer], items, env, (values) => ({
       type: "gossip",
       kind: "arrival",
       values,
@@ -177,8 +177,8 @@ const resend = (state: State, facts: ReadonlyArray<Fact>, peer: NodeId, env: Env
   }
   const all = publishAddress(state)
   return all === undefined
-    ? Outbound.sendFacts(state, [peer], facts, env, (values) => ({ type: "gossip", kind: "forward", values }))
-    : Outbound.publish(state, all, facts, env)
+    ? Outbound.sendItems(state, [peer], items, env, (values) => ({ type: "gossip", kind: "forward", values }))
+    : Outbound.publish(state, all, items, env)
 }
 
 const offer = (state: State, peer: NodeId, env: Env): Step => {
@@ -190,16 +190,16 @@ const offer = (state: State, peer: NodeId, env: Env): Step => {
 }
 
 /**
- * Whether the offer of replayed facts waits for this node's own pull. Until that ends, the peer would search all buckets that differ, mostly for
- * facts that it has itself.
+ * Whether the offer of replayed items waits for this node's own pull. Until that ends, the peer would search all buckets that differ, mostly for
+ * items that it has itself.
  */
 const defersOffer = ({ delivery: { drain, replayOfferId, unacknowledged }, pulls }: State): boolean =>
   drain === undefined &&
   pulls.active !== undefined &&
   replayOfferId !== undefined &&
-  replayOfferId === unacknowledged.backlog.offer?.id
+  replayOfferId === unacknowledged.overflow.offer?.id
 
-/** Retransmits a page of the writes that are overdue, and offers a peer to pull the backlog. */
+/** Retransmits a page of the writes that are overdue, and offers a peer to pull the overflow. */
 const retransmit = (before: State, env: Env): Step => {
   const { drain, retries, unacknowledged } = before.delivery
   const peer = before.link?.isConnected === true ? Outbound.choosePeer(before, Outbound.peersOf(env), env) : undefined
@@ -212,21 +212,21 @@ const retransmit = (before: State, env: Env): Step => {
     unacknowledged,
     env.now - (drain === undefined ? ackTimeoutMs(before) : 0)
   )
-  const hasBacklog =
-    !defersOffer(before) && (unacknowledged.backlog.count > 0 || unacknowledged.backlog.offer !== undefined)
+  const hasOverflow =
+    !defersOffer(before) && (unacknowledged.overflow.count > 0 || unacknowledged.overflow.offer !== undefined)
   const backoffMs = initialTimeoutMs * 2 ** Math.min(retries, maxBackoffExponent)
   const state = updateDelivery(before, {
-    retries: overdue.length > 0 || hasBacklog ? retries + 1 : 0,
+    retries: overdue.length > 0 || hasOverflow ? retries + 1 : 0,
     retryMs:
       env.now +
       (drain === undefined
         ? backoffMs
-        : Outbound.isLegacy(before, peer) && hasBacklog
+        : Outbound.isLegacy(before, peer) && hasOverflow
           ? initialTimeoutMs
           : drainRetryMs)
   })
   return andThen(resend(state, firstPage(state, overdue), peer, env), (next) =>
-    hasBacklog ? offer(next, peer, env) : [next, []]
+    hasOverflow ? offer(next, peer, env) : [next, []]
   )
 }
 
@@ -284,7 +284,7 @@ export const beginDrain = (before: State, isDurable: boolean, env: Env): Step =>
   const handsOff = isOnlyCopy || peers.some((peer) => !Outbound.isLegacy(before, peer))
   const own = isAlone(before, env) ? Unacknowledged.none : delivery.unacknowledged
   const others = { count: Math.max(0, store.size - Unacknowledged.size(own)), oldestMs: env.now }
-  const pending = isOnlyCopy ? Unacknowledged.addToBacklog(own, others) : own
+  const pending = isOnlyCopy ? Unacknowledged.addToOverflow(own, others) : own
   const unacknowledged = handsOff ? Unacknowledged.offer(pending, env.now)[1] : pending
   const timeoutMs = !isDurable && Unacknowledged.size(pending) > 0 ? drainTimeoutMs : losslessDrainTimeoutMs
   const state = updateDelivery(before, { unacknowledged, drain: { isDurable, deadlineMs: env.now + timeoutMs } })

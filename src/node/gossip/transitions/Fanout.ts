@@ -35,16 +35,16 @@ export const gossip = (before: State, { notBeforeMs, sender, untilMs, values }: 
   const state = Ingest.markUnconfirmed(tracked, merged.fresh, notBeforeMs, env)
   if (untilMs <= state.clock.timeMs || fanoutOf(state, env) === 0) return [state, duplicates]
 
-  const batch = { facts: Chunk.fromIterable(merged.fresh), sender, untilMs }
+  const batch = { items: Chunk.fromIterable(merged.fresh), sender, untilMs }
   // Values that arrive together share their messages.
   if (env.more === true || state.unforwarded.length > 0) return [enqueue(state, batch), duplicates]
   return andThen(forward(state, batch, env), (next) => [next, duplicates])
 }
 
-const forward = (state: State, { facts, sender, untilMs }: Unforwarded, env: Env): Step => {
+const forward = (state: State, { items, sender, untilMs }: Unforwarded, env: Env): Step => {
   const [peers, selection] = state.selection.take(fanoutOf(state, env), sender, env)
   const until = untilMs <= MeetingClock.horizonMs ? { until: untilMs } : {}
-  return Outbound.sendFacts(update(state, { selection }), peers, Chunk.toReadonlyArray(facts), env, (values) => ({
+  return Outbound.sendItems(update(state, { selection }), peers, Chunk.toReadonlyArray(items), env, (values) => ({
     type: "gossip",
     kind: "forward",
     values,
@@ -67,10 +67,10 @@ const enqueue = (state: State, batch: Unforwarded): State => {
   const { unforwarded } = state
   const last = unforwarded.at(-1)
   if (last === undefined || last.sender !== batch.sender) return update(state, { unforwarded: [...unforwarded, batch] })
-  const facts = Chunk.appendAll(last.facts, batch.facts)
+  const items = Chunk.appendAll(last.items, batch.items)
   const untilMs = Math.max(last.untilMs, batch.untilMs)
   return update(state, {
-    unforwarded: unforwarded.with(unforwarded.length - 1, { facts, sender: batch.sender, untilMs })
+    unforwarded: unforwarded.with(unforwarded.length - 1, { items, sender: batch.sender, untilMs })
   })
 }
 

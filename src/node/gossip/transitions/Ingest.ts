@@ -1,7 +1,7 @@
 /**
- * Merges facts into the replica, and records how far they have spread.
+ * Merges items into the replica, and records how far they have spread.
  *
- * Facts that were sent to all nodes at once are confirmed. Others are unconfirmed, and the node brings them to
+ * Items that were sent to all nodes at once are confirmed. Others are unconfirmed, and the node brings them to
  * meetings. A node that takes no part in meetings tracks nothing as unconfirmed: it only forwards and compares.
  */
 import * as Metric from "effect/Metric"
@@ -11,7 +11,7 @@ import type { Value } from "../../protocol/Value.ts"
 import { maxPeerHeapBytes } from "../Admission.ts"
 import * as Backoff from "../data/Backoff.ts"
 import * as Confirmed from "../data/Confirmed.ts"
-import type { Fact, Merged } from "../data/Replica.ts"
+import type { Item, Merged } from "../data/Replica.ts"
 import * as Unconfirmed from "../data/Unconfirmed.ts"
 import { type State, update, updateMeetings, updateRepair } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
@@ -30,25 +30,25 @@ export const resetBackoff = (state: State): State => {
   })
 }
 
-/** Merges facts, and records nothing else about them. A client's have passed admission, so no limit applies to them here. */
+/** Merges items, and records nothing else about them. A client's have passed admission, so no limit applies to them here. */
 export const merge = (before: State, values: ReadonlyArray<Value>, sender: "client" | "peer"): Stored => {
   const merged = before.store.merge(values, sender === "peer" ? maxPeerHeapBytes(before) : Infinity)
   const state = merged.dropped === 0 ? before : update(before, { isFull: true })
   return [merged.fresh.length === 0 ? state : resetBackoff(update(state, { store: merged.replica })), merged]
 }
 
-/** Brings new facts to the first meeting that begins at `notBeforeMs` or later. */
-export const markUnconfirmed = (state: State, facts: ReadonlyArray<Fact>, notBeforeMs: number, env: Env): State => {
-  if (facts.length === 0 || !Schedule.meets(state, env)) return state
+/** Brings new items to the first meeting that begins at `notBeforeMs` or later. */
+export const markUnconfirmed = (state: State, items: ReadonlyArray<Item>, notBeforeMs: number, env: Env): State => {
+  if (items.length === 0 || !Schedule.meets(state, env)) return state
   const { meetings, unconfirmed } = state
   const dueMs = Schedule.nextMeetingMs(state, state.clock.timeMs, notBeforeMs)
   return update(state, {
-    unconfirmed: Unconfirmed.add(unconfirmed, facts, notBeforeMs, env.now),
+    unconfirmed: Unconfirmed.add(unconfirmed, items, notBeforeMs, env.now),
     meetings: dueMs < (meetings.dueMs ?? Infinity) ? { ...meetings, dueMs, hasMissed: false } : meetings
   })
 }
 
-/** Stores a peer's facts that, as far as this node knows, have not been sent to all nodes. */
+/** Stores a peer's items that, as far as this node knows, have not been sent to all nodes. */
 export const storeUnconfirmed = (
   before: State,
   values: ReadonlyArray<Value>,
@@ -60,14 +60,14 @@ export const storeUnconfirmed = (
 }
 
 /**
- * Stores a peer's facts that were sent to all nodes: in the meeting that began at `beginMs`, or long ago if that is
+ * Stores a peer's items that were sent to all nodes: in the meeting that began at `beginMs`, or long ago if that is
  * undefined. Also returns those that were not confirmed before.
  */
 export const storeConfirmed = (
   before: State,
   values: ReadonlyArray<Value>,
   beginMs: number | undefined
-): readonly [...Stored, newlyConfirmed: ReadonlyArray<Fact>] => {
+): readonly [...Stored, newlyConfirmed: ReadonlyArray<Item>] => {
   const [stored, merged] = merge(before, values, "peer")
   const known = new Set(merged.known.map(({ hash }) => hash))
   const [listed, unconfirmed] = Unconfirmed.confirm(stored.unconfirmed, known)

@@ -15,7 +15,7 @@ import * as Output from "../../runtime/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Confirmed from "../data/Confirmed.ts"
 import * as MeetingClock from "../data/MeetingClock.ts"
-import type { Fact } from "../data/Replica.ts"
+import type { Item } from "../data/Replica.ts"
 import * as Unconfirmed from "../data/Unconfirmed.ts"
 import * as Wait from "../data/Wait.ts"
 import type { Arrival, List } from "../Messages.ts"
@@ -80,8 +80,8 @@ const open = (beginMs: number, waitMs: number | undefined): Hosting => ({
   reportedMs: []
 })
 
-/** Sends facts to the hosts of a meeting. A node that is a host itself opens the meeting. */
-const sendArrival = (state: State, facts: ReadonlyArray<Fact>, beginMs: number, env: Env): Step => {
+/** Sends items to the hosts of a meeting. A node that is a host itself opens the meeting. */
+const sendArrival = (state: State, items: ReadonlyArray<Item>, beginMs: number, env: Env): Step => {
   const { selection, settings } = state
   const { hosted, hosting, waitMs } = state.meetings
   const hosts = selection.hosts?.(beginMs, settings.hosts, env) ?? []
@@ -93,7 +93,7 @@ const sendArrival = (state: State, facts: ReadonlyArray<Fact>, beginMs: number, 
     hosted: reports ? { ...hosted, hasReport: false } : hosted,
     hosting: isHost && hosting === undefined ? open(beginMs, waitMs) : hosting
   })
-  return Outbound.sendFacts(next, others, facts, env, (values) => ({
+  return Outbound.sendItems(next, others, items, env, (values) => ({
     type: "gossip",
     kind: "arrival",
     values,
@@ -116,19 +116,19 @@ const noteUnanswered = ({ selection, settings }: State, brought: Unconfirmed.Bro
   return Output.note(`no answer from ${[...hosts].join()}: ${outcomes.join(", ")}`)
 }
 
-/** Goes to a meeting with the unconfirmed facts that are due. */
+/** Goes to a meeting with the unconfirmed items that are due. */
 const attend = (before: State, beginMs: number, env: Env): Step => {
   const brought = Unconfirmed.bring(before.unconfirmed, {
     beginMs,
     maxAttempts: before.settings.rounds,
     retryMs: Schedule.listDeadlineMs(before, beginMs)
   })
-  const { facts, unanswered, unconfirmed } = brought
+  const { items, unanswered, unconfirmed } = brought
   const dueMs =
     unconfirmed.length === 0 ? undefined : Schedule.nextMeetingMs(before, beginMs, Unconfirmed.earliestMs(unconfirmed))
   const state = update(updateMeetings(before, { dueMs, hasMissed: false }), { unconfirmed })
   const notes = unanswered.length === 0 ? [] : [noteUnanswered(before, brought, env)]
-  return facts.length === 0 ? [state, notes] : andThen(sendArrival(state, facts, beginMs, env), (next) => [next, notes])
+  return items.length === 0 ? [state, notes] : andThen(sendArrival(state, items, beginMs, env), (next) => [next, notes])
 }
 
 /**
@@ -191,7 +191,7 @@ const admitGuest = (
   meeting: Hosting,
   guest: Guest,
   reportedMs: number | undefined,
-  known: ReadonlyArray<Fact>
+  known: ReadonlyArray<Item>
 ): State =>
   updateMeetings(state, {
     hosting: {
@@ -206,9 +206,9 @@ const admitGuest = (
     }
   })
 
-/** Adds those of the known facts that are confirmed at this node, each once. */
-const addRepeats = (state: State, repeats: ReadonlyArray<Fact>, known: ReadonlyArray<Fact>): ReadonlyArray<Fact> => {
-  const listed = new Set([...repeats, ...Unconfirmed.facts(state.unconfirmed)].map(({ hash }) => hash))
+/** Adds those of the known items that are confirmed at this node, each once. */
+const addRepeats = (state: State, repeats: ReadonlyArray<Item>, known: ReadonlyArray<Item>): ReadonlyArray<Item> => {
+  const listed = new Set([...repeats, ...Unconfirmed.items(state.unconfirmed)].map(({ hash }) => hash))
   return [...repeats, ...known.filter(({ hash }) => !listed.has(hash) && listed.add(hash))]
 }
 
@@ -229,7 +229,7 @@ const measureWait = (
 const sendList = (before: State, hosting: Hosting, env: Env): Step => {
   const { meetings, settings } = before
   const { beginMs, guests, isGuess, repeats } = hosting
-  const news = Unconfirmed.facts(before.unconfirmed)
+  const news = Unconfirmed.items(before.unconfirmed)
   const needed = measureWait(hosting, before.clock.timeMs, settings.attendance)
   const reopened = beginMs === meetings.hosted.beginMs ? meetings.hosted : neverHosted
   const state = updateMeetings(update(before, { unconfirmed: Unconfirmed.none }), {
@@ -252,7 +252,7 @@ const sendList = (before: State, hosting: Hosting, env: Env): Step => {
   // Guests get the list even if this node does not know them as members.
   const receivers = new Set([...(news.length > 0 ? env.nodes : []), ...guests.map(({ name }) => name)])
   receivers.delete(env.self)
-  const sent = Outbound.sendFacts(
+  const sent = Outbound.sendItems(
     digest === undefined ? state : AntiEntropy.onListCompared(state),
     [...receivers],
     [...news, ...repeats],

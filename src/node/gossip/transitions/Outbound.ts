@@ -1,12 +1,12 @@
 /**
- * Sends facts to peers: in messages of bounded size, with a request for an acknowledgement if some of them need one.
+ * Sends items to peers: in messages of bounded size, with a request for an acknowledgement if some of them need one.
  */
 import type { Env } from "../../runtime/Component.ts"
 import type { Output } from "../../runtime/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Batches from "../data/Batches.ts"
-import { type Fact, valuesOf } from "../data/Replica.ts"
+import { type Item, valuesOf } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
 import { type Arrival, type Forward, type List, send, type Sent } from "../Messages.ts"
 import { boundsOf, countSent, type State, type Step, update } from "../State.ts"
@@ -30,32 +30,32 @@ type Carrier = Forward | Arrival | List
 const requestAck = (
   state: State,
   body: Carrier,
-  facts: ReadonlyArray<Fact>,
+  items: ReadonlyArray<Item>,
   receivers: ReadonlyArray<NodeId>,
   env: Env
 ): readonly [State, Carrier] => {
   const { delivery, link } = state
   if (delivery.unacknowledged.tracked.count === 0) return [state, body]
-  const [id, unacknowledged] = Unacknowledged.request(delivery.unacknowledged, facts, env.now)
+  const [id, unacknowledged] = Unacknowledged.request(delivery.unacknowledged, items, env.now)
   const by = choosePeer(state, receivers[0] === link?.all ? peersOf(env) : receivers, env)
   if (id === undefined || by === undefined || isLegacy(state, by)) return [state, body]
   return [update(state, { delivery: { ...delivery, unacknowledged } }), { ...body, ack: { id, by } }]
 }
 
-/** Sends all these facts to each of the receivers. `bodyOf` makes the message for one batch. */
-export const sendFacts = (
+/** Sends all these items to each of the receivers. `bodyOf` makes the message for one batch. */
+export const sendItems = (
   before: State,
   receivers: ReadonlyArray<NodeId>,
-  facts: ReadonlyArray<Fact>,
+  items: ReadonlyArray<Item>,
   env: Env,
   bodyOf: (values: ReadonlyArray<Value>, isLast: boolean) => Carrier
 ): Step => {
   let state = before
   const outputs: Array<Output<Sent>> = []
   let from = 0
-  for (const values of Batches.chunk(valuesOf(facts), boundsOf(state))) {
+  for (const values of Batches.chunk(valuesOf(items), boundsOf(state))) {
     const to = from + values.length
-    const [next, body] = requestAck(state, bodyOf(values, to === facts.length), facts.slice(from, to), receivers, env)
+    const [next, body] = requestAck(state, bodyOf(values, to === items.length), items.slice(from, to), receivers, env)
     // Batch by batch, because a body that goes to many nodes in a row is encoded and printed once.
     for (const receiver of receivers) outputs.push(send(receiver, body))
     state = next
@@ -70,11 +70,11 @@ const slotMs = 20
 /** The meeting that a publish belongs to if it is sent now, in ms of the meeting clock. */
 export const publishSlotMs = ({ clock }: State): number => Math.floor(clock.timeMs / slotMs) * slotMs
 
-/** Sends facts to the address of all nodes, as a list. */
-export const publish = (state: State, all: NodeId, facts: ReadonlyArray<Fact>, env: Env): Step => {
+/** Sends items to the address of all nodes, as a list. */
+export const publish = (state: State, all: NodeId, items: ReadonlyArray<Item>, env: Env): Step => {
   const meeting = publishSlotMs(state)
   const wait = state.clock.timeMs - meeting
-  return sendFacts(state, [all], facts, env, (values) => ({ type: "gossip", kind: "list", values, meeting, wait }))
+  return sendItems(state, [all], items, env, (values) => ({ type: "gossip", kind: "list", values, meeting, wait }))
 }
 
 /**

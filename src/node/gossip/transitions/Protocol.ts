@@ -23,7 +23,7 @@ export type { PeerMessage } from "../Messages.ts"
 export { verify } from "./AntiEntropy.ts"
 export { advanceClock } from "./Meetings.ts"
 
-/** A client's write: its facts are stored and spread. */
+/** A client's write: its items are stored and spread. */
 export const write = (state: State, values: ReadonlyArray<Value>, env: Env): Step =>
   publishAddress(state) === undefined
     ? Fanout.originate(state, values, undefined, env)
@@ -84,7 +84,7 @@ export const flush = (state: State, env: Env): Step =>
 /** Takes a transition at the time of `env`, and then flushes. */
 export const step = (before: State, env: Env, transition: (state: State) => Step): Step => {
   const [state, outputs] = transition(Meetings.advanceClock(before, env))
-  if (state.unforwarded.length === 0 && state.publishing.facts.length === 0) return [state, outputs]
+  if (state.unforwarded.length === 0 && state.publishing.items.length === 0) return [state, outputs]
   return andThen(flush(state, env), (next) => [next, outputs])
 }
 
@@ -129,7 +129,7 @@ export const health = (state: State): Health => ({
   isDraining: state.delivery.drain?.deadlineMs !== undefined
 })
 
-/** How many facts may not have left this node: no host has listed them, or no peer has acknowledged them. */
+/** How many items may not have left this node: no host has listed them, or no peer has acknowledged them. */
 export const unconfirmedCount = (state: State): number =>
   Math.max(Unconfirmed.size(state.unconfirmed), Delivery.pendingCount(state))
 

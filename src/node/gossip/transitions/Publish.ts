@@ -17,7 +17,7 @@ import * as Outbound from "./Outbound.ts"
  * An idle node publishes at once. After a publish it lingers, as Nagle's algorithm does, and longer after a larger one. So up to 250 writes a
  * second are delayed by a few ms at most, and beyond that batches grow until there are 50 a second.
  */
-const lingerMsPerFact = 4
+const lingerMsPerItem = 4
 const maxLingerMs = 20
 /** A batch of this size is sent at once. */
 const maxBatchBytes = 64 * 1024
@@ -26,10 +26,10 @@ const maxBatchBytes = 64 * 1024
 export const enqueue = (before: State, values: ReadonlyArray<Value>, env: Env): State => {
   const [stored, { fresh }] = Ingest.merge(before, values, "client")
   if (fresh.length === 0) return stored
-  const { bytes, facts, jitter, notBeforeMs } = stored.publishing
+  const { bytes, items, jitter, notBeforeMs } = stored.publishing
   return update(Delivery.track(stored, fresh, env), {
     publishing: {
-      facts: Chunk.appendAll(facts, Chunk.fromIterable(fresh)),
+      items: Chunk.appendAll(items, Chunk.fromIterable(fresh)),
       bytes: fresh.reduce((sum, { packed }) => sum + Packed.heapBytes(packed), bytes),
       notBeforeMs,
       jitter
@@ -43,19 +43,19 @@ export const enqueue = (before: State, values: ReadonlyArray<Value>, env: Env): 
  */
 export const flush = (before: State, env: Env): Step => {
   const { link, meetings, publishing } = before
-  if (publishing.facts.length === 0 || link?.all === undefined) return [before, []]
-  const facts = Chunk.toReadonlyArray(publishing.facts)
-  const lingerMs = Math.min(maxLingerMs, lingerMsPerFact * facts.length)
+  if (publishing.items.length === 0 || link?.all === undefined) return [before, []]
+  const items = Chunk.toReadonlyArray(publishing.items)
+  const lingerMs = Math.min(maxLingerMs, lingerMsPerItem * items.length)
   const state = updateMeetings(
-    update(before, { publishing: { ...publishing, facts: Chunk.empty(), bytes: 0, notBeforeMs: env.now + lingerMs } }),
-    { confirmed: Confirmed.add(meetings.confirmed, Outbound.publishSlotMs(before), facts, new Set()) }
+    update(before, { publishing: { ...publishing, items: Chunk.empty(), bytes: 0, notBeforeMs: env.now + lingerMs } }),
+    { confirmed: Confirmed.add(meetings.confirmed, Outbound.publishSlotMs(before), items, new Set()) }
   )
-  return Outbound.publish(state, link.all, facts, env)
+  return Outbound.publish(state, link.all, items, env)
 }
 
 /** When the batch is due, in ms of `Env.now`; infinite if it is empty. */
-export const dueMs = ({ publishing: { bytes, facts, notBeforeMs } }: State): number =>
-  facts.length === 0 ? Infinity : bytes >= maxBatchBytes ? -Infinity : notBeforeMs
+export const dueMs = ({ publishing: { bytes, items, notBeforeMs } }: State): number =>
+  items.length === 0 ? Infinity : bytes >= maxBatchBytes ? -Infinity : notBeforeMs
 
 /** Publishes the batch if it is due. */
 export const flushIfDue = (state: State, env: Env): Step => {

@@ -90,27 +90,27 @@ export const onRequest = (
   peer: NodeId,
   env: Env
 ): Step => {
-  const maxFactBytes = Batches.roomBytes({ message_bytes: maxMessageBytes(state) })
-  const { covered, facts, omitted, splits } = Pages.answer(
+  const maxItemBytes = Batches.roomBytes({ message_bytes: maxMessageBytes(state) })
+  const { covered, items, omitted, splits } = Pages.answer(
     state.store,
     buckets,
     Pages.boundsOf(boundsOf(state)),
-    maxFactBytes
+    maxItemBytes
   )
   const confirmed = up_to === undefined ? undefined : digestAsOf(state, up_to)
   const page = send(peer, {
     type: "gossip_page",
     id,
     covered,
-    messages: new Printed(() => `[${facts.map(textOf).join()}]`),
+    messages: new Printed(() => `[${items.map(textOf).join()}]`),
     splits,
     ...(omitted === 0 ? {} : { omitted }),
     digest: state.store.digest,
-    current: whyNotCurrent(state) === undefined && state.store.hasBacklog !== true,
+    current: whyNotCurrent(state) === undefined && state.store.hasPendingRemovals !== true,
     ...(confirmed === undefined ? {} : { confirmed })
   })
-  const next = facts.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
-  return facts.length === 0 ? [next, [page]] : [countSent(next, 1), [page, Output.count(Ingest.repairsSent, 1)]]
+  const next = items.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
+  return items.length === 0 ? [next, [page]] : [countSent(next, 1), [page, Output.count(Ingest.repairsSent, 1)]]
 }
 
 const sendRequest = (state: State, pull: Pull, env: Env): Step => {
@@ -137,7 +137,7 @@ const requestPage = (
 
 const begin = (state: State, target: PullTarget, env: Env): Step => {
   const { catchUp, timeoutMs } = state.pulls
-  // A node that catches up needs the latest facts too, so equal digests as of some time do not end its pull.
+  // A node that catches up needs the latest items too, so equal digests as of some time do not end its pull.
   const upToMs = catchUp === undefined ? target.upToMs : undefined
   return requestPage(
     // A repair begins with a small page, however long the last transfer took for its own.
@@ -224,7 +224,7 @@ export const onNothingMissing = (state: State, peer: NodeId, env: Env): Step => 
 }
 
 /**
- * Stores pulled facts as confirmed long ago. Some may really be in flight, and other nodes will date those later. So digests as of the
+ * Stores pulled items as confirmed long ago. Some may really be in flight, and other nodes will date those later. So digests as of the
  * next moments would differ for no loss, and each pull would set off the next one.
  */
 const storePage = (before: State, { messages }: typeof GossipPage.Type): Ingest.Stored => {
@@ -235,7 +235,7 @@ const storePage = (before: State, { messages }: typeof GossipPage.Type): Ingest.
 }
 
 /**
- * The retransmission timeout after a page. Only facts take long on a slow link. A slow page without any comes from a peer that was
+ * The retransmission timeout after a page. Only items take long on a slow link. A slow page without any comes from a peer that was
  * paused, and must not put off the retries for half a minute.
  */
 const timeoutAfter = ({ messages }: typeof GossipPage.Type, roundTripMs: number): number =>
@@ -244,7 +244,7 @@ const timeoutAfter = ({ messages }: typeof GossipPage.Type, roundTripMs: number)
     Math.max(minTimeoutMs, roundTripsPerTimeout * roundTripMs)
   )
 
-/** `gossip_page`: stores its facts, and asks for the next one. */
+/** `gossip_page`: stores its items, and asks for the next one. */
 export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId, env: Env): Step => {
   const { active, catchUp } = before.pulls
   if (active?.peer !== peer || active.requestId !== page.id) return [before, []]

@@ -14,7 +14,7 @@ import * as Digest from "../data/Digest.ts"
 import { unpack } from "../data/Packed.ts"
 import * as Pages from "../data/Pages.ts"
 import * as Reconciliation from "../data/Reconciliation.ts"
-import type { Fact } from "../data/Replica.ts"
+import type { Item } from "../data/Replica.ts"
 import * as Wait from "../data/Wait.ts"
 import { type GossipRepair, type GossipSketch, send, type Sent } from "../Messages.ts"
 import {
@@ -202,12 +202,12 @@ const onRepaired = (state: State, peer: NodeId): State => {
 const listToOthers = (
   state: State,
   { confirmed, first, others }: Group,
-  facts: ReadonlyArray<Fact>,
+  items: ReadonlyArray<Item>,
   env: Env
 ): Step => {
-  if (facts.length === 0) return [state, []]
+  if (items.length === 0) return [state, []]
   const receivers = Outbound.peersOf(env).filter((node) => node !== first && !others.includes(node))
-  return Outbound.sendFacts(state, receivers, facts, env, (values) => ({
+  return Outbound.sendItems(state, receivers, items, env, (values) => ({
     type: "gossip",
     kind: "list",
     values,

@@ -1,5 +1,5 @@
 /**
- * What has become of every dot that a replica has heard of: it is a live version, or it lies in a gone range.
+ * What has become of every dot that a replica has heard of: it is a live version, or it lies in a removed range.
  *
  * Ranges that touch are merged. So there are no more of them than live versions and writers, and that is all that a removal leaves behind.
  * Repair compares the hashes of dots and ranges, never of values.
@@ -12,7 +12,7 @@ import { compareDots, type Dot, type DotRange, type Version } from "./Version.ts
 /** A stretch of one writer's dots. */
 export type Segment = Version | DotRange
 
-/** Whether a segment is a gone range. */
+/** Whether a segment is a removed range. */
 export const isRange = (segment: Segment): segment is DotRange => "end" in segment
 
 const endOf = (segment: Segment): number => (isRange(segment) ? segment.end : segment.seq + 1)
@@ -26,14 +26,14 @@ export const hashOfRange = ({ end, seq, writer }: DotRange): number =>
 
 const hashOf = (segment: Segment): number => (isRange(segment) ? hashOfRange(segment) : hashOfDot(segment))
 
-/** A gone dot counts twice, as written and as removed. So the count only grows, and the replica that is behind has the smaller one. */
+/** A removed dot counts twice, as written and as removed. So the count only grows, and the replica that is behind has the smaller one. */
 const weightOf = (segment: Segment): number => (isRange(segment) ? 2 * (segment.end - segment.seq) : 1)
 
 /** A range that is merged with another one differs from it, also if both begin at the same dot. */
 const compareSegments = (a: Dot | Segment, b: Dot | Segment): number =>
   compareDots(a, b) || ("end" in a ? a.end : 0) - ("end" in b ? b.end : 0)
 
-/** The result of declaring a range gone. */
+/** The result of removing a range. */
 export interface Removal {
   /** The live versions that were in it. */
   readonly versions: ReadonlyArray<Version>
@@ -93,7 +93,7 @@ export class Dots {
     return this.#before(writer, Infinity)?.writer ?? writer
   }
 
-  /** Whether all of a range is gone already. */
+  /** Whether all of a range is removed already. */
   covers(range: DotRange): boolean {
     const found = this.find(range)
     return found !== undefined && isRange(found) && found.end >= range.end
@@ -123,7 +123,7 @@ export class Dots {
     if (isRange(segment)) this.rangeCount--
   }
 
-  /** Declares a range gone. It stops before a live version once it has touched `budget` segments: one range may cover a million. */
+  /** Removes a range. It stops before a live version once it has touched `budget` segments: one range may cover a million. */
   remove(range: DotRange, budget: number): Removal {
     if (range.end <= range.seq || this.covers(range)) return { versions: [], work: 1, rest: undefined }
     const { writer } = range

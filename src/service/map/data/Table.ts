@@ -2,15 +2,15 @@
  * One node's replica of the map: an observed-remove map without tombstones (Bieniusa et al.: An Optimized Conflict-free Replicated Set, 2012).
  *
  * A table is immutable. Every change forks its trees, which copy only the nodes that it touches. No change does more than a bounded amount of
- * work: what is left of a large removal waits in a backlog.
+ * work: what is left of a large removal is pending.
  */
 import * as Digest from "../../../node/gossip/data/Digest.ts"
 import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
-import type { Fact as MergedFact, Merged, Replica } from "../../../node/gossip/data/Replica.ts"
+import type { Item, Merged, Replica } from "../../../node/gossip/data/Replica.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import { Dots, hashOfDot, hashOfRange, isRange, type Segment } from "./Dots.ts"
-import * as Facts from "./Facts.ts"
+import * as Deltas from "./Deltas.ts"
 import { heapBytesOf, Keys } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { compareDots, type DotRange, type Version } from "./Version.ts"
@@ -18,45 +18,45 @@ import { compareDots, type DotRange, type Version } from "./Version.ts"
 /** How many versions one step removes, hides or unmasks at most: some tens of ms. */
 export const sliceSize = 1000
 
-/** What a gone range takes in the heap, and in the journal. */
+/** What a removed range takes in the heap, and in the journal. */
 export const rangeBytes = { heap: 120, text: 45 }
 
 /** What a table is made of. Mutable until it is handed to a table. */
 interface Parts {
   readonly dots: Dots
   readonly keys: Keys
-  /** Gone ranges that are known, but not applied yet. */
-  readonly backlog: SortedMap.SortedSet<DotRange>
+  /** Removed ranges that are known, but not applied yet. */
+  readonly pendingRemovals: SortedMap.SortedSet<DotRange>
 }
 
-const heapBytes = ({ backlog, dots, keys }: Parts): number =>
-  keys.counts.heapBytes + rangeBytes.heap * (dots.rangeCount + backlog.size)
+const heapBytes = ({ pendingRemovals, dots, keys }: Parts): number =>
+  keys.counts.heapBytes + rangeBytes.heap * (dots.rangeCount + pendingRemovals.size)
 
 /** A table in the making. */
 class Draft implements Parts {
   readonly dots: Dots
   readonly keys: Keys
-  readonly backlog: SortedMap.SortedSet<DotRange>
+  readonly pendingRemovals: SortedMap.SortedSet<DotRange>
   readonly #uptimeMs: number
   /** How many more segments this draft may touch. */
   budget: number
 
-  constructor({ backlog, dots, keys }: Parts, uptimeMs: number, budget: number) {
+  constructor({ pendingRemovals, dots, keys }: Parts, uptimeMs: number, budget: number) {
     this.dots = dots.fork()
     this.keys = keys.fork()
-    this.backlog = backlog.clone()
+    this.pendingRemovals = pendingRemovals.clone()
     this.#uptimeMs = uptimeMs
     this.budget = budget
   }
 
-  /** Declares ranges gone and adds a version, as one change of its key. */
+  /** Removes ranges and adds a version, as one change of its key. */
   write(ranges: ReadonlyArray<DotRange>, added: Version | undefined, isExpiry: boolean): void {
     const replaced: Array<Version> = []
     for (const range of ranges) {
       const { rest, versions, work } = this.dots.remove(range, this.budget)
       // A range of one dot is the work that its message has paid for.
       if (range.end - range.seq > 1) this.budget -= work
-      if (rest !== undefined) this.backlog.set(rest, true)
+      if (rest !== undefined) this.pendingRemovals.set(rest, true)
       for (const version of versions) {
         if (version.key === added?.key) replaced.push(version)
         else this.keys.update(version.key, { removed: [version], isExpiry }, this.#uptimeMs)
@@ -76,14 +76,14 @@ class Draft implements Parts {
    * may come in a later page, and the key must not seem removed meanwhile.
    */
   takeRange(range: DotRange): void {
-    if (this.dots.hasVersionIn(range)) this.backlog.set(range, true)
+    if (this.dots.hasVersionIn(range)) this.pendingRemovals.set(range, true)
     else this.write([range], undefined, false)
   }
 
-  /** Applies the backlog, as far as the budget goes. */
-  applyBacklog(): void {
-    for (let range = this.backlog.minKey(); range !== undefined && this.budget > 0; range = this.backlog.minKey()) {
-      this.backlog.delete(range)
+  /** Applies the pending removals, as far as the budget goes. */
+  applyPendingRemovals(): void {
+    for (let range = this.pendingRemovals.minKey(); range !== undefined && this.budget > 0; range = this.pendingRemovals.minKey()) {
+      this.pendingRemovals.delete(range)
       this.budget--
       this.write([range], undefined, false)
     }
@@ -129,18 +129,18 @@ export class Table implements Replica {
     return heapBytes(this.#parts)
   }
 
-  /** About how many bytes all facts have as JSON. */
+  /** About how many bytes all deltas have as JSON. */
   get textBytes(): number {
-    return this.keys.counts.textBytes + rangeBytes.text * (this.dots.rangeCount + this.#parts.backlog.size)
+    return this.keys.counts.textBytes + rangeBytes.text * (this.dots.rangeCount + this.#parts.pendingRemovals.size)
   }
 
   get digest(): Digest.Digest {
     return this.dots.digest
   }
 
-  /** Whether it may still show versions of which it knows that they are gone. */
-  get hasBacklog(): boolean {
-    return this.#parts.backlog.size > 0
+  /** Whether it may still show versions of which it knows that they are removed. */
+  get hasPendingRemovals(): boolean {
+    return this.#parts.pendingRemovals.size > 0
   }
 
   /** The same table at a later uptime. */
@@ -155,42 +155,42 @@ export class Table implements Replica {
   }
 
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged<Table> {
-    const fresh: Array<MergedFact> = []
-    const known: Array<MergedFact> = []
+    const fresh: Array<Item> = []
+    const known: Array<Item> = []
     let dropped = 0
     const merged = this.#edit((draft) => {
-      // What is no fact comes from no node, and is ignored.
+      // What is no delta comes from no node, and is ignored.
       for (const value of values) {
-        if (!Facts.isFact(value)) continue
-        const version = Facts.decodeVersion(value, this.uptimeMs)
-        const ranges = [...(value.gone ?? []), ...(value.expired ?? [])].map(Facts.decodeRange)
-        const range = value.range && Facts.decodeRange(value.range)
+        if (!Deltas.isDelta(value)) continue
+        const version = Deltas.decodeVersion(value, this.uptimeMs)
+        const ranges = [...(value.gone ?? []), ...(value.expired ?? [])].map(Deltas.decodeRange)
+        const range = value.range && Deltas.decodeRange(value.range)
         const growth =
           version === undefined ? growthByRanges(draft, range ? [range] : ranges) : draft.growthBy(version, ranges)
         if (growth > 0 && heapBytes(draft) + growth > maxHeapBytes) {
           dropped++
           continue
         }
-        const [digest, backlogSize] = [draft.dots.digest, draft.backlog.size]
+        const [digest, pendingCount] = [draft.dots.digest, draft.pendingRemovals.size]
         if (range !== undefined) draft.takeRange(range)
         draft.write(ranges, version, value.expired !== undefined)
         const { count, sum } = Digest.without(draft.dots.digest, digest)
         const hash = version ? hashOfDot(version) : (range ? [range] : ranges).map(hashOfRange).reduce(Digest.plus, 0)
-        const isFresh = count > 0 || draft.backlog.size > backlogSize
+        const isFresh = count > 0 || draft.pendingRemovals.size > pendingCount
         ;(isFresh ? fresh : known).push({ hash, count, sum, packed: Packed.pack(value) })
       }
     })
     return { replica: fresh.length === 0 ? this : merged, fresh, known, dropped }
   }
 
-  /** Merges facts from the journal, all at once. */
+  /** Merges deltas from the journal, all at once. */
   restore(values: ReadonlyArray<Value>): Table {
-    return this.merge(values, Infinity).replica.applyBacklog(Infinity)
+    return this.merge(values, Infinity).replica.applyPendingRemovals(Infinity)
   }
 
-  /** Applies a slice of the backlog. */
-  applyBacklog(budget = sliceSize): Table {
-    return this.hasBacklog ? this.#edit((draft) => draft.applyBacklog(), budget) : this
+  /** Applies a slice of the pending removals. */
+  applyPendingRemovals(budget = sliceSize): Table {
+    return this.hasPendingRemovals ? this.#edit((draft) => draft.applyPendingRemovals(), budget) : this
   }
 
   /** Hides a slice of the versions that have expired. */
@@ -205,7 +205,7 @@ export class Table implements Replica {
     return this.#edit((draft) => keys.forEach((key) => draft.keys.update(key, { liftsMask: true }, this.uptimeMs)))
   }
 
-  /** Replaces the announced versions of one process. They are shown with the others, but they are no facts. */
+  /** Replaces the announced versions of one process. They are shown with the others, but they are no deltas. */
   replaceAnnounced(before: ReadonlyArray<Version>, after: ReadonlyArray<Version>): Table {
     if (before.length + after.length === 0) return this
     return this.#edit(({ keys }) => {
@@ -219,31 +219,31 @@ export class Table implements Replica {
     })
   }
 
-  #factOf(segment: Segment): Facts.Fact {
-    return isRange(segment) ? { range: Facts.encodeRange(segment) } : Facts.encodeVersion(segment, this.uptimeMs)
+  #deltaOf(segment: Segment): Deltas.Delta {
+    return isRange(segment) ? { range: Deltas.encodeRange(segment) } : Deltas.encodeVersion(segment, this.uptimeMs)
   }
 
-  /** What {@link restore} needs to make this table again: its facts, and the masks that hide a version. */
-  *snapshot(): Iterable<Facts.Fact> {
+  /** What {@link restore} needs to make this table again: its deltas, and the masks that hide a version. */
+  *snapshot(): Iterable<Deltas.Delta> {
     // A mask is stored as the version that it was made from. One of the ranges removes that again, which sets the mask.
     for (const { at, key, seq, writer } of this.keys.hidingMasks.keys()) yield { put: [writer, seq, at, key] }
-    yield* this.facts()
+    yield* this.deltas()
   }
 
-  /** All facts, each made when it is asked for. */
-  *facts(): Iterable<Facts.Fact> {
-    for (const segment of this.dots.all()) yield this.#factOf(segment)
-    for (const range of this.#parts.backlog.keys()) yield this.#factOf(range)
+  /** All deltas, each made when it is asked for. */
+  *deltas(): Iterable<Deltas.Delta> {
+    for (const segment of this.dots.all()) yield this.#deltaOf(segment)
+    for (const range of this.#parts.pendingRemovals.keys()) yield this.#deltaOf(range)
   }
 
-  /** The facts that make an earlier table this one. */
-  factsSince(before: Table): ReadonlyArray<Facts.Fact> {
+  /** The deltas that make an earlier table this one. */
+  deltasSince(before: Table): ReadonlyArray<Deltas.Delta> {
     if (before.#parts === this.#parts) return []
     const added = [
       ...this.dots.addedSince(before.dots),
-      ...SortedMap.addedKeys(before.#parts.backlog, this.#parts.backlog)
+      ...SortedMap.addedKeys(before.#parts.pendingRemovals, this.#parts.pendingRemovals)
     ]
-    return added.map((segment) => this.#factOf(segment))
+    return added.map((segment) => this.#deltaOf(segment))
   }
 
   digestOf(bucket: HashTrie.Bucket): Digest.Digest {
@@ -257,16 +257,16 @@ export class Table implements Replica {
   select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed.Packed> {
     return [...new Set(hashes)]
       .flatMap((hash) => HashTrie.get(this.dots.trie, hash))
-      .map((segment) => Packed.pack(this.#factOf(segment)))
+      .map((segment) => Packed.pack(this.#deltaOf(segment)))
   }
 }
 
-/** A table without any facts. */
+/** A table without any deltas. */
 export const emptyTable: Table = new Table(
   {
     dots: new Dots(),
     keys: new Keys(),
-    backlog: SortedMap.make<DotRange>((a, b) => compareDots(a, b) || a.end - b.end)
+    pendingRemovals: SortedMap.make<DotRange>((a, b) => compareDots(a, b) || a.end - b.end)
   },
   0
 )

@@ -10,7 +10,7 @@ import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import { Settings } from "../../../../src/node/gossip/Settings.ts"
 import { component } from "../../../../src/service/map/Component.ts"
 import { isRange } from "../../../../src/service/map/data/Dots.ts"
-import { encodeRange } from "../../../../src/service/map/data/Facts.ts"
+import { encodeRange } from "../../../../src/service/map/data/Deltas.ts"
 import { emptyTable, type Table } from "../../../../src/service/map/data/Table.ts"
 import { type Dot, type DotRange, rangeOf } from "../../../../src/service/map/data/Version.ts"
 import { send } from "../../../../src/service/map/Messages.ts"
@@ -68,11 +68,11 @@ const graceMs = 4000
 
 const withoutRanges = (table: Table): Table => {
   const announced = [...table.keys.slots.values()].flatMap(({ versions }) => versions.filter(({ owner }) => owner))
-  const live = emptyTable.at(table.uptimeMs).restore([...table.facts()].filter(({ range }) => range === undefined))
+  const live = emptyTable.at(table.uptimeMs).restore([...table.deltas()].filter(({ range }) => range === undefined))
   return announced.reduce((before, version) => before.replaceAnnounced([], [version]), live)
 }
 
-/** What is gone is forgotten after a grace period at most, as tombstones are. */
+/** What is removed is forgotten after a grace period at most, as tombstones are. */
 export const gracePeriod = afterStep((after, before) =>
   Math.floor(after.uptimeMs / graceMs) === Math.floor(before.uptimeMs / graceMs) ? after : withoutRanges(after)
 )

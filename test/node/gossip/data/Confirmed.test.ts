@@ -20,7 +20,7 @@ const receive = (lists: ReadonlyArray<Listed>, old: ReadonlyArray<number> = []) 
   for (const { begin, values } of lists) {
     const fresh = values.filter((value) => !known.has(value))
     for (const value of fresh) known.add(value)
-    confirmed = Confirmed.add(confirmed, begin, Sets.factsOf(fresh), new Set(values.map(Digest.hash)))
+    confirmed = Confirmed.add(confirmed, begin, Sets.itemsOf(fresh), new Set(values.map(Digest.hash)))
   }
   const now = Sets.digestOf([...known])
   return { confirmed, asOf: (time: number) => Confirmed.asOf(confirmed, now, time) }

@@ -5,7 +5,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import { hash } from "../../../../src/node/gossip/data/Digest.ts"
-import { type Fact, valuesOf } from "../../../../src/node/gossip/data/Replica.ts"
+import { type Item, valuesOf } from "../../../../src/node/gossip/data/Replica.ts"
 import * as Unconfirmed from "../../../../src/node/gossip/data/Unconfirmed.ts"
 import * as Sets from "../Sets.ts"
 
@@ -15,7 +15,7 @@ type Model = Map<number, { readonly meetings: number; readonly next: number }>
 const integers = (from: number, to: number): ReadonlyArray<number> =>
   Array.from({ length: to - from }, (_, index) => from + index)
 
-const numbers = (facts: ReadonlyArray<Fact>): ReadonlyArray<number> => valuesOf(facts).map(Number)
+const numbers = (items: ReadonlyArray<Item>): ReadonlyArray<number> => valuesOf(items).map(Number)
 
 const hashesOf = (values: ReadonlyArray<number>) => new Set(values.map(hash))
 
@@ -41,7 +41,7 @@ describe("unconfirmed values", () => {
       let size = 0
       const assertSame = () => {
         const values = [...model.keys()].toSorted((a, b) => a - b)
-        assert.deepStrictEqual(numbers(Unconfirmed.facts(unconfirmed)), values)
+        assert.deepStrictEqual(numbers(Unconfirmed.items(unconfirmed)), values)
         assert.strictEqual(
           Unconfirmed.hasUnsent(unconfirmed),
           values.some((value) => model.get(value)?.meetings === 0)
@@ -57,7 +57,7 @@ describe("unconfirmed values", () => {
           learn: ({ confirmed, count, next }) => {
             const from = size + confirmed
             size = from + count
-            unconfirmed = Unconfirmed.add(unconfirmed, Sets.factsOf(integers(from, size)), next, 0)
+            unconfirmed = Unconfirmed.add(unconfirmed, Sets.itemsOf(integers(from, size)), next, 0)
             for (const value of integers(from, size)) model.set(value, { meetings: 0, next })
             assertSame()
           },
@@ -78,7 +78,7 @@ describe("unconfirmed values", () => {
             }
             const what = Unconfirmed.bring(unconfirmed, { beginMs: begin, maxAttempts: most, retryMs: next })
             assert.deepStrictEqual(
-              numbers(what.facts),
+              numbers(what.items),
               brought.toSorted((a, b) => a - b)
             )
             assert.strictEqual(what.givenUp, givenUp.length)
@@ -102,7 +102,7 @@ describe("unconfirmed values", () => {
   it("unconfirmed values that are learned one right after the other form one cohort", () => {
     let unconfirmed = Unconfirmed.none
     for (const value of integers(0, 1000))
-      unconfirmed = Unconfirmed.add(unconfirmed, Sets.factsOf([value]), -Infinity, value)
+      unconfirmed = Unconfirmed.add(unconfirmed, Sets.itemsOf([value]), -Infinity, value)
     assert.lengthOf(unconfirmed, 1)
   })
 })

@@ -1,5 +1,5 @@
 /**
- * A table is a CRDT: the facts that it has decide what it holds, whatever their order, and old tables stay as they were.
+ * A table is a CRDT: the deltas that it has decide what it holds, whatever their order, and old tables stay as they were.
  */
 import { setFlagsFromString } from "node:v8"
 import { runInNewContext } from "node:vm"
@@ -8,19 +8,19 @@ import * as Arr from "effect/Array"
 import * as Schema from "effect/Schema"
 import * as HashTrie from "../../../../src/node/gossip/data/HashTrie.ts"
 import * as Packed from "../../../../src/node/gossip/data/Packed.ts"
-import type { Fact } from "../../../../src/service/map/data/Facts.ts"
+import type { Delta } from "../../../../src/service/map/data/Deltas.ts"
 import { emptyTable, sliceSize, type Table } from "../../../../src/service/map/data/Table.ts"
 import * as Views from "../../../../src/service/map/data/Views.ts"
 
 const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
 
-const put = (writer: string, seq: number, key: string, more: Fact = {}): Fact => ({
+const put = (writer: string, seq: number, key: string, more: Delta = {}): Delta => ({
   put: [writer, seq, seq, key],
   value: `${writer}${seq}`,
   ...more
 })
 
-const merge = (table: Table, ...facts: ReadonlyArray<Fact>) => table.merge(facts, Infinity).replica
+const merge = (table: Table, ...deltas: ReadonlyArray<Delta>) => table.merge(deltas, Infinity).replica
 
 /** Stretches of puts and of removals by three writers. A dot is always of the same key. */
 const Stretches = Schema.Array(
@@ -32,14 +32,14 @@ const Stretches = Schema.Array(
   })
 ).check(Schema.isMinLength(2))
 
-const factsOf = ({ count, from, kind, writer }: (typeof Stretches.Type)[number]): ReadonlyArray<Fact> => {
+const deltasOf = ({ count, from, kind, writer }: (typeof Stretches.Type)[number]): ReadonlyArray<Delta> => {
   const range = [`w${writer}`, from, from + count + 1] as const
   if (kind === "put") return Arr.range(from, from + count).map((seq) => put(range[0], seq, `k${seq % 50}`))
   return [kind === "gone" ? { gone: [range] } : { range }]
 }
 
 const mergeAll = (stretches: typeof Stretches.Type, from = emptyTable) =>
-  stretches.reduce((table, stretch) => merge(table, ...factsOf(stretch)), from).applyBacklog(Infinity)
+  stretches.reduce((table, stretch) => merge(table, ...deltasOf(stretch)), from).applyPendingRemovals(Infinity)
 
 const held = (table: Table) =>
   Arr.range(0, 49)
@@ -50,7 +50,7 @@ const shown = (table: Table, key: string) => Views.lookup(table, key).map(({ val
 
 describe("the table of the map", () => {
   it.prop(
-    "a table holds the versions that were put and are in no gone range",
+    "a table holds the versions that were put and are in no removed range",
     { stretches: Stretches },
     ({ stretches }) => {
       const dots = (isPut: boolean) =>
@@ -66,12 +66,12 @@ describe("the table of the map", () => {
   )
 
   it.prop(
-    "the order and repetition of facts change neither digest nor ranges",
+    "the order and repetition of deltas change neither digest nor ranges",
     { stretches: Stretches },
     ({ stretches }) => {
       const [forwards, backwards] = [mergeAll(stretches), mergeAll([...stretches.toReversed(), ...stretches])]
       assert.deepStrictEqual(backwards.digest, forwards.digest)
-      assert.deepStrictEqual([...backwards.facts()], [...forwards.facts()])
+      assert.deepStrictEqual([...backwards.deltas()], [...forwards.deltas()])
       // Masks depend on the order.
       const unmasked = (table: Table) => table.liftMasks([...table.keys.slots.keys()])
       assert.strictEqual(unmasked(backwards).heapBytes, unmasked(forwards).heapBytes)
@@ -79,20 +79,20 @@ describe("the table of the map", () => {
   )
 
   it.prop(
-    "the facts since an earlier table make it the later one, and it stays as it was",
+    "the deltas since an earlier table make it the later one, and it stays as it was",
     { stretches: Stretches },
     ({ stretches }) => {
       const earlier = mergeAll(stretches.slice(0, stretches.length >> 1))
-      const before = [...earlier.facts()]
-      const later = stretches.reduce((table, stretch) => merge(table, ...factsOf(stretch)), earlier)
-      assert.deepStrictEqual([...earlier.facts()], before)
-      const replayed = emptyTable.restore(before).restore(later.factsSince(earlier))
-      assert.deepStrictEqual([...replayed.facts()], [...later.applyBacklog(Infinity).facts()])
+      const before = [...earlier.deltas()]
+      const later = stretches.reduce((table, stretch) => merge(table, ...deltasOf(stretch)), earlier)
+      assert.deepStrictEqual([...earlier.deltas()], before)
+      const replayed = emptyTable.restore(before).restore(later.deltasSince(earlier))
+      assert.deepStrictEqual([...replayed.deltas()], [...later.applyPendingRemovals(Infinity).deltas()])
     }
   )
 
   it.prop(
-    "the facts that repair selects by their hashes make an equal table",
+    "the deltas that repair selects by their hashes make an equal table",
     { stretches: Stretches },
     ({ stretches }) => {
       const table = mergeAll(stretches)
@@ -104,7 +104,7 @@ describe("the table of the map", () => {
   it("overwriting a key a thousand times leaves one version and one range", () => {
     const overwrite = (seq: number) => put("w", seq, "k", { gone: [["w", seq - 1, seq]] })
     const table = merge(emptyTable, put("w", 0, "k"), ...Arr.range(1, 1000).map(overwrite))
-    assert.deepStrictEqual([...table.facts()], [{ range: ["w", 0, 1000] }, put("w", 1000, "k")])
+    assert.deepStrictEqual([...table.deltas()], [{ range: ["w", 0, 1000] }, put("w", 1000, "k")])
   })
 
   it("removing the shown version does not uncover an older one until its mask is lifted", () => {
@@ -117,7 +117,7 @@ describe("the table of the map", () => {
 
   it("a table that is restored from its snapshot still hides the version under a removed one", () => {
     const removed = merge(emptyTable, put("a", 1, "k"), put("b", 2, "k"), { gone: [["b", 2, 3]] })
-    const restored = [...removed.snapshot()].reduce((table, fact) => table.restore([fact]), emptyTable)
+    const restored = [...removed.snapshot()].reduce((table, delta) => table.restore([delta]), emptyTable)
     assert.deepStrictEqual([shown(restored, "k"), restored.digest], [[], removed.digest])
     assert.deepStrictEqual(shown(restored.liftMasks(["k"]), "k"), ["a1"])
   })
@@ -134,14 +134,14 @@ describe("the table of the map", () => {
     const full = merge(emptyTable, ...Arr.makeBy(count, (seq) => put("w", seq, `k${seq}`)))
     const sizes = [count]
     let table = merge(full, { gone: [["w", 0, count]] })
-    for (; table.hasBacklog; table = table.applyBacklog()) sizes.push(table.size)
+    for (; table.hasPendingRemovals; table = table.applyPendingRemovals()) sizes.push(table.size)
     assert.strictEqual(table.size, 0)
     for (const [before, after] of Arr.zip(sizes, [...sizes.slice(1), 0])) assert.isAtMost(before - after, sliceSize)
   })
 
   it("a table at its limit drops a new key, and takes an overwrite and a removal", () => {
     const table = merge(emptyTable, put("w", 1, "k"))
-    const dropped = (fact: Fact) => table.merge([fact], table.heapBytes).dropped
+    const dropped = (delta: Delta) => table.merge([delta], table.heapBytes).dropped
     const gone = [["w", 1, 2]] as const
     assert.deepStrictEqual([put("w", 2, "new"), put("w", 2, "k", { gone }), { gone }].map(dropped), [1, 0, 0])
   })
