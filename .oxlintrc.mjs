@@ -14,15 +14,16 @@ const layers = {
   "node/runtime": ["protocol"],
   "node/kv": ["runtime", "protocol"],
   "node/gossip": ["runtime", "protocol", "text"],
+  "node/api": ["gossip", "runtime", "protocol"],
   "node/planning": ["gossip"],
-  service: ["nats", "journal", "map", "gossip", "runtime", "protocol", "text"],
+  service: ["nats", "journal", "map", "api", "gossip", "runtime", "protocol", "text"],
   "service/nats": ["runtime", "protocol"],
   "service/journal": ["runtime", "protocol"],
-  "service/map": ["gossip", "runtime", "protocol"],
-  "service/http": ["map", "gossip", "runtime", "protocol"],
-  "service/metrics": ["map", "gossip", "runtime", "protocol"],
-  "service/client": ["nats", "map", "gossip", "runtime", "protocol", "text"],
-  "service/promises": ["nats", "journal", "map", "gossip", "runtime", "protocol", "text"],
+  "service/map": ["api", "gossip", "runtime", "protocol"],
+  "service/http": ["map", "api", "gossip", "runtime", "protocol"],
+  "service/metrics": ["map", "api", "gossip", "runtime", "protocol"],
+  "service/client": ["nats", "map", "api", "gossip", "runtime", "protocol", "text"],
+  "service/promises": ["nats", "journal", "map", "api", "gossip", "runtime", "protocol", "text"],
   "harness/faults": ["protocol", "text"],
   "harness/history": ["faults", "protocol"],
   "harness/checker": ["history", "faults", "map", "protocol", "text"],
@@ -30,7 +31,7 @@ const layers = {
   "harness/workload": ["checker", "world", "history", "map", "protocol", "text"],
   "harness/readers": ["workload", "checker", "history", "protocol", "text"],
   "harness/drivers": ["workload", "checker", "world", "history", "faults", "kv", "runtime", "protocol", "text"],
-  "harness/programs": ["drivers", "workload", "checker", "history", "map", "gossip", "runtime", "protocol"],
+  "harness/programs": ["drivers", "workload", "checker", "history", "map", "api", "gossip", "runtime", "protocol"],
   "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
   "harness/search": [
     "report",
@@ -44,7 +45,18 @@ const layers = {
     "protocol",
     "text"
   ],
-  "harness/playground": ["report", "drivers", "workload", "checker", "world", "history", "gossip", "protocol", "text"]
+  "harness/playground": [
+    "report",
+    "drivers",
+    "workload",
+    "checker",
+    "world",
+    "history",
+    "api",
+    "gossip",
+    "protocol",
+    "text"
+  ]
 }
 
 /** @param {string} folder */

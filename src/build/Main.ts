@@ -73,25 +73,16 @@ const writePlayground = Effect.gen(function* () {
   yield* fs.writeFileString("dist/playground.html", html())
 })
 
-/** The modules that the executable loads on demand, each as a separate bundle. */
-const lazy: Readonly<Record<string, string>> = {
-  "./Client.ts": "./Nats.cjs",
-  "./Exporters.ts": "./Exporters.cjs",
-  "../../http/Server.ts": "./Http.cjs"
+/** NATS's client is a bundle of its own, which is loaded on the first connect. It has no Effect. */
+const externalizeNats: esbuild.Plugin = {
+  name: "nats",
+  setup: ({ onResolve }) =>
+    onResolve({ filter: /^\.\/Client\.ts$/ }, ({ kind }) =>
+      kind === "dynamic-import" ? { path: "./Nats.cjs", external: true } : undefined
+    )
 }
 
-/** Marks the lazily imported modules as external. */
-const externalizeLazy: esbuild.Plugin = {
-  name: "apart",
-  setup: ({ onResolve }) => {
-    onResolve({ filter: /^\.\.?\// }, ({ kind, path }) => {
-      const bundled = kind === "dynamic-import" ? lazy[path] : undefined
-      return bundled === undefined ? undefined : { path: bundled, external: true }
-    })
-  }
-}
-
-/** The entry point, the two bundles that it dispatches to, the worker thread of `simulate`, and the lazy bundles. */
+/** The entry point, the bundles that it dispatches to, the worker thread of `simulate`, and NATS's client. */
 const executable = bundle({
   entryPoints: {
     "maelstrom-gossip": "src/bin.ts",
@@ -99,12 +90,10 @@ const executable = bundle({
     "cli/Main": "src/cli/Main.ts",
     "cli/Thread": "src/cli/runs/Thread.ts",
     "cli/Nats": "src/service/nats/Client.ts",
-    "cli/Exporters": "src/service/metrics/Exporters.ts",
-    "cli/Http": "src/service/http/Server.ts"
+    "cli/Serve": "src/cli/commands/Serve.ts"
   },
-  plugins: [externalizeLazy],
-  // The lazy bundles are CommonJS too. With `require`, Node need not start its ES module loader and scan them for
-  // exports.
+  plugins: [externalizeNats],
+  // With `require`, Node need not start its ES module loader and scan NATS's client for exports.
   supported: { "dynamic-import": false },
   format: "cjs",
   platform: "node",

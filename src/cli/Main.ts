@@ -1,133 +1,64 @@
 /**
- * The command line. Without a subcommand it starts a node, and its flags are the node's settings.
+ * The commands, grouped by their readers as the help lists them.
  */
-import * as NodeServices from "@effect/platform-node/NodeServices"
 import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
-import * as Stdio from "effect/Stdio"
-import type * as CliError from "effect/cli/CliError"
-import * as CliOutput from "effect/cli/CliOutput"
 import * as Command from "effect/cli/Command"
-import manifest from "../../package.json" with { type: "json" }
-import * as Words from "../node/text/Words.ts"
-import * as Completion from "./flags/Completion.ts"
-import * as Storage from "./node/Storage.ts"
-import * as Flags from "./flags/Flags.ts"
-import * as NodeFlags from "./flags/NodeFlags.ts"
-import * as Help from "./flags/Help.ts"
-import { judge } from "./commands/Judge.ts"
-import { plan } from "./commands/Plan.ts"
-import { play } from "./commands/Play.ts"
-import * as Process from "./Process.ts"
+import * as CommandLine from "./CommandLine.ts"
 import { broadcast } from "./commands/Broadcast.ts"
 import { get } from "./commands/Get.ts"
+import { judge } from "./commands/Judge.ts"
 import { list } from "./commands/List.ts"
+import { plan } from "./commands/Plan.ts"
+import { play } from "./commands/Play.ts"
 import { put } from "./commands/Put.ts"
-import { remove } from "./commands/Remove.ts"
 import { read } from "./commands/Read.ts"
-import { status } from "./commands/Status.ts"
-import { watch } from "./commands/Watch.ts"
-import { serve } from "./commands/Serve.ts"
+import { remove } from "./commands/Remove.ts"
 import { search } from "./commands/Search.ts"
 import { simulate } from "./commands/Simulate.ts"
+import { status } from "./commands/Status.ts"
 import { test } from "./commands/Test.ts"
+import { watch } from "./commands/Watch.ts"
+import * as ServeFlags from "./flags/ServeFlags.ts"
 import * as Threads from "./runs/Threads.ts"
 
-const root = Command.make(
-  "maelstrom-gossip",
-  { ...NodeFlags.options, ...Flags.parsers({ ...NodeFlags.storage, ...NodeFlags.guards }) },
-  Storage.serve
-).pipe(
-  Command.withDescription(
-    "Gossip broadcast for Maelstrom: a node that forwards values to random peers and brings them to meetings. " +
-      "It reads messages from standard input and writes them to standard output, one JSON object per line; logs go to standard error."
-  ),
-  Command.withSubcommands([
-    serve,
-    broadcast,
-    read,
-    put,
-    get,
-    remove,
-    list,
-    watch,
-    status,
-    simulate,
-    test,
-    search,
-    plan,
-    judge,
-    play
-  ])
-)
+const summarize = Command.withShortDescription
 
-// Print the help on stdout only if it was asked for: after a usage error, a peer may be reading there.
-const presenter = CliOutput.layerPresenter({
-  present: (event) => (event._tag === "InvalidInvocation" ? Effect.void : CliOutput.defaultPresenter.present(event))
-})
-
-/** Formats a parse error as one line. */
-const formatParseError = (error: CliError.CliError): string => {
-  if (error._tag === "UnrecognizedOption" && error.option === "--bin") {
-    return "--bin: only test and search take it, as in maelstrom-gossip test --bin FILE; other commands run built-in nodes"
+const commands = Command.withSubcommands(CommandLine.root, [
+  {
+    group: "To study gossip",
+    commands: [
+      summarize(simulate, "Simulates a cluster under faults, in virtual time"),
+      summarize(play, "Opens a cluster in the browser, to break it by hand"),
+      summarize(plan, "Finds the settings with the fewest messages")
+    ]
+  },
+  {
+    group: "To test nodes of your own, in any language",
+    commands: [
+      summarize(test, "Runs your nodes under a workload of Maelstrom's, and checks them"),
+      summarize(search, "Searches for a run that fails, and shrinks it"),
+      summarize(judge, "Checks a saved history, also one of Maelstrom's")
+    ]
+  },
+  {
+    group: "To run and use the replicated map and set",
+    commands: [
+      // Only for the help and for completion: bin.ts starts `serve` from a bundle of its own.
+      summarize(ServeFlags.command, "Runs a node, on NATS or standalone"),
+      summarize(status, "Shows the nodes of a cluster, and which have caught up"),
+      summarize(put, "Sets a key of the map"),
+      summarize(get, "Prints the value of a key"),
+      summarize(remove, "Removes keys"),
+      summarize(list, "Prints the keys with a prefix"),
+      summarize(watch, "Prints changes of the map, or new values of the set"),
+      summarize(broadcast, "Adds values to the set"),
+      summarize(read, "Prints the values of the set")
+    ]
   }
-  if (!("suggestions" in error) || error.suggestions.length === 0) return error.message
-  // The parser puts its suggestions on lines of their own.
-  const [what] = error.message.split("\n")
-  return `${what}; did you mean ${Words.list(error.suggestions, "or")}?`
-}
-
-/** Whether the arguments fit Maelstrom's `serve`, which has only these flags. */
-const isMaelstromServe = ([name, ...flags]: ReadonlyArray<string>): boolean =>
-  name === "serve" && flags.every((arg) => !arg.startsWith("-") || /^(-[bp]|--(host|port)(=|$))/.test(arg))
-
-/** A sentence to append that points from a Maelstrom command to its counterpart here; empty for other arguments. */
-const maelstromHint = (args: ReadonlyArray<string>): string => {
-  if (isMaelstromServe(args)) {
-    return ". Here serve runs a node; to see the results of a test, run it with --out DIR and open DIR/index.html"
-  }
-  return args[0] === "analyze" ? ". To check a saved run again, use judge" : ""
-}
-
-/**
- * Turns a typographic dash back into `--`. Some web pages print flags that way, and exercises are copied from there.
- */
-const fixDashes = (arg: string): string => arg.replace(/^[–—]-?(?=[a-z]{2})/, "--")
-
-/**
- * Splits a short flag from its attached value, as in Maelstrom's `-wecho`; Effect would read each letter as a flag.
- * `-nemesis` and its like are long flags that lack a dash, not `-n` with a node's name.
- */
-const splitShortFlag = (arg: string): string =>
-  /^-(nemesis|network|no-ssh|nodes?|workload)\b/.test(arg) ? `-${arg}` : arg.replace(/^(-[wn])(?=[^=])/, "$1=")
-
-/**
- * Normalizes the arguments before `--`. Maelstrom's command lines put node flags after `--`: `simulate` accepts them
- * there too, and `test` passes them on to its nodes.
- */
-const normalizeArgs = (given: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const end = given.indexOf("--")
-  const normalize = (arg: string) =>
-    ["test", "simulate", "search"].includes(given[0] ?? "") ? splitShortFlag(fixDashes(arg)) : fixDashes(arg)
-  const args = given.map((arg, index) => (end === -1 || index < end ? normalize(arg) : arg))
-  const isSimulated = args[0] !== "test" && args[0] !== "search" && args.slice(0, Math.max(0, end)).includes("simulate")
-  return isSimulated ? args.toSpliced(end, 1) : args
-}
+])
 
 /** Runs the command that the arguments name. */
-export const command = (args: ReadonlyArray<string>) =>
-  Command.runWith(root, { version: manifest.version })(normalizeArgs(args)).pipe(
-    Effect.catchTag("ShowHelp", ({ errors: [error] }) =>
-      // Only the first: what follows an unknown flag is mistaken for a subcommand.
-      error === undefined ? Effect.void : new Process.UsageError({ message: `${formatParseError(error)} (see --help)` })
-    ),
-    Effect.catchTag("UsageError", ({ message }) => new Process.UsageError({ message: message + maelstromHint(args) })),
-    Effect.provide([presenter, Completion.layer, Layer.sync(CliOutput.Formatter, Help.formatter)])
-  )
+export const command = CommandLine.run(commands)
 
 /** Runs the command line as this process. */
-export const main = (): void =>
-  Stdio.Stdio.use(({ args }) => Effect.flatMap(args, command)).pipe(
-    Effect.provide([NodeServices.layer, Threads.layer]),
-    Process.run
-  )
+export const main = (): void => CommandLine.runAsProcess((args) => Effect.provide(command(args), Threads.layer))

@@ -10,6 +10,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Layer from "effect/Layer"
 import * as Path from "effect/Path"
 import * as Runtime from "effect/Runtime"
+import * as Serve from "../../src/cli/commands/Serve.ts"
 import * as Job from "../../src/cli/runs/Job.ts"
 import * as Main from "../../src/cli/Main.ts"
 import * as Process from "../../src/cli/Process.ts"
@@ -51,7 +52,8 @@ export const run = Effect.fnUntraced(function* (
       written[name] += `${format(...values)}\n`
     }
   const console = { ...globalThis.console, log: writer("stdout"), error: writer("stderr") }
-  const exit = yield* Main.command(args).pipe(
+  const command = Effect.suspend(() => (args[0] === "serve" ? Serve.command(args) : Main.command(args)))
+  const exit = yield* command.pipe(
     Process.withStderrLogging,
     Effect.provide(inProcess),
     Effect.provideService(Console.Console, console),

@@ -8,6 +8,24 @@ import { assertRefused, live, parseStart } from "../process/Executable.ts"
 import { run } from "./CommandLine.ts"
 
 describe("the help", () => {
+  it.live("--help lists the commands, one line each, before the flags of the node", () =>
+    live(
+      Effect.map(run(["--help"]), ({ lines }) => {
+        const before = lines.slice(
+          0,
+          lines.findIndex((line) => line.startsWith("  --"))
+        )
+        for (const name of ["simulate", "test", "search", "serve", "put"]) {
+          assert.isTrue(
+            before.some((line) => line.startsWith(`  ${name}`)),
+            name
+          )
+        }
+        assert.isEmpty(before.filter((line) => line.startsWith("   ") || line.length > 80))
+      })
+    )
+  )
+
   it.live.each([{ command: "simulate" }, { command: "plan" }])("$command --help has examples that run", ({ command }) =>
     live(
       Effect.gen(function* () {

@@ -272,7 +272,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
         [...packed],
         [
           "dist/maelstrom-gossip.cjs",
-          "dist/cli/Exporters.cjs",
+          "dist/cli/Serve.cjs",
           "dist/cli/Nats.cjs",
           "dist/cli/Node.cjs",
           "dist/cli/Main.cjs",

@@ -31,27 +31,25 @@ const wrapFlags = (flags: ReadonlyArray<HelpDoc.FlagDoc>): ReadonlyArray<HelpDoc
   }))
 }
 
-const wrapSubcommands = ({ commands, group }: HelpDoc.SubcommandGroupDoc): HelpDoc.SubcommandGroupDoc => {
-  const column = margin + Math.max(...commands.map(({ name }) => name.length)) + 4
-  const [first, ...others] = commands
-  const wrapOne = (command: HelpDoc.SubcommandDoc) => ({ ...command, description: wrapAt(command.description, column) })
-  return { group, commands: [wrapOne(first), ...others.map(wrapOne)] }
-}
-
 /** Effect's formatter, with help lines of at most 80 columns. */
 export const formatter = (): CliOutput.Formatter => {
   const base = CliOutput.defaultFormatter()
   return {
     ...base,
-    formatHelpDoc: (doc) =>
-      base.formatHelpDoc({
-        ...doc,
-        description: wrapAt(doc.description, margin),
+    formatHelpDoc: (given) => {
+      const doc = {
+        ...given,
+        description: wrapAt(given.description, margin),
         // The formatter assumes that a subcommand is required, but here it is optional.
-        usage: doc.usage.replace("<subcommand>", "[subcommand]"),
-        flags: wrapFlags(doc.flags),
-        globalFlags: wrapFlags(doc.globalFlags ?? []),
-        subcommands: (doc.subcommands ?? []).map(wrapSubcommands)
-      })
+        usage: given.usage.replace("<subcommand>", "[subcommand]"),
+        flags: wrapFlags(given.flags),
+        globalFlags: wrapFlags(given.globalFlags ?? [])
+      }
+      if ((doc.subcommands ?? []).length === 0) return base.formatHelpDoc(doc)
+      // The formatter would put the commands after the node's flags, which few readers need.
+      const commands = base.formatHelpDoc({ ...doc, flags: [], globalFlags: [] })
+      const flags = base.formatHelpDoc({ ...doc, description: "", subcommands: [] })
+      return `${commands.trimEnd()}\n\nThe rest is for the node that runs without a command.${flags.slice(flags.indexOf("\n\n"))}`
+    }
   }
 }

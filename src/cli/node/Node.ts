@@ -9,13 +9,11 @@ import type * as LogLevel from "effect/LogLevel"
 import * as Queue from "effect/Queue"
 import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
-import type { Gossip, LocalNode } from "../../node/gossip/Gossip.ts"
-import { type Options, parts, peerChoices } from "../../node/gossip/Parts.ts"
+import { type Options, parts, peerChoices } from "../../node/api/Parts.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
-import * as Status from "../../node/gossip/Status.ts"
+import * as Status from "../../node/api/Status.ts"
 import * as Node from "../../node/runtime/Node.ts"
 import { NodeState } from "../../node/runtime/State.ts"
-import type { Transport } from "../../node/runtime/Transport.ts"
 import * as Range from "../../node/text/Range.ts"
 import * as StdioTransport from "../../node/runtime/StdioTransport.ts"
 import * as Process from "../Process.ts"
@@ -84,31 +82,33 @@ const explainIfInteractive = Effect.gen(function* () {
   )
 })
 
-/**
- * Runs a node on a transport, with extra parts that may use the set. It logs its settings first and its counters last.
- */
-export const runOn = Effect.fnUntraced(function* <E, R, E2 = never>(
-  options: Options,
-  transport: Layer.Layer<Transport, E, R>,
-  extraParts: Layer.Layer<never, E2, Node.Provided | Gossip | LocalNode>
-) {
-  yield* logSettings(options)
-  // Start immediately: SIGUSR2 kills a process that has no listener yet.
-  yield* Effect.forkScoped(
-    Stream.runForEach(userSignals, () => logCounters("Info")),
-    { startImmediately: true }
-  )
-  yield* Effect.forkScoped(Effect.forever(Effect.delay(logCounters("Debug"), reportInterval)))
-  yield* Effect.addFinalizer(() => logCounters("Info"))
-  yield* Effect.provide(Node.runIn(yield* NodeState, Layer.provideMerge(extraParts, parts(options))), transport)
-}, Effect.scoped)
+/** Runs a node with a state of its own. It logs its settings first and its counters last. */
+export const withReports = Effect.fnUntraced(
+  function* <E, R>(options: Options, node: Effect.Effect<void, E, R>) {
+    yield* logSettings(options)
+    // Start immediately: SIGUSR2 kills a process that has no listener yet.
+    yield* Effect.forkScoped(
+      Stream.runForEach(userSignals, () => logCounters("Info")),
+      { startImmediately: true }
+    )
+    yield* Effect.forkScoped(Effect.forever(Effect.delay(logCounters("Debug"), reportInterval)))
+    yield* Effect.addFinalizer(() => logCounters("Info"))
+    yield* node
+  },
+  Effect.scoped,
+  Effect.provide(NodeState.layer())
+)
 
 /** Runs the node on stdin and stdout, until either is closed. */
 export const serve = Effect.fnUntraced(
   function* (options: Options) {
     yield* explainIfInteractive
-    const node = runOn(options, StdioTransport.layer, MeetingWarmUp.layer).pipe(Effect.provide(NodeState.layer()))
-    yield* Effect.provideService(node, Node.LatestReply, latestReply)
+    const node = Effect.flatMap(NodeState, (state) =>
+      Node.runIn(state, Layer.provideMerge(MeetingWarmUp.layer, parts(options)))
+    )
+    yield* withReports(options, Effect.provide(node, StdioTransport.layer)).pipe(
+      Effect.provideService(Node.LatestReply, latestReply)
+    )
   },
   Effect.catchTag("OutputClosed", (error) =>
     // Any other error is reported when the process exits.

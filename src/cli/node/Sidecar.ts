@@ -1,53 +1,19 @@
 /**
- * `--http-port`: the flags of a node's HTTP API, and the part of the node that serves it.
+ * `--http-port`: validates the flags of a node's HTTP API, and reads its token.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Predicate from "effect/Predicate"
 import * as Redacted from "effect/Redacted"
-import * as References from "effect/References"
-import manifest from "../../../package.json" with { type: "json" }
-import * as Backend from "../../service/http/Backend.ts"
-import { isLoopback } from "../../service/http/Loopback.ts"
-import * as Flags from "../flags/Flags.ts"
+import { isLoopback } from "../../service/http/Access.ts"
+import type { Options } from "../../service/http/Server.ts"
+import { defaultHost } from "../flags/ServeFlags.ts"
 import * as Process from "../Process.ts"
 
-const defaultHost = "127.0.0.1"
-
-/** The flags. */
-export const described = {
-  httpPort: Flags.describe(
-    "--http-port PORT",
-    "Serves the map and the set over HTTP at this port; /openapi.json describes the API",
-    Flags.optionalPort("http-port")
-  ),
-  httpHost: {
-    ...Flags.describe(
-      "--http-host HOST",
-      `The address that the HTTP API listens on; any but loopback needs --http-token-file (${defaultHost})`,
-      Flags.optionalText("http-host", "host")
-    ),
-    defaultText: defaultHost
-  },
-  httpTokenFile: Flags.describe(
-    "--http-token-file FILE",
-    "A file with the bearer token that every HTTP request must carry",
-    Flags.optionalText("http-token-file", "file")
-  )
-}
-
 /** The parsed flags. */
-export interface Given {
+export interface HttpFlags {
   readonly httpPort: number | undefined
   readonly httpHost: string | undefined
   readonly httpTokenFile: string | undefined
-}
-
-/** The listen address and the bearer token. */
-export interface Options {
-  readonly host: string
-  readonly port: number
-  readonly token: Redacted.Redacted | undefined
 }
 
 const usage = (message: string) => new Process.UsageError({ message })
@@ -71,7 +37,7 @@ export const configure = Effect.fnUntraced(function* ({
   httpHost,
   httpPort: port,
   httpTokenFile
-}: Given): Effect.fn.Return<Options | undefined, Process.UsageError, FileSystem.FileSystem> {
+}: HttpFlags): Effect.fn.Return<Options | undefined, Process.UsageError, FileSystem.FileSystem> {
   if (port === undefined) {
     if (httpHost === undefined && httpTokenFile === undefined) return undefined
     return yield* usage(`${httpHost === undefined ? "--http-token-file" : "--http-host"}: needs --http-port`)
@@ -82,26 +48,4 @@ export const configure = Effect.fnUntraced(function* ({
   if (httpTokenFile !== undefined) return { host, port, token: yield* readToken(httpTokenFile) }
   if (isLoopback(host)) return { host, port, token: undefined }
   return yield* usage(`--http-host ${host}: other machines could read and write, so it needs --http-token-file`)
-})
-
-/** Serves the HTTP API of the enclosing node until the scope closes. */
-export const serve = Effect.fnUntraced(function* ({ host, port, token }: Options) {
-  const options = {
-    backend: yield* Backend.make,
-    host,
-    port,
-    token: token && Redacted.value(token),
-    version: manifest.version,
-    logLevel: yield* References.MinimumLogLevel
-  }
-  yield* Effect.acquireRelease(
-    Effect.tryPromise({
-      try: async () => (await import("../../service/http/Server.ts")).open(options),
-      catch: (error) => usage(`--http-port ${port}: ${Predicate.isError(error) ? error.message : String(error)}`)
-    }),
-    // The server's own grace period is shorter. This bounds the withdrawal of an announcement that waits for a failed
-    // disk.
-    (close) => Effect.promise(close).pipe(Effect.interruptible, Effect.timeoutOption("300 millis"))
-  )
-  yield* Effect.logInfo(`serving HTTP at http://${host.includes(":") ? `[${host}]` : host}:${port}`)
 })

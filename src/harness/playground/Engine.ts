@@ -2,7 +2,7 @@
  * Simulates a run for the playground, and converts it to the data that the page shows.
  */
 import * as Effect from "effect/Effect"
-import { parts } from "../../node/gossip/Parts.ts"
+import { parts } from "../../node/api/Parts.ts"
 import * as Report from "../checker/Report.ts"
 import { headline } from "../report/recording/Headline.ts"
 import { record } from "../report/recording/Recorder.ts"

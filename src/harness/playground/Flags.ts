@@ -5,7 +5,7 @@
 import * as Effect from "effect/Effect"
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"
-import { type Options, peerChoices } from "../../node/gossip/Parts.ts"
+import { type Options, peerChoices } from "../../node/api/Parts.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import * as Scenario from "../drivers/Scenario.ts"

@@ -158,8 +158,8 @@ export interface Pull extends PullTarget {
   readonly pages: number
   /** How many items the peer has left out, because the transport does not carry them any more. */
   readonly omitted: number
-  /** Whether the peer was current at every page. */
-  readonly isPeerCurrent: boolean
+  /** Whether the peer had caught up at every page. */
+  readonly isPeerCaughtUp: boolean
   /** How many times the request has timed out. */
   readonly timeouts: number
   /** When it was first sent, and when it times out next, in ms of `Env.now`. */
@@ -167,13 +167,13 @@ export interface Pull extends PullTarget {
   readonly deadlineMs: number
 }
 
-/** The progress of a node that has joined or reconnected, and is not current yet. */
+/** The progress of a node that has joined or reconnected, and has not caught up yet. */
 export interface CatchUp {
   /** Peers from which it has pulled everything, but which were not current themselves. */
   readonly pulled: ReadonlyArray<NodeId>
   /** Peers that did not answer. The others are tried first. */
   readonly failed: ReadonlyArray<NodeId>
-  /** Whether it has never been current, or has found that it lacks much. A node that has only reconnected may lack nothing. */
+  /** Whether it has never caught up, or has found that it lacks much. A node that has only reconnected may lack nothing. */
   readonly isBehind: boolean
 }
 

@@ -26,8 +26,8 @@ import {
   type Calling,
   type Ended,
   type Env,
-  type Kept,
   type Part,
+  type Persistence,
   Registry,
   type Stepped,
   type Tick
@@ -38,8 +38,8 @@ import * as Slices from "./Slices.ts"
 import { NodeState, update } from "./State.ts"
 
 export type { Received } from "../protocol/Wire.ts"
-export type { Fact } from "./Journal.ts"
-export type { Ended, Env, Kept, Tick } from "./Registry.ts"
+export type { Fact, JournalRecord } from "./Journal.ts"
+export type { Ended, Env, Kept, Persistence, Tick } from "./Registry.ts"
 
 /**
  * The result of a call that the component made: a reply or a failure. Calls that are pending when the node crashes are
@@ -124,7 +124,7 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
    */
   readonly due?: Callback<[state: State, awake: number], number | undefined>
   /**
-   * Returns the state that survives a simulated crash, apart from what `kept` persists. Default: all of it, as if every
+   * Returns the state that survives a simulated crash, apart from what `persistence` stores. Default: all of it, as if every
    * step were synced to disk before its replies.
    */
   readonly recover?: Callback<[state: State], State>
@@ -150,8 +150,16 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   /**
    * Persistence: which part of its state is journaled, if the node has a disk, and how it is restored. Default: nothing
    * is persisted.
+   *
+   * @since 0.4.0
    */
-  readonly kept?: NoInfer<Kept<State>>
+  readonly persistence?: NoInfer<Persistence<State>>
+  /**
+   * The former name of `persistence`.
+   *
+   * @deprecated Use `persistence`.
+   */
+  readonly kept?: NoInfer<Persistence<State>>
   /**
    * Returns the invariants that a step has violated, one sentence each. The simulator calls it after every step; a node
    * in production never does.
@@ -165,12 +173,15 @@ interface StepPart extends Part {
 }
 
 /** Lifts a component's persistence functions from its own state to the slices of the whole node. */
-const liftPersistence = <State>(kept: Kept<State>, slot: Slices.Slot<State>): Kept<Slices.Slices> => {
-  const { liveBytes, snapshot } = kept
+const liftPersistence = <State>(
+  persistence: Persistence<State>,
+  slot: Slices.Slot<State>
+): Persistence<Slices.Slices> => {
+  const { liveBytes, snapshot } = persistence
   return {
-    added: (before, after) => kept.added(Slices.get(before, slot), Slices.get(after, slot)),
-    restore: (slices, fact) => Slices.set(slices, slot, kept.restore(Slices.get(slices, slot), fact)),
-    without: (slices) => Slices.set(slices, slot, kept.without(Slices.get(slices, slot))),
+    added: (before, after) => persistence.added(Slices.get(before, slot), Slices.get(after, slot)),
+    restore: (slices, record) => Slices.set(slices, slot, persistence.restore(Slices.get(slices, slot), record)),
+    without: (slices) => Slices.set(slices, slot, persistence.without(Slices.get(slices, slot))),
     ...(snapshot === undefined ? {} : { snapshot: (slices) => snapshot(Slices.get(slices, slot)) }),
     ...(liveBytes === undefined ? {} : { liveBytes: (slices) => liveBytes(Slices.get(slices, slot)) })
   }
@@ -181,7 +192,20 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   override: boolean,
   callTimeout: Duration.Input
 ): StepPart => {
-  const { drain, due, health, kept, members, name, requests, returns, sends, step, violations } = component
+  const {
+    drain,
+    due,
+    health,
+    kept,
+    members,
+    name,
+    persistence = kept,
+    requests,
+    returns,
+    sends,
+    step,
+    violations
+  } = component
   const encodeBody = encoder<Body>(sends.cases)
   const encodeOutput = Output.encoder(encodeBody)
   const encode = (output: Output.Output<Body> | Output.Call<Body>) =>
@@ -227,7 +251,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
       ...(drain && { drain: (slices, env, isDurable) => lift(slices, (state) => drain(state, env, isDurable)) }),
       ...(health && { health: (slices) => health(Slices.get(slices, component)) })
     },
-    ...(kept === undefined ? {} : { kept: liftPersistence(kept, component) }),
+    ...(persistence === undefined ? {} : { kept: liftPersistence(persistence, component) }),
     violations: (before, after) =>
       violations === undefined ? [] : violations(Slices.get(before, component), Slices.get(after, component))
   }
@@ -301,13 +325,13 @@ export const register = Effect.fnUntraced(function* <
   const ref = yield* NodeState
   const self = yield* Self
   const journal = yield* Journal
-  const { kept, recover = identity<State> } = component
+  const { kept, persistence = kept, recover = identity<State> } = component
   // A slot that is already filled dates from before a crash. Its persistent part is dropped here and replayed from the
   // journal.
   const recovered = (slices: Slices.Slices): State => {
     const before = Slices.get(slices, component)
     if (!Slices.has(slices, component)) return before
-    return journal === none || kept === undefined ? recover(before) : kept.without(recover(before))
+    return journal === none || persistence === undefined ? recover(before) : persistence.without(recover(before))
   }
   yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, component, recovered(node.slices)) }))
   const part = toPart(component, override, yield* Rpc.CallTimeout)

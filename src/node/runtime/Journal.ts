@@ -17,9 +17,9 @@ import type { NodeId } from "../protocol/Message.ts"
  * A record as its component sees it: any JSON object with a kind and a time.
  *
  * @category models
- * @since 0.2.0
+ * @since 0.4.0
  */
-export interface Fact {
+export interface JournalRecord {
   /** The kind of record. {@link anew} (reset) is reserved. */
   readonly kind: string
   /** When it was learned, in ms since the epoch. A node that starts again begins at this time or later. */
@@ -28,12 +28,21 @@ export interface Fact {
 }
 
 /**
+ * The former name of {@link JournalRecord}.
+ *
+ * @deprecated Use `JournalRecord`.
+ * @category models
+ * @since 0.2.0
+ */
+export type Fact = JournalRecord
+
+/**
  * A record in a journal. No record refers to the position of another.
  *
  * @category models
  * @since 0.2.0
  */
-export interface Entry extends Fact {
+export interface Entry extends JournalRecord {
   /** The name of the component that it belongs to. */
   readonly set: string
 }
@@ -59,7 +68,7 @@ export interface SnapshotSource {
   /** About how many bytes the snapshot would take. */
   readonly liveBytes: () => number
   /** Records that restore the state at the time of this call, however late they are iterated. */
-  readonly snapshot: () => Iterable<Fact>
+  readonly snapshot: () => Iterable<JournalRecord>
 }
 
 /**

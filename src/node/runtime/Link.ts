@@ -3,6 +3,7 @@
  * (`Health`).
  */
 import type { NodeId } from "../protocol/Message.ts"
+import * as Readiness from "./Readiness.ts"
 
 /**
  * The state of a node's connection to its cluster.
@@ -41,8 +42,26 @@ export interface Link {
 export interface Health {
   /** Why the part may be behind its cluster; undefined if it is up to date. */
   readonly notCurrent: string | undefined
+  /**
+   * The same as a typed value. Default: `catching-up` if there is a `notCurrent`.
+   *
+   * @since 0.4.0
+   */
+  readonly readiness?: Readiness.Readiness
   /** How many acknowledged writes would be lost if the node ended now without a disk. */
   readonly undelivered: number
   /** Whether it is still handing writes to its peers after it was asked to drain. */
   readonly isDraining: boolean
 }
+
+/** The health of a part with this readiness. */
+export const healthOf = (readiness: Readiness.Readiness, undelivered: number, isDraining: boolean): Health => ({
+  notCurrent: readiness.reason,
+  readiness,
+  undelivered,
+  isDraining
+})
+
+/** The readiness of a part with this health. */
+export const readinessOf = ({ notCurrent, readiness }: Health): Readiness.Readiness =>
+  readiness ?? (notCurrent === undefined ? Readiness.current : Readiness.catchingUp(notCurrent))

@@ -20,7 +20,7 @@ import type { Line } from "../protocol/Lines.ts"
 import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "../protocol/Message.ts"
 import type * as Wire from "../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
-import type { Fact } from "./Journal.ts"
+import type { JournalRecord } from "./Journal.ts"
 import type { Health, Link } from "./Link.ts"
 import type { Output } from "./Output.ts"
 import { ReaderFactory } from "./ReaderFactory.ts"
@@ -134,13 +134,13 @@ export type Outcome = Stepped | Work
  * Persistence: which part of a state is journaled, if the node has a disk, and how it is restored.
  *
  * @category models
- * @since 0.2.0
+ * @since 0.4.0
  */
-export interface Kept<State> {
+export interface Persistence<State> {
   /** The journal records for what a step has added to the state. */
-  readonly added: (before: State, after: State) => ReadonlyArray<Fact>
+  readonly added: (before: State, after: State) => ReadonlyArray<JournalRecord>
   /** Replays one record into the state. Throws on an unknown kind of record. */
-  readonly restore: (state: State, fact: Fact) => State
+  readonly restore: (state: State, record: JournalRecord) => State
   /** The state without its persistent part. */
   readonly without: (state: State) => State
   /**
@@ -150,7 +150,7 @@ export interface Kept<State> {
    *
    * @since 0.3.0
    */
-  readonly snapshot?: (state: State) => Iterable<Fact>
+  readonly snapshot?: (state: State) => Iterable<JournalRecord>
   /**
    * About how many bytes the `snapshot` has as JSON. The journal stays within twice that, plus 1 MB. It is called for every group
    * commit, so keep a running sum in the state.
@@ -159,6 +159,15 @@ export interface Kept<State> {
    */
   readonly liveBytes?: (state: State) => number
 }
+
+/**
+ * The former name of {@link Persistence}.
+ *
+ * @deprecated Use `Persistence`.
+ * @category models
+ * @since 0.2.0
+ */
+export type Kept<State> = Persistence<State>
 
 /**
  * A component or a handler as the node sees it.
@@ -195,7 +204,7 @@ export interface Part {
       }
     | undefined
   /** Persistence: which part of its state is journaled, if the node has a disk. Default: nothing. */
-  readonly kept?: Kept<Slices>
+  readonly kept?: Persistence<Slices>
   /** The invariants that a step has violated, one sentence each. Expensive, so only the simulator calls it. */
   readonly violations: (before: Slices, after: Slices) => ReadonlyArray<string>
 }

@@ -14,16 +14,16 @@ export const recordsOf = (before: State, after: State, { parts }: Resolved): Rea
   after.slices === before.slices
     ? []
     : parts.flatMap(({ kept, name }) =>
-        kept === undefined ? [] : kept.added(before.slices, after.slices).map((fact) => ({ set: name, ...fact }))
+        kept === undefined ? [] : kept.added(before.slices, after.slices).map((record) => ({ set: name, ...record }))
       )
 
 /** Makes the function that applies a record to a state. A record of a component that the node lacks only advances its time. */
 const makeRecordApplier = ({ parts }: Resolved) => {
   const byName = new Map(parts.map(({ kept, name }) => [name, kept]))
-  return (state: State, { set, ...fact }: Entry): State => {
+  return (state: State, { set, ...record }: Entry): State => {
     const kept = byName.get(set)
-    const time = Math.max(state.time, fact.at)
-    const slices = fact.kind === anew ? kept?.without(state.slices) : kept?.restore(state.slices, fact)
+    const time = Math.max(state.time, record.at)
+    const slices = record.kind === anew ? kept?.without(state.slices) : kept?.restore(state.slices, record)
     // A node writes no record before it is awake.
     return update(state, { time, awake: time, slices: slices ?? state.slices })
   }

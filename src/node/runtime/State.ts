@@ -17,7 +17,8 @@ import type { MessageId, NodeId } from "../protocol/Message.ts"
 import type { Answer } from "../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
 import * as LogRateLimit from "./LogRateLimit.ts"
-import type { Health, Link } from "./Link.ts"
+import { type Health, type Link, readinessOf } from "./Link.ts"
+import * as Readiness from "./Readiness.ts"
 import * as Slices from "./Slices.ts"
 
 /**
@@ -134,26 +135,12 @@ export const initial: State = {
 type Changes = { readonly [Name in keyof State]?: NonNullable<State[Name]> }
 
 /**
- * Returns the state with some fields replaced. Written out, because on Node 20 a spread that overrides a field takes
- * 300 ns, and this takes 10 ns.
+ * Returns the state with some fields replaced.
  *
  * @category transforming
  * @since 0.1.0
  */
-export const update = (state: State, changes: Changes): State => ({
-  identity: changes.identity ?? state.identity,
-  nextId: changes.nextId ?? state.nextId,
-  nextCallId: changes.nextCallId ?? state.nextCallId,
-  calls: changes.calls ?? state.calls,
-  lines: changes.lines ?? state.lines,
-  time: changes.time ?? state.time,
-  awake: changes.awake ?? state.awake,
-  alarm: changes.alarm ?? state.alarm,
-  resting: changes.resting ?? state.resting,
-  complaints: changes.complaints ?? state.complaints,
-  slices: changes.slices ?? state.slices,
-  health: changes.health ?? state.health
-})
+export const update = (state: State, changes: Changes): State => ({ ...state, ...changes })
 
 /**
  * The state that a node restarts with after a crash. Its time and message ids continue, so that none is reused. Pending
@@ -165,6 +152,17 @@ export const update = (state: State, changes: Changes): State => ({
  */
 export const recover = ({ awake, nextId, slices, time }: State): State =>
   update(initial, { nextId, slices, time, ...(awake === undefined ? {} : { awake }) })
+
+/**
+ * The readiness of a node. Without a link, as under Maelstrom, it is current as soon as it knows its identity.
+ *
+ * @category accessors
+ * @since 0.4.0
+ */
+export const readiness = ({ health, identity }: State): Readiness.Readiness => {
+  if (health !== undefined) return readinessOf(health)
+  return identity === undefined ? Readiness.starting : Readiness.current
+}
 
 /**
  * The `Ref` that holds the state of a node.

@@ -18,8 +18,10 @@ import {
 import type { Header, Received, Refused } from "../protocol/Wire.ts"
 import * as LogRateLimit from "./LogRateLimit.ts"
 import { Defect, textOf } from "./Defect.ts"
+import { healthOf, readinessOf } from "./Link.ts"
 import * as Metrics from "./Metrics.ts"
 import * as Output from "./Output.ts"
+import * as Readiness from "./Readiness.ts"
 import type { Ended, Env, Outcome, Part, Resolved, Stepped, Tick } from "./Registry.ts"
 import type { RequestError } from "./RequestError.ts"
 import type { Slices } from "./Slices.ts"
@@ -346,22 +348,23 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
  */
 const updateHealth = (next: Draft, { parts }: Resolved): void => {
   const { health, identity, slices } = next.state
-  let notCurrent = identity?.link?.isConnected === false ? "not connected" : undefined
+  let readiness = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
   let undelivered = 0
   let isDraining = false
   for (const { name, unasked } of parts) {
     try {
       const own = unasked?.health?.(slices)
-      notCurrent ??= own?.notCurrent
-      undelivered += own?.undelivered ?? 0
-      isDraining ||= own?.isDraining === true
+      if (own === undefined) continue
+      readiness = Readiness.worse(readiness, readinessOf(own))
+      undelivered += own.undelivered
+      isDraining ||= own.isDraining
     } catch (thrown) {
       next.actions.push(new Defect(`${name}, health`, thrown))
     }
   }
   const isSame =
-    health?.undelivered === undelivered && health.notCurrent === notCurrent && health.isDraining === isDraining
-  if (!isSame) next.state.health = { notCurrent, undelivered, isDraining }
+    health?.undelivered === undelivered && health.notCurrent === readiness.reason && health.isDraining === isDraining
+  if (!isSame) next.state.health = healthOf(readiness, undelivered, isDraining)
 }
 
 /**

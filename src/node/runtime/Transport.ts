@@ -18,6 +18,7 @@ import type { Health } from "./Link.ts"
 import type { Identity } from "./State.ts"
 
 export type { Health, Link } from "./Link.ts"
+export type { Readiness } from "./Readiness.ts"
 
 /**
  * The node's output was closed by its reader.

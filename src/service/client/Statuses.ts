@@ -2,7 +2,7 @@
  * Collects the status of all nodes. Each status lists the members that its node knows, so a client can detect that all
  * have answered, without waiting for a timeout.
  */
-import { GossipStatusOk } from "../../node/gossip/Status.ts"
+import { GossipStatusOk } from "../../node/api/Status.ts"
 import type { Answers } from "../nats/Requests.ts"
 
 /** The request. */

@@ -6,8 +6,10 @@
  */
 import { createHash, timingSafeEqual } from "node:crypto"
 import type { Headers } from "effect/http/Headers"
-import { isLoopback } from "./Loopback.ts"
 import { Forbidden, Unauthorized } from "./Problems.ts"
+
+/** Whether a host name or an address, without brackets, is one of the loopback interface, whatever DNS says. */
+export const isLoopback = (host: string): boolean => /^(?:localhost|127(?:\.\d{1,3}){3}|::1)$/i.test(host)
 
 /** `none` is the address bar. This server has no pages, so `same-origin` comes only through a proxy that somebody has set up for theirs. */
 const allowedSites = new Set([undefined, "none", "same-origin"])

@@ -3,10 +3,10 @@
  */
 import { createServer, type RequestListener, type ServerResponse, STATUS_CODES } from "node:http"
 import type { Duplex } from "node:stream"
-import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import type * as Scope from "effect/Scope"
 import * as ProblemDetails from "effect/http/ProblemDetails"
+import { ListenError } from "../ListenError.ts"
 import { limits } from "./Limits.ts"
 
 /** A server that does not listen yet. */
@@ -17,7 +17,7 @@ export interface Listener {
   readonly listen: (
     address: { readonly host: string; readonly port: number },
     handle: RequestListener
-  ) => Effect.Effect<void, Cause.UnknownError, Scope.Scope>
+  ) => Effect.Effect<void, ListenError, Scope.Scope>
 }
 
 /** The number of connections beyond the limit that still get an error response. Further ones are just closed. */
@@ -97,9 +97,9 @@ export const make = (): Listener => {
     isSurplus: (socket) => !admitted.has(socket),
     listen: ({ host, port }, handle) =>
       Effect.acquireRelease(
-        Effect.callback<void, Cause.UnknownError>((resume) => {
+        Effect.callback<void, ListenError>((resume) => {
           for (const event of ["request", "checkContinue"]) server.on(event, onRequest).on(event, handle)
-          server.on("error", (error) => resume(Effect.fail(new Cause.UnknownError(error, error.message))))
+          server.on("error", ({ message }) => resume(Effect.fail(new ListenError({ server: "http", port, message }))))
           server.listen(port, host, () => resume(Effect.void))
         }),
         () => close

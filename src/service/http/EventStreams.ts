@@ -6,7 +6,7 @@ import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as HttpServerResponse from "effect/http/HttpServerResponse"
 import type { Value } from "../../node/protocol/Value.ts"
-import { print } from "./Json.ts"
+import { print } from "./Responses.ts"
 import { limits } from "./Limits.ts"
 import { Unavailable } from "./Problems.ts"
 

@@ -1,10 +1,10 @@
 /**
  * The errors of the API, as problem details (RFC 9457). `detail` says what was wrong, and what to do.
  */
+import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import { Problem } from "effect/http-api/HttpApiError"
-import { ErrorCode } from "../../node/protocol/Message.ts"
-import type { Outcome, Refusal } from "./Backend.ts"
+import type { RefusalKind } from "../../node/gossip/Admission.ts"
 
 /** The status says all that a program needs, so no problem has a type of its own. */
 const declare = <const Status extends number>(status: Status, title: string) =>
@@ -31,21 +31,16 @@ export class NoRoom extends Problem<NoRoom>()("NoRoom", declare(507, "Insufficie
 /** What a write can fail with. */
 export type WriteProblem = BadRequest | TooLarge | Unavailable | NoRoom
 
-const fromRefusal = ({ code, isTooLarge, message: detail }: Refusal): WriteProblem => {
-  if (code === ErrorCode.temporarilyUnavailable) return new Unavailable({ detail })
-  if (code === ErrorCode.abort) return new NoRoom({ detail })
-  return isTooLarge === true ? new TooLarge({ detail: detail.replace("message", "value") }) : new BadRequest({ detail })
-}
+const problems = { invalid: BadRequest, "too-large": TooLarge, "no-room": NoRoom, "shutting-down": Unavailable }
 
-const awaitOutcome =
-  <E>(toProblem: (refusal: Refusal) => E) =>
-  <A>(call: () => Promise<Outcome<A>>): Effect.Effect<A, E> =>
-    Effect.flatMap(Effect.promise(call), (outcome) =>
-      "refusal" in outcome ? Effect.fail(toProblem(outcome.refusal)) : Effect.succeed(outcome.value)
-    )
+/** A call to the node. Pending ones are interrupted when it stops. */
+export const read = <A, E, R>(call: Effect.Effect<A, E, R>): Effect.Effect<A, E | Unavailable, R> =>
+  Effect.catchCauseIf(call, Cause.hasInterruptsOnly, () =>
+    Effect.fail(new Unavailable({ detail: "this node is shutting down: ask another one" }))
+  )
 
-/** Awaits a write of the backend. */
-export const write = awaitOutcome(fromRefusal)
-
-/** Awaits a read of the backend, which is refused only while the node starts or ends. */
-export const read = awaitOutcome(({ message }) => new Unavailable({ detail: message }))
+/** A call that the node may refuse. */
+export const write = <A, R>(
+  call: Effect.Effect<A, { readonly kind?: RefusalKind; readonly message: string }, R>
+): Effect.Effect<A, WriteProblem, R> =>
+  read(Effect.mapError(call, ({ kind = "invalid", message }) => new problems[kind]({ detail: message })))

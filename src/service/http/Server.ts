@@ -1,46 +1,42 @@
 /**
  * The HTTP server of a node, by which a service in any language uses it as a sidecar. It admits requests, and hands them to the
  * router.
- *
- * Only `serve --http-port` loads this module. In the executable it is a bundle of its own: see Backend.
  */
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import * as NodeHttpServerRequest from "@effect/platform-node/NodeHttpServerRequest"
 import * as Cause from "effect/Cause"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import * as Exit from "effect/Exit"
 import * as Layer from "effect/Layer"
-import * as Logger from "effect/Logger"
-import type * as LogLevel from "effect/LogLevel"
-import * as References from "effect/References"
+import * as Redacted from "effect/Redacted"
 import * as Result from "effect/Result"
-import * as Scope from "effect/Scope"
 import * as HttpRouter from "effect/http/HttpRouter"
 import * as HttpServer from "effect/http/HttpServer"
 import { HttpServerRequest } from "effect/http/HttpServerRequest"
 import * as HttpServerRespondable from "effect/http/HttpServerRespondable"
 import * as HttpServerResponse from "effect/http/HttpServerResponse"
+import * as HttpApiBuilder from "effect/http-api/HttpApiBuilder"
+import manifest from "../../../package.json" with { type: "json" }
+import { boundedScope } from "../BoundedScope.ts"
 import * as Access from "./Access.ts"
-import type { Backend } from "./Backend.ts"
+import { api } from "./Api.ts"
 import * as Conditions from "./Conditions.ts"
 import * as Connections from "./Connections.ts"
 import * as Document from "./Document.ts"
-import * as Handlers from "./Handlers.ts"
+import * as MapHandlers from "./handlers/Map.ts"
+import * as Middleware from "./handlers/Middleware.ts"
+import * as NodeHandlers from "./handlers/Node.ts"
+import * as SetHandlers from "./handlers/Set.ts"
 import { limits } from "./Limits.ts"
 import { Unavailable } from "./Problems.ts"
 import * as Target from "./Target.ts"
 
 /** What is served, and where. */
 export interface Options {
-  readonly backend: Backend
   readonly host: string
   readonly port: number
   /** The bearer token that every request must have; undefined: none. */
-  readonly token: string | undefined
-  /** Of the package, for the OpenAPI document. */
-  readonly version: string
-  readonly logLevel: LogLevel.LogLevel
+  readonly token: Redacted.Redacted | undefined
 }
 
 /** Browsers must not keep a response, guess its type, or embed it in a page. */
@@ -56,8 +52,12 @@ const headersOfStatus = (status: number, target: string): Readonly<Record<string
   return status === 503 ? { "retry-after": "1" } : {}
 }
 
-const makeRouter = ({ backend, token, version }: Options, closing: Effect.Effect<void>) => {
-  const handlers = Handlers.layer({ backend, closing, document: () => Document.make(version, token !== undefined) })
+const makeRouter = ({ token }: Options, closing: Effect.Effect<void>) => {
+  const makeDocument = () => Document.make(manifest.version, token !== undefined)
+  const handlers = HttpApiBuilder.layer(api).pipe(
+    Layer.provide([MapHandlers.layer(closing), SetHandlers.layer, NodeHandlers.layer(makeDocument)]),
+    Layer.provide(Middleware.layer)
+  )
   return HttpRouter.toHttpEffect(Layer.provide(handlers, HttpServer.layerServices)).pipe(
     // The schema of a key has its limit, and says so.
     Effect.provideService(HttpRouter.RouterConfig, { maxParamLength: Infinity })
@@ -76,7 +76,7 @@ const makeApp = (
   router: Effect.Success<ReturnType<typeof makeRouter>>,
   { token }: Options
 ) => {
-  const checkAccess = Access.make(token)
+  const checkAccess = Access.make(token && Redacted.value(token))
 
   const route = (request: HttpServerRequest, target: string) => {
     const url = Target.resolve(request.method, target)
@@ -105,24 +105,18 @@ const makeApp = (
   }).pipe(Effect.tapCause(logDefect))
 }
 
-const start = Effect.fnUntraced(function* (options: Options) {
+/** The scope of the requests in progress. Its end is bounded, because the withdrawal of an announcement may wait for a failed disk. */
+const requestScope = boundedScope("100 millis")
+
+/** Serves the node that this is a part of, until the scope closes. */
+export const serve = Effect.fnUntraced(function* (options: Options) {
   const closing = yield* Deferred.make<void>()
   const listener = Connections.make()
   const app = makeApp(listener, yield* makeRouter(options, Deferred.await(closing)), options)
   // Not `NodeHttpServer.make`: that takes over every request with `Upgrade`, which Java's client and `curl --http2` send unasked.
-  const handle = yield* NodeHttpServer.makeHandler(app, { scope: yield* Scope.fork(yield* Effect.scope, "parallel") })
+  const handle = yield* NodeHttpServer.makeHandler(app, { scope: yield* requestScope })
   yield* listener.listen(options, handle)
   yield* Effect.addFinalizer(() => Deferred.succeed(closing, undefined))
+  const { host, port } = options
+  yield* Effect.logInfo(`serving HTTP at http://${host.includes(":") ? `[${host}]` : host}:${port}`)
 })
-
-/** Serves until the function that it returns is called. The promise rejects, with a message for users, if the server cannot listen. */
-export const open = async (options: Options): Promise<() => Promise<void>> => {
-  const scope = Scope.makeUnsafe()
-  await start(options).pipe(
-    Effect.provide(Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])),
-    Effect.provideService(References.MinimumLogLevel, options.logLevel),
-    Scope.provide(scope),
-    Effect.runPromise
-  )
-  return () => Effect.runPromise(Scope.close(scope, Exit.void))
-}

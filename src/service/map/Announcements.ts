@@ -11,7 +11,7 @@ import { maxMessageBytes } from "../../node/gossip/State.ts"
 import * as Outbound from "../../node/gossip/transitions/Outbound.ts"
 import type { Env } from "../../node/runtime/Component.ts"
 import type { Output } from "../../node/runtime/Output.ts"
-import { ErrorCode, type NodeId } from "../../node/protocol/Message.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import { heapBytesOf } from "./data/Keys.ts"
 import * as Version from "./data/Version.ts"
 import { type Announce, type Announced, limits, reply, send, type Sent, type Withdraw } from "./Messages.ts"
@@ -65,7 +65,7 @@ export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, e
   const maxBytes = Math.min(limits.announcedBytes, Batches.roomBytes({ message_bytes: maxMessageBytes(gossip) }))
   if (Batches.bytesOf(entriesOf(versions)) > maxBytes) {
     const text = `value: all that one node announces may take ${maxBytes} bytes; withdraw something, or put it instead`
-    return refuse(state, { code: ErrorCode.abort, text })
+    return refuse(state, Admission.refusal("no-room", text))
   }
   const refusal = Admission.refusalOf(gossip, value, packed, heapBytesOf(version))
   if (refusal !== undefined) return refuse(state, refusal)

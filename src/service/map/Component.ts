@@ -4,15 +4,16 @@
  * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. So it has forwarding or publishing, meetings, repair
  * and acknowledgements from there, and adds what its deltas mean.
  */
-import { mapComponentName } from "../../node/gossip/Status.ts"
+import { mapName } from "../../node/api/Replicas.ts"
 import type { Selection } from "../../node/gossip/Peers.ts"
 import type { SettingsShape } from "../../node/gossip/Settings.ts"
 import * as Gossip from "../../node/gossip/State.ts"
 import * as Outbound from "../../node/gossip/transitions/Outbound.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
-import { among } from "../../node/runtime/Among.ts"
+import { withParticipants } from "../../node/runtime/Participants.ts"
 import type * as Component from "../../node/runtime/Component.ts"
 import type { Health } from "../../node/runtime/Link.ts"
+import * as Readiness from "../../node/runtime/Readiness.ts"
 import * as Announcements from "./Announcements.ts"
 import { emptyTable, sliceSize, type Table } from "./data/Table.ts"
 import { drawWriter } from "./data/Version.ts"
@@ -42,7 +43,9 @@ const onRequest = (state: State, received: Component.Received<Request>, env: Env
     gossip_map: ({ message }) => {
       const merged = lift(state, Protocol.onMessage(state.gossip, message, received.from, env))
       // A small repair is complete in the step of its last page.
-      return message.type === "gossip_page" ? andThen(merged, (next) => [Upkeep.applyPendingRemovals(next), []]) : merged
+      return message.type === "gossip_page"
+        ? andThen(merged, (next) => [Upkeep.applyPendingRemovals(next), []])
+        : merged
     }
   })
 
@@ -82,7 +85,7 @@ const advanceClocks = (before: State, env: Env): State => {
 
 /** Takes a transition among the nodes that have a map, and then sends what need not wait any longer. */
 const run = (before: State, cluster: Env, transition: (state: State, env: Env) => Step): Step =>
-  among(mapComponentName, cluster, (env) => {
+  withParticipants(mapName, cluster, (env) => {
     const flushed = andThen(transition(advanceClocks(before, env), env), (state) =>
       lift(
         { ...state, nodes: env.nodes, isAlone: Protocol.isAlone(state.gossip, env) },
@@ -123,11 +126,12 @@ const drain = (before: State, cluster: Env, isDurable: boolean): Step =>
     andThen(leave(state, env), (next) => lift(next, Protocol.onDrain(next.gossip, env, isDurable)))
   )
 
+const applyingRemovals = Readiness.catchingUp("applying removals")
+
 const health = (state: State): Health => {
-  const own = Protocol.health(state.gossip)
-  const isRemoving =
-    own.notCurrent === undefined && tableOf(state).hasPendingRemovals && state.gossip.pulls.active === undefined
-  return isRemoving ? { ...own, notCurrent: "applying removals" } : own
+  const own = Protocol.readiness(state.gossip)
+  const isRemoving = tableOf(state).hasPendingRemovals && state.gossip.pulls.active === undefined
+  return Protocol.health(state.gossip, isRemoving ? Readiness.worse(own, applyingRemovals) : own)
 }
 
 /** The map with these settings of the protocol, among the peers that this selection chooses. */
@@ -140,7 +144,7 @@ export const component = (
   const bounded = { ...settings, message_values: Math.min(settings.message_values, sliceSize) }
   const start = (table: Table): State => initial(Gossip.initial(table, bounded, selection, options))
   return {
-    name: mapComponentName,
+    name: mapName,
     requests: Request,
     sends: Sent,
     initial: start(emptyTable),
@@ -150,7 +154,7 @@ export const component = (
     drain,
     health,
     recover: (state) => start(tableOf(Announcements.forgetAll(state))),
-    kept: Records.kept(() => start(emptyTable)),
+    persistence: Records.persistence(() => start(emptyTable)),
     violations: (before, after) => Gossip.violations(before.gossip, after.gossip)
   }
 }

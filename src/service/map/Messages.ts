@@ -2,6 +2,7 @@
  * The messages of the map: those of clients, those of the gossip protocol in an envelope of the map's own, and announcements.
  */
 import * as Schema from "effect/Schema"
+import { RefusalKind } from "../../node/gossip/Admission.ts"
 import * as Gossip from "../../node/gossip/Messages.ts"
 import * as Output from "../../node/runtime/Output.ts"
 import { nestsWithin } from "../../node/protocol/Depth.ts"
@@ -158,6 +159,9 @@ export const Request = Message.union(
 /** A message that the map handles. */
 export type Request = typeof Request.Type
 
+/** The error reply to a write. */
+export const Refused = Schema.Struct({ ...Message.ErrorReply.fields, kind: RefusalKind })
+
 /** Every body that the map sends. */
 export const Sent = Message.union(
   PutOk,
@@ -167,7 +171,7 @@ export const Sent = Message.union(
   GetOk,
   ListOk,
   WatchOk,
-  Message.ErrorReply,
+  Refused,
   Announced,
   AskAnnounced,
   Message.body("gossip_map", { message: Gossip.Sent })

@@ -4,7 +4,7 @@
  */
 import * as Schema from "effect/Schema"
 import * as Batches from "../../node/gossip/data/Batches.ts"
-import type { JournalRecord, Kept } from "../../node/runtime/Component.ts"
+import type { JournalRecord, Persistence } from "../../node/runtime/Component.ts"
 import { requireKind } from "../../node/runtime/UnknownKind.ts"
 import { type Value, Values } from "../../node/protocol/Value.ts"
 import { type State, tableOf, withTable } from "./State.ts"
@@ -23,7 +23,7 @@ const recordOf = (state: State, deltas: ReadonlyArray<Value>): JournalRecord => 
 })
 
 /** How the map is stored. `empty` makes a state without any deltas. */
-export const kept = (empty: (state: State) => State): Kept<State> => ({
+export const persistence = (empty: (state: State) => State): Persistence<State> => ({
   // One record a step, so that a version and the removal of what it replaces reach the disk together.
   added: (before, after) => {
     const deltas = tableOf(after).deltasSince(tableOf(before))

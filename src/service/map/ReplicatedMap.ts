@@ -15,6 +15,7 @@ import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import type { RefusalKind } from "../../node/gossip/Admission.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
 import * as Options from "../../node/gossip/Options.ts"
 import { Peers } from "../../node/gossip/Peers.ts"
@@ -124,6 +125,12 @@ export class MapError extends Data.TaggedError("MapError")<{
   /** 12: the key, the value or an option is invalid or too large. 14: there is no room for it. 11: the node is shutting down. */
   readonly code: number
   readonly message: string
+  /**
+   * The same by name, which also tells a value that is too large from an invalid one.
+   *
+   * @since 0.4.0
+   */
+  readonly kind?: RefusalKind
 }> {}
 
 /**
@@ -157,7 +164,8 @@ export interface Api<A, E = never> {
   readonly mirror: (prefix?: string) => Stream.Stream<Change<A> | Synced, E>
 }
 
-const invalid = (message: string): MapError => new MapError({ code: ErrorCode.malformedRequest, message })
+const invalid = (message: string): MapError =>
+  new MapError({ code: ErrorCode.malformedRequest, kind: "invalid", message })
 
 const fromWire = <A extends Views.Entry>({ ttl_ms, ...entry }: A) =>
   ttl_ms === undefined ? entry : { ...entry, ttlMs: ttl_ms }
@@ -193,6 +201,7 @@ function* shownEntries(table: Table, prefix: string, after: string | undefined):
   for (const [, entry] of Views.scan(table, prefix, after)) yield entry && fromWire(entry)
 }
 
+const isRefused = Schema.is(Messages.Refused)
 const decodeRequest = Schema.decodeUnknownResult(Messages.Request)
 
 type Body = { readonly type: string; readonly [field: string]: unknown }
@@ -238,8 +247,9 @@ const make = Effect.gen(function* () {
   /** Hands a request to the component as a client's would be, and returns the `version` of the answer. */
   const submit = Effect.fnUntraced(function* (request: Messages.Request) {
     const answer = yield* ask(request)
-    if (answer?.type === "error")
-      return yield* new MapError({ code: Number(answer["code"]), message: String(answer["text"]) })
+    if (answer?.type === "error" && isRefused(answer)) {
+      return yield* new MapError({ code: answer.code, kind: answer.kind, message: answer.text ?? "" })
+    }
     return String(answer?.["version"])
   })
   const write = (body: Body) => Effect.flatMap(requestOf(body), submit)

@@ -2,6 +2,7 @@
  * The state of the map at one node: that of the gossip protocol, whose replica is a Table, and what only the map needs. Times are in ms of
  * `Env.now`.
  */
+import type { MapState } from "../../node/api/Replicas.ts"
 import * as Gossip from "../../node/gossip/State.ts"
 import type * as Component from "../../node/runtime/Component.ts"
 import type { Output } from "../../node/runtime/Output.ts"
@@ -55,8 +56,7 @@ export interface Watcher {
 }
 
 /** All that the map's component knows. */
-export interface State {
-  readonly gossip: Gossip.State
+export interface State extends MapState {
   /** Undefined before the first step. */
   readonly process: Process | undefined
   /** The members at the last step, and whether there were no others for certain. */

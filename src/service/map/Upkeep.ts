@@ -69,7 +69,10 @@ const maskQueues = (state: State): ReadonlyArray<{ readonly masks: Keys["masks"]
   const verifiedMs = state.isAlone ? uptimeMs : state.gossip.pulls.verifiedMs - timeOf(state, 0)
   return [
     { masks: keys.hidingMasks, upToMs: hasPendingRemovals ? -Infinity : verifiedMs - maskMs },
-    { masks: keys.masks, upToMs: hasPendingRemovals ? -Infinity : Math.max(verifiedMs - maskMs, uptimeMs - maskTimeoutMs) }
+    {
+      masks: keys.masks,
+      upToMs: hasPendingRemovals ? -Infinity : Math.max(verifiedMs - maskMs, uptimeMs - maskTimeoutMs)
+    }
   ]
 }
 

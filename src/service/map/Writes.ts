@@ -6,7 +6,6 @@ import * as Admission from "../../node/gossip/Admission.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import type { Env } from "../../node/runtime/Component.ts"
-import { ErrorCode } from "../../node/protocol/Message.ts"
 import * as Deltas from "./data/Deltas.ts"
 import { heapBytesOf } from "./data/Keys.ts"
 import { rangeBytes } from "./data/Table.ts"
@@ -39,10 +38,10 @@ const replacedDots = (state: State, key: string, named: ReadonlyArray<string>): 
 }
 
 const refuseVersion = (state: State, text: string): Step =>
-  refuse(state, {
-    code: ErrorCode.malformedRequest,
-    text: `replaces: ${JSON.stringify(text.slice(0, 60))} is no version of this key`
-  })
+  refuse(
+    state,
+    Admission.refusal("invalid", `replaces: ${JSON.stringify(text.slice(0, 60))} is no version of this key`)
+  )
 
 const removalOf = (dots: ReadonlyArray<Version.Dot>): Pick<Deltas.Delta, "gone"> =>
   dots.length === 0 ? {} : { gone: Version.coalesce(dots).map(Deltas.encodeRange) }

@@ -7,18 +7,20 @@ import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
-import * as Predicate from "effect/Predicate"
 import * as Ref from "effect/Ref"
-import * as References from "effect/References"
+import * as Scope from "effect/Scope"
 import { duplicatesReceived, repairsSent } from "../../node/gossip/transitions/Ingest.ts"
 import { PeerMessage } from "../../node/gossip/Messages.ts"
-import * as Monitoring from "../../node/gossip/Monitoring.ts"
-import * as MapMonitoring from "../map/Monitoring.ts"
 import * as Metrics from "../../node/runtime/Metrics.ts"
 import { Observer } from "../../node/runtime/Observer.ts"
 import type { Self } from "../../node/runtime/Self.ts"
-import { NodeState } from "../../node/runtime/State.ts"
-import * as Process from "../../cli/Process.ts"
+import { NodeState, readiness } from "../../node/runtime/State.ts"
+import { boundedScope } from "../BoundedScope.ts"
+import type { ListenError } from "../ListenError.ts"
+import * as Endpoint from "./Endpoint.ts"
+import * as OtelConfig from "./OtelConfig.ts"
+import * as Otlp from "./Otlp.ts"
+import * as Readings from "./Readings.ts"
 
 /** The listen address of the metrics endpoint. */
 export interface Options {
@@ -37,7 +39,7 @@ const types = { in: [...peerTypes, ...clientTypes], out: [...peerTypes, ...clien
  * absent.
  */
 const zeroInitialized = [
-  Monitoring.meetings,
+  Readings.meetings,
   repairsSent,
   duplicatesReceived,
   Metrics.messagesDropped,
@@ -77,35 +79,28 @@ const lastExportTimeout = "300 millis"
 /** Exports the metrics of a node until the scope closes. */
 const exportMetrics = Effect.fnUntraced(function* (options: Options, node: string) {
   const context = yield* Effect.context<never>()
-  yield* Monitoring.register
-  yield* MapMonitoring.register
+  yield* Readings.register
   yield* registerMemory
   for (const counter of zeroInitialized) counter.updateUnsafe(0, context)
-  Monitoring.lateness.valueUnsafe(context)
+  Readings.lateness.valueUnsafe(context)
   const metrics = yield* Metric.MetricRegistry
-  const logLevel = yield* References.MinimumLogLevel
   const state = yield* NodeState
-  const notReady = (): string | undefined => {
-    const { health } = Ref.getUnsafe(state)
-    return health === undefined ? "starting" : health.notCurrent
-  }
-  yield* Effect.acquireRelease(
-    Effect.tryPromise({
-      try: async () => (await import("./Exporters.ts")).open({ ...options, node, metrics, logLevel, notReady }),
-      catch: (error) => new Process.UsageError({ message: Predicate.isError(error) ? error.message : String(error) })
-    }),
-    (close) => Effect.promise(close).pipe(Effect.interruptible, Effect.timeoutOption(lastExportTimeout))
-  )
+  const { host, port } = options
+  const getReadiness = () => readiness(Ref.getUnsafe(state))
+  if (port !== undefined) yield* Endpoint.serve({ host, port, metrics, getReadiness })
+  const config = yield* OtelConfig.load
+  if (config !== undefined)
+    yield* Scope.provide(Otlp.start(config, metrics, node), yield* boundedScope(lastExportTimeout))
 })
 
 /** Runs a node, and exports its metrics if a port or a collector is configured. `run` gets the layer that does so. */
 export const withMetrics = Effect.fnUntraced(function* <E, R>(
   options: Options,
   node: string,
-  run: (monitor: Layer.Layer<never, Process.UsageError, NodeState | Self>) => Effect.Effect<void, E, R>
+  run: (monitor: Layer.Layer<never, ListenError, NodeState | Self>) => Effect.Effect<void, E, R>
 ) {
   if (options.port === undefined && !(yield* hasCollector)) return yield* run(Layer.empty)
   yield* Effect.flatMap(Effect.context<never>(), (context) =>
-    Effect.provideService(run(Layer.effectDiscard(exportMetrics(options, node))), Observer, Monitoring.observe(context))
+    Effect.provideService(run(Layer.effectDiscard(exportMetrics(options, node))), Observer, Readings.observe(context))
   ).pipe(Effect.provideService(Metric.CurrentMetricAttributes, { node }))
 })

@@ -13,6 +13,8 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import { readinessOf } from "../../node/runtime/Link.ts"
+import { isReady } from "../../node/runtime/Readiness.ts"
 import * as Metrics from "../../node/runtime/Metrics.ts"
 import { OutputClosed, Transport } from "../../node/runtime/Transport.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
@@ -181,7 +183,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
       Effect.raceFirst(presence.nameTaken, connection.refused),
       (cause) => new OutputClosed({ cause })
     ),
-    onHealth: ({ notCurrent }, components) => presence.describe({ current: notCurrent === undefined, components }),
+    onHealth: (health, components) => presence.describe({ current: isReady(readinessOf(health)), components }),
     get maxBytes() {
       return connection.maxBytes()
     },

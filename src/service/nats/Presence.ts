@@ -202,7 +202,7 @@ export const make = Effect.fnUntraced(function* (
       hasCurrentPeer: Membership.hasCurrentPeer(membership),
       legacyPeers: Membership.legacyPeers(membership),
       peersWithout: Membership.peersWithout(membership, description.components),
-      all: Subjects.everybody,
+      all: Subjects.allAddress,
       maxBytes: connection.maxBytes()
     }
   }))

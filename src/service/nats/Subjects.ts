@@ -21,7 +21,7 @@ export const members = "@members"
  * The address under which a node's parts know {@link allNodes}. It begins with a space, so it is neither a node nor a
  * client's inbox.
  */
-export const everybody: NodeId = " all"
+export const allAddress: NodeId = " all"
 
 /** Encodes a name as one subject token. Letters, digits, `-` and `_` stay as they are. */
 export const encode = (name: string): string =>
@@ -64,7 +64,7 @@ export const probe = (cluster: string, node: NodeId): string => subject(cluster,
 
 /** The subject for a message's `dest`: all nodes, a client's inbox, or one node. */
 export const route = (cluster: string, dest: NodeId, sender: NodeId): string =>
-  dest === everybody ? toGroup(cluster, allNodes, sender) : (inboxOf(dest) ?? to(cluster, dest, sender))
+  dest === allAddress ? toGroup(cluster, allNodes, sender) : (inboxOf(dest) ?? to(cluster, dest, sender))
 
 /** The sender in a subject; undefined if its last token is not a valid name. */
 export const senderOf = (text: string): NodeId | undefined => decode(text.slice(text.lastIndexOf(".") + 1))

@@ -71,7 +71,7 @@ export interface Runner {
 }
 
 const invalid = (message: string): Effect.Effect<never, MapError> =>
-  Effect.fail(new MapError({ code: ErrorCode.malformedRequest, message }))
+  Effect.fail(new MapError({ code: ErrorCode.malformedRequest, kind: "invalid", message }))
 
 // Arguments are validated at run time, because JavaScript callers have no type checks.
 const checkText = (name: string, text: unknown): Effect.Effect<string, MapError> =>

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as Parts from "../../../src/node/gossip/Parts.ts"
+import * as Parts from "../../../src/node/api/Parts.ts"
 import * as Script from "../../../src/harness/search/Script.ts"
 import * as Search from "../../../src/harness/search/Search.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"

@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { Gossip } from "../../../src/node/gossip/Gossip.ts"
+import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"

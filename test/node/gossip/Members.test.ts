@@ -1,7 +1,7 @@
 /** Gossip with a changing membership. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import { Gossip } from "../../../src/node/gossip/Gossip.ts"
+import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import type { State } from "../../../src/node/runtime/State.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Confirmed from "../../../src/node/gossip/data/Confirmed.ts"
-import * as Gossip from "../../../src/node/gossip/Gossip.ts"
+import * as Gossip from "../../../src/node/api/Gossip.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import { countSent, recover, type State, update } from "../../../src/node/gossip/State.ts"

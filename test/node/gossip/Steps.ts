@@ -5,7 +5,7 @@
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import * as Digest from "../../../src/node/gossip/data/Digest.ts"
-import * as Gossip from "../../../src/node/gossip/Gossip.ts"
+import * as Gossip from "../../../src/node/api/Gossip.ts"
 import type { Request, Sent } from "../../../src/node/gossip/Messages.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import * as Reconciliation from "../../../src/node/gossip/data/Reconciliation.ts"

@@ -9,7 +9,8 @@ import * as Effect from "effect/Effect"
 import * as Logger from "effect/Logger"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
-import * as Http from "../../../src/service/metrics/Http.ts"
+import * as Readiness from "../../../src/node/runtime/Readiness.ts"
+import * as Endpoint from "../../../src/service/metrics/Endpoint.ts"
 import * as OtelConfig from "../../../src/service/metrics/OtelConfig.ts"
 import * as Otlp from "../../../src/service/metrics/Otlp.ts"
 import { freePort } from "../../nats/Servers.ts"
@@ -121,8 +122,8 @@ describe("the probes of a node", () => {
   it.live("/healthz answers 200 while /readyz gives the reason why the node is not ready", () =>
     Effect.gen(function* () {
       const port = yield* freePort
-      let reason: string | undefined = "catching up"
-      yield* Http.serve({ host: "127.0.0.1", port, metrics: new Map(), notReady: () => reason })
+      let readiness = Readiness.catchingUp("catching up")
+      yield* Endpoint.serve({ host: "127.0.0.1", port, metrics: new Map(), getReadiness: () => readiness })
       const probe = (path: string, method = "GET") =>
         Effect.promise(async () => {
           const response = await fetch(`http://127.0.0.1:${port}${path}`, { method })
@@ -131,7 +132,7 @@ describe("the probes of a node", () => {
       assert.deepStrictEqual(yield* probe("/healthz"), [200, "ok\n"])
       assert.deepStrictEqual(yield* probe("/readyz?verbose"), [503, "catching up\n"])
       assert.deepStrictEqual(yield* probe("/readyz", "HEAD"), [503, ""])
-      reason = undefined
+      readiness = Readiness.current
       assert.deepStrictEqual(yield* probe("/readyz"), [200, "ok\n"])
       assert.deepStrictEqual(yield* probe("/metrics", "HEAD"), [200, ""])
       assert.strictEqual((yield* probe("/readyz", "POST"))[0], 405)

@@ -4,7 +4,7 @@
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as Gossip from "../../../src/node/gossip/Gossip.ts"
+import * as Gossip from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import { Settings } from "../../../src/node/gossip/Settings.ts"
 import type { State } from "../../../src/node/gossip/State.ts"

@@ -4,7 +4,7 @@
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import { mean } from "../../../src/harness/checker/propagation/Spread.ts"
-import { Gossip } from "../../../src/node/gossip/Gossip.ts"
+import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import { type Changes, type Profile, Settings } from "../../../src/node/gossip/Settings.ts"
 import type { Provided } from "../../../src/node/runtime/Node.ts"

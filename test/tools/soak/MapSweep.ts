@@ -4,7 +4,7 @@
  */
 import * as Effect from "effect/Effect"
 import { reproCommand } from "../../../src/cli/commands/Simulate.ts"
-import type * as Parts from "../../../src/node/gossip/Parts.ts"
+import type * as Parts from "../../../src/node/api/Parts.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { shuffle } from "../../../src/harness/faults/Sampling.ts"

@@ -5,7 +5,7 @@
  */
 import * as Flags from "../../../src/cli/flags/Flags.ts"
 import * as NodeFlags from "../../../src/cli/flags/NodeFlags.ts"
-import * as Serve from "../../../src/cli/commands/Serve.ts"
+import * as Serve from "../../../src/cli/flags/ServeFlags.ts"
 import * as Plan from "../../../src/cli/commands/Plan.ts"
 import * as Search from "../../../src/cli/commands/Search.ts"
 import * as Simulate from "../../../src/cli/commands/Simulate.ts"

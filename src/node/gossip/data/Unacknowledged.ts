@@ -55,7 +55,13 @@ const maxRequests = 256
 const noOverflow: Overflow = { ...zero, offer: undefined }
 
 /** Everything is acknowledged. */
-export const none: Unacknowledged = { tracked: HashTrie.empty, requests: [], overflow: noOverflow, written: 0, lastId: 0 }
+export const none: Unacknowledged = {
+  tracked: HashTrie.empty,
+  requests: [],
+  overflow: noOverflow,
+  written: 0,
+  lastId: 0
+}
 
 /** How many writes are unacknowledged. */
 export const size = ({ overflow, tracked }: Unacknowledged): number => tracked.count + overflow.count
@@ -77,7 +83,11 @@ export const addToOverflow = (before: Unacknowledged, added: Count): Unacknowled
   const { overflow } = before
   return {
     ...before,
-    overflow: { ...overflow, count: overflow.count + added.count, oldestMs: Math.min(overflow.oldestMs, added.oldestMs) }
+    overflow: {
+      ...overflow,
+      count: overflow.count + added.count,
+      oldestMs: Math.min(overflow.oldestMs, added.oldestMs)
+    }
   }
 }
 
@@ -137,7 +147,10 @@ export const acknowledge = (before: Unacknowledged, id: number): Unacknowledged 
   const { overflow, requests } = before
   if (overflow.offer?.id === id) {
     const count = overflow.count - overflow.offer.count
-    return { ...before, overflow: count === 0 ? noOverflow : { count, oldestMs: overflow.offer.sentMs, offer: undefined } }
+    return {
+      ...before,
+      overflow: count === 0 ? noOverflow : { count, oldestMs: overflow.offer.sentMs, offer: undefined }
+    }
   }
   const found = requests.find((other) => other.id === id)
   if (found === undefined) return before

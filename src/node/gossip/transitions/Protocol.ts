@@ -2,7 +2,8 @@
  * The gossip protocol for any replica: which transition handles which event. A component adds its clients' requests.
  */
 import type { Env } from "../../runtime/Component.ts"
-import type { Health } from "../../runtime/Link.ts"
+import { type Health, healthOf } from "../../runtime/Link.ts"
+import * as Readiness from "../../runtime/Readiness.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"
@@ -122,12 +123,13 @@ export const dueMs = (state: State, awakeMs: number): number => {
   return Math.ceil(Math.min(byMeetingClock - leadMs, Math.max(own, timeMs - leadMs)))
 }
 
-/** Whether the replica is current, and what a shutdown would lose. */
-export const health = (state: State): Health => ({
-  notCurrent: state.delivery.drain === undefined ? Pull.whyNotCurrent(state) : "shutting down",
-  undelivered: Delivery.pendingCount(state),
-  isDraining: state.delivery.drain?.deadlineMs !== undefined
-})
+/** Whether the replica has caught up. */
+export const readiness = (state: State): Readiness.Readiness =>
+  state.delivery.drain === undefined ? Pull.readiness(state) : Readiness.shuttingDown
+
+/** Whether the replica has caught up, and what a shutdown would lose. */
+export const health = (state: State, own = readiness(state)): Health =>
+  healthOf(own, Delivery.pendingCount(state), state.delivery.drain?.deadlineMs !== undefined)
 
 /** How many items may not have left this node: no host has listed them, or no peer has acknowledged them. */
 export const unconfirmedCount = (state: State): number =>

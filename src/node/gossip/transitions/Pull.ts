@@ -4,12 +4,13 @@
  * The next page is asked for when the last one is stored. That is the flow control: a transfer goes at the pace of the puller and of its
  * link, and both nodes handle other inputs between pages. What is pulled is old news, so it is not forwarded.
  *
- * A node with a link catches up this way after every connect. It is current once it has pulled from a peer that is current itself, or
+ * A node with a link catches up this way after every connect. It has caught up once it has pulled from a peer that has caught up itself, or
  * from all peers.
  */
 import type { Env } from "../../runtime/Component.ts"
 import type { Link } from "../../runtime/Link.ts"
 import * as Output from "../../runtime/Output.ts"
+import * as Readiness from "../../runtime/Readiness.ts"
 import { Printed } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Batches from "../data/Batches.ts"
@@ -65,19 +66,19 @@ const startCatchUp = (isBehind: boolean): CatchUp => ({ pulled: [], failed: [], 
 const hasLostSource = ({ link, pulls: { catchUp } }: State): boolean =>
   catchUp !== undefined && catchUp.isBehind && catchUp.failed.length > 0 && link?.hasLostPeers === true
 
-/** The one reason for not being current that does not go away with time. */
-export const outOfMemory = "no room for its peers' values: raise --max-memory-mb (maxMemoryMb)"
+const lostSource = Readiness.catchingUp(
+  "lost the peer that it was catching up with: start that again, or restart this node"
+)
+const lookingForPeers = Readiness.catchingUp("looking for peers")
 
-/** Why this node may lack something that its cluster has; undefined if it is current. */
-export const whyNotCurrent = (state: State): string | undefined => {
+/** Whether this node may lack something that its cluster has, and why. */
+export const readiness = (state: State): Readiness.Readiness => {
   const { isFull, link, pulls } = state
-  if (link?.isConnected === false) return "not connected"
-  if (isFull) return outOfMemory
-  if (pulls.catchUp === undefined) return undefined
-  if (pulls.active !== undefined) return `catching up with ${pulls.active.peer}`
-  return hasLostSource(state)
-    ? "lost the peer that it was catching up with: start that again, or restart this node"
-    : "looking for peers"
+  if (link?.isConnected === false) return Readiness.disconnected
+  if (isFull) return Readiness.outOfMemory
+  if (pulls.catchUp === undefined) return Readiness.current
+  if (pulls.active !== undefined) return Readiness.catchingUp(`catching up with ${pulls.active.peer}`)
+  return hasLostSource(state) ? lostSource : lookingForPeers
 }
 
 /** Whether a peer is sending pages. Until they end, every digest of this node is about to change. */
@@ -106,7 +107,7 @@ export const onRequest = (
     splits,
     ...(omitted === 0 ? {} : { omitted }),
     digest: state.store.digest,
-    current: whyNotCurrent(state) === undefined && state.store.hasPendingRemovals !== true,
+    current: Readiness.isReady(readiness(state)) && state.store.hasPendingRemovals !== true,
     ...(confirmed === undefined ? {} : { confirmed })
   })
   const next = items.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
@@ -142,7 +143,7 @@ const begin = (state: State, target: PullTarget, env: Env): Step => {
   return requestPage(
     // A repair begins with a small page, however long the last transfer took for its own.
     catchUp === undefined ? updatePulls(state, { timeoutMs: Math.min(timeoutMs, initialTimeoutMs) }) : state,
-    { ...target, upToMs, beganMs: env.now, buckets: [HashTrie.root], pages: 0, omitted: 0, isPeerCurrent: true },
+    { ...target, upToMs, beganMs: env.now, buckets: [HashTrie.root], pages: 0, omitted: 0, isPeerCaughtUp: true },
     env
   )
 }
@@ -199,13 +200,13 @@ const warnOmitted = ({ omitted, peer }: Pull): Output.Note =>
 
 /** This node has all that the peer had when the pull began. */
 const complete = (before: State, pull: Pull, differs: boolean, env: Env): Step => {
-  const { ackId, isPeerCurrent, mayOffer, omitted, peer } = pull
+  const { ackId, isPeerCaughtUp, mayOffer, omitted, peer } = pull
   const { catchUp } = before.pulls
   const state = updatePulls(update(before, { isFull: false }), {
     active: undefined,
     omitted,
     verifiedMs: Math.max(before.pulls.verifiedMs, pull.beganMs),
-    catchUp: catchUp === undefined || isPeerCurrent ? undefined : { ...catchUp, pulled: [...catchUp.pulled, peer] }
+    catchUp: catchUp === undefined || isPeerCaughtUp ? undefined : { ...catchUp, pulled: [...catchUp.pulled, peer] }
   })
   const outputs = [
     ...(ackId !== undefined && omitted === 0 && Delivery.mayAcknowledge(state)
@@ -266,7 +267,7 @@ export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId
     buckets,
     pages: active.pages + 1,
     omitted: active.omitted + (page.omitted ?? 0),
-    isPeerCurrent: active.isPeerCurrent && page.current
+    isPeerCaughtUp: active.isPeerCaughtUp && page.current
   }
   if (buckets.length === 0) {
     const note = Output.note(`pulled from ${peer} in ${pull.pages} pages: ${state.store.size} values here`)

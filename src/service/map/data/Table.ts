@@ -82,7 +82,11 @@ class Draft implements Parts {
 
   /** Applies the pending removals, as far as the budget goes. */
   applyPendingRemovals(): void {
-    for (let range = this.pendingRemovals.minKey(); range !== undefined && this.budget > 0; range = this.pendingRemovals.minKey()) {
+    for (
+      let range = this.pendingRemovals.minKey();
+      range !== undefined && this.budget > 0;
+      range = this.pendingRemovals.minKey()
+    ) {
       this.pendingRemovals.delete(range)
       this.budget--
       this.write([range], undefined, false)

@@ -3,7 +3,7 @@
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import type * as Parts from "../../../../src/node/gossip/Parts.ts"
+import type * as Parts from "../../../../src/node/api/Parts.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import * as Programs from "../../../../src/harness/programs/Programs.ts"

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import { Gossip } from "../../../../src/node/gossip/Gossip.ts"
+import { Gossip } from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import { Settings } from "../../../../src/node/gossip/Settings.ts"
 import * as Handler from "../../../../src/node/runtime/Handler.ts"

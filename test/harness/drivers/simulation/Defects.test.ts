@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
 import * as Node from "../../../../src/cli/node/Node.ts"
-import * as Gossip from "../../../../src/node/gossip/Gossip.ts"
+import * as Gossip from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"
 import { asGSet } from "../../../../src/node/gossip/data/GSet.ts"
@@ -297,7 +297,7 @@ describe("a violated invariant makes a run invalid and is reported once", () => 
     ],
     [
       "an unconfirmed value that is not known",
-      () => ({ unconfirmed: Unconfirmed.add(Unconfirmed.none, Sets.factsOf(["unknown"]), 0, 0) }),
+      () => ({ unconfirmed: Unconfirmed.add(Unconfirmed.none, Sets.itemsOf(["unknown"]), 0, 0) }),
       /^gossip: 1 unconfirmed values are not known/
     ]
   ]

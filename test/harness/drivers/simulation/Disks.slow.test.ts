@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import { Gossip } from "../../../../src/node/gossip/Gossip.ts"
+import { Gossip } from "../../../../src/node/api/Gossip.ts"
 import * as Component from "../../../../src/node/runtime/Component.ts"
 import * as Message from "../../../../src/node/protocol/Message.ts"
 import * as Journal from "../../../../src/node/runtime/Journal.ts"

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as Parts from "../../../../src/node/gossip/Parts.ts"
+import * as Parts from "../../../../src/node/api/Parts.ts"
 import * as Forgotten from "../../../../src/harness/checker/set/Forgotten.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Run from "../../../../src/harness/drivers/simulation/Run.ts"

@@ -2,7 +2,7 @@
  * The programs of simulated nodes in tests.
  */
 import * as Layer from "effect/Layer"
-import { Gossip } from "../../../../src/node/gossip/Gossip.ts"
+import { Gossip } from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import { Settings } from "../../../../src/node/gossip/Settings.ts"
 import type * as Component from "../../../../src/node/runtime/Component.ts"

@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as Gossip from "../../../../src/node/gossip/Gossip.ts"
+import * as Gossip from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Backoff from "../../../../src/node/gossip/data/Backoff.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"

@@ -4,13 +4,14 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
+import * as Readiness from "../runtime/Readiness.ts"
 import { changesOf, running, Self } from "../runtime/Self.ts"
-import { NodeState } from "../runtime/State.ts"
+import { NodeState, readiness as readinessOf } from "../runtime/State.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import { areValues, type Value } from "../protocol/Value.ts"
-import { asGSet } from "./data/GSet.ts"
-import type { State } from "./State.ts"
-import { lagMs, mapStateIn, unconfirmedCount } from "./Status.ts"
+import { asGSet } from "../gossip/data/GSet.ts"
+import type { State } from "../gossip/State.ts"
+import { lagMs, mapIn, unconfirmedCount } from "./Replicas.ts"
 
 /**
  * The status of the local node.
@@ -28,6 +29,12 @@ export interface Status {
   readonly current: boolean
   /** Why it is not current; undefined if it is. */
   readonly reason: string | undefined
+  /**
+   * The same as a name, on which programs may branch.
+   *
+   * @since 0.4.0
+   */
+  readonly state?: Readiness.Readiness["state"]
   /** How many values it knows. */
   readonly values: number
   /** How many live keys its map has; 0 if it has no map. */
@@ -61,7 +68,7 @@ export class LocalNode extends Context.Service<
 >()("maelstrom-gossip/gossip/LocalNode") {}
 
 /** The service for the component with this state. */
-export const layer = (current: Effect.Effect<State>): Layer.Layer<LocalNode, never, NodeState | Self> =>
+export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, never, NodeState | Self> =>
   Layer.effect(
     LocalNode,
     Effect.gen(function* () {
@@ -70,16 +77,18 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<LocalNode, nev
       const status = Effect.gen(function* () {
         const { nowMs } = yield* running(self, "LocalNode.status")
         const node = yield* Ref.get(ref)
-        const { health, identity, time } = node
-        const map = mapStateIn(node)?.store
-        // Read after the health, because this waits for the fsync of everything that the health covers.
-        const state = yield* current
+        const { identity, time } = node
+        const readiness = readinessOf(node)
+        const map = mapIn(node)?.store
+        // Read after the readiness, because this waits for the fsync of everything that the readiness covers.
+        const state = yield* getState
         return {
           node: identity?.self ?? "",
           members: [...(identity?.nodes ?? [])],
           connected: identity?.link?.isConnected ?? true,
-          current: health?.notCurrent === undefined,
-          reason: health?.notCurrent,
+          current: Readiness.isCurrent(readiness),
+          reason: readiness.reason,
+          state: readiness.state,
           values: state.store.size,
           keys: map?.size ?? 0,
           unconfirmed: unconfirmedCount(node),
@@ -90,12 +99,14 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<LocalNode, nev
         }
       })
       return {
-        has: (value) => Effect.map(current, ({ store }) => areValues([value]) && asGSet(store).has(value)),
+        has: (value) => Effect.map(getState, ({ store }) => areValues([value]) && asGSet(store).has(value)),
         status,
         ready: changesOf(self).pipe(
-          Stream.mapEffect(() => status),
-          Stream.takeUntil((found) => found.current),
-          Stream.runDrain
+          Stream.mapEffect(() => Effect.map(Ref.get(ref), readinessOf)),
+          Stream.takeUntil(Readiness.isReady),
+          Stream.runDrain,
+          Effect.andThen(status),
+          Effect.asVoid
         )
       }
     })

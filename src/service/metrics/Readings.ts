@@ -1,5 +1,5 @@
 /**
- * The metrics of a gossiping node.
+ * The metrics of the set and the map.
  *
  * Most are read from the node's state at each scrape. The others are derived from how a step has changed it, so that the steps themselves
  * need not count.
@@ -10,18 +10,20 @@ import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Metric from "effect/Metric"
 import * as Ref from "effect/Ref"
-import type { Observer } from "../runtime/Observer.ts"
-import { Self } from "../runtime/Self.ts"
-import { NodeState, type State as Node } from "../runtime/State.ts"
-import { neverHosted, type State } from "./State.ts"
-import { lagMs, stateIn, unconfirmedCount } from "./Status.ts"
-import { repairsSent } from "./transitions/Ingest.ts"
+import type { Observer } from "../../node/runtime/Observer.ts"
+import { Self } from "../../node/runtime/Self.ts"
+import { NodeState, readiness, type State as Node } from "../../node/runtime/State.ts"
+import { neverHosted, type State } from "../../node/gossip/State.ts"
+import { lagMs, mapIn, setIn, unconfirmedCount } from "../../node/api/Replicas.ts"
+import { isCurrent } from "../../node/runtime/Readiness.ts"
+import { asTable, type Table } from "../map/data/Table.ts"
+import { repairsSent } from "../../node/gossip/transitions/Ingest.ts"
 
 /** Reads a metric. `nowMs` is the node's monotonic time. */
 type Read = (state: State, node: Node, nowMs: number) => number
 
 /** A metric that is read from the state of the protocol at each scrape. */
-export type Reading = readonly [name: string, description: string, read: Read]
+type Reading = readonly [name: string, description: string, read: Read]
 
 const gauges: ReadonlyArray<Reading> = [
   ["gossip_values", "Values that the node knows", ({ store }) => store.size],
@@ -33,11 +35,7 @@ const gauges: ReadonlyArray<Reading> = [
   ],
   ["gossip_nodes", "Nodes of the cluster, as far as this one knows", (_, { identity }) => identity?.nodes.length ?? 0],
   ["gossip_connected", "1 if the node has a connection to NATS", ({ link }) => Number(link?.isConnected === true)],
-  [
-    "gossip_current",
-    "1 if the node has caught up with its cluster",
-    (_, { health }) => Number(health !== undefined && health.notCurrent === undefined)
-  ],
+  ["gossip_current", "1 if the node has caught up with its cluster", (_, node) => Number(isCurrent(readiness(node)))],
   ["gossip_memory_bytes", "Heap that the values take", ({ store }) => store.heapBytes],
   ["gossip_memory_limit_bytes", "Beyond this, clients' values are refused", ({ options }) => options.maxHeapBytes]
 ]
@@ -59,7 +57,7 @@ export const lateness = Metric.histogram("gossip_meeting_lateness_seconds", {
   boundaries: [0.001, 0.002, 0.005, 0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5]
 })
 
-const lastHosted = (node: Node) => stateIn(node)?.meetings.hosted ?? neverHosted
+const lastHosted = (node: Node) => setIn(node)?.meetings.hosted ?? neverHosted
 
 /** Makes the observer that counts what steps have done, in the metrics of this context. */
 export const observe =
@@ -81,7 +79,7 @@ export const observe =
   }
 
 /** Registers metrics of the replica whose state `stateOf` finds, for as long as the scope is open. */
-export const registerReadings = Effect.fnUntraced(function* (
+const registerReadings = Effect.fnUntraced(function* (
   stateOf: (node: Node) => State | undefined,
   readings: Readonly<Record<"gauges" | "counters", ReadonlyArray<Reading>>>
 ) {
@@ -112,5 +110,24 @@ export const registerReadings = Effect.fnUntraced(function* (
   yield* Effect.addFinalizer(() => Effect.sync(() => registrations.forEach(({ remove }) => remove())))
 })
 
-/** Registers the metrics of the set, for as long as the scope is open. */
-export const register = registerReadings(stateIn, { gauges, counters })
+const ofTable = (
+  ...all: ReadonlyArray<readonly [name: string, description: string, read: (table: Table) => number]>
+): ReadonlyArray<Reading> =>
+  all.map(([name, description, read]) => [name, description, ({ store }) => read(asTable(store))])
+
+const registerMap = registerReadings(mapIn, {
+  gauges: ofTable(
+    ["gossip_map_keys", "Keys that the map shows", ({ size }) => size],
+    ["gossip_map_conflicts", "Keys with concurrent versions", ({ keys }) => keys.counts.conflicts],
+    [
+      "gossip_map_gone_ranges",
+      "Ranges of replaced and removed versions; one stays for each process that wrote",
+      ({ dots }) => dots.rangeCount
+    ],
+    ["gossip_map_memory_bytes", "Heap that the map takes", ({ heapBytes }) => heapBytes]
+  ),
+  counters: ofTable(["gossip_map_expiries", "Keys that have expired", ({ keys }) => keys.counts.expiries])
+})
+
+/** Registers the metrics of the set and the map, for as long as the scope is open. */
+export const register = Effect.andThen(registerReadings(setIn, { gauges, counters }), registerMap)

@@ -1,12 +1,13 @@
 /**
- * The node's HTTP port: `/metrics` for Prometheus, `/healthz` and `/readyz` for probes.
+ * The metrics port: `/metrics` for Prometheus, `/healthz` and `/readyz` for probes.
  */
 import { createServer } from "node:http"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
 import * as PrometheusMetrics from "effect/observability/PrometheusMetrics"
-import * as Process from "../../cli/Process.ts"
+import { isReady, type Readiness } from "../../node/runtime/Readiness.ts"
+import { ListenError } from "../ListenError.ts"
 import { Renamed } from "./Names.ts"
 
 /** What is served, and where. */
@@ -14,7 +15,7 @@ export interface Options {
   readonly metrics: Metric.MetricRegistry
   readonly host: string
   readonly port: number
-  readonly notReady: () => string | undefined
+  readonly getReadiness: () => Readiness
 }
 
 interface Response {
@@ -25,7 +26,11 @@ interface Response {
 
 const ok: Response = { status: 200, body: "ok\n" }
 
-const respond = ({ metrics, notReady }: Options, method: string | undefined, path: string | undefined): Response => {
+const respond = (
+  { getReadiness, metrics }: Options,
+  method: string | undefined,
+  path: string | undefined
+): Response => {
   if (method !== "GET" && method !== "HEAD") {
     return { status: 405, body: "Use GET or HEAD.\n", headers: { allow: "GET, HEAD" } }
   }
@@ -39,8 +44,8 @@ const respond = ({ metrics, notReady }: Options, method: string | undefined, pat
     case "/healthz":
       return ok
     case "/readyz": {
-      const reason = notReady()
-      return reason === undefined ? ok : { status: 503, body: `${reason}\n` }
+      const readiness = getReadiness()
+      return isReady(readiness) ? ok : { status: 503, body: `${readiness.reason}\n` }
     }
     default:
       return { status: 404, body: "This node serves /metrics, /healthz and /readyz.\n" }
@@ -56,10 +61,8 @@ export const serve = Effect.fnUntraced(function* (options: Options) {
     response.writeHead(status, { "content-type": "text/plain; charset=utf-8", ...headers }).end(body)
   })
   yield* Effect.acquireRelease(
-    Effect.callback<void, Process.UsageError>((resume) => {
-      server.once("error", ({ message }) =>
-        resume(Effect.fail(new Process.UsageError({ message: `--metrics-port ${port}: ${message}` })))
-      )
+    Effect.callback<void, ListenError>((resume) => {
+      server.once("error", ({ message }) => resume(Effect.fail(new ListenError({ server: "metrics", port, message }))))
       server.listen(port, host, () => resume(Effect.void))
     }),
     () =>

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
-import { among } from "../../../src/node/runtime/Among.ts"
+import { withParticipants } from "../../../src/node/runtime/Participants.ts"
 import * as Output from "../../../src/node/runtime/Output.ts"
 import * as Membership from "../../../src/service/nats/Membership.ts"
 
@@ -37,7 +37,7 @@ const publish = Effect.fnUntraced(function* (component: string) {
     random: yield* Random.Random,
     link
   }
-  const [nodes, outputs] = among(component, env, (own) => [own.nodes, [send("all", { type: "news" })]])
+  const [nodes, outputs] = withParticipants(component, env, (own) => [own.nodes, [send("all", { type: "news" })]])
   return { nodes, receivers: outputs.map((output) => output._tag === "Send" && output.to) }
 })
 

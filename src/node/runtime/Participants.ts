@@ -8,7 +8,7 @@ import type { Env, Step } from "./Component.ts"
  * Runs a transition of `component` with the nodes that lack it removed from the membership. A publish then becomes one
  * message per peer.
  */
-export const among = <State, Body>(
+export const withParticipants = <State, Body>(
   component: string,
   env: Env,
   transition: (env: Env) => Step<State, Body>

@@ -3,8 +3,8 @@
  */
 import * as Layer from "effect/Layer"
 import { Gossip } from "./Gossip.ts"
-import { Peers } from "./Peers.ts"
-import * as Settings from "./Settings.ts"
+import { Peers } from "../gossip/Peers.ts"
+import * as Settings from "../gossip/Settings.ts"
 
 /** How a node chooses its peers: among all, or among the topology's neighbours. */
 export const peerChoices = ["all", "topology"] as const

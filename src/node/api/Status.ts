@@ -10,38 +10,13 @@ import * as Ref from "effect/Ref"
 import * as Schema from "effect/Schema"
 import * as Handler from "../runtime/Handler.ts"
 import * as Metrics from "../runtime/Metrics.ts"
+import * as Readiness from "../runtime/Readiness.ts"
 import type { Registry } from "../runtime/Registry.ts"
-import * as Slices from "../runtime/Slices.ts"
-import { NodeState, type State as Node } from "../runtime/State.ts"
+import { NodeState, readiness } from "../runtime/State.ts"
 import * as Message from "../protocol/Message.ts"
-import * as Settings from "./Settings.ts"
-import { boundsOf, type Meetings, publishAddress, type State } from "./State.ts"
-import * as Protocol from "./transitions/Protocol.ts"
-
-/** The name of the set's component. */
-export const componentName = "gossip"
-
-/** The state of the set's component in that of a node; undefined before the component is registered. */
-export const stateIn = ({ slices }: Node): State | undefined =>
-  Slices.get<State | undefined>(slices, { name: componentName, initial: undefined })
-
-/** The name of the map's component, the other user of the protocol. */
-export const mapComponentName = "map"
-
-/** The state of the protocol that replicates the map; undefined at a node without one. */
-export const mapStateIn = ({ slices }: Node): State | undefined =>
-  Slices.get<{ readonly gossip: State } | undefined>(slices, { name: mapComponentName, initial: undefined })?.gossip
-
-const replicasIn = (node: Node): ReadonlyArray<State> =>
-  [stateIn(node), mapStateIn(node)].filter((state) => state !== undefined)
-
-/** How many writes to the set and the map may not have reached another node. */
-export const unconfirmedCount = (node: Node): number =>
-  replicasIn(node).reduce((sum, state) => sum + Protocol.unconfirmedCount(state), 0)
-
-/** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
-export const lagMs = (node: Node, nowMs: number): number =>
-  Math.max(0, ...replicasIn(node).map((state) => Protocol.lagMs(state, Math.floor(nowMs))))
+import * as Settings from "../gossip/Settings.ts"
+import { boundsOf, type Meetings, publishAddress, type State } from "../gossip/State.ts"
+import { lagMs, mapIn, setIn, unconfirmedCount } from "./Replicas.ts"
 
 /** Asks a node for its status. */
 export const GossipStatus = Message.body("gossip_status", {})
@@ -95,7 +70,7 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
 
 /** All counters of a node since it started: those in the state of gossip, and every metric that is a counter. */
 export const counters: Effect.Effect<Readonly<Record<string, number>>, never, NodeState> = Effect.gen(function* () {
-  const { broadcasts = 0, gossipSent = 0 } = stateIn(yield* Ref.get(yield* NodeState))?.statistics ?? {}
+  const { broadcasts = 0, gossipSent = 0 } = setIn(yield* Ref.get(yield* NodeState))?.statistics ?? {}
   const metrics = Record.map(yield* Metrics.report, Number)
   return { broadcasts_received: broadcasts, gossip_messages_sent: gossipSent, ...metrics }
 })
@@ -111,14 +86,14 @@ const meetingOf = ({ confirmed, dueMs, hosted, waitMs }: Meetings): typeof Meeti
 })
 
 /** Adds the handler of `gossip_status` to a node, for the component that has this state. */
-export const layer = (current: Effect.Effect<State>): Layer.Layer<never, never, NodeState | Registry> =>
+export const layer = (getState: Effect.Effect<State>): Layer.Layer<never, never, NodeState | Registry> =>
   Handler.layer({
     request: GossipStatus,
     sends: [GossipStatusOk],
     handle: Effect.fnUntraced(function* (_, { nodes, reply, self }) {
-      const state = yield* current
+      const state = yield* getState
       const node = yield* Ref.get(yield* NodeState)
-      const map = mapStateIn(node)?.store
+      const map = mapIn(node)?.store
       const { maxHeapBytes } = state.options
       // A server's max_payload may be below the range of the setting, which clients check.
       const bounds = boundsOf(state)
@@ -138,7 +113,7 @@ export const layer = (current: Effect.Effect<State>): Layer.Layer<never, never, 
           lag: lagMs(node, node.time),
           meeting: meetingOf(state.meetings),
           spreading: publishAddress(state) === undefined ? "fanout" : "publish",
-          current: node.health?.notCurrent === undefined,
+          current: Readiness.isCurrent(readiness(node)),
           memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes },
           ...(map === undefined ? {} : { map: { keys: map.size, bytes: map.heapBytes } })
         })

@@ -1,0 +1,35 @@
+/**
+ * The replicas of a node, seen together: the set and, at a node of the service, the map. Status and metrics report on both.
+ */
+import { name as setName } from "../gossip/Component.ts"
+import type { State } from "../gossip/State.ts"
+import * as Protocol from "../gossip/transitions/Protocol.ts"
+import * as Slices from "../runtime/Slices.ts"
+import type { State as Node } from "../runtime/State.ts"
+
+/** The name under which the service registers the map's component. */
+export const mapName = "map"
+
+/** What that component's state must have. */
+export interface MapState {
+  readonly gossip: State
+}
+
+/** The state of the protocol that replicates the set; undefined at a node without one. */
+export const setIn = ({ slices }: Node): State | undefined =>
+  Slices.get<State | undefined>(slices, { name: setName, initial: undefined })
+
+/** The state of the protocol that replicates the map; undefined at a node without one. */
+export const mapIn = ({ slices }: Node): State | undefined =>
+  Slices.get<MapState | undefined>(slices, { name: mapName, initial: undefined })?.gossip
+
+const replicasIn = (node: Node): ReadonlyArray<State> =>
+  [setIn(node), mapIn(node)].filter((state) => state !== undefined)
+
+/** How many writes may not have reached another node. */
+export const unconfirmedCount = (node: Node): number =>
+  replicasIn(node).reduce((sum, state) => sum + Protocol.unconfirmedCount(state), 0)
+
+/** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
+export const lagMs = (node: Node, nowMs: number): number =>
+  Math.max(0, ...replicasIn(node).map((state) => Protocol.lagMs(state, Math.floor(nowMs))))

@@ -1,0 +1,47 @@
+/**
+ * Whether a node's answers can be trusted, and why not. Every way in reads this one value: promises, HTTP, probes, status and metrics.
+ */
+
+/**
+ * Whether a node has caught up with its cluster. Programs branch on `state`; `reason` is for people.
+ *
+ * @category models
+ * @since 0.4.0
+ */
+export type Readiness =
+  | { readonly state: "current"; readonly reason: undefined }
+  | {
+      readonly state: "starting" | "disconnected" | "catching-up" | "out-of-memory" | "shutting-down"
+      readonly reason: string
+    }
+
+/** The node has everything that its cluster has, apart from the latest writes. */
+export const current: Readiness = { state: "current", reason: undefined }
+
+/** The node has not joined its cluster yet. It may be replaying its journal. */
+export const starting: Readiness = { state: "starting", reason: "starting" }
+
+/** The transport has no connection. */
+export const disconnected: Readiness = { state: "disconnected", reason: "not connected" }
+
+/** The node has dropped values of its peers. */
+export const outOfMemory: Readiness = {
+  state: "out-of-memory",
+  reason: "no room for its peers' values: raise --max-memory-mb (maxMemoryMb)"
+}
+
+/** The node refuses writes, and hands over those that only it has. */
+export const shuttingDown: Readiness = { state: "shutting-down", reason: "shutting down" }
+
+/** The node may lack something, and is fetching it. */
+export const catchingUp = (reason: string): Readiness => ({ state: "catching-up", reason })
+
+/** Whether a node should be sent requests. */
+export const isReady = ({ state }: Readiness): boolean => state === "current"
+
+/** Whether a node's answers are up to date, as far as it can tell. */
+export const isCurrent = ({ state }: Readiness): boolean => state === "current"
+
+/** The readiness of a node with two parts. */
+export const worse = (first: Readiness, second: Readiness): Readiness =>
+  isCurrent(first) || (isReady(first) && !isReady(second)) ? second : first

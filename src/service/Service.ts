@@ -1,0 +1,68 @@
+/**
+ * A node of the service, put together: the set and the map, on NATS or standalone, with or without a journal. Both `serve` and `join` run
+ * this one, and add their way in as further parts.
+ */
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Ref from "effect/Ref"
+import { Gossip, type LocalNode } from "../node/api/Gossip.ts"
+import * as Parts from "../node/api/Parts.ts"
+import * as Node from "../node/runtime/Node.ts"
+import { Undelivered } from "../node/runtime/Shutdown.ts"
+import { NodeState } from "../node/runtime/State.ts"
+import { OutputClosed } from "../node/runtime/Transport.ts"
+import * as FileJournal from "./journal/FileJournal.ts"
+import { ReplicatedMap } from "./map/ReplicatedMap.ts"
+import * as NatsTransport from "./nats/NatsTransport.ts"
+import * as StandaloneTransport from "./StandaloneTransport.ts"
+
+/** What a node of the service is started with. */
+export interface Options {
+  /** Undefined: a cluster of one. By default the node waits for a server only if it has no journal, and so nothing to serve. */
+  readonly nats: Omit<NatsTransport.Options, "node"> | undefined
+  /** Undefined: the host name, or `standalone`. */
+  readonly node: string | undefined
+  /** Undefined: the state is only in memory. */
+  readonly journal: Omit<FileJournal.Options, "hasDefaultName"> | undefined
+  readonly gossip: Parts.Options
+}
+
+/** The services that further parts may use. */
+export type Provided = Gossip | LocalNode | Node.Provided | ReplicatedMap
+
+/** Loaded only for nodes with a journal. */
+const files = Layer.unwrap(
+  Effect.map(
+    Effect.promise(() => import("./journal/NodeFiles.ts")),
+    ({ layer }) => layer
+  )
+)
+
+const transportOf = ({ journal, nats, node }: Options) =>
+  nats === undefined
+    ? StandaloneTransport.layer(node ?? StandaloneTransport.defaultName)
+    : NatsTransport.layer({ ...nats, node, waitForServer: nats.waitForServer ?? journal === undefined })
+
+/** Runs a node with these further parts until it is interrupted, and then shuts it down gracefully. */
+export const run = Effect.fnUntraced(function* <E>(options: Options, parts: Layer.Layer<never, E, Provided>) {
+  const replicas = Layer.provide(
+    Layer.provideMerge(ReplicatedMap.layerNoDeps, Gossip.layerNoDeps),
+    Parts.configuration(options.gossip)
+  )
+  const node = Node.runIn(yield* NodeState, Layer.provideMerge(parts, replicas)).pipe(
+    Effect.provide(transportOf(options)),
+    Effect.catchIf(
+      (error) => error instanceof OutputClosed,
+      (error) => Effect.fail(NatsTransport.reasonOf(error))
+    )
+  )
+  if (options.journal === undefined) return yield* node
+  const withJournal = FileJournal.keepIn({ ...options.journal, hasDefaultName: options.node === undefined })
+  yield* Effect.provide(withJournal(node), files)
+})
+
+/** For a node that has shut down: fails if it had no journal, and could not hand its writes to a peer. */
+export const checkDelivered = Effect.fnUntraced(function* ({ journal }: Options) {
+  const count = (yield* Ref.get(yield* NodeState)).health?.undelivered ?? 0
+  if (count > 0 && journal === undefined) return yield* new Undelivered({ count })
+})

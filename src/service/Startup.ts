@@ -1,0 +1,39 @@
+/**
+ * How long a way in waits for a node that has just started. Before the node has caught up, it would deny keys that exist, and show
+ * removed ones from a backup. But if it cannot catch up, the old data in its journal is all there is.
+ */
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Stream from "effect/Stream"
+import { mapIn, setIn } from "../node/api/Replicas.ts"
+import * as Journal from "../node/runtime/Journal.ts"
+import * as Readiness from "../node/runtime/Readiness.ts"
+import { changesOf, Self } from "../node/runtime/Self.ts"
+import { NodeState, readiness, type State } from "../node/runtime/State.ts"
+import * as Ref from "effect/Ref"
+
+/** After how many ms in a state, without learning anything, a node counts as stuck. Default: never. */
+export type Timeouts = Partial<Readonly<Record<Readiness.Readiness["state"], number>>>
+
+const progressOf = (node: State): string =>
+  `${readiness(node).state} ${setIn(node)?.store.heapBytes} ${mapIn(node)?.store.heapBytes}`
+
+/** Waits until the node is ready or stuck, and returns its readiness. */
+export const awaitReadyOrStuck = Effect.fnUntraced(function* (
+  timeouts: Timeouts
+): Effect.fn.Return<Readiness.Readiness, never, NodeState | Self> {
+  const getNode = Ref.get(yield* NodeState)
+  const settled = yield* changesOf(yield* Self).pipe(
+    Stream.mapEffect(() => getNode),
+    Stream.changesWith((before, after) => progressOf(before) === progressOf(after)),
+    Stream.map(readiness),
+    Stream.switchMap((found) =>
+      Readiness.isReady(found)
+        ? Stream.succeed(found)
+        : Stream.fromEffect(Effect.delay(Effect.map(getNode, readiness), timeouts[found.state] ?? Infinity))
+    ),
+    Stream.runHead
+  )
+  yield* (yield* Journal.Journal).synced
+  return Option.getOrElse(settled, () => Readiness.shuttingDown)
+})
