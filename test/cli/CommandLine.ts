@@ -40,6 +40,12 @@ const inProcess = Layer.effect(
   })
 )
 
+/** Chooses the bundle, as bin.ts does. */
+const runCommand = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {
+  if (args[0] === "serve") yield* Serve.command(args)
+  else yield* Main.command(args)
+})
+
 /** Runs the command line with these arguments and environment variables. */
 export const run = Effect.fnUntraced(function* (
   args: ReadonlyArray<string>,
@@ -52,8 +58,7 @@ export const run = Effect.fnUntraced(function* (
       written[name] += `${format(...values)}\n`
     }
   const console = { ...globalThis.console, log: writer("stdout"), error: writer("stderr") }
-  const command = Effect.suspend(() => (args[0] === "serve" ? Serve.command(args) : Main.command(args)))
-  const exit = yield* command.pipe(
+  const exit = yield* runCommand(args).pipe(
     Process.withStderrLogging,
     Effect.provide(inProcess),
     Effect.provideService(Console.Console, console),

@@ -1,7 +1,8 @@
 /**
  * The mission: gossip broadcast as a component, with one pure step on one state.
  *
- * This file has what a node does with its clients' requests. How values then spread is in `transitions/`: begin with `gossip` in Fanout.
+ * This file has what a node does with its clients' requests. The exercise itself is in Fanout.ts, and all else by which values
+ * spread is in `transitions/`.
  */
 import * as Schema from "effect/Schema"
 import { ErrorCode, type NodeId } from "../protocol/Message.ts"
@@ -20,7 +21,7 @@ import type { Selection } from "./Peers.ts"
 import * as Reads from "./Reads.ts"
 import * as Settings from "./Settings.ts"
 import * as State from "./State.ts"
-import * as Fanout from "./transitions/Fanout.ts"
+import * as Forwarding from "./transitions/Forwarding.ts"
 import * as Protocol from "./transitions/Protocol.ts"
 
 /** The name of the component, in the node's state and in its journal. */
@@ -40,7 +41,7 @@ const onBroadcast = (state: State, value: Value, from: NodeId, env: Component.En
   // A peer may forward values by `broadcast`. That does not count as a client operation.
   const isPeer = from !== env.self && env.nodes.includes(from)
   const [next, outputs] = isPeer
-    ? Fanout.originate(state, [value], from, env)
+    ? Forwarding.originate(state, [value], from, env)
     : Protocol.write(State.countWrite(state), [value], env)
   return [next, outputs.length === 0 ? broadcastOk : [...outputs, ...broadcastOk]]
 }

@@ -227,6 +227,7 @@ export interface Unforwarded {
   readonly items: Chunk.Chunk<Item>
   /** The peer that they came from; undefined for a client. */
   readonly sender: NodeId | undefined
+  readonly sendTo: ReadonlyArray<NodeId>
   /** When forwarding ends; infinite if it does not. */
   readonly untilMs: number
 }

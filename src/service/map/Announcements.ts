@@ -1,7 +1,7 @@
 /**
  * Announced keys, for service discovery: they belong to a process, and go with it.
  *
- * They are no deltas. They are never journalled and never relayed, because a peer that passed them on would keep a dead process alive. Their owner
+ * Unlike deltas, they are never journalled and never relayed, because a peer that passed them on would keep a dead process alive. Their owner
  * sends a heartbeat with their revision; a node that is behind asks it for the entries, and drops them when the heartbeats stop.
  */
 import * as Admission from "../../node/gossip/Admission.ts"
@@ -18,7 +18,7 @@ import { type Announce, type Announced, limits, reply, send, type Sent, type Wit
 import { type Announcements, type Lease, type State, type Step, tableOf, withTable } from "./State.ts"
 import { nextStamp, refuse } from "./Writes.ts"
 
-/** As the membership of NATS has it: a second, or longer in a large cluster, and four may be missed. */
+/** A heartbeat is sent every second, or less often in a large cluster. A lease ends when four in a row are missing. */
 const heartbeatIntervalMs = ({ nodes }: Env): number => Math.max(1000, 10 * nodes.length)
 const missedHeartbeats = 4
 

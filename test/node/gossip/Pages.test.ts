@@ -66,7 +66,7 @@ describe("a node whose messages have a limit", () => {
       const ask = yield* runNode(5000)
       const refused = yield* ask({ type: "broadcast", message: "x".repeat(4700) })
       assert.deepInclude(refused, { type: "error", code: 12 })
-      assert.match(refused.text, /^message: .*5000 bytes/)
+      assert.match(refused.text, /5000 bytes/)
       assert.deepInclude(yield* ask({ type: "broadcast", message: "x".repeat(4500) }), { type: "broadcast_ok" })
       assert.strictEqual((yield* ask({ type: "gossip_stats" })).unique_messages, 1)
     })

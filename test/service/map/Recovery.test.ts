@@ -13,14 +13,14 @@ it.effect(
   "a lone node lifts the masks from its journal in its first tick, and does not ask for another one at once",
   () =>
     Effect.gen(function* () {
-      const { initial, kept } = component(Settings.defaults, yield* Peers)
+      const { initial, persistence } = component(Settings.defaults, yield* Peers)
       const records = [
         { uptime: 0, facts: [{ put: ["writer", 0, 1, "key"], value: 1 }] },
         { uptime: 0, facts: [{ range: ["writer", 0, 1] }] },
         { uptime: 4000, facts: [] }
       ]
       const replayed = records.reduce(
-        (state, record) => kept?.restore(state, { kind: "merge", at: 1, ...record }) ?? state,
+        (state, record) => persistence?.restore(state, { kind: "merge", at: 1, ...record }) ?? state,
         initial
       )
       assert.strictEqual(tableOf(replayed).keys.masks.size, 1)
@@ -36,14 +36,14 @@ it.effect(
   "after an hour without a peer, a node still hides the version under a removed one, and forgets other masks",
   () =>
     Effect.gen(function* () {
-      const { initial, kept } = component(Settings.defaults, yield* Peers)
+      const { initial, persistence } = component(Settings.defaults, yield* Peers)
       const deltas = [
         { put: ["a", 0, 1, "stale"], value: 1 },
         { put: ["b", 0, 2, "stale"], value: 2 },
         { put: ["b", 1, 3, "plain"], value: 3 },
         { range: ["b", 0, 2] }
       ]
-      let state = kept?.restore(initial, { kind: "merge", at: 1, uptime: 0, facts: deltas }) ?? initial
+      let state = persistence?.restore(initial, { kind: "merge", at: 1, uptime: 0, facts: deltas }) ?? initial
       const env = { self: "n0", nodes: ["n0", "n1"], random: yield* seeded(1) }
       for (let now = 0; now < 3_600_000; now += 60_000) [state] = step(state, { _tag: "Tick" }, { ...env, now })
       assert.deepStrictEqual([tableOf(state).size, [...tableOf(state).keys.slots.keys()]], [0, ["stale"]])

@@ -140,14 +140,14 @@ describe("the map with promises", () => {
   it("a node with a folder starts again with its keys and their countdowns, and without what was removed or announced", async () => {
     const data = mkdtempSync(`${tmpdir()}/map-`)
     const [before] = await withNode({ data }, async ({ map }) => {
-      await Promise.all([map.put("kept", 1, { ttl: "1 hour" }), map.put("removed", 2), map.announce("announced", 3)])
+      await Promise.all([map.put("persistence", 1, { ttl: "1 hour" }), map.put("removed", 2), map.announce("announced", 3)])
       await map.remove("removed")
-      return map.entries("kept")
+      return map.entries("persistence")
     })
     const after = await withNode({ data }, ({ map }) => map.list()).finally(() => rmSync(data, { recursive: true }))
     assert.deepStrictEqual(
       after.map(({ key, version }) => [key, version]),
-      [["kept", before?.version]]
+      [["persistence", before?.version]]
     )
     assert.isAtMost(after[0]?.ttlMs ?? NaN, before?.ttlMs ?? NaN)
   })

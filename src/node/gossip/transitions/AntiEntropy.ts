@@ -14,6 +14,7 @@ import * as Wait from "../data/Wait.ts"
 import { type GossipOffer, send } from "../Messages.ts"
 import { andThen, digestAsOf, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
@@ -76,7 +77,7 @@ const startRepair = (
     `differs from ${isHost ? "host " : ""}${peer}: ${ours.count} values here, ${theirs.count} there`
   )
   const started = (): Step => {
-    if (store.iblt !== undefined && (link === undefined || Outbound.isLegacy(state, peer))) {
+    if (store.iblt !== undefined && (link === undefined || !Legacy.isModern(state, peer))) {
       // A node that catches up does so with one peer at a time.
       if (state.pulls.active !== undefined && state.pulls.active.peer !== peer) return [state, []]
       return isHost
@@ -102,7 +103,7 @@ export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId,
 export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: Env): Step => {
   if (!Schedule.repairs(state)) return [state, []]
   // Clocks that are more than a day apart never agree on a time. A pull needs none.
-  if (theirs.up_to > state.clock.timeMs && state.link !== undefined && !Outbound.isLegacy(state, peer)) {
+  if (theirs.up_to > state.clock.timeMs && state.link !== undefined && Legacy.isModern(state, peer)) {
     return Pull.enqueue(state, { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
   }
   const ours = counterpartOf(state, theirs)
@@ -151,9 +152,7 @@ export const onTick = (state: State, env: Env): Step => {
       : Backoff.onSent(repair.backoff, clock.timeMs, baseMs)
   const all = env.nodes.length > 1 ? publishAddress(state) : undefined
   const [peers, selection] = all === undefined ? state.selection.take(1, undefined, env) : [[all], state.selection]
-  // Every legacy peer would push all that a joiner lacks.
-  const isSilent =
-    link?.isConnected === false || (state.pulls.catchUp !== undefined && (link?.legacyPeers.size ?? 0) > 0)
+  const isSilent = link?.isConnected === false || Legacy.forbidsComparison(state)
   const confirmed = isSilent ? undefined : settledDigest(state, clock.timeMs)
   const outputs =
     confirmed === undefined ? [] : peers.map((peer) => send(peer, { type: "gossip", kind: "compare", confirmed }))

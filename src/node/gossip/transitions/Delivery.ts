@@ -9,7 +9,6 @@
 import type { Env } from "../../runtime/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Batches from "../data/Batches.ts"
-import * as Digest from "../data/Digest.ts"
 import * as Packed from "../data/Packed.ts"
 import * as Pages from "../data/Pages.ts"
 import type { Item } from "../data/Replica.ts"
@@ -25,12 +24,13 @@ import {
   type Step,
   update
 } from "../State.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 
 /** The retransmission timeout doubles at most this many times. */
 const maxBackoffExponent = 3
 
-/** A draining node retransmits at this interval, each time to a random peer. A legacy peer gets longer for an offer, which costs it an IBLT. */
+/** A draining node retransmits at this interval, each time to a random peer. */
 const drainRetryMs = 250
 /** A drain gives up after this long without progress, if leaving would lose writes. */
 const drainTimeoutMs = 3000
@@ -120,11 +120,11 @@ const settle = (before: State, unacknowledged: Unacknowledged.Unacknowledged, en
 export const onAck = (state: State, id: number, env: Env): State =>
   settle(state, Unacknowledged.acknowledge(state.delivery.unacknowledged, id), env)
 
-/** A legacy peer sends no `gossip_ack`, but its list shows that it has these values. */
-export const onList = (state: State, { values }: List, host: NodeId, env: Env): State => {
+/** A list may stand for an acknowledgement. */
+export const onList = (state: State, list: List, host: NodeId, env: Env): State => {
   const { unacknowledged } = state.delivery
-  if (unacknowledged.tracked.count === 0 || !Outbound.isLegacy(state, host)) return state
-  return settle(state, Unacknowledged.removeHashes(unacknowledged, values.map(Digest.hash)), env)
+  if (unacknowledged.tracked.count === 0) return state
+  return settle(state, Unacknowledged.removeHashes(unacknowledged, Legacy.acknowledgedBy(state, list, host)), env)
 }
 
 /** A peer without a disk is leaving. If it is the only one, what it has acknowledged is on this node alone again. */
@@ -165,16 +165,8 @@ const firstPage = (state: State, items: ReadonlyArray<Item>): ReadonlyArray<Item
 
 const resend = (state: State, items: ReadonlyArray<Item>, peer: NodeId, env: Env): Step => {
   if (items.length === 0) return [state, []]
-  if (Outbound.isLegacy(state, peer)) {
-    // A legacy peer hosts a meeting for any arrival, and answers with a list.
-    const meeting = state.clock.timeMs
-    return Outbound.sendItems(state, [peer], items, env, (values) => ({
-      type: "gossip",
-      kind: "arrival",
-      values,
-      meeting
-    }))
-  }
+  const legacyBody = Legacy.retransmission(state, peer)
+  if (legacyBody !== undefined) return Outbound.sendItems(state, [peer], items, env, legacyBody)
   const all = publishAddress(state)
   return all === undefined
     ? Outbound.sendItems(state, [peer], items, env, (values) => ({ type: "gossip", kind: "forward", values }))
@@ -183,9 +175,8 @@ const resend = (state: State, items: ReadonlyArray<Item>, peer: NodeId, env: Env
 
 const offer = (state: State, peer: NodeId, env: Env): Step => {
   const [ack, unacknowledged] = Unacknowledged.offer(state.delivery.unacknowledged, env.now)
-  const output = Outbound.isLegacy(state, peer)
-    ? Outbound.probe(state, peer)
-    : send(peer, { type: "gossip_offer", ack, ...(state.delivery.drain?.isDurable === false ? { leaving: true } : {}) })
+  const leaving = state.delivery.drain?.isDurable === false ? { leaving: true } : {}
+  const output = Legacy.sendOrProbe(state, peer, { type: "gossip_offer", ack, ...leaving })
   return [updateDelivery(state, { unacknowledged }), [output]]
 }
 
@@ -221,9 +212,7 @@ const retransmit = (before: State, env: Env): Step => {
       env.now +
       (drain === undefined
         ? backoffMs
-        : Outbound.isLegacy(before, peer) && hasOverflow
-          ? initialTimeoutMs
-          : drainRetryMs)
+        : Math.max(drainRetryMs, hasOverflow ? Legacy.minOfferIntervalMs(before, peer) : 0))
   })
   return andThen(resend(state, firstPage(state, overdue), peer, env), (next) =>
     hasOverflow ? offer(next, peer, env) : [next, []]
@@ -266,11 +255,9 @@ export const onMembers = (before: State, env: Env): State => {
   return endDrain(updateDelivery(state, { unacknowledged: Unacknowledged.none }))
 }
 
-/** Whether this node has caught up and none of its peers has. Legacy peers do not say, but an equal digest or a pull has shown it. */
-const holdsOnlyCopy = ({ delivery: { hasPeersSinceMs = -Infinity }, link, pulls }: State): boolean =>
-  pulls.catchUp === undefined &&
-  link?.hasCurrentPeer === false &&
-  (link.legacyPeers.size === 0 || pulls.verifiedMs < hasPeersSinceMs)
+/** Whether this node has caught up and none of its peers has. */
+const holdsOnlyCopy = (state: State): boolean =>
+  state.pulls.catchUp === undefined && state.link?.hasCurrentPeer === false && !Legacy.hasCaughtUpPeer(state)
 
 /**
  * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the
@@ -281,7 +268,7 @@ export const beginDrain = (before: State, isDurable: boolean, env: Env): Step =>
   const { delivery, link, store } = before
   const peers = !isDurable && link?.isConnected === true && store.digest.count > 0 ? Outbound.peersOf(env) : []
   const isOnlyCopy = peers.length > 0 && holdsOnlyCopy(before)
-  const handsOff = isOnlyCopy || peers.some((peer) => !Outbound.isLegacy(before, peer))
+  const handsOff = isOnlyCopy || peers.some((peer) => Legacy.isModern(before, peer))
   const own = isAlone(before, env) ? Unacknowledged.none : delivery.unacknowledged
   const others = { count: Math.max(0, store.size - Unacknowledged.size(own)), oldestMs: env.now }
   const pending = isOnlyCopy ? Unacknowledged.addToOverflow(own, others) : own

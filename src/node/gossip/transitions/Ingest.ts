@@ -30,11 +30,16 @@ export const resetBackoff = (state: State): State => {
   })
 }
 
-/** Merges items, and records nothing else about them. A client's have passed admission, so no limit applies to them here. */
+/** Takes the result of a merge into the state. */
+export const accept = (before: State, { dropped, fresh, replica }: Merged): State => {
+  const state = dropped === 0 ? before : update(before, { isFull: true })
+  return fresh.length === 0 ? state : resetBackoff(update(state, { store: replica }))
+}
+
+/** Merges items, and records nothing else about them. Admission has checked a client's items, so only a peer's can be dropped here. */
 export const merge = (before: State, values: ReadonlyArray<Value>, sender: "client" | "peer"): Stored => {
   const merged = before.store.merge(values, sender === "peer" ? maxPeerHeapBytes(before) : Infinity)
-  const state = merged.dropped === 0 ? before : update(before, { isFull: true })
-  return [merged.fresh.length === 0 ? state : resetBackoff(update(state, { store: merged.replica })), merged]
+  return [accept(before, merged), merged]
 }
 
 /** Brings new items to the first meeting that begins at `notBeforeMs` or later. */

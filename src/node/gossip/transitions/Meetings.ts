@@ -32,7 +32,7 @@ import {
   updateMeetings
 } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
-import * as Fanout from "./Fanout.ts"
+import * as Forwarding from "./Forwarding.ts"
 import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
@@ -163,7 +163,7 @@ const meetingFor = ({ meetings, settings }: State, beginMs: number, latenessMs: 
 /** `gossip` of kind `arrival`: a guest brings values to a meeting of which this node is a host. */
 export const onArrival = (received: State, arrival: Arrival, guest: NodeId, env: Env): Step => {
   const { meeting: beginMs, values } = arrival
-  if (!Schedule.meets(received, env)) return Fanout.relay(received, values, guest, env)
+  if (!Schedule.meets(received, env)) return Forwarding.relay(received, values, guest, env)
   const before = observeClock(received, beginMs)
   const latenessMs = before.clock.timeMs - beginMs
   const meeting = meetingFor(before, beginMs, latenessMs)

@@ -10,17 +10,14 @@ import { type Item, valuesOf } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
 import { type Arrival, type Forward, type List, send, type Sent } from "../Messages.ts"
 import { boundsOf, countSent, type State, type Step, update } from "../State.ts"
+import * as Legacy from "./Legacy.ts"
 
 /** All other nodes. */
 export const peersOf = ({ nodes, self }: Env): ReadonlyArray<NodeId> => nodes.filter((node) => node !== self)
 
-/** Whether a peer runs a version before 0.3.0, which neither pulls nor acknowledges. */
-export const isLegacy = ({ link }: State, peer: NodeId): boolean => link?.legacyPeers.has(peer) === true
-
-/** Chooses a random peer, and a legacy one (before 0.3.0) only if there is no other. */
+/** Chooses a random peer for a pull or an acknowledgement. */
 export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
-  const modern = peers.filter((peer) => !isLegacy(state, peer))
-  const candidates = modern.length > 0 ? modern : peers
+  const candidates = Legacy.preferModern(state, peers)
   return candidates[Math.floor(random.nextDoubleUnsafe() * candidates.length)]
 }
 
@@ -38,7 +35,7 @@ const requestAck = (
   if (delivery.unacknowledged.tracked.count === 0) return [state, body]
   const [id, unacknowledged] = Unacknowledged.request(delivery.unacknowledged, items, env.now)
   const by = choosePeer(state, receivers[0] === link?.all ? peersOf(env) : receivers, env)
-  if (id === undefined || by === undefined || isLegacy(state, by)) return [state, body]
+  if (id === undefined || by === undefined || !Legacy.isModern(state, by)) return [state, body]
   return [update(state, { delivery: { ...delivery, unacknowledged } }), { ...body, ack: { id, by } }]
 }
 
@@ -76,14 +73,3 @@ export const publish = (state: State, all: NodeId, items: ReadonlyArray<Item>, e
   const wait = state.clock.timeMs - meeting
   return sendItems(state, [all], items, env, (values) => ({ type: "gossip", kind: "list", values, meeting, wait }))
 }
-
-/**
- * Makes a legacy peer send an IBLT of its values, which shows what either side lacks. It answers only a digest that
- * differs from its own, so this one matches no set.
- */
-export const probe = (state: State, peer: NodeId): Output<Sent> =>
-  send(peer, {
-    type: "gossip",
-    kind: "compare",
-    confirmed: { up_to: state.clock.timeMs, count: state.store.digest.count, sum: -1 }
-  })

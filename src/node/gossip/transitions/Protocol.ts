@@ -13,7 +13,8 @@ import type { SettingsShape } from "../Settings.ts"
 import { andThen, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
 import * as Delivery from "./Delivery.ts"
-import * as Fanout from "./Fanout.ts"
+import * as Forwarding from "./Forwarding.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Meetings from "./Meetings.ts"
 import * as Publish from "./Publish.ts"
 import * as Pull from "./Pull.ts"
@@ -27,7 +28,7 @@ export { advanceClock } from "./Meetings.ts"
 /** A client's write: its items are stored and spread. */
 export const write = (state: State, values: ReadonlyArray<Value>, env: Env): Step =>
   publishAddress(state) === undefined
-    ? Fanout.originate(state, values, undefined, env)
+    ? Forwarding.originate(state, values, undefined, env)
     : [Publish.enqueue(state, values, env), []]
 
 /**
@@ -41,7 +42,7 @@ export const derive = (state: State, values: ReadonlyArray<Value>, env: Env): St
 
 const onGossip = (state: State, message: Gossip, peer: NodeId, env: Env): Step =>
   matchGossip(message, {
-    forward: ({ until, values }) => Fanout.relay(state, values, peer, env, until),
+    forward: ({ until, values }) => Forwarding.relay(state, values, peer, env, until),
     arrival: (arrival) => Meetings.onArrival(state, arrival, peer, env),
     list: (list) => Meetings.onList(Delivery.onList(state, list, peer, env), list, peer, env),
     compare: ({ confirmed }) =>
@@ -73,14 +74,14 @@ const inOrder =
     transitions.reduce<Step>((step, next) => andThen(step, (after) => next(after, env)), [state, []])
 
 /** Does all that is due. */
-export const onTick = inOrder(Meetings.onTick, AntiEntropy.onTick, Sketches.onTick, Pull.onTick, Delivery.onTick)
+export const onTick = inOrder(Meetings.onTick, AntiEntropy.onTick, Legacy.onTick, Pull.onTick, Delivery.onTick)
 
 /** The end of input: what was never sent is sent now. */
 export const onEnd = inOrder(Publish.flush, Meetings.flush)
 
 /** Sends the batches that need not wait any longer. */
 export const flush = (state: State, env: Env): Step =>
-  andThen(env.more === true ? [state, []] : Fanout.flush(state, env), (next) => Publish.flushIfDue(next, env))
+  andThen(env.more === true ? [state, []] : Forwarding.flush(state, env), (next) => Publish.flushIfDue(next, env))
 
 /** Takes a transition at the time of `env`, and then flushes. */
 export const step = (before: State, env: Env, transition: (state: State) => Step): Step => {
@@ -119,7 +120,7 @@ export const dueMs = (state: State, awakeMs: number): number => {
   const { leadMs, timeMs } = state.clock
   if (state.unforwarded.length > 0) return timeMs - leadMs
   const byMeetingClock = Math.min(Meetings.dueMs(state), AntiEntropy.dueMs(state, awakeMs + leadMs))
-  const own = Math.min(Publish.dueMs(state), Sketches.dueMs(state), Pull.dueMs(state), Delivery.dueMs(state))
+  const own = Math.min(Publish.dueMs(state), Legacy.dueMs(state), Pull.dueMs(state), Delivery.dueMs(state))
   return Math.ceil(Math.min(byMeetingClock - leadMs, Math.max(own, timeMs - leadMs)))
 }
 

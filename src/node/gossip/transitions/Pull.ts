@@ -38,6 +38,7 @@ import {
 } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Ingest from "./Ingest.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
@@ -119,10 +120,9 @@ const sendRequest = (state: State, pull: Pull, env: Env): Step => {
   // A joiner's pages are full, and each retry would be a further copy.
   const timeoutMs = Math.max(state.pulls.timeoutMs, state.pulls.catchUp === undefined ? 0 : initialTimeoutMs)
   const next = updatePulls(state, { active: { ...pull, deadlineMs: env.now + timeoutMs * 2 ** pull.timeouts } })
-  if (Outbound.isLegacy(state, peer)) return [next, [Outbound.probe(state, peer)]]
   const recheck = pages === 0 && upToMs !== undefined ? { up_to: upToMs } : {}
   const request = Pages.request(state.store, buckets, boundsOf(state))
-  return [next, [send(peer, { type: "gossip_pull", id, buckets: request, ...recheck })]]
+  return [next, [Legacy.sendOrProbe(state, peer, { type: "gossip_pull", id, buckets: request, ...recheck })]]
 }
 
 const requestPage = (
@@ -221,7 +221,7 @@ const complete = (before: State, pull: Pull, differs: boolean, env: Env): Step =
 /** A peer's IBLT shows that this node lacks nothing. That completes a pull from a legacy peer. */
 export const onNothingMissing = (state: State, peer: NodeId, env: Env): Step => {
   const { active } = state.pulls
-  return active?.peer === peer && Outbound.isLegacy(state, peer) ? complete(state, active, false, env) : [state, []]
+  return active?.peer === peer && !Legacy.isModern(state, peer) ? complete(state, active, false, env) : [state, []]
 }
 
 /**

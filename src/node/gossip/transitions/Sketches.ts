@@ -12,25 +12,15 @@ import * as Backoff from "../data/Backoff.ts"
 import * as Batches from "../data/Batches.ts"
 import * as Digest from "../data/Digest.ts"
 import { unpack } from "../data/Packed.ts"
-import * as Pages from "../data/Pages.ts"
 import * as Reconciliation from "../data/Reconciliation.ts"
 import type { Item } from "../data/Replica.ts"
 import * as Wait from "../data/Wait.ts"
 import { type GossipRepair, type GossipSketch, send, type Sent } from "../Messages.ts"
-import {
-  andThen,
-  boundsOf,
-  countSent,
-  type Group,
-  inFlight,
-  type State,
-  type Step,
-  update,
-  updateRepair
-} from "../State.ts"
+import { andThen, boundsOf, countSent, type Group, inFlight, type State, type Step, updateRepair } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
-import * as Fanout from "./Fanout.ts"
+import * as Forwarding from "./Forwarding.ts"
 import * as Ingest from "./Ingest.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
@@ -40,9 +30,6 @@ const maxValuesPerStep = 10_000
 
 /** The largest IBLT decodes a difference of about this size. */
 const maxDecodable = 1000
-
-/** The time between two pages of a push: 6 MB a second, which a legacy peer keeps up with. */
-const pushIntervalMs = 20
 
 /** A peer's answer is expected within this many waits of a host. */
 const waitsPerAnswer = 2.5
@@ -90,33 +77,7 @@ const repairPeer = (
     ...batches.map((batch, index) => sendRepair(peer, batch, index === batches.length - 1 ? (shared ?? []) : [])),
     ...wants.slice(shared === undefined ? 0 : 1).map((batch) => sendRepair(peer, [], batch))
   ]
-  const pushes = isPaged ? [...state.pushes, { peer, hashes, sent: 0, dueMs: env.now }] : state.pushes
-  return [countSent(update(state, { pushes }), batches.length), outputs]
-}
-
-/** When the next page of a push is due, in ms of `Env.now`. */
-export const dueMs = ({ pushes }: State): number => pushes[0]?.dueMs ?? Infinity
-
-/** Pushes a page. Pushes take turns. */
-export const onTick = (state: State, env: Env): Step => {
-  const [push, ...others] = state.pushes
-  if (push === undefined || push.dueMs > env.now) return [state, []]
-  const bounds = Pages.boundsOf(boundsOf(state))
-  const values: Array<Value> = []
-  let { sent } = push
-  for (let bytes = 0; sent < push.hashes.length && bytes < bounds.message_bytes; sent++) {
-    for (const value of state.store.select(push.hashes.slice(sent, sent + 1)).map(unpack)) {
-      bytes += Batches.bytesOf(value)
-      values.push(value)
-    }
-  }
-  const batches = Batches.chunk(values, boundsOf(state))
-  const rest = sent < push.hashes.length ? [...others, { ...push, sent }] : others
-  const pushes = rest.map((other) => ({ ...other, dueMs: env.now + pushIntervalMs }))
-  return [
-    countSent(update(state, { pushes }), batches.length),
-    batches.map((batch) => sendRepair(push.peer, batch, []))
-  ]
+  return [countSent(isPaged ? Legacy.beginPush(state, peer, hashes, env) : state, batches.length), outputs]
 }
 
 const liveGroups = (state: State): ReadonlyArray<Group> =>
@@ -161,7 +122,7 @@ const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeI
 /** `gossip_sketch`: the peer is sent what it lacks and asked for the rest, or it gets summaries that show more. */
 export const onSketch = (received: State, summary: typeof GossipSketch.Type, peer: NodeId, env: Env): Step => {
   const { confirmed, pulls = false } = summary
-  const isUnderWay = Pull.isTransferring(received) || received.pushes.some((push) => push.peer === peer)
+  const isUnderWay = Pull.isTransferring(received) || Legacy.isPushingTo(received, peer)
   if (isUnderWay && isComplete(summary)) return [received, []]
   const side = sideOf(received)
   const [ours, theirs] = [Reconciliation.sizeOf(side), Reconciliation.hashCount(summary)]
@@ -226,7 +187,7 @@ export const onRepair = (before: State, { messages, want }: typeof GossipRepair.
   const sendWanted = (state: State): Step => repairGroup(state, peer, want, [], env)
   const isCatchingUp = before.pulls.catchUp !== undefined
   if (!isCatchingUp && !Schedule.meets(before, env))
-    return andThen(Fanout.relay(before, messages, peer, env), sendWanted)
+    return andThen(Forwarding.relay(before, messages, peer, env), sendWanted)
   const group = groupOf(before, peer)
   const [state, merged, newlyConfirmed = []] =
     isCatchingUp || group !== undefined || peer === before.repair.host

@@ -1,50 +1,63 @@
 /**
- * Gossip fanout, the exercise: a value that is new to a node goes to K random peers, who do the same. See {@link gossip}.
- *
- * Fanout alone may miss nodes: meetings and anti-entropy reach those.
+ * Runs gossip fanout (../Fanout.ts) among the rest of the protocol. It decides how far values are forwarded, records them for meetings
+ * and acknowledgements, and lets values that arrive together share their messages.
  */
 import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
+import { maxPeerHeapBytes } from "../Admission.ts"
 import * as MeetingClock from "../data/MeetingClock.ts"
+import * as Fanout from "../Fanout.ts"
 import { andThen, type State, type Step, type Unforwarded, update } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
-/** Values, and where they come from. */
-export interface Rumor {
-  readonly values: ReadonlyArray<Value>
-  /** The peer that has sent them; undefined for a client. */
-  readonly sender: NodeId | undefined
-  /** When forwarding ends, in ms of the meeting clock. */
+/** Times in ms of the meeting clock. */
+interface Timing {
+  /** When forwarding ends. */
   readonly untilMs: number
   /** The values are not brought to a meeting that begins before this time. */
   readonly notBeforeMs: number
 }
 
-/** New? Store it, and forward it to K random peers other than the sender. */
-export const gossip = (before: State, { notBeforeMs, sender, untilMs, values }: Rumor, env: Env): Step => {
-  const [stored, merged] = Ingest.merge(before, values, sender === undefined ? "client" : "peer")
+const spread = (before: State, rumor: Fanout.Rumor, { notBeforeMs, untilMs }: Timing, env: Env): Step => {
+  const { sender } = rumor
+  const isOver = untilMs <= before.clock.timeMs
+  const last = before.unforwarded.at(-1)
+  // A batch that waits for the rest of its input chunk has its peers already.
+  const batch = isOver || last?.sender !== sender ? undefined : last
+  const maxHeapBytes = sender === undefined ? Infinity : maxPeerHeapBytes(before)
+  const fanout = isOver || batch !== undefined ? 0 : fanoutOf(before, env)
+  const node = { store: before.store, selection: before.selection, maxHeapBytes }
+  const { merged, selection, sendTo } = Fanout.gossip(node, rumor, fanout, env)
+
+  const stored = Ingest.accept(selection === before.selection ? before : update(before, { selection }), merged)
   const duplicates = sender === undefined ? [] : Ingest.countDuplicates(merged)
   if (merged.fresh.length === 0) return [stored, duplicates]
-
   const tracked = sender === undefined ? Delivery.track(stored, merged.fresh, env) : stored
   const state = Ingest.markUnconfirmed(tracked, merged.fresh, notBeforeMs, env)
-  if (untilMs <= state.clock.timeMs || fanoutOf(state, env) === 0) return [state, duplicates]
+  if (batch === undefined && sendTo.length === 0) return [state, duplicates]
 
-  const batch = { items: Chunk.fromIterable(merged.fresh), sender, untilMs }
-  // Values that arrive together share their messages.
-  if (env.more === true || state.unforwarded.length > 0) return [enqueue(state, batch), duplicates]
-  return andThen(forward(state, batch, env), (next) => [next, duplicates])
+  const next = { items: Chunk.fromIterable(merged.fresh), sender, sendTo, untilMs }
+  if (batch !== undefined)
+    return [update(state, { unforwarded: state.unforwarded.toSpliced(-1, 1, join(batch, next)) }), duplicates]
+  if (env.more === true || last !== undefined)
+    return [update(state, { unforwarded: [...state.unforwarded, next] }), duplicates]
+  return andThen(forward(state, next, env), (after) => [after, duplicates])
 }
 
-const forward = (state: State, { items, sender, untilMs }: Unforwarded, env: Env): Step => {
-  const [peers, selection] = state.selection.take(fanoutOf(state, env), sender, env)
+const join = (batch: Unforwarded, { items, untilMs }: Unforwarded): Unforwarded => ({
+  ...batch,
+  items: Chunk.appendAll(batch.items, items),
+  untilMs: Math.max(batch.untilMs, untilMs)
+})
+
+const forward = (state: State, { items, sendTo, untilMs }: Unforwarded, env: Env): Step => {
   const until = untilMs <= MeetingClock.horizonMs ? { until: untilMs } : {}
-  return Outbound.sendItems(update(state, { selection }), peers, Chunk.toReadonlyArray(items), env, (values) => ({
+  return Outbound.sendItems(state, sendTo, Chunk.toReadonlyArray(items), env, (values) => ({
     type: "gossip",
     kind: "forward",
     values,
@@ -61,17 +74,6 @@ const fanoutOf = (state: State, env: Env): number => {
   if (env.nodes.length === 1) return 0
   if (selection.hosts === undefined) return env.nodes.length
   return Schedule.meets(state, env) ? settings.fanout : Math.max(1, settings.fanout)
-}
-
-const enqueue = (state: State, batch: Unforwarded): State => {
-  const { unforwarded } = state
-  const last = unforwarded.at(-1)
-  if (last === undefined || last.sender !== batch.sender) return update(state, { unforwarded: [...unforwarded, batch] })
-  const items = Chunk.appendAll(last.items, batch.items)
-  const untilMs = Math.max(last.untilMs, batch.untilMs)
-  return update(state, {
-    unforwarded: unforwarded.with(unforwarded.length - 1, { items, sender: batch.sender, untilMs })
-  })
 }
 
 /** Forwards the batches that were held back until the end of their input chunk. */
@@ -94,7 +96,7 @@ const mayEnd = (state: State, env: Env): boolean => Schedule.meets(state, env) &
 export const originate = (state: State, values: ReadonlyArray<Value>, sender: NodeId | undefined, env: Env): Step => {
   const isReliable = mayEnd(state, env) && state.meetings.waitMs !== undefined && state.settings.attendance >= 1
   const untilMs = isReliable ? Schedule.nextMeetingMs(state, state.clock.timeMs) : Infinity
-  return gossip(state, { values, sender, untilMs, notBeforeMs: -Infinity }, env)
+  return spread(state, { values, sender }, { untilMs, notBeforeMs: -Infinity }, env)
 }
 
 /**
@@ -106,5 +108,5 @@ export const relay = (state: State, values: ReadonlyArray<Value>, sender: NodeId
     state.settings.fanout > 0 && Schedule.meets(state, env)
       ? Schedule.listDeadlineMs(state, Schedule.nextMeetingMs(state, state.clock.timeMs))
       : -Infinity
-  return gossip(state, { values, sender, untilMs: mayEnd(state, env) ? until : Infinity, notBeforeMs }, env)
+  return spread(state, { values, sender }, { untilMs: mayEnd(state, env) ? until : Infinity, notBeforeMs }, env)
 }

@@ -1,0 +1,96 @@
+/**
+ * All that the protocol does for peers before 0.3.0. Such a peer neither pulls nor acknowledges, and does not say whether it has caught up.
+ *
+ * It is repaired by IBLTs instead, a large difference is pushed to it, and its lists and IBLTs stand for acknowledgements. Each function
+ * here leaves the other peers' case as it is.
+ */
+import type { NodeId } from "../../protocol/Message.ts"
+import type { Value } from "../../protocol/Value.ts"
+import type { Env } from "../../runtime/Component.ts"
+import type { Output } from "../../runtime/Output.ts"
+import * as Batches from "../data/Batches.ts"
+import * as Digest from "../data/Digest.ts"
+import { unpack } from "../data/Packed.ts"
+import * as Pages from "../data/Pages.ts"
+import { type Arrival, type GossipOffer, type GossipPull, type List, send, type Sent } from "../Messages.ts"
+import { boundsOf, countSent, initialTimeoutMs, type State, type Step, update } from "../State.ts"
+
+/** Whether a peer pulls and acknowledges. */
+export const isModern = ({ link }: State, peer: NodeId): boolean => link?.legacyPeers.has(peer) !== true
+
+const hasLegacyPeers = ({ link }: State): boolean => (link?.legacyPeers.size ?? 0) > 0
+
+/** The peers that pull and acknowledge; all if none does. */
+export const preferModern = (state: State, peers: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => {
+  const modern = hasLegacyPeers(state) ? peers.filter((peer) => isModern(state, peer)) : peers
+  return modern.length > 0 ? modern : peers
+}
+
+/**
+ * Sends a request to pull, or an offer. A legacy peer is made to send an IBLT instead, which shows what either side lacks. It answers only
+ * a digest that differs from its own, so this one matches no set.
+ */
+export const sendOrProbe = (
+  state: State,
+  peer: NodeId,
+  body: typeof GossipOffer.Type | typeof GossipPull.Type
+): Output<Sent> => {
+  if (isModern(state, peer)) return send(peer, body)
+  const confirmed = { up_to: state.clock.timeMs, count: state.store.digest.count, sum: -1 }
+  return send(peer, { type: "gossip", kind: "compare", confirmed })
+}
+
+/** The least time between two offers to a peer, each of which costs a legacy one an IBLT. */
+export const minOfferIntervalMs = (state: State, peer: NodeId): number => (isModern(state, peer) ? 0 : initialTimeoutMs)
+
+/** Makes the retransmission for a legacy peer, which hosts a meeting for any arrival and answers with a list. Undefined for others. */
+export const retransmission = (state: State, peer: NodeId): ((values: ReadonlyArray<Value>) => Arrival) | undefined =>
+  isModern(state, peer)
+    ? undefined
+    : (values) => ({ type: "gossip", kind: "arrival", values, meeting: state.clock.timeMs })
+
+/** The hashes of the values that a host acknowledges by listing them. */
+export const acknowledgedBy = (state: State, { values }: List, host: NodeId): ReadonlyArray<number> =>
+  isModern(state, host) ? [] : values.map(Digest.hash)
+
+/** Whether this node must not send its digest: every legacy peer would push all that a joiner lacks. */
+export const forbidsComparison = (state: State): boolean => state.pulls.catchUp !== undefined && hasLegacyPeers(state)
+
+/** Whether a legacy peer has caught up, as an equal digest or a pull has shown. */
+export const hasCaughtUpPeer = (state: State): boolean =>
+  hasLegacyPeers(state) && state.pulls.verifiedMs >= (state.delivery.hasPeersSinceMs ?? -Infinity)
+
+/** The time between two pages of a push: 6 MB a second, which a legacy peer keeps up with. */
+const pushIntervalMs = 20
+
+/** Begins to push the values with these hashes, a page at a time. */
+export const beginPush = (state: State, peer: NodeId, hashes: ReadonlyArray<number>, env: Env): State =>
+  update(state, { pushes: [...state.pushes, { peer, hashes, sent: 0, dueMs: env.now }] })
+
+/** Whether a push to a peer is under way. */
+export const isPushingTo = ({ pushes }: State, peer: NodeId): boolean => pushes.some((push) => push.peer === peer)
+
+/** When the next page of a push is due, in ms of `Env.now`. */
+export const dueMs = ({ pushes }: State): number => pushes[0]?.dueMs ?? Infinity
+
+/** Pushes a page. Pushes take turns. */
+export const onTick = (state: State, env: Env): Step => {
+  const [push, ...others] = state.pushes
+  if (push === undefined || push.dueMs > env.now) return [state, []]
+  const bounds = Pages.boundsOf(boundsOf(state))
+  const values: Array<Value> = []
+  let { sent } = push
+  for (let bytes = 0; sent < push.hashes.length && bytes < bounds.message_bytes; sent++) {
+    for (const value of state.store.select(push.hashes.slice(sent, sent + 1)).map(unpack)) {
+      bytes += Batches.bytesOf(value)
+      values.push(value)
+    }
+  }
+  const batches = Batches.chunk(values, boundsOf(state))
+  const rest = sent < push.hashes.length ? [...others, { ...push, sent }] : others
+  const pushes = rest.map((other) => ({ ...other, dueMs: env.now + pushIntervalMs }))
+  return [
+    countSent(update(state, { pushes }), batches.length),
+    batches.map((batch) => send(push.peer, { type: "gossip_repair", messages: batch, want: [] }))
+  ]
+}
