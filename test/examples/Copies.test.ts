@@ -9,5 +9,5 @@ const source = "src/harness/programs/examples"
 
 it.each(readdirSync(`${root}/${source}`))("docs/examples/%s is the node that simulate runs", (file) => {
   const read = (folder: string) => readFileSync(`${root}/${folder}/${file}`, "utf8")
-  assert.strictEqual(read("docs/examples"), read(source), `edit ${source}/${file}, and copy it to docs/examples`)
+  assert.strictEqual(read("docs/examples"), read(source), `edit ${source}/${file}, and run npm run tables`)
 })

@@ -80,7 +80,7 @@ export const descriptions = describe({
     values: { default: 1, fast: 1, frugal: 1 }
   },
   rounds: {
-    meaning: "R: how many meetings a node brings an unconfirmed value to, before it leaves it to anti-entropy",
+    meaning: "R: how many meetings a node brings an unlisted value to, before it leaves it to anti-entropy",
     range: Range.integer(1, 1000),
     variable: "MAELSTROM_GOSSIP_ROUNDS",
     values: { default: 10, fast: 10, frugal: 10 }

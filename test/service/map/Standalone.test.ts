@@ -140,7 +140,11 @@ describe("the map with promises", () => {
   it("a node with a folder starts again with its keys and their countdowns, and without what was removed or announced", async () => {
     const data = mkdtempSync(`${tmpdir()}/map-`)
     const [before] = await withNode({ data }, async ({ map }) => {
-      await Promise.all([map.put("persistence", 1, { ttl: "1 hour" }), map.put("removed", 2), map.announce("announced", 3)])
+      await Promise.all([
+        map.put("persistence", 1, { ttl: "1 hour" }),
+        map.put("removed", 2),
+        map.announce("announced", 3)
+      ])
       await map.remove("removed")
       return map.entries("persistence")
     })

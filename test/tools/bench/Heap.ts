@@ -39,7 +39,7 @@ const inSet = () => {
 export const figure: Figure<never> = {
   name: "heap for 1,000,000 integers",
   unit: "MiB",
-  limit: 3,
+  limit: 2,
   runs: 5,
   ours: grown(inStore),
   baseline: grown(inSet)

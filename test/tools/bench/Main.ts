@@ -44,7 +44,7 @@ const main = Effect.gen(function* () {
     Figure.measure({
       name: "200,000 broadcasts, whole process",
       unit: "ms",
-      limit: 3,
+      limit: 1.75,
       runs: 21,
       ours: Children.runToExit(node, path),
       baseline: Children.runToExit(bare, path)
@@ -52,7 +52,7 @@ const main = Effect.gen(function* () {
     Figure.measure({
       name: "start to init_ok",
       unit: "ms",
-      limit: 3.75,
+      limit: 3,
       runs: 21,
       ours: Children.untilAnswer(node, init),
       baseline: Children.untilExit(idle, init)

@@ -1,5 +1,5 @@
 /**
- * Writes the tables of flags in the documentation.
+ * Writes what the documentation takes from the code: the tables of flags, and the examples that `simulate` runs.
  */
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
@@ -12,6 +12,7 @@ const main = Effect.gen(function* () {
   for (const document of Tables.documents) {
     yield* fs.writeFileString(document, Tables.update(yield* fs.readFileString(document)))
   }
+  yield* fs.copy("src/harness/programs/examples", "docs/examples", { overwrite: true })
 })
 
 main.pipe(Effect.provide(NodeServices.layer), NodeRuntime.runMain)

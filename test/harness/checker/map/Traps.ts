@@ -49,15 +49,17 @@ const declareGone = (table: Table, ranges: ReadonlyArray<DotRange>): Table =>
 
 /** A restarted process goes on with the writer id and the counter in its journal. */
 export const resumedWriter: Trap = () => (map) => {
-  const kept = map.kept as Component.Kept<State>
+  const persistence = map.persistence as Component.Persistence<State>
   return {
     ...map,
-    kept: {
-      ...kept,
+    persistence: {
+      ...persistence,
       added: (before, after) =>
-        kept.added(before, after).map((record) => ({ ...record, dot: after.nextDot ? { ...after.nextDot } : null })),
+        persistence
+          .added(before, after)
+          .map((record) => ({ ...record, dot: after.nextDot ? { ...after.nextDot } : null })),
       restore: (state, record) => ({
-        ...kept.restore(state, record),
+        ...persistence.restore(state, record),
         nextDot: (record["dot"] as unknown as Dot | null) ?? undefined
       })
     }
@@ -159,8 +161,11 @@ export const lastWriteWins = afterStep((table) => {
 
 /** The journal has the whole time to live of each version, and no uptime. */
 export const renewedCountdowns: Trap = () => (map) => {
-  const kept = map.kept as Component.Kept<State>
-  return { ...map, kept: { ...kept, restore: (state, record) => kept.restore(state, { ...record, uptime: 0 }) } }
+  const persistence = map.persistence as Component.Persistence<State>
+  return {
+    ...map,
+    persistence: { ...persistence, restore: (state, record) => persistence.restore(state, { ...record, uptime: 0 }) }
+  }
 }
 
 /** A node that has missed an announcement does not ask for it. */

@@ -29,7 +29,7 @@ const timeStepMs = (map: LoneMap, input: Input<Request>): number =>
   timeCpuMs(() => {
     const before = map.state
     map.step(input)
-    JSON.stringify(map.component.kept?.added(before, map.state))
+    JSON.stringify(map.component.persistence?.added(before, map.state))
   })
 
 export const expiry: Scenario = {

@@ -24,9 +24,9 @@ const allowanceBytes = 1e6
 const measure = Effect.fnUntraced(function* (count: number, rounds: number, path: string) {
   const journal = yield* Journal
   const map = new LoneMap("overwrites")
-  const { kept, name: set } = map.component
-  const { liveBytes, snapshot } = kept ?? {}
-  if (!kept || !liveBytes || !snapshot) return yield* new RunFailed({ message: "the map has no snapshot" })
+  const { persistence, name: set } = map.component
+  const { liveBytes, snapshot } = persistence ?? {}
+  if (!persistence || !liveBytes || !snapshot) return yield* new RunFailed({ message: "the map has no snapshot" })
   yield* journal.open("n0", undefined, () => undefined)
   journal.enableCompaction?.([{ set, liveBytes: () => liveBytes(map.state), snapshot: () => snapshot(map.state) }])
 
@@ -36,7 +36,7 @@ const measure = Effect.fnUntraced(function* (count: number, rounds: number, path
       const before = map.state
       for (const index of indices) put(map, index, round)
       advance(map, commit.ms)
-      journal.note(kept.added(before, map.state).map((record) => ({ ...record, set })))
+      journal.note(persistence.added(before, map.state).map((record) => ({ ...record, set })))
       yield* journal.synced
       peakBytes = Math.max(peakBytes, statSync(path).size)
     }
