@@ -8,7 +8,7 @@ import * as Option from "effect/Option"
 import type { PlatformError } from "effect/PlatformError"
 import * as Scope from "effect/Scope"
 import { FileChanged, type IoError } from "./JournalError.ts"
-import * as Modes from "./Modes.ts"
+import * as Folders from "./Folders.ts"
 
 /** The identity and size of the file at a path. */
 export interface Stat {
@@ -53,7 +53,7 @@ const changed = (message: string) => Effect.fail(new FileChanged({ message }))
 export const open = Effect.fnUntraced(function* (path: string, fastPath: FastPath | undefined) {
   const fs = yield* FileSystem.FileSystem
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const handle = yield* Scope.provide(fs.open(path, { flag: "a+", mode: Modes.file }), scope)
+  const handle = yield* Scope.provide(fs.open(path, { flag: "a+", mode: Folders.fileMode }), scope)
   const { append, stat, sync }: Syscalls = fastPath?.(handle) ?? {
     append: (bytes) => handle.writeAll(bytes),
     sync: handle.sync,

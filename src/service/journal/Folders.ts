@@ -1,11 +1,17 @@
 /**
- * Folders whose entries survive a power cut.
+ * A journal's folder: it is for its owner alone, and its entries survive a power cut.
  */
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
 import { errnoOf } from "./JournalError.ts"
+
+/** The mode of a journal's folder. */
+export const folderMode = 0o700
+
+/** The mode of the files in it. */
+export const fileMode = 0o600
 
 /** Some systems cannot fsync a folder, and refuse in various ways. Only these errors mean that the disk has failed. */
 const diskErrors = new Set<unknown>(["EIO", "ENOSPC", "EDQUOT", "EMFILE", "ENFILE"])

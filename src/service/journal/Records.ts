@@ -51,8 +51,8 @@ export const frame = (texts: ReadonlyArray<string>): Uint8Array => {
 }
 
 /** The lines of these records. */
-export const encode = (entries: ReadonlyArray<Entry>): Uint8Array =>
-  frame(entries.map((entry) => JSON.stringify(entry)))
+export const encode = (records: ReadonlyArray<Entry>): Uint8Array =>
+  frame(records.map((record) => JSON.stringify(record)))
 
 /** The first line. */
 export const header: Uint8Array = frame([JSON.stringify({ journal: format, version })])

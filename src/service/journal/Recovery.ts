@@ -9,8 +9,7 @@ import type { Entry } from "../../node/runtime/Journal.ts"
 import { UnknownKind } from "../../node/runtime/UnknownKind.ts"
 import * as AppendFile from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
-import { type JournalError, refusal } from "./JournalError.ts"
-import * as Modes from "./Modes.ts"
+import { type JournalError, reasonOf, refusal } from "./JournalError.ts"
 import * as Reader from "./Reader.ts"
 import * as Records from "./Records.ts"
 import * as TornWrite from "./TornWrite.ts"
@@ -51,7 +50,7 @@ const create = Effect.fnUntraced(function* ({ draftPath, folder, path }: Target)
   const fs = yield* FileSystem.FileSystem
   // Even folders that this process has not made: their maker may have been killed before it synced them.
   yield* Folders.syncAncestors(folder)
-  const file = yield* fs.open(draftPath, { flag: "w", mode: Modes.file })
+  const file = yield* fs.open(draftPath, { flag: "w", mode: Folders.fileMode })
   yield* file.writeAll(Uint8Array.of(...Records.header, ...Records.marker))
   yield* file.sync
   yield* fs.rename(draftPath, path)
@@ -99,7 +98,7 @@ const cutOff = Effect.fnUntraced(function* (file: AppendFile.AppendFile, { folde
   while (yield* fs.exists(`${path}.torn.${number}`)) number++
   const copyPath = `${path}.torn.${number}`
   const size = file.size()
-  const copy = yield* fs.open(copyPath, { flag: "wx", mode: Modes.file })
+  const copy = yield* fs.open(copyPath, { flag: "wx", mode: Folders.fileMode })
   yield* Reader.copy(file.handle, from, size, (bytes) => copy.writeAll(bytes)).pipe(
     Effect.andThen(copy.sync),
     Effect.tapError(() => Effect.ignore(fs.remove(copyPath)))
@@ -115,7 +114,7 @@ const cutOff = Effect.fnUntraced(function* (file: AppendFile.AppendFile, { folde
 const replay = Effect.fnUntraced(function* (
   file: AppendFile.AppendFile,
   target: Target,
-  apply: (entry: Entry, bytes: number) => void
+  apply: (record: Entry, bytes: number) => void
 ) {
   const { cluster, folder, path } = target
   const metadata: Metadata = { cluster: undefined, bootId: undefined, markedBytes: 0 }
@@ -131,38 +130,38 @@ const replay = Effect.fnUntraced(function* (
         "start the program that wrote it, or restore a backup"
     )
 
-  const applyMetadata = (entry: Entry, offset: number): JournalError | undefined => {
-    const { boot, kind, name } = entry
+  const applyMetadata = (record: Entry, offset: number): JournalError | undefined => {
+    const { boot, kind, name } = record
     if (kind === "checkpoint" && Predicate.isString(boot)) metadata.bootId = boot
     else if (kind === "cluster" && Predicate.isString(name)) metadata.cluster = name
     else if (kind === "checkpoint" || kind === "cluster")
-      return failed(entry, offset, "a field is missing or no string")
-    else return unknown(entry)
+      return failed(record, offset, "a field is missing or no string")
+    else return unknown(record)
     if (cluster === undefined || (metadata.cluster ?? cluster) === cluster) return undefined
     const clusters = `the cluster ${JSON.stringify(metadata.cluster)}, not to ${JSON.stringify(cluster)}`
     return refusal(`${folder} belongs to ${clusters}: join that cluster, or use another folder`)
   }
 
-  const applyRecord = (entry: Entry, offset: number, bytes: number): JournalError | undefined => {
-    if (entry.set === Records.metadataSet) return applyMetadata(entry, offset)
+  const applyRecord = (record: Entry, offset: number, bytes: number): JournalError | undefined => {
+    if (record.set === Records.metadataSet) return applyMetadata(record, offset)
     try {
-      return void apply(entry, bytes)
+      return void apply(record, bytes)
     } catch (error) {
       return error instanceof UnknownKind
-        ? unknown(entry)
-        : failed(entry, offset, String(error).replaceAll(/\s+/g, " "))
+        ? unknown(record)
+        : failed(record, offset, String(error).replaceAll(/\s+/g, " "))
     }
   }
 
   const repair = Effect.fnUntraced(function* (line: Reader.Line) {
     yield* requireTorn(file, target, metadata, line.offset)
     const salvaged = TornWrite.salvage(line) ?? new Uint8Array()
-    const entry = Records.decode(salvaged)
-    const error = entry && applyRecord(entry, line.offset, salvaged.length + 1)
+    const record = Records.decode(salvaged)
+    const error = record && applyRecord(record, line.offset, salvaged.length + 1)
     if (error !== undefined) return yield* error
-    const end = line.offset + (entry === undefined ? 0 : salvaged.length)
+    const end = line.offset + (record === undefined ? 0 : salvaged.length)
     if (end < file.size()) yield* cutOff(file, target, end)
-    if (entry !== undefined) yield* file.append(Uint8Array.of(Records.lineFeed))
+    if (record !== undefined) yield* file.append(Uint8Array.of(Records.lineFeed))
   })
 
   for (let offset = yield* readHeader(file, path); offset < file.size();) {
@@ -172,24 +171,34 @@ const replay = Effect.fnUntraced(function* (
         metadata.markedBytes = offset
         continue
       }
-      const entry = line.isComplete ? Records.decode(line.bytes) : undefined
-      if (entry === undefined) return yield* Effect.as(repair(line), metadata)
-      const error = applyRecord(entry, line.offset, line.end - line.offset)
+      const record = line.isComplete ? Records.decode(line.bytes) : undefined
+      if (record === undefined) return yield* Effect.as(repair(line), metadata)
+      const error = applyRecord(record, line.offset, line.end - line.offset)
       if (error !== undefined) return yield* error
     }
   }
   return metadata
 })
 
+/** Sets the mode of a path that is open to others. Only its owner may, so a failure is a warning: the journal works all the same. */
+const restrictMode = Effect.fnUntraced(
+  function* (path: string, mode: number) {
+    const fs = yield* FileSystem.FileSystem
+    if (((yield* fs.stat(path)).mode & 0o077) !== 0) yield* fs.chmod(path, mode)
+  },
+  (effect, path) =>
+    Effect.catch(effect, (error) => Effect.logWarning(`${path} stays open to other users (${reasonOf(error)})`))
+)
+
 /** Opens the journal in a folder that is locked, until the scope closes. All that was replayed is on disk when it returns. */
-export const open = Effect.fnUntraced(function* (target: Target, apply: (entry: Entry, bytes: number) => void) {
+export const open = Effect.fnUntraced(function* (target: Target, apply: (record: Entry, bytes: number) => void) {
   const { bootId, cluster, draftPath, fastPath, folder, path, syncsEachCommit } = target
   const fs = yield* FileSystem.FileSystem
   if (!(yield* fs.exists(path))) yield* create(target)
   const file = yield* AppendFile.open(path, fastPath)
   const metadata = yield* replay(file, target, apply)
-  yield* Modes.restrict(folder, Modes.folder)
-  yield* Modes.restrict(path, Modes.file)
+  yield* restrictMode(folder, Folders.folderMode)
+  yield* restrictMode(path, Folders.fileMode)
   yield* fs.remove(draftPath, { force: true })
   if (metadata.cluster === undefined && cluster !== undefined) {
     yield* file.append(Records.encode([Records.clusterRecord(cluster)]))

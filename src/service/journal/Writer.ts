@@ -20,11 +20,10 @@ import * as ActiveFile from "./ActiveFile.ts"
 import type { FastPath } from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
 import { type IoError, JournalError, reasonOf, refusal } from "./JournalError.ts"
-import * as Modes from "./Modes.ts"
 import * as Records from "./Records.ts"
 import * as Recovery from "./Recovery.ts"
 import * as Compactor from "./compaction/Compactor.ts"
-import { Usage } from "./compaction/Usage.ts"
+import { Usage } from "./compaction/Policy.ts"
 
 /** What differs between a real machine and a simulated one, besides the `FileSystem`. */
 export interface Platform {
@@ -65,7 +64,7 @@ export const writeTime = Metric.histogram("journal_write_seconds", {
 
 /** The records of one group commit. */
 interface Batch {
-  readonly entries: Array<Journal.Entry>
+  readonly records: Array<Journal.Entry>
   readonly committed: Deferred.Deferred<void>
 }
 
@@ -110,9 +109,9 @@ const start = Effect.fnUntraced(function* (
     // No `yield*` until the plan is made: a step in between would be in the snapshots, but not in this batch.
     const batch = (commitQueue.inFlight = commitQueue.pending)
     commitQueue.pending = undefined
-    const entries = batch?.entries ?? []
-    const bytes = Records.encode(entries)
-    usage.addAll(entries, bytes)
+    const records = batch?.records ?? []
+    const bytes = Records.encode(records)
+    usage.addAll(records, bytes)
     const plan = compactor.plan(commitQueue.sources, bytes.length)
     if (batch !== undefined) {
       yield* active.commit(bytes)
@@ -168,7 +167,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
   const open: Journal.Keeper["open"] = (node, initial, restore) => {
     const folder = `${parent}/${folderNameOf(node)}`
     return Effect.gen(function* () {
-      yield* Folders.make(folder, { mode: Modes.folder })
+      yield* Folders.make(folder, { mode: Folders.folderMode })
       yield* platform.lock(folder)
       if (hasDefaultName) yield* warnIfRenamed(parent, folderNameOf(node))
       const target: Recovery.Target = {
@@ -182,9 +181,9 @@ const make = Effect.fnUntraced(function* (options: Options) {
       }
       let state = initial
       const usage = new Usage()
-      const opened = yield* Recovery.open(target, (entry, bytes) => {
-        state = restore(state, entry)
-        usage.add(entry, bytes)
+      const opened = yield* Recovery.open(target, (record, bytes) => {
+        state = restore(state, record)
+        usage.add(record, bytes)
       })
       yield* start(commitQueue, target, opened, usage, platform.tickMs)
       return state
@@ -199,13 +198,13 @@ const make = Effect.fnUntraced(function* (options: Options) {
 
   const journal: Journal.Keeper = {
     open,
-    note: (entries) => {
-      if (entries.length === 0) return
+    note: (records) => {
+      if (records.length === 0) return
       if (commitQueue.pending === undefined) {
-        commitQueue.pending = { entries: [], committed: Deferred.makeUnsafe() }
+        commitQueue.pending = { records: [], committed: Deferred.makeUnsafe() }
         Queue.offerUnsafe(commitQueue.wakeUp, undefined)
       }
-      for (const entry of entries) commitQueue.pending.entries.push(entry)
+      for (const record of records) commitQueue.pending.records.push(record)
     },
     enableCompaction: (sources) => {
       commitQueue.sources = sources

@@ -30,18 +30,18 @@ const rowsOf = (entries: ReadonlyArray<Journal.Entry>): Map<string, string> => {
 }
 
 /** Opens the journal for a table. `report` makes its `liveBytes` from the true figure. */
-const openTable = Effect.fnUntraced(function* (report = (bytes: number) => bytes, onFact = () => {}) {
+const openTable = Effect.fnUntraced(function* (report = (bytes: number) => bytes, onRecord = () => {}) {
   const rows = rowsOf(yield* open)
   const sizeOf = (key: string) => (rows.has(key) ? key.length + (rows.get(key)?.length ?? 0) + 66 : 0)
   let bytes = [...rows.keys()].reduce((sum, key) => sum + sizeOf(key), 0)
-  function* facts(copy: Rows) {
+  function* records(copy: Rows) {
     for (const [key, value] of copy) {
-      onFact()
+      onRecord()
       yield { kind: "put", at: 0, key, value }
     }
   }
   const journal = yield* Journal.Journal
-  journal.enableCompaction?.([{ set: "table", liveBytes: () => report(bytes), snapshot: () => facts(new Map(rows)) }])
+  journal.enableCompaction?.([{ set: "table", liveBytes: () => report(bytes), snapshot: () => records(new Map(rows)) }])
   return {
     rows,
     liveBytes: () => bytes,
@@ -180,14 +180,14 @@ describe("compaction on a simulated disk", () => {
     (size) => {
       const rows = Array.from({ length: size }, (_, index) => record(`key ${index}`, "value"))
       const machine = new Machine().write(Buffer.concat([Records.header, Records.encode([...rows, ...rows, ...rows])]))
-      let [facts, inSlice, largestSlice] = [0, 0, 0]
-      const onFact = () => {
-        facts++
+      let [records, inSlice, largestSlice] = [0, 0, 0]
+      const onRecord = () => {
+        records++
         if (inSlice++ === 0) machine.time.soon(() => (inSlice = 0))
         largestSlice = Math.max(largestSlice, inSlice)
       }
-      runOn(machine, Effect.andThen(openTable(undefined, onFact), Effect.sleep(500)))
-      assert.strictEqual(facts, size)
+      runOn(machine, Effect.andThen(openTable(undefined, onRecord), Effect.sleep(500)))
+      assert.strictEqual(records, size)
       assert.isBelow(largestSlice, 2500)
     }
   )

@@ -39,7 +39,7 @@ const put = (state: State, key: string, value: string | null): State => ({
   writes: { key, previous: state.writes }
 })
 
-const factOf = (rows: Array<[string, string | null]>) => ({ kind: "put", at: 0, rows })
+const recordOf = (rows: Array<[string, string | null]>) => ({ kind: "put", at: 0, rows })
 
 const kept = {
   added: (before, after) => {
@@ -49,20 +49,23 @@ const kept = {
     }
     // Lets the earlier writes be collected.
     if (after.writes !== undefined) after.writes.previous = undefined
-    return keys.map((key) => factOf([[key, get(after.rows, key)]]))
+    return keys.map((key) => recordOf([[key, get(after.rows, key)]]))
   },
-  restore: (state, fact) =>
-    (fact["rows"] as Array<[string, string | null]>).reduce((before, [key, value]) => apply(before, key, value), state),
+  restore: (state, record) =>
+    (record["rows"] as Array<[string, string | null]>).reduce(
+      (before, [key, value]) => apply(before, key, value),
+      state
+    ),
   without: () => initial,
   liveBytes: ({ bytes }) => bytes,
   *snapshot({ rows }) {
     let chunk: Array<[string, string]> = []
     for (const row of rows) {
       if (chunk.push(row) < 100) continue
-      yield factOf(chunk)
+      yield recordOf(chunk)
       chunk = []
     }
-    yield factOf(chunk)
+    yield recordOf(chunk)
   }
 } satisfies Component.Kept<State>
 

@@ -12,7 +12,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
 import * as Scope from "effect/Scope"
-import type { Fact, SnapshotSource } from "../../../node/runtime/Journal.ts"
+import type { SnapshotSource } from "../../../node/runtime/Journal.ts"
 import type { ActiveFile } from "../ActiveFile.ts"
 import * as AppendFile from "../AppendFile.ts"
 import { type IoError, reasonOf } from "../JournalError.ts"
@@ -21,7 +21,6 @@ import * as Records from "../Records.ts"
 import type { Target } from "../Recovery.ts"
 import * as Policy from "./Policy.ts"
 import * as Rewrite from "./Rewrite.ts"
-import type { Usage } from "./Usage.ts"
 
 /**
  * How often the journal was compacted.
@@ -45,7 +44,7 @@ export interface Plan {
   readonly sizes: Policy.Sizes
   /** See `Policy.basisBytes`. */
   readonly basis: number
-  readonly snapshots: ReadonlyMap<string, Iterable<Fact>>
+  readonly snapshots: ReadonlyMap<string, Rewrite.Snapshot>
   /** The latest time in any record. A replay must reach it, even if that record is dropped. */
   readonly at: number
 }
@@ -64,7 +63,7 @@ export interface Compactor {
 export interface Options {
   readonly active: ActiveFile
   readonly target: Target
-  readonly usage: Usage
+  readonly usage: Policy.Usage
   /** The cluster that the journal belongs to. */
   readonly cluster: string | undefined
   /** Holds the files open. It must close after the compactor's scope. */
@@ -118,7 +117,7 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
     yield* draft.append(metadata)
     yield* Rewrite.copyRecords(file, scannedBytes, new Set([Records.metadataSet, ...snapshots.keys()]), sink)
     const snapshotsBegin = draft.size()
-    for (const [set, facts] of snapshots) yield* Rewrite.writeSnapshot(set, at, facts, sink)
+    for (const [set, records] of snapshots) yield* Rewrite.writeSnapshot(set, at, records, sink)
     calibration = { live: sizes.live, written: draft.size() - snapshotsBegin }
     yield* copyTail((bytes) => sink(bytes, bytes.length))
     yield* draft.sync

@@ -1,6 +1,8 @@
 /**
  * When to compact, and how much may be appended meanwhile, so that a journal stays within twice its live data plus 1 MB.
  */
+import type { Entry, SnapshotSource } from "../../../node/runtime/Journal.ts"
+import { lineFeed } from "../Records.ts"
 
 /** Sizes in bytes. */
 export interface Sizes {
@@ -8,6 +10,41 @@ export interface Sizes {
   readonly retained: number
   /** What the components with a snapshot report as live. */
   readonly live: number
+}
+
+/** Counts every record that is replayed or written, so that the sizes are known without reading the file again. */
+export class Usage {
+  /** Only exact for sets without a snapshot, whose records are never dropped. */
+  readonly #bytesBySet = new Map<string, number>()
+  #latestAt = 0
+
+  /** The latest time in any record. */
+  get latestAt(): number {
+    return this.#latestAt
+  }
+
+  /** Counts a record whose line has this size. */
+  add({ at, set }: Entry, bytes: number): void {
+    this.#bytesBySet.set(set, (this.#bytesBySet.get(set) ?? 0) + bytes)
+    if (at > this.#latestAt) this.#latestAt = at
+  }
+
+  /** Counts records, given their lines. */
+  addAll(records: ReadonlyArray<Entry>, lines: Uint8Array): void {
+    let start = 0
+    for (const record of records) {
+      const end = lines.indexOf(lineFeed, start) + 1
+      this.add(record, end - start)
+      start = end
+    }
+  }
+
+  /** What a compaction with these snapshots would keep. */
+  sizes(sources: ReadonlyArray<SnapshotSource>): Sizes {
+    let retained = 0
+    for (const [name, bytes] of this.#bytesBySet) if (!sources.some(({ set }) => set === name)) retained += bytes
+    return { retained, live: sources.reduce((sum, { liveBytes }) => sum + liveBytes(), 0) }
+  }
 }
 
 /** What the last compaction found: the components reported `live` bytes, and their snapshots took `written`. */

@@ -2,11 +2,14 @@
  * Writes the records of a compacted journal, in slices of one block with the node's other work between them.
  */
 import * as Effect from "effect/Effect"
-import { anew, type Fact } from "../../../node/runtime/Journal.ts"
+import { anew, type SnapshotSource } from "../../../node/runtime/Journal.ts"
 import type { AppendFile } from "../AppendFile.ts"
 import { FileChanged, type IoError } from "../JournalError.ts"
 import * as Reader from "../Reader.ts"
 import * as Records from "../Records.ts"
+
+/** The records that restore the state of one set. */
+export type Snapshot = ReturnType<SnapshotSource["snapshot"]>
 
 /** Takes the output of a slice, and how many bytes the slice has processed. */
 export type Sink = (bytes: Uint8Array, processedBytes: number) => Effect.Effect<void, IoError>
@@ -46,7 +49,7 @@ export const copyRecords = Effect.fnUntraced(function* (
 })
 
 /** Writes the snapshot of a set after an `anew` record of time `at`. */
-export const writeSnapshot = Effect.fnUntraced(function* (set: string, at: number, facts: Iterable<Fact>, sink: Sink) {
+export const writeSnapshot = Effect.fnUntraced(function* (set: string, at: number, records: Snapshot, sink: Sink) {
   let texts = [JSON.stringify({ set, kind: anew, at })]
   let length = 0
   const endSlice = Effect.suspend(() => {
@@ -55,8 +58,8 @@ export const writeSnapshot = Effect.fnUntraced(function* (set: string, at: numbe
     length = 0
     return sink(bytes, bytes.length)
   })
-  for (const fact of facts) {
-    const text = JSON.stringify({ set, ...fact })
+  for (const record of records) {
+    const text = JSON.stringify({ set, ...record })
     texts.push(text)
     length += text.length
     if (length >= Reader.blockBytes) yield* endSlice

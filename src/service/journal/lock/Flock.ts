@@ -10,7 +10,7 @@ import * as FileSystem from "effect/FileSystem"
 import type { PlatformError } from "effect/PlatformError"
 import type * as Scope from "effect/Scope"
 import { idOf } from "../AppendFile.ts"
-import * as Modes from "../Modes.ts"
+import * as Folders from "../Folders.ts"
 import { descriptorOf } from "../NodeSyscalls.ts"
 
 /** `unsupported`: there is no such program, or the file system has no locks. */
@@ -35,7 +35,7 @@ export const tryLock = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Outcome, PlatformError, FileSystem.FileSystem | Scope.Scope> {
   const fs = yield* FileSystem.FileSystem
   for (let attempt = 0; attempt < 3; attempt++) {
-    const file = yield* fs.open(path, { flag: "a", mode: Modes.file })
+    const file = yield* fs.open(path, { flag: "a", mode: Folders.fileMode })
     const fd = descriptorOf(file)
     const outcome = fd === undefined ? "unsupported" : yield* flock(fd)
     if (outcome !== "locked") return outcome

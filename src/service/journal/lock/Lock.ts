@@ -9,7 +9,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import type { PlatformError } from "effect/PlatformError"
 import { type JournalError, refusal } from "../JournalError.ts"
-import * as Modes from "../Modes.ts"
+import * as Folders from "../Folders.ts"
 import * as Flock from "./Flock.ts"
 import * as Holder from "./Holder.ts"
 import * as Socket from "./Socket.ts"
@@ -60,7 +60,7 @@ const acquire: (
       const guard = Holder.parse(stale)?.guard ?? ""
       if (Socket.isName(guard)) yield* Effect.ignore(fs.remove(`${folder}/${guard}`))
     })
-    const create = fs.writeFileString(path, text, { flag: "wx", mode: Modes.file })
+    const create = fs.writeFileString(path, text, { flag: "wx", mode: Folders.fileMode })
     for (let attempt = 0; attempt < maxAttempts; attempt++) {
       yield* Effect.catchReason(create, "PlatformError", "AlreadyExists", () => replace)
       // Read back, because a process that stalls between creating and writing may have been taken for dead.

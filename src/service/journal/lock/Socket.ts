@@ -9,7 +9,7 @@ import { connect, createServer } from "node:net"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { errnoOf } from "../JournalError.ts"
-import * as Modes from "../Modes.ts"
+import * as Folders from "../Folders.ts"
 import { descriptorOf } from "../NodeSyscalls.ts"
 
 /** The result of a liveness probe. */
@@ -46,7 +46,7 @@ export const listen = Effect.fnUntraced(function* (folder: string) {
     server.listen({ path, exclusive: true }, () => resume(Effect.succeed(true)))
   })
   if (!isListening) return undefined
-  yield* Effect.ignore((yield* FileSystem.FileSystem).chmod(path, Modes.file))
+  yield* Effect.ignore((yield* FileSystem.FileSystem).chmod(path, Folders.fileMode))
   return name
 })
 
