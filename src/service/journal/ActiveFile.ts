@@ -1,6 +1,8 @@
 /**
  * The current file of a node's journal. Commits, background fsyncs and the switch to a compacted file are serialized
  * here, so that sync markers are always true.
+ *
+ * A compaction only borrows its room: a write that finds the disk full takes that room back, and is repeated once.
  */
 import type * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
@@ -9,7 +11,7 @@ import * as Result from "effect/Result"
 import * as Semaphore from "effect/Semaphore"
 import type { AppendFile } from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
-import type { IoError } from "./JournalError.ts"
+import { type IoError, isDiskFull } from "./JournalError.ts"
 import * as Records from "./Records.ts"
 import type { Target } from "./Recovery.ts"
 
@@ -26,20 +28,27 @@ export interface ActiveFile {
   readonly flush: Effect.Effect<void>
   /**
    * Blocks commits, lets `catchUp` complete the draft, and renames that to be the journal. If this fails, the journal
-   * is unchanged, and the node may continue.
+   * is unchanged, and the node may continue. The caller closes the file that is left over.
    */
   readonly replace: (draft: AppendFile, catchUp: Effect.Effect<void, IoError>) => Effect.Effect<void, IoError>
+}
+
+/** What an active file needs from its owner. */
+export interface Hooks {
+  readonly onFailure: (cause: Cause.Cause<IoError>) => Effect.Effect<void>
+  /** Is given the error of a full disk. When it is done, no compaction runs or holds any room. */
+  readonly makeRoom: (error: IoError) => Effect.Effect<void>
 }
 
 /** Takes over a journal that was just opened. */
 export const make = Effect.fnUntraced(function* (
   opened: AppendFile,
   { bootId, draftPath, folder, path, syncsEachCommit }: Target,
-  onFailure: (cause: Cause.Cause<IoError>) => Effect.Effect<void>
+  { makeRoom, onFailure }: Hooks
 ) {
   const fs = yield* FileSystem.FileSystem
   const writing = yield* Semaphore.make(1)
-  /** Keeps a file open during its background fsync. */
+  /** Keeps the file from being replaced during its background fsync. It is always taken before `writing`. */
   const flushing = yield* Semaphore.make(1)
   let file = opened
   /** Whether records were committed since the last sync marker. */
@@ -58,24 +67,48 @@ export const make = Effect.fnUntraced(function* (
 
   const exclusively = <A>(operation: Effect.Effect<A, IoError>) => writing.withPermit(orFail(operation))
 
+  /** If the disk is full, makes room, removes what the write has left, and repeats it. */
+  const withRoom = (write: Effect.Effect<void, IoError>, undo: () => Effect.Effect<void, IoError>) =>
+    Effect.catchIf(write, isDiskFull, (error) => makeRoom(error).pipe(Effect.andThen(undo), Effect.andThen(write)))
+
+  const append = (bytes: Uint8Array) =>
+    withRoom(
+      Effect.suspend(() => file.append(bytes)),
+      () => file.truncate(file.size())
+    )
+
+  /**
+   * Some file systems report a full disk only at the fsync. The kernel then forgets the unsynced bytes, so a second fsync would prove
+   * nothing, and they are written again. They are this commit and at most a sync marker, so nothing acknowledged is cut off.
+   */
+  const appendAndSync = (bytes: Uint8Array) => {
+    const syncedSize = file.syncedSize()
+    const unsynced = file.size() > syncedSize ? Records.marker : new Uint8Array()
+    return withRoom(
+      Effect.andThen(
+        Effect.suspend(() => file.append(bytes)),
+        file.sync
+      ),
+      () => Effect.flatMap(file.truncate(syncedSize), () => file.append(unsynced))
+    )
+  }
+
   const commit = Effect.fnUntraced(function* (bytes: Uint8Array) {
-    yield* file.append(bytes)
-    if (syncsEachCommit) yield* file.sync
+    yield* syncsEachCommit ? appendAndSync(bytes) : append(bytes)
     yield* file.verify(path)
     // Before the acknowledgement, so that after a `kill -9` no acknowledged record can be taken for a torn write.
-    if (syncsEachCommit) yield* file.append(Records.marker)
+    if (syncsEachCommit) yield* append(Records.marker)
     else isDirty = true
   })
 
-  const markSynced = Effect.fnUntraced(function* (synced: AppendFile, syncedBytes: number) {
-    if (synced !== file) return
+  const markSynced = Effect.fnUntraced(function* () {
     yield* file.verify(path)
-    isDirty = file.size() > syncedBytes
-    yield* file.append(isDirty ? Records.encode([Records.checkpointRecord(bootId)]) : Records.marker)
+    isDirty = file.size() > file.syncedSize()
+    yield* append(isDirty ? Records.encode([Records.checkpointRecord(bootId)]) : Records.marker)
   })
 
   const flush = Effect.suspend(() =>
-    isDirty ? Effect.andThen(orFail(file.sync), exclusively(markSynced(file, file.size()))) : Effect.void
+    isDirty ? Effect.andThen(orFail(file.sync), exclusively(markSynced())) : Effect.void
   )
 
   /** A crash at any point leaves the old file or the draft as the journal, and each has all that was committed. */
@@ -94,8 +127,10 @@ export const make = Effect.fnUntraced(function* (
     file = draft
     isDirty = false
     // Until then a power cut may bring back the old file, which later commits would be missing from.
-    yield* Effect.provideService(Folders.sync(folder), FileSystem.FileSystem, fs)
-    return Result.succeed(old)
+    const syncFolder = Effect.provideService(Folders.sync(folder), FileSystem.FileSystem, fs)
+    // Now it is the old file that holds room which nobody needs.
+    yield* Effect.catchIf(syncFolder, isDiskFull, () => Effect.andThen(old.close, syncFolder))
+    return Result.void
   })
 
   const active: ActiveFile = {
@@ -104,10 +139,7 @@ export const make = Effect.fnUntraced(function* (
     verify: exclusively(Effect.suspend(() => file.verify(path))),
     flush: flushing.withPermit(flush),
     replace: (draft, catchUp) =>
-      exclusively(switchTo(draft, catchUp)).pipe(
-        Effect.flatMap(Effect.fromResult),
-        Effect.flatMap((old) => flushing.withPermit(old.close))
-      )
+      Effect.flatMap(flushing.withPermit(exclusively(switchTo(draft, catchUp))), Effect.fromResult)
   }
   return active
 })

@@ -34,7 +34,10 @@ export const idOf = ({ dev, ino }: FileSystem.File.Info): string => `${dev}:${Op
 export interface AppendFile {
   /** For reading. */
   readonly handle: FileSystem.File
+  /** The size after the last append that succeeded. One that failed may have left some of its bytes beyond that. */
   readonly size: () => number
+  /** The size that the last successful fsync has covered. */
+  readonly syncedSize: () => number
   readonly append: (bytes: Uint8Array) => Effect.Effect<void, PlatformError>
   readonly truncate: (size: number) => Effect.Effect<void, PlatformError>
   readonly sync: Effect.Effect<void, PlatformError>
@@ -61,13 +64,18 @@ export const open = Effect.fnUntraced(function* (path: string, fastPath: FastPat
   }
   const opened = yield* stat(path)
   let { size } = opened
+  let syncedSize = 0
   // Writes are uninterruptible, because a file must not be closed while the system uses its descriptor.
   const file: AppendFile = {
     handle,
     size: () => size,
+    syncedSize: () => syncedSize,
     append: (bytes) => Effect.uninterruptible(Effect.map(append(bytes), () => void (size += bytes.length))),
     truncate: (length) => Effect.uninterruptible(Effect.map(handle.truncate(length), () => void (size = length))),
-    sync: Effect.uninterruptible(sync),
+    sync: Effect.suspend(() => {
+      const covered = size
+      return Effect.uninterruptible(Effect.map(sync, () => void (syncedSize = covered)))
+    }),
     close: Scope.close(scope, Exit.void),
     verify: (name) =>
       Effect.matchEffect(stat(name), {

@@ -5,7 +5,7 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type * as PlatformError from "effect/PlatformError"
-import { errnoOf } from "./JournalError.ts"
+import { errnoOf, isDiskFull } from "./JournalError.ts"
 
 /** The mode of a journal's folder. */
 export const folderMode = 0o700
@@ -13,8 +13,8 @@ export const folderMode = 0o700
 /** The mode of the files in it. */
 export const fileMode = 0o600
 
-/** Some systems cannot fsync a folder, and refuse in various ways. Only these errors mean that the disk has failed. */
-const diskErrors = new Set<unknown>(["EIO", "ENOSPC", "EDQUOT", "EMFILE", "ENFILE"])
+/** Some systems cannot fsync a folder, and refuse in various ways. Only these errors, and a full disk, are real failures. */
+const diskErrors = new Set<unknown>(["EIO", "EMFILE", "ENFILE"])
 
 /** Fsyncs a folder, which makes the creation and renaming of its files durable. */
 export const sync = Effect.fnUntraced(
@@ -24,7 +24,7 @@ export const sync = Effect.fnUntraced(
   },
   Effect.scoped,
   Effect.catchIf(
-    (error) => !diskErrors.has(errnoOf(error.reason.cause)),
+    (error) => !isDiskFull(error) && !diskErrors.has(errnoOf(error.reason.cause)),
     () => Effect.void
   )
 )

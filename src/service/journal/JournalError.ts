@@ -23,8 +23,11 @@ export const refusal = (message: string): JournalError => new JournalError({ dur
 /** An open file was changed by another process. */
 export class FileChanged extends Data.TaggedError("FileChanged")<{ readonly message: string }> {}
 
+/** A write was not attempted, because it would leave too little of the disk free. */
+export class NoRoom extends Data.TaggedError("NoRoom")<{ readonly message: string }> {}
+
 /** The errors of file operations. */
-export type IoError = PlatformError.PlatformError | FileChanged
+export type IoError = PlatformError.PlatformError | FileChanged | NoRoom
 
 /** The reason for an error, in the words of the operating system where it has any. */
 export const reasonOf = (error: IoError): string =>
@@ -32,3 +35,16 @@ export const reasonOf = (error: IoError): string =>
 
 /** The `errno` of an error as Node names it, such as `EIO`. */
 export const errnoOf = (error: unknown): unknown => (Predicate.hasProperty(error, "code") ? error.code : undefined)
+
+/** EDQUOT on Linux and on macOS. Node reports it as an unknown error, with only its number. */
+const quotaErrnos = new Set<unknown>([-122, -69])
+
+/** Whether an operation has failed because the disk is full or a quota is used up. */
+export const isDiskFull = (error: IoError | JournalError): boolean => {
+  if (error._tag !== "PlatformError") return false
+  const { cause } = error.reason
+  const name = errnoOf(cause)
+  return (
+    name === "ENOSPC" || name === "EDQUOT" || (Predicate.hasProperty(cause, "errno") && quotaErrnos.has(cause.errno))
+  )
+}

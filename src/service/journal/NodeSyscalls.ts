@@ -1,10 +1,10 @@
 /**
  * The system calls of a group commit, straight from `node:fs`.
  *
- * `FileSystem` has no fdatasync, and hands every call to the thread pool, which costs more processor time than the call. Appending and
+ * `FileSystem` has no fdatasync or statfs, and hands every call to the thread pool, which costs more processor time than the call. Appending and
  * `stat` only touch the kernel's caches, so here they are synchronous; only the fdatasync waits in the pool.
  */
-import { fdatasync, statSync, writeSync } from "node:fs"
+import { fdatasync, statfsSync, statSync, writeSync } from "node:fs"
 import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
 import * as PlatformError from "effect/PlatformError"
@@ -48,5 +48,16 @@ export const fastPath: FastPath = (file) => {
         },
         catch: (cause) => failure("stat", cause)
       })
+  }
+}
+
+/** The bytes that any user may still write to the file system of a folder; `Infinity` if the system does not say. */
+export const freeBytes = (folder: string): number => {
+  try {
+    const { bavail, blocks, bsize } = statfsSync(folder)
+    // File systems without a fixed size report no blocks at all.
+    return blocks === 0 ? Infinity : bavail * bsize
+  } catch {
+    return Infinity
   }
 }

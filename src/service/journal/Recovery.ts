@@ -27,6 +27,8 @@ export interface Target {
   /** Whether records are acknowledged only after their fsync. */
   readonly syncsEachCommit: boolean
   readonly fastPath: AppendFile.FastPath | undefined
+  /** The free space on its disk; `Infinity` if that is unknown. */
+  readonly freeBytes: () => number
 }
 
 /** A journal that is ready for commits. */
@@ -194,12 +196,13 @@ const restrictMode = Effect.fnUntraced(
 export const open = Effect.fnUntraced(function* (target: Target, apply: (record: Entry, bytes: number) => void) {
   const { bootId, cluster, draftPath, fastPath, folder, path, syncsEachCommit } = target
   const fs = yield* FileSystem.FileSystem
+  // First of all, because a draft that a crash has left may hold the room that recovery needs.
+  yield* fs.remove(draftPath, { force: true })
   if (!(yield* fs.exists(path))) yield* create(target)
   const file = yield* AppendFile.open(path, fastPath)
   const metadata = yield* replay(file, target, apply)
   yield* restrictMode(folder, Folders.folderMode)
   yield* restrictMode(path, Folders.fileMode)
-  yield* fs.remove(draftPath, { force: true })
   if (metadata.cluster === undefined && cluster !== undefined) {
     yield* file.append(Records.encode([Records.clusterRecord(cluster)]))
   } else if (metadata.cluster !== undefined && cluster === undefined) {

@@ -8,6 +8,7 @@ import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import type * as Path from "effect/Path"
@@ -19,7 +20,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 import * as ActiveFile from "./ActiveFile.ts"
 import type { FastPath } from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
-import { type IoError, JournalError, reasonOf, refusal } from "./JournalError.ts"
+import { type IoError, isDiskFull, JournalError, reasonOf, refusal } from "./JournalError.ts"
 import * as Records from "./Records.ts"
 import * as Recovery from "./Recovery.ts"
 import * as Compactor from "./compaction/Compactor.ts"
@@ -34,6 +35,8 @@ export interface Platform {
   /** The machine's boot id; empty if the system has none. */
   readonly bootId: Effect.Effect<string, never, FileSystem.FileSystem>
   readonly fastPath?: FastPath
+  /** The free space on the disk of a folder. Default: unknown. */
+  readonly freeBytes?: (folder: string) => number
   /** How often an idle writer verifies its file, and records that were acknowledged without fsync get one. Default: never. */
   readonly tickMs?: number
 }
@@ -99,9 +102,19 @@ const start = Effect.fnUntraced(function* (
   }
   // A scope closes in reverse order: the fibers end, then the last records are synced, then the files are closed.
   const fileScope = yield* Scope.fork(yield* Effect.scope)
-  const active = yield* ActiveFile.make(file, target, fail)
+  const active = yield* ActiveFile.make(file, target, {
+    onFailure: fail,
+    makeRoom: (error) => compactor.abandon(error)
+  })
   yield* Effect.addFinalizer(() => Effect.exit(active.flush))
-  const compactor = yield* Compactor.make({ active, target, usage, cluster, fileScope, onProgress: wakeUp })
+  const compactor: Compactor.Compactor = yield* Compactor.make({
+    active,
+    target,
+    usage,
+    cluster,
+    fileScope,
+    onProgress: wakeUp
+  })
 
   const commitPending = Effect.gen(function* () {
     if (compactor.isBehind()) return
@@ -153,6 +166,21 @@ const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: string) 
   )
 })
 
+/**
+ * Locks a folder. The lock is a file, and a draft that a crash has left may hold the room for it. Removing a draft is safe even without
+ * the lock: at worst, the compaction of the folder's holder fails.
+ */
+const lockFolder = Effect.fnUntraced(function* ({ lock }: Platform, { draftPath, folder }: Recovery.Target) {
+  const fs = yield* FileSystem.FileSystem
+  const firstAttempt = yield* Scope.fork(yield* Effect.scope)
+  yield* Effect.catchIf(Scope.provide(lock(folder), firstAttempt), isDiskFull, () =>
+    Scope.close(firstAttempt, Exit.void).pipe(
+      Effect.andThen(fs.remove(draftPath, { force: true })),
+      Effect.andThen(lock(folder))
+    )
+  )
+})
+
 const make = Effect.fnUntraced(function* (options: Options) {
   const { cluster, folder: parent, hasDefaultName = false, platform, syncsEachCommit } = options
   const context = yield* Effect.context<FileSystem.FileSystem | Path.Path | Scope.Scope>()
@@ -167,9 +195,6 @@ const make = Effect.fnUntraced(function* (options: Options) {
   const open: Journal.Keeper["open"] = (node, initial, restore) => {
     const folder = `${parent}/${folderNameOf(node)}`
     return Effect.gen(function* () {
-      yield* Folders.make(folder, { mode: Folders.folderMode })
-      yield* platform.lock(folder)
-      if (hasDefaultName) yield* warnIfRenamed(parent, folderNameOf(node))
       const target: Recovery.Target = {
         folder,
         path: `${folder}/journal`,
@@ -177,8 +202,12 @@ const make = Effect.fnUntraced(function* (options: Options) {
         cluster,
         bootId: yield* platform.bootId,
         syncsEachCommit,
-        fastPath: platform.fastPath
+        fastPath: platform.fastPath,
+        freeBytes: () => platform.freeBytes?.(folder) ?? Infinity
       }
+      yield* Folders.make(folder, { mode: Folders.folderMode })
+      yield* lockFolder(platform, target)
+      if (hasDefaultName) yield* warnIfRenamed(parent, folderNameOf(node))
       let state = initial
       const usage = new Usage()
       const opened = yield* Recovery.open(target, (record, bytes) => {

@@ -65,6 +65,8 @@ export class Machine {
   readonly log: Array<string> = []
   /** Changes the `FileSystem` that the writer gets. */
   intercept = (files: FileSystem.FileSystem) => files
+  /** Changes the platform that the writer gets. */
+  platform: Partial<Writer.Platform> = {}
   readonly #disk
   #powered
   #boots = 0
@@ -82,7 +84,7 @@ export class Machine {
   start<A, E>(process: Effect.Effect<A, E, Scope.Scope>, options: Options = {}) {
     const platform = { lock: () => Effect.void, bootId: Effect.succeed(`boot ${this.#boots}`), tickMs: 1000 }
     return Effect.scoped(process).pipe(
-      Writer.keepIn({ folder: "data", syncsEachCommit: true, platform, ...options }),
+      Writer.keepIn({ folder: "data", syncsEachCommit: true, platform: { ...platform, ...this.platform }, ...options }),
       Effect.provideService(FileSystem.FileSystem, this.intercept(this.#powered.files)),
       Effect.provideService(Metric.MetricRegistry, new Map()),
       Effect.provideService(Clock.Clock, this.time.clock()),
@@ -130,11 +132,11 @@ export class Machine {
     return this.#await(this.#powered.files.exists(name))
   }
 
-  /** Replaces the journal, durably. */
-  write(content: Uint8Array): this {
+  /** Replaces a file, durably. */
+  write(content: Uint8Array, name = path): this {
     const { files } = this.#powered
     this.#await(
-      Effect.flatMap(files.open(path, { flag: "w" }), (file) => Effect.andThen(file.writeAll(content), file.sync))
+      Effect.flatMap(files.open(name, { flag: "w" }), (file) => Effect.andThen(file.writeAll(content), file.sync))
     )
     this.#await(Effect.flatMap(files.open("data/n1"), ({ sync }) => sync))
     return this

@@ -4,10 +4,15 @@
  * It starts at a cut between two group commits, where the node's state is exactly that of the records so far. The draft gets the records
  * before the cut of sets without a snapshot, the snapshots of the other sets, and then all that was appended after the cut. Commits stop
  * only for the last of those bytes, their fsync, and the rename.
+ *
+ * The draft only borrows its room. It is written only while the disk stays free enough for others, and abandoned as soon as a write to
+ * the journal finds the disk full all the same, as under a quota that the free space does not show.
  */
 import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
@@ -15,7 +20,7 @@ import * as Scope from "effect/Scope"
 import type { SnapshotSource } from "../../../node/runtime/Journal.ts"
 import type { ActiveFile } from "../ActiveFile.ts"
 import * as AppendFile from "../AppendFile.ts"
-import { type IoError, reasonOf } from "../JournalError.ts"
+import { type IoError, NoRoom, reasonOf } from "../JournalError.ts"
 import * as Reader from "../Reader.ts"
 import * as Records from "../Records.ts"
 import type { Target } from "../Recovery.ts"
@@ -36,14 +41,19 @@ export const compactions = Metric.counter("gossip_journal_compactions", {
 /** The draft is synced whenever it has grown by this much, so that no fsync, its own or a commit's, has much more to write. */
 const syncEveryBytes = 4 * 1024 * 1024
 
-/** The backoff after a failed compaction. */
-const retryAfterNanos = 60_000_000_000n
+const secondNanos = 1_000_000_000n
+const minuteNanos = 60n * secondNanos
+
+/** The backoff after a failed compaction begins at one minute, and doubles up to this. */
+const maxBackoffMinutes = 16
 
 /** The state at a cut. */
 export interface Plan {
   readonly sizes: Policy.Sizes
   /** See `Policy.basisBytes`. */
   readonly basis: number
+  /** The expected size of the draft at the cut. */
+  readonly draftBytes: number
   readonly snapshots: ReadonlyMap<string, Rewrite.Snapshot>
   /** The latest time in any record. A replay must reach it, even if that record is dropped. */
   readonly at: number
@@ -53,11 +63,32 @@ export interface Plan {
 export interface Compactor {
   /** Takes snapshots if a compaction is due once `pendingBytes` are committed. These must be all records that are not in the file. */
   readonly plan: (sources: ReadonlyArray<SnapshotSource>, pendingBytes: number) => Plan | undefined
-  /** Starts the compaction in the background. To be called when those bytes are committed, and no later ones. */
+  /** Starts the compaction in the background, if the disk has room for it. To be called when those bytes are committed, and no later ones. */
   readonly start: (plan: Plan) => Effect.Effect<void>
   /** Whether commits must wait until `onProgress` is called. */
   readonly isBehind: () => boolean
+  /** Makes the running compaction fail with this error, if there is one, and waits until its room is free. */
+  readonly abandon: (error: IoError) => Effect.Effect<void>
 }
+
+/** A compaction that runs. */
+interface Run {
+  readonly plan: Plan
+  /** The size of the file at the cut. */
+  readonly cut: number
+  /** The free space at the cut, less the draft and its reserve. */
+  readonly spareBytes: number
+  /** The share of its work that is done. */
+  progress: number
+  readonly abandoned: Deferred.Deferred<never, IoError>
+  readonly ended: Deferred.Deferred<void>
+}
+
+/** The size of the file beyond which commits wait. */
+const limitBytes = ({ cut, plan, progress, spareBytes }: Run): number =>
+  Math.min(Policy.limitBytes(plan.basis, cut, progress), Policy.roomLimitBytes(spareBytes, cut, progress))
+
+const formatKilobytes = (bytes: number): string => `${Math.round(bytes / 1000)} kB`
 
 /** What a compactor works on. */
 export interface Options {
@@ -73,7 +104,7 @@ export interface Options {
 
 /** Makes a compactor. A compaction that runs when the scope closes is abandoned. */
 export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, onProgress, target, usage }: Options) {
-  const { bootId, draftPath, fastPath, path, syncsEachCommit } = target
+  const { bootId, draftPath, fastPath, freeBytes, path, syncsEachCommit } = target
   const context = yield* Effect.context<FileSystem.FileSystem | Scope.Scope>()
   const fs = yield* FileSystem.FileSystem
   const clock = yield* Clock.Clock
@@ -82,28 +113,27 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
     ...(syncsEachCommit ? [] : [Records.checkpointRecord(bootId)])
   ])
   let calibration = Policy.uncalibrated
-  /** The size of the file beyond which commits wait; undefined while no compaction runs. */
-  let limitBytes: number | undefined
-  let retryAtNanos: bigint | undefined
+  let running: Run | undefined
+  let backoffMinutes = 1
+  let retryAtNanos = clock.monotonicTimeNanosUnsafe()
+  let warnAtNanos = retryAtNanos
 
-  const compact = Effect.fnUntraced(function* (
-    { at, basis, sizes, snapshots }: Plan,
-    cut: number,
-    draft: AppendFile.AppendFile
-  ) {
-    const file = active.current()
+  const compact = Effect.fnUntraced(function* (run: Run, file: AppendFile.AppendFile, draft: AppendFile.AppendFile) {
+    const { cut, plan } = run
+    const { at, draftBytes, sizes, snapshots } = plan
     const scannedBytes = sizes.retained > 0 ? cut : 0
     const totalBytes = 1 + scannedBytes + Policy.snapshotBytes(sizes.live, calibration)
     let doneBytes = 0
-    let syncedBytes = 0
+    const append = (bytes: Uint8Array): Effect.Effect<void, IoError> =>
+      freeBytes() - bytes.length < Policy.reserveBytes(draftBytes)
+        ? Effect.fail(new NoRoom({ message: "the disk is nearly full" }))
+        : draft.append(bytes)
     const sink: Rewrite.Sink = Effect.fnUntraced(function* (bytes, processedBytes) {
-      yield* draft.append(bytes)
+      yield* append(bytes)
       doneBytes += processedBytes
-      limitBytes = Policy.limitBytes(basis, cut, doneBytes / totalBytes)
+      run.progress = doneBytes / totalBytes
       onProgress()
-      if (draft.size() - syncedBytes < syncEveryBytes) return yield* Effect.yieldNow
-      syncedBytes = draft.size()
-      yield* draft.sync
+      yield* draft.size() - draft.syncedSize() < syncEveryBytes ? Effect.yieldNow : draft.sync
     })
     let copiedTo = cut
     const copyTail = (write: (bytes: Uint8Array) => Effect.Effect<void, IoError>) =>
@@ -113,61 +143,98 @@ export const make = Effect.fnUntraced(function* ({ active, cluster, fileScope, o
         return Reader.copy(file.handle, from, copiedTo, write)
       })
 
-    yield* draft.append(Records.header)
-    yield* draft.append(metadata)
+    yield* append(Records.header)
+    yield* append(metadata)
     yield* Rewrite.copyRecords(file, scannedBytes, new Set([Records.metadataSet, ...snapshots.keys()]), sink)
     const snapshotsBegin = draft.size()
     for (const [set, records] of snapshots) yield* Rewrite.writeSnapshot(set, at, records, sink)
     calibration = { live: sizes.live, written: draft.size() - snapshotsBegin }
     yield* copyTail((bytes) => sink(bytes, bytes.length))
     yield* draft.sync
-    yield* active.replace(draft, copyTail(draft.append))
+    yield* active.replace(draft, copyTail(append))
+    backoffMinutes = 1
     yield* Metric.update(compactions, 1)
   })
 
   const removeDraft = fs.remove(draftPath, { force: true })
 
-  const discard = (draft: AppendFile.AppendFile) =>
-    active.current() === draft ? Effect.void : Effect.andThen(Effect.ignore(removeDraft), draft.close)
-
-  /** The journal is intact without compaction, so the node continues. Often the disk only lacks room for the draft. */
+  /** The journal is intact without compaction, so the node continues. */
   const backOff = (cause: Cause.Cause<IoError>) => {
-    retryAtNanos = clock.monotonicTimeNanosUnsafe() + retryAfterNanos
+    const minutes = backoffMinutes
+    backoffMinutes = Math.min(2 * minutes, maxBackoffMinutes)
+    retryAtNanos = clock.monotonicTimeNanosUnsafe() + BigInt(minutes) * minuteNanos
     const reason = Option.match(Cause.findErrorOption(cause), { onNone: () => Cause.pretty(cause), onSome: reasonOf })
-    return Effect.logWarning(`${path} cannot be compacted (${reason}); the next attempt is in a minute`)
+    return Effect.logWarning(`${path} cannot be compacted (${reason}); the next attempt is in ${minutes} min`)
+  }
+
+  /** Looking at the free space takes none of it, so this needs no backoff. Only the warning is spaced out. */
+  const postpone = (missingBytes: number) => {
+    const now = clock.monotonicTimeNanosUnsafe()
+    retryAtNanos = now + secondNanos
+    if (now < warnAtNanos) return Effect.void
+    warnAtNanos = now + minuteNanos
+    return Effect.logWarning(
+      `${path} cannot be compacted (the disk lacks ${formatKilobytes(missingBytes)} for a second copy of the live data); ` +
+        "make room, or the journal grows until the disk is full"
+    )
+  }
+
+  /** However it ends, one file is left, and the room of the other is free. */
+  const execute = (run: Run) => {
+    const file = active.current()
+    return Effect.acquireUseRelease(
+      Effect.andThen(removeDraft, Scope.provide(AppendFile.open(draftPath, fastPath), fileScope)),
+      (draft) => Effect.raceFirst(compact(run, file, draft), Deferred.await(run.abandoned)),
+      (draft) => (active.current() === draft ? file.close : Effect.andThen(draft.close, Effect.ignore(removeDraft)))
+    ).pipe(Effect.catchCauseIf((cause) => !Cause.hasInterruptsOnly(cause), backOff))
   }
 
   const compactor: Compactor = {
     plan: (sources, pendingBytes) => {
-      if (sources.length === 0 || limitBytes !== undefined) return undefined
+      if (sources.length === 0 || running !== undefined) return undefined
       const sizes = usage.sizes(sources)
       const basis = Policy.basisBytes(sizes, calibration)
       const isDue = active.current().size() + pendingBytes > Policy.thresholdBytes(basis)
-      if (!isDue || (retryAtNanos !== undefined && clock.monotonicTimeNanosUnsafe() < retryAtNanos)) return undefined
+      if (!isDue || clock.monotonicTimeNanosUnsafe() < retryAtNanos) return undefined
       return {
         sizes,
         basis,
+        draftBytes: sizes.retained + Policy.snapshotBytes(sizes.live, calibration),
         snapshots: new Map(sources.map(({ set, snapshot }) => [set, snapshot()])),
         at: usage.latestAt
       }
     },
     start: (plan) =>
       Effect.suspend(() => {
+        const spareBytes = freeBytes() - plan.draftBytes - Policy.reserveBytes(plan.draftBytes)
+        if (spareBytes < 0) return postpone(-spareBytes)
         const cut = active.current().size()
-        limitBytes = Policy.limitBytes(plan.basis, cut, 0)
-        const openDraft = Effect.andThen(removeDraft, Scope.provide(AppendFile.open(draftPath, fastPath), fileScope))
-        return Effect.acquireUseRelease(openDraft, (draft) => compact(plan, cut, draft), discard).pipe(
-          Effect.catchCauseIf((cause) => !Cause.hasInterruptsOnly(cause), backOff),
-          Effect.map(() => {
-            limitBytes = undefined
+        const run: Run = {
+          plan,
+          cut,
+          spareBytes,
+          progress: 0,
+          abandoned: Deferred.makeUnsafe(),
+          ended: Deferred.makeUnsafe()
+        }
+        running = run
+        // An observer also runs for a fiber that is interrupted before it has started, which a finalizer does not.
+        return Effect.map(Effect.provideContext(Effect.forkScoped(execute(run)), context), (fiber) => {
+          fiber.addObserver((exit) => {
+            // An interruption means that the journal is closing or has failed, so no other compaction may begin.
+            if (Exit.isSuccess(exit)) running = undefined
+            Deferred.doneUnsafe(run.ended, Effect.void)
             onProgress()
-          }),
-          Effect.forkScoped,
-          Effect.provideContext(context),
-          Effect.asVoid
-        )
+          })
+        })
       }),
-    isBehind: () => limitBytes !== undefined && active.current().size() > limitBytes
+    isBehind: () => running !== undefined && active.current().size() > limitBytes(running),
+    abandon: (error) =>
+      Effect.suspend(() =>
+        running === undefined
+          ? Effect.void
+          : Effect.andThen(Deferred.fail(running.abandoned, error), Deferred.await(running.ended))
+      )
   }
   return compactor
 })

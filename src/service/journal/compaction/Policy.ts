@@ -1,5 +1,6 @@
 /**
- * When to compact, and how much may be appended meanwhile, so that a journal stays within twice its live data plus 1 MB.
+ * When to compact, and how much may be appended meanwhile, so that a journal stays within twice its live data plus 1 MB, and a
+ * compaction within the free space of its disk.
  */
 import type { Entry, SnapshotSource } from "../../../node/runtime/Journal.ts"
 import { lineFeed } from "../Records.ts"
@@ -81,3 +82,13 @@ export const limitBytes = (basis: number, cut: number, progress: number): number
   const scale = Math.min(1, Math.max(0.1, headroom / (400_000 + basis / 3)))
   return cut + scale * (400_000 + (share * basis) / 3)
 }
+
+/** The free space that a draft of this size must leave to the other writers on its disk. */
+export const reserveBytes = (draftBytes: number): number => Math.min(draftBytes, 1_000_000)
+
+/**
+ * Backpressure on a disk that has only `spareBytes` beyond the draft and its reserve. The file may grow by a quarter of them: the draft
+ * gets a copy of that, and the other half allows for an estimate that was too low.
+ */
+export const roomLimitBytes = (spareBytes: number, cut: number, progress: number): number =>
+  cut + ((1 + Math.min(1, progress)) * spareBytes) / 8

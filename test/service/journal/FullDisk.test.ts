@@ -1,0 +1,220 @@
+/**
+ * A compaction never takes the room that a write needs.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Result from "effect/Result"
+import * as Records from "../../../src/service/journal/Records.ts"
+import { intercepting, Machine, path } from "./Machine.ts"
+import { errnos, failure, Quota } from "./Quota.ts"
+import { bloated, compactionCount, draftPath, openTable, record, rowsOf, runOn } from "./Rows.ts"
+
+/** A journal that is due for compaction at start: `keys` rows of 100 kB, in several versions each. */
+const journalOf = (keys: number, versions: number) =>
+  Buffer.concat([
+    Records.header,
+    Records.encode(
+      Array.from({ length: keys * versions }, (_, index) => record(`${index % keys}`, "x".repeat(100_000)))
+    ),
+    Records.marker
+  ])
+
+/** 2 MB of it are live. */
+const large = journalOf(20, 2)
+
+/** A machine with this journal and this much room beside it. A write to the draft takes 3 ms, and its fsync 30 ms more. */
+const machineWith = (
+  journal: Buffer,
+  freeBytes: number,
+  { errno = errnos.ENOSPC, isVisible = false, seed = 1 } = {}
+) => {
+  const machine = new Machine(seed).write(journal)
+  const quota = new Quota(journal.length + freeBytes, { [path]: journal.length }, errno)
+  const slowDraft = intercepting((operation, name) =>
+    name === draftPath ? Effect.sleep({ write: 3, sync: 30 }[operation] ?? 0) : Effect.void
+  )
+  machine.intercept = (files) => slowDraft(quota.enforce(files))
+  if (isVisible) machine.platform = { freeBytes: quota.freeBytes }
+  return { machine, quota }
+}
+
+/** The rows that a new process finds, on a disk without limits. */
+const replayRows = (machine: Machine) => {
+  machine.intercept = (files) => files
+  return rowsOf(Result.getOrThrow(machine.replay()))
+}
+
+const writeRows = Effect.fnUntraced(function* (count: number) {
+  const { put, rows } = yield* openTable()
+  for (let index = 0; index < count; index++) yield* Effect.delay(put(`key ${index}`, "x".repeat(200)), 2)
+  yield* Effect.sleep(200)
+  return rows
+})
+
+describe.each([true, false])("a full disk, with fsync for each commit %s", (syncsEachCommit) => {
+  it.each(Object.entries(errnos))(
+    "writes that fit without the draft succeed wherever the room ends: %s",
+    (_, errno) => {
+      let refusedWrites = 0
+      // The draft needs 20 kB, and the writes 8 kB.
+      for (let freeBytes = 9000; freeBytes < 33_000; freeBytes += 1501) {
+        const { machine, quota } = machineWith(bloated, freeBytes, { errno, seed: freeBytes })
+        const rows = runOn(machine, writeRows(30), { syncsEachCommit })
+        refusedWrites += quota.refusals.get(path) ?? 0
+        assert.isFalse(machine.exists(draftPath))
+        machine.powerCycle()
+        assert.deepStrictEqual(replayRows(machine), rows, `${freeBytes} bytes`)
+      }
+      assert.isAbove(refusedWrites, 0)
+    }
+  )
+
+  it("a crash at any operation around a write that takes its room back loses nothing acknowledged", () => {
+    for (let point = 0, isDone = false; !isDone; point++) {
+      const { machine, quota } = machineWith(bloated, 21_500, { seed: point })
+      let [operations, acknowledged] = [0, 0]
+      const isDead = () => operations > point
+      const limited = machine.intercept
+      const mortal = intercepting(() => (operations++ >= point ? Effect.interrupt : Effect.void))
+      machine.intercept = (files) => mortal(limited(files))
+      const process = Effect.gen(function* () {
+        const { put } = yield* openTable()
+        // By then the draft has taken nearly all room.
+        yield* Effect.sleep(32)
+        for (; acknowledged < 6; acknowledged++) yield* Effect.delay(put(`key ${acknowledged}`, "x".repeat(600)), 4)
+      })
+      const fiber = machine.start(process, { syncsEachCommit })
+      machine.time.advance(machine.time.now + 900, Infinity, isDead)
+      isDone = !isDead()
+      if (syncsEachCommit) machine.powerCycle()
+      fiber.interruptUnsafe()
+      machine.advance(100)
+      assert.isAtLeast(replayRows(machine).size, 1 + acknowledged, `operation ${point}`)
+      if (isDone) assert.strictEqual(quota.refusals.get(path), 1)
+    }
+  })
+
+  it("another process may take all free space at any operation of a compaction that holds enough for the writes", () => {
+    const filledAt = new Set<string>()
+    for (let point = 0, operations = Infinity; point < operations; point++) {
+      const { machine, quota } = machineWith(bloated, 1_000_000, { isVisible: point % 3 === 0 })
+      const limited = machine.intercept
+      const filler = intercepting((operation, name) =>
+        Effect.sync(() => {
+          if (quota.usedBytes() < bloated.length + 20_000 || operations++ !== point) return
+          quota.limitBytes = quota.usedBytes()
+          filledAt.add(`${operation} ${name}`)
+        })
+      )
+      operations = 0
+      machine.intercept = (files) => filler(limited(files))
+      const rows = runOn(machine, writeRows(30), { syncsEachCommit })
+      assert.deepStrictEqual(replayRows(machine), rows, `operation ${point}`)
+    }
+    assert.includeMembers(
+      [...filledAt],
+      [`write ${path}`, `write ${draftPath}`, `sync ${draftPath}`, `rename ${draftPath}`, "sync data/n1"]
+    )
+  })
+
+  it("a write that does not fit even without the draft ends the node, and is not acknowledged", () => {
+    const { machine } = machineWith(bloated, 21_000)
+    const process = Effect.flatMap(openTable(), ({ put }) => Effect.delay(put("key", "x".repeat(30_000)), 10))
+    assert.strictEqual(Effect.runSync(Effect.flip(machine.run(process, { syncsEachCommit }))).during, "work")
+    assert.deepStrictEqual([...replayRows(machine).keys()], ["old"])
+  })
+})
+
+describe("a full disk", () => {
+  it("a commit whose fsync finds the disk full is written again, and not only synced again", () => {
+    const machine = new Machine().write(bloated)
+    const operations: Array<string> = []
+    machine.intercept = intercepting((operation, name) => {
+      if (name === draftPath && operation === "sync") return Effect.sleep(100)
+      if (name !== path || !machine.exists(draftPath)) return Effect.sync(() => void operations.push(operation))
+      if (operation !== "sync" || machine.time.now < 80) return Effect.void
+      operations.length = 0
+      return failure(errnos.EDQUOT)
+    })
+    const rows = runOn(machine, writeRows(20))
+    // The marker of the commit before was not synced either.
+    assert.deepStrictEqual(operations.slice(0, 4), ["remove", "write", "write", "sync"])
+    machine.powerCycle()
+    assert.deepStrictEqual(replayRows(machine), rows)
+  })
+
+  it("the fsync of the folder after the rename gets the room of the old file", () => {
+    const { machine, quota } = machineWith(bloated, 100_000)
+    const limited = machine.intercept
+    const full = intercepting((operation, name) =>
+      operation === "sync" && name === "data/n1" && quota.usedBytes() > bloated.length + 20_000
+        ? failure(errnos.ENOSPC)
+        : Effect.void
+    )
+    machine.intercept = (files) => full(limited(files))
+    assert.strictEqual(runOn(machine, Effect.andThen(writeRows(20), compactionCount)), 1)
+  })
+
+  it("a compaction that does not fit writes nothing, warns once a minute, and begins as soon as there is room", () => {
+    const { machine, quota } = machineWith(large, 2_500_000, { isVisible: true })
+    const process = Effect.gen(function* () {
+      yield* openTable()
+      yield* Effect.sleep("150 seconds")
+      assert.isAbove(quota.leastFreeBytes, 2_499_000)
+      assert.lengthOf(machine.log, 3)
+      quota.limitBytes += 600_000
+      yield* Effect.sleep("3 seconds")
+      return yield* compactionCount
+    })
+    assert.strictEqual(runOn(machine, process), 1)
+  })
+
+  it("a compaction leaves 1 MB to others when another process fills the disk meanwhile", () => {
+    const { machine, quota } = machineWith(large, 4_000_000, { isVisible: true })
+    const process = Effect.gen(function* () {
+      yield* openTable()
+      yield* Effect.sleep(15)
+      quota.limitBytes -= 2_000_000
+      yield* Effect.sleep(500)
+    })
+    runOn(machine, process)
+    assert.closeTo(quota.leastFreeBytes, 1_150_000, 150_000)
+    assert.isAbove(quota.freeBytes(), 1_999_000)
+  })
+
+  it("writes that never pause are slowed down so that a compaction which barely fits succeeds", () => {
+    const { machine } = machineWith(large, 3_300_000, { isVisible: true })
+    const process = Effect.gen(function* () {
+      const { put } = yield* openTable()
+      for (let count = 0; count < 100; count++) yield* put("hot", "x".repeat(10_000))
+      yield* Effect.sleep(500)
+      return yield* compactionCount
+    })
+    assert.strictEqual(runOn(machine, process, { syncsEachCommit: false }), 1)
+    assert.isEmpty(machine.log)
+  })
+
+  it("under a quota that the free space does not show, attempts become rarer", () => {
+    const { machine, quota } = machineWith(bloated, 10_000, { errno: errnos.EDQUOT })
+    runOn(machine, Effect.andThen(openTable(), Effect.sleep("50 minutes")))
+    // After 0, 1, 3, 7, 15, 31 and 47 minutes.
+    assert.strictEqual(quota.refusals.get(draftPath), 7)
+  })
+
+  it.each(["the lock", "the copy of a torn write"])("a draft that a crash has left gives its room to %s", (need) => {
+    const journal = Buffer.concat([bloated, Buffer.from(need === "the lock" ? "" : "torn")])
+    const machine = new Machine().write(journal).write(new Uint8Array(10_000), draftPath)
+    machine.intercept = new Quota(journal.length + 10_000, { [path]: journal.length, [draftPath]: 10_000 }).enforce
+    let holders = 0
+    const lock = Effect.fnUntraced(function* (folder: string) {
+      assert.strictEqual(holders++, 0)
+      yield* Effect.addFinalizer(() => Effect.sync(() => holders--))
+      const file = yield* (yield* FileSystem.FileSystem).open(`${folder}/lock`, { flag: "w" })
+      yield* file.writeAll(new Uint8Array(100))
+    })
+    if (need === "the lock") machine.platform = { lock }
+    const rows = runOn(machine, writeRows(5))
+    assert.deepStrictEqual(replayRows(machine), rows)
+  })
+})
