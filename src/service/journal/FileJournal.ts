@@ -13,7 +13,7 @@ import * as Path from "effect/Path"
 import type { JournalError } from "./JournalError.ts"
 import { fastPath, freeBytes } from "./NodeSyscalls.ts"
 import * as Writer from "./Writer.ts"
-import { bootId } from "./lock/Holder.ts"
+import { bootId, userId } from "./lock/Holder.ts"
 import * as Lock from "./lock/Lock.ts"
 
 export { JournalError } from "./JournalError.ts"
@@ -63,7 +63,7 @@ export interface Options {
   readonly hasDefaultName?: boolean | undefined
 }
 
-const platform: Writer.Platform = { lock: Lock.hold, bootId, fastPath, freeBytes, tickMs: 1000 }
+const platform: Writer.Platform = { lock: Lock.hold, bootId, userId, fastPath, freeBytes, tickMs: 1000 }
 
 /**
  * Gives a node a journal in this folder. If that cannot be written, the node stops with a {@link JournalError}, because

@@ -8,19 +8,17 @@ import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import * as Exit from "effect/Exit"
-import * as FileSystem from "effect/FileSystem"
+import type * as FileSystem from "effect/FileSystem"
 import * as Metric from "effect/Metric"
 import type * as Path from "effect/Path"
-import type { PlatformError } from "effect/PlatformError"
 import * as Queue from "effect/Queue"
 import * as Scope from "effect/Scope"
 import * as Journal from "../../node/runtime/Journal.ts"
-import type { NodeId } from "../../node/protocol/Message.ts"
 import * as ActiveFile from "./ActiveFile.ts"
 import type { FastPath } from "./AppendFile.ts"
 import * as Folders from "./Folders.ts"
-import { type IoError, isDiskFull, JournalError, reasonOf, refusal } from "./JournalError.ts"
+import { type IoError, JournalError, reasonOf } from "./JournalError.ts"
+import * as NodeFolder from "./NodeFolder.ts"
 import * as Records from "./Records.ts"
 import * as Recovery from "./Recovery.ts"
 import * as Compactor from "./compaction/Compactor.ts"
@@ -28,12 +26,11 @@ import { Usage } from "./compaction/Policy.ts"
 
 /** What differs between a real machine and a simulated one, besides the `FileSystem`. */
 export interface Platform {
-  /** Locks a folder until the scope closes. */
-  readonly lock: (
-    folder: string
-  ) => Effect.Effect<void, JournalError | PlatformError, FileSystem.FileSystem | Scope.Scope>
+  readonly lock: NodeFolder.Lock
   /** The machine's boot id; empty if the system has none. */
   readonly bootId: Effect.Effect<string, never, FileSystem.FileSystem>
+  /** The user that the process runs as. Default: unknown. */
+  readonly userId?: () => number | undefined
   readonly fastPath?: FastPath
   /** The free space on the disk of a folder. Default: unknown. */
   readonly freeBytes?: (folder: string) => number
@@ -147,40 +144,6 @@ const start = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(Effect.forever(Effect.delay(tick, tickMs)))
 })
 
-/** The name of a node as that of a folder. */
-const folderNameOf = (node: NodeId): string =>
-  encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
-
-/** Warns if a node has no journal yet, and others have: most likely one of these is its own, under an earlier name. */
-const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: string) {
-  const fs = yield* FileSystem.FileSystem
-  const hasJournal = (name: string) => Effect.orElseSucceed(fs.exists(`${parent}/${name}/journal`), () => false)
-  if (yield* hasJournal(own)) return
-  const names = yield* Effect.orElseSucceed(fs.readDirectory(parent), () => [])
-  const [first, ...others] = (yield* Effect.filter(names, hasJournal)).toSorted()
-  if (first === undefined) return
-  const found = others.length === 0 ? first : `${first} and ${others.length} more`
-  yield* Effect.logWarning(
-    `this node starts with an empty journal under its default name, ${own}, but ${parent} has that of ${found}: ` +
-      "to go on with earlier data, give the node its earlier name with --node (node)"
-  )
-})
-
-/**
- * Locks a folder. The lock is a file, and a draft that a crash has left may hold the room for it. Removing a draft is safe even without
- * the lock: at worst, the compaction of the folder's holder fails.
- */
-const lockFolder = Effect.fnUntraced(function* ({ lock }: Platform, { draftPath, folder }: Recovery.Target) {
-  const fs = yield* FileSystem.FileSystem
-  const firstAttempt = yield* Scope.fork(yield* Effect.scope)
-  yield* Effect.catchIf(Scope.provide(lock(folder), firstAttempt), isDiskFull, () =>
-    Scope.close(firstAttempt, Exit.void).pipe(
-      Effect.andThen(fs.remove(draftPath, { force: true })),
-      Effect.andThen(lock(folder))
-    )
-  )
-})
-
 const make = Effect.fnUntraced(function* (options: Options) {
   const { cluster, folder: parent, hasDefaultName = false, platform, syncsEachCommit } = options
   const context = yield* Effect.context<FileSystem.FileSystem | Path.Path | Scope.Scope>()
@@ -193,7 +156,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
   }
 
   const open: Journal.Keeper["open"] = (node, initial, restore) => {
-    const folder = `${parent}/${folderNameOf(node)}`
+    const folder = `${parent}/${NodeFolder.nameOf(node)}`
     return Effect.gen(function* () {
       const target: Recovery.Target = {
         folder,
@@ -206,8 +169,8 @@ const make = Effect.fnUntraced(function* (options: Options) {
         freeBytes: () => platform.freeBytes?.(folder) ?? Infinity
       }
       yield* Folders.make(folder, { mode: Folders.folderMode })
-      yield* lockFolder(platform, target)
-      if (hasDefaultName) yield* warnIfRenamed(parent, folderNameOf(node))
+      yield* NodeFolder.lock(platform.lock, target)
+      if (hasDefaultName) yield* NodeFolder.warnIfRenamed(parent, NodeFolder.nameOf(node))
       let state = initial
       const usage = new Usage()
       const opened = yield* Recovery.open(target, (record, bytes) => {
@@ -217,8 +180,8 @@ const make = Effect.fnUntraced(function* (options: Options) {
       yield* start(commitQueue, target, opened, usage, platform.tickMs)
       return state
     }).pipe(
-      Effect.mapError((error) =>
-        error._tag === "JournalError" ? error : refusal(`${folder} cannot be used (${reasonOf(error)})`)
+      Effect.catchTag(["PlatformError", "FileChanged"], (error) =>
+        NodeFolder.refuse(folder, error, platform.userId?.())
       ),
       Effect.catch((error) => Effect.andThen(Deferred.fail(commitQueue.failure, error), Effect.never)),
       Effect.provideContext(context)

@@ -4,10 +4,12 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
+import * as Option from "effect/Option"
 import * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
 import type { Entry } from "../../../src/node/runtime/Journal.ts"
 import { commit, Machine, open, path } from "./Machine.ts"
+import { failure } from "./Quota.ts"
 
 const add = (value: number | string): Entry => ({ set: "gossip", kind: "add", at: 0, values: [value] })
 
@@ -23,6 +25,26 @@ const onSync = (machine: Machine, before: Effect.Effect<void, PlatformError.Plat
 }
 
 describe("the journal writer", () => {
+  it.each([
+    { foreign: "data/n1", code: "EACCES", isBlamed: true },
+    { foreign: path, code: "EPERM", isBlamed: true },
+    { foreign: path, code: "EIO", isBlamed: false },
+    { foreign: "data", code: "EACCES", isBlamed: false }
+  ])("a refusal for $code names the other owner of $foreign: $isBlamed", ({ code, foreign, isBlamed }) => {
+    const machine = new Machine()
+    machine.replay()
+    machine.platform = { userId: () => 61234 }
+    machine.intercept = (files) => ({
+      ...files,
+      open: () => failure({ code }),
+      readDirectory: () => Effect.succeed(["journal"]),
+      stat: (name) =>
+        Effect.map(files.stat(name), (info) => ({ ...info, uid: Option.some(name === foreign ? 777 : 61234) }))
+    })
+    const { message } = Result.getOrThrow(Result.flip(machine.replay()))
+    for (const word of ["777", "61234", "chown"]) assert.strictEqual(message.includes(word), isBlamed, message)
+  })
+
   it("records that wait together share one fsync", () => {
     const machine = new Machine()
     let syncs = 0

@@ -33,6 +33,9 @@ export const parse = (text: string): Holder | undefined => {
 // oxlint-disable-next-line no-restricted-globals -- Effect has no service for processes
 const thisProcess = () => process
 
+/** The user that this process runs as; undefined if the system has no user ids. */
+export const userId = (): number | undefined => thisProcess().geteuid?.()
+
 const readProc = (path: string) =>
   FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.readFileString(`/proc/${path}`), () => ""))
 

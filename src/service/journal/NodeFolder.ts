@@ -1,0 +1,69 @@
+/**
+ * The folder of one node: what it is called, how it is taken, and what the operator is told if that goes wrong.
+ */
+import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+import * as FileSystem from "effect/FileSystem"
+import * as Option from "effect/Option"
+import type { PlatformError } from "effect/PlatformError"
+import * as Scope from "effect/Scope"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import { errnoOf, type IoError, isDiskFull, type JournalError, reasonOf, refusal } from "./JournalError.ts"
+import type { Target } from "./Recovery.ts"
+
+/** Locks a folder until the scope closes. */
+export type Lock = (
+  folder: string
+) => Effect.Effect<void, JournalError | PlatformError, FileSystem.FileSystem | Scope.Scope>
+
+/** The name of a node as that of a folder. */
+export const nameOf = (node: NodeId): string =>
+  encodeURIComponent(node.replaceAll(/\p{Surrogate}/gu, "\uFFFD")).replace(/^\./, "%2E")
+
+/** Warns if a node has no journal yet, and others have: most likely one of these is its own, under an earlier name. */
+export const warnIfRenamed = Effect.fnUntraced(function* (parent: string, own: string) {
+  const fs = yield* FileSystem.FileSystem
+  const hasJournal = (name: string) => Effect.orElseSucceed(fs.exists(`${parent}/${name}/journal`), () => false)
+  if (yield* hasJournal(own)) return
+  const names = yield* Effect.orElseSucceed(fs.readDirectory(parent), () => [])
+  const [first, ...others] = (yield* Effect.filter(names, hasJournal)).toSorted()
+  if (first === undefined) return
+  const found = others.length === 0 ? first : `${first} and ${others.length} more`
+  yield* Effect.logWarning(
+    `this node starts with an empty journal under its default name, ${own}, but ${parent} has that of ${found}: ` +
+      "to go on with earlier data, give the node its earlier name with --node (node)"
+  )
+})
+
+/**
+ * Locks a folder. The lock is a file, and a draft that a crash has left may hold the room for it. Removing a draft is safe even without
+ * the lock: at worst, the compaction of the folder's holder fails.
+ */
+export const lock = Effect.fnUntraced(function* (hold: Lock, { draftPath, folder }: Target) {
+  const fs = yield* FileSystem.FileSystem
+  const firstAttempt = yield* Scope.fork(yield* Effect.scope)
+  yield* Effect.catchIf(Scope.provide(hold(folder), firstAttempt), isDiskFull, () =>
+    Scope.close(firstAttempt, Exit.void).pipe(
+      Effect.andThen(fs.remove(draftPath, { force: true })),
+      Effect.andThen(hold(folder))
+    )
+  )
+})
+
+/** Refuses to start. If access was denied, it looks for the usual cause: a backup that another user has restored. */
+export const refuse = Effect.fnUntraced(function* (folder: string, error: IoError, userId: number | undefined) {
+  const fs = yield* FileSystem.FileSystem
+  const message = `${folder} cannot be used (${reasonOf(error)})`
+  const errno = error._tag === "PlatformError" ? errnoOf(error.reason.cause) : undefined
+  if (userId === undefined || (errno !== "EACCES" && errno !== "EPERM")) return yield* refusal(message)
+  const names = yield* Effect.orElseSucceed(fs.readDirectory(folder), () => [])
+  for (const path of [folder, ...names.map((name) => `${folder}/${name}`)]) {
+    const owner = Option.flatMap(yield* Effect.option(fs.stat(path)), ({ uid }) => uid)
+    if (Option.isNone(owner) || owner.value === userId) continue
+    return yield* refusal(
+      `${message}: ${path} belongs to user ${owner.value}, and this process runs as ${userId}; ` +
+        `run it as the owner, or give it the folder with chown -R ${userId}`
+    )
+  }
+  return yield* refusal(message)
+})
