@@ -49,6 +49,9 @@ export const isSealed = (value: unknown): value is string => Predicate.isString(
 /** Whether a value holds a sealed number, at any depth. */
 export const hasSealed = (value: unknown): boolean => JSON.stringify(value).includes(marker)
 
+/** Whether a text of a file has the marker, so that a string of it could be taken for a sealed number. */
+export const hasMarker = (text: string): boolean => /\uFDD0|\\u[fF][dD][dD]0/.test(text)
+
 /** The digits of a sealed number; any other text stays as it is. */
 export const digitsOf = (text: string): string => (isSealed(text) ? text.slice(marker.length) : text)
 

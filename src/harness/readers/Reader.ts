@@ -13,6 +13,7 @@ import * as Edn from "./Edn.ts"
 import type { Collector, Recording } from "./Format.ts"
 import { Invalid } from "./Invalid.ts"
 import * as Jepsen from "./Jepsen.ts"
+import * as JsonKeys from "./JsonKeys.ts"
 import * as Native from "./Native.ts"
 import * as Numbers from "./Numbers.ts"
 import { type Entry, Splitter } from "./Splitter.ts"
@@ -23,20 +24,40 @@ export const forms =
   "judge reads a run's folder, its operations.jsonl, or the history.edn of Maelstrom or Jepsen, also as JSON; " +
   "a file may be gzipped"
 
-const parseEntry = ({ at, text }: Entry, readNumber: Numbers.ReadNumber): Result.Result<unknown, Invalid> =>
-  /^\{\s*"/.test(text)
-    ? Result.try({
-        try: () => Numbers.parseJson(text, readNumber),
-        // V8's message may quote the text, line breaks included.
-        catch: (error) => new Invalid({ reason: `not JSON (${String(error).replaceAll(/\p{Cc}+/gu, " ")})`, at })
-      })
-    : Result.mapError(Edn.parse(text), ({ offset, reason }) => {
-        const linesBefore = text.slice(0, offset).split(/\r\n?|\n/).length - 1
-        return new Invalid({
-          reason: `not EDN (${reason})`,
-          at: linesBefore === 0 ? at : { line: at.line + linesBefore, nth: 1 }
-        })
-      })
+const parseJson = ({ at, text }: Entry, readNumber: Numbers.ReadNumber): Result.Result<unknown, Invalid> =>
+  Result.try({
+    try: () => Numbers.parseJson(text, readNumber),
+    // V8's message may quote the text, line breaks included.
+    catch: (error) => new Invalid({ reason: `not JSON (${String(error).replaceAll(/\p{Cc}+/gu, " ")})`, at })
+  }).pipe(
+    Result.flatMap((fields) => {
+      const reason = JsonKeys.findRepeated(text)
+      return reason === undefined ? Result.succeed(fields) : Result.fail(new Invalid({ reason, at }))
+    })
+  )
+
+const parseEdn = ({ at, text }: Entry, checkText: Edn.CheckText | undefined): Result.Result<unknown, Invalid> =>
+  // The values of the nemesis are dropped, so they cannot be confused with any.
+  Result.mapError(Edn.parse(text, text.includes(":process :nemesis") ? undefined : checkText), ({ offset, reason }) => {
+    const linesBefore = text.slice(0, offset).split(/\r\n?|\n/).length - 1
+    return new Invalid({
+      reason: `not EDN (${reason})`,
+      at: linesBefore === 0 ? at : { line: at.line + linesBefore, nth: 1 }
+    })
+  })
+
+const parseEntry = (
+  entry: Entry,
+  readNumber: Numbers.ReadNumber,
+  checkText?: Edn.CheckText
+): Result.Result<unknown, Invalid> => {
+  if (Numbers.hasMarker(entry.text)) {
+    return Result.fail(
+      new Invalid({ reason: "has the noncharacter U+FDD0, which judge reserves; replace it", at: entry.at })
+    )
+  }
+  return /^\{\s*"/.test(entry.text) ? parseJson(entry, readNumber) : parseEdn(entry, checkText)
+}
 
 /** Chooses the format by the first operation. */
 const detectFormat = (entry: Entry, cluster: Jepsen.Cluster | undefined): Result.Result<Collector, Invalid> =>
@@ -62,13 +83,16 @@ const findHeapShortage = (): string | undefined => {
 /** Reads the operations in the bytes of a file. `cluster` names the nodes of a Jepsen history. */
 export const read = Effect.fnUntraced(function* (bytes: Stream.Stream<Uint8Array, Invalid>, cluster?: Jepsen.Cluster) {
   const splitter = new Splitter()
+  const checkText = Edn.makeTextCheck()
   let collector: Collector | undefined
 
   const add = (entry: Entry): Result.Result<void, Invalid> => {
     const chosen = collector === undefined ? detectFormat(entry, cluster) : Result.succeed(collector)
     if (Result.isFailure(chosen)) return Result.fail(chosen.failure)
     collector = chosen.success
-    return Result.flatMap(parseEntry(entry, collector.readNumber), (fields) => chosen.success.add(fields, entry.at))
+    return Result.flatMap(parseEntry(entry, collector.readNumber, checkText), (fields) =>
+      chosen.success.add(fields, entry.at)
+    )
   }
 
   const push = ({ isBeforeError, text }: Text.Chunk): Invalid | undefined => {

@@ -187,6 +187,11 @@ describe("judge on large integers", () => {
     { what: "a read of the value written", valid: true, history: register("9007199254740993", "9007199254740993") },
     { what: "a read of the nearest float", valid: false, history: register("9007199254740993", "9007199254740992") },
     { what: "1.0 for 1 in operations.jsonl", valid: true, history: register("1", "1.0") },
+    {
+      what: "a set in another order",
+      valid: true,
+      history: ok(0, "write", "#{1 2 3}") + ok(0, "read", "nil", "#{3 1 2}")
+    },
     { what: "1.0 for 1 in EDN", valid: false, history: ok(0, "write", "1") + ok(0, "read", "nil", "1.0") },
     {
       what: "a rounded broadcast in EDN",
@@ -203,6 +208,23 @@ describe("judge on large integers", () => {
     }
   ])("$what: valid is $valid", ({ history, valid }) =>
     live(Effect.map(judge("--json", history), ({ stdout }) => assert.strictEqual(JSON.parse(stdout).valid, valid)))
+  )
+
+  it.live.each([
+    {
+      what: "a keyword and the string of its name",
+      history: ok(0, "write", ":a") + ok(0, "read", "nil", '"a"'),
+      fact: "keyword"
+    },
+    { what: "a repeated key", history: ids('1,"\\u0069d":2'), fact: '"id" twice' },
+    { what: "a string that looks like a sealed number", history: ids('"\uFDD09007199254740993"'), fact: "U+FDD0" }
+  ])("a history with $what is refused, since it would be misread", ({ fact, history }) =>
+    live(
+      Effect.map(judge("", history), ({ exitCode, stderr }) => {
+        assertMentions(stderr, "line", fact)
+        assert.strictEqual(exitCode, 2)
+      })
+    )
   )
 
   it.live("a duplicate 64-bit id is printed with all its digits", () =>

@@ -4,6 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import { assertMentions } from "../../Mentions.ts"
 import { assertRefused, emptyFolder, live } from "../../process/Executable.ts"
 import { run } from "../CommandLine.ts"
 
@@ -24,6 +25,25 @@ describe("--script", () => {
         const windows = yield* runScript(Buffer.from(`\uFEFF${script.replaceAll("\n", "\r\n")}`))
         assert.strictEqual(plain.exitCode, 0)
         assert.strictEqual(windows.stdout, plain.stdout)
+      })
+    )
+  )
+
+  const json = (value: string) =>
+    `{"workload":"broadcast","nodes":["n0"],\n"requests":[{"at":1,"node":"n0","request":{"type":"broadcast","message":${value}}}]}`
+
+  it.live.each([
+    { what: "an empty file", bytes: Buffer.from(""), facts: ["empty"] },
+    { what: "a blank file", bytes: Buffer.from("\uFEFF \r\n"), facts: ["empty"] },
+    { what: "Latin-1", bytes: Buffer.from(json('"café"'), "latin1"), facts: ["line 2", "UTF-8"] },
+    { what: "a 64-bit integer", bytes: Buffer.from(json("9007199254740993")), facts: ["requests", "message", "2^53"] },
+    { what: "a long fraction", bytes: Buffer.from(json("0.10000000000000000001")), facts: ["message", "digit"] },
+    { what: "a repeated key", bytes: Buffer.from(json('1,"message":2')), facts: ["message", "twice"] }
+  ])("--script refuses $what instead of misreading it", ({ bytes, facts }) =>
+    live(
+      Effect.map(runScript(bytes), ({ exitCode, stderr }) => {
+        assertMentions(stderr, ...facts)
+        assert.strictEqual(exitCode, 2)
       })
     )
   )
