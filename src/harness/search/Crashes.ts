@@ -4,16 +4,51 @@
 import type { Finding } from "../checker/Finding.ts"
 import type { History } from "../history/History.ts"
 
-/** The first line of an error of Node.js, or of a panic of Go. */
-const errorLine = /^(?:[\w.]*(?:Error|Exception)(?: \[\w+\])?(?::|$)|panic: |fatal error: )/
+/** The first line of an error of Node.js or Java, of a panic of Go, or of an exception of Ruby. */
+const errorLine =
+  /^(?:Exception in thread "|\[?[\w.]*(?:Error|Exception)(?: \[\w+\])?(?::|$)|panic: |fatal error: |\S+:\d+:in .*\)$)/
 
-/** The line that names the last exception. Python prints it after the frames, and its class may have any name. */
-export const findException = (stderr: ReadonlyArray<string>): string | undefined => {
-  const lastFrame = stderr.findLastIndex((line) => line.startsWith('  File "'))
-  return lastFrame === -1
-    ? stderr.findLast((line) => errorLine.test(line))
-    : stderr.slice(lastFrame).find((line) => !line.startsWith(" "))
+/** Rust gives the message of a panic on this line, or since version 1.73 on the next. */
+const rustPanic = /^thread '.*' .*panicked at /
+
+/** The line above each exception in a group of Python's. */
+const groupMember = /^ +(?:\+-)?\+-+ \d+ -+$/
+
+const isFrame = (line: string): boolean => line.startsWith('  File "')
+
+/** Python prints an exception after its frames, and its class may have any name. */
+const findPythonException = (stderr: ReadonlyArray<string>): string | undefined => {
+  // While it shuts down, it reports exceptions that only follow from the first.
+  const ignored = stderr.findIndex(
+    (line, index) => line.startsWith("Exception ignored") && stderr.slice(0, index).some(isFrame)
+  )
+  const relevant = ignored === -1 ? stderr : stderr.slice(0, ignored)
+  const member = relevant.findLastIndex((line) => groupMember.test(line))
+  const lines = relevant.slice(member + 1).map((line) => line.replace(/^ +\| /, ""))
+  const lastFrame = lines.findLastIndex(isFrame)
+  if (lastFrame === -1) return member === -1 ? undefined : lines[0]
+  return lines.slice(lastFrame).find((line) => !line.startsWith(" "))
 }
+
+const findRustPanic = (stderr: ReadonlyArray<string>): string | undefined => {
+  const index = stderr.findIndex((line) => rustPanic.test(line))
+  return stderr[stderr[index]?.endsWith(":") === true ? index + 1 : index]
+}
+
+/** Node.js lists the members of an `AggregateError` under `[errors]`. The head may have left the tail of the log. */
+const findAggregated = (stderr: ReadonlyArray<string>): string | undefined => {
+  const end = stderr.findLastIndex((line) => line === "  ]")
+  const head = stderr.findLastIndex((line) => errorLine.test(line))
+  if (head > end || (head !== -1 && !stderr.includes("  [errors]: [", head))) return undefined
+  return stderr.findLast((line) => line.startsWith("    ") && errorLine.test(line.trim()))?.trim()
+}
+
+/** The line that names the last exception. For a group of exceptions, it is that of the last member. */
+export const findException = (stderr: ReadonlyArray<string>): string | undefined =>
+  findPythonException(stderr) ??
+  findRustPanic(stderr) ??
+  findAggregated(stderr) ??
+  stderr.findLast((line) => errorLine.test(line))
 
 /** The last lines of the stderr of the node whose exit is this finding; none for other findings. */
 export const stderrOf = ({ logs }: History, { event, kind }: Finding): ReadonlyArray<string> =>

@@ -24,13 +24,28 @@ const linesOf = (bytes: Uint8Array): ReadonlyArray<string> =>
     .filter((line) => line.trim() !== "")
     .slice(-maxLines)
 
+/** Go says first why it ends, and may then print the stacks of thousands of goroutines. */
+const goCrash = /^(?:panic|fatal error): .{0,500}/m
+
+/** How much of a tail is searched again with the next chunk, because a line may span both. */
+const overlapBytes = 600
+
 /** Keeps the log tails of these nodes. */
 export const make = (nodes: ReadonlyArray<NodeId>) => {
   const tails = new Map<NodeId, Uint8Array>(nodes.map((node) => [node, new Uint8Array()]))
+  const crashes = new Map<NodeId, string>()
+  const linesWithCrash = (node: NodeId, bytes: Uint8Array): ReadonlyArray<string> => {
+    const [crash, lines] = [crashes.get(node), linesOf(bytes)]
+    return crash === undefined || lines.some((line) => line.startsWith(crash)) ? lines : [crash, "…", ...lines.slice(2)]
+  }
   return {
-    add: (node: NodeId, bytes: Uint8Array): void =>
-      void tails.set(node, appendTail(tails.get(node) ?? new Uint8Array(), bytes)),
+    add: (node: NodeId, bytes: Uint8Array): void => {
+      const tail = tails.get(node) ?? new Uint8Array()
+      const [crash] = goCrash.exec(decoder.decode(tail.subarray(-overlapBytes)) + decoder.decode(bytes)) ?? []
+      if (crash !== undefined) crashes.set(node, crash)
+      tails.set(node, appendTail(tail, bytes))
+    },
     all: (): Readonly<Record<NodeId, ReadonlyArray<string>>> =>
-      Object.fromEntries([...tails].map(([node, bytes]) => [node, linesOf(bytes)]))
+      Object.fromEntries([...tails].map(([node, bytes]) => [node, linesWithCrash(node, bytes)]))
   }
 }
