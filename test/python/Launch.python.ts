@@ -1,9 +1,11 @@
 /**
  * How a Python program is started in virtual time, and what it may start itself.
  */
+import { execFileSync } from "node:child_process"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import { nodeFolder } from "../harness/drivers/lockstep/Conformance.ts"
 import { emptyFolder, live, run } from "../process/Executable.ts"
 
 /** Tests a program of this source, with this folder as the temporary one. */
@@ -28,12 +30,26 @@ describe("starting Python in virtual time", () => {
     )
   )
 
+  it.live("python3 -m runs a module", () =>
+    live(
+      Effect.gen(function* () {
+        const python = execFileSync("python3", ["-c", "import sys; print(sys.executable, end='')"], {
+          encoding: "utf8"
+        })
+        const flags = "test --virtual-time -w echo --node-count 1 --time-limit 1 --json".split(" ")
+        const env = { PYTHONPATH: nodeFolder, PYTHONDONTWRITEBYTECODE: "1" }
+        const { stdout } = yield* run("", { args: [...flags, "--bin", python, "--", "-m", "waits"], env })
+        assert.isAbove(JSON.parse(stdout).by_type.echo_ok, 0)
+      })
+    )
+  )
+
   it.live("a subprocess is refused, with the reason", () =>
     live(
       Effect.gen(function* () {
         const source = 'import subprocess\nsubprocess.run(["sleep", "0.1"], capture_output=True)'
         const { exitCode, stderr, stdout } = yield* test(source, yield* emptyFolder)
-        assert.include(stdout + stderr, "cannot start a subprocess")
+        assert.include(stdout + stderr, "starts a child process")
         assert.strictEqual(exitCode, 3)
       })
     )

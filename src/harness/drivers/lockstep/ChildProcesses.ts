@@ -14,6 +14,8 @@ export interface Command {
   readonly args: ReadonlyArray<string>
   /** The variables to change, given the inherited ones and the seed of the process. Undefined removes one. */
   readonly env: (inherited: NodeJS.ProcessEnv, seed: number) => NodeJS.ProcessEnv
+  /** A shim prints one marker before the first step, which shows that the program has loaded it. */
+  readonly hasShim: boolean
 }
 
 /**
@@ -28,24 +30,28 @@ const neverStarted = (reason: string): SteppedProcess => ({
   ended: Effect.void
 })
 
-const attach = (child: Children.Child, options: Options): SteppedProcess => {
+const attach = (child: Children.Child, hasShim: boolean, options: Options): SteppedProcess => {
   const { stderr, stdin, stdout } = child
   /** Ends the step in progress. */
   let current: ((outcome: Effect.Effect<Outcome>) => void) | undefined
   let ticks = 0
   let unread: Buffer = Buffer.alloc(0)
   let exit: Outcome | undefined
+  let awaitsShim = hasShim
 
   const endStep = (outcome: Outcome) => {
     const resume = current
     current = undefined
     resume?.(Effect.succeed(outcome))
   }
-  const readOutput = () => {
-    const { output, rest, untilNs } = splitAtMarker(unread)
+  const readOutput = (): void => {
+    const { marker, output, rest } = splitAtMarker(unread)
     unread = rest
     if (output.length > 0) options.onOutput(output)
-    if (untilNs !== undefined) endStep({ _tag: "Idle", untilNs })
+    if (marker === undefined) return
+    const isGreeting = awaitsShim && marker._tag === "Idle"
+    awaitsShim = false
+    return isGreeting ? readOutput() : endStep(marker)
   }
   // oxlint-disable-next-line no-restricted-globals -- this is real time, beside a run in virtual time
   const watchdog = setInterval(() => {
@@ -59,9 +65,12 @@ const attach = (child: Children.Child, options: Options): SteppedProcess => {
     else stdout.pause()
   })
   stderr.on("data", options.onLog)
-  const exited = child.ended.then(({ reason }) => {
+  const exited = child.ended.then(({ hasStarted, reason }) => {
     clearInterval(watchdog)
-    exit = { _tag: "Exited", reason }
+    exit =
+      awaitsShim && hasStarted
+        ? { _tag: "Refused", reason: `${reason} before it loaded the shim` }
+        : { _tag: "Exited", reason }
     return endStep(exit)
   })
 
@@ -84,13 +93,13 @@ const attach = (child: Children.Child, options: Options): SteppedProcess => {
 }
 
 /** Makes a function that starts processes of this command. Those that are left are killed when the scope closes. */
-export const make = Effect.fnUntraced(function* ({ args, env, file }: Command) {
+export const make = Effect.fnUntraced(function* ({ args, env, file, hasShim }: Command) {
   const spawn = yield* Children.make(file, args)
   const launch: Launch = (options) => {
     const { folder, seed } = options
     return Result.match(
       spawn(folder, (inherited) => ({ ...env(inherited, seed), [seedVariable]: String(seed) })),
-      { onSuccess: (child) => attach(child, options), onFailure: neverStarted }
+      { onSuccess: (child) => attach(child, hasShim, options), onFailure: neverStarted }
     )
   }
   return launch

@@ -15,13 +15,15 @@ export type Kind = Data.TaggedEnum<{
 }>
 export const Kind = Data.taggedEnum<Kind>()
 
-/** How much of a file is needed. */
-export const headBytes = 512
+/** How much of a file is needed. Go's linker leaves its note near the end of the first page. */
+export const headBytes = 8192
 
 const lockstepAdvice = "speak the protocol of docs/LOCKSTEP.md and add --lockstep"
 
-/** How a compiled program gets virtual time. */
-export const nativeAdvice = `build Go with GOOS=js GOARCH=wasm go build -o node.wasm; in other languages, ${lockstepAdvice}`
+const goAdvice = "build it with GOOS=js GOARCH=wasm go build -o node.wasm"
+
+/** How a compiled program in an unknown language gets virtual time. */
+export const nativeAdvice = `${lockstepAdvice}; if it is written in Go, ${goAdvice}`
 
 const scriptAdvice = `give --bin a script with the shebang #!/usr/bin/env node or #!/usr/bin/env python3, or ${lockstepAdvice}`
 
@@ -30,8 +32,8 @@ const isPython = (word: string): boolean => /^python[\d.]*$/.test(basename(word)
 
 /** The option that keeps Python from loading the shim, if there is one before the script. */
 const isolatingOption = (args: ReadonlyArray<string>): string | undefined => {
-  const end = args.findIndex((arg) => !arg.startsWith("-"))
-  return args.slice(0, end === -1 ? undefined : end).find((arg) => /^-[bBdOPqsuv]*[EIS]/.test(arg))
+  const end = args.findIndex((arg, index) => /^[^-]|^-[a-z]*[cm]/.test(arg) && !/^-[WX]$/.test(args[index - 1] ?? ""))
+  return args.slice(0, end === -1 ? undefined : end + 1).find((arg) => /^-[bBdOPqsuv]*[EIS]/.test(arg))
 }
 
 /** The kind of a command line; undefined if its program is no known interpreter. */
@@ -61,14 +63,20 @@ const ofShebang = (line: string): Kind => {
   )
 }
 
+/** An argument that gives Node.js its code: inline, in a script, or in a path without an extension. */
+const codeArgument = /^(?:-e$|--eval)|\.[cm]?[jt]s$|^\/(?:.*\/)?[^/.]*$/
+
 /** The kind of a program, given its path, its arguments, and its first {@link headBytes} bytes as Latin-1. */
 export const detect = (file: string, args: ReadonlyArray<string>, head: string): Kind => {
   if (head.startsWith("\0asm")) return Kind.WebAssembly()
-  // A Maelstrom node may well be called `node`. An interpreter is given a script, and has no other's shebang.
-  const hasScript = args.some((arg) => /^[^-].*[./]/.test(arg))
-  const interpreter = hasScript && !head.startsWith("#!") ? ofCommand([file, ...args]) : undefined
+  const isScript = head.startsWith("#!")
+  // A Maelstrom node may well be called `node`, but the interpreter is given code. Version managers put a shell script
+  // in the place of `python3`.
+  const isInterpreter = isPython(file) || (!isScript && args.some((arg) => codeArgument.test(arg)))
+  const interpreter = isInterpreter ? ofCommand([file, ...args]) : undefined
   if (interpreter !== undefined) return interpreter
-  if (head.startsWith("#!")) return ofShebang(head.split("\n", 1)[0] ?? "")
+  if (isScript) return ofShebang(head.split("\n", 1)[0] ?? "")
+  if (/\0Go\0\0|Go build ID/.test(head)) return Kind.Unsupported({ reason: "is a native Go program", advice: goAdvice })
   return head.includes("\0")
     ? Kind.Unsupported({ reason: "is a native executable", advice: nativeAdvice })
     : Kind.Unsupported({ reason: "has no shebang", advice: scriptAdvice })

@@ -32,10 +32,12 @@ export const ShimFolder = Context.Reference<string>("maelstrom-gossip/ShimFolder
 const node = ({ args, file }: Options, shims: string): ChildProcesses.Command => ({
   file,
   args,
+  hasShim: true,
   env: ({ NODE_OPTIONS = "" }) => ({
     NODE_OPTIONS: `--require "${join(shims, "node.cjs").replaceAll(/["\\]/g, "\\$&")}" ${NODE_OPTIONS}`,
-    // With one thread, file operations complete in the order in which they began.
+    // With one thread and no io_uring, work completes in the order in which it began.
     UV_THREADPOOL_SIZE: "1",
+    UV_USE_IO_URING: "0",
     // Loading certificates takes longer than all the rest of Node's start, and there is no network in virtual time.
     NODE_EXTRA_CA_CERTS: undefined
   })
@@ -70,6 +72,7 @@ const python = Effect.fnUntraced(function* ({ args, file }: Options, shims: stri
   const interpreter = name !== undefined && (yield* isExecutable(file)) ? yield* resolvePython(name, shim) : undefined
   const command: ChildProcesses.Command = {
     ...(interpreter === undefined ? { file, args } : { file: interpreter, args: [file, ...args] }),
+    hasShim: true,
     env: ({ PYTHONHASHSEED = "", PYTHONPATH = "" }, seed) => ({
       PYTHONPATH: PYTHONPATH === "" ? shim : `${shim}${delimiter}${PYTHONPATH}`,
       // As in real time, each process hashes strings differently, unless the user has fixed that.
@@ -91,19 +94,32 @@ const findWasmExec = Effect.fnUntraced(function* (file: string) {
   return yield* new Unsupported({ subject: file, reason: "lacks Go's wasm_exec.js", advice })
 })
 
+/**
+ * The functions that Go has in WebAssembly only as stubs that fail. The shim never learns of a call, but the linker keeps
+ * only what the program may call, each with its name.
+ */
+const goStubs = ["os.StartProcess", "os.Pipe", "net.Dial", "net.DialTimeout"]
+
 const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) {
   const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(file)).pipe(
+    Effect.map((read) => Buffer.from(read)),
     Effect.mapError(() => new Unsupported({ subject: file, reason: "cannot be read", advice: undefined }))
   )
   // Every Go program for GOOS=js imports this function. One for WASI does not.
-  if (!Buffer.from(bytes).includes("runtime.scheduleTimeoutEvent")) {
+  if (!bytes.includes("runtime.scheduleTimeoutEvent")) {
     const reason = "is WebAssembly, but not from Go with GOOS=js"
     return yield* new Unsupported({ subject: file, reason, advice: nativeAdvice })
+  }
+  const stub = goStubs.find((name) => bytes.includes(`\0${name}\0`))
+  if (stub !== undefined) {
+    const reason = `calls ${stub}, which Go lacks in WebAssembly`
+    return yield* new Unsupported({ subject: file, reason, advice: undefined })
   }
   const command: ChildProcesses.Command = {
     file: execPath,
     // Optimising Go's huge functions takes three times as long as a whole run without it.
     args: ["--liftoff-only", join(shims, "go.cjs"), yield* findWasmExec(file), file, ...args],
+    hasShim: true,
     env: () => ({ NODE_EXTRA_CA_CERTS: undefined })
   }
   return command
@@ -119,7 +135,8 @@ export const make = Effect.fnUntraced(function* (options: Options) {
   const { args, file, speaksLockstep } = options
   const head = yield* Effect.result(readHead(file))
   // A file that cannot be read is spawned all the same, so that its failure is reported as in real time.
-  if (speaksLockstep || Result.isFailure(head)) return yield* ChildProcesses.make({ file, args, env: () => ({}) })
+  if (speaksLockstep || Result.isFailure(head))
+    return yield* ChildProcesses.make({ file, args, hasShim: false, env: () => ({}) })
   const shims = yield* ShimFolder
   return yield* Kind.$match(detect(file, args, head.success), {
     Node: () => ChildProcesses.make(node(options, shims)),

@@ -99,9 +99,8 @@ export const make = Effect.fnUntraced(function* (
         output.end()
         reportOnce(() => diagnostics.fail(node, reason, true))
       },
-      onNeverWaits: (symptom) => {
-        const advice = "let it wait for input or a timer, because time passes only while all nodes wait"
-        const unsupported = new Unsupported({ subject: node, reason: `never waits: ${symptom}`, advice })
+      onUnsupported: (why) => {
+        const unsupported = new Unsupported({ subject: node, ...why })
         reportOnce(() => {
           diagnostics.cannotRun(node, unsupported.predicate)
           onUnsupported(unsupported)

@@ -35,24 +35,41 @@ const markerByte = 0x1e
 export const formatMarker = (untilNs: number): string =>
   `${String.fromCharCode(markerByte)}${untilNs === Infinity ? "" : BigInt(Math.ceil(untilNs))}\n`
 
-/** The time in a marker, given the text between its first byte and its line feed; undefined if it is no marker. */
-const parseMarker = (text: string): number | undefined => {
-  const trimmed = text.trim()
-  if (trimmed === "") return Infinity
-  return /^\d+$/.test(trimmed) ? Number(trimmed) : undefined
+/** The marker of a process that cannot go on in virtual time. `reason` is phrased to follow the node's name. */
+export const formatRefusal = (reason: string): string => `${String.fromCharCode(markerByte)}!${reason}\n`
+
+/** How a process ends a step. */
+export type Marker =
+  /** It waits for a message, or until this time on the monotonic clock, which may be infinite. */
+  | { readonly _tag: "Idle"; readonly untilNs: number }
+  /** It does what virtual time cannot follow. `reason` is phrased to follow the node's name. */
+  | { readonly _tag: "Refused"; readonly reason: string }
+
+/** Parses the text between a marker's first byte and its line feed; undefined if it is no marker. */
+const parseMarker = (text: string): Marker | undefined => {
+  if (text.startsWith("!"))
+    return {
+      _tag: "Refused",
+      reason: text
+        .slice(1)
+        .replaceAll(/\p{Cc}/gu, " ")
+        .trim()
+    }
+  const digits = text.trim()
+  return /^\d*$/.test(digits) ? { _tag: "Idle", untilNs: digits === "" ? Infinity : Number(digits) } : undefined
 }
 
 const lineFeed = 0x0a
 
 /** Anything longer is not a marker. */
-const maxMarkerBytes = 64
+const maxMarkerBytes = 256
 
 /** A process's stdout, split at its first marker. */
 export interface Split {
   /** What the process itself printed. */
   readonly output: Buffer
-  /** The time in the marker that follows `output`; undefined if the step goes on. */
-  readonly untilNs: number | undefined
+  /** The marker that follows `output`; undefined if the step goes on. */
+  readonly marker: Marker | undefined
   /** The bytes to put before the next chunk: what follows the marker, or what may be the beginning of one. */
   readonly rest: Buffer
 }
@@ -63,11 +80,11 @@ export const splitAtMarker = (bytes: Buffer): Split => {
     const output = bytes.subarray(0, start)
     const candidate = bytes.subarray(start, start + maxMarkerBytes)
     const end = candidate.indexOf(lineFeed)
-    if (end === -1 && candidate.length < maxMarkerBytes) return { output, untilNs: undefined, rest: candidate }
-    const untilNs = end === -1 ? undefined : parseMarker(candidate.toString("latin1", 1, end))
-    if (untilNs !== undefined) return { output, untilNs, rest: bytes.subarray(start + end + 1) }
+    if (end === -1 && candidate.length < maxMarkerBytes) return { output, marker: undefined, rest: candidate }
+    const marker = end === -1 ? undefined : parseMarker(candidate.toString("utf8", 1, end))
+    if (marker !== undefined) return { output, marker, rest: bytes.subarray(start + end + 1) }
   }
-  return { output: bytes, untilNs: undefined, rest: bytes.subarray(bytes.length) }
+  return { output: bytes, marker: undefined, rest: bytes.subarray(bytes.length) }
 }
 
 /**

@@ -2,12 +2,11 @@
  * A process that runs only during its steps.
  */
 import type * as Effect from "effect/Effect"
-import type { StepInput } from "./Protocol.ts"
+import type { Marker, StepInput } from "./Protocol.ts"
 
 /** How a step ended. */
 export type Outcome =
-  /** The process waits for a message, or until this time on the monotonic clock, which may be infinite. */
-  | { readonly _tag: "Idle"; readonly untilNs: number }
+  | Marker
   /** The process has ended. `reason` is phrased to follow the node's name. */
   | { readonly _tag: "Exited"; readonly reason: string }
   /** The step did not end within its limit of real time. */

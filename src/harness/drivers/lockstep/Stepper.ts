@@ -10,6 +10,7 @@ import type { Gate } from "../../world/Time.ts"
 import type { VirtualTime } from "../../world/VirtualTime.ts"
 import type { StepInput } from "./Protocol.ts"
 import type { Outcome, SteppedProcess } from "./SteppedProcess.ts"
+import type { Unsupported } from "./Unsupported.ts"
 
 /** The monotonic clock at the start of a run. As on a real machine, it is far from 0, which programs use for "never". */
 const uptimeMs = 1_000_000
@@ -26,6 +27,8 @@ const busyBackoff = 0.05
 /** How often a process may run out of input in one instant. More means that messages circulate without any latency. */
 const maxStepsPerInstant = 20_000
 
+const waitAdvice = "let it wait for input or a timer, because time passes only while all nodes do"
+
 /** Options for a stepper. */
 export interface Options {
   readonly process: SteppedProcess
@@ -40,8 +43,8 @@ export interface Options {
   readonly sentCount: () => number
   /** Called when the process has ended by itself. `reason` is phrased to follow the node's name. */
   readonly onExit: (reason: string) => void
-  /** Called when the process keeps virtual time from advancing, with the symptom. It has been killed by then. */
-  readonly onNeverWaits: (symptom: string) => void
+  /** Called when the process cannot go on in virtual time. It has been killed by then. */
+  readonly onUnsupported: (why: Pick<Unsupported, "reason" | "advice">) => void
 }
 
 /** Steps one process until it is killed or ends. */
@@ -106,14 +109,19 @@ export class Stepper {
       this.#state = "ended"
       return onExit(outcome.reason)
     }
+    if (outcome._tag === "Refused") return this.#giveUp(outcome.reason, undefined)
     if (outcome._tag === "Stalled") {
-      return this.#giveUp(`it computed for more than ${number(stepTimeoutMs / 1000)} s of real time`)
+      const symptom = `it computed or blocked for more than ${number(stepTimeoutMs / 1000)} s of real time`
+      return this.#giveUp(`never waits: ${symptom}`, waitAdvice)
     }
     if (this.#unread.length > 0) return this.#scheduleStep(0)
 
     if (this.#instant.at !== time.now) this.#instant = { at: time.now, steps: 0 }
     if (++this.#instant.steps > maxStepsPerInstant) {
-      return this.#giveUp(`it got ${number(maxStepsPerInstant)} messages in one instant, on a network without latency`)
+      return this.#giveUp(
+        `never waits: it got ${number(maxStepsPerInstant)} messages in one instant`,
+        "give the network a --latency"
+      )
     }
     this.#state = "idle"
     if (outcome.untilNs > nowNs) {
@@ -121,7 +129,8 @@ export class Stepper {
       return this.#setTimer(outcome.untilNs)
     }
     const busyMs = time.now - (this.#busySince ??= time.now)
-    if (busyMs > maxBusyMs) return this.#giveUp(`it was busy for ${number(maxBusyMs / 1000)} s of virtual time`)
+    if (busyMs > maxBusyMs)
+      return this.#giveUp(`never waits: it was busy for ${number(maxBusyMs / 1000)} s of virtual time`, waitAdvice)
     this.#setTimer(nowNs + Math.max(1, busyBackoff * busyMs) * 1e6)
   }
 
@@ -139,8 +148,8 @@ export class Stepper {
     })
   }
 
-  #giveUp(symptom: string): void {
+  #giveUp(reason: string, advice: string | undefined): void {
     this.kill()
-    this.#options.onNeverWaits(symptom)
+    this.#options.onUnsupported({ reason, advice })
   }
 }

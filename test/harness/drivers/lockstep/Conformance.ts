@@ -41,6 +41,35 @@ export const observations = ({ transmissions }: History) => {
   return replies.map(({ sent, src, text }) => ({ ...JSON.parse(text).body.echo, sent, src }))
 }
 
+/**
+ * Defines the tests of a node `waits`. The `ways` take no virtual time, or 100 ms if their names end so. Each of the
+ * `refused` ones comes with a word of its reason.
+ */
+export const waysOfWaiting = (file: string, ways: string, refused: Readonly<Record<string, string>>) => {
+  it.live("each way of waiting takes the virtual time that it should, the same in every run", () =>
+    Effect.gen(function* () {
+      const args = ways.split(" ")
+      const run = runEcho(file, { args, rate: 2, time_limit: 2000 })
+      const [first, second] = [yield* run, yield* run]
+      assert.isEmpty(first.failures, JSON.stringify(first.logs))
+      const all = observations(first)
+      assert.lengthOf(all, first.operations.length)
+      for (const { tookMs } of all) {
+        for (const way of args) assert.closeTo(tookMs[way], way.endsWith("100") ? 100 : 0, 5, `${way}: ${tookMs[way]}`)
+      }
+      assert.isUndefined(Divergence.find(first, second))
+    })
+  )
+
+  it.live.each(Object.entries(refused))("%j is named, although the node catches every error", ([way, word]) =>
+    Effect.gen(function* () {
+      const { failures = [], unsupported } = yield* runEcho(file, { args: [way] })
+      assertMentions(unsupported?.reason, word)
+      assert.deepInclude(failures[0], { node: "n0", hasRun: false })
+    })
+  )
+}
+
 /** Defines the tests of a probe. */
 export const conformance = (name: string, file: () => string) => {
   it.live(`${name}: a sleep takes virtual time, which both clocks show`, () =>

@@ -13,11 +13,22 @@ describe("the kind of a program", () => {
     ["print(1)\n", "Unsupported"]
   ])("a file that begins with %j is %s", (head, kind) => assert.strictEqual(detect("/a/b", [], head)._tag, kind))
 
+  it.each([
+    ["-m echo_node", "Python"],
+    ["-u -mnode -E", "Python"],
+    ["-c pass", "Python"],
+    ["-X dev -I -m node", "Unsupported"],
+    ["-Im node", "Unsupported"]
+  ])("python3 %s is %s, also behind the script of a version manager", (args, kind) => {
+    for (const head of ["\u007FELF\0", "#!/bin/sh\n"])
+      assert.strictEqual(detect("/a/python3", args.split(" "), head)._tag, kind)
+  })
+
   it("an interpreter is told by its name, and a native program called node is not taken for one", () => {
     assert.strictEqual(detect("/usr/bin/python3", ["/a/node.py"], "\u007FELF\0")._tag, "Python")
     assert.strictEqual(detect("/usr/bin/node", ["/a/node.js"], "\u007FELF\0")._tag, "Node")
     assert.strictEqual(detect("/a/node", [], "\u007FELF\0")._tag, "Unsupported")
-    assert.strictEqual(detect("/a/node", ["--loud"], "\u007FELF\0")._tag, "Unsupported")
+    assert.strictEqual(detect("/a/node", ["--loud", "/a/config.json"], "\u007FELF\0")._tag, "Unsupported")
     assert.strictEqual(detect("/a/node", [], "#!/usr/bin/env python3\n")._tag, "Python")
   })
 })

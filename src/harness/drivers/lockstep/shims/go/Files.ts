@@ -4,13 +4,13 @@
  */
 import fs from "node:fs"
 import { type Channel, writeAll } from "../node/Channel.ts"
-import { takeInput } from "../node/Stdio.ts"
+import { stdinPaths, takeInput } from "../node/Stdio.ts"
 
 type Callback = (error: unknown, result?: unknown) => void
 
-/** The operations of Go's package `syscall`, apart from `read` and `write`. */
+/** The operations of Go's package `syscall`, apart from `open`, `read` and `write`. */
 const operations = [
-  ..."open close fstat stat lstat fsync ftruncate truncate rename unlink mkdir rmdir readdir".split(" "),
+  ..."close fstat stat lstat fsync ftruncate truncate rename unlink mkdir rmdir readdir".split(" "),
   ..."chmod fchmod chown fchown lchown utimes link symlink readlink".split(" ")
 ]
 
@@ -50,7 +50,9 @@ export class Files {
         at === null ? writeSync(fd, bytes.subarray(offset, offset + size)) : fs.writeSync(fd, bytes, offset, size, at)
       )
     const delegated = Object.fromEntries(operations.map((name) => [name, delegate(name)]))
-    this.api = { ...delegated, constants: fs.constants, read, write, writeSync }
+    const open = (path: string, flags: number, mode: number, done: Callback) =>
+      this.#perform(done, () => (stdinPaths.has(path) ? 0 : fs.openSync(path, flags, mode)))
+    this.api = { ...delegated, constants: fs.constants, open, read, write, writeSync }
   }
 
   /** Whether the program waits for standard input. */

@@ -49,6 +49,7 @@ const timers = new TimerQueue<Timer>()
 Object.assign(globalThis, {
   path,
   fs: files.api,
+  fetch: () => channel.refuse("makes an HTTP request"),
   setTimeout: (run: () => void, delayMs: number): Timer => {
     const timer = { deadlineNs: channel.nowNs + delayMs * 1e6, run }
     timers.add(timer)

@@ -2,7 +2,7 @@
  * The process's side of the lock-step protocol: blocking reads and writes on the real standard streams.
  */
 import fs from "node:fs"
-import { clockReadNs, formatMarker, parseStep } from "../../Protocol.ts"
+import { clockReadNs, formatMarker, formatRefusal, parseStep } from "../../Protocol.ts"
 
 // The shim replaces some of these.
 const { readSync, writeSync } = fs
@@ -40,9 +40,9 @@ export class Channel {
   #wallOffsetNs = 0n
   #clockReads = 0
 
-  /** Waits for the first step. */
+  /** Shows the harness that the shim is loaded, and waits for the first step. */
   constructor() {
-    this.#beginStep()
+    this.wait(Infinity)
   }
 
   /** The monotonic clock, for the shim's own use: reading it takes no time. */
@@ -75,6 +75,12 @@ export class Channel {
   /** Ends the step although there is more to do, so that a little time passes. */
   reportBusy(): void {
     this.wait(0)
+  }
+
+  /** Says that the program cannot go on in virtual time, and waits to be killed. An exception could be caught. */
+  refuse(reason: string): never {
+    writeAll(1, Buffer.from(formatRefusal(reason)))
+    for (;;) this.#readLine()
   }
 
   #beginStep(): void {

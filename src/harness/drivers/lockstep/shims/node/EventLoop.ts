@@ -1,14 +1,13 @@
 /**
  * The virtual event loop. It runs one callback in each turn of Node's own loop, and ends the step when none is left.
  *
- * Real asynchronous work, such as that on files, always completes first. So it takes no virtual time, and never races
+ * {@link RealWork}, such as that on files, always completes first. So it takes no virtual time, and never races
  * with a timer, a message or an immediate.
  */
+import { AsyncResource } from "node:async_hooks"
 import { TimerQueue } from "../../TimerQueue.ts"
 import type { Channel } from "./Channel.ts"
-
-// The shim replaces this.
-const realSetImmediate = setImmediate
+import { RealWork } from "./RealWork.ts"
 
 /** A scheduled callback. */
 export interface Task {
@@ -26,11 +25,6 @@ export interface Reader {
 /** After this many immediates in one step, the program is taken to be spinning on them. */
 const maxImmediatesPerStep = 1000
 
-/** Real resources that are open without any work in progress, such as a server for metrics. */
-const passiveResources = new Set(["PipeWrap", "TTYWrap", "TCPServerWrap", "UDPWrap", "FSEventWrap", "StatWatcher"])
-
-const hasRealWork = (): boolean => process.getActiveResourcesInfo().some((name) => !passiveResources.has(name))
-
 /** The timers, immediates and readers of the program. */
 export class EventLoop {
   readonly timers = new TimerQueue<Task>()
@@ -39,16 +33,20 @@ export class EventLoop {
   /** The timers and immediates that keep the process alive. */
   readonly referenced = new Set<Task>()
   readonly #channel: Channel
+  readonly #realWork: RealWork
+  /** Turns run in this context. Otherwise they would inherit the `AsyncLocalStorage` of whoever woke the loop. */
+  readonly #context = new AsyncResource("EventLoop")
   #isScheduled = false
   #immediatesInStep = 0
 
   constructor(channel: Channel) {
     this.#channel = channel
+    this.#realWork = new RealWork(channel)
   }
 
   /** Schedules a turn. It must be called whenever something begins to keep the process alive. */
   readonly wake = (): void => {
-    if (!this.#isScheduled) realSetImmediate(this.#turn)
+    if (!this.#isScheduled) this.#realWork.whenDone(() => this.#context.runInAsyncScope(this.#turn))
     this.#isScheduled = true
   }
 
@@ -57,9 +55,9 @@ export class EventLoop {
     const reader = [...this.readers].find(({ isReading }) => isReading())
     // Without another turn the process exits as it would in real time, unless it is still loading modules.
     if (reader === undefined && this.referenced.size === 0) return
-    const run = hasRealWork() ? undefined : this.#next(reader)
+    const run = this.#next(reader)
     this.wake()
-    run?.()
+    run()
   }
 
   /** Waits for the next callback. The order is that of Node's phases: timers, input, immediates. */

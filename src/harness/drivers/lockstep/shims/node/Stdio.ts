@@ -7,7 +7,8 @@ import { Readable, Writable } from "node:stream"
 import { type Channel, writeAll } from "./Channel.ts"
 import type { EventLoop, Reader } from "./EventLoop.ts"
 
-const stdinPaths = new Set<unknown>(["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"])
+/** The paths under which a program can open its standard input. */
+export const stdinPaths = new Set<unknown>(["/dev/stdin", "/dev/fd/0", "/proc/self/fd/0"])
 
 /** What programs call on the sockets that the standard streams are in real time. */
 const socketMembers = (fd: number) => ({ fd, _handle: { setBlocking: () => 0 }, ref: () => {}, unref: () => {} })
@@ -97,6 +98,9 @@ const installFileReads = (loop: EventLoop, channel: Channel): void => {
     read: divert(read, isFd, readStdin),
     readSync: divert(readSync, isFd, readStdinSync)
   })
+  // A file handle reads without these functions, and would take the steps for input.
+  const refuse = () => channel.refuse("opens standard input through fs/promises")
+  Object.assign(fs.promises, { open: divert(fs.promises.open, isPath, refuse) })
 }
 
 /** Replaces the standard streams. */

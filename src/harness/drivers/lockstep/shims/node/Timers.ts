@@ -1,6 +1,7 @@
 /**
  * Node's timers on the virtual event loop: the globals, `node:timers`, `node:timers/promises` and their relatives.
  */
+import { AsyncResource } from "node:async_hooks"
 import timers from "node:timers"
 import promises from "node:timers/promises"
 import { promisify } from "node:util"
@@ -35,7 +36,9 @@ const makeCallbackApi = (loop: EventLoop, channel: Channel) => {
 
     constructor(callback: Callback, args: Array<unknown>, delayMs: number | undefined, repeats: boolean) {
       checkCallback(callback)
-      this.#call = () => callback.apply(this, args)
+      // This carries the `AsyncLocalStorage` of the caller to the callback.
+      const context = new AsyncResource("Timeout")
+      this.#call = () => context.runInAsyncScope(callback, this, ...args)
       this.#delayMs = delayMs
       this.#repeats = repeats
       this.refresh()
@@ -181,6 +184,40 @@ const installAtomicsWait = (channel: Channel): void => {
   })
 }
 
+/** V8 would end `Atomics.waitAsync` in real time, and in a task that Node does not report. So waiters are kept here. */
+const installAtomicsWaitAsync = (api: CallbackApi): void => {
+  const { notify, wait } = Atomics
+  const realWaitAsync: (...args: Array<unknown>) => { readonly value: unknown } = Reflect.get(Atomics, "waitAsync")
+  const waiters = new Set<{ readonly buffer: unknown; readonly offset: number; readonly end: (how: unknown) => void }>()
+  const offsetOf = (array: Int32Array, index: number) => array.byteOffset + index * array.BYTES_PER_ELEMENT
+  Object.assign(Atomics, {
+    waitAsync: (array: Int32Array, index: number, expected: number, timeoutMs = Infinity) => {
+      const result = wait(array, index, expected, 0)
+      if (result === "not-equal" || timeoutMs <= 0) return { async: false, value: result }
+      const value = new Promise((resolve) => {
+        const end = (how: unknown) => {
+          waiters.delete(waiter)
+          api.clearTimeout(timer)
+          resolve(how)
+        }
+        const waiter = { buffer: array.buffer, offset: offsetOf(array, index), end }
+        const timer = timeoutMs <= maxDelayMs ? api.setTimeout(() => end("timed-out"), timeoutMs).unref() : undefined
+        waiters.add(waiter)
+        // This is how Node itself waits for the thread of the module hooks.
+        if (timer === undefined) void Promise.resolve(realWaitAsync(array, index, expected).value).then(end)
+      })
+      return { async: true, value }
+    },
+    notify: (array: Int32Array, index: number, count = Infinity) => {
+      const woken = [...waiters]
+        .filter(({ buffer, offset }) => buffer === array.buffer && offset === offsetOf(array, index))
+        .slice(0, Math.max(0, count))
+      for (const { end } of woken) end("ok")
+      return Math.max(woken.length, notify(array, index, count))
+    }
+  })
+}
+
 /** Replaces the timers. */
 export const install = (loop: EventLoop, channel: Channel): void => {
   const api = makeCallbackApi(loop, channel)
@@ -200,5 +237,6 @@ export const install = (loop: EventLoop, channel: Channel): void => {
     api.setTimeout(abort, delay).unref()
     return controller.signal
   }
+  installAtomicsWaitAsync(api)
   installAtomicsWait(channel)
 }

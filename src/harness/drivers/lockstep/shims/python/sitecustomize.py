@@ -18,7 +18,7 @@ def _import_shadowed() -> None:
 _seed = os.environ.pop("MAELSTROM_LOCKSTEP_SEED", None)
 if _seed is not None:
     if sys.implementation.name != "cpython" or sys.version_info < (3, 9):  # noqa: UP036
-        os.write(2, b"virtual time needs CPython 3.9 or later; plain test takes any program\n")
+        os.write(1, b"\x1e!runs on another Python than CPython 3.9 or later\n")
         os._exit(1)
     import maelstrom_lockstep
 

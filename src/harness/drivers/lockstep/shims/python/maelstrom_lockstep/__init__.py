@@ -7,7 +7,7 @@ Built-in functions are replaced by bound methods, because a plain function would
 stored in a class, as time.localtime is in logging.Formatter.
 """
 
-from . import clocks, randomness, stdio, threads
+from . import clocks, randomness, refusals, sockets, stdio, threads
 from .channel import Channel
 from .scheduler import Scheduler
 
@@ -17,5 +17,8 @@ def install(seed: int) -> None:
     scheduler = Scheduler(Channel())
     threads.install(scheduler)
     clocks.install(scheduler)
-    stdio.install(scheduler)
+    waits = stdio.Io(scheduler)
+    stdio.install(waits)
+    sockets.install(waits)
+    refusals.install(scheduler.channel)
     randomness.install(seed)

@@ -3,7 +3,17 @@
 from __future__ import annotations
 
 import os
+from os import write
 from select import select
+
+
+def _write_marker(text: bytes) -> None:
+    while True:
+        try:
+            write(1, b"\x1e%b\n" % text)
+            return
+        except BlockingIOError:
+            select([], [1], [])
 
 
 class Channel:
@@ -22,25 +32,26 @@ class Channel:
         os.dup2(stdin, 0)
         os.close(stdin)
         os.set_blocking(self._feed, False)
-        self._begin_step()
+        # The first marker shows the harness that the shim is loaded.
+        self.wait(None)
 
     def wait(self, until_ns: int | None) -> None:
         """Ends the step, and blocks until there is input or the time has come."""
-        marker = b"\x1e\n" if until_ns is None else b"\x1e%d\n" % until_ns
-        while True:
-            try:
-                os.write(1, marker)
-                break
-            except BlockingIOError:
-                select([], [1], [])
+        _write_marker(b"" if until_ns is None else b"%d" % until_ns)
         self._begin_step()
+
+    def refuse(self, reason: str) -> None:
+        """Says that the program cannot go on in virtual time, and waits to be killed."""
+        _write_marker(b"!" + reason.encode())
+        while True:
+            self._begin_step()
 
     def feed(self) -> None:
         """Writes as much input to the program's pipe as it takes."""
         if not self._backlog:
             return
         try:
-            del self._backlog[: os.write(self._feed, self._backlog)]
+            del self._backlog[: write(self._feed, self._backlog)]
         except BlockingIOError:
             pass
         except BrokenPipeError:

@@ -9,26 +9,35 @@ from types import ModuleType
 Patch = Callable[[ModuleType], None]
 
 
+class _Loader:
+    """Wraps a loader, which may be shared by many modules, to patch one of them."""
+
+    def __init__(self, real: object, patches: list[Patch]) -> None:
+        self._real = real
+        self._patches = patches
+
+    def exec_module(self, module: ModuleType) -> None:
+        self._real.exec_module(module)
+        for patch in self._patches:
+            patch(module)
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._real, name)
+
+
 class _Finder:
     """Lets the other finders find a module, and has its loader apply the patch."""
 
     def __init__(self) -> None:
-        self.patches: dict[str, Patch] = {}
+        self.patches: dict[str, list[Patch]] = {}
 
     def find_spec(self, name: str, path: Sequence[str] | None, target: ModuleType | None = None) -> object:
-        patch = self.patches.get(name)
-        if patch is None:
+        if name not in self.patches:
             return None
         specs = (finder.find_spec(name, path, target) for finder in sys.meta_path if finder is not self)
         spec = next(filter(None, specs), None)
         if spec is not None:
-            execute = spec.loader.exec_module
-
-            def execute_and_patch(module: ModuleType) -> None:
-                execute(module)
-                patch(module)
-
-            spec.loader.exec_module = execute_and_patch
+            spec.loader = _Loader(spec.loader, self.patches[name])
         return spec
 
 
@@ -41,4 +50,4 @@ def on_import(name: str, patch: Patch) -> None:
     if name in sys.modules:
         patch(sys.modules[name])
     else:
-        _finder.patches[name] = patch
+        _finder.patches.setdefault(name, []).append(patch)

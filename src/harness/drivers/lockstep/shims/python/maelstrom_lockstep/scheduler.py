@@ -79,12 +79,13 @@ class Scheduler:
     def sleep(self, timeout_s: float | None) -> None:
         self.wait(Waiter(self.current), timeout_s)
 
-    def wait_until(self, poll: Callable[[], object], timeout_s: float | None) -> None:
-        """Suspends the current task until poll, which must not block, returns something true."""
+    def wait_until(self, poll: Callable[[], object], timeout_s: float | None) -> bool:
+        """Suspends the current task until poll, which must not block, returns something true. False on a timeout."""
         waiter = Waiter(self.current)
         self._pollers[waiter] = poll
-        self.wait(waiter, timeout_s)
+        was_woken = self.wait(waiter, timeout_s)
         del self._pollers[waiter]
+        return was_woken
 
     def yield_turn(self) -> None:
         """Lets all other tasks run that can."""

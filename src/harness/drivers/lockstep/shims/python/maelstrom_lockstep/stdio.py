@@ -1,4 +1,4 @@
-"""Waiting for file descriptors on the scheduler: select, poll, epoll, and all ways to read standard input."""
+"""Waiting for file descriptors on the scheduler: select, poll, epoll, and pipes, of which standard input is one."""
 
 from __future__ import annotations
 
@@ -6,12 +6,14 @@ import builtins
 import io
 import os
 import select
+import stat
 import sys
 from collections.abc import Callable
 from functools import partial
 from io import open as real_open
 from os import read as real_read
 from os import set_blocking as real_set_blocking
+from os import write as real_write
 from select import select as real_select
 from types import ModuleType
 
@@ -24,7 +26,13 @@ from .threads import Lock
 MAX_EMPTY_POLLS = 20
 POLL_SLEEP_S = 0.005
 
-STDIN_NAMES = (0, "/dev/stdin", "/dev/fd/0", "/proc/self/fd/0")
+
+def _is_pipe(file: object) -> bool:
+    try:
+        mode = os.stat(file).st_mode
+    except (OSError, TypeError, ValueError):
+        return False
+    return stat.S_ISFIFO(mode) or stat.S_ISSOCK(mode)
 
 
 def _is_in_asyncio() -> bool:
@@ -39,13 +47,13 @@ class Io:
         self._scheduler = scheduler
         self._empty_polls = 0
 
-    def wait(self, poll: Callable[[], object], timeout_s: float | None) -> None:
-        """Waits until poll returns something true, or for the timeout."""
+    def wait(self, poll: Callable[[], object], timeout_s: float | None) -> bool:
+        """Waits until poll returns something true, or for the timeout. Returns False if that is known to have come."""
         if poll():
             self._empty_polls = 0
         elif timeout_s != 0:
             self._empty_polls = 0
-            self._scheduler.wait_until(poll, timeout_s)
+            return self._wait_until(poll, timeout_s)
         # asyncio polls between any two callbacks. That is no sign of having nothing to do.
         elif self._empty_polls < MAX_EMPTY_POLLS or _is_in_asyncio():
             self._empty_polls += 1
@@ -53,6 +61,19 @@ class Io:
         else:
             self._empty_polls = 0
             self._scheduler.wait_until(poll, POLL_SLEEP_S)
+        return True
+
+    def _wait_until(self, poll: Callable[[], object], timeout_s: float | None) -> bool:
+        """Several threads may wake for the same data. Those that find it gone wait again."""
+        channel = self._scheduler.channel
+        start_ns = channel.now_ns
+        left_s = timeout_s
+        while self._scheduler.wait_until(poll, left_s):
+            if poll():
+                return True
+            if timeout_s is not None:
+                left_s = max(0, timeout_s - (channel.now_ns - start_ns) / 1e9)
+        return False
 
     def select(self, reads: object, writes: object, errors: object, timeout: float | None = None) -> tuple:
         poll = partial(real_select, list(reads), list(writes), list(errors), 0)
@@ -63,47 +84,64 @@ class Io:
         self.wait(lambda: real_select([fd], [], [], 0)[0], None if os.get_blocking(fd) else 0)
         return real_read(fd, size)
 
+    def write(self, fd: int, data: bytes) -> int:
+        """A full pipe waits for its reader, which may be another thread. The harness reads the standard streams."""
+        if fd in (1, 2) or not _is_pipe(fd) or not os.get_blocking(fd):
+            return real_write(fd, data)
+        view = memoryview(data).cast("B")
+        for start in range(0, len(view), select.PIPE_BUF):
+            self.wait(lambda: real_select([], [fd], [], 0)[1], None)
+            real_write(fd, view[start : start + select.PIPE_BUF])
+        return len(view)
+
     def set_blocking(self, fd: int, blocking: bool) -> None:
         """Output stays blocking. Otherwise it would depend on real time in which step a long message is complete."""
         real_set_blocking(fd, blocking or fd in (1, 2))
 
-    def open(self, file: object, mode: str = "r", buffering: int = -1, *args: object, **kwargs: object) -> object:
-        if file not in STDIN_NAMES:
-            return real_open(file, mode, buffering, *args, **kwargs)
-        raw = RawStdin()
+    def open(
+        self,
+        file: object,
+        mode: str = "r",
+        buffering: int = -1,
+        encoding: str | None = None,
+        errors: str | None = None,
+        newline: str | None = None,
+        closefd: bool = True,
+        opener: Callable[..., int] | None = None,
+    ) -> object:
+        if not set(mode) <= set("rbt") or not _is_pipe(file):
+            return real_open(file, mode, buffering, encoding, errors, newline, closefd, opener)
+        raw = RawPipe(file, "r", closefd, opener)
         if "b" in mode:
-            return raw if buffering == 0 else BufferedStdin(raw)
-        options = {name: kwargs[name] for name in ("encoding", "errors", "newline") if name in kwargs}
-        return io.TextIOWrapper(BufferedStdin(raw), *args[:3], **options)
+            return raw if buffering == 0 else BufferedPipe(raw)
+        text = io.TextIOWrapper(BufferedPipe(raw), encoding, errors, newline)
+        text.mode = mode
+        return text
 
     def pause(self) -> None:
         """signal.pause: no signal comes in virtual time."""
         self._scheduler.sleep(None)
 
 
-class RawStdin(io.RawIOBase):
-    name = "<stdin>"
-    mode = "rb"
+class RawPipe(io.FileIO):
+    """The reading end of a pipe. It waits in os.read, and so on the scheduler."""
 
-    def fileno(self) -> int:
-        return 0
-
-    def readable(self) -> bool:
-        return True
+    read = io.RawIOBase.read
+    readall = io.RawIOBase.readall
 
     def readinto(self, buffer: memoryview) -> int | None:
         try:
-            data = os.read(0, len(buffer))
+            data = os.read(self.fileno(), len(buffer))
         except BlockingIOError:
             return None
         buffer[: len(data)] = data
         return len(data)
 
 
-class BufferedStdin(io.BufferedReader):
+class BufferedPipe(io.BufferedReader):
     """A BufferedReader holds a real lock while it waits. A second reader must wait for it on the scheduler instead."""
 
-    def __init__(self, raw: RawStdin) -> None:
+    def __init__(self, raw: RawPipe) -> None:
         super().__init__(raw)
         self._lock = Lock()
 
@@ -153,14 +191,15 @@ def _install_pollers(waits: Io) -> None:
         vars(select).pop(name, None)
 
 
-def install(scheduler: Scheduler) -> None:
-    waits = Io(scheduler)
+def install(waits: Io) -> None:
     select.select = waits.select
     _install_pollers(waits)
     os.read = waits.read
+    os.write = waits.write
     os.set_blocking = waits.set_blocking
     builtins.open = io.open = waits.open
-    sys.stdin = sys.__stdin__ = waits.open(0, encoding=sys.stdin.encoding, errors=sys.stdin.errors, newline="\n")
+    sys.stdin = sys.__stdin__ = waits.open(0, "r", -1, sys.stdin.encoding, sys.stdin.errors, "\n", closefd=False)
+    sys.stdin.buffer.raw.name = "<stdin>"
 
     def patch_signal(module: ModuleType) -> None:
         module.pause = waits.pause

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import _thread
-import os
+import functools
 import sys
 import threading
 from collections import deque
@@ -112,18 +112,22 @@ def _join_all() -> None:
             thread.join()
 
 
-def _refuse_fork() -> None:
-    raise RuntimeError("a process cannot fork in virtual time; plain test takes any program")
+def _patch_semaphores(module: ModuleType, scheduler: Scheduler) -> None:
+    """The locks, queues and pools of multiprocessing work between threads too. They wait for semaphores of the system."""
 
+    class SemLock(module.SemLock):
+        def acquire(self, block: bool = True, timeout: float | None = None) -> bool:
+            while not super().acquire(False):
+                if not block:
+                    scheduler.yield_turn()
+                    return False
+                if not scheduler.wait_until(lambda: not self._is_zero(), timeout):
+                    return False
+            return True
 
-def _refuse_subprocess(*_: object, **__: object) -> None:
-    # An OSError, because modules such as uuid and platform have a fallback for a helper program that cannot start.
-    raise OSError("a process cannot start a subprocess in virtual time; plain test takes any program")
+        __enter__ = acquire
 
-
-def _patch_subprocess(module: ModuleType) -> None:
-    """A child runs in real time, so every virtual timeout would pass while the node waits for it."""
-    module.Popen._execute_child = _refuse_subprocess
+    module.SemLock = SemLock
 
 
 def install(scheduler: Scheduler) -> None:
@@ -131,6 +135,7 @@ def install(scheduler: Scheduler) -> None:
     threading.Lock = threading._allocate_lock = _thread.allocate_lock = Lock
     # Without their implementations in C, RLock and SimpleQueue are built on Lock.
     threading._CRLock = None
+    functools.RLock = threading.RLock
     sys.modules["_queue"] = None
 
     _thread.start_new_thread = Starter(scheduler, _thread.start_new_thread).start
@@ -140,6 +145,4 @@ def install(scheduler: Scheduler) -> None:
     threading.Thread.is_alive = _is_alive
     # The first to be registered runs last, after executors have told their workers to end.
     threading._register_atexit(_join_all)
-    os.fork = _refuse_fork
-    os.system = os.posix_spawn = os.posix_spawnp = _refuse_subprocess
-    on_import("subprocess", _patch_subprocess)
+    on_import("_multiprocessing", lambda module: _patch_semaphores(module, scheduler))
