@@ -30,8 +30,19 @@ const layers = {
   "harness/world": ["history", "faults", "journal", "nats", "kv", "runtime", "protocol", "text"],
   "harness/workload": ["checker", "world", "history", "map", "protocol", "text"],
   "harness/readers": ["workload", "checker", "history", "protocol", "text"],
-  "harness/drivers": ["workload", "checker", "world", "history", "faults", "kv", "runtime", "protocol", "text"],
-  "harness/programs": ["drivers", "workload", "checker", "history", "map", "api", "gossip", "runtime", "protocol"],
+  "harness/drivers": ["workload", "checker", "world", "history", "faults", "nats", "kv", "runtime", "protocol", "text"],
+  "harness/programs": [
+    "drivers",
+    "workload",
+    "checker",
+    "world",
+    "history",
+    "map",
+    "api",
+    "gossip",
+    "runtime",
+    "protocol"
+  ],
   "harness/report": ["drivers", "checker", "history", "faults", "protocol", "text"],
   "harness/search": [
     "report",

@@ -62,7 +62,10 @@ const counterparts = new Map([
   ["amnesia", "amnesia is a fault of simulate; here it is kill, after which a node has only the files that it wrote"],
   ["restore", "restore is a fault of simulate; test does not control the files of a process"],
   ["join", "join is a fault of simulate --publish; in test, init fixes the members for good"],
-  ["leave", "leave is a fault of simulate --publish; in test, init fixes the members for good"]
+  ["leave", "leave is a fault of simulate --publish; in test, init fixes the members for good"],
+  ...["hang", "split", "disconnect", "flap", "low-payload"].map(
+    (kind) => [kind, `${kind} is a fault of simulate --publish; in test, there is no broker`] as const
+  )
 ])
 
 /** `--nemesis`, accepting these kinds of fault. */

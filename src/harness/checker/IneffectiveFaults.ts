@@ -85,6 +85,7 @@ const cut: Probe = {
 const probes: Readonly<Record<string, Probe>> = {
   partition: cut,
   "one-way": cut,
+  split: cut,
   loss: {
     hasEffect: (messages, isActive) =>
       messages.some(({ fate }) => fate._tag === "Dropped" && fate.why === "loss" && isActive(fate.at)),
@@ -142,6 +143,9 @@ const explain = (history: History, kind: string, settings: Settings): string | u
   const probe = probes[kind]
   if (probe !== undefined) return explainNetworkFault(history, probe, isActive, settings.service_faults ?? false)
   if (kind === "pause" && !hasWaited(history, isActive)) return `no message reached a paused node; ${moreTraffic}`
+  if (kind === "low-memory" && !history.operations.some(({ f }) => f.startsWith("map_"))) {
+    return "it limits only the map; add --workload map"
+  }
   if (kind === "clock" && settings.clock_offset === 0) return "every offset was 0; raise --clock-offset"
   return undefined
 }

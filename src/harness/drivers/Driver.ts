@@ -53,7 +53,7 @@ export interface Control<T extends Time = Time> {
 }
 
 /** One kind of node: layers in this process, or executables. */
-export interface Backend<E> extends Pick<World.Options<Operation>, "start"> {
+export interface Backend<E> extends Pick<World.Options<Operation>, "start" | "hasBroker" | "setMemoryLimit"> {
   /** Default: clocks cannot be set. */
   readonly setClock?: World.Options<Operation>["setClock"]
   /** The list to which the backend adds the defects of nodes. Default: it sees none. */
@@ -133,6 +133,8 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     tap: limit.watch(options.tap),
     start: backend.start,
     setClock: backend.setClock ?? constVoid,
+    setMemoryLimit: backend.setMemoryLimit,
+    hasBroker: backend.hasBroker,
     defects: backend.defects ?? []
   })
   const nemeses = yield* Effect.forEach(new Set(scenario.nemesis), (kind) =>

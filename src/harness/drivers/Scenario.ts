@@ -29,7 +29,8 @@ export type { Cause, ClientRequest, MessageFate, MessageName, TimedFault, TimedR
  */
 export const faults = Faults.basicKinds
 /**
- * All kinds of fault: {@link faults}, `restore`, which needs disks, and `join` and `leave`, which need `publish`.
+ * All kinds of fault: {@link faults}; `restore`, which needs disks; `join`, `leave`, `hang`, `split`, `disconnect`, `flap` and
+ * `low-payload`, which need `publish`; and `low-memory`, which limits the map of `simulate`.
  *
  * @category constants
  * @since 0.3.0
@@ -156,7 +157,7 @@ export const Scenario = Schema.Struct({
    */
   service_faults: Schema.Boolean,
   /**
-   * Connects the nodes as a message broker would: they get the membership from the transport, and can publish to all.
+   * Connects the nodes through a simulated NATS broker: they find each other by heartbeats, and can publish to all.
    * Faults apply to each copy of a publish separately, so it may reach only some nodes. Default: false.
    */
   publish: Schema.optionalKey(Schema.Boolean),

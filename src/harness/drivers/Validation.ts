@@ -9,7 +9,7 @@ import { names as serviceNames } from "../../node/kv/Services.ts"
 import { number, shortList } from "../../node/text/Words.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
-import { descriptorOf } from "../faults/Fault.ts"
+import { brokerKinds, descriptorOf } from "../faults/Fault.ts"
 import type { Fault, Operation } from "../history/History.ts"
 import * as Requests from "./Requests.ts"
 import type { ClientRequest, MessageFate, Scenario, TimedRequest } from "./Scenario.ts"
@@ -30,8 +30,8 @@ const invalidReasonOf = (fault: Fault, nodes: ReadonlyArray<NodeId>): string | u
 
 /** Why a scenario cannot have this kind of fault; undefined if it can. */
 export const unsupportedReason = (kind: string, { publish }: Pick<Scenario, "publish">): string | undefined =>
-  (kind === "join" || kind === "leave") && publish !== true
-    ? `${kind} changes the members, which init fixes for good; add --publish (publish: true), so that nodes learn them from a broker`
+  brokerKinds.some((one) => one === kind) && publish !== true
+    ? `${kind} needs a broker; without one, init fixes the members and nodes write to each other directly; add --publish (publish: true)`
     : undefined
 
 /** The kinds of the faults of a scenario, random and scripted. */

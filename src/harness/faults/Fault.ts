@@ -12,15 +12,21 @@ import * as Crash from "./Crash.ts"
 import type { Descriptor } from "./Descriptor.ts"
 import type { Draw, Severity } from "./Sampling.ts"
 import * as Duplicate from "./Duplicate.ts"
+import * as Disconnect from "./Disconnect.ts"
+import * as Flap from "./Flap.ts"
+import * as Hang from "./Hang.ts"
 import * as Join from "./Join.ts"
 import * as Leave from "./Leave.ts"
 import * as Loss from "./Loss.ts"
+import * as LowMemory from "./LowMemory.ts"
+import * as LowPayload from "./LowPayload.ts"
 import * as MajoritiesRing from "./MajoritiesRing.ts"
 import * as OneWay from "./OneWay.ts"
 import * as Partition from "./Partition.ts"
 import * as Pause from "./Pause.ts"
 import * as Reorder from "./Reorder.ts"
 import * as Restore from "./Restore.ts"
+import * as Split from "./Split.ts"
 
 /** The schema of any fault. */
 export const schema = Schema.Union([
@@ -36,7 +42,13 @@ export const schema = Schema.Union([
   Clock.Clock,
   Restore.Restore,
   Join.Join,
-  Leave.Leave
+  Leave.Leave,
+  Hang.Hang,
+  Split.Split,
+  Disconnect.Disconnect,
+  Flap.Flap,
+  LowPayload.LowPayload,
+  LowMemory.LowMemory
 ])
 export type Fault = typeof schema.Type
 export const Fault = Data.taggedEnum<Fault>()
@@ -55,7 +67,13 @@ export const descriptorOf: (fault: Fault) => Descriptor = Fault.$match({
   Clock: Clock.descriptor,
   Restore: Restore.descriptor,
   Join: Join.descriptor,
-  Leave: Leave.descriptor
+  Leave: Leave.descriptor,
+  Hang: Hang.descriptor,
+  Split: Split.descriptor,
+  Disconnect: Disconnect.descriptor,
+  Flap: Flap.descriptor,
+  LowPayload: LowPayload.descriptor,
+  LowMemory: LowMemory.descriptor
 })
 
 /** The kinds of fault that need neither backups nor a membership that can change. */
@@ -71,8 +89,11 @@ export const basicKinds = [
   "clock"
 ] as const
 
+/** The kinds of fault that only a cluster with a broker can have. */
+export const brokerKinds = ["join", "leave", "hang", "split", "disconnect", "flap", "low-payload"] as const
+
 /** The kinds of fault that the nemesis can inject into a simulation. */
-export const kinds = [...basicKinds, "restore", "join", "leave"] as const
+export const kinds = [...basicKinds, "restore", ...brokerKinds, "low-memory"] as const
 
 /** The kinds of fault that the nemesis can inject into real processes. */
 const processKinds = ["partition", "one-way", "loss", "duplicate", "reorder", "pause", "kill"] as const
@@ -96,7 +117,13 @@ const draws: Readonly<Record<Kind, Draw<Fault>>> = {
   clock: Clock.draw,
   restore: Restore.draw,
   join: Join.draw,
-  leave: Leave.draw
+  leave: Leave.draw,
+  hang: Hang.draw,
+  split: Split.draw,
+  disconnect: Disconnect.draw,
+  flap: Flap.draw,
+  "low-payload": LowPayload.draw,
+  "low-memory": LowMemory.draw
 }
 
 /** Generates a random fault of this kind for a cluster, at a time in ms since the start of its run. */

@@ -2,7 +2,7 @@
  * The fault injector: the primitives that faults are built from. Each can be undone, and they may overlap:
  *
  * - Partitions, including one-way ones, combine: a message is dropped if any of them cuts its link.
- * - Of two overlapping losses, duplications, reorderings or errors of one clock, the later one applies. When it ends,
+ * - Of two overlapping losses, duplications, reorderings or limits, or errors of one clock, the later one applies. When it ends,
  *   the earlier one starts again.
  * - A node that is paused or crashed twice continues when both faults have ended. It loses its state if either was
  *   amnesia or a join. Otherwise, of two backups it gets the older.
@@ -48,6 +48,18 @@ export interface NodeControl {
   readonly restart: (node: NodeId, remembers: boolean) => void
   /** Sets the error of a node's clock; undefined clears it. */
   readonly setClock: (node: NodeId, error: ClockOffset | undefined) => void
+  /** Sets how many bytes a node's map may take; infinite lifts the limit. */
+  readonly setMemoryLimit: (node: NodeId, bytes: number) => void
+}
+
+/** The fault primitives of a broker. Each returns a function that undoes it. */
+export interface BrokerControl {
+  readonly hang: (node: NodeId) => Undo
+  readonly disconnect: (node: NodeId) => Undo
+  /** Breaks a node's link for `downMs`: now, and whenever a new connection has carried `bytes`. */
+  readonly flap: (node: NodeId, bytes: number, downMs: number) => Undo
+  readonly limitPayload: (node: NodeId, bytes: number) => Undo
+  readonly split: (isCut: Cut) => Undo
 }
 
 /** The fault primitives. Each returns a function that undoes it. */
@@ -61,6 +73,9 @@ export interface Injector {
   readonly restore: (node: NodeId, ageMs: number) => Undo
   readonly leave: (node: NodeId, remembers: boolean) => Undo
   readonly setClock: (node: NodeId, error: ClockOffset) => Undo
+  readonly limitMemory: (node: NodeId, bytes: number) => Undo
+  /** Throws in a cluster without a broker. Its faults are refused there before they are injected. */
+  readonly broker: BrokerControl
 }
 
 /** Combines several undo functions into one. */
@@ -72,7 +87,7 @@ export const undoAll = (undos: ReadonlyArray<Undo>): Undo => {
  * Lets faults that set the same value overlap. The most recent active fault decides the value; without any, it is
  * `baseline`.
  */
-const overlapping = <A>(baseline: A, apply: (value: A) => void): ((value: A) => Undo) => {
+export const overlapping = <A>(baseline: A, apply: (value: A) => void): ((value: A) => Undo) => {
   const active: Array<{ readonly value: A }> = []
   return (value) => {
     const entry = { value }
@@ -96,14 +111,15 @@ const memoizePerNode = <A>(make: (node: NodeId) => A) => {
   }
 }
 
-/** Makes an injector that mutates these network conditions and controls these nodes. */
-export const make = (conditions: Conditions, nodes: NodeControl): Injector => {
+/** Makes an injector that mutates these network conditions and controls these nodes and their broker. */
+export const make = (conditions: Conditions, nodes: NodeControl, broker?: BrokerControl): Injector => {
   const pause = memoizePerNode((node) =>
     overlapping(false, (isPaused) => (isPaused ? nodes.pause(node) : nodes.resume(node)))
   )
   const clock = memoizePerNode((node) =>
     overlapping<ClockOffset | undefined>(undefined, (error) => nodes.setClock(node, error))
   )
+  const memory = memoizePerNode((node) => overlapping(Infinity, (bytes) => nodes.setMemoryLimit(node, bytes)))
   return {
     cut: (isCut) => {
       conditions.cuts.add(isCut)
@@ -126,6 +142,11 @@ export const make = (conditions: Conditions, nodes: NodeControl): Injector => {
       nodes.leave(node)
       return () => nodes.restart(node, remembers)
     },
-    setClock: (node, error) => clock(node)(error)
+    setClock: (node, error) => clock(node)(error),
+    limitMemory: (node, bytes) => memory(node)(bytes),
+    get broker() {
+      if (broker === undefined) throw new Error("this fault needs a broker, and the cluster has none")
+      return broker
+    }
   }
 }

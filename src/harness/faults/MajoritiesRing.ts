@@ -89,7 +89,7 @@ export const draw = (random: Random.Random, nodes: ReadonlyArray<NodeId>): Major
   })
 
 /** Cuts every link that is not in `heard`. */
-const cutUnheard = (heard: Heard): Cut => {
+export const cutUnheard = (heard: Heard): Cut => {
   const heardBy = new Map(heard.map(([node, others]) => [node, new Set(others)]))
   return (src, dest) => src !== dest && heardBy.get(dest)?.has(src) !== true
 }

@@ -24,7 +24,7 @@ export const Partition = Schema.TaggedStruct("Partition", { groups: Schema.Array
 export type Partition = TypeOf<typeof Partition>
 
 /** Cuts every link between different groups. */
-const cutBetween = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Cut => {
+export const cutBetween = (groups: ReadonlyArray<ReadonlyArray<NodeId>>): Cut => {
   const groupOf = new Map(groups.flatMap((group, index) => group.map((node) => [node, index] as const)))
   return (src, dest) => groupOf.get(src) !== groupOf.get(dest)
 }

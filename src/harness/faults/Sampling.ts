@@ -44,3 +44,11 @@ export const sampleNodes = (random: Random.Random, allNodes: ReadonlyArray<NodeI
 /** Picks the targets of a process fault: at least one node, and at most a third of them. */
 export const sampleTargets = (random: Random.Random, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =>
   sampleNodes(random, nodes, 1 / 3)[0]
+
+/** Picks the nodes that a fault of the broker hits: all of them, as with a single server, or else the targets of a process fault. */
+export const sampleAllOrTargets = (random: Random.Random, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> =>
+  randomInt(random, 2) === 0 ? nodes : sampleTargets(random, nodes)
+
+/** A random integer from `minimum` to `maximum`, whose logarithm is uniform. */
+export const logUniformInt = (random: Random.Random, minimum: number, maximum: number): number =>
+  Math.round(minimum * (maximum / minimum) ** random.nextDoubleUnsafe())

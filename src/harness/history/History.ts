@@ -71,7 +71,7 @@ export type Operation<Request extends Tagged = Tagged, Reply extends Tagged = Ta
   Outcome<Reply>
 
 /**
- * The delivery status of a message. It can be dropped by a partition, by message loss, because its receiver has
+ * The delivery status of a message. It can be dropped by a partition or a broker, by message loss, because its receiver has
  * crashed, or because its destination does not exist (`nobody`). If it was delivered to a paused node, `read` is when
  * that node resumed.
  *
@@ -153,6 +153,12 @@ export const ClockError = Data.taggedEnum<ClockError>()
  * - `Restore`: the same, but they restart with their disks as these were `age` ms before the fault.
  * - `Leave`: the `nodes` shut down gracefully and stop being members. They come back with their disks.
  * - `Join`: the `nodes` leave for good, and new ones with these names and empty disks join when the fault ends.
+ * - `Hang`: the broker of the `nodes` is frozen. Their connections look alive until they give up, after 4 to 5 s.
+ * - `Split`: the broker's servers lose their routes, so that only nodes in the same one of the `groups` hear each other.
+ * - `Disconnect`: the links of the `nodes` to the broker are down.
+ * - `Flap`: these links break for `down` ms, and do so again whenever they have carried `bytes` to the node.
+ * - `LowPayload`: the broker carries no message of more than `bytes` from or to the `nodes`.
+ * - `LowMemory`: the maps of the `nodes` may take only `bytes` of the heap.
  * - `Clock`: some wall clocks are wrong; `errors` lists each node with its {@link ClockError}.
  *
  * @category models

@@ -12,7 +12,6 @@ import type * as Report from "../checker/Report.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { Gossip } from "../../node/api/Gossip.ts"
 import * as Parts from "../../node/api/Parts.ts"
-import { ReplicatedMap } from "../../service/map/ReplicatedMap.ts"
 import type { Provided } from "../../node/runtime/Node.ts"
 import * as Counter from "../workload/Counter.ts"
 import * as EchoWorkload from "../workload/Echo.ts"
@@ -32,6 +31,7 @@ import { parts as linKv } from "./examples/lin-kv.ts"
 import { parts as lists } from "./examples/txn-list-append.ts"
 import { parts as registers } from "./examples/txn-rw-register.ts"
 import { parts as uniqueIds } from "./examples/unique-ids.ts"
+import * as LimitedMap from "./LimitedMap.ts"
 import { counter, gSet } from "./OnGossip.ts"
 
 /** The node names and the progress callback of a simulation. */
@@ -65,8 +65,11 @@ const maxNodesWithFullTopology = 1000
 const maxWaitsInARow = 10
 
 /** The map workload, with time limits that allow for the disks and timers of a scenario. */
-export const mapWorkload = ({ sync_time = 0, timer_lateness }: Scenario.Scenario) =>
-  MapWorkload.map({ maxStallMs: Math.max(50, maxWaitsInARow * (sync_time + timer_lateness)) })
+export const mapWorkload = ({ latency, publish, sync_time = 0, timer_lateness }: Scenario.Scenario) =>
+  MapWorkload.map({
+    maxStallMs: Math.max(50, maxWaitsInARow * (sync_time + timer_lateness)),
+    brokerLatencyMs: publish === true ? latency : undefined
+  })
 
 /** The simulation of each workload, by name. */
 const simulations = {
@@ -84,7 +87,7 @@ const simulations = {
   "txn-list-append": standalone(lists, txnListAppend()),
   "txn-rw-register": standalone(registers, txnRwRegister({ consistencyModels: [registerModel] })),
   map: (scenario: Scenario.Scenario, node: Parts.Options, options: ProgressOptions) => {
-    const parts = Layer.merge(Parts.parts(node), Layer.provide(ReplicatedMap.layerNoDeps, Parts.configuration(node)))
+    const parts = Layer.merge(Parts.parts(node), Layer.provide(LimitedMap.layer, Parts.configuration(node)))
     return Simulation.simulate({ ...options, scenario, parts, workload: mapWorkload(scenario) })
   }
 }

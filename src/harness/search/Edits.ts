@@ -45,7 +45,8 @@ type Rename = (node: NodeId) => ReadonlyArray<NodeId>
 /** Renames and removes the nodes of a fault. Returns no fault if it no longer affects any. */
 export const renameInFault = (fault: Fault, rename: Rename): ReadonlyArray<Fault> => {
   switch (fault._tag) {
-    case "Partition": {
+    case "Partition":
+    case "Split": {
       const groups = fault.groups.map((group) => group.flatMap(rename)).filter((group) => group.length > 0)
       return groups.length > 1 ? [{ ...fault, groups }] : []
     }

@@ -1,11 +1,13 @@
 /**
- * The workload of the replicated map: clients put, remove and read shared keys, and announce and withdraw keys of their nodes. Every value is
- * unique.
+ * The workload of the replicated map: clients write, read, list and watch three families of keys. Every value is unique.
  *
- * A few keys are in use at a time, and each gives way to a new one after some writes. If they were written for ever, the next write would
- * cover up one that was lost.
+ * - `shared/`: a few keys at a time, with removals and times to live. Each gives way to a new one after some writes. If they were written for
+ *   ever, the next write would cover up one that was lost.
+ * - `flag/`: many keys that are only ever overwritten. Nothing excuses their absence, and they make a pull take many pages.
+ * - `service/`: keys that nodes announce and withdraw, and one for each node that it keeps.
  *
- * In the end all nodes are read key by key. Repair and expiry take their time, so a key is read again until it has settled.
+ * In the end all nodes are read key by key. Repair and expiry take their time, so a key is read again until it has settled, and a
+ * node is asked again until it is current.
  */
 import * as HashMap from "effect/HashMap"
 import * as HashSet from "effect/HashSet"
@@ -14,7 +16,7 @@ import type * as Random from "effect/Random"
 import * as Messages from "../../service/map/Messages.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { fingerprintOf, hidesVersions } from "../checker/map/Convergence.ts"
-import { entriesOf, type MapOperation } from "../checker/map/KeyHistory.ts"
+import { entriesOf, isRead, type MapOperation, saysCurrent } from "../checker/map/KeyHistory.ts"
 import * as MapChecker from "../checker/map/MapChecker.ts"
 import * as Workload from "./Workload.ts"
 
@@ -26,6 +28,16 @@ const poolSize = 4
 const maxWritesPerKey = 16
 const maxTtlMs = 16_000
 const minTtlMs = 250
+
+const maxFlags = 48
+/** One put of a flag in twenty has a value of this many characters, which a node with a low limit cannot take. */
+const largeValueChars = 2500
+
+/** A node announces its own key again after this long, in case its process has been replaced. */
+const reannounceMs = 12_000
+
+/** Each client watches both. The changes of all keys come thick and fast, so only a quieter prefix tells when each of them happened. */
+const watchedPrefixes = ["", "service/"]
 
 /** For how long keys are read again in the end. It is longer than the longest backoff of any profile. */
 const settleTimeoutMs = 120_000
@@ -44,8 +56,9 @@ interface Final {
   /** What each node has last answered for it; undefined if that has not settled. */
   readonly answers: HashMap.HashMap<NodeId, string | undefined>
   readonly deadlineMs: number
-  /** The client slots that have made their final `map_list`. */
+  /** The client slots that have made a final `map_list`, and the clients whose node has said in one that it is current. */
   readonly listed: HashSet.HashSet<number>
+  readonly satisfied: HashSet.HashSet<NodeId>
 }
 
 interface State {
@@ -56,6 +69,10 @@ interface State {
   readonly valueCount: number
   /** Every key that was updated, with the versions that a client has last seen of it. */
   readonly versions: HashMap.HashMap<string, ReadonlyArray<string>>
+  /** The cursor of each watcher, by {@link watcherOf}. */
+  readonly cursors: HashMap.HashMap<string, string>
+  /** When each node last announced its own key, by the node's index. */
+  readonly announcedMs: HashMap.HashMap<number, number>
   /** The types of request that have not succeeded yet. */
   readonly unproven: ReadonlyArray<Request>
   readonly final: Final | undefined
@@ -78,8 +95,24 @@ const probes: ReadonlyArray<Request> = [
   { type: "map_remove", key: "probe" },
   { type: "map_announce", key: "probe", value: "announced" },
   { type: "map_withdraw", key: "probe" },
-  { type: "map_get", key: "probe" }
+  { type: "map_get", key: "probe" },
+  { type: "map_watch", cursor: "" }
 ]
+
+const watcherOf = (client: NodeId, prefix = ""): string => `${client} ${prefix}`
+
+/** Polls for changes. A client that has no cursor gets one from a list. */
+const watch = ({ cursors }: State, { client }: Workload.Turn, prefix = ""): Request =>
+  Option.match(HashMap.get(cursors, watcherOf(client, prefix)), {
+    onNone: () => ({ type: "map_list", prefix }),
+    onSome: (cursor) => ({ type: "map_watch", prefix, cursor })
+  })
+
+/** Names the versions of a key that a client has last seen, if there are any. */
+const replacesOf = ({ versions }: State, key: string) => {
+  const seen = Option.getOrElse(HashMap.get(versions, key), () => [])
+  return seen.length > 0 ? { replaces: seen } : {}
+}
 
 const drawWrite = (state: State, random: Random.Random): readonly [Request, State] => {
   const { keyCount, pool, valueCount } = state
@@ -94,8 +127,7 @@ const drawWrite = (state: State, random: Random.Random): readonly [Request, Stat
     keyCount: keyCount + Number(isNew),
     valueCount: valueCount + 1
   }
-  const seen = Option.getOrElse(HashMap.get(state.versions, key), () => [])
-  const replaces = random.nextDoubleUnsafe() < 0.25 && seen.length > 0 ? { replaces: seen } : {}
+  const replaces = random.nextDoubleUnsafe() < 0.25 ? replacesOf(state, key) : {}
   if (random.nextDoubleUnsafe() < 0.25) return [{ type: "map_remove", key, ...replaces }, next]
   const ttlMs = Math.round(minTtlMs * (maxTtlMs / minTtlMs) ** random.nextDoubleUnsafe())
   const ttl = random.nextDoubleUnsafe() < 0.3 ? { ttl_ms: ttlMs } : {}
@@ -108,29 +140,64 @@ const drawKeyNumber = ({ keyCount, pool }: State, random: Random.Random): number
     ? (pool[randomInt(random, poolSize)]?.number ?? 0)
     : Math.max(0, keyCount - 1 - randomInt(random, Math.min(keyCount, 10 * poolSize)))
 
-const next = (state: State, { place }: Workload.Turn, random: Random.Random): readonly [Request, State] => {
-  const { nodeCount, valueCount } = state
-  const drawn = random.nextDoubleUnsafe()
-  if (drawn < 0.3) return drawWrite(state, random)
-  if (drawn < 0.75) return [{ type: "map_get", key: sharedKey(drawKeyNumber(state, random)) }, state]
-  if (drawn < 0.83) return [{ type: "map_list", prefix: prefixOf(drawKeyNumber(state, random)) }, state]
-  if (drawn < 0.91) return [{ type: "map_get", key: announcedKey(randomInt(random, nodeCount), random) }, state]
-  if (drawn < 0.95) return [{ type: "map_list", prefix: "service/" }, state]
-  const key = announcedKey(place % nodeCount, random)
-  if (drawn >= 0.985) return [{ type: "map_withdraw", key }, state]
+/** The flags become more as a run goes on, so that a short one overwrites some too. */
+const drawFlag = ({ valueCount }: State, random: Random.Random): string =>
+  `flag/${randomInt(random, Math.min(maxFlags, 2 + valueCount / 3))}`
+
+const drawFlagPut = (state: State, random: Random.Random): readonly [Request, State] => {
+  const { valueCount } = state
+  const value = random.nextDoubleUnsafe() < 0.05 ? `${valueCount}`.padEnd(largeValueChars, ".") : valueCount
   return [
-    { type: "map_announce", key, value: valueCount },
+    { type: "map_put", key: drawFlag(state, random), value },
     { ...state, valueCount: valueCount + 1 }
   ]
 }
 
-const last = (state: State, { now, place }: Workload.Turn): readonly [Request | undefined, State] => {
+const drawAnnouncement = (
+  state: State,
+  { now, place }: Workload.Turn,
+  random: Random.Random
+): readonly [Request, State] => {
+  const { announcedMs, nodeCount, valueCount: value } = state
+  const node = place % nodeCount
+  const next = { ...state, valueCount: value + 1 }
+  if (!Option.exists(HashMap.get(announcedMs, node), (lastMs) => now < lastMs + reannounceMs)) {
+    const request = { type: "map_announce", key: `service/own-${node}`, value } as const
+    return [request, { ...next, announcedMs: HashMap.set(announcedMs, node, now) }]
+  }
+  const key = announcedKey(node, random)
+  return random.nextDoubleUnsafe() < 0.3
+    ? [{ type: "map_withdraw", key }, state]
+    : [{ type: "map_announce", key, value }, next]
+}
+
+const drawRead = (state: State, turn: Workload.Turn, random: Random.Random): Request => {
+  const drawn = random.nextDoubleUnsafe()
+  if (drawn < 0.5) return { type: "map_get", key: sharedKey(drawKeyNumber(state, random)) }
+  if (drawn < 0.58) return { type: "map_list", prefix: prefixOf(drawKeyNumber(state, random)) }
+  if (drawn < 0.62) return { type: "map_get", key: drawFlag(state, random) }
+  if (drawn < 0.68) return { type: "map_list", prefix: "flag/" }
+  if (drawn < 0.76) return { type: "map_get", key: announcedKey(randomInt(random, state.nodeCount), random) }
+  if (drawn < 0.84) return { type: "map_list", prefix: "service/" }
+  return watch(state, turn, watchedPrefixes[randomInt(random, watchedPrefixes.length)])
+}
+
+const next = (state: State, turn: Workload.Turn, random: Random.Random): readonly [Request, State] => {
+  const drawn = random.nextDoubleUnsafe()
+  if (drawn < 0.22) return drawWrite(state, random)
+  if (drawn < 0.38) return drawFlagPut(state, random)
+  if (drawn < 0.44) return drawAnnouncement(state, turn, random)
+  return [drawRead(state, turn, random), state]
+}
+
+const last = (state: State, { client, now, place }: Workload.Turn): readonly [Request | undefined, State] => {
   const final = state.final ?? {
     keys: [...HashMap.keys(state.versions)].toSorted(),
     index: 0,
     answers: HashMap.empty(),
     deadlineMs: now + settleTimeoutMs,
-    listed: HashSet.empty()
+    listed: HashSet.empty(),
+    satisfied: HashSet.empty()
   }
   const key = final.keys[final.index]
   if (key !== undefined) {
@@ -139,7 +206,7 @@ const last = (state: State, { now, place }: Workload.Turn): readonly [Request | 
       { ...state, final }
     ]
   }
-  if (!HashSet.has(final.listed, place)) {
+  if (!HashSet.has(final.listed, place) || (!HashSet.has(final.satisfied, client) && now <= final.deadlineMs)) {
     return [{ type: "map_list" }, { ...state, final: { ...final, listed: HashSet.add(final.listed, place) } }]
   }
   const [probe, ...unproven] = state.unproven
@@ -155,6 +222,9 @@ const settledAnswer = (reply: typeof Messages.GetOk.Type | undefined): string | 
 
 /** Goes on to the next key when all nodes agree on this one, or have had their time. */
 const learnFinal = (final: Final, nodeCount: number, operation: MapOperation): Final => {
+  if (operation.f === "map_list" && saysCurrent(operation)) {
+    return { ...final, satisfied: HashSet.add(final.satisfied, operation.client) }
+  }
   if (operation.f !== "map_get" || operation.request.key !== final.keys[final.index]) return final
   const answers = HashMap.set(final.answers, operation.node, settledAnswer(operation.reply))
   if (HashMap.size(answers) < nodeCount) return { ...final, answers }
@@ -164,19 +234,46 @@ const learnFinal = (final: Final, nodeCount: number, operation: MapOperation): F
 }
 
 const learnVersions = (versions: State["versions"], operation: MapOperation): State["versions"] => {
-  if (operation.f === "map_list") return versions
+  if (operation.f === "map_list" || operation.f === "map_watch") return versions
   const { key } = operation.request
   if (operation.f === "map_put" && operation.ending === "ok")
     return HashMap.set(versions, key, [operation.reply.version])
-  if (!HashMap.has(versions, key)) return operation.isQuery ? versions : HashMap.set(versions, key, [])
+  if (!HashMap.has(versions, key)) return isRead(operation) ? versions : HashMap.set(versions, key, [])
   return operation.f === "map_get" && operation.ending === "ok"
     ? HashMap.set(versions, key, operation.reply.versions)
     : versions
 }
 
+/** A watcher goes on where its last reply ended. Any list gives a cursor to the watchers of its client that have none. */
+const learnCursors = (cursors: State["cursors"], operation: MapOperation): State["cursors"] => {
+  if (operation.ending !== "ok") return cursors
+  const { client } = operation
+  if (operation.f === "map_watch") {
+    const [watcher, { cursor }] = [watcherOf(client, operation.request.prefix), operation.reply]
+    return cursor === null ? HashMap.remove(cursors, watcher) : HashMap.set(cursors, watcher, cursor)
+  }
+  if (operation.f !== "map_list") return cursors
+  return [...watchedPrefixes, operation.request.prefix]
+    .map((prefix) => watcherOf(client, prefix))
+    .filter((watcher) => !HashMap.has(cursors, watcher))
+    .reduce((before, watcher) => HashMap.set(before, watcher, operation.reply.cursor), cursors)
+}
+
+/** Versions and cursors are drawn by the nodes, so a replay takes those of its own run. */
+const replay = (state: State, turn: Workload.Turn, request: Request): Request => {
+  if (request.type === "map_watch") {
+    const fresh = watch(state, turn, request.prefix)
+    return fresh.type === "map_watch" ? { ...request, ...fresh } : fresh
+  }
+  if (request.type !== "map_put" && request.type !== "map_remove") return request
+  const { replaces, ...rest } = request
+  return replaces === undefined ? request : { ...rest, ...replacesOf(state, request.key) }
+}
+
 const learn = (state: State, operation: MapOperation): State => ({
   ...state,
   versions: learnVersions(state.versions, operation),
+  cursors: learnCursors(state.cursors, operation),
   unproven: operation.ending === "ok" ? state.unproven.filter(({ type }) => type !== operation.f) : state.unproven,
   final:
     state.final !== undefined && operation.final ? learnFinal(state.final, state.nodeCount, operation) : state.final
@@ -192,7 +289,8 @@ export const map = (options?: MapChecker.Options) =>
       Workload.update(Messages.Announce, Messages.AnnounceOk),
       Workload.update(Messages.Withdraw, Messages.WithdrawOk),
       Workload.query(Messages.Get, Messages.GetOk),
-      Workload.query(Messages.List, Messages.ListOk)
+      Workload.query(Messages.List, Messages.ListOk),
+      Workload.query(Messages.Watch, Messages.WatchOk)
     ],
     requests: {
       initial: ({ nodes }): State => ({
@@ -201,12 +299,15 @@ export const map = (options?: MapChecker.Options) =>
         keyCount: 0,
         valueCount: 0,
         versions: HashMap.empty(),
+        cursors: HashMap.empty(),
+        announcedMs: HashMap.empty(),
         unproven: probes,
         final: undefined
       }),
       next,
       last,
-      learn
+      learn,
+      replay
     },
     // Without a broker, this message is what wakes a node that has no journal.
     topology: true,

@@ -42,7 +42,7 @@ export interface AttachedDisk {
 }
 
 /** Attaches a node's disk to a new process. One that must not keep its state gets a backup or an empty disk. */
-export type Disks = (node: NodeId, life: Omit<Parameters<Start>[1], "send">) => AttachedDisk
+export type Disks = (node: NodeId, life: Omit<Parameters<Start>[1], "send" | "broker">) => AttachedDisk
 
 /** No other process uses a simulated disk, so it needs no lock and no boot id. */
 const platform: Writer.Platform = { lock: () => Effect.void, bootId: Effect.succeed("") }

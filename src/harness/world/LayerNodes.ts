@@ -4,6 +4,7 @@
  */
 import * as Arr from "effect/Array"
 import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as FiberSet from "effect/FiberSet"
@@ -20,9 +21,12 @@ import { OutputClosed, Transport } from "../../node/runtime/Transport.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { printer } from "../../node/protocol/Wire.ts"
 import { deriveRng } from "./Rng.ts"
-import { Broker, type Connection } from "./Broker.ts"
+import { BrokerClient } from "./BrokerClient.ts"
+import * as BrokerTransport from "./BrokerTransport.ts"
 import type { AttachedDisk, Disks } from "./Disks.ts"
 import type { Transmission } from "../history/History.ts"
+import { BrokerSetup } from "./BrokerSetup.ts"
+import { MemoryLimit } from "./MemoryLimit.ts"
 import * as NodeListCache from "./NodeListCache.ts"
 import type { Start } from "./Process.ts"
 import type { Gate, Time } from "./Time.ts"
@@ -87,8 +91,8 @@ export interface Options<A, E, R> {
   readonly nodeSeeds?: ReadonlyArray<number> | undefined
   readonly time: Time
   readonly observe: Observe
-  /** Connects the nodes through a simulated broker. Default: point to point, as under Maelstrom. */
-  readonly hasBroker?: boolean
+  /** How many bytes the map of a node may take at present. Default: no limit. */
+  readonly memoryLimitBytes?: (node: NodeId) => number
   /** The clock of a node. Default: the clock of the calling fiber. */
   readonly clock?: (node: NodeId, gate: Gate) => Clock.Clock | undefined
   /** The disks of the nodes. Default: none, and state survives a crash in full. */
@@ -117,6 +121,8 @@ interface NodeRecord {
   readonly index: number
 }
 
+const killed = new OutputClosed({ cause: "the process was killed" })
+
 /** Makes nodes from these parts. They stop when the scope closes. */
 export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E, R>) {
   const { clock, disks, nodes, observe, parts, seed, time } = options
@@ -125,7 +131,6 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
   )
 
   const makeReader = NodeListCache.reader(nodes)
-  const broker = options.hasBroker === true ? new Broker(nodes) : undefined
 
   const run = Effect.fnUntraced(function* (
     node: NodeId,
@@ -133,7 +138,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
     input: Input,
     { gate, remembers, send }: Parameters<Start>[1],
     disk: AttachedDisk | undefined,
-    connection: Connection | undefined
+    connection: Omit<BrokerTransport.Options, "direct"> | undefined
   ) {
     const direct = Transport.of({
       incoming: Stream.fromPull(Effect.succeed(input.read)),
@@ -146,7 +151,8 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
           }
         })
     })
-    const transport = connection === undefined ? direct : yield* connection.transport(direct)
+    const transport =
+      connection === undefined ? Effect.succeed(direct) : BrokerTransport.make({ ...connection, direct })
     const last = remembers && record.state !== undefined ? yield* Ref.get(record.state) : undefined
     const state = yield* Ref.make(last === undefined ? State.initial : State.recover(last))
     record.state = state
@@ -156,11 +162,13 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       `node/${options.nodeSeeds?.[record.index] ?? record.index}/${record.starts++}`
     )
     const process = Node.runIn(state, parts).pipe(
+      Effect.provideServiceEffect(Transport, transport),
+      Effect.scoped,
       Effect.catchIf(
         (error) => connection !== undefined && error instanceof OutputClosed,
         () => Effect.void
       ),
-      Effect.provideService(Transport, transport),
+      Effect.provideService(MemoryLimit, () => options.memoryLimitBytes?.(node) ?? Infinity),
       Effect.provideService(ReaderFactory, makeReader),
       Effect.provideService(Random.Random, random),
       Effect.provideService(Metric.MetricRegistry, record.metrics),
@@ -189,26 +197,31 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       const record = get(node)
       const disk = disks?.(node, startOptions)
       const input = new Input(time, disk?.onRead)
-      const connection = broker?.connect(node, startOptions.gate)
+      const { broker, gate, send } = startOptions
+      const connection = broker && {
+        self: node,
+        client: new BrokerClient(broker, node, gate),
+        isNode: (name: NodeId) => records.has(name),
+        killed: Deferred.makeUnsafe<never, OutputClosed>(),
+        setup: new BrokerSetup(send, record.starts === 0)
+      }
       const fiber = fork(run(node, record, input, startOptions, disk, connection))
-      let isLeaving = false
       const stop = (onExit: () => void) => {
-        isLeaving = true
         fiber.addObserver(() => time.soon(onExit))
         fiber.interruptUnsafe()
       }
       return {
         write: (message) => {
           record.writers.add(message.src)
-          input.write(message)
+          if (connection?.setup.take(message) !== true) input.write(message)
         },
         kill: () => {
-          connection?.close()
+          connection?.client.close()
+          if (connection !== undefined) Deferred.doneUnsafe(connection.killed, Effect.fail(killed))
           disk?.cutPower()
           input.end()
           // A node with a connection would take this for a request to shut down gracefully.
           if (connection === undefined) fiber.interruptUnsafe()
-          if (isLeaving) broker?.remove(node)
         },
         ...(connection === undefined ? {} : { stop })
       }

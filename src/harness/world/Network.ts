@@ -80,6 +80,8 @@ export interface Options<P extends DeliveryQueue> {
    */
   readonly isClient?: (name: NodeId) => boolean
   readonly tap?: Tap | undefined
+  /** The network faults, which an injector changes. Default: none at first. */
+  readonly conditions?: Conditions
 }
 
 const inFlight: Fate = { _tag: "InFlight" }
@@ -89,7 +91,7 @@ const instant: Transit = { latencyMs: 0 }
 export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router {
   readonly time: Time
   readonly queue: P
-  readonly conditions = healthy()
+  readonly conditions: Conditions
   /** Every message sent, in order. */
   readonly transmissions: Array<Transmission> = []
   /** The number of messages delivered. */
@@ -105,6 +107,7 @@ export class Network<P extends DeliveryQueue = DeliveryQueue> implements Router 
   constructor(options: Options<P>) {
     this.#options = options
     this.time = options.time
+    this.conditions = options.conditions ?? healthy()
     this.queue = options.queue(this, options.servers.keys())
   }
 

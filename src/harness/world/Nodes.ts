@@ -40,7 +40,7 @@ const kill = (lifecycle: Lifecycle): void => {
 }
 
 /** The nodes of a world. They are down until they are started. */
-export class Nodes implements Omit<NodeControl, "setClock" | "restart"> {
+export class Nodes implements Omit<NodeControl, "setClock" | "setMemoryLimit" | "restart"> {
   readonly #time: Time
   readonly #start: Start
   readonly #send: (frame: Frame, by: NodeId) => void

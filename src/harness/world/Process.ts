@@ -3,6 +3,7 @@
  */
 import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Transmission } from "../history/History.ts"
+import type { Broker } from "./Broker.ts"
 import type { Frame } from "./Network.ts"
 import type { Gate } from "./Time.ts"
 
@@ -31,5 +32,7 @@ export type Start = (
     readonly send: (frame: Frame) => void
     /** Timers and other internal events must pass through this gate, so that a pause can defer them. */
     readonly gate: Gate
+    /** The broker that connects it to its peers. Default: none, and it writes to them directly, as under Maelstrom. */
+    readonly broker?: Broker | undefined
   }
 ) => Process

@@ -5,11 +5,13 @@
  * else follows from advancing time.
  */
 import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Startable } from "../../node/kv/Services.ts"
+import { Broker } from "./Broker.ts"
 import { Clients, type Issued, type SlotRequest } from "./Clients.ts"
 import { descriptorOf } from "../faults/Fault.ts"
-import { make as makeInjector, type Undo, type NodeControl } from "../faults/Injector.ts"
+import { healthy, make as makeInjector, type Undo, type NodeControl } from "../faults/Injector.ts"
 import type { Defect, Fault, FaultPeriod, History, Operation } from "../history/History.ts"
 import type { Cause, MessageFate } from "../history/Inputs.ts"
 import { Fates } from "./Fates.ts"
@@ -17,7 +19,7 @@ import { Ideal } from "./Ideal.ts"
 import * as Inboxes from "./Inboxes.ts"
 import type * as Latency from "./Latency.ts"
 import { MessageNames, type Seeds } from "./MessageNames.ts"
-import { type Frame, Network, type DeliveryQueue, type Tap } from "./Network.ts"
+import { type Frame, Network, type DeliveryQueue, type Router, type Tap } from "./Network.ts"
 import { Nodes } from "./Nodes.ts"
 import type { Start } from "./Process.ts"
 import * as Scatter from "./Scatter.ts"
@@ -51,6 +53,10 @@ export interface Options<Op extends Operation> extends Pick<SetupOptions, "topol
   readonly tap?: Tap | undefined
   readonly start: Start
   readonly setClock: NodeControl["setClock"]
+  /** Default: memory cannot be limited. */
+  readonly setMemoryLimit?: NodeControl["setMemoryLimit"] | undefined
+  /** Connects the nodes through a simulated broker. Default: point to point, as under Maelstrom. */
+  readonly hasBroker?: boolean | undefined
   /** The list to which the backend appends the defects of nodes. */
   readonly defects: ReadonlyArray<Defect>
 }
@@ -92,6 +98,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     nodes: names,
     session,
     setClock,
+    setMemoryLimit = constVoid,
     settings,
     start,
     topologyScope,
@@ -110,17 +117,21 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     send,
     rngOf: messageNames.rng("services")
   })
-  const nodes = new Nodes(names, time, start, (frame, by) => {
+  const conditions = healthy()
+  const broker = options.hasBroker === true ? new Broker({ nodes: names, time, settings, conditions }) : undefined
+  const startOnBroker: Start = (node, life) => start(node, { ...life, broker })
+  const makeQueue = (router: Router, servers: Iterable<NodeId>): DeliveryQueue =>
+    settings.network === "ideal" ? new Ideal(router) : Inboxes.make(router, servers, scatter)
+  const nodes = new Nodes(names, time, startOnBroker, (frame, by) => {
     network.send(frame, by)
     setup.onSend(by, frame.dest)
   })
   const network: Network<DeliveryQueue> = new Network<DeliveryQueue>({
     time,
     servers: new Map([...services.colocations, ...names.map((name) => [name, name] as const)]),
-    queue:
-      settings.network === "ideal"
-        ? (router) => new Ideal(router)
-        : (router, servers) => Inboxes.make(router, servers, scatter),
+    queue: (router, servers) =>
+      broker?.carry(router, (inner) => makeQueue(inner, servers)) ?? makeQueue(router, servers),
+    conditions,
     name: messageNames.name,
     transits: fates.transits,
     ...(settings.network === "ideal" ? {} : { isClient: (name) => clients.has(name) }),
@@ -161,29 +172,34 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     lastFaultAt: () => (active.size > 0 ? time.now : (ended.at(-1)?.to ?? 0)),
     onUnready: options.onUnready
   })
-  const injector = makeInjector(network.conditions, {
-    pause: (node) => {
-      // A paused node cannot know that its clients have timed out, so its late replies must not silence it.
-      clients.acceptLateReplies()
-      nodes.pause(node)
+  const injector = makeInjector(
+    conditions,
+    {
+      pause: (node) => {
+        // A paused node cannot know that its clients have timed out, so its late replies must not silence it.
+        clients.acceptLateReplies()
+        nodes.pause(node)
+      },
+      resume: nodes.resume,
+      crash: (node) => {
+        nodes.crash(node)
+        setup.onCrash(node)
+      },
+      leave: (node) => {
+        nodes.leave(node)
+        setup.onCrash(node)
+      },
+      rollBack: nodes.rollBack,
+      restart: (node, remembers) => {
+        if (!nodes.start(node, remembers)) return
+        network.unsilence(node)
+        setup.restart(node)
+      },
+      setClock,
+      setMemoryLimit
     },
-    resume: nodes.resume,
-    crash: (node) => {
-      nodes.crash(node)
-      setup.onCrash(node)
-    },
-    leave: (node) => {
-      nodes.leave(node)
-      setup.onCrash(node)
-    },
-    rollBack: nodes.rollBack,
-    restart: (node, remembers) => {
-      if (!nodes.start(node, remembers)) return
-      network.unsilence(node)
-      setup.restart(node)
-    },
-    setClock
-  })
+    broker
+  )
   let lastRequestsAt = 0
 
   return {

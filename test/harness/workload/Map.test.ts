@@ -24,7 +24,7 @@ describe("the map workload", () => {
         final ? [] : [[request.type, ...["ttl_ms", "replaces"].filter((field) => field in request)].join(" ")]
       )
       const writes = ["put", "put ttl_ms", "put replaces", "put ttl_ms replaces", "remove", "remove replaces"]
-      const expected = [...writes, "get", "list", "announce", "withdraw"].map((kind) => `map_${kind}`)
+      const expected = [...writes, "get", "list", "watch", "announce", "withdraw"].map((kind) => `map_${kind}`)
       assert.sameMembers([...new Set(kinds)], expected)
       assert.deepStrictEqual(verdict.signature, [])
       assert.isAbove(verdict.figures["conflicts"] ?? 0, 0)

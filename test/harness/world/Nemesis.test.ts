@@ -24,7 +24,8 @@ const noopControl: NodeControl = {
   leave: constVoid,
   rollBack: constVoid,
   restart: constVoid,
-  setClock: constVoid
+  setClock: constVoid,
+  setMemoryLimit: constVoid
 }
 
 /** The links that a fault cuts. */
@@ -206,14 +207,20 @@ describe("the nemesis", () => {
         if (remembers) most.remembering++
         else most.forgetting++
       },
-      setClock: (node, error) => (error === undefined ? affected.delete(node) : target(node))
+      setClock: (node, error) => (error === undefined ? affected.delete(node) : target(node)),
+      setMemoryLimit: (node, bytes) => (bytes === Infinity ? affected.delete(node) : target(node))
     }
+    const affect = (node: string) => {
+      target(node)
+      return () => void affected.delete(node)
+    }
+    const broker = { hang: affect, disconnect: affect, flap: affect, limitPayload: affect, split: () => affect("n0") }
     const periods: Array<FaultPeriod> = []
     const random = yield* seeded(`${seed}/${kind}`)
     const changes: Array<number> = []
     const note = () =>
       changes.push(conditions.cuts.size + conditions.loss + conditions.duplication + conditions.jitter + affected.size)
-    const injector = makeInjector(conditions, nodeControl)
+    const injector = makeInjector(conditions, nodeControl, broker)
     const inflict = (fault: Fault) => {
       const undo = descriptorOf(fault).inflict(injector)
       const from = time.now

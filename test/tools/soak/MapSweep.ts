@@ -7,6 +7,7 @@ import { reproCommand } from "../../../src/cli/commands/Simulate.ts"
 import type * as Parts from "../../../src/node/api/Parts.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import { brokerKinds } from "../../../src/harness/faults/Fault.ts"
 import { shuffle } from "../../../src/harness/faults/Sampling.ts"
 import * as Programs from "../../../src/harness/programs/Programs.ts"
 
@@ -17,7 +18,7 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
   const publish = seed % 2 === 1
   const share = pick(0.15, 0.3, 0.6, 1)
   const nemesis = Scenario.allFaults.filter(
-    (fault) => random.nextDoubleUnsafe() < share && (publish || (fault !== "join" && fault !== "leave"))
+    (fault) => random.nextDoubleUnsafe() < share && (publish || !brokerKinds.some((kind) => kind === fault))
   )
   const scenario: Scenario.Scenario = {
     ...Scenario.defaults,

@@ -3,20 +3,25 @@
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
-import { key as textOf } from "../../../node/protocol/Value.ts"
 import { number } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
-import type { Disturbances } from "./Disturbances.ts"
-import { type Announce, formatKey, isWrite, type KeyHistory, type Observation, type Withdraw } from "./KeyHistory.ts"
+import { type Disturbances, instantMs } from "./Disturbances.ts"
+import {
+  type Announce,
+  formatKey,
+  formatValue,
+  isWrite,
+  type KeyHistory,
+  type Observation,
+  type Read,
+  saysCurrent,
+  type Withdraw
+} from "./KeyHistory.ts"
+import { detectionMs, heartbeatIntervalMs, missedHeartbeats } from "./Membership.ts"
 import { firstIndexWhere } from "./Periods.ts"
 
-/** The map's promise: a lease ends after this many missed heartbeats, and is checked at this interval. */
-const missedHeartbeats = 4
+/** Without a broker there is no membership. A node then holds a lease on the keys of each peer, and checks it at this interval. */
 const checkIntervalMs = 250
-const heartbeatIntervalMs = (nodeCount: number): number => Math.max(1000, 10 * nodeCount)
-
-/** Makes a bound exclusive. */
-const instantMs = 0.001
 
 /** What the check needs besides the history of a key. */
 export interface Context {
@@ -67,41 +72,58 @@ const lifetimesOf = (
 /** Whether a reader should have learned of a change at the owner: at once if no message was lost since, or else within `recoveryMs`. */
 const isOverdue = (
   { read }: Observation,
+  owner: NodeId,
   change: { readonly fromMs: number; readonly toMs: number; readonly recoveryMs: number },
   isOwnerHeard: (sinceMs: number) => boolean,
-  disturbances: Disturbances
+  { disturbances, nodeCount }: Context
 ): boolean => {
   const isCalm = (sinceMs: number) =>
     isOwnerHeard(sinceMs) &&
-    disturbances.wasReliable(sinceMs, read.completed) &&
+    disturbances.wasReliable(owner, read.node, sinceMs, read.completed) &&
     disturbances.wasRunning(read.node, sinceMs, read.completed)
   const ageMs = read.invoked - change.toMs
   if (ageMs > change.recoveryMs) return isCalm(read.invoked - change.recoveryMs)
-  return ageMs > 2 * disturbances.delayMs && isCalm(change.fromMs)
+  // After a fault, the two nodes are members for each other only from the next heartbeat on.
+  const rejoinMs = disturbances.hasBroker ? heartbeatIntervalMs(nodeCount) + 3 * disturbances.delayMs : 0
+  return ageMs > 2 * disturbances.delayMs && isCalm(change.fromMs - rejoinMs)
 }
 
+/** For how long a node may show the announcements of a peer that has fallen silent. */
+const timeoutMs = ({ disturbances: { delayMs, hasBroker }, nodeCount }: Context): number =>
+  (hasBroker ? detectionMs(nodeCount) : missedHeartbeats * heartbeatIntervalMs(nodeCount) + checkIntervalMs) +
+  3 * delayMs
+
+/** Whether messages are so slow that a live peer may time out. */
+const mayTimeOut = ({ disturbances, nodeCount }: Context): boolean =>
+  disturbances.delayMs >= (missedHeartbeats - 1) * heartbeatIntervalMs(nodeCount)
+
+/** A list shows one entry for a key, so any will do. */
+const shows = ({ announcements, entries, read }: Observation, announce: Announce): boolean =>
+  read.f === "map_list" ? entries.length > 0 : announcements.includes(announce)
+
 const describe = ({ node, request: { key, value } }: Announce): string =>
-  `${node} announced ${textOf(value)} for the key ${formatKey(key)} by #1`
+  `${node} announced ${formatValue(value)} for the key ${formatKey(key)} by #1`
 
 /** The anomaly of a read that shows an announcement that has ended, if it is one. */
 const findGhost = (observation: Observation, lifetime: Lifetime, context: Context): Anomaly | undefined => {
   const { announce, endedBy, processEndMs } = lifetime
-  const { disturbances, nodeCount } = context
+  const { disturbances } = context
   const { read } = observation
   const { node: owner, request } = announce
-  const recoveryMs = missedHeartbeats * heartbeatIntervalMs(nodeCount) + checkIntervalMs + 3 * disturbances.delayMs
+  const recoveryMs = timeoutMs(context)
   const wasPaused = (node: NodeId, sinceMs: number) => disturbances.wasPaused(node, sinceMs, read.completed)
   const isOwnerHeard = (sinceMs: number) =>
     !wasPaused(owner, sinceMs - disturbances.delayMs) &&
     !disturbances.wasKilled(owner, sinceMs - disturbances.delayMs, read.completed) &&
     disturbances.wasRunning(owner, sinceMs, Math.min(sinceMs, processEndMs - instantMs))
   const isOverdueSince = (fromMs: number, toMs: number) =>
-    isOverdue(observation, { fromMs, toMs, recoveryMs }, isOwnerHeard, disturbances)
+    isOverdue(observation, owner, { fromMs, toMs, recoveryMs }, isOwnerHeard, context)
 
-  // A lease runs out whatever the network does. Only a pause extends it, or holds up a shutdown.
+  // A peer times out whatever the network does, unless the reader cannot listen. A pause or a broker may also hold up its last words.
   const leaseStartMs = read.invoked - recoveryMs
   const isOwnerSilent = disturbances.wasKilled(owner, processEndMs, processEndMs) || !wasPaused(owner, leaseStartMs)
-  const hasTimedOut = processEndMs < leaseStartMs && isOwnerSilent && !wasPaused(read.node, leaseStartMs)
+  const isLinked = [owner, read.node].every((node) => disturbances.wasLinked(node, leaseStartMs, read.completed))
+  const hasTimedOut = processEndMs < leaseStartMs && isOwnerSilent && isLinked && !wasPaused(read.node, leaseStartMs)
   if (hasTimedOut || isOverdueSince(processEndMs, processEndMs)) {
     const text = `${describe(announce)}; its process ended at ${number(processEndMs)} ms, and ${read.node} still shows it ${number(read.invoked - processEndMs)} ms later, at #2`
     return { name: "ghost", text, requests: [announce, read], value: request.value }
@@ -115,23 +137,72 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
 const findMissing = (observation: Observation, lifetime: Lifetime, context: Context): Anomaly | undefined => {
   const { announce, minEndMs } = lifetime
   const { disturbances, nodeCount } = context
-  const { announcements, entries, read } = observation
-  // A list shows one entry for a key, so any will do.
-  const isShown = read.f === "map_list" ? entries.length > 0 : announcements.includes(announce)
-  const heartbeatMs = heartbeatIntervalMs(nodeCount)
-  const mayTimeOut = disturbances.delayMs >= (missedHeartbeats - 1) * heartbeatMs
-  if (isShown || minEndMs <= read.completed || mayTimeOut) return undefined
+  const { read } = observation
+  if (shows(observation, announce) || minEndMs <= read.completed || mayTimeOut(context)) return undefined
+  const connectMs = disturbances.hasBroker
+    ? disturbances.calmSinceConnect(read.node, announce.node, read.completed)
+    : undefined
+  if (
+    connectMs !== undefined &&
+    announce.completed < connectMs &&
+    connectMs + disturbances.delayMs < read.invoked &&
+    saysCurrent(read)
+  ) {
+    const text = `${describe(announce)}; ${read.node} has connected since, and says at #2 that it is current, but does not show it`
+    return { name: "current-too-early", text, requests: [announce, read], value: announce.request.value }
+  }
   // The next heartbeat, the question for the entries, and the answer.
-  const recoveryMs = heartbeatMs + 3 * disturbances.delayMs
+  const recoveryMs = heartbeatIntervalMs(nodeCount) + 3 * disturbances.delayMs
   const change = { fromMs: announce.invoked, toMs: announce.completed, recoveryMs }
   const isOwnerHeard = (sinceMs: number) => disturbances.wasRunning(announce.node, sinceMs, read.completed)
-  if (!isOverdue(observation, change, isOwnerHeard, disturbances)) return undefined
+  if (!isOverdue(observation, announce.node, change, isOwnerHeard, context)) return undefined
   const text = `${describe(announce)}; it still runs and can be reached, but ${read.node} does not show it at #2`
   return { name: "missing-announcement", text, requests: [announce, read], value: announce.request.value }
 }
 
+/** The anomaly of a read that lacks an announcement which its process still showed at `shownMs`, if it is one. */
+const findVanished = (read: Read, shownMs: number, lifetime: Lifetime, context: Context): ReadonlyArray<Anomaly> => {
+  const { announce, minEndMs } = lifetime
+  const { disturbances } = context
+  const { completed, node } = read
+  if (minEndMs <= completed || mayTimeOut(context) || disturbances.processEnd(node, shownMs) <= completed) return []
+  const silentSinceMs = disturbances.listeningSince(node, shownMs, timeoutMs(context))
+  if (node !== announce.node && disturbances.maySeemDead(announce.node, node, silentSinceMs, completed)) return []
+  const what = read.f === "map_watch" ? "tells a watcher that it went" : "no longer shows it"
+  const text = `${describe(announce)}; it still runs, and has not been silent while ${node} could hear, but ${node} ${what} at #2`
+  return [{ name: "vanished-announcement", text, requests: [announce, read], value: announce.request.value }]
+}
+
+/** The anomalies of the reads and events by which an announcement that lasts has gone from a process. */
+const findAllVanished = (
+  { events, observations }: KeyHistory,
+  lifetimes: ReadonlyMap<Announce, Lifetime>,
+  context: Context
+): ReadonlyArray<Anomaly> => {
+  const judge = (announce: Announce, read: Read, shownMs: number) => {
+    const lifetime = lifetimes.get(announce)
+    return lifetime === undefined ? [] : findVanished(read, shownMs, lifetime, context)
+  }
+  /** For each node, the announcements that it has shown and not been seen without, each with the last read that has shown it. */
+  const shownAt = new Map<NodeId, Map<Announce, Read>>()
+  const byReads = observations.flatMap((observation) => {
+    const { announcements, read } = observation
+    const shown = shownAt.get(read.node) ?? new Map<Announce, Read>()
+    shownAt.set(read.node, shown)
+    const gone = [...shown].filter(([announce, by]) => by.completed < read.invoked && !shows(observation, announce))
+    for (const [announce] of gone) shown.delete(announce)
+    for (const announce of announcements) shown.set(announce, read)
+    return gone.flatMap(([announce, by]) => judge(announce, read, by.invoked))
+  })
+  const byEvents = events.flatMap(({ previous, sinceMs, type, watch }) =>
+    type !== "put" && previous?.f === "map_announce" ? judge(previous, watch, Math.max(sinceMs, previous.invoked)) : []
+  )
+  return [...byReads, ...byEvents]
+}
+
 /** The anomalies of the announcements of one key. */
-export const check = ({ observations, updates }: KeyHistory, context: Context): ReadonlyArray<Anomaly> => {
+export const check = (history: KeyHistory, context: Context): ReadonlyArray<Anomaly> => {
+  const { observations, updates } = history
   // A node that stalls for long takes that for a pause, and extends its leases. Then no time limit holds.
   if (context.maxStallMs + checkIntervalMs >= heartbeatIntervalMs(context.nodeCount)) return []
   const ofOwners = Object.values(
@@ -141,7 +212,8 @@ export const check = ({ observations, updates }: KeyHistory, context: Context): 
     )
   ).map((own) => lifetimesOf(own, context))
   const lifetimes = new Map(ofOwners.flat().map((lifetime) => [lifetime.announce, lifetime]))
-  return observations.flatMap((observation) => {
+  if (lifetimes.size === 0) return []
+  const outOfDate = observations.flatMap((observation) => {
     const shown = observation.announcements.flatMap((announce) => lifetimes.get(announce) ?? [])
     const latest = ofOwners.flatMap(
       (own) => own[firstIndexWhere(own, ({ announce }) => announce.invoked >= observation.read.invoked) - 1] ?? []
@@ -151,4 +223,5 @@ export const check = ({ observations, updates }: KeyHistory, context: Context): 
       ...latest.flatMap((lifetime) => findMissing(observation, lifetime, context) ?? [])
     ]
   })
+  return [...findAllVanished(history, lifetimes, context), ...outOfDate]
 }

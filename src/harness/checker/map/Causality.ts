@@ -69,42 +69,94 @@ const vectorClocks = (
   return found
 }
 
-/** For each put, the first write of its key that names it, or that can have been made at a node that had it. Nothing else may destroy it. */
-export const firstReplacements = (
+/** From `atMs` on, the puts that a write has seen may have no successor. After an expiry, neither has the write. */
+interface End {
+  readonly write: Write
+  readonly atMs: number
+  readonly isExpiry: boolean
+}
+
+/** For a write and a node, the latest time at which that node can have made a put that the write has seen. */
+export type SeenUntil = (write: Write, node: NodeId) => number
+
+/** Derives what writes can have seen from the messages of a history. */
+export const seenByMessages = (
   history: History,
   keys: ReadonlyArray<KeyHistory>,
   deadlineOf: (write: Write) => number
-): ReadonlyMap<Put, Write> => {
+): SeenUntil => {
   const indexOf = new Map(history.nodes.map((node, index) => [node, index]))
-  const clocks = vectorClocks(
-    history,
-    keys.flatMap(({ updates }) => updates.filter(isWrite)),
-    deadlineOf
-  )
-  const replacements = new Map<Put, Write>()
-  for (const { byVersion, updates } of keys) {
-    const writes = updates.filter(isWrite)
-    /** For each node, its puts that no write has seen yet, the latest first. */
-    const unseen = new Map<NodeId, Array<Put>>()
-    for (const write of writes.toReversed()) {
-      if (write.f !== "map_put") continue
-      const puts = unseen.get(write.node) ?? []
-      puts.push(write)
-      unseen.set(write.node, puts)
-    }
-    for (const write of writes) {
-      const replace = (put: Put) => replacements.set(put, replacements.get(put) ?? write)
-      for (const put of (write.request.replaces ?? []).flatMap((version) => byVersion.get(version) ?? [])) replace(put)
-      for (const [node, puts] of unseen) {
-        // A node handles requests in the order in which they were made.
-        const seenMs = node === write.node ? write.invoked : clocks.get(write)?.[indexOf.get(node) ?? 0]
-        for (let put = puts.at(-1); put !== undefined && put !== write; put = puts.at(-1)) {
-          if (put.invoked > (seenMs ?? Infinity)) break
-          replace(put)
-          puts.pop()
-        }
+  const writes = keys.flatMap(({ updates }) => updates.filter(isWrite))
+  const clocks = vectorClocks(history, writes, deadlineOf)
+  // A node handles requests in the order in which they were made.
+  return (write, node) =>
+    node === write.node ? write.invoked : (clocks.get(write)?.[indexOf.get(node) ?? 0] ?? Infinity)
+}
+
+/** Makes a function that returns the puts of a key that a write names or can have seen. It returns those that it has seen only once. */
+const makeTaker = (
+  { byVersion, updates }: KeyHistory,
+  seenUntil: SeenUntil
+): ((write: Write) => ReadonlyArray<Put>) => {
+  /** For each node, its puts that no write has seen yet, the latest first. */
+  const unseen = new Map<NodeId, Array<Put>>()
+  for (const update of updates.toReversed()) {
+    if (update.f !== "map_put") continue
+    const puts = unseen.get(update.node) ?? []
+    puts.push(update)
+    unseen.set(update.node, puts)
+  }
+  return (write) => {
+    const taken = (write.request.replaces ?? []).flatMap((version) => byVersion.get(version) ?? [])
+    for (const [node, puts] of unseen) {
+      const seenMs = seenUntil(write, node)
+      for (let put = puts.at(-1); put !== undefined && put !== write && put.invoked <= seenMs; put = puts.at(-1)) {
+        taken.push(put)
+        puts.pop()
       }
     }
+    return taken
+  }
+}
+
+/** For each put of a key, the first write that names it, or that can have been made at a node that had it. Nothing else may destroy it. */
+export const firstReplacements = (history: KeyHistory, seenUntil: SeenUntil): ReadonlyMap<Put, Write> => {
+  const take = makeTaker(history, seenUntil)
+  const replacements = new Map<Put, Write>()
+  for (const write of history.updates.filter(isWrite)) {
+    for (const put of take(write)) if (!replacements.has(put)) replacements.set(put, write)
   }
   return replacements
+}
+
+/**
+ * For each put of a key, the earliest time at which it can have ended without a successor, in ms since the start; absent if it cannot.
+ *
+ * That is when it expires, or a removal is made that can have seen it, or a put that can have replaced it ends in this way. It is also when
+ * such a put is lost with its node's state, at `lostAt`: the news that it has replaced something may have survived it.
+ */
+export const earliestEnds = (
+  history: KeyHistory,
+  seenUntil: SeenUntil,
+  lostAt: (put: Put) => number
+): ReadonlyMap<Put, number> => {
+  const take = makeTaker(history, seenUntil)
+  const causes = history.updates.filter(isWrite).flatMap((write): ReadonlyArray<End> => {
+    if (write.f === "map_remove") return [{ write, atMs: write.invoked, isExpiry: false }]
+    const expiryMs = write.invoked + (write.request.ttl_ms ?? Infinity)
+    return [
+      { write, atMs: expiryMs, isExpiry: true },
+      { write, atMs: lostAt(write), isExpiry: false }
+    ].filter(({ atMs }) => atMs < Infinity)
+  })
+  const ends = new Map<Put, number>()
+  for (const { atMs, isExpiry, write } of causes.toSorted((a, b) => a.atMs - b.atMs)) {
+    const ended = new Set(isExpiry && write.f === "map_put" ? [write] : take(write))
+    for (const put of ended) {
+      if (ends.has(put)) continue
+      ends.set(put, atMs)
+      for (const replaced of take(put)) ended.add(replaced)
+    }
+  }
+  return ends
 }

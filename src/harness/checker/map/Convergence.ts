@@ -6,7 +6,7 @@ import type * as Messages from "../../../service/map/Messages.ts"
 import { key as textOf } from "../../../node/protocol/Value.ts"
 import { shortList } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
-import { entriesOf, formatKey, type KeyHistory, type Observation } from "./KeyHistory.ts"
+import { entriesOf, formatKey, formatValue, type KeyHistory, type Observation } from "./KeyHistory.ts"
 
 /** Equal for the entries of two nodes if they agree. */
 export const fingerprintOf = (entries: ReadonlyArray<Messages.Entry>): string =>
@@ -17,7 +17,7 @@ export const hidesVersions = (reply: typeof Messages.GetOk.Type): boolean =>
   reply.versions.length > entriesOf(reply).filter(({ node }) => node === undefined).length
 
 const formatShown = ({ entries }: Observation): string =>
-  entries.length === 0 ? "nothing" : shortList(entries.map(({ value }) => textOf(value)))
+  entries.length === 0 ? "nothing" : shortList(entries.map(({ value }) => formatValue(value)))
 
 const diverged = (key: string, one: Observation, other: Observation): Anomaly => ({
   name: "divergent-key",

@@ -3,8 +3,16 @@
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
-import type { FaultPeriod, History } from "../../history/History.ts"
+import type { Fault, FaultPeriod, History } from "../../history/History.ts"
 import { type Period, Periods } from "./Periods.ts"
+
+/** What a history does not show of its run. */
+export interface Timing {
+  /** How long a running node may wait for its disk or a timer. */
+  readonly maxStallMs: number
+  /** How long a message of the membership takes; undefined if the nodes have no broker. */
+  readonly brokerLatencyMs: number | undefined
+}
 
 /** A time in which a node's process was ended and another one started. */
 interface Outage extends Period {
@@ -20,69 +28,87 @@ const checkpointIntervalMs = 1000
 /** A new process waits for `init`, `topology` and its journal before it does anything. */
 const delaysPerStart = 3
 
-const dropsMessages: ReadonlySet<FaultPeriod["fault"]["_tag"]> = new Set([
-  "Partition",
-  "MajoritiesRing",
-  "OneWay",
-  "Loss"
-])
+/** On a broker, it also waits this long for a node that has its name. */
+const nameCheckMs = 100
 
-const byNode = <A>(pairs: ReadonlyArray<readonly [NodeId, A]>): ReadonlyMap<NodeId, ReadonlyArray<A>> => {
-  const groups = new Map<NodeId, Array<A>>()
-  for (const [node, element] of pairs) {
-    const group = groups.get(node) ?? []
-    group.push(element)
-    groups.set(node, group)
-  }
-  return groups
-}
+/** A node has reconnected this long after its link is back. */
+const reconnectMs = 500
 
-const outagesOf = ({ fault, from, to }: FaultPeriod): ReadonlyArray<readonly [NodeId, Outage]> => {
-  const { lostMs, nodes } = descriptorOf(fault)
+/** Makes a bound exclusive. */
+export const instantMs = 0.001
+
+type Tag = Fault["_tag"]
+
+/** The faults under which a node cannot tell a live peer from a dead one. */
+const cutsPeers: ReadonlyArray<Tag> = ["Partition", "MajoritiesRing", "OneWay", "Loss", "Split"]
+const breaksLinks: ReadonlyArray<Tag> = ["Hang", "Disconnect", "Flap"]
+const setsLimits: ReadonlyArray<Tag> = ["LowPayload", "LowMemory"]
+
+const outageOf = ({ fault, from, to }: FaultPeriod): ReadonlyArray<Outage> => {
+  const { lostMs } = descriptorOf(fault)
   if (lostMs === undefined) return []
   const keptUntilMs = lostMs === 0 ? Infinity : from - lostMs
-  const isGraceful = fault._tag === "Leave" || fault._tag === "Join"
-  return nodes.map((node) => [node, { from, to, keptUntilMs, isGraceful }])
+  return [{ from, to, keptUntilMs, isGraceful: fault._tag === "Leave" || fault._tag === "Join" }]
 }
 
-const maxTransitMs = ({ transmissions }: History): number =>
-  transmissions.reduce((max, { fate, sent }) => (fate._tag === "Delivered" ? Math.max(max, fate.at - sent) : max), 0)
+const withTag = (faults: ReadonlyArray<FaultPeriod>, ...tags: ReadonlyArray<Tag>): ReadonlyArray<FaultPeriod> =>
+  faults.filter(({ fault }) => tags.includes(fault._tag))
+
+/** The longest transit of a message that no hanging broker has held up. */
+const maxTransitMs = ({ faults, transmissions }: History): number => {
+  const hangs = new Periods(withTag(faults, "Hang"))
+  return transmissions.reduce(
+    (max, { fate, sent }) =>
+      fate._tag === "Delivered" && fate.at - sent > max && !hangs.overlaps(sent, fate.at) ? fate.at - sent : max,
+    0
+  )
+}
 
 /** The faults of one node. */
 interface NodeFaults {
   readonly outages: Periods<Outage>
   readonly kills: Periods
   readonly pauses: Periods
+  /** The faults of its link to the broker, each until the node has reconnected. */
+  readonly links: Periods<FaultPeriod>
 }
 
 /** The disturbances of a run. */
 export class Disturbances {
   /** The longest time from an event at one running node until its message is handled at another. */
   readonly delayMs: number
-  readonly #drops: Periods
+  readonly hasBroker: boolean
+  /** The longest time from the start of a process until it takes part. */
+  readonly #startMs: number
+  readonly #cuts: Periods
+  readonly #limits: Periods
   readonly #nodes: ReadonlyMap<NodeId, NodeFaults>
 
-  /** `maxStallMs` is how long a running node may wait for its disk or a timer. A history does not show that. */
-  constructor(history: History, maxStallMs: number) {
+  constructor(history: History, { brokerLatencyMs, maxStallMs }: Timing) {
     const { faults, nodes } = history
-    this.delayMs = maxTransitMs(history) + maxStallMs
-    this.#drops = new Periods(faults.filter(({ fault }) => dropsMessages.has(fault._tag)))
-    const outages = byNode(faults.flatMap(outagesOf))
-    const pauses = byNode(
-      faults.flatMap((period) =>
-        period.fault._tag === "Pause" ? period.fault.nodes.map((node) => [node, period]) : []
-      )
-    )
+    this.hasBroker = brokerLatencyMs !== undefined
+    this.delayMs = Math.max(maxTransitMs(history), brokerLatencyMs ?? 0) + maxStallMs
+    this.#startMs = delaysPerStart * this.delayMs + (this.hasBroker ? nameCheckMs : 0)
+    this.#cuts = new Periods(withTag(faults, ...cutsPeers))
+    this.#limits = new Periods(withTag(faults, ...setsLimits))
+    const byNode = new Map(nodes.map((node): [NodeId, Array<FaultPeriod>] => [node, []]))
+    for (const period of faults) {
+      if ("nodes" in period.fault) for (const node of period.fault.nodes) byNode.get(node)?.push(period)
+    }
+    this.#nodes = new Map([...byNode].map(([node, own]) => [node, this.#index(own)]))
+  }
+
+  #index(faults: ReadonlyArray<FaultPeriod>): NodeFaults {
+    const outages = faults.flatMap(outageOf)
     // A backup takes the countdowns back to its time. What was wiped has none.
     const stoppedMs = ({ from, keptUntilMs, to }: Outage) =>
-      to - (Number.isFinite(keptUntilMs) ? keptUntilMs : from) + checkpointIntervalMs + delaysPerStart * this.delayMs
-    this.#nodes = new Map(
-      nodes.map((node) => {
-        const own = outages.get(node) ?? []
-        const kills = new Periods(own.map(({ from, isGraceful, to }) => ({ from: isGraceful ? to : from, to })))
-        return [node, { outages: new Periods(own, stoppedMs), kills, pauses: new Periods(pauses.get(node) ?? []) }]
-      })
-    )
+      to - (Number.isFinite(keptUntilMs) ? keptUntilMs : from) + checkpointIntervalMs + this.#startMs
+    return {
+      outages: new Periods(outages, stoppedMs),
+      kills: new Periods(outages.map(({ from, isGraceful, to }) => ({ from: isGraceful ? to : from, to }))),
+      pauses: new Periods(withTag(faults, "Pause")),
+      links: new Periods(withTag(faults, ...breaksLinks).map((period) => ({ ...period, to: period.to + reconnectMs })))
+    }
   }
 
   #of(node: NodeId): NodeFaults {
@@ -97,13 +123,23 @@ export class Disturbances {
     return restarts.reduce((min, { keptUntilMs }) => Math.min(min, keptUntilMs), Infinity)
   }
 
+  /** When a node may lose what it did between these times, to amnesia or an old backup; infinite if it never does. */
+  lostAt(node: NodeId, fromMs: number, toMs: number): number {
+    const restarts = this.#of(node).outages.endingIn(fromMs, Infinity)
+    return restarts.reduce(
+      (min, { from, keptUntilMs }) => (keptUntilMs <= toMs + this.delayMs ? Math.min(min, from) : min),
+      Infinity
+    )
+  }
+
   /** By how much a node's countdowns may have been put off in an interval. */
   stoppedMs(node: NodeId, fromMs: number, toMs: number): number {
-    const { outages, pauses } = this.#of(node)
-    // Countdowns run on in a pause, but the journal does not learn of it.
-    return outages.overlaps(fromMs, toMs)
-      ? outages.weight(fromMs, toMs) + pauses.weight(fromMs - this.delayMs, toMs)
-      : 0
+    const { links, outages, pauses } = this.#of(node)
+    if (!outages.overlaps(fromMs, toMs)) return 0
+    // Countdowns run on in a pause, but the journal does not learn of it. A broker that hangs may hold up a start.
+    const hangs = links.overlapping(fromMs, toMs).filter(({ fault }) => fault._tag === "Hang")
+    const heldUpMs = hangs.reduce((sum, { from, to }) => sum + to - from, 0)
+    return outages.weight(fromMs, toMs) + pauses.weight(fromMs - this.delayMs, toMs) + heldUpMs
   }
 
   /** When the process that a node has at this time is told to end; infinite if it never is. At a restart, that is the old one. */
@@ -123,12 +159,56 @@ export class Disturbances {
 
   /** Whether a node had one process throughout an interval, which had started up and was not paused. */
   wasRunning(node: NodeId, fromMs: number, toMs: number): boolean {
-    const startedMs = fromMs - delaysPerStart * this.delayMs
+    const startedMs = fromMs - this.#startMs
     return this.processEnd(node, startedMs) > toMs && !this.wasPaused(node, startedMs, toMs)
   }
 
-  /** Whether the network dropped no message in an interval. */
-  wasReliable(fromMs: number, toMs: number): boolean {
-    return !this.#drops.overlaps(fromMs, toMs)
+  /** Whether a node's link to the broker worked throughout an interval. */
+  wasLinked(node: NodeId, fromMs: number, toMs: number): boolean {
+    return !this.#of(node).links.overlaps(fromMs, toMs)
+  }
+
+  /** Whether every message between two nodes arrived in an interval, and found room. */
+  wasReliable(one: NodeId, other: NodeId, fromMs: number, toMs: number): boolean {
+    const isLinked = this.wasLinked(one, fromMs, toMs) && this.wasLinked(other, fromMs, toMs)
+    return isLinked && !this.#cuts.overlaps(fromMs, toMs) && !this.#limits.overlaps(fromMs, toMs)
+  }
+
+  /**
+   * Whether a live `peer` may have seemed dead to a node in an interval, because it was silent while the node's own link worked. A broker
+   * that fails for both at once is no such reason.
+   */
+  maySeemDead(peer: NodeId, node: NodeId, fromMs: number, toMs: number): boolean {
+    const isShared = ({ fault }: FaultPeriod) =>
+      (fault._tag === "Hang" || fault._tag === "Disconnect") && fault.nodes.includes(node)
+    const isUnlinked = !this.#of(peer).links.overlapping(fromMs, toMs).every(isShared)
+    return isUnlinked || this.#cuts.overlaps(fromMs, toMs) || this.wasPaused(peer, fromMs, toMs)
+  }
+
+  /** A time from which a node has listened for at least `durationMs` until `atMs`: it was neither paused nor without its link. */
+  listeningSince(node: NodeId, atMs: number, durationMs: number): number {
+    const { links, pauses } = this.#of(node)
+    for (let sinceMs = atMs - durationMs; ;) {
+      const earlierMs = atMs - durationMs - links.weight(sinceMs, atMs) - pauses.weight(sinceMs, atMs)
+      if (earlierMs >= sinceMs) return sinceMs
+      sinceMs = earlierMs
+    }
+  }
+
+  /**
+   * When a node that was restarted or disconnected could connect again, if its last such fault was the last thing to disturb it and `peer`
+   * until `toMs`; otherwise undefined.
+   */
+  calmSinceConnect(node: NodeId, peer: NodeId, toMs: number): number | undefined {
+    const { links, outages } = this.#of(node)
+    const troubles = links.overlapping(-Infinity, toMs).map((period) => ({ ...period, to: period.to - reconnectMs }))
+    const breaks = [...outages.overlapping(-Infinity, toMs), ...withTag(troubles, "Disconnect")]
+    const last = breaks.toSorted((a, b) => a.to - b.to).at(-1)
+    if (last === undefined || last.to >= toMs || troubles.some(({ to }) => to > last.to)) return undefined
+    const isCalm =
+      !this.wasPaused(node, last.from, toMs) &&
+      this.wasRunning(peer, last.to, toMs) &&
+      this.wasReliable(peer, peer, last.to, toMs)
+    return isCalm ? last.to : undefined
   }
 }

@@ -1,11 +1,14 @@
 /**
- * Splits the history of a map by key: the updates of each, and what reads have observed of it. Values are unique within a key, so a value
+ * Splits the history of a map by key: the updates of each, and what reads have observed of it, and what watchers were told. Values are unique within a key, so a value
  * identifies its update.
  */
+import * as HashMap from "effect/HashMap"
+import * as Option from "effect/Option"
 import type * as Messages from "../../../service/map/Messages.ts"
-import { key as textOf } from "../../../node/protocol/Value.ts"
+import { key as textOf, type Value } from "../../../node/protocol/Value.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { History, Operation } from "../../history/History.ts"
+import { Cursors } from "./Cursors.ts"
 import { firstIndexWhere } from "./Periods.ts"
 
 export type Put = Operation<typeof Messages.Put.Type, typeof Messages.PutOk.Type>
@@ -14,13 +17,18 @@ export type Announce = Operation<typeof Messages.Announce.Type, typeof Messages.
 export type Withdraw = Operation<typeof Messages.Withdraw.Type, typeof Messages.WithdrawOk.Type>
 type Get = Operation<typeof Messages.Get.Type, typeof Messages.GetOk.Type>
 type List = Operation<typeof Messages.List.Type, typeof Messages.ListOk.Type>
+type Watch = Operation<typeof Messages.Watch.Type, typeof Messages.WatchOk.Type>
 
 /** An update of a replicated key. */
 export type Write = Put | Remove
 /** An operation that changes a key. */
 export type Update = Write | Announce | Withdraw
+/** An update that gives a key a value. */
+export type Source = Put | Announce
+/** An operation that changes nothing. */
+export type Read = Get | List | Watch
 /** An operation of the map workload. */
-export type MapOperation = Update | Get | List
+export type MapOperation = Update | Read
 
 /** What one successful read says about one key. */
 export interface Observation {
@@ -34,11 +42,26 @@ export interface Observation {
   readonly entries: ReadonlyArray<Messages.Entry>
 }
 
+/** A change of one key that a watcher was told. */
+export interface Event {
+  readonly watch: Watch
+  readonly type: Messages.Change["type"]
+  /** What the key shows from then on; undefined if nothing. */
+  readonly source: Source | undefined
+  /** What the same watcher was told that it showed before; undefined if nothing. */
+  readonly previous: Source | undefined
+  /** The change has happened between this time and the reply, in ms since the start. */
+  readonly sinceMs: number
+}
+
 /** All that happened to a key. Each list is in order of invocation, and has no operation that certainly failed. */
 export interface KeyHistory {
   readonly key: string
   readonly updates: ReadonlyArray<Update>
   readonly observations: ReadonlyArray<Observation>
+  readonly events: ReadonlyArray<Event>
+  /** The version of each update, if a reply has shown it. */
+  readonly versions: ReadonlyMap<Source, string>
   /** The puts whose version a reply has shown. */
   readonly byVersion: ReadonlyMap<string, Put>
 }
@@ -46,8 +69,10 @@ export interface KeyHistory {
 interface Draft extends KeyHistory {
   readonly updates: Array<Update>
   readonly observations: Array<Observation>
+  readonly events: Array<Event>
+  readonly versions: Map<Source, string>
   readonly byVersion: Map<string, Put>
-  readonly byValue: Map<string, Put | Announce>
+  readonly byValue: Map<string, Source>
 }
 
 /** A `map_get` lists at most this many versions, so one with as many may leave some out. */
@@ -55,6 +80,28 @@ const maxVersions = 256
 
 /** Whether an update is a put or a removal. */
 export const isWrite = (update: Update): update is Write => update.f === "map_put" || update.f === "map_remove"
+
+/** Whether an operation changes nothing. */
+export const isRead = (operation: MapOperation): operation is Read => operation.isQuery
+
+/** Whether a read has succeeded, and its node says that it has caught up. Nodes before 0.4.0 do not say, and so claim it. */
+export const saysCurrent = ({ reply }: Read): boolean =>
+  reply !== undefined && !("current" in reply && reply.current === false)
+
+/** Nodes count whole ms, so each one that passes a countdown on may round it. */
+export const roundingMs = 10
+
+const maxValueChars = 40
+
+/** Formats a value for a sentence. A long one is cut short. */
+export const formatValue = (value: Value): string => {
+  const text = textOf(value)
+  return text.length > maxValueChars ? `${text.slice(0, maxValueChars)}…` : text
+}
+
+/** Begins a sentence about a put that is its operation #1. */
+export const formatPut = ({ request: { key, value } }: Put): string =>
+  `#1 put ${formatValue(value)} for the key ${formatKey(key)}`
 
 /** Formats a key for a sentence. */
 export const formatKey = (key: string): string => JSON.stringify(key)
@@ -82,57 +129,106 @@ const covered = (
   return found
 }
 
-/** The histories of all keys, and the anomalies of reads that show what nobody has written. */
-export const split = ({ operations }: History<MapOperation>) => {
-  const drafts = new Map<string, Draft>()
-  const draftOf = (key: string): Draft => {
-    const draft = drafts.get(key) ?? { key, updates: [], observations: [], byVersion: new Map(), byValue: new Map() }
-    drafts.set(key, draft)
-    return draft
-  }
-  const reads: Array<Get | List> = []
-  for (const operation of operations) {
-    if (operation.f === "map_get" || operation.f === "map_list") reads.push(operation)
-    else if (operation.ending !== "fail") {
-      const { byValue, byVersion, updates } = draftOf(operation.request.key)
-      updates.push(operation)
-      if (operation.f === "map_put" || operation.f === "map_announce") {
-        byValue.set(textOf(operation.request.value), operation)
-      }
-      if (operation.f === "map_put" && operation.ending === "ok") byVersion.set(operation.reply.version, operation)
-    }
+/** Builds the histories of keys from operations in the order of invocation: first all updates, and then all reads. */
+class Splitter {
+  readonly drafts = new Map<string, Draft>()
+  readonly anomalies: Array<Anomaly> = []
+  readonly #cursors = new Cursors<Source>()
+
+  addUpdate(update: Update): void {
+    const draft = this.#draftOf(update.request.key)
+    draft.updates.push(update)
+    if (update.f !== "map_put" && update.f !== "map_announce") return
+    draft.byValue.set(textOf(update.request.value), update)
+    if (update.ending === "ok") this.#noteVersion(draft, update, update.reply.version)
   }
 
-  const anomalies: Array<Anomaly> = []
-  const observe = (read: Get | List, key: string, entries: ReadonlyArray<Messages.Entry>): void => {
-    const { byValue, byVersion, observations } = draftOf(key)
+  addRead(read: Get | List, sortedKeys: ReadonlyArray<string>): void {
+    if (read.f === "map_list" && read.ending === "ok") this.#cursors.advance(read.node, read.reply.cursor, read.invoked)
+    for (const [key, entries] of covered(read, sortedKeys)) this.#observe(read, this.#draftOf(key), entries)
+  }
+
+  addWatch(watch: Watch): void {
+    if (watch.ending !== "ok") return
+    const { invoked, node, reply, request } = watch
+    const { prefix = "" } = request
+    const sinceMs = this.#cursors.sinceMs(node, request.cursor)
+    let view = this.#cursors.viewAt(node, prefix, request.cursor)
+    for (const change of reply.changes) {
+      const { key, type } = change
+      const draft = this.#draftOf(key)
+      const source = change.type === "put" ? this.#sourceOf(watch, draft, change) : undefined
+      draft.events.push({ watch, type, source, previous: Option.getOrUndefined(HashMap.get(view, key)), sinceMs })
+      view = source === undefined ? HashMap.remove(view, key) : HashMap.set(view, key, source)
+    }
+    if (reply.cursor === null) return
+    this.#cursors.setView(node, prefix, reply.cursor, view)
+    // A reply with changes may have been full, and have left older ones for the next.
+    this.#cursors.advance(node, reply.cursor, reply.changes.length === 0 ? invoked : sinceMs)
+  }
+
+  #draftOf(key: string): Draft {
+    const draft = this.drafts.get(key) ?? {
+      key,
+      updates: [],
+      observations: [],
+      events: [],
+      versions: new Map(),
+      byVersion: new Map(),
+      byValue: new Map()
+    }
+    this.drafts.set(key, draft)
+    return draft
+  }
+
+  #noteVersion({ byVersion, versions }: Draft, source: Source, version: string): void {
+    versions.set(source, version)
+    if (source.f === "map_put") byVersion.set(version, source)
+  }
+
+  /** The update that an entry shows; undefined, with an anomaly, if there is none. */
+  #sourceOf(read: Read, draft: Draft, { node, value, version }: Messages.Entry): Source | undefined {
+    const source = draft.byValue.get(textOf(value))
+    const owner = source?.f === "map_announce" ? source.node : undefined
+    if (source === undefined || source.invoked > read.completed || node !== owner) {
+      const verb = node === undefined ? "nobody had put" : `${node} had not announced`
+      const text = `#1 shows ${formatValue(value)} for the key ${formatKey(draft.key)}, which ${verb}`
+      this.anomalies.push({ name: "unexpected-value", text, requests: [read], value })
+      return undefined
+    }
+    // An update that timed out has no other way to tell its version.
+    if (!draft.versions.has(source)) this.#noteVersion(draft, source, version)
+    return source
+  }
+
+  #observe(read: Get | List, draft: Draft, entries: ReadonlyArray<Messages.Entry>): void {
     const puts: Array<Observation["puts"][number]> = []
     const announcements: Array<Announce> = []
-    for (const { node, ttl_ms, value, version } of entries) {
-      const source = byValue.get(textOf(value))
-      const owner = source?.f === "map_announce" ? source.node : undefined
-      if (source === undefined || source.invoked > read.completed || node !== owner) {
-        const verb = node === undefined ? "nobody had put" : `${node} had not announced`
-        const text = `#1 shows ${textOf(value)} for the key ${formatKey(key)}, which ${verb}`
-        anomalies.push({ name: "unexpected-value", text, requests: [read], value })
-      } else if (source.f === "map_announce") announcements.push(source)
-      else {
-        puts.push([source, ttl_ms])
-        // A put that timed out has no other way to tell its version.
-        if (!byVersion.has(version)) byVersion.set(version, source)
-      }
+    for (const entry of entries) {
+      const source = this.#sourceOf(read, draft, entry)
+      if (source?.f === "map_announce") announcements.push(source)
+      else if (source !== undefined) puts.push([source, entry.ttl_ms])
     }
     const versions = read.f === "map_get" ? read.reply?.versions : undefined
     // A version that no earlier reply has explained belongs to a put that has never been seen, so no check asks about it.
     const held =
       versions === undefined || versions.length >= maxVersions
         ? undefined
-        : new Set([...puts.map(([put]) => put), ...versions.flatMap((version) => byVersion.get(version) ?? [])])
-    observations.push({ read, puts, announcements, held, entries })
+        : new Set([...puts.map(([put]) => put), ...versions.flatMap((version) => draft.byVersion.get(version) ?? [])])
+    draft.observations.push({ read, puts, announcements, held, entries })
   }
-  const sortedKeys = [...drafts.keys()].toSorted()
-  for (const read of reads) for (const [key, entries] of covered(read, sortedKeys)) observe(read, key, entries)
+}
 
-  const keys: ReadonlyArray<KeyHistory> = [...drafts.values()]
-  return { keys, anomalies }
+/** The histories of all keys, and the anomalies of reads that show what nobody has written. */
+export const split = ({ operations }: History<MapOperation>) => {
+  const splitter = new Splitter()
+  for (const operation of operations)
+    if (!isRead(operation) && operation.ending !== "fail") splitter.addUpdate(operation)
+  const sortedKeys = [...splitter.drafts.keys()].toSorted()
+  for (const read of operations.filter(isRead)) {
+    if (read.f === "map_watch") splitter.addWatch(read)
+    else splitter.addRead(read, sortedKeys)
+  }
+  const keys: ReadonlyArray<KeyHistory> = [...splitter.drafts.values()]
+  return { keys, anomalies: splitter.anomalies }
 }

@@ -2,29 +2,38 @@
  * The checker of the replicated map. It reports only what no schedule of a correct map can explain, given the faults and the messages of the run.
  */
 import * as Arr from "effect/Array"
+import { constTrue } from "effect/Function"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { History } from "../../history/History.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Failures from "../Failures.ts"
 import type { Judgement } from "../Verdict.ts"
+import * as Absences from "./Absences.ts"
 import * as Announcements from "./Announcements.ts"
 import * as Causality from "./Causality.ts"
 import * as Convergence from "./Convergence.ts"
+import * as Currency from "./Currency.ts"
 import { Disturbances } from "./Disturbances.ts"
-import { isWrite, type KeyHistory, type MapOperation, split } from "./KeyHistory.ts"
-import { Masks } from "./Masks.ts"
+import { isWrite, type KeyHistory, type MapOperation, type Put, split } from "./KeyHistory.ts"
+import { Masks, repairsOf, type WasRepaired } from "./Masks.ts"
 import { type Context, Replica } from "./Replica.ts"
+import * as Versions from "./Versions.ts"
 
 /** Options for the checker. */
 export interface Options {
   /** How long a running node may be held up by its disk and its timers, in ms. Time limits allow for it. Default: 100. */
   readonly maxStallMs?: number
+  /** For nodes on a broker: how long a message of their membership takes, in ms. Default: they have none. */
+  readonly brokerLatencyMs?: number | undefined
+  /** Whether the history lists the messages between nodes. Without them, any write may have seen all earlier ones. Default: true. */
+  readonly hasMessages?: boolean
 }
 
 /** The anomalies of the puts and removals of one key. */
 const checkWrites = (
   history: KeyHistory,
-  shared: Pick<Context, "disturbances" | "replacements">
+  shared: Pick<Context, "disturbances" | "replacements">,
+  wasRepaired: WasRepaired
 ): ReadonlyArray<Anomaly.Anomaly> => {
   const anomalies: Array<Anomaly.Anomaly> = []
   const masks = new Masks(shared.disturbances)
@@ -33,14 +42,15 @@ const checkWrites = (
   const acknowledged = history.updates.filter(isWrite).filter(({ ending }) => ending === "ok")
   const events = [
     ...acknowledged.map((write) => ({ operation: write, apply: (replica: Replica) => replica.onWrite(write) })),
-    ...history.observations.map((one) => ({ operation: one.read, apply: (replica: Replica) => replica.onRead(one) }))
+    ...history.observations.map((one) => ({ operation: one.read, apply: (replica: Replica) => replica.onRead(one) })),
+    ...history.events.map((one) => ({ operation: one.watch, apply: (replica: Replica) => replica.onEvent(one) }))
   ]
   for (const { apply, operation } of events.toSorted((a, b) => a.operation.completed - b.operation.completed)) {
     const replica = replicas.get(operation.node) ?? new Replica(context)
     replicas.set(operation.node, replica)
     apply(replica)
   }
-  return [...anomalies, ...masks.anomalies()]
+  return [...anomalies, ...masks.anomalies(history, wasRepaired)]
 }
 
 /** Keeps one anomaly of each name for each put or announcement, and orders them by when they showed. Many reads may show the same. */
@@ -62,25 +72,44 @@ const figuresOf = (keys: ReadonlyArray<KeyHistory>): Judgement["figures"] => {
     acknowledged: updates.filter(({ ending }) => ending === "ok").length,
     in_doubt: updates.filter(({ ending }) => ending === "info").length,
     conflicts: keys.filter((key) => key.observations.some(({ puts }) => puts.length > 1)).length,
+    events: keys.reduce((sum, key) => sum + key.events.length, 0),
     expiry_lag_ms: Math.round(lateness.reduce((max, lateMs) => Math.max(max, lateMs), 0))
   }
 }
 
 /** Checks a history of the map workload. It is valid if no promise was broken, and complete if all nodes agree in the end. */
-export const check = (history: History<MapOperation>, { maxStallMs = 100 }: Options = {}): Judgement => {
+export const check = (history: History<MapOperation>, options: Options = {}): Judgement => {
+  const { brokerLatencyMs, hasMessages = true, maxStallMs = 100 } = options
   const { nodes, operations } = history
   const { anomalies: unexpected, keys } = split(history)
-  const disturbances = new Disturbances(history, maxStallMs)
+  const disturbances = new Disturbances(history, { maxStallMs, brokerLatencyMs })
   const deadlineOf = Causality.deadlines(history)
-  const replacements = Causality.firstReplacements(history, keys, deadlineOf)
+  const seenUntil = hasMessages ? Causality.seenByMessages(history, keys, deadlineOf) : deadlineOf
+  const wasRepaired = hasMessages ? repairsOf(history) : constTrue
+  const lostAt = (put: Put) => disturbances.lostAt(put.node, put.invoked, deadlineOf(put))
+  const checkKey = (key: KeyHistory): ReadonlyArray<Anomaly.Anomaly> => {
+    const ends = Causality.earliestEnds(key, seenUntil, lostAt)
+    const ofWrites = checkWrites(
+      key,
+      { disturbances, replacements: Causality.firstReplacements(key, seenUntil) },
+      wasRepaired
+    )
+    // A lost put often leaves its key absent too. That is one anomaly.
+    const explained = new Set(ofWrites.map(({ requests }) => requests.at(-1)))
+    const absences = Absences.check(key, { disturbances, endOf: (put) => ends.get(put) ?? Infinity })
+    return [
+      ...ofWrites,
+      ...absences.filter(({ requests }) => !explained.has(requests.at(-1))),
+      ...Announcements.check(key, { nodeCount: nodes.length, disturbances, maxStallMs, deadlineOf })
+    ]
+  }
   const broken = distinct([
     ...unexpected,
-    ...keys.flatMap((key) => checkWrites(key, { disturbances, replacements })),
-    ...keys.flatMap((key) =>
-      Announcements.check(key, { nodeCount: nodes.length, disturbances, maxStallMs, deadlineOf })
-    )
+    ...Versions.check(keys),
+    ...keys.flatMap(checkKey),
+    ...Currency.findFalseClaims(history, disturbances)
   ])
-  const unsettled = keys.flatMap((key) => Convergence.check(key) ?? [])
+  const unsettled = [...keys.flatMap((key) => Convergence.check(key) ?? []), ...Currency.findNeverCurrent(history)]
   const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, nodes)))]
   const failedReads = operations.filter(({ ending }) => ending !== "ok")
   const { anomalies, findings, problems } = Anomaly.summarize([...broken, ...unsettled])

@@ -1,17 +1,35 @@
 /**
- * Checks that a process does not go back to a replaced version of a key right after it has shown the replacement.
+ * Checks that a process does not go back to a replaced version of a key right after a removal.
  *
- * A node that has missed a write still holds what that replaced, and a later removal would uncover it. The map masks it for a while.
+ * A node that has missed a write still holds what that replaced, and a later removal would uncover it. The map masks it for a while. An
+ * expiry sets no mask, and neither does a removal that comes by repair.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
-import { key as textOf } from "../../../node/protocol/Value.ts"
 import { number } from "../../../node/text/Words.ts"
+import type { History } from "../../history/History.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { Disturbances } from "./Disturbances.ts"
-import { formatKey, type MapOperation, type Put } from "./KeyHistory.ts"
+import { formatPut, type KeyHistory, type MapOperation, type Put, roundingMs } from "./KeyHistory.ts"
+import { type Period, Periods } from "./Periods.ts"
 
 /** A mask lasts at least 3 s. This leaves room for nodes that count whole ms. */
 const maskMs = 2990
+
+/** Whether a node may have been repaired in an interval, in ms since the start. */
+export type WasRepaired = (node: NodeId, fromMs: number, toMs: number) => boolean
+
+/** Finds the repairs of a history by their pages. */
+export const repairsOf = ({ transmissions }: History): WasRepaired => {
+  const pages = new Map<NodeId, Array<Period>>()
+  for (const { dest, fate, sent, text, type } of transmissions) {
+    if (type !== "gossip_map" || fate._tag !== "Delivered" || !text.includes('"gossip_page"')) continue
+    const own = pages.get(dest) ?? []
+    own.push({ from: sent, to: fate.read ?? fate.at })
+    pages.set(dest, own)
+  }
+  const byNode = new Map([...pages].map(([node, own]) => [node, new Periods(own)]))
+  return (node, fromMs, toMs) => byNode.get(node)?.overlaps(fromMs, toMs) === true
+}
 
 /** An operation that has shown a put as the winner. */
 interface Shown {
@@ -62,14 +80,24 @@ export class Masks {
   }
 
   /** The anomalies, once all evidence is in. */
-  anomalies(): ReadonlyArray<Anomaly> {
+  anomalies({ updates }: KeyHistory, wasRepaired: WasRepaired): ReadonlyArray<Anomaly> {
+    /** Whether nothing but a removal that came directly can have ended the put that was shown first. */
+    const wasRemoved = ({ by: first, put }: Shown, { by: { completed, node }, put: old }: Shown): boolean => {
+      const rivals = updates.filter((one) => one.f === "map_put" && one !== put && one.invoked <= completed)
+      return (
+        put.invoked + (put.request.ttl_ms ?? Infinity) - roundingMs > completed &&
+        rivals.every((rival) => rival === old || rival.completed < put.invoked) &&
+        !wasRepaired(node, first.invoked - this.#disturbances.delayMs, completed)
+      )
+    }
     return this.#suspects
+      .filter(([before, after]) => wasRemoved(before, after))
       .filter(([before, after]) => this.#descendsFrom(before.put, after.put))
       .map(([before, { by, put }]) => {
-        const { key, value } = put.request
+        const { value } = put.request
         const witness = before.by === before.put ? [] : [before.by]
         const text =
-          `#1 put ${textOf(value)} for the key ${formatKey(key)}, and #2 superseded it; ${by.node} showed #2 at #${witness.length + 2}, ` +
+          `${formatPut(put)}, and #2 superseded it; ${by.node} showed #2 at #${witness.length + 2}, ` +
           `and #1 again at #${witness.length + 3}, ${number(by.completed - before.by.invoked)} ms later`
         return { name: "went-back", text, requests: [put, before.put, ...witness, by], value }
       })

@@ -60,6 +60,22 @@ export class Periods<P extends Period = Period> {
     return (this.#weightStarted[started] ?? 0) - (this.#weightEnded[this.#countEndedBefore(fromMs)] ?? 0)
   }
 
+  /** The periods that overlap this interval. */
+  overlapping(fromMs: number, toMs: number): ReadonlyArray<P> {
+    return this.#byEnd.slice(this.#countEndedBefore(fromMs)).filter(({ from }) => from <= toMs)
+  }
+
+  /** Since when periods have covered all time up to `atMs` without a gap; infinite if none lasts beyond `atMs`. */
+  coveredSince(atMs: number): number {
+    // Where one period ends as the next begins, a message may slip through. So only those count that last beyond a time.
+    const startOfCover = (ms: number) =>
+      this.#earliestStarts[firstIndexWhere(this.#byEnd, ({ to }) => to > ms)] ?? Infinity
+    let sinceMs = startOfCover(atMs)
+    if (sinceMs > atMs) return Infinity
+    while (startOfCover(sinceMs) < sinceMs) sinceMs = startOfCover(sinceMs)
+    return sinceMs
+  }
+
   /** The periods that end within this interval. */
   endingIn(fromMs: number, toMs: number): ReadonlyArray<P> {
     const end = firstIndexWhere(this.#byEnd, ({ to }) => to > toMs)

@@ -7,15 +7,20 @@
  *
  * All nodes must agree in the end. So whatever one of them has to keep or to drop, all of them have to.
  */
-import { key as textOf } from "../../../node/protocol/Value.ts"
 import { number } from "../../../node/text/Words.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { Disturbances } from "./Disturbances.ts"
-import { formatKey, type KeyHistory, type MapOperation, type Observation, type Put, type Write } from "./KeyHistory.ts"
+import {
+  type Event,
+  formatPut,
+  type KeyHistory,
+  type MapOperation,
+  type Observation,
+  type Put,
+  roundingMs,
+  type Write
+} from "./KeyHistory.ts"
 import type { Masks } from "./Masks.ts"
-
-/** Nodes count whole ms, so each one that passes a countdown on may round it. */
-const roundingMs = 10
 
 /** The evidence that a node holds a put. */
 interface Held {
@@ -78,11 +83,16 @@ export class Replica {
     const shown = new Map(puts)
     for (const [put, leftMs] of shown) this.#checkCountdown(put, leftMs, read)
     for (const put of held ?? shown.keys()) {
-      this.#checkReturn(put, read)
+      this.#checkReturn(put, read, read.invoked)
       this.#markHeld(put, read, shown.get(put))
     }
     const [winner] = shown.keys()
     if (winner !== undefined) this.#context.masks.onShown(winner, read)
+  }
+
+  onEvent({ sinceMs, source, watch }: Event): void {
+    this.#forgetLost(watch)
+    if (source?.f === "map_put") this.#checkReturn(source, watch, sinceMs)
   }
 
   /** Drops the evidence of what the node has lost since its last operation, to amnesia or an old backup. */
@@ -106,9 +116,8 @@ export class Replica {
   }
 
   #report(name: string, put: Put, what: string, evidence: ReadonlyArray<MapOperation>): void {
-    const { key, value } = put.request
-    const text = `#1 put ${textOf(value)} for the key ${formatKey(key)}${what}`
-    this.#context.report({ name, text, requests: [put, ...evidence], value })
+    const text = `${formatPut(put)}${what}`
+    this.#context.report({ name, text, requests: [put, ...evidence], value: put.request.value })
   }
 
   #checkLoss(put: Put, { last }: Held, read: MapOperation): void {
@@ -124,9 +133,10 @@ export class Replica {
     else this.#report("expired-early", put, `${what}, and it had ${ms(earlyMs)} to live`, [...witness, read])
   }
 
-  #checkReturn(put: Put, read: MapOperation): void {
+  /** `read` shows that the node had the put at some time after `sinceMs`. */
+  #checkReturn(put: Put, read: MapOperation, sinceMs: number): void {
     const gone = this.#gone.get(put)
-    if (gone === undefined || !precedes(gone, read)) return
+    if (gone === undefined || gone.completed >= sinceMs) return
     this.#gone.delete(put)
     const how = gone.isQuery ? "was gone" : gone.f === "map_put" ? "was replaced" : "was removed"
     this.#report("resurrected", put, `; it ${how} at ${read.node} by #2, and is back there at #3`, [gone, read])

@@ -128,7 +128,7 @@ export interface Healing {
 }
 
 const isPartition = ({ fault }: FaultPeriod): boolean =>
-  fault._tag === "Partition" ? fault.groups.length > 1 : fault._tag === "MajoritiesRing" || fault._tag === "OneWay"
+  "groups" in fault ? fault.groups.length > 1 : fault._tag === "MajoritiesRing" || fault._tag === "OneWay"
 
 /**
  * Measures convergence after every partition that actually split the cluster, in the order in which the partitions

@@ -8,8 +8,8 @@ import * as Result from "effect/Result"
 import { stackOf, textOf } from "../../../node/runtime/Defect.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../../node/kv/Services.ts"
+import { allAddress } from "../../../service/nats/Subjects.ts"
 import type { Defect } from "../../history/History.ts"
-import * as Broker from "../../world/Broker.ts"
 import * as Disks from "../../world/Disks.ts"
 import * as Invariants from "../../world/Invariants.ts"
 import { nodeSeed } from "../../world/MessageNames.ts"
@@ -32,7 +32,7 @@ const describeThrown = (thrown: unknown) => ({ text: textOf(thrown), stack: stac
 
 /** Records the exceptions of nodes, and the invariants that their steps violate. */
 const observeSteps = (nodes: ReadonlyArray<NodeId>, time: VirtualTime, defects: Array<Defect>): LayerNodes.Observe => {
-  const known = new Set([...nodes, ...serviceNames, Broker.all])
+  const known = new Set([...nodes, ...serviceNames, allAddress])
   return (node, hasHeardFrom) => {
     const mayWriteTo = (name: NodeId) => known.has(name) || hasHeardFrom(name)
     const record = (defect: Omit<Defect, "node" | "at">) => defects.push({ node, at: time.now, ...defect })
@@ -58,6 +58,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
 ) {
   const { seed, sync_time: maxSyncMs = 0 } = scenario
   const defects: Array<Defect> = []
+  const memoryLimits = new Map<NodeId, number>()
   const clocks = new Map<NodeId, NodeClock>()
   for (const [index, node] of nodes.entries()) {
     clocks.set(node, new NodeClock(time, yield* deriveRng(seed, `clock/${nodeSeed(scenario, index)}`), scenario))
@@ -70,7 +71,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     seed,
     nodeSeeds: scenario.node_seeds,
     time,
-    hasBroker: scenario.publish === true,
+    memoryLimitBytes: (node) => memoryLimits.get(node) ?? Infinity,
     observe: observeSteps(nodes, time, defects),
     clock: (node, gate) => clocks.get(node)?.service(gate),
     disks: hasDisks
@@ -80,6 +81,8 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
   const backend: Backend<Effect.Error<typeof failure>> = {
     start,
     setClock: (node, error) => clocks.get(node)?.set(error),
+    setMemoryLimit: (node, bytes) => void memoryLimits.set(node, bytes),
+    hasBroker: scenario.publish === true,
     defects,
     failure
   }

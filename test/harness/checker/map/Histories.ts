@@ -14,7 +14,7 @@ const operation = <Op = MapOperation>(node: string, at: number, request: { type:
     node,
     f: request.type,
     request,
-    isQuery: request.type === "map_get" || request.type === "map_list",
+    isQuery: ["map_get", "map_list", "map_watch"].includes(request.type),
     final: false,
     invoked: at,
     completed: at + 1,
@@ -66,6 +66,24 @@ export const get = (node: string, at: number, shown: ReadonlyArray<Shown>, hidde
 export const list = (node: string, at: number, shown: ReadonlyArray<Shown>, fields: object = {}) =>
   operation(node, at, { type: "map_list", ...fields }, { entries: shown.map(entryOf), cursor: "" })
 
+/** A poll from one cursor to the next, which tells of a value of the key, or that it went. */
+export const watch = (
+  node: string,
+  at: number,
+  [from, to]: readonly [string, string],
+  ...told: ReadonlyArray<Shown | "remove" | "expire">
+) => {
+  const changes = told.map((one) =>
+    typeof one === "string" ? { type: one, key: "k" } : { type: "put", ...entryOf(one) }
+  )
+  const poll = { type: "map_watch", cursor: from }
+  return operation(node, at, poll, { changes, cursor: to })
+}
+
+/** The same read, from a node that says that it is not current. */
+export const stale = (one: MapOperation) =>
+  ({ ...one, reply: { ...one.reply, current: false } }) as unknown as MapOperation
+
 export const final = (one: MapOperation): MapOperation => ({ ...one, final: true })
 
 /** The same operation, after a timeout of 1 s or a definite error. */
@@ -90,19 +108,26 @@ export const during = (from: number, to: number, fault: Fault) => ({ fault, from
 export interface World {
   readonly messages?: ReadonlyArray<Transmission>
   readonly faults?: History["faults"]
+  readonly options?: MapChecker.Options
 }
 
-export const check = (operations: ReadonlyArray<MapOperation>, { faults = [], messages = [] }: World = {}) =>
-  MapChecker.check({
-    nodes,
-    services: [],
-    operations: operations.toSorted((a, b) => a.invoked - b.invoked),
-    transmissions: messages,
-    faults,
-    defects: [],
-    lastRequestsAt: 0
-  })
+export const check = (operations: ReadonlyArray<MapOperation>, { faults = [], messages = [], options }: World = {}) =>
+  MapChecker.check(
+    {
+      nodes,
+      services: [],
+      operations: operations.toSorted((a, b) => a.invoked - b.invoked),
+      transmissions: messages,
+      faults,
+      defects: [],
+      lastRequestsAt: 0
+    },
+    options
+  )
 
 /** The names of the anomalies of a history. */
 export const anomalies = (operations: ReadonlyArray<MapOperation>, world?: World) =>
   (check(operations, world).anomalies ?? []).map(({ name }) => name)
+
+/** A history, and the names of the anomalies that it has. */
+export type Case = readonly [name: string, expected: ReadonlyArray<string>, ReadonlyArray<MapOperation>, World?]

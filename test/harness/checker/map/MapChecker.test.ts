@@ -2,12 +2,12 @@
  * The map's checker on handwritten histories: for each promise one that breaks it, and those beside it that a correct map may have.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { MapOperation } from "../../../../src/harness/checker/map/KeyHistory.ts"
 import { Fault } from "../../../../src/harness/history/History.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import {
   announce,
   anomalies,
+  type Case,
   check,
   during,
   ending,
@@ -20,11 +20,8 @@ import {
   remove,
   request,
   versionOf,
-  withdraw,
-  type World
+  withdraw
 } from "./Histories.ts"
-
-type Case = readonly [name: string, expected: ReadonlyArray<string>, ReadonlyArray<MapOperation>, World?]
 
 const checkCases = (cases: ReadonlyArray<Case>) =>
   it.for(cases)("%s", ([, expected, operations, world]) =>
@@ -44,7 +41,7 @@ describe("puts that vanish", () => {
 
   checkCases([
     ["a put that vanishes by itself is lost", lost, vanished],
-    ["a put that a node holds but hides is not lost", [], [first, get("n0", 900, [], [first])]],
+    ["a put that a node holds but masks is not lost", [], [first, elsewhere, get("n0", 900, [], [first])]],
     ["a put need not have reached another node", [], [first, get("n1", 900, [])]],
     [
       "a put that another node has shown and dropped is lost",
@@ -368,7 +365,7 @@ describe("final reads", () => {
 
   it.each([
     ["divergent-key", "another winner", [final(get("n2", 9500, [one, other]))]],
-    ["divergent-key", "a list without the key", [final(list("n2", 9500, []))]],
+    ["divergent-key", "a list with another winner", [final(list("n2", 9500, [one]))]],
     ["hidden-version", "a hidden version", nodes.map((node) => final(get(node, 9500, [other], [one])))]
   ])("a history has a %s if it ends with %s", (name, _, reads) => {
     assert.deepStrictEqual(anomalies([...agreed, ...reads]), [name])

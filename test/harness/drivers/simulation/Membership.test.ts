@@ -3,7 +3,6 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
 import * as Parts from "../../../../src/node/api/Parts.ts"
 import * as Forgotten from "../../../../src/harness/checker/set/Forgotten.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
@@ -14,8 +13,6 @@ import { applyScript } from "../../../../src/harness/playground/Script.ts"
 import { holdings } from "../../../../src/harness/report/recording/Knowledge.ts"
 import { record } from "../../../../src/harness/report/recording/Recorder.ts"
 import { broadcast } from "../../../../src/harness/workload/Broadcast.ts"
-import * as Component from "../../../../src/node/runtime/Component.ts"
-import * as Message from "../../../../src/node/protocol/Message.ts"
 import { assertMentions } from "../../../Mentions.ts"
 
 const parts = Parts.parts({ profile: "default", settings: {}, peers: "all", publish: true })
@@ -31,8 +28,11 @@ const finalValues = ({ history }: Simulation.Result, node: string) =>
     one.final && one.node === node && one.f === "read" && one.ending === "ok" ? one.reply.messages : []
   )
 
-const sentBy = ({ transmissions }: History, node: string, from: number, to: number) =>
-  transmissions.filter(({ sent, src }) => src === node && from < sent && sent < to)
+/** Times count from the start of the workload. */
+const sentBy = ({ inputs, transmissions }: History, node: string, from: number, to: number) => {
+  const begunAt = inputs?.begunAt ?? 0
+  return transmissions.filter(({ sent, src }) => src === node && begunAt + from < sent && sent < begunAt + to)
+}
 
 describe("a node that is restored from a backup", () => {
   const writes = ["1000 broadcast n0 1", "4000 broadcast n0 2", "7000 broadcast n0 3"]
@@ -72,30 +72,6 @@ describe("a node that is restored from a backup", () => {
 })
 
 describe("nodes that leave and join", () => {
-  it.effect("every running node learns who the members are, a paused one when it resumes", () =>
-    Effect.gen(function* () {
-      const seen: Record<string, Array<string>> = { n0: [], n1: [], n2: [] }
-      const witness = Component.layer({
-        name: "witness",
-        requests: Message.union(Message.body("unused", {})),
-        sends: Message.union(Message.body("unused_ok", {})),
-        initial: 0,
-        step: (state) => [state, []],
-        members: (state, { nodes, now, self }) => {
-          seen[self]?.push(`${Math.floor((now % 100_000) / 1000)} s: ${nodes.join()}`)
-          return [state, []]
-        }
-      })
-      const script = ["2000 leave n2", "1000 pause n1", "4000 heal n1", "6000 join n2", "8000 crash n1"]
-      yield* Simulation.run({ scenario: yield* applyScript(idle, script), parts: Layer.merge(parts, witness) })
-      assert.deepStrictEqual(seen, {
-        n0: ["0 s: n0,n1,n2", "2 s: n0,n1", "6 s: n0,n1,n2"],
-        n1: ["0 s: n0,n1,n2", "4 s: n0,n1", "6 s: n0,n1,n2", "20 s: n0,n1,n2"],
-        n2: ["0 s: n0,n1,n2", "6 s: n0,n1,n2"]
-      })
-    })
-  )
-
   it.effect("a node that leaves for good hands over a write that a crash would lose", () =>
     Effect.gen(function* () {
       const unsent = ["1000 broadcast n0 1"]

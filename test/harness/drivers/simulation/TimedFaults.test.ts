@@ -162,6 +162,7 @@ describe("faults that overlap", () => {
       crash: constVoid,
       leave: constVoid,
       rollBack: constVoid,
+      setMemoryLimit: constVoid,
       restart: constVoid,
       setClock: (_, error) => (off = error?.(0))
     })

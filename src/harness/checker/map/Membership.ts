@@ -1,0 +1,12 @@
+/**
+ * The times that the membership of a cluster promises, in ms.
+ */
+
+/** A second, or longer in a large cluster. */
+export const heartbeatIntervalMs = (nodeCount: number): number => Math.max(1000, 10 * nodeCount)
+
+/** After this many intervals of silence a peer has failed. */
+export const missedHeartbeats = 4
+
+/** A node has noticed a peer's silence by then: it looks once an interval, and takes a moment to tell its parts. */
+export const detectionMs = (nodeCount: number): number => (missedHeartbeats + 1.5) * heartbeatIntervalMs(nodeCount)

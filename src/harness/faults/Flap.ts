@@ -1,0 +1,42 @@
+/**
+ * Flap: the links of some nodes break, come back, and break again once they have carried some bytes to the node.
+ *
+ * A node that has reconnected pulls what it has missed, so the next break tends to hit the middle of that transfer.
+ */
+import * as Schema from "effect/Schema"
+import { number } from "../../node/text/Words.ts"
+import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
+import * as Impact from "./Impact.ts"
+import { undoAll } from "./Injector.ts"
+import { type Draw, logUniformInt, randomInt, sampleTargets } from "./Sampling.ts"
+
+export const Flap = Schema.TaggedStruct("Flap", {
+  nodes: Schema.Array(Schema.String),
+  /** How many bytes from other nodes a connection carries. The message that would exceed them is lost with it. */
+  bytes: Schema.Finite,
+  /** For how many ms the link stays down each time. */
+  down: Schema.Finite
+})
+export type Flap = TypeOf<typeof Flap>
+
+const invalidReasonOf = ({ bytes, down }: Flap): string | undefined => {
+  if (!(bytes >= 0)) return `bytes is ${bytes}; it must be at least 0`
+  return down > 0 && down < Infinity ? undefined : `down is ${down} ms; it must be a number above 0`
+}
+
+export const descriptor = (flap: Flap): Descriptor => ({
+  name: "flap",
+  detail: `${formatNodes(flap.nodes)} down for ${number(flap.down)} ms after every ${number(flap.bytes)} bytes`,
+  impact: Impact.ofNodes(flap.nodes, "on a link that keeps breaking", 0.5),
+  nodes: flap.nodes,
+  invalidReason: invalidReasonOf(flap),
+  inflict: ({ broker }) => undoAll(flap.nodes.map((node) => broker.flap(node, flap.bytes, flap.down)))
+})
+
+/** The bytes range from one short message to a transfer of some pages. */
+export const draw: Draw<Flap> = (random, nodes, { nemesis_interval }) =>
+  Flap.make({
+    nodes: sampleTargets(random, nodes),
+    bytes: logUniformInt(random, 1000, 16_000),
+    down: 1 + randomInt(random, nemesis_interval / 2)
+  })

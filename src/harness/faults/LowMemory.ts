@@ -1,0 +1,29 @@
+/**
+ * Low memory: the maps of some nodes have a smaller limit, as `--max-memory-mb` sets it. They keep what they hold, but have no room for more.
+ */
+import * as Schema from "effect/Schema"
+import { number } from "../../node/text/Words.ts"
+import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
+import * as Impact from "./Impact.ts"
+import { undoAll } from "./Injector.ts"
+import { type Draw, logUniformInt, sampleTargets } from "./Sampling.ts"
+
+export const LowMemory = Schema.TaggedStruct("LowMemory", {
+  nodes: Schema.Array(Schema.String),
+  /** How much of the heap a map may take. */
+  bytes: Schema.Finite
+})
+export type LowMemory = TypeOf<typeof LowMemory>
+
+export const descriptor = ({ bytes, nodes }: LowMemory): Descriptor => ({
+  name: "low-memory",
+  detail: `${formatNodes(nodes)} limited to ${number(bytes)} bytes`,
+  impact: Impact.ofNodes(nodes, "short of memory", 0),
+  nodes,
+  invalidReason: bytes > 0 ? undefined : `bytes is ${bytes}; it must be above 0`,
+  inflict: ({ limitMemory }) => undoAll(nodes.map((node) => limitMemory(node, bytes)))
+})
+
+/** The limit ranges from a few keys to what a busy run holds. */
+export const draw: Draw<LowMemory> = (random, nodes) =>
+  LowMemory.make({ nodes: sampleTargets(random, nodes), bytes: logUniformInt(random, 1000, 32_000) })
