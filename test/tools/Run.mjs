@@ -29,7 +29,7 @@ const lists = {
   // prettier-ignore
   soak: {
     gossip: { about: "many seeds of every profile under every fault", files: "soak/Main.ts soak/Worker.ts" },
-    map: { about: "the map in random clusters under random faults", files: "soak/MapMain.ts" },
+    map: { about: "the map in random clusters under random faults", files: "soak/MapMain.ts soak/MapWorker.ts" },
     search: { about: "search on the project's own nodes", files: "soak/SearchMain.ts", builds: true }
   }
 }

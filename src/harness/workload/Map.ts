@@ -6,17 +6,17 @@
  * - `flag/`: many keys that are only ever overwritten. Nothing excuses their absence, and they make a pull take many pages.
  * - `service/`: keys that nodes announce and withdraw, and one for each node that it keeps.
  *
- * In the end all nodes are read key by key. Repair and expiry take their time, so a key is read again until it has settled, and a
- * node is asked again until it is current.
+ * In the end all nodes are read key by key, and then list all keys, which is all that is asked about the flags. Repair and expiry take their
+ * time, so each read is repeated until all nodes are current and agree.
  */
+import * as Equal from "effect/Equal"
 import * as HashMap from "effect/HashMap"
-import * as HashSet from "effect/HashSet"
 import * as Option from "effect/Option"
 import type * as Random from "effect/Random"
 import * as Messages from "../../service/map/Messages.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { fingerprintOf, hidesVersions } from "../checker/map/Convergence.ts"
-import { entriesOf, isRead, type MapOperation, saysCurrent } from "../checker/map/KeyHistory.ts"
+import { entriesOf, type Get, isRead, type List, type MapOperation, saysCurrent } from "../checker/map/KeyHistory.ts"
 import * as MapChecker from "../checker/map/MapChecker.ts"
 import * as Workload from "./Workload.ts"
 
@@ -29,6 +29,7 @@ const maxWritesPerKey = 16
 const maxTtlMs = 16_000
 const minTtlMs = 250
 
+const flagPrefix = "flag/"
 const maxFlags = 48
 /** One put of a flag in twenty has a value of this many characters, which a node with a low limit cannot take. */
 const largeValueChars = 2500
@@ -50,15 +51,12 @@ interface Slot {
 
 /** The progress of the final reads. */
 interface Final {
-  readonly keys: ReadonlyArray<string>
-  /** The index of the key that is being read. */
+  readonly reads: ReadonlyArray<Request>
+  /** The index of the one that is being made. */
   readonly index: number
-  /** What each node has last answered for it; undefined if that has not settled. */
+  /** What each node has last answered to it; undefined if that has not settled. */
   readonly answers: HashMap.HashMap<NodeId, string | undefined>
   readonly deadlineMs: number
-  /** The client slots that have made a final `map_list`, and the clients whose node has said in one that it is current. */
-  readonly listed: HashSet.HashSet<number>
-  readonly satisfied: HashSet.HashSet<NodeId>
 }
 
 interface State {
@@ -142,7 +140,7 @@ const drawKeyNumber = ({ keyCount, pool }: State, random: Random.Random): number
 
 /** The flags become more as a run goes on, so that a short one overwrites some too. */
 const drawFlag = ({ valueCount }: State, random: Random.Random): string =>
-  `flag/${randomInt(random, Math.min(maxFlags, 2 + valueCount / 3))}`
+  `${flagPrefix}${randomInt(random, Math.min(maxFlags, 2 + valueCount / 3))}`
 
 const drawFlagPut = (state: State, random: Random.Random): readonly [Request, State] => {
   const { valueCount } = state
@@ -176,7 +174,7 @@ const drawRead = (state: State, turn: Workload.Turn, random: Random.Random): Req
   if (drawn < 0.5) return { type: "map_get", key: sharedKey(drawKeyNumber(state, random)) }
   if (drawn < 0.58) return { type: "map_list", prefix: prefixOf(drawKeyNumber(state, random)) }
   if (drawn < 0.62) return { type: "map_get", key: drawFlag(state, random) }
-  if (drawn < 0.68) return { type: "map_list", prefix: "flag/" }
+  if (drawn < 0.68) return { type: "map_list", prefix: flagPrefix }
   if (drawn < 0.76) return { type: "map_get", key: announcedKey(randomInt(random, state.nodeCount), random) }
   if (drawn < 0.84) return { type: "map_list", prefix: "service/" }
   return watch(state, turn, watchedPrefixes[randomInt(random, watchedPrefixes.length)])
@@ -190,43 +188,37 @@ const next = (state: State, turn: Workload.Turn, random: Random.Random): readonl
   return [drawRead(state, turn, random), state]
 }
 
-const last = (state: State, { client, now, place }: Workload.Turn): readonly [Request | undefined, State] => {
-  const final = state.final ?? {
-    keys: [...HashMap.keys(state.versions)].toSorted(),
+const startFinal = ({ versions }: State, nowMs: number): Final => {
+  const keys = [...HashMap.keys(versions)].filter((key) => !key.startsWith(flagPrefix)).toSorted()
+  return {
+    reads: [...keys.map((key): Request => ({ type: "map_get", key })), { type: "map_list" }],
     index: 0,
     answers: HashMap.empty(),
-    deadlineMs: now + settleTimeoutMs,
-    listed: HashSet.empty(),
-    satisfied: HashSet.empty()
+    deadlineMs: nowMs + settleTimeoutMs
   }
-  const key = final.keys[final.index]
-  if (key !== undefined) {
-    return [
-      { type: "map_get", key },
-      { ...state, final }
-    ]
-  }
-  if (!HashSet.has(final.listed, place) || (!HashSet.has(final.satisfied, client) && now <= final.deadlineMs)) {
-    return [{ type: "map_list" }, { ...state, final: { ...final, listed: HashSet.add(final.listed, place) } }]
-  }
+}
+
+const last = (state: State, { now }: Workload.Turn): readonly [Request | undefined, State] => {
+  const final = state.final ?? startFinal(state, now)
+  const read = final.reads[final.index]
+  if (read !== undefined) return [read, { ...state, final }]
   const [probe, ...unproven] = state.unproven
   return [probe, { ...state, unproven, final }]
 }
 
-/** What a node shows for a key; undefined if that is about to change. A script may set a time to live that is too long to wait for. */
-const settledAnswer = (reply: typeof Messages.GetOk.Type | undefined): string | undefined => {
-  if (reply === undefined || hidesVersions(reply)) return undefined
-  const entries = entriesOf(reply)
+/** What a node shows; undefined if that is about to change. A script may set a time to live that is too long to wait for. */
+const settledAnswer = (read: Get | List): string | undefined => {
+  if (read.ending !== "ok" || !saysCurrent(read) || (read.f === "map_get" && hidesVersions(read.reply)))
+    return undefined
+  const entries = read.f === "map_get" ? entriesOf(read.reply) : read.reply.entries
   return entries.some(({ ttl_ms = Infinity }) => ttl_ms <= maxTtlMs) ? undefined : fingerprintOf(entries)
 }
 
-/** Goes on to the next key when all nodes agree on this one, or have had their time. */
+/** Goes on to the next read when all nodes agree on this one, or have had their time. */
 const learnFinal = (final: Final, nodeCount: number, operation: MapOperation): Final => {
-  if (operation.f === "map_list" && saysCurrent(operation)) {
-    return { ...final, satisfied: HashSet.add(final.satisfied, operation.client) }
-  }
-  if (operation.f !== "map_get" || operation.request.key !== final.keys[final.index]) return final
-  const answers = HashMap.set(final.answers, operation.node, settledAnswer(operation.reply))
+  if (operation.f !== "map_get" && operation.f !== "map_list") return final
+  if (!Equal.equals(operation.request, final.reads[final.index])) return final
+  const answers = HashMap.set(final.answers, operation.node, settledAnswer(operation))
   if (HashMap.size(answers) < nodeCount) return { ...final, answers }
   const distinct = new Set(HashMap.values(answers))
   const isDone = (distinct.size === 1 && !distinct.has(undefined)) || operation.completed > final.deadlineMs

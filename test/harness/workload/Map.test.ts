@@ -19,7 +19,7 @@ describe("the map workload", () => {
   it.live("clients make every kind of request, and a partition leaves conflicts", () =>
     Effect.gen(function* () {
       const faults = [{ from: 1000, to: 4000, fault: Fault.Partition({ groups: [["n0"], ["n1", "n2"]] }) }]
-      const { history, verdict } = yield* run({ rate: 100, time_limit: 5000, faults })
+      const { history, verdict } = yield* run({ rate: 200, time_limit: 5000, faults })
       const kinds = history.operations.flatMap(({ final, request }) =>
         final ? [] : [[request.type, ...["ttl_ms", "replaces"].filter((field) => field in request)].join(" ")]
       )

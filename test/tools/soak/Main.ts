@@ -5,15 +5,11 @@
  * Each row is written to the documentation's table as soon as it is complete, so a soak can be run in parts. Exits with
  * code 1 if any run failed, or too many partitions were slow to heal.
  */
-import { Worker } from "node:worker_threads"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import * as Cause from "effect/Cause"
 import * as Console from "effect/Console"
-import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
@@ -25,7 +21,8 @@ import type { Finding } from "./Finding.ts"
 import * as Row from "./Row.ts"
 import * as Table from "./Table.ts"
 import * as Configs from "./Configs.ts"
-import type { Report, Assignment } from "./Worker.ts"
+import type { Report } from "./Worker.ts"
+import * as Workers from "./Workers.ts"
 
 // The machines that run this have two processors.
 const threads = 2
@@ -49,30 +46,6 @@ const flags = {
   faultSelections: chosen("faults", Configs.faultSelections)
 }
 
-/** A worker exited before its work was done. It has printed the reason to stderr. */
-class ThreadFailed extends Data.TaggedError("ThreadFailed")<{ readonly exitCode: number }> {}
-
-/** The findings of the workers, which split these seeds among them. Each runs the configurations in order. */
-const reports = (configs: ReadonlyArray<Configs.Config>, seeds: ReadonlyArray<number>) =>
-  Stream.callback<Report, ThreadFailed>((queue) =>
-    Effect.acquireRelease(
-      Effect.sync(() => {
-        let working = threads
-        return Array.from({ length: threads }, (_, thread) => {
-          const assignment: Assignment = { configs, seeds: seeds.filter((_seed, index) => index % threads === thread) }
-          const worker = new Worker(new URL("Worker.mjs", import.meta.url), { workerData: assignment })
-          worker.on("message", (report: Report) => Queue.offerUnsafe(queue, report))
-          worker.on("exit", (exitCode) => {
-            if (exitCode !== 0) Queue.failCauseUnsafe(queue, Cause.fail(new ThreadFailed({ exitCode })))
-            else if (--working === 0) Queue.endUnsafe(queue)
-          })
-          return worker
-        })
-      }),
-      (workers) => Effect.promise(() => Promise.all(workers.map((worker) => worker.terminate())))
-    )
-  )
-
 /** Redraws the progress line on a terminal. */
 const progress = (text: string) =>
   Effect.sync(() => {
@@ -87,7 +60,7 @@ const soak = Command.make("soak", flags, ({ faultSelections, first, profiles, se
     const found = configs.map((): Array<Finding> => [])
     yield* Console.log(Row.line(Row.header))
     yield* Stream.runForEach(
-      reports(configs, seeds),
+      Workers.reports<Report>(new URL("Worker.mjs", import.meta.url), threads, seeds, { configs }),
       Effect.fnUntraced(function* ({ finding, configIndex: index }) {
         const [config, findings] = [configs[index], found[index]]
         if (config === undefined || findings === undefined) return

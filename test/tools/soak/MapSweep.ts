@@ -15,19 +15,20 @@ import * as Programs from "../../../src/harness/programs/Programs.ts"
 export const draw = Effect.fnUntraced(function* (seed: number) {
   const random = yield* Scenario.chance(seed, "map sweep")
   const pick = <const A>(first: A, ...others: ReadonlyArray<A>): A => shuffle(random, [first, ...others])[0] ?? first
-  const publish = seed % 2 === 1
-  const share = pick(0.15, 0.3, 0.6, 1)
+  const publish = pick(true, true, true, false)
+  const share = pick(0.1, 0.2, 0.2, 0.4, 1)
   const nemesis = Scenario.allFaults.filter(
     (fault) => random.nextDoubleUnsafe() < share && (publish || !brokerKinds.some((kind) => kind === fault))
   )
+  const seconds = pick(4, 10, 10, 20)
   const scenario: Scenario.Scenario = {
     ...Scenario.defaults,
     ...(publish && { publish }),
     seed,
     nemesis,
-    node_count: pick(1, 2, 3, 3, 4, 5, 5, 7),
-    rate: pick(3, 15, 40),
-    time_limit: pick(10_000, 20_000, 30_000),
+    node_count: pick(1, 2, 2, 2, 3, 3, 3, 3, 4, 5),
+    rate: Math.ceil(pick(40, 100, 100, 200, 500) / seconds),
+    time_limit: 1000 * seconds,
     nemesis_interval: pick(300, 1500, 4000, 8000),
     latency: pick(0, 5, 50, 200),
     latency_dist: pick(...Scenario.latencyDistributions),
@@ -38,7 +39,9 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
     sync_time: pick(0, 4, 4, 40)
   }
   const profile = publish ? "default" : pick(...Settings.profileNames)
-  const node: Parts.Options = { profile, settings: {}, peers: "all", ...(publish && { publish }) }
+  // With so few values in a message, even a small pull takes many pages.
+  const settings = pick({}, { message_values: 2 }, { message_values: 8 })
+  const node: Parts.Options = { profile, settings, peers: "all", ...(publish && { publish }) }
   return { scenario, node }
 })
 

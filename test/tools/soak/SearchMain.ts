@@ -5,10 +5,12 @@
 import { spawnSync } from "node:child_process"
 
 const faults = "partition,one-way,loss,duplicate,reorder,pause,crash,clock"
+const linkFaults = "hang,split,disconnect,flap,low-payload"
 const searches: ReadonlyArray<readonly [runs: number, flags: string]> = [
-  [1500, `-w map --publish --nemesis ${faults},restore,join,leave`],
-  [1000, `-w map --nemesis ${faults},restore`],
-  [1000, `-w broadcast --publish --nemesis ${faults},leave`],
+  [1000, `-w map --publish --nemesis ${faults},${linkFaults},low-memory,restore,join,leave`],
+  [1000, `-w map --publish --message-values 4 --nemesis ${linkFaults},low-memory,crash,leave`],
+  [500, `-w map --nemesis ${faults},low-memory,restore`],
+  [1000, `-w broadcast --publish --nemesis ${faults},${linkFaults},leave`],
   [1500, `-w broadcast --nemesis ${faults}`],
   [250, `-w broadcast --profile fast --nemesis ${faults}`],
   [250, `-w broadcast --profile frugal --nemesis ${faults}`],

@@ -8,7 +8,7 @@ import * as Finding from "./Finding.ts"
 import type { Config } from "./Configs.ts"
 
 /** The work assigned to a worker. */
-export interface Assignment {
+interface Assignment {
   readonly configs: ReadonlyArray<Config>
   readonly seeds: ReadonlyArray<number>
 }

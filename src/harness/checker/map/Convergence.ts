@@ -29,10 +29,11 @@ const diverged = (key: string, one: Observation, other: Observation): Anomaly =>
 const lastFinal = ({ observations }: KeyHistory, f: Observation["read"]["f"]): ReadonlyMap<NodeId, Observation> =>
   new Map(observations.flatMap((one) => (one.read.final && one.read.f === f ? [[one.read.node, one]] : [])))
 
-/** The nodes that have not answered a final `map_get` of a key that needs one. */
+/** The nodes that have not answered a final read of a key that needs one. */
 export const unreadNodes = (history: KeyHistory, nodes: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => {
   const gets = lastFinal(history, "map_get")
-  return history.updates.some(({ final }) => !final) ? nodes.filter((node) => !gets.has(node)) : []
+  const reads = gets.size > 0 ? gets : lastFinal(history, "map_list")
+  return history.updates.some(({ final }) => !final) ? nodes.filter((node) => !reads.has(node)) : []
 }
 
 /** The first anomaly in the final reads of a key, if there is one. */
@@ -41,7 +42,8 @@ export const check = (history: KeyHistory): Anomaly | undefined => {
   // A key that a final request has written has had no time to converge.
   if (updates.some(({ final }) => final)) return undefined
   const gets = [...lastFinal(history, "map_get").values()]
-  const [first] = gets
+  const lists = [...lastFinal(history, "map_list").values()]
+  const [first = lists[0]] = gets
   if (first === undefined) return undefined
   const differing = gets.find(({ entries }) => fingerprintOf(entries) !== fingerprintOf(first.entries))
   if (differing !== undefined) return diverged(key, first, differing)
@@ -53,6 +55,6 @@ export const check = (history: KeyHistory): Anomaly | undefined => {
   // Lists come later than gets, and a countdown may end between them.
   if (first.entries.some(({ ttl_ms }) => ttl_ms !== undefined)) return undefined
   const winner = fingerprintOf(first.entries.slice(0, 1))
-  const list = [...lastFinal(history, "map_list").values()].find(({ entries }) => fingerprintOf(entries) !== winner)
+  const list = lists.find(({ entries }) => fingerprintOf(entries) !== winner)
   return list === undefined ? undefined : diverged(key, first, list)
 }

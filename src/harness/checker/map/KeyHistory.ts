@@ -15,8 +15,10 @@ export type Put = Operation<typeof Messages.Put.Type, typeof Messages.PutOk.Type
 export type Remove = Operation<typeof Messages.Remove.Type, typeof Messages.RemoveOk.Type>
 export type Announce = Operation<typeof Messages.Announce.Type, typeof Messages.AnnounceOk.Type>
 export type Withdraw = Operation<typeof Messages.Withdraw.Type, typeof Messages.WithdrawOk.Type>
-type Get = Operation<typeof Messages.Get.Type, typeof Messages.GetOk.Type>
-type List = Operation<typeof Messages.List.Type, typeof Messages.ListOk.Type>
+/** A read of one key. */
+export type Get = Operation<typeof Messages.Get.Type, typeof Messages.GetOk.Type>
+/** A read of a page of keys. */
+export type List = Operation<typeof Messages.List.Type, typeof Messages.ListOk.Type>
 type Watch = Operation<typeof Messages.Watch.Type, typeof Messages.WatchOk.Type>
 
 /** An update of a replicated key. */
