@@ -14,11 +14,18 @@ const units: ReadonlyArray<readonly [names: RegExp, ms: number]> = [
 
 /** What a time to live must be, for errors and help. */
 export const expected =
-  'a number with a unit, as in 500ms, 30s, 5m, 2h, 7d or "1 hour", more than 0 and at most ten years'
+  'a number with a unit, as in 500ms, 30s, 5m, 1h30m, 7d or "1 hour", more than 0 and at most ten years'
 
-/** The ms that a text such as `30s` or `1 hour` means; undefined if it is no time to live. A bare number could mean seconds or ms, so it is none. */
+/** One term of a sum such as `1h30m`. Sticky, so that the terms leave no gap. */
+const term = /(\d+(?:\.\d+)?) ?([a-z]+)(?: (?=\d))?/gy
+
+/** The ms that a text such as `30s`, `1h30m` or `1 hour` means; undefined if it is no time to live. A bare number could mean seconds or ms, so it is none. */
 export const parseMs = (text: string): number | undefined => {
-  const [, amount, unit = ""] = /^(\d+(?:\.\d+)?) ?([a-z]+)$/.exec(text) ?? []
-  const ms = Math.ceil(Number(amount) * (units.find(([names]) => names.test(unit))?.[1] ?? NaN))
+  if (text.replaceAll(term, "") !== "") return undefined
+  const termsMs = Array.from(
+    text.matchAll(term),
+    ([, amount, unit = ""]) => Number(amount) * (units.find(([names]) => names.test(unit))?.[1] ?? NaN)
+  )
+  const ms = Math.ceil(termsMs.reduce((sum, termMs) => sum + termMs, 0))
   return ms > 0 && ms <= limits.ttlMs ? ms : undefined
 }
