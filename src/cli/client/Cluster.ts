@@ -37,10 +37,12 @@ export const withClient = <A, E extends { readonly message: string }, R>(
   options: NatsFlags.Options,
   use: (client: Client) => Effect.Effect<A, E, R>
 ) =>
-  Connection.open({ ...NatsFlags.connection(options), name: `maelstrom-gossip ${options.cluster}` }).pipe(
-    Effect.flatMap((connection) => use(Requests.make(connection, options.cluster, self))),
-    Effect.scoped,
-    Effect.mapError(({ message }) => new Process.Failed({ message }))
+  Effect.flatMap(NatsFlags.connection(options, "see --help"), ({ cluster, ...servers }) =>
+    Connection.open({ ...servers, name: `maelstrom-gossip ${cluster}` }).pipe(
+      Effect.flatMap((connection) => use(Requests.make(connection, cluster, self))),
+      Effect.scoped,
+      Effect.mapError(({ message }) => new Process.Failed({ message }))
+    )
   )
 
 const getNodeName = {

@@ -27,7 +27,7 @@ export const get = Command.make(
     yield* Key.check(key)
     const { conflicts, entry } = yield* Cluster.withClient(options, (client) =>
       Nodes.reader(client, node)((name, isFollowUp) => Calls.get(client, name, key, isFollowUp))
-    ).pipe(Effect.mapError(({ message }) => new Process.NoResult({ message })))
+    ).pipe(Effect.catchTag("Failed", ({ message }) => new Process.NoResult({ message })))
     if (entry === null) return yield* new Process.Failed({ message: `there is no key ${ValueLines.format(key)}` })
     yield* ValueLines.print(Stream.succeed(withConflicts ? [entry, ...conflicts] : [entry.value]))
   })

@@ -2,7 +2,6 @@
  * `serve`: runs a node of a cluster on NATS, or a standalone node. In the executable it is a bundle of its own, the only one with the HTTP server.
  */
 import { hostname } from "node:os"
-import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Layer from "effect/Layer"
@@ -10,7 +9,6 @@ import * as Command from "effect/cli/Command"
 import * as Parts from "../../node/api/Parts.ts"
 import * as Http from "../../service/http/Server.ts"
 import * as Monitor from "../../service/metrics/Monitor.ts"
-import { variables } from "../../service/nats/Options.ts"
 import * as Service from "../../service/Service.ts"
 import * as StandaloneTransport from "../../service/StandaloneTransport.ts"
 import * as CommandLine from "../CommandLine.ts"
@@ -27,33 +25,17 @@ const disableInspectorSignal = Effect.sync(() => {
   process.on("SIGUSR1", constVoid)
 })
 
-interface TransportFlags extends Omit<NatsFlags.Options, "cluster" | "nats"> {
-  readonly nats: string | undefined
-  readonly cluster: string | undefined
-  readonly standalone: boolean
-}
-
 const usage = (message: string) => new Process.UsageError({ message })
 
 /** Standalone is never the default: a node whose `--nats` was forgotten would look healthy and replicate nothing. */
-const natsOptionsOf = Effect.fnUntraced(function* ({
-  cluster,
-  nats,
-  standalone,
-  ...flags
-}: TransportFlags): Effect.fn.Return<Service.Options["nats"], Process.UsageError> {
-  if (standalone) {
-    return nats === undefined
-      ? undefined
-      : yield* usage("--standalone: runs without NATS; leave out either it or --nats")
-  }
-  const servers = nats ?? (yield* Effect.orDie(Config.withDefault(Config.String(variables.servers), undefined)))
-  if (servers === undefined) {
-    return yield* usage(`Missing required flag: --nats, or ${variables.servers}; --standalone runs a cluster of one`)
-  }
-  if (cluster === undefined) return yield* usage("Missing required flag: --cluster (see --help)")
-  return { ...NatsFlags.connection({ ...flags, cluster, nats: servers }), cluster }
-})
+const natsOptionsOf = (
+  flags: NatsFlags.Options & { readonly standalone: boolean }
+): Effect.Effect<Service.Options["nats"], Process.UsageError> => {
+  if (!flags.standalone) return NatsFlags.connection(flags, "--standalone runs a cluster of one")
+  return flags.nats === undefined
+    ? Effect.undefined
+    : Effect.fail(usage("--standalone: runs without NATS; leave out either it or --nats"))
+}
 
 const serve = Command.withHandler(
   ServeFlags.command,

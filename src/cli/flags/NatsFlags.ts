@@ -3,70 +3,83 @@
  */
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
-import * as CliError from "effect/cli/CliError"
 import * as Flag from "effect/cli/Flag"
-import { type Options as ConnectionOptions, variables } from "../../service/nats/Options.ts"
+import { variables, withEnvironment } from "../../service/nats/Options.ts"
+import * as Process from "../Process.ts"
 import * as Flags from "./Flags.ts"
 
-const text = (name: string, metavar: string) => Flags.last(Flag.String(name)).pipe(Flag.withMetavar(metavar))
+/** The variable of `--cluster`. */
+export const clusterVariable = "MAELSTROM_GOSSIP_CLUSTER"
 
-const variable = (name: string) => Config.withDefault(Config.String(name), undefined)
+/** The value of an environment variable. An empty one counts as unset. */
+export const variable = (name: string): Config.Config<string | undefined> =>
+  Config.withDefault(Config.String(name), undefined)
 
-/** An optional flag that falls back to one of NATS's environment variables. */
-const optional = (
-  flag: string,
-  metavar: string,
-  description: string,
-  name: string
-): Flags.Described<string | undefined> =>
+/** An optional flag whose help names its variable. The variable is read later, and only if it is needed. */
+export const text = (name: string, metavar: string, description: string, variableName: string) =>
   Flags.describe(
-    `--${flag} ${metavar.toUpperCase()}`,
-    `${description} (${name})`,
-    text(flag, metavar).pipe(
-      Flag.map((value): string | undefined => value),
-      Flags.orVariable(variable(name))
-    )
+    `--${name} ${metavar.toUpperCase()}`,
+    `${description} (${variableName})`,
+    Flags.optionalText(name, metavar)
   )
 
-/** The flags of all commands for a cluster on NATS. */
+/** `--cluster`, without the fallback to its variable. */
+export const cluster = text(
+  "cluster",
+  "name",
+  "The name of the gossip cluster; several may share the same NATS servers",
+  clusterVariable
+)
+
+/** The flags of all commands for a cluster on NATS. {@link connection} says which are required. */
 export const described = {
-  nats: Flags.describe(
-    "--nats URLS",
-    `NATS servers of one NATS cluster, separated by commas: nats://host, or tls://user:password@host:4222 (${variables.servers})`,
-    text("nats", "urls").pipe(
-      Flags.orVariable(variable(variables.servers)),
-      Flag.mapEffect((urls) =>
-        urls === undefined ? Effect.fail(new CliError.MissingOption({ option: "nats" })) : Effect.succeed(urls)
-      )
+  nats: text(
+    "nats",
+    "urls",
+    "NATS servers of one NATS cluster, separated by commas: nats://host, or tls://user:password@host:4222",
+    `${variables.servers}, ${variables.user}, ${variables.password}`
+  ),
+  cluster: {
+    ...cluster,
+    parser: Flag.mapEffect(cluster.parser, (name) =>
+      name === undefined ? Effect.orDie(variable(clusterVariable)) : Effect.succeed(name)
     )
-  ),
-  cluster: Flags.describe(
-    "--cluster NAME",
-    "The name of the gossip cluster; several may share the same NATS servers",
-    text("cluster", "name")
-  ),
-  creds: optional("creds", "file", "A NATS credentials file (.creds)", variables.credentials),
-  tlsca: optional("tlsca", "file", "The CA certificate that verifies the servers", variables.ca),
-  tlscert: optional("tlscert", "file", "The client certificate, for mutual TLS", variables.certificate),
-  tlskey: optional("tlskey", "file", "The private key of the client certificate", variables.key)
+  },
+  creds: text("creds", "file", "A NATS credentials file (.creds), or a user's NKey seed", variables.credentials),
+  tlsca: text("tlsca", "file", "The CA certificate that verifies the servers", variables.ca),
+  tlscert: text("tlscert", "file", "The client certificate, for mutual TLS", variables.certificate),
+  tlskey: text("tlskey", "file", "The private key of the client certificate", variables.key),
+  tlsfirst: Flags.describe(
+    "--tlsfirst",
+    `Begins with the TLS handshake, for servers with handshake_first (${variables.tlsFirst})`,
+    Flag.withDefault(Flags.last(Flag.withOptionalValue(Flag.Boolean("tlsfirst"), "true")), undefined)
+  )
 }
 
 /** The parsed flags. */
 export interface Options {
-  readonly nats: string
-  readonly cluster: string
+  readonly nats: string | undefined
+  readonly cluster: string | undefined
   readonly creds: string | undefined
   readonly tlsca: string | undefined
   readonly tlscert: string | undefined
   readonly tlskey: string | undefined
+  readonly tlsfirst: boolean | undefined
 }
 
-/** Converts the flags to connection options. */
-export const connection = ({ creds, nats, tlsca, tlscert, tlskey }: Options): ConnectionOptions => ({
-  servers: nats,
-  credentials: creds,
-  tls:
-    tlsca === undefined && tlscert === undefined && tlskey === undefined
-      ? undefined
-      : { ca: tlsca, certificate: tlscert, key: tlskey }
+const usage = (message: string) => new Process.UsageError({ message })
+
+/** The options of a connection, from flags and variables. `alternative` tells a user without NATS what to do. */
+export const connection = Effect.fnUntraced(function* (flags: Options, alternative: string) {
+  const servers = flags.nats ?? (yield* Effect.orDie(variable(variables.servers)))
+  if (servers === undefined)
+    return yield* usage(`Missing required flag: --nats, or ${variables.servers}; ${alternative}`)
+  const name = flags.cluster ?? (yield* Effect.orDie(variable(clusterVariable)))
+  if (name === undefined) return yield* usage(`Missing required flag: --cluster, or ${clusterVariable} (see --help)`)
+  const files = { ca: flags.tlsca, certificate: flags.tlscert, key: flags.tlskey }
+  const tls = Object.values(files).some((file) => file !== undefined) ? files : undefined
+  return yield* Effect.mapError(
+    withEnvironment({ servers, cluster: name, credentials: flags.creds, tls, tlsFirst: flags.tlsfirst }),
+    ({ message }) => usage(message)
+  )
 })

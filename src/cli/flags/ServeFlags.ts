@@ -11,15 +11,9 @@ import * as NodeFlags from "./NodeFlags.ts"
 /** Where the node's ports listen by default. */
 export const defaultHost = "127.0.0.1"
 
-/** Makes a required NATS flag optional, because a standalone node needs none. Its variable is not read here. */
-const unlessStandalone = (name: string, metavar: string, { flag, description }: Flags.Doc) =>
-  Flags.describe(flag, description, Flags.optionalText(name, metavar))
-
 /** The flags, apart from the gossip settings. */
 export const described = {
   ...NatsFlags.described,
-  nats: unlessStandalone("nats", "urls", NatsFlags.described.nats),
-  cluster: unlessStandalone("cluster", "name", NatsFlags.described.cluster),
   standalone: Flags.toggle("standalone", "Runs a cluster of one, without NATS; it needs no --cluster"),
   node: Flags.describe(
     "--node NAME",

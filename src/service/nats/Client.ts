@@ -2,64 +2,31 @@
  * A `Session` on the official NATS client. This module is loaded only on connect, because the client's package is
  * optional and the executable keeps it in a separate bundle.
  */
-import { readFile } from "node:fs/promises"
-import { isIP, type Socket } from "node:net"
+import { createConnection, isIP, type Socket } from "node:net"
 import { hostname } from "node:os"
-import { checkServerIdentity, createSecureContext, type PeerCertificate } from "node:tls"
+import { checkServerIdentity, type PeerCertificate } from "node:tls"
 import {
   type Authenticator,
   type ConnectionOptions,
   connect,
-  credsAuthenticator,
   type Msg,
   type NatsConnection,
   tokenAuthenticator,
   usernamePasswordAuthenticator
 } from "@nats-io/transport-node"
+import { readCredentials, readTlsFiles } from "./Credentials.ts"
+import * as Diagnosis from "./Diagnosis.ts"
 import type { Endpoint, Login } from "./Endpoints.ts"
 import type { Options } from "./Options.ts"
 import type { Session } from "./Session.ts"
 import * as Sockets from "./Sockets.ts"
 
+export { isMisconfiguration } from "./Diagnosis.ts"
+
 /** The name of this machine. */
 export const host = hostname
 
 const handshakeTimeoutMs = 5000
-
-/** A credentials or TLS file cannot be read, or has invalid contents. */
-class FileError extends Error {}
-
-/** Runs `load`, and prefixes its error with the file names. */
-const withFileNames = async <A>(files: ReadonlyArray<string | undefined>, load: () => Promise<A>): Promise<A> => {
-  try {
-    return await load()
-  } catch (error) {
-    const names = files.filter((file) => file !== undefined).join(", ")
-    throw new FileError(`${names}: ${error instanceof Error ? error.message : error}`)
-  }
-}
-
-const readCredentials = (file: string): Promise<Authenticator> =>
-  withFileNames([file], async () => {
-    const authenticator = credsAuthenticator(await readFile(file))
-    // The authenticator parses the file only when it is called, so call it now to fail early.
-    await authenticator("")
-    return authenticator
-  })
-
-const readTlsFiles = async ({ ca, certificate, key }: NonNullable<Options["tls"]>) => {
-  const read = (file: string) => withFileNames([file], () => readFile(file, "utf8"))
-  const pems = {
-    ...(ca === undefined ? {} : { ca: await read(ca) }),
-    ...(certificate === undefined ? {} : { cert: await read(certificate) }),
-    ...(key === undefined ? {} : { key: await read(key) })
-  }
-  // Report a key that does not match its certificate even while no server answers.
-  if (certificate !== undefined || key !== undefined) {
-    await withFileNames([certificate, key], async () => createSecureContext(pems))
-  }
-  return pems
-}
 
 const authenticatorOf = ({ password, user }: Login): Authenticator =>
   password === "" ? tokenAuthenticator(user) : usernamePasswordAuthenticator(user, password)
@@ -96,16 +63,6 @@ const clientOptions = async (endpoint: Endpoint, { credentials, name, tls }: Opt
   // The client's own heartbeat mistakes a busy link for a dead one.
   maxPingOut: Infinity
 })
-
-const codeOf = (error: unknown): string => (error instanceof Error && "code" in error ? String(error.code) : "")
-
-/**
- * Whether an attempt failed because of the configuration (a file, a password, a certificate) rather than the network.
- */
-export const isMisconfiguration = (error: unknown): boolean =>
-  error instanceof FileError ||
-  /CERT|^ERR_(?:SSL|TLS|OSSL)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/.test(codeOf(error)) ||
-  (error instanceof Error && /authorization violation|authentication expired|does not support/i.test(error.message))
 
 const isNoResponders = (message: Msg): boolean => {
   try {
@@ -179,25 +136,38 @@ const toSession = (connection: NatsConnection, socket: Socket | undefined): Sess
   }
 }
 
-const handshake = async (options: ConnectionOptions, signal: AbortSignal): Promise<Session> => {
+/** Begins with TLS, on a socket of our own: Node 20 does not announce one that `tls.connect` opens. */
+const connectTlsFirst = ({ address }: Endpoint, options: ConnectionOptions): Promise<NatsConnection> => {
+  const { hostname: name, port } = new URL(`nats://${address}`)
+  const socket = createConnection({ host: name.replaceAll(/[[\]]/g, ""), port: Number(port), noDelay: true })
+  // The TLS socket reports the same errors, once the client has made it.
+  const tls = { ...options.tls, handshakeFirst: true, socket: socket.on("error", () => undefined) }
+  return connect({ ...options, resolve: false, tls })
+}
+
+const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
+  const settings = await clientOptions(endpoint, options)
   let socket: Socket | undefined
+  let isAccepted = false
   const abort = () => socket?.destroy()
   signal.addEventListener("abort", abort)
   try {
     // The client tries the addresses of a name one after the other.
     const connection = await Sockets.observe(
-      () => connect(options),
+      () => (options.tlsFirst === true ? connectTlsFirst(endpoint, settings) : connect(settings)),
       (next) => {
         abort()
-        socket = next
+        isAccepted = false
+        socket = next.once("connect", () => (isAccepted = true))
         if (signal.aborted) abort()
       }
     )
     if (signal.aborted) await connection.close()
     return toSession(connection, socket)
   } catch (error) {
+    const isSilent = isAccepted && socket?.bytesRead === 0
     abort()
-    throw error
+    throw Diagnosis.explain(error, { endpoint, options, isSilent })
   } finally {
     signal.removeEventListener("abort", abort)
   }
@@ -206,11 +176,18 @@ const handshake = async (options: ConnectionOptions, signal: AbortSignal): Promi
 /** Makes one attempt to connect. It reads all files and resolves the server's name again. */
 export const open = async (endpoint: Endpoint, options: Options, signal: AbortSignal): Promise<Session> => {
   try {
-    return await handshake(await clientOptions(endpoint, options), signal)
+    return await handshake(endpoint, options, signal)
   } catch (error) {
+    if (signal.aborted) throw error
+    if (endpoint.requiresTls && options.tlsFirst !== true && error instanceof Diagnosis.ClosedInSilence) {
+      // The server may have waited for the TLS handshake to come first.
+      return handshake(endpoint, { ...options, tlsFirst: true }, signal).catch((second: unknown) => {
+        throw Diagnosis.isMisconfiguration(second) ? second : error
+      })
+    }
     // The server upgraded to TLS on its own, so the client checked the certificate against a name of its own choice.
     // Retry with ours.
-    if (endpoint.requiresTls || codeOf(error) !== "ERR_TLS_CERT_ALTNAME_INVALID") throw error
+    if (endpoint.requiresTls || !(error instanceof Diagnosis.WrongName)) throw error
     return open({ ...endpoint, requiresTls: true }, options, signal)
   }
 }

@@ -3,7 +3,7 @@
  */
 import * as Result from "effect/Result"
 import { NatsError } from "./NatsError.ts"
-import type { Options } from "./Options.ts"
+import { type Options, variables } from "./Options.ts"
 
 /** The part of a URL before the `@`. Without a password, the user is a token. */
 export interface Login {
@@ -42,18 +42,38 @@ const parseUrl = (text: string): Endpoint | undefined =>
 const urlsOf = (servers: Options["servers"]): ReadonlyArray<string> =>
   (typeof servers === "string" ? servers.split(",") : servers).map((url) => url.trim())
 
-/** The servers that the options name. If one needs TLS, all do. */
-export const parse = ({ servers, tls }: Options): Result.Result<ReadonlyArray<Endpoint>, NatsError> => {
-  const parsed = urlsOf(servers).map(parseUrl)
-  const endpoints = parsed.filter((endpoint) => endpoint !== undefined)
-  if (endpoints.length === 0 || endpoints.length < parsed.length) {
-    // The URL is not quoted, because any part of it might be a password.
-    const which = parsed.length > 1 ? `URL ${parsed.indexOf(undefined) + 1} of ${parsed.length}` : "the URL"
-    const hint = "write nats://host:4222 or tls://user:password@host, and percent-encode , / ? # % in a password"
-    return Result.fail(new NatsError({ message: `cannot connect to NATS: ${which} is not valid; ${hint}` }))
+/** Any other scheme is refused. Taken for `nats://`, one that promises encryption would send the password in the clear. */
+const schemes = new Set(["nats", "tls"])
+
+/** Why a URL cannot be used. It is not quoted, because any part of it might be a password. */
+const flawOf = (url: string): string | undefined => {
+  const scheme = /^[a-z][a-z\d+.-]*(?=:\/\/)/i.exec(url)?.[0].toLowerCase() ?? "nats"
+  if (!schemes.has(scheme)) {
+    return `has the scheme ${scheme}://, which is not supported; write tls:// or nats://, with the server's port for clients (${defaultPort})`
   }
-  const requiresTls = tls !== undefined || endpoints.some((endpoint) => endpoint.requiresTls)
-  const fallback = endpoints.findLast(({ login }) => login !== undefined)?.login
+  if (parseUrl(url) !== undefined) return undefined
+  return "is not valid; write nats://host:4222 or tls://user:password@host, and percent-encode , / ? # % in a password"
+}
+
+const refuse = (reason: string) => Result.fail(new NatsError({ message: `cannot connect to NATS: ${reason}` }))
+
+/** The servers that the options name. If one needs TLS, all do. */
+export const parse = (options: Options): Result.Result<ReadonlyArray<Endpoint>, NatsError> => {
+  const { password = "", servers, tls, tlsFirst = false, user = "" } = options
+  const urls = urlsOf(servers)
+  if (urls.length === 0) return refuse("the list of servers is empty")
+  for (const [index, url] of urls.entries()) {
+    const flaw = flawOf(url)
+    if (flaw !== undefined)
+      return refuse(`${urls.length > 1 ? `URL ${index + 1} of ${urls.length}` : "the URL"} ${flaw}`)
+  }
+  const endpoints = urls.flatMap((url) => parseUrl(url) ?? [])
+  const requiresTls = tls !== undefined || tlsFirst || endpoints.some((endpoint) => endpoint.requiresTls)
+  const fallback =
+    endpoints.findLast(({ login }) => login !== undefined)?.login ?? (user === "" ? undefined : { user, password })
+  if (fallback === undefined && password !== "" && options.credentials === undefined) {
+    return refuse(`there is a password (${variables.password}), but no user (${variables.user})`)
+  }
   return Result.succeed(endpoints.map((endpoint) => ({ ...endpoint, requiresTls, login: endpoint.login ?? fallback })))
 }
 

@@ -15,7 +15,19 @@ export interface Options {
    * own user and password, or token: `nats://user:password@host`. A URL with neither uses those of the last URL that has them.
    */
   readonly servers: string | ReadonlyArray<string>
-  /** A `.creds` file, as NATS's own tools write it. It is read again for every connection attempt. */
+  /**
+   * The user, if no URL has one. Without a password, it is a token.
+   *
+   * @since 0.4.0
+   */
+  readonly user?: string | undefined
+  /**
+   * The password of `user`.
+   *
+   * @since 0.4.0
+   */
+  readonly password?: string | undefined
+  /** A `.creds` file, as NATS's own tools write it, or a file with a user's NKey seed. It is read again for every connection attempt. */
   readonly credentials?: string | undefined
   /**
    * Files for TLS: the certificate authority (CA) of the server, and the client's own certificate with its key. They
@@ -24,6 +36,13 @@ export interface Options {
   readonly tls?:
     | { readonly ca?: string | undefined; readonly certificate?: string | undefined; readonly key?: string | undefined }
     | undefined
+  /**
+   * Begins with the TLS handshake, for servers with `handshake_first`. Default: false; such a server is then recognised
+   * only when it gives up waiting, two seconds into each attempt.
+   *
+   * @since 0.4.0
+   */
+  readonly tlsFirst?: boolean | undefined
   /** The connection's name in the server's monitoring. */
   readonly name?: string | undefined
 }
@@ -31,10 +50,13 @@ export interface Options {
 /** The environment variable of each option. */
 export const variables = {
   servers: "NATS_URL",
+  user: "NATS_USER",
+  password: "NATS_PASSWORD",
   credentials: "NATS_CREDS",
   ca: "NATS_CA",
   certificate: "NATS_CERT",
-  key: "NATS_KEY"
+  key: "NATS_KEY",
+  tlsFirst: "NATS_TLSFIRST"
 } as const
 
 /** Options of which any may be missing. */
@@ -42,13 +64,13 @@ export interface Given extends Omit<Options, "servers"> {
   readonly servers?: Options["servers"] | undefined
 }
 
-const orVariable = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined, NatsError> =>
-  given === undefined
-    ? Effect.mapError(
-        Config.withDefault(Config.String(name), undefined),
-        (error) => new NatsError({ message: `${name}: ${error.message}` })
-      )
-    : Effect.succeed(given)
+const orVariable = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined> =>
+  given === undefined ? Effect.orDie(Config.withDefault(Config.String(name), undefined)) : Effect.succeed(given)
+
+const tlsFirstVariable = Effect.mapError(
+  Config.withDefault(Config.Boolean(variables.tlsFirst), undefined),
+  () => new NatsError({ message: `${variables.tlsFirst}: must be true or false` })
+)
 
 /** Fills each option that is not given from its variable; an empty variable counts as unset. Other fields stay as they are. */
 export const withEnvironment = Effect.fnUntraced(function* <A extends Given>(given: A) {
@@ -63,9 +85,12 @@ export const withEnvironment = Effect.fnUntraced(function* <A extends Given>(giv
   }
   const filled: Omit<Options, "name"> = {
     servers,
+    user: yield* orVariable(given.user, variables.user),
+    password: yield* orVariable(given.password, variables.password),
     credentials: yield* orVariable(given.credentials, variables.credentials),
     // Even an empty `tls` object requires TLS.
-    tls: Object.values(files).some((file) => file !== undefined) ? files : given.tls
+    tls: Object.values(files).some((file) => file !== undefined) ? files : given.tls,
+    tlsFirst: given.tlsFirst ?? (yield* tlsFirstVariable)
   }
   return { ...given, ...filled }
 })

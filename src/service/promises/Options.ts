@@ -45,8 +45,8 @@ export interface Options extends NatsTransport.Options {
 }
 
 /**
- * The options of `join`. `servers`, `credentials` and the files of `tls` that are not given come from the variables `NATS_URL`, `NATS_CREDS`,
- * `NATS_CA`, `NATS_CERT` and `NATS_KEY`.
+ * The options of `join`. Those of the connection that are not given come from the variables `NATS_URL`, `NATS_USER`, `NATS_PASSWORD`,
+ * `NATS_CREDS`, `NATS_CA`, `NATS_CERT`, `NATS_KEY` and `NATS_TLSFIRST`.
  *
  * @category models
  * @since 0.3.0
@@ -78,6 +78,9 @@ export const check = Schema.decodeUnknownResult(
   Schema.Struct({
     servers: Schema.optional(Schema.Union([Schema.String, Schema.Array(Schema.String)])),
     cluster: Schema.optional(Schema.String),
+    user: Schema.optional(Schema.String),
+    password: Schema.optional(Schema.String),
+    tlsFirst: Schema.optional(Schema.Boolean),
     standalone: Schema.optional(Schema.Boolean),
     node: Schema.optional(Schema.String),
     data: Schema.optional(Schema.String),
@@ -102,12 +105,15 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   durability: true,
   maxMemoryMb: true,
   node: true,
+  password: true,
   profile: true,
   refuseConfigure: true,
   servers: true,
   settings: true,
   standalone: true,
   tls: true,
+  tlsFirst: true,
+  user: true,
   waitForServer: true
 }
 

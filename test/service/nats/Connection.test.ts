@@ -14,8 +14,10 @@ import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import * as Connection from "../../../src/service/nats/Connection.ts"
+import { readCredentials } from "../../../src/service/nats/Credentials.ts"
 import * as Dialer from "../../../src/service/nats/Dialer.ts"
 import { withEnvironment } from "../../../src/service/nats/Options.ts"
+import { assertMentions } from "../../Mentions.ts"
 import { emptyFolder, live } from "../../process/Executable.ts"
 
 /** A bare TCP server that hands each accepted socket to the test. */
@@ -68,6 +70,63 @@ describe("a connection to NATS", () => {
         assert.match(message, /^cannot connect to NATS/)
         assert.notInclude(message, "secret")
       })
+  )
+
+  it.live.each(["wss", "ws", "https", "nats+tls", "TSL"])(
+    "the scheme %s is refused before any server is dialled",
+    (scheme) =>
+      Effect.gen(function* () {
+        const { servers } = yield* listener
+        const { message } = yield* Effect.flip(
+          Connection.open({ servers: [servers, `${scheme}://ann:secret@${servers}`] })
+        )
+        assertMentions(message, "URL 2", `${scheme.toLowerCase()}://`, "not supported")
+        assert.notInclude(message, "secret")
+      })
+  )
+
+  it.live(
+    "a credentials file gives the same login however it was saved, and a damaged one is named without its seed",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const fs = yield* FileSystem.FileSystem
+          const file = `${yield* emptyFolder}/user.creds`
+          const user = nkeys.createUser()
+          const [jwt, seed] = [`eyJ0.${"e".repeat(200)}.c2ln`, new TextDecoder().decode(user.getSeed())]
+          const text = [
+            `-----BEGIN NATS USER JWT-----\n${jwt}\n------END NATS USER JWT------\n`,
+            "************************* IMPORTANT *************************\nNKEY Seed printed below can be used to sign.\n",
+            `-----BEGIN USER NKEY SEED-----\n${seed}\n------END USER NKEY SEED------\n`
+          ].join("\n")
+          const read = (saved: Buffer | string) =>
+            Effect.andThen(
+              fs.writeFile(file, Buffer.from(saved)),
+              Effect.tryPromise({ try: async () => (await readCredentials(file))("n"), catch: Connection.reasonOf })
+            )
+          const forms = [
+            text.trimEnd(),
+            text.replaceAll("\n", "\r\n"),
+            text.replaceAll("\n", " \n\n  "),
+            text.replace(jwt, jwt.replaceAll(/.{72}/g, "$&\n")),
+            `\uFEFF${text}`,
+            Buffer.from(`\uFEFF${text}`, "utf16le"),
+            Buffer.from(`\uFEFF${text}`, "utf16le").swap16()
+          ]
+          for (const form of forms) assert.deepInclude(yield* read(form), { jwt, nkey: user.getPublicKey() })
+          const account = new TextDecoder().decode(nkeys.createAccount().getSeed())
+          for (const form of [
+            "",
+            jwt,
+            text.replace(seed, account),
+            text.replace(seed, seed.slice(0, 50) + "A".repeat(8))
+          ]) {
+            const message = String(yield* Effect.flip(read(form)))
+            assertMentions(message, file, "seed")
+            assert.notInclude(message, seed.slice(0, 20))
+          }
+        })
+      )
   )
 
   it.live("an unreadable credentials or CA file is an error even with waitForServer: false", () =>
@@ -131,11 +190,22 @@ describe("the options of a connection", () => {
 
   it.effect("environment variables fill the connection options that are not given", () =>
     Effect.gen(function* () {
-      const env = { NATS_URL: "nats://m1", NATS_CA: "other.pem", NATS_KEY: "my.key", NATS_CREDS: "" }
+      const env = {
+        NATS_URL: "nats://m1",
+        NATS_CA: "other.pem",
+        NATS_KEY: "my.key",
+        NATS_CREDS: "",
+        NATS_USER: "ann",
+        NATS_PASSWORD: "p/w",
+        NATS_TLSFIRST: "true"
+      }
       assert.deepStrictEqual(yield* inEnvironment(env)(withEnvironment({ cluster: "shop", tls: { ca: "ca.pem" } })), {
         cluster: "shop",
         servers: "nats://m1",
+        user: "ann",
+        password: "p/w",
         credentials: undefined,
+        tlsFirst: true,
         tls: { ca: "ca.pem", certificate: undefined, key: "my.key" }
       })
       assert.isUndefined((yield* inEnvironment({})(withEnvironment({ servers: "m1" }))).tls)

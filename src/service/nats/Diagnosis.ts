@@ -1,0 +1,87 @@
+/**
+ * Says why an attempt to connect has failed, in terms of what its user can change. OpenSSL and NATS's client only say
+ * what they saw.
+ */
+import type { Endpoint } from "./Endpoints.ts"
+import type { Options } from "./Options.ts"
+
+/** The cause is a file, a password or a certificate rather than the network, so waiting is unlikely to help. */
+export class Misconfiguration extends Error {}
+
+/** The server's certificate is for another name. */
+export class WrongName extends Misconfiguration {}
+
+/** The server accepted the connection, and closed it without having sent a byte. */
+export class ClosedInSilence extends Error {}
+
+/** Whether an attempt failed because of the configuration. */
+export const isMisconfiguration = (error: unknown): boolean => error instanceof Misconfiguration
+
+/** An attempt that has failed. */
+export interface Attempt {
+  readonly endpoint: Endpoint
+  readonly options: Options
+  /** Whether the server accepted the connection, and sent nothing. */
+  readonly isSilent: boolean
+}
+
+const codeOf = (error: unknown): string => {
+  if (!(error instanceof Error)) return ""
+  return "code" in error ? String(error.code) : codeOf(error.cause)
+}
+
+/** OpenSSL's messages begin with addresses and end with source lines; `reason` is the part for people. */
+const textOf = (error: Error): string => ("reason" in error ? String(error.reason) : error.message.trim())
+
+const explainTls = (code: string, text: string, { options: { tls } }: Attempt): Error => {
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID")
+    return new WrongName(`the server's certificate is for another name: ${text}`)
+  if (/SELF_SIGNED|^UNABLE_TO_|^CERT_SIGNATURE/.test(code)) {
+    const advice =
+      tls?.ca === undefined
+        ? "name its CA (--tlsca, NATS_CA)"
+        : `${tls.ca} is not its CA, or an intermediate certificate is missing`
+    return new Misconfiguration(`the server's certificate is not trusted: ${text}; ${advice}`)
+  }
+  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code)) {
+    return new Misconfiguration(
+      tls?.certificate === undefined
+        ? `the server wants a client certificate: ${text}; name one (--tlscert and --tlskey, NATS_CERT and NATS_KEY)`
+        : `the server refuses the client certificate in ${tls.certificate}: ${text}`
+    )
+  }
+  return new Misconfiguration(
+    code === "ERR_SSL_WRONG_VERSION_NUMBER"
+      ? "the server does not begin with a TLS handshake; leave out --tlsfirst and NATS_TLSFIRST"
+      : `the TLS handshake has failed: ${text}`
+  )
+}
+
+const explainSilence = (error: Error, { options }: Attempt): Error => {
+  const advice =
+    options.tlsFirst === true ? "" : "; if it expects the TLS handshake first, use --tlsfirst or NATS_TLSFIRST"
+  const message = `the server accepts the connection and sends nothing, so this may not be its port for clients${advice}`
+  return error.name === "TimeoutError" ? new Error(`timed out: ${message}`) : new ClosedInSilence(message)
+}
+
+/** Replaces an error of the client with one that names the cause, if that is known. */
+export const explain = (error: unknown, attempt: Attempt): unknown => {
+  if (!(error instanceof Error)) return error
+  const { endpoint, isSilent, options } = attempt
+  const [code, text] = [codeOf(error), textOf(error)]
+  if (/CERT|^ERR_(?:SSL|TLS|OSSL)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/.test(code))
+    return explainTls(code, text, attempt)
+  if (isSilent) return explainSilence(error, attempt)
+  // The client has no codes for the rest.
+  if (/does not support 'tls'/.test(text)) {
+    const advice =
+      options.tlsFirst === true
+        ? "behind a proxy that ends TLS, it needs tls {} and allow_non_tls"
+        : "tls:// and every TLS option require it"
+    return new Misconfiguration(`the server does not offer TLS; ${advice}`)
+  }
+  if (!/authorization violation|authentication (expired|revoked)|does not support/i.test(text)) return error
+  const isAnonymous = endpoint.login === undefined && options.credentials === undefined
+  const advice = "; no user was given (in the URL, NATS_USER and NATS_PASSWORD, or --creds)"
+  return new Misconfiguration(text + (isAnonymous ? advice : ""))
+}
