@@ -6,13 +6,14 @@ import * as Command from "effect/cli/Command"
 import * as CommandLine from "./CommandLine.ts"
 import { broadcast } from "./commands/Broadcast.ts"
 import { get } from "./commands/Get.ts"
+import { importKeys } from "./commands/Import.ts"
 import { judge } from "./commands/Judge.ts"
 import { list } from "./commands/List.ts"
 import { plan } from "./commands/Plan.ts"
 import { play } from "./commands/Play.ts"
 import { put } from "./commands/Put.ts"
 import { read } from "./commands/Read.ts"
-import { remove } from "./commands/Remove.ts"
+import { remove, removeAliases } from "./commands/Remove.ts"
 import { search } from "./commands/Search.ts"
 import { simulate } from "./commands/Simulate.ts"
 import { status } from "./commands/Status.ts"
@@ -49,7 +50,9 @@ const commands = Command.withSubcommands(CommandLine.root, [
       summarize(put, "Sets a key of the map"),
       summarize(get, "Prints the value of a key"),
       summarize(remove, "Removes keys"),
+      ...removeAliases,
       summarize(list, "Prints the keys with a prefix"),
+      summarize(importKeys, "Sets the keys that list has printed"),
       summarize(watch, "Prints changes of the map, or new values of the set"),
       summarize(broadcast, "Adds values to the set"),
       summarize(read, "Prints the values of the set")

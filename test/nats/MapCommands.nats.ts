@@ -4,10 +4,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as ChildProcess from "effect/process/ChildProcess"
+import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
 import { assertRefused, live, run as runExecutable, start, text } from "../process/Executable.ts"
 import { eventually, libraryNode, mapClient } from "./Keys.ts"
-import { cluster, node, run, server } from "./Servers.ts"
+import { cluster, freePort, node, run, server } from "./Servers.ts"
 
 /** A server with these nodes, all current. */
 const clusterOf = Effect.fnUntraced(function* (names: ReadonlyArray<string>, ...flags: ReadonlyArray<string>) {
@@ -143,6 +144,69 @@ describe.concurrent("put, get, remove, list and watch", () => {
         yield* linesOf(url, "put", "k", "1")
         assert.deepStrictEqual(yield* linesOf(url, "get", "k"), ["1"])
         assert.match((yield* linesOf(url, "status"))[1] ?? "", /^set +0 +no map /)
+      })
+    )
+  )
+
+  it.live("import and remove --prefix work over NATS, and --url prints what NATS does", () =>
+    live(
+      Effect.gen(function* () {
+        const [{ requests, url }, port] = [yield* clusterOf(["a"]), yield* freePort]
+        yield* node(url, "b", "--http-port", `${port}`)
+        yield* requests.ready("a", "b")
+        const entries = Array.from({ length: 1200 }, (_, index) => ({ key: `k/${1000 + index}`, value: [index, 1e20] }))
+        const input = [...entries, { key: "l", value: 1 }].map((entry) => JSON.stringify(entry)).join("\n")
+        const imported = yield* runExecutable(input, {
+          args: ["import", "--nats", url, "--cluster", cluster, "--node", "a", "-"]
+        })
+        assertMentions(imported.stdout, "1201")
+        yield* linesOf(url, "broadcast", "--node", "b", '{"a": 1e20}')
+        for (const [command, ...args] of [["list"], ["get", "l", "--conflicts"], ["read"]] as const) {
+          const overHttp = yield* runExecutable("", { args: [command, "--url", `127.0.0.1:${port}`, ...args] })
+          assert.isNotEmpty(overHttp.lines)
+          assert.deepStrictEqual(overHttp.lines, yield* linesOf(url, command, "--node", "b", ...args))
+        }
+        assertMentions((yield* linesOf(url, "remove", "--prefix", "k/"))[0], "1200")
+        for (const name of ["a", "b"]) assert.deepStrictEqual(yield* requests.contents(name), { l: 1 })
+      })
+    )
+  )
+
+  it.live("get --conflicts, list and status say what they leave out, and print no control character of a node", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* clusterOf(["a"])
+        const [real = ""] = yield* linesOf(url, "status", "--json")
+        const name = "x\u001B[2J\u009B"
+        const entry = { key: "k", value: 1, version: "v" }
+        const replies: Record<string, object> = {
+          gossip_status: {
+            ...parse(real),
+            node: name,
+            nodes: [name],
+            ready: true,
+            current: false,
+            reason: "lost\u0007 all"
+          },
+          map_get: { entry, conflicts: [], versions: ["v", "w"], omitted: 1, current: false },
+          map_list: { entries: [entry], too_large: ["big"], cursor: "p-0", current: false }
+        }
+        const stub = yield* Connection.open({ servers: url })
+        stub.subscribe("gossip.stub.*.cli", ({ payload, reply = "" }) => {
+          const { type } = parse(new TextDecoder().decode(payload))
+          stub.publish(reply, JSON.stringify({ type: `${type}_ok`, ...replies[type] }))
+        })
+        yield* stub.flush
+        const ask = (command: string, ...args: ReadonlyArray<string>) =>
+          Effect.tap(run(url, command, "--cluster", "stub", ...args), ({ stderr, stdout }) =>
+            Effect.sync(() => assert.notMatch(stdout + stderr, /[^\P{Cc}\n]/u))
+          )
+        assertMentions((yield* ask("status")).lines.at(-1), "not current", "lost")
+        const [got, listed] = [yield* ask("get", "--conflicts", "k"), yield* ask("list")]
+        assert.deepStrictEqual([got.exitCode, got.lines.length, listed.exitCode, listed.lines.length], [3, 1, 1, 1])
+        assertMentions(got.stderr, "not current", "1 more")
+        assertMentions(listed.stderr, "big")
+        assert.deepInclude(yield* ask("list", "--keys"), { exitCode: 0, stdout: "big\nk\n" })
       })
     )
   )

@@ -1,66 +1,109 @@
 /**
- * What the commands that are clients of a cluster on NATS share: their flags, their connection, and the choice of a node.
+ * How the client commands reach a cluster: their flags, and a connection over NATS or to one node's HTTP port.
  */
 import * as Effect from "effect/Effect"
-import * as Schema from "effect/Schema"
+import * as Logger from "effect/Logger"
+import * as Predicate from "effect/Predicate"
 import * as Flag from "effect/cli/Flag"
-import * as Message from "../../node/protocol/Message.ts"
-import { Values } from "../../node/protocol/Value.ts"
-import * as Connection from "../../service/nats/Connection.ts"
-import * as Requests from "../../service/nats/Requests.ts"
+import * as Terminal from "../../harness/report/Terminal.ts"
+import type { Client, Failure } from "../../service/client/Client.ts"
+import * as HttpClient from "../../service/client/http/HttpClient.ts"
+import * as NatsClient from "../../service/client/nats/NatsClient.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
+import { readToken } from "../node/Sidecar.ts"
 import * as Process from "../Process.ts"
+import { checkEncoding } from "./Input.ts"
+
+const variables = {
+  node: "MAELSTROM_GOSSIP_NODE",
+  url: "MAELSTROM_GOSSIP_URL",
+  tokenFile: "MAELSTROM_GOSSIP_HTTP_TOKEN_FILE"
+}
 
 /** The flags of these commands. */
 export const flags = Flags.parsers({
   ...NatsFlags.described,
-  node: Flags.describe(
-    "--node NAME",
-    "The node to ask (any)",
-    Flags.last(Flag.String("node")).pipe(
-      Flag.withMetavar("name"),
-      Flag.map((name): string | undefined => name),
-      Flag.withDefault(undefined)
-    )
-  )
+  cluster: NatsFlags.cluster,
+  node: NatsFlags.text("node", "name", "The node to ask over NATS; by default any", variables.node),
+  url: NatsFlags.text("url", "url", "A node's HTTP port, in the place of NATS: http://localhost:8080", variables.url),
+  tokenFile: NatsFlags.text("http-token-file", "file", "A file with the token of that port", variables.tokenFile)
 })
 
-/** Sends requests to the nodes of a cluster. */
-export type Client = Requests.Client
-
-/** The sender name in these commands' subjects, to which NATS permissions refer. */
-const self = "cli"
-
-/** Connects to a cluster for as long as `use` runs. Errors become one line, with exit code 1. */
-export const withClient = <A, E extends { readonly message: string }, R>(
-  options: NatsFlags.Options,
-  use: (client: Client) => Effect.Effect<A, E, R>
-) =>
-  Effect.flatMap(NatsFlags.connection(options, "see --help"), ({ cluster, ...servers }) =>
-    Connection.open({ ...servers, name: `maelstrom-gossip ${cluster}` }).pipe(
-      Effect.flatMap((connection) => use(Requests.make(connection, cluster, self))),
-      Effect.scoped,
-      Effect.mapError(({ message }) => new Process.Failed({ message }))
-    )
+/** A switch beside arguments. Unlike `Flags.toggle`, it never takes a following `1` or `on` for its own value. */
+export const toggle = (name: string, description: string): Flag.Flag<boolean> =>
+  Flags.last(Flag.withOptionalValue(Flag.Boolean(name), "true")).pipe(
+    Flag.withDefault(false),
+    Flag.withDescription(description)
   )
 
-const getNodeName = {
-  request: { type: "gossip_status" },
-  reply: Message.body("gossip_status_ok", { node: Schema.String })
+/** The parsed flags. */
+export interface Options extends NatsFlags.Options {
+  readonly node: string | undefined
+  readonly url: string | undefined
+  readonly tokenFile: string | undefined
 }
 
-/** The name of a node that answers: the given one, or any. Each node has its own order of values, so a command stays with one. */
-export const pickNode = ({ ask }: Client, node: string | undefined) =>
-  Effect.map(ask(node, getNodeName), (status) => status.node)
+const orVariable = (given: string | undefined, name: string): Effect.Effect<string | undefined> =>
+  given === undefined ? Effect.orDie(NatsFlags.variable(name)) : Effect.succeed(given)
 
-const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
+const usage = (message: string) => new Process.UsageError({ message })
 
-/** Reads the page of a node's values that follows the first `after`. With `wait_ms`, the node may wait that long for one. */
-export const readPage = (
-  { ask }: Client,
-  node: string,
-  fields: { readonly after: number; readonly wait_ms?: number }
+/** Errors do not quote the URL, which might have a password. */
+const parseUrl = (text: string, name: string): Effect.Effect<URL, Process.UsageError> => {
+  const url = URL.parse(text.includes("://") ? text : `http://${text}`)
+  if (url === null || !/^https?:$/.test(url.protocol) || url.search + url.hash !== "") {
+    return Effect.fail(usage(`${name}: must be http://host:port or https://host:port; for a NATS server, use --nats`))
+  }
+  return url.username + url.password === ""
+    ? Effect.succeed(url)
+    : Effect.fail(usage(`${name}: takes no user or password; the token goes into a file, --http-token-file`))
+}
+
+const connect = Effect.fnUntraced(function* (options: Options) {
+  const { cluster, nats, node } = options
+  if (options.url !== undefined && (nats ?? node) !== undefined) {
+    return yield* usage(
+      `--url: names one node, without NATS; leave out either it or ${nats === undefined ? "--node" : "--nats"}`
+    )
+  }
+  // A flag that points at NATS wins over the variable, which may be for another cluster.
+  const url = (nats ?? cluster ?? node) === undefined ? yield* orVariable(options.url, variables.url) : options.url
+  if (url === undefined) {
+    const connection = yield* NatsFlags.connection(options, "--url asks a node at its HTTP port")
+    return yield* NatsClient.connect(connection, (yield* orVariable(node, variables.node)) || undefined)
+  }
+  const tokenFile = yield* orVariable(options.tokenFile, variables.tokenFile)
+  return yield* HttpClient.connect({
+    url: yield* parseUrl(url, options.url === undefined ? variables.url : "--url"),
+    token: tokenFile === undefined ? undefined : yield* readToken(tokenFile)
+  })
+})
+
+/** Errors and warnings quote names and texts from the cluster, so their control characters are escaped. */
+const toProcessError = (error: Failure) => {
+  const fields = { message: Terminal.line(error.message) }
+  if (error instanceof Process.UsageError) return new Process.UsageError(fields)
+  return error instanceof Process.NoResult ? new Process.NoResult(fields) : new Process.Failed(fields)
+}
+
+const escaping = (logger: Logger.Logger<unknown, unknown>) =>
+  Logger.make(({ message, ...rest }) =>
+    logger.log({
+      ...rest,
+      message: [message].flat().map((part) => (Predicate.isString(part) ? Terminal.line(part) : part))
+    })
+  )
+
+/** Connects to a cluster for as long as `use` runs. An error becomes one line; that of a request has exit code 1. */
+export const withClient = <A, E extends Failure, R>(
+  options: Options,
+  use: (client: Client) => Effect.Effect<A, E, R>
 ) =>
-  // An offset means nothing to the next process of this node, which may have learned the values in another order.
-  ask(node, { request: { type: "read", ...fields }, reply: ReadOk, isFollowUp: fields.after > 0 })
+  checkEncoding.pipe(
+    Effect.andThen(connect(options)),
+    Effect.flatMap(use),
+    Effect.scoped,
+    Effect.mapError(toProcessError),
+    Effect.updateService(Logger.CurrentLoggers, (loggers) => new Set([...loggers].map(escaping)))
+  )

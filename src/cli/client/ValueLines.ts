@@ -1,72 +1,146 @@
 /**
- * JSON Lines, as the commands print and read values. `parse` accepts whatever `print` writes.
+ * Reads a sequence of JSON values: one a line, or indented over several lines as jq prints them.
+ *
+ * A bad line spoils only its own value. But a line that could be a part of the value before it is never taken as a value
+ * of its own, because the set cannot take a fragment back.
  */
-import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
-import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import * as Lines from "../../node/protocol/Lines.ts"
 import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
-import { forNodes } from "../../service/client/RequestJson.ts"
-import * as Process from "../Process.ts"
+import type { Client } from "../../service/client/Client.ts"
+import * as Input from "./Input.ts"
 
-/** Formats JSON on one line. It also escapes DEL, C1 and bidi controls, which JSON allows and a terminal would obey. */
-export const format = (value: Value): string =>
-  JSON.stringify(value).replaceAll(
-    /[\u007F-\u009F\u202A-\u202E\u2066-\u2069]/g,
-    (control) => `\\u${control.charCodeAt(0).toString(16).padStart(4, "0")}`
-  )
+/** A value of the input, or why it is refused. */
+export interface Item {
+  /** Its first and its last line. They count from 1, blank lines included. */
+  readonly first: number
+  readonly last: number
+  readonly value: Result.Result<Value, string>
+}
 
-/** Formats a value of the set. Scripts compare these lines, so they stay byte for byte as in 0.2.0. */
-export const formatPlain = (value: Value): string => JSON.stringify(value)
+/** Where an item is, for a message. */
+export const placeOf = ({ first, last }: Item): string =>
+  first === last ? `line ${first}` : `lines ${first} to ${last}`
 
-/** Parses a line, or returns why a node could not carry its value unaltered. */
-export const parse = (line: Lines.Line): Result.Result<Value, string> =>
-  typeof line === "string" ? readValue(forNodes(line), "value", "not JSON") : Result.fail(line.reason || "not UTF-8")
+/** How to read values. */
+export interface Options {
+  readonly limit: Client["limit"]
+  /** Rewrites the large integers that are to be accepted: see `RequestJson`. */
+  readonly respell: (json: string) => string
+}
 
-/** Prints pages of values with backpressure, until they end or stdout is closed. */
-export const print = Effect.fnUntraced(function* <E, R>(
-  pages: Stream.Stream<ReadonlyArray<Value>, E, R>,
-  formatLine = format
-) {
-  const stdio = yield* Stdio.Stdio
-  const write = (values: ReadonlyArray<Value>) =>
-    Stream.run(Stream.make(`${values.map(formatLine).join("\n")}\n`), stdio.stdout()).pipe(
-      // `outputClosed` ends the race, and `Process` reports the error unless the reader has simply left.
-      Effect.catch(() => Effect.never)
+/** The lines of a value whose end has not come yet. */
+interface Pending {
+  readonly first: number
+  last: number
+  readonly lines: Array<string>
+  length: number
+  /** How many brackets are open. */
+  depth: number
+  /** The last character so far. */
+  end: string
+  flaw: string | undefined
+}
+
+/** How many more brackets a line opens than it closes. No string of JSON spans lines. */
+const depthOf = (line: string): number => {
+  let [depth, isInString] = [0, false]
+  for (let index = 0; index < line.length; index++) {
+    const character = line[index]
+    if (character === '"') isInString = !isInString
+    else if (isInString) index += character === "\\" ? 1 : 0
+    else if (character === "[" || character === "{") depth++
+    else if (character === "]" || character === "}") depth--
+  }
+  return depth
+}
+
+const expectsValue = ({ end }: Pending): boolean => end === "[" || end === "," || end === ":"
+
+/** Whether a line is a value of its own, which shows that the pending one was cut off. */
+const standsAlone = (pending: Pending, line: string): boolean =>
+  !expectsValue(pending) &&
+  !/^\s/.test(line) &&
+  !(pending.end === "{" && line.startsWith('"')) &&
+  Result.isSuccess(Result.try(() => JSON.parse(line)))
+
+/** Groups lines into values. Mutable. */
+class Reader {
+  readonly #options: Options
+  #rest = Lines.start
+  #lineCount = 0
+  #pending: Pending | undefined
+
+  constructor(options: Options) {
+    this.#options = options
+  }
+
+  /** The values that a chunk completes. */
+  push(chunk: Uint8Array): ReadonlyArray<Item> {
+    const [rest, lines] = Lines.push(this.#rest, chunk)
+    this.#rest = rest
+    return lines.flatMap((line) => this.#onLine(line))
+  }
+
+  /** The values that the end of the input completes. */
+  end(): ReadonlyArray<Item> {
+    return [...Lines.end(this.#rest).flatMap((line) => this.#onLine(line)), ...this.#finish()]
+  }
+
+  #onLine(line: Lines.Line): ReadonlyArray<Item> {
+    const number = ++this.#lineCount
+    if (typeof line === "string" && line.trim() === "") return []
+    const isCutOff = this.#pending !== undefined && typeof line === "string" && standsAlone(this.#pending, line)
+    const before = isCutOff ? this.#finish() : []
+    const pending = (this.#pending ??= {
+      first: number,
+      last: number,
+      lines: [],
+      length: 0,
+      depth: 0,
+      end: "",
+      flaw: undefined
+    })
+    pending.last = number
+    if (typeof line !== "string") {
+      // Nobody knows how this line ends. Within brackets, assume that a value follows; otherwise the next line tells.
+      pending.flaw ??= line.reason || "not UTF-8"
+      pending.end = pending.depth > 0 ? "," : ""
+      return before
+    }
+    pending.length += line.length
+    if (pending.length > Input.maxTextLength(this.#options.limit)) pending.flaw ??= Input.tooLarge(this.#options.limit)
+    else pending.lines.push(line)
+    pending.depth += depthOf(line)
+    pending.end = line.trimEnd().slice(-1)
+    return pending.depth > 0 || expectsValue(pending) ? before : [...before, ...this.#finish()]
+  }
+
+  #finish(): ReadonlyArray<Item> {
+    if (this.#pending === undefined) return []
+    const { first, flaw, last, lines } = this.#pending
+    this.#pending = undefined
+    const { limit, respell } = this.#options
+    const text = lines.join("\n")
+    const reason = flaw ?? (Input.isTooLarge(text, limit) ? Input.tooLarge(limit) : undefined)
+    return [
+      { first, last, value: reason === undefined ? readValue(respell(text), "value", "not JSON") : Result.fail(reason) }
+    ]
+  }
+}
+
+/** The values that each chunk of bytes completes. */
+export const split = <E, R>(
+  bytes: Stream.Stream<Uint8Array, E, R>,
+  options: Options
+): Stream.Stream<ReadonlyArray<Item>, E, R> =>
+  Stream.suspend(() => {
+    const reader = new Reader(options)
+    // Only a clean end completes the last line: after a read error, it may be cut short.
+    return Stream.concat(
+      Stream.map(bytes, (chunk) => reader.push(chunk)),
+      Stream.sync(() => reader.end())
     )
-  yield* Effect.raceFirst(
-    Process.outputClosed,
-    Stream.runForEach(pages, (values) => (values.length === 0 ? Effect.void : write(values)))
-  )
-})
-
-/** A line of input that is not blank. */
-export interface NumberedLine {
-  /** Counts from 1, blank lines included. */
-  readonly number: number
-  readonly line: Lines.Line
-}
-
-interface Position {
-  readonly rest: Lines.PartialLine
-  readonly count: number
-}
-
-const numbered = (lines: ReadonlyArray<Lines.Line>, before: number): ReadonlyArray<NumberedLine> =>
-  lines
-    .map((line, index) => ({ number: before + index + 1, line }))
-    .filter(({ line }) => typeof line !== "string" || line.trim() !== "")
-
-/** The lines that each chunk of bytes completes. */
-export const split = <E, R>(bytes: Stream.Stream<Uint8Array, E, R>): Stream.Stream<ReadonlyArray<NumberedLine>, E, R> =>
-  Stream.mapAccum(
-    bytes,
-    (): Position => ({ rest: Lines.start, count: 0 }),
-    ({ count, rest }, chunk) => {
-      const [next, lines] = Lines.push(rest, chunk)
-      return [{ rest: next, count: count + lines.length }, [numbered(lines, count)]]
-    },
-    { onHalt: ({ count, rest }) => [numbered(Lines.end(rest), count)] }
-  )
+  })

@@ -1,42 +1,67 @@
 /**
- * `list`: prints the keys of a cluster on NATS.
+ * `list`: prints the keys of the map.
  */
+import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
-import type { Entry } from "../../service/map/Messages.ts"
+import * as Flag from "effect/cli/Flag"
+import * as Words from "../../node/text/Words.ts"
+import type { Failure, Page } from "../../service/client/Client.ts"
 import * as Cluster from "../client/Cluster.ts"
-import * as Calls from "../../service/client/map/Calls.ts"
-import * as Nodes from "../../service/client/map/Nodes.ts"
-import * as ValueLines from "../client/ValueLines.ts"
+import * as Output from "../client/Output.ts"
+import * as Flags from "../flags/Flags.ts"
+import * as Process from "../Process.ts"
 
-/** Keys are sorted the same way on all nodes, so paging can fail over to any of them. */
-const pages = (client: Cluster.Client, node: string | undefined, prefix: string) => {
-  const read = Nodes.reader(client, node)
-  return Stream.paginate<string | undefined, ReadonlyArray<Entry>, Nodes.Failure>(undefined, (after) =>
-    Effect.map(
-      read((name, isFollowUp) => Calls.list(client, name, { prefix, after }, isFollowUp || after !== undefined)),
-      ({ entries, next }) => [[entries], Option.fromUndefinedOr(next)]
+const keysOf = ({ entries, tooLarge }: Page): ReadonlyArray<string> =>
+  [...entries.map(({ key }) => key), ...tooLarge].toSorted()
+
+/** Fails at the end if an entry is missing, so that nobody takes the output for a whole backup. */
+const printEntries = Effect.fnUntraced(function* (pages: Stream.Stream<Page, Failure>) {
+  let omitted = 0
+  const entries = Stream.mapEffect(pages, (page) => {
+    omitted += page.tooLarge.length
+    const notes = page.tooLarge.map((key) =>
+      Output.note(`the value of ${Output.json(key)} is too large for a NATS message`)
     )
-  )
-}
+    return Effect.as(Effect.all(notes), page.entries)
+  })
+  yield* Output.print(entries, Output.json)
+  if (omitted === 0) return
+  return yield* new Process.Failed({
+    message: `${Words.plural(omitted, "key", "keys")} not printed; --url lists all at a node's HTTP port`
+  })
+})
 
 /** The subcommand. */
 export const list = Command.make(
   "list",
   {
     ...Cluster.flags,
-    prefix: Argument.String("PREFIX").pipe(
+    flag: Flag.withDescription(Flags.optionalText("prefix", "text"), "The same as PREFIX"),
+    keysOnly: Cluster.toggle("keys", "Prints only the keys, one per line"),
+    countOnly: Cluster.toggle("count", "Prints only how many keys there are"),
+    argument: Argument.String("PREFIX").pipe(
       Argument.withDescription("Lists only the keys with this prefix"),
-      Argument.withDefault("")
+      Argument.withDefault(undefined)
     )
   },
-  ({ node, prefix, ...options }) =>
-    Cluster.withClient(options, (client) => ValueLines.print(pages(client, node, prefix)))
+  Effect.fnUntraced(function* ({ argument, countOnly, flag, keysOnly, ...options }) {
+    if (argument !== undefined && flag !== undefined) {
+      return yield* new Process.UsageError({ message: "--prefix: is the same as PREFIX; leave out one of the two" })
+    }
+    yield* Cluster.withClient(options, (client) => {
+      const pages = client.list(argument ?? flag ?? "")
+      if (keysOnly && !countOnly) return Output.print(Stream.map(pages, keysOf), Output.key)
+      if (!countOnly) return printEntries(pages)
+      return Effect.flatMap(Stream.runSum(Stream.map(pages, (page) => keysOf(page).length)), (count) =>
+        Console.log(`${count}`)
+      )
+    })
+  })
 ).pipe(
   Command.withDescription(
-    "Prints the keys of a cluster on NATS in order, with their values and versions, one JSON object per line."
+    "Prints the keys of the map in order, with their values and versions, one JSON object per line. import accepts this output."
   )
 )

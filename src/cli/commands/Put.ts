@@ -1,5 +1,5 @@
 /**
- * `put`: sets a key of a cluster on NATS.
+ * `put`: sets a key of the map.
  */
 import * as Effect from "effect/Effect"
 import * as Argument from "effect/cli/Argument"
@@ -7,9 +7,7 @@ import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Ttl from "../../service/map/Ttl.ts"
 import * as Cluster from "../client/Cluster.ts"
-import * as Key from "../client/Key.ts"
-import * as Write from "../../service/client/map/Write.ts"
-import * as ValueInput from "../client/ValueInput.ts"
+import * as Input from "../client/Input.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
 
@@ -29,22 +27,50 @@ export const put = Command.make(
   {
     ...Cluster.flags,
     ttlMs: ttl,
-    key: Key.argument,
-    text: Argument.String("VALUE").pipe(Argument.withDescription("Any JSON, or - for the JSON on standard input"))
+    isText: Cluster.toggle("text", "Takes the value as plain text, and stores it as a JSON string"),
+    file: Flag.withDescription(Flags.optionalText("file", "file"), "Reads the value from this file"),
+    key: Input.keyArgument,
+    argument: Argument.String("VALUE").pipe(
+      Argument.withDescription("Any JSON, or - for standard input"),
+      Argument.withDefault(undefined)
+    )
   },
-  Effect.fnUntraced(function* ({ key, node, text, ttlMs, ...options }) {
-    yield* Key.check(key)
-    const value = yield* text === "-" ? ValueInput.readInput : ValueInput.parseArgument(text)
-    yield* Cluster.withClient(options, (client) => Write.put(client, node, { key, value, ttlMs }))
+  Effect.fnUntraced(function* ({ argument, file, isText, key, ttlMs, ...options }) {
+    yield* Input.checkKey(key)
+    if (argument !== undefined && file !== undefined) {
+      return yield* new Process.UsageError({ message: "--file: has the value; leave out either it or VALUE" })
+    }
+    if (argument !== undefined && argument !== "-") {
+      const value = isText ? argument : yield* Input.parseArgument(argument, ", or with --text; --file reads a file")
+      return yield* Cluster.withClient(options, (client) => client.put({ key, value, ttlMs }))
+    }
+    const source = argument ?? file
+    if (source === undefined) {
+      return yield* new Process.UsageError({
+        message: "VALUE: is missing; give it, or - for standard input, or --file"
+      })
+    }
+    const text = yield* Input.readText(source)
+    yield* Cluster.withClient(
+      options,
+      Effect.fnUntraced(function* (client) {
+        const value = yield* Input.parseFile(source, isText ? JSON.stringify(text) : text, client.limit)
+        yield* client.put({ key, value, ttlMs })
+      })
+    )
   })
 ).pipe(
   Command.withDescription(
-    "Sets a key of a cluster on NATS, and replaces its values at all nodes that answer. It exits once these have the write."
+    "Sets a key of the map. Over NATS it replaces the key's values at all nodes that answer, and exits once these have the write."
   ),
   Command.withExamples([
     {
       command: `${Process.executablePath()} put --nats nats://m1 --cluster shop block/203.0.113.9 '{"why": "abuse"}' --ttl 1h`,
       description: "for an hour"
+    },
+    {
+      command: `${Process.executablePath()} put --url http://localhost:8080 --text colour blue`,
+      description: "plain text, at a node's HTTP port"
     }
   ])
 )

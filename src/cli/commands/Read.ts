@@ -1,28 +1,15 @@
 /**
- * `read`: prints the values of a cluster on NATS.
+ * `read`: prints the values of the set.
  */
-import * as Effect from "effect/Effect"
-import * as Stream from "effect/Stream"
 import * as Command from "effect/cli/Command"
 import * as Cluster from "../client/Cluster.ts"
-import * as ValueLines from "../client/ValueLines.ts"
-
-const pages = (client: Cluster.Client, node: string) =>
-  Stream.unfold(0, (after) =>
-    Effect.map(Cluster.readPage(client, node, { after }), ({ messages, next }) =>
-      messages.length === 0 ? undefined : ([messages, next] as const)
-    )
-  )
+import * as Output from "../client/Output.ts"
 
 /** The subcommand. */
-export const read = Command.make("read", Cluster.flags, ({ node, ...options }) =>
-  Cluster.withClient(options, (client) =>
-    Effect.flatMap(Cluster.pickNode(client, node), (name) =>
-      ValueLines.print(pages(client, name), ValueLines.formatPlain)
-    )
-  )
+export const read = Command.make("read", Cluster.flags, (options) =>
+  Cluster.withClient(options, ({ values }) => Output.printValues(values))
 ).pipe(
   Command.withDescription(
-    "Prints one node's values of a cluster on NATS, one JSON value per line. broadcast - accepts this output."
+    "Prints the values of the set as one node knows them, one JSON value per line. broadcast - accepts this output."
   )
 )

@@ -1,29 +1,75 @@
 /**
- * `remove`: removes a key of a cluster on NATS.
+ * `remove`: removes a key of the map, or all keys with a prefix.
  */
+import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
+import * as Stream from "effect/Stream"
+import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
 import * as Words from "../../node/text/Words.ts"
+import type { Client } from "../../service/client/Client.ts"
 import * as Cluster from "../client/Cluster.ts"
-import * as Key from "../client/Key.ts"
-import * as Write from "../../service/client/map/Write.ts"
-import * as ValueLines from "../client/ValueLines.ts"
+import * as Input from "../client/Input.ts"
+import * as Output from "../client/Output.ts"
+import * as Flags from "../flags/Flags.ts"
 import * as Process from "../Process.ts"
 
-/** The subcommand. */
-export const remove = Command.make(
-  "remove",
-  { ...Cluster.flags, key: Key.argument },
-  Effect.fnUntraced(function* ({ key, node, ...options }) {
-    yield* Key.check(key)
-    const owners = yield* Cluster.withClient(options, (client) => Write.remove(client, node, key))
-    if (owners.length === 0) return
+const removeKey = Effect.fnUntraced(function* (client: Client, key: string) {
+  const { owners, wasThere } = yield* client.remove(key)
+  if (owners.length > 0) {
     return yield* new Process.Failed({
-      message: `${ValueLines.format(key)} stays: it is announced by ${Words.shortList(owners)}, and goes when it is withdrawn there or that process ends`
+      message: `${Output.json(key)} stays: it is announced by ${Words.shortList(owners)}, and goes when it is withdrawn there or that process ends`
     })
-  })
-).pipe(
-  Command.withDescription(
-    "Removes a key of a cluster on NATS, with its values at all nodes that answer. A missing key is not an error."
+  }
+  if (!wasThere) yield* Output.note(`there is no key ${Output.json(key)}`)
+})
+
+const removePrefix = Effect.fnUntraced(function* (client: Client, prefix: string) {
+  const count = yield* client.removePrefix(prefix)
+  yield* Console.log(`removed ${count} ${count === 1 ? "key" : "keys"}`)
+  const announced = yield* client.list(prefix).pipe(
+    Stream.flatMap(({ entries }) => Stream.fromIterable(entries.filter(({ node }) => node !== undefined))),
+    Stream.map(({ key }) => Output.json(key)),
+    Stream.runCollect
   )
-)
+  if (announced.length === 0) return
+  return yield* new Process.Failed({
+    message: `announced keys stay until they are withdrawn or their process ends: ${Words.shortList(announced)}`
+  })
+})
+
+const usage = (message: string) => new Process.UsageError({ message })
+
+const named = <const Name extends string>(name: Name) =>
+  Command.make(
+    name,
+    {
+      ...Cluster.flags,
+      prefix: Flag.withDescription(Flags.optionalText("prefix", "text"), "Removes all keys with this prefix"),
+      all: Cluster.toggle("all", "Allows an empty prefix, which removes every key"),
+      key: Argument.withDefault(Input.keyArgument, undefined)
+    },
+    Effect.fnUntraced(function* ({ all, key, prefix, ...options }) {
+      if (key !== undefined) {
+        if (all || prefix !== undefined)
+          return yield* usage(`KEY: leave out either it or ${all ? "--all" : "--prefix"}`)
+        yield* Input.checkKey(key)
+        return yield* Cluster.withClient(options, (client) => removeKey(client, key))
+      }
+      if (prefix === undefined && !all) return yield* usage("KEY: is missing; give it, or --prefix")
+      // An unset shell variable expands to "".
+      if (prefix === "" && !all) return yield* usage("--prefix: is empty; to remove every key, add --all")
+      yield* Cluster.withClient(options, (client) => removePrefix(client, prefix ?? ""))
+    })
+  ).pipe(
+    Command.withDescription(
+      "Removes a key of the map, or with --prefix all keys that begin with it. A missing key is not an error. Also: del, delete, rm."
+    )
+  )
+
+/** The subcommand. */
+export const remove = named("remove")
+
+/** The same under the names that other stores' tools have. Effect allows a command only one alias. */
+export const removeAliases = (["del", "delete", "rm"] as const).map((name) => Command.unlisted(named(name)))

@@ -1,23 +1,36 @@
 /**
- * `status`: shows the nodes of a cluster on NATS.
+ * `status`: shows the nodes of a cluster.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
+import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Words from "../../node/text/Words.ts"
+import { type Client, isReady, type Status } from "../../service/client/Client.ts"
 import * as Cluster from "../client/Cluster.ts"
-import { getStatus, isComplete, type Status, unanswered } from "../../service/client/Statuses.ts"
+import * as Output from "../client/Output.ts"
 import * as Flags from "../flags/Flags.ts"
+import * as Process from "../Process.ts"
 
-const describeMeeting = ({ meeting: { confirmed } }: Status, now: number): string =>
-  confirmed === null ? "none" : `${Words.seconds(Math.max(0, now - confirmed))} s ago`
+const describeMeeting = ({ meeting }: Status, nowMs: number): string => {
+  if (meeting === undefined) return "unknown"
+  return meeting.confirmed === null ? "none" : `${Words.seconds(Math.max(0, nowMs - meeting.confirmed))} s ago`
+}
 
-const changedSettings = ({ settings }: Status): string =>
-  Settings.names
-    .filter((name) => settings[name] !== Settings.defaults[name])
-    .map((name) => `${name} ${settings[name]}`)
-    .join(", ")
+const describeSettings = ({ settings }: Status): string =>
+  settings === undefined
+    ? "unknown"
+    : Settings.names
+        .filter((name) => settings[name] !== Settings.defaults[name])
+        .map((name) => `${name} ${settings[name]}`)
+        .join(", ") || "default"
+
+/** The line about a node that is not current. */
+const describeTrouble = (status: Status): string => {
+  const reason = status.reason === undefined ? "" : `: ${status.reason}`
+  return Terminal.line(`${status.node} ${isReady(status) ? "is not current" : "has not caught up"}${reason}`)
+}
 
 /** Formats rows as lines with aligned columns. */
 const alignColumns = (rows: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray<string> =>
@@ -28,39 +41,40 @@ const alignColumns = (rows: ReadonlyArray<ReadonlyArray<string>>): ReadonlyArray
       .trimEnd()
   )
 
+const formatTable = (all: ReadonlyArray<Status>, nowMs: number): ReadonlyArray<string> => [
+  ...alignColumns([
+    ["node", "values", "keys", "unconfirmed", "lag", "last meeting", "settings"],
+    ...all.map((one) => [
+      Terminal.line(one.node),
+      Words.number(one.values),
+      one.map === undefined ? "no map" : Words.number(one.map.keys),
+      Words.number(one.unconfirmed),
+      `${Words.number(one.lag)} ms`,
+      describeMeeting(one, nowMs),
+      describeSettings(one)
+    ])
+  ]),
+  ...all.filter(({ current }) => current === false).map(describeTrouble)
+]
+
+const show = Effect.fnUntraced(function* ({ survey }: Client, isJson: boolean) {
+  const { errors, silent, statuses } = yield* survey
+  const all = statuses.toSorted((a, b) => (a.node < b.node ? -1 : 1))
+  const nowMs = yield* Effect.clockWith((clock) => clock.currentTimeMillis)
+  yield* Console.log((isJson ? all.map(Output.json) : formatTable(all, nowMs)).join("\n"))
+  if (silent.length > 0 && !isJson) yield* Output.note(`no answer from ${Words.list(silent)}`)
+  if (errors.length > 0) return yield* new Process.Failed({ message: errors.map(({ message }) => message).join("; ") })
+})
+
 /** The subcommand. */
 export const status = Command.make(
   "status",
-  { ...Cluster.flags, json: Flags.toggle("json", "Prints each node's full status, one JSON object per line").parser },
-  Effect.fnUntraced(function* ({ json, node, ...options }) {
-    const found = yield* Cluster.withClient(options, ({ ask, askAll }) =>
-      node === undefined
-        ? Effect.map(askAll(getStatus, isComplete), ({ replies }) => replies)
-        : Effect.map(ask(node, getStatus), (one) => [one])
-    )
-    const all = found.toSorted((a, b) => (a.node < b.node ? -1 : 1))
-    if (json) return yield* Console.log(all.map((one) => JSON.stringify(one)).join("\n"))
-    const now = yield* Effect.clockWith((clock) => clock.currentTimeMillis)
-    yield* Console.log(
-      alignColumns([
-        ["node", "values", "keys", "unconfirmed", "lag", "last meeting", "settings"],
-        ...all.map((one) => [
-          one.node,
-          Words.number(one.values),
-          one.map === undefined ? "no map" : Words.number(one.map.keys),
-          Words.number(one.unconfirmed),
-          `${Words.number(one.lag)} ms`,
-          describeMeeting(one, now),
-          changedSettings(one) || "default"
-        ])
-      ]).join("\n")
-    )
-    const missing = unanswered(all)
-    if (node === undefined && missing.length > 0) yield* Console.error(`no answer from ${Words.list(missing)}`)
-  })
+  { ...Cluster.flags, isJson: Flags.toggle("json", "Prints each node's full status, one JSON object per line").parser },
+  ({ isJson, ...options }) => Cluster.withClient(options, (client) => show(client, isJson))
 ).pipe(
   Command.withDescription(
-    "Shows the nodes of a cluster on NATS: each one's values and keys, its unconfirmed writes (not yet known to have spread) and " +
-      "the age of the oldest (lag), when a meeting last confirmed values, and its non-default settings."
+    "Shows the nodes of a cluster: each one's values and keys, its unconfirmed writes (not yet known to have spread) and " +
+      "the age of the oldest (lag), when a meeting last confirmed values, and its non-default settings. " +
+      "Below them it names each node that is not current, with the reason."
   )
 )

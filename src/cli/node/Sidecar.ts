@@ -22,7 +22,7 @@ const usage = (message: string) => new Process.UsageError({ message })
 const tokenPattern = /^[!-~]{1,4096}$/
 
 /** Reads the token, trimming white space and a byte order mark. Errors never quote the file, because it is a secret. */
-const readToken = Effect.fnUntraced(function* (file: string) {
+export const readToken = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem
   const refusal = (reason: string) => usage(`--http-token-file ${file}: ${reason}`)
   const text = yield* Effect.mapError(fs.readFileString(file), ({ message }) => refusal(`cannot be read (${message})`))

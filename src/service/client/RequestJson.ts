@@ -1,31 +1,39 @@
 /**
- * The JSON of values in a client's requests, with numbers spelt as nodes accept them.
+ * Integers beyond ±(2^53 − 1) in a client's JSON.
+ *
+ * Nodes refuse them, because a float cannot hold most. But `JSON.stringify` writes a float such as 1e20 that way, so a
+ * client gives it its exponent back.
  */
-import * as Result from "effect/Result"
 import { Printed } from "../../node/protocol/JsonText.ts"
-import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 
-const isAcceptedByNodes = (literal: string): boolean => Result.isSuccess(readValue(literal, "number", ""))
+/** Whether a literal is the text that JavaScript prints for such a float. */
+const isPrintedFloat = (literal: string): boolean =>
+  /^-?\d+$/.test(literal) && !Number.isSafeInteger(Number(literal)) && String(Number(literal)) === literal
 
-/** Rewrites a number that JavaScript printed into a form that nodes accept. Any other literal is unchanged. */
-const respell = (literal: string): string => {
-  const number = Number(literal)
-  if (String(number) !== literal || isAcceptedByNodes(literal)) return literal
-  const shortest = number.toExponential()
-  return isAcceptedByNodes(shortest) ? shortest : number.toExponential(16)
-}
+/** 100000000000000000000 is exactly a float. 1234567890123456800 is only the nearest short form of …768. */
+const isExact = (literal: string): boolean => BigInt(literal) === BigInt(Number(literal))
 
-/**
- * Respells the numbers in JSON that `JSON.stringify` writes and nodes refuse: integers beyond 2^53 without an exponent, and the shortest forms
- * of a few powers of two. Each is the very text that its float prints as, so no digit is lost.
- */
-export const forNodes = (json: string): string =>
-  /[\d.]{16}/.test(json)
-    ? json.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/gs, (token) =>
-        token.startsWith('"') ? token : respell(token)
-      )
-    : json
+const withExponents =
+  (matches: (literal: string) => boolean) =>
+  (json: string): string =>
+    /\d{16}/.test(json)
+      ? json.replaceAll(/"[^"\\]*(?:\\.[^"\\]*)*"?|-?\d[\d.eE+-]*/gs, (token) =>
+          isPrintedFloat(token) && matches(token) ? Number(token).toExponential() : token
+        )
+      : json
+
+/** Makes the output of `JSON.stringify` acceptable to nodes. */
+export const forNodes = withExponents(() => true)
+
+/** Makes a user's integers acceptable to nodes where that changes no digit. The others stay, and are refused. */
+export const fromUser = withExponents(isExact)
+
+/** Keeps the output of `JSON.stringify` from showing a float as an integer that it is not. {@link fromUser} takes the result back. */
+export const forUser = withExponents((literal) => !isExact(literal))
+
+/** A value as the body of a request. */
+export const print = (value: Value): string => forNodes(JSON.stringify(value))
 
 /** A value as the field of a request. */
-export const forRequest = (value: Value): Printed => new Printed(() => forNodes(JSON.stringify(value)))
+export const forRequest = (value: Value): Printed => new Printed(() => print(value))

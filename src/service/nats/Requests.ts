@@ -107,4 +107,4 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
 }
 
 /** Sends requests to the nodes of a cluster. */
-export type Client = ReturnType<typeof make>
+export type Requests = ReturnType<typeof make>

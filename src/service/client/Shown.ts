@@ -2,8 +2,10 @@
  * The keys that `watch` has printed, with their versions but not their values. Replies are diffed against them, so that
  * only changes are printed.
  */
-import * as SortedMap from "../../map/data/SortedMap.ts"
-import type { Change, Entry } from "../../map/Messages.ts"
+import * as Clock from "effect/Clock"
+import * as Effect from "effect/Effect"
+import * as SortedMap from "../map/data/SortedMap.ts"
+import type { Change } from "../map/Messages.ts"
 
 /** The keys above `after`, up to and including `last`. Undefined is no bound. */
 export interface KeyRange {
@@ -11,7 +13,10 @@ export interface KeyRange {
   readonly last: string | undefined
 }
 
-/** Mutable. Times are in ms of a monotonic clock. */
+/** The time in ms of a monotonic clock. */
+export const monotonicMs = Effect.map(Clock.monotonicTimeNanos, (ns) => Number(ns) / 1e6)
+
+/** Mutable. Times are those of {@link monotonicMs}. */
 export class Shown {
   readonly #versions = SortedMap.make<string, string>(SortedMap.ascending)
   readonly #deadlinesMs = new Map<string, number>()
@@ -27,15 +32,14 @@ export class Shown {
     return true
   }
 
-  /** Records that a range has these entries and no others, and returns the changes. A missing key has expired if its time is up. */
-  replace({ after, last }: KeyRange, entries: ReadonlyMap<string, Entry>, nowMs: number): ReadonlyArray<Change> {
+  /** Records that a range has no keys but these, and returns the changes. A missing key has expired if its time is up. */
+  retain({ after, last }: KeyRange, keys: ReadonlySet<string>, nowMs: number): ReadonlyArray<Change> {
     const changes: Array<Change> = []
     for (const key of this.#versions.keys(after)) {
       if (last !== undefined && key > last) break
-      if (key === after || entries.has(key)) continue
+      if (key === after || keys.has(key)) continue
       changes.push({ type: (this.#deadlinesMs.get(key) ?? Infinity) <= nowMs ? "expire" : "remove", key })
     }
-    for (const entry of entries.values()) changes.push({ type: "put", ...entry })
     return changes.filter((change) => this.apply(change, nowMs))
   }
 }

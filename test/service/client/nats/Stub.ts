@@ -3,8 +3,8 @@
  */
 import * as Effect from "effect/Effect"
 import * as Logger from "effect/Logger"
-import type { Client } from "../../../../src/service/nats/Requests.ts"
-import type { Request } from "../../../../src/service/map/Messages.ts"
+import type { Requests } from "../../../../src/service/nats/Requests.ts"
+import type { Request, Sent } from "../../../../src/service/map/Messages.ts"
 import * as CallError from "../../../../src/node/runtime/CallError.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
 import { type NatsError, NoResponders } from "../../../../src/service/nats/NatsError.ts"
@@ -12,6 +12,8 @@ import { LoneMap } from "../../map/LoneMap.ts"
 
 export class StubNode extends LoneMap {
   isCurrent = true
+  /** Undefined, as at a node of 0.3.0. */
+  isReady: boolean | undefined
   isUp = true
 
   put(key: string, value: number, ttl_ms?: number): void {
@@ -37,9 +39,11 @@ export class StubCluster {
   readonly logger = Logger.layer([Logger.make(({ message }) => void this.warnings.push(String(message)))])
   /** Runs before each request of the map, which is lost if it returns an error. */
   intercept: (name: string, request: Request) => NatsError | CallError.CallError | void = () => undefined
+  /** Changes each reply of the map. */
+  rewrite: (reply: Sent | undefined) => object | undefined = (reply) => reply
 
-  #status(node: string, { isCurrent }: StubNode) {
-    return { node, nodes: this.#up().map(([name]) => name), current: isCurrent, map: {} }
+  #status(node: string, { isCurrent, isReady }: StubNode) {
+    return { node, nodes: this.#up().map(([name]) => name), current: isCurrent, ready: isReady, map: {} }
   }
 
   #up() {
@@ -55,12 +59,12 @@ export class StubCluster {
     if (request.type === "gossip_status") return Effect.succeed(this.#status(name, node))
     // No request is held, so a watcher polls.
     const reply = node.ask({ ...request, wait_ms: 0 })
-    if (reply?.type !== "error") return Effect.succeed(reply)
+    if (reply?.type !== "error") return Effect.succeed(this.rewrite(reply))
     return Effect.fail(CallError.fromReply({ dest: name, request: request.type }, reply))
   }
 
   readonly client = {
     ask: (name: string, { request }: { request: object }) => Effect.suspend(() => this.#ask(name, print(request))),
     askAll: () => Effect.sync(() => ({ replies: this.#up().map((entry) => this.#status(...entry)), errors: [] }))
-  } as unknown as Client
+  } as unknown as Requests
 }

@@ -5,7 +5,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
-import * as Watch from "../../../../src/service/client/map/Watch.ts"
+import * as Watch from "../../../../src/service/client/nats/Watch.ts"
+import { assertEachMentions } from "../../../Mentions.ts"
 import { StubCluster, StubNode } from "./Stub.ts"
 
 /** Starts a watcher. `printed` lets a second pass, and returns what was printed since it last ran. */
@@ -126,6 +127,33 @@ describe("watch --prefix", () => {
       b.put("3", 1)
       b.isCurrent = true
       assert.deepStrictEqual(yield* printed, ["remove 1", "3=1"])
+    })
+  )
+
+  it.effect("a node that has lost its peers is watched at once, with one warning", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      Object.assign(cluster.nodes.a, { isCurrent: false, isReady: true }).put("k", 1)
+      cluster.nodes.b.isUp = false
+      cluster.rewrite = (reply) => ({ ...reply, current: false })
+      assert.deepStrictEqual(yield* (yield* watch(cluster, undefined)).printed, ["k=1"])
+      assertEachMentions(cluster.warnings, ["a", "not current"])
+    })
+  )
+
+  it.effect("a key whose value has become too large to send is named, and not taken for removed", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const { a } = cluster.nodes
+      a.put("k/large", 0)
+      const { printed } = yield* watch(cluster, "a", "k/")
+      yield* printed
+      cluster.rewrite = (reply) =>
+        reply?.type === "map_list_ok" ? { ...reply, entries: reply.entries.slice(1), too_large: ["k/large"] } : reply
+      a.put("k/small", 0)
+      overflowLog(a)
+      assert.deepStrictEqual(yield* printed, ["k/small=0"])
+      assertEachMentions(cluster.warnings, ["k/large"])
     })
   )
 

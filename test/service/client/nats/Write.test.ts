@@ -5,8 +5,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
-import * as Write from "../../../../src/service/client/map/Write.ts"
-import { TemporarilyUnavailable } from "../../../../src/node/runtime/CallError.ts"
+import * as Write from "../../../../src/service/client/nats/Write.ts"
+import { Abort, Crash, TemporarilyUnavailable } from "../../../../src/node/runtime/CallError.ts"
 import { NatsError, NoResponders } from "../../../../src/service/nats/NatsError.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 import { StubCluster } from "./Stub.ts"
@@ -99,7 +99,74 @@ describe("the commands that write a key", () => {
     Effect.gen(function* () {
       const cluster = new StubCluster()
       cluster.nodes.a.ask({ type: "map_announce", key: "k", value: 1 })
-      assert.deepStrictEqual(yield* finish(yield* begin(cluster, Write.remove(cluster.client, "a", "k"))), ["n0"])
+      const removal = yield* finish(yield* begin(cluster, Write.remove(cluster.client, "a", "k")))
+      assert.deepStrictEqual(removal, { wasThere: false, owners: ["n0"] })
+    })
+  )
+
+  const crash = new Crash({ dest: "b", request: "map_get", text: "too large" })
+
+  it.effect("a write that has passed over a node's error is carried out, and fails with that error", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      cluster.intercept = (name) => (name === "b" ? crash : undefined)
+      const fails = <A, E extends Error>(write: Effect.Effect<A, E>) =>
+        Effect.map(Effect.flatMap(begin(cluster, Effect.flip(write)), finish), ({ message }) =>
+          assertMentions(message, "b", "too large")
+        )
+      yield* fails(put(cluster, "a", 1))
+      assert.deepStrictEqual(cluster.nodes.a.values("k"), [1])
+      yield* fails(Write.remove(cluster.client, "a", "k"))
+      yield* fails(Write.removePrefix(cluster.client, "a", ""))
+      yield* fails(Write.putAll(cluster.client, "a", [{ key: "k", value: 2, ttlMs: undefined }]))
+    })
+  )
+
+  it.effect("a removal reaches a value that its node cannot send", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const { b } = cluster.nodes
+      b.put("k", 1)
+      cluster.intercept = (name, { type }) =>
+        name === "b" && type === "map_get" && b.values("k").length > 0 ? crash : undefined
+      assert.isTrue((yield* finish(yield* begin(cluster, Write.remove(cluster.client, "a", "k")))).wasThere)
+      assert.isEmpty(b.values("k"))
+    })
+  )
+
+  it.effect("removing a prefix removes the keys that any node has, counts each once, and leaves the others", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const { a, b } = cluster.nodes
+      for (const key of ["k/both", "k/a", "l"]) a.put(key, 1)
+      for (const key of ["k/both", "k/b"]) b.put(key, 2)
+      const removing = yield* begin(cluster, Write.removePrefix(cluster.client, "a", "k/"))
+      b.pull(a)
+      assert.strictEqual(yield* finish(removing), 3)
+      for (const node of [a, b])
+        assert.deepStrictEqual(
+          ["k/a", "k/b", "k/both", "l"].flatMap((key) => node.values(key)),
+          [1]
+        )
+    })
+  )
+
+  it.effect("many puts go on after a refusal, and stop after one that got no answer", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const errors = [
+        new Abort({ dest: "a", request: "map_put", text: "no room" }),
+        undefined,
+        new NatsError({ message: "timeout" })
+      ]
+      cluster.intercept = (_, request) => (request.type === "map_put" ? errors[Number(request.key)] : undefined)
+      const writes = Array.from({ length: 1000 }, (_, index) => ({ key: `${index}`, value: 1, ttlMs: undefined }))
+      const outcomes = yield* finish(yield* begin(cluster, Write.putAll(cluster.client, "a", writes)))
+      assert.deepStrictEqual(
+        outcomes.slice(0, 3).map(({ _tag }) => _tag),
+        ["Refused", "Written", "Unanswered"]
+      )
+      assert.isEmpty(cluster.nodes.a.values("999"))
     })
   )
 })

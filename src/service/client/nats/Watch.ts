@@ -5,29 +5,34 @@
  * after each page it reads the log up to that page's cursor. Otherwise the log would replay older values of the keys in
  * later pages.
  */
-import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
-import type { Change, Entry } from "../../map/Messages.ts"
+import type { Change } from "../../map/Messages.ts"
 import { parseCursor } from "../../map/Reads.ts"
-import { ClientError } from "../ClientError.ts"
-import type { Client } from "../../nats/Requests.ts"
+import type { Requests } from "../../nats/Requests.ts"
+import { ClientError, isReady, makeStaleWarning } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
-import { getStatus } from "../Statuses.ts"
-import * as Calls from "./Calls.ts"
+import { monotonicMs, Shown } from "../Shown.ts"
 import * as Nodes from "./Nodes.ts"
-import { Shown } from "./Shown.ts"
-
-const nowMs = Effect.map(Clock.monotonicTimeNanos, (ns) => Number(ns) / 1e6)
 
 /** A watch on one node, with what the reader has seen. */
 interface Session {
-  readonly client: Client
+  readonly requests: Requests
   readonly node: string
   readonly prefix: string
   readonly shown: Shown
+  readonly warnIfStale: ReturnType<typeof makeStaleWarning>
 }
+
+/** Logs what a reply says besides its entries. */
+const warn = ({ node, warnIfStale }: Session, reply: Nodes.Notes) =>
+  Effect.andThen(
+    warnIfStale(node, reply),
+    Effect.forEach(reply.too_large ?? [], (key) =>
+      Effect.logWarning(`the value of ${JSON.stringify(key)} is too large for a message, and is not shown`)
+    )
+  )
 
 /** The progress of a session. */
 type Position =
@@ -40,15 +45,17 @@ type Position =
     }
   | { readonly _tag: "Following"; readonly cursor: string }
 
-type Step = readonly [changes: ReadonlyArray<Change>, next: Option.Option<Position>]
+type WatchStep = readonly [changes: ReadonlyArray<Change>, next: Option.Option<Position>]
 
 /** The changes from one cursor until another or later, and the cursor after them. Undefined if the log does not reach back that far. */
-const readLog = Effect.fnUntraced(function* ({ client, node, prefix }: Session, from: string, until: string) {
+const readLog = Effect.fnUntraced(function* (session: Session, from: string, until: string) {
+  const { requests, node, prefix } = session
   const changes: Array<Change> = []
   let cursor = from
   while ((parseCursor(cursor)?.next ?? 0) < (parseCursor(until)?.next ?? 0)) {
-    const reply = yield* Calls.watch(client, node, { prefix, cursor, wait_ms: 0 })
+    const reply = yield* Nodes.watch(requests, node, { prefix, cursor, wait_ms: 0 })
     if (reply.cursor === null) return undefined
+    yield* warn(session, reply)
     changes.push(...reply.changes)
     cursor = reply.cursor
   }
@@ -58,16 +65,17 @@ const readLog = Effect.fnUntraced(function* ({ client, node, prefix }: Session, 
 const listPage = Effect.fnUntraced(function* (
   session: Session,
   { hasGap, previous }: Extract<Position, { _tag: "Listing" }>
-): Effect.fn.Return<Step, Nodes.Failure> {
-  const { client, node, prefix, shown } = session
+): Effect.fn.Return<WatchStep, Nodes.Failure> {
+  const { requests, node, prefix, shown } = session
   const after = previous?.after
-  const page = yield* Calls.list(client, node, { prefix, after }, true)
+  const page = yield* Nodes.list(requests, node, { prefix, after }, true)
   const from = previous?.cursor ?? page.cursor
-  // The node has restarted, and may not be current.
+  // The node has restarted, and may not have caught up.
   if (parseCursor(from)?.process !== parseCursor(page.cursor)?.process) return [[], Option.none()]
+  yield* warn(session, page)
   const log = yield* readLog(session, from, page.cursor)
-  const atMs = yield* nowMs
-  const entries = new Map<string, Entry>(page.entries.map((entry) => [entry.key, entry]))
+  const atMs = yield* monotonicMs
+  const entries = new Map<string, Change>(page.entries.map((entry) => [entry.key, { type: "put", ...entry }]))
   const earlier: Array<Change> = []
   for (const change of log?.changes ?? []) {
     if (after !== undefined && change.key <= after) {
@@ -77,7 +85,13 @@ const listPage = Effect.fnUntraced(function* (
       else entries.delete(change.key)
     }
   }
-  const found = [...earlier, ...shown.replace({ after, last: page.next }, entries, atMs)]
+  // A key whose value is too large to be sent is still there.
+  const keys = new Set([...entries.keys(), ...(page.too_large ?? [])])
+  const found = [
+    ...earlier,
+    ...shown.retain({ after, last: page.next }, keys, atMs),
+    ...[...entries.values()].filter((put) => shown.apply(put, atMs))
+  ]
   // After a gap, finish the list first: if it restarted, a slow reader of a busy map would never get the last keys.
   const rest = { cursor: log?.cursor ?? page.cursor, hasGap: hasGap || log === undefined }
   if (page.next !== undefined) {
@@ -90,14 +104,16 @@ const listPage = Effect.fnUntraced(function* (
 })
 
 const poll = Effect.fnUntraced(function* (
-  { client, node, prefix, shown }: Session,
+  session: Session,
   cursor: string
-): Effect.fn.Return<Step, Nodes.Failure> {
+): Effect.fn.Return<WatchStep, Nodes.Failure> {
+  const { requests, node, prefix, shown } = session
   const reply = yield* LongPoll.paced(
-    Calls.watch(client, node, { prefix, cursor, wait_ms: LongPoll.waitMs }),
+    Nodes.watch(requests, node, { prefix, cursor, wait_ms: LongPoll.waitMs }),
     (polled) => polled.changes.length === 0 && polled.cursor !== null
   )
-  const atMs = yield* nowMs
+  yield* warn(session, reply)
+  const atMs = yield* monotonicMs
   return [
     reply.changes.filter((change) => shown.apply(change, atMs)),
     reply.cursor === null ? Option.none() : Option.some({ _tag: "Following", cursor: reply.cursor })
@@ -115,18 +131,18 @@ const follow = (session: Session): Stream.Stream<ReadonlyArray<Change>, Nodes.Fa
     })
   )
 
-/** Whether a node is current. One without the set has no status, and is taken to be. */
-const isCurrent = ({ ask }: Client, node: string) =>
-  ask(node, { ...getStatus, isFollowUp: true }).pipe(
-    Effect.map(({ current }) => current !== false),
+/** Whether a node is ready. One without the set has no status, and is taken to be. */
+const isNodeReady = ({ ask }: Requests, node: string) =>
+  ask(node, { ...Nodes.getStatus, isFollowUp: true }).pipe(
+    Effect.map(isReady),
     Effect.catchTag("NotSupported", () => Effect.succeed(true))
   )
 
-/** Picks a node that is current. One that is not would seem to have removed what it has not pulled yet. */
-const pick = Effect.fnUntraced(function* (client: Client, wanted: string | undefined) {
-  if (wanted !== undefined && (yield* isCurrent(client, wanted))) return wanted
-  const [node] = wanted === undefined ? (yield* Nodes.findSome(client)).current : []
-  return node ?? (yield* new ClientError({ message: `waiting until ${wanted ?? "a node"} is current` }))
+/** Picks a node that is ready. One that is not would seem to have removed what it has not pulled yet. */
+const pick = Effect.fnUntraced(function* (requests: Requests, wanted: string | undefined) {
+  if (wanted !== undefined && (yield* isNodeReady(requests, wanted))) return wanted
+  const [node] = wanted === undefined ? (yield* Nodes.findSome(requests)).ready : []
+  return node ?? (yield* new ClientError({ message: `waiting until ${wanted ?? "a node"} has caught up` }))
 })
 
 /**
@@ -134,19 +150,23 @@ const pick = Effect.fnUntraced(function* (client: Client, wanted: string | undef
  * are retried.
  */
 export const changes = (
-  client: Client,
+  requests: Requests,
   given: string | undefined,
   prefix: string
 ): Stream.Stream<ReadonlyArray<Change>, Nodes.Failure> =>
   Stream.unwrap(
     Effect.gen(function* () {
       yield* given === undefined
-        ? Nodes.findSome(client)
-        : Effect.mapError(Calls.list(client, given, { prefix, limit: 1 }, false), Nodes.explain(given))
-      const shown = new Shown()
+        ? Nodes.findSome(requests)
+        : Effect.mapError(Nodes.list(requests, given, { prefix, limit: 1 }, false), Nodes.explain(given))
+      const [shown, warnIfStale] = [new Shown(), makeStaleWarning()]
       const followAt = (wanted: string | undefined) =>
-        Stream.unwrap(Effect.map(pick(client, wanted), (node) => follow({ client, node, prefix, shown })))
+        Stream.unwrap(
+          Effect.map(pick(requests, wanted), (node) => follow({ requests, node, prefix, shown, warnIfStale }))
+        )
       // Stay with a node until it fails, because another may be some writes behind.
-      return LongPoll.forever(Stream.unwrap(Effect.map(pick(client, given), (node) => Stream.forever(followAt(node)))))
+      return LongPoll.forever(
+        Stream.unwrap(Effect.map(pick(requests, given), (node) => Stream.forever(followAt(node))))
+      )
     })
   )

@@ -1,0 +1,119 @@
+/**
+ * Keys and values as a command gets them: in arguments, on standard input or in a file. Each is taken whole and
+ * unaltered, or refused.
+ */
+import { isUtf8 } from "node:buffer"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
+import * as Stdio from "effect/Stdio"
+import * as Stream from "effect/Stream"
+import * as Argument from "effect/cli/Argument"
+import * as Issue from "../../node/protocol/Issue.ts"
+import { readValue } from "../../node/protocol/Literals.ts"
+import type { Value } from "../../node/protocol/Value.ts"
+import * as Words from "../../node/text/Words.ts"
+import type { Client } from "../../service/client/Client.ts"
+import { fromUser } from "../../service/client/RequestJson.ts"
+import { Key, limits } from "../../service/map/Messages.ts"
+import * as Process from "../Process.ts"
+
+const usage = (message: string) => new Process.UsageError({ message })
+
+/**
+ * Refuses arguments that are not UTF-8. Node has already replaced their bad bytes with U+FFFD, which would make two keys
+ * one. Only Linux shows the original bytes; elsewhere, a U+FFFD that was typed is refused too.
+ */
+export const checkEncoding = Effect.gen(function* () {
+  const suspect = (yield* (yield* Stdio.Stdio).args).findIndex((arg) => arg.includes("\uFFFD"))
+  if (suspect === -1) return
+  const original = yield* Effect.result((yield* FileSystem.FileSystem).readFile("/proc/self/cmdline"))
+  if (Result.isSuccess(original) && isUtf8(original.success)) return
+  return yield* usage(`argument ${suspect + 1} is not UTF-8; convert it, for instance with iconv`)
+})
+
+/** The argument KEY. */
+export const keyArgument = Argument.String("KEY").pipe(
+  Argument.withDescription(`Any text of up to ${limits.keyBytes} bytes; after --, it may begin with a dash`)
+)
+
+const decodeKey = Schema.decodeEffect(Key)
+
+/** Refuses a key that nodes would refuse, before any is asked. */
+export const checkKey = (key: string): Effect.Effect<string, Process.UsageError> =>
+  Effect.mapError(decodeKey(key), ({ issue }) => usage(Issue.format(issue, ["KEY"])))
+
+/** Quotes a string as JSON, and that for the shell. */
+const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
+
+/** Parses an argument as a JSON value. `alternative` ends the advice for one that is not JSON. */
+export const parseArgument = (text: string, alternative = ""): Effect.Effect<Value, Process.UsageError> => {
+  const hint = `VALUE: must be JSON, quoted for the shell; a text is written as ${quoted(text)}${alternative}`
+  return Effect.mapError(Effect.fromResult(readValue(fromUser(text), "VALUE", hint)), usage)
+}
+
+/** What messages call a file, or `-`. */
+export const nameOf = (file: string): string => (file === "-" ? "standard input" : file)
+
+/** The bytes of a file, or of standard input for `-`. */
+export const bytesOf = (
+  file: string
+): Stream.Stream<Uint8Array, Process.Failed | Process.UsageError, FileSystem.FileSystem | Stdio.Stdio> => {
+  const bytes = Effect.gen(function* () {
+    return file === "-" ? (yield* Stdio.Stdio).stdin : (yield* FileSystem.FileSystem).stream(file)
+  })
+  return Stream.mapError(Stream.unwrap(bytes), (error) => {
+    const message = `${nameOf(file)} cannot be read (${error.message})`
+    return file === "-" ? new Process.Failed({ message }) : usage(message)
+  })
+}
+
+/** The upper limit of NATS's `max_payload`. */
+const maxInputBytes = 64 * 1024 * 1024
+
+/** All of a file, or of standard input for `-`, as text. A byte order mark stays. */
+export const readText = Effect.fnUntraced(function* (file: string) {
+  let size = 0
+  const chunks = yield* Stream.runCollect(
+    Stream.takeWhile(bytesOf(file), ({ length }) => (size += length) <= maxInputBytes)
+  )
+  if (size > maxInputBytes) return yield* usage(`${nameOf(file)}: is longer than ${Words.number(maxInputBytes)} bytes`)
+  const bytes = Buffer.concat(chunks)
+  if (isUtf8(bytes)) return bytes.toString()
+  const isUtf16 = /^(fffe|feff)/.test(bytes.toString("hex", 0, 2))
+  return yield* usage(`${nameOf(file)}: is ${isUtf16 ? "UTF-16, " : ""}not UTF-8`)
+})
+
+/** Indentation and escapes make a text longer than the JSON that is sent, but hardly by more than this factor. */
+const maxShrinkage = 16
+
+/** The longest text that is worth parsing. */
+export const maxTextLength = ({ bytes }: Client["limit"]): number => Math.max(maxShrinkage * bytes, 1024 * 1024)
+
+/** The reason for refusing a value that no request can carry. */
+export const tooLarge = ({ bytes, source }: Client["limit"]): string =>
+  `is larger than the ${Words.number(bytes)} bytes that a request may have (${source})`
+
+/** Whether a text is JSON that no request can carry. Checking its numbers takes many times as long, so this comes first. */
+export const isTooLarge = (text: string, limit: Client["limit"]): boolean => {
+  if (text.length <= limit.bytes) return false
+  if (text.length > maxTextLength(limit)) return true
+  return Result.getOrElse(
+    Result.try(() => JSON.stringify(JSON.parse(text)).length > limit.bytes),
+    () => false
+  )
+}
+
+/** Parses the text of a file as one JSON value. */
+export const parseFile = (
+  file: string,
+  text: string,
+  limit: Client["limit"]
+): Effect.Effect<Value, Process.Failed | Process.UsageError> => {
+  const json = text.replace(/^\uFEFF/, "")
+  if (isTooLarge(json, limit))
+    return Effect.fail(new Process.Failed({ message: `${nameOf(file)}: ${tooLarge(limit)}` }))
+  const value = readValue(fromUser(json), "VALUE", "must be one JSON value; --text takes it as plain text")
+  return Effect.mapError(Effect.fromResult(value), (reason) => usage(`${nameOf(file)}: ${reason}`))
+}

@@ -1,0 +1,156 @@
+/**
+ * What a client can ask of a cluster. The commands are written against this interface; `nats/` implements it by asking
+ * any of the nodes, and `http/` by asking one node at its HTTP port.
+ */
+import * as Data from "effect/Data"
+import * as Effect from "effect/Effect"
+import * as Schema from "effect/Schema"
+import * as Semaphore from "effect/Semaphore"
+import type * as Stream from "effect/Stream"
+import { GossipStatusOk } from "../../node/api/Status.ts"
+import * as Message from "../../node/protocol/Message.ts"
+import type { Value } from "../../node/protocol/Value.ts"
+import type { Change, Entry } from "../map/Messages.ts"
+
+/** Why a request has failed. The message is for users, and may quote a node. */
+export interface Failure {
+  readonly _tag: string
+  readonly message: string
+}
+
+/** The cluster was reached, but has not done what was asked. The message says which nodes were asked, and what to do. */
+export class ClientError extends Data.TaggedError("ClientError")<{ readonly message: string }> {}
+
+/** The status of a node of any version. */
+export const StatusOk = Message.body("gossip_status_ok", {
+  ...GossipStatusOk.fields,
+  ready: Schema.optionalKey(Schema.Boolean),
+  reason: Schema.optionalKey(Schema.String)
+})
+
+/** The status of a node of any version. */
+export type StatusOk = typeof StatusOk.Type
+
+/** What `status` shows of a node. The HTTP port of 0.3.0 tells neither meetings nor settings. */
+export interface Status
+  extends
+    Pick<StatusOk, "current" | "lag" | "node" | "nodes" | "ready" | "reason" | "unconfirmed" | "values">,
+    Partial<Pick<StatusOk, "meeting" | "settings">> {
+  readonly map?: { readonly keys: number }
+}
+
+/** Whether a node has caught up, and so may be asked. It stays ready, but not current, when it loses all its peers. */
+export const isReady = ({ current, ready }: Pick<Status, "current" | "ready">): boolean => ready ?? current ?? true
+
+/** The statuses of the nodes that were asked. */
+export interface Survey {
+  readonly statuses: ReadonlyArray<Status>
+  /** The nodes that the others know, and that have sent no status. */
+  readonly silent: ReadonlyArray<string>
+  readonly errors: ReadonlyArray<Failure>
+}
+
+/** What a node has for a key. */
+export interface Lookup {
+  /** The entry that the key shows, and then those of concurrent writes. */
+  readonly entries: ReadonlyArray<Entry>
+  /** How many more there are, which did not fit into the reply. If `entries` is empty, the first of all did not. */
+  readonly omitted: number
+}
+
+/** A part of a list. */
+export interface Page {
+  readonly entries: ReadonlyArray<Entry>
+  /** The keys in its range whose values no message can carry. */
+  readonly tooLarge: ReadonlyArray<string>
+}
+
+/** A value for a key. */
+export interface Write {
+  readonly key: string
+  readonly value: Value
+  readonly ttlMs: number | undefined
+}
+
+/** The result of removing a key. */
+export interface Removal {
+  /** Whether the key had a value that could be removed. */
+  readonly wasThere: boolean
+  /** The nodes that announce the key. Their values stay. */
+  readonly owners: ReadonlyArray<string>
+}
+
+/** What became of one write among many. After one that is `Unanswered`, later ones may not have been sent. */
+export type Outcome =
+  | { readonly _tag: "Written" }
+  | { readonly _tag: "Refused" | "Unanswered"; readonly message: string }
+
+/** A connected client. Warnings, such as that a node is not current, go to the log. */
+export interface Client {
+  /** The size of the largest request, and what sets it. */
+  readonly limit: { readonly bytes: number; readonly source: string }
+  readonly survey: Effect.Effect<Survey, Failure>
+
+  readonly add: (value: Value) => Effect.Effect<void, Failure>
+  /** Adds values in their order, and returns an outcome for each. */
+  readonly addAll: (values: ReadonlyArray<Value>) => Effect.Effect<ReadonlyArray<Outcome>, Failure>
+  /** The values of the set at one node, in pages. */
+  readonly values: Stream.Stream<ReadonlyArray<Value>, Failure>
+  /** The values of the set, and then new ones. It outlives nodes, and may then repeat values. */
+  readonly watchValues: Stream.Stream<ReadonlyArray<Value>, Failure>
+
+  readonly get: (key: string) => Effect.Effect<Lookup, Failure>
+  readonly list: (prefix: string) => Stream.Stream<Page, Failure>
+  /** A put for each key with a prefix, and then each change once. It outlives nodes. */
+  readonly watch: (prefix: string) => Stream.Stream<ReadonlyArray<Change>, Failure>
+  readonly put: (write: Write) => Effect.Effect<void, Failure>
+  /** Sets distinct keys, many at a time, and returns an outcome for each. */
+  readonly putAll: (writes: ReadonlyArray<Write>) => Effect.Effect<ReadonlyArray<Outcome>, Failure>
+  readonly remove: (key: string) => Effect.Effect<Removal, Failure>
+  /** Removes the keys with a prefix, and returns how many there were. Announced values stay. */
+  readonly removePrefix: (prefix: string) => Effect.Effect<number, Failure>
+}
+
+const written: Outcome = { _tag: "Written" }
+
+/** Sends writes, `concurrency` at a time, and no more once one has failed without being refused. */
+export const writeAll = <A, E extends Failure>(
+  items: ReadonlyArray<A>,
+  write: (item: A) => Effect.Effect<unknown, E>,
+  { concurrency, isRefusal }: { readonly concurrency: number; readonly isRefusal: (error: E) => boolean }
+): Effect.Effect<ReadonlyArray<Outcome>> =>
+  Effect.suspend(() => {
+    let unanswered: Outcome | undefined
+    const onFailure = (error: E): Outcome =>
+      isRefusal(error)
+        ? { _tag: "Refused", message: error.message }
+        : (unanswered ??= { _tag: "Unanswered", message: error.message })
+    const send = (item: A) =>
+      unanswered === undefined
+        ? Effect.match(write(item), { onSuccess: () => written, onFailure })
+        : Effect.succeed(unanswered)
+    return Effect.forEach(items, send, { concurrency })
+  })
+
+/** More than this in flight would only wait at the node, and run into timeouts there. */
+const windowBytes = 4 * 1024 * 1024
+
+/** Bounds the size of the values that a function has in flight. */
+export const withWindow = <A, E>(put: (write: Write) => Effect.Effect<A, E>): typeof put => {
+  const window = Semaphore.makeUnsafe(windowBytes)
+  return (write) => window.withPermits(Math.min(windowBytes, JSON.stringify(write.value).length))(put(write))
+}
+
+/** Makes the function that is told whether each answer is current, and warns whenever that ends. Older nodes do not say. */
+export const makeStaleWarning = () => {
+  let wasCurrent = true
+  return (node: string, { current, reason }: { readonly current?: boolean; readonly reason?: string }) =>
+    Effect.suspend(() => {
+      if (current === undefined || current === wasCurrent) return Effect.void
+      wasCurrent = current
+      if (current) return Effect.logInfo(`the answers of ${node} are current again`)
+      return Effect.logWarning(
+        `${node} is not current${reason === undefined ? "" : ` (${reason})`}, and may show old data`
+      )
+    })
+}

@@ -1,0 +1,167 @@
+/**
+ * A client that asks one node at its HTTP port. Where a node of 0.3.0 lacks an endpoint, it makes do with others.
+ */
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Schema from "effect/Schema"
+import type * as Scope from "effect/Scope"
+import * as Stream from "effect/Stream"
+import * as Struct from "effect/Struct"
+import type { Value } from "../../../node/protocol/Value.ts"
+import { Entry } from "../../map/Messages.ts"
+import {
+  type Client,
+  makeStaleWarning,
+  type Page,
+  type Removal,
+  type Status,
+  StatusOk,
+  withWindow,
+  type Write,
+  writeAll
+} from "../Client.ts"
+import { print } from "../RequestJson.ts"
+import * as Requests from "./Requests.ts"
+import { HttpError } from "./Requests.ts"
+import * as Watch from "./Watch.ts"
+
+const json = <Fields extends Schema.Struct.Fields>(fields: Fields) => Schema.fromJsonString(Schema.Struct(fields))
+
+const Members = json({ node: Schema.String, members: Schema.Array(Schema.String) })
+const Entries = json({ entries: Schema.Array(Entry), next: Schema.optionalKey(Schema.String) })
+const Removed = json({ removed: Schema.Int })
+const StatusBody = json(Struct.omit(StatusOk.fields, ["type"]))
+const Health = json({
+  node: Schema.String,
+  ready: Schema.Boolean,
+  reason: Schema.optionalKey(Schema.String),
+  keys: Schema.Int,
+  values: Schema.Int,
+  unconfirmed: Schema.Int,
+  lag_ms: Schema.Int
+})
+
+/** The largest body that a node takes. */
+const maxBodyBytes = 1024 * 1024
+
+/** A connection carries one request at a time, and a node syncs the writes of all connections to its disk together. */
+const maxConnections = 32
+
+const hasStatus =
+  (...statuses: ReadonlyArray<number>) =>
+  ({ status = 0 }: HttpError): boolean =>
+    statuses.includes(status)
+
+const isRefusal = hasStatus(400, 413, 507)
+
+const keyPath = (key: string): string => `/v1/keys/${encodeURIComponent(key)}`
+
+/** Says of a write without an answer that it may have been carried out. */
+const orIndeterminate = <A>(write: Effect.Effect<A, HttpError>): Effect.Effect<A, HttpError> =>
+  Effect.mapError(write, (error) =>
+    error.status === undefined && error.isTransient !== true
+      ? new HttpError({ message: `${error.message}; the write may have been carried out` })
+      : error
+  )
+
+const getStatus = (requests: Requests.Requests, nodes: ReadonlyArray<string>): Effect.Effect<Status, HttpError> =>
+  requests.json(StatusBody, { method: "GET", path: "/v1/status" }).pipe(
+    Effect.map((status) => ({ type: "gossip_status_ok", ...status })),
+    Effect.catchIf(hasStatus(404), () =>
+      Effect.map(
+        requests.json(Health, { method: "GET", path: "/v1/health" }, [503]),
+        ({ keys, lag_ms, ready, ...health }) => ({
+          type: "gossip_status_ok",
+          ...health,
+          nodes,
+          lag: lag_ms,
+          current: ready,
+          map: { keys }
+        })
+      )
+    )
+  )
+
+const getEntries = (requests: Requests.Requests, key: string) =>
+  requests.json(Entries, { method: "GET", path: `/v1/entries/${encodeURIComponent(key)}` }).pipe(
+    Effect.map(({ entries }) => entries),
+    Effect.catchIf(hasStatus(404), () => Effect.succeed([]))
+  )
+
+const list = (requests: Requests.Requests, prefix: string) =>
+  Stream.paginate<string | undefined, Page, HttpError>(undefined, (after) =>
+    Effect.map(
+      requests.json(Entries, { method: "GET", path: "/v1/keys", query: { prefix, after } }),
+      ({ entries, next }) => [[{ entries, tooLarge: [] }], Option.fromUndefinedOr(next)]
+    )
+  )
+
+/** Returns whether the key had a value that could be removed. */
+const removeKey = ({ send }: Requests.Requests, key: string): Effect.Effect<boolean, HttpError> =>
+  orIndeterminate(send({ method: "DELETE", path: keyPath(key) })).pipe(
+    Effect.as(true),
+    Effect.catchIf(hasStatus(404, 409), () => Effect.succeed(false))
+  )
+
+const remove = Effect.fnUntraced(function* (
+  requests: Requests.Requests,
+  key: string
+): Effect.fn.Return<Removal, HttpError> {
+  // The read comes first: it fails at a node that has not caught up, which would remove nothing.
+  const owners = (yield* getEntries(requests, key)).flatMap(({ node }) => node ?? [])
+  return { wasThere: yield* removeKey(requests, key), owners }
+})
+
+const removePrefix = (requests: Requests.Requests, prefix: string): Effect.Effect<number, HttpError> => {
+  const query = { prefix, all: prefix === "" ? "true" : undefined }
+  const oneByOne = list(requests, prefix).pipe(
+    Stream.flatMap(({ entries }) => Stream.fromIterable(entries)),
+    Stream.mapEffect(({ key }) => removeKey(requests, key), { concurrency: maxConnections }),
+    Stream.filter((wasThere) => wasThere),
+    Stream.runCount
+  )
+  return orIndeterminate(
+    requests.json(Removed, { method: "DELETE", path: "/v1/keys", query, timeout: "10 minutes" })
+  ).pipe(
+    Effect.map(({ removed }) => removed),
+    Effect.catchIf(hasStatus(405), () => oneByOne)
+  )
+}
+
+/** Connects until the scope closes. It first makes sure that a node answers, because any server has a 404 for a key. */
+export const connect = Effect.fnUntraced(function* (
+  options: Requests.Options
+): Effect.fn.Return<Client, HttpError, Scope.Scope> {
+  const warnIfStale = makeStaleWarning()
+  const requests = yield* Requests.make(options, ({ headers: { "gossip-current": current } }) =>
+    current === undefined ? Effect.void : warnIfStale(options.url.origin, { current: current === "true" })
+  )
+  const { members } = yield* Effect.catchIf(
+    requests.json(Members, { method: "GET", path: "/v1/members" }),
+    hasStatus(404),
+    () => new HttpError({ message: `${requests.name} has no /v1/members, so it is not a node's --http-port` })
+  )
+  const add = (value: Value) => Effect.asVoid(requests.send({ method: "POST", path: "/v1/values", body: print(value) }))
+  const put = ({ key, ttlMs, value }: Write) => {
+    const ttl = ttlMs === undefined ? undefined : `${ttlMs}ms`
+    return Effect.asVoid(requests.send({ method: "PUT", path: keyPath(key), query: { ttl }, body: print(value) }))
+  }
+  return {
+    limit: { bytes: maxBodyBytes, source: "the limit of the HTTP port" },
+    survey: Effect.map(getStatus(requests, members), (status) => ({ statuses: [status], silent: [], errors: [] })),
+    add,
+    // On several connections, values would overtake each other.
+    addAll: (values) => writeAll(values, add, { concurrency: 1, isRefusal }),
+    values: Stream.paginate<string | undefined, ReadonlyArray<Value>, HttpError>(undefined, (after) =>
+      Effect.map(Watch.readPage(requests, after), ({ next, values }) => [[values], Option.fromUndefinedOr(next)])
+    ),
+    watchValues: Watch.values(requests),
+    get: (key) => Effect.map(getEntries(requests, key), (entries) => ({ entries, omitted: 0 })),
+    list: (prefix) => list(requests, prefix),
+    watch: (prefix) => Watch.changes(requests, warnIfStale, prefix),
+    put: (write) => orIndeterminate(put(write)),
+    putAll: (writes) => writeAll(writes, withWindow(put), { concurrency: maxConnections, isRefusal }),
+    remove: (key) => remove(requests, key),
+    removePrefix: (prefix) => removePrefix(requests, prefix)
+  }
+})

@@ -1,0 +1,177 @@
+/**
+ * Requests to a node's HTTP port, on connections that are kept alive.
+ *
+ * It uses `node:http`, because clients that are built on URLs would take the keys `.` and `..` for steps in the path.
+ */
+import type { IncomingMessage, RequestOptions } from "node:http"
+import * as Data from "effect/Data"
+import type * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Predicate from "effect/Predicate"
+import * as Redacted from "effect/Redacted"
+import * as Result from "effect/Result"
+import * as Schedule from "effect/Schedule"
+import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import * as Issue from "../../../node/protocol/Issue.ts"
+import { reasonOf } from "../../nats/NatsError.ts"
+
+/** A request has failed. */
+export class HttpError extends Data.TaggedError("HttpError")<{
+  readonly message: string
+  /** The status of the response; undefined if there was none. */
+  readonly status?: number
+  /** Whether the node is starting or stopping, so that the request had no effect and may succeed later. */
+  readonly isTransient?: boolean
+}> {}
+
+/** Where a node is. */
+export interface Options {
+  /** `http:` or `https:`. A path is put before those of the API. */
+  readonly url: URL
+  readonly token: Redacted.Redacted | undefined
+}
+
+/** A request. */
+export interface Request {
+  readonly method: "DELETE" | "GET" | "POST" | "PUT"
+  readonly path: string
+  readonly query?: Readonly<Record<string, number | string | undefined>>
+  /** JSON. */
+  readonly body?: string
+  /** How long the node may take to answer. Default: 15 s, of which a node that is catching up may hold the request for 6. */
+  readonly timeout?: Duration.Input
+}
+
+/** A node sends a comment every 10 s on an event stream that is quiet. */
+const idleTimeout = "35 seconds"
+
+/** As over NATS, a node that has just been started gets five seconds. */
+const whileStarting = {
+  while: ({ isTransient }: HttpError) => isTransient === true,
+  schedule: Schedule.spaced("100 millis").pipe(Schedule.upTo({ duration: "5 seconds" }))
+}
+
+const decodeProblem = Schema.decodeUnknownOption(Schema.fromJsonString(Schema.Struct({ detail: Schema.String })))
+
+/** A name with several addresses, such as localhost, has an error for each. */
+const hasCode = (error: unknown, code: string): boolean =>
+  error instanceof AggregateError
+    ? error.errors.some((inner) => hasCode(inner, code))
+    : Predicate.hasProperty(error, "code") && error.code === code
+
+const targetOf = (base: string, { path, query = {} }: Request): string => {
+  const pairs = Object.entries(query).flatMap(([name, value]) =>
+    value === undefined ? [] : [`${name}=${encodeURIComponent(value)}`]
+  )
+  return base + path + (pairs.length === 0 ? "" : `?${pairs.join("&")}`)
+}
+
+/** Makes the request functions, whose connections close with the scope. `onResponse` sees the head of every response. */
+export const make = Effect.fnUntraced(function* (
+  { token, url }: Options,
+  onResponse: (response: IncomingMessage) => Effect.Effect<void>
+) {
+  // Loaded only now, so that other commands start faster.
+  const http = yield* Effect.promise(async () =>
+    url.protocol === "https:" ? import("node:https") : import("node:http")
+  )
+  const agent = yield* Effect.acquireRelease(
+    Effect.sync(() => new http.Agent({ keepAlive: true })),
+    (opened) => Effect.sync(() => opened.destroy())
+  )
+  const base = url.pathname.replace(/\/+$/, "")
+  const name = url.origin + base
+  const headers = token === undefined ? {} : { authorization: `Bearer ${Redacted.value(token)}` }
+
+  const noAnswer = (error: unknown): HttpError => {
+    const reason = hasCode(error, "EPROTO") ? "it does not speak TLS; a node's own port is http://" : reasonOf(error)
+    return new HttpError({ message: `${name} does not answer: ${reason}`, isTransient: hasCode(error, "ECONNREFUSED") })
+  }
+
+  const textOf = (response: IncomingMessage): Stream.Stream<string, HttpError> =>
+    Stream.fromAsyncIterable<string, HttpError>(
+      response.setEncoding("utf8").iterator({ destroyOnReturn: false }),
+      noAnswer
+    )
+
+  const refusal = (response: IncomingMessage, text: string): HttpError => {
+    const { statusCode: status = 0, statusMessage = "" } = response
+    const detail = Option.match(decodeProblem(text), {
+      onSome: (problem) => problem.detail,
+      onNone: () => statusMessage
+    })
+    const reason =
+      status === 401 ? `it ${token === undefined ? "wants a" : "refuses the"} token (--http-token-file)` : detail
+    return new HttpError({ message: `${name} answers ${status}: ${reason}`, status, isTransient: status === 503 })
+  }
+
+  /** Sends a request, which is aborted with the scope unless its response has been read. */
+  const open = Effect.fnUntraced(function* (request: Request) {
+    const { body, method } = request
+    const type = body === undefined ? {} : { "content-type": "application/json" }
+    const options: RequestOptions = { agent, method, path: targetOf(base, request), headers: { ...headers, ...type } }
+    let response: IncomingMessage | undefined
+    const outgoing = yield* Effect.acquireRelease(
+      Effect.sync(() => http.request(url, options)),
+      (sent) => Effect.sync(() => response?.readableEnded === true || sent.destroy())
+    )
+    response = yield* Effect.callback<IncomingMessage, HttpError>((resume) => {
+      outgoing.on("response", (incoming) => resume(Effect.succeed(incoming)))
+      outgoing.on("error", (error) => resume(Effect.fail(noAnswer(error)))).end(body)
+    })
+    yield* onResponse(response)
+    return response
+  })
+
+  const timedOut = () => new HttpError({ message: `${name} does not answer: the request timed out` })
+
+  const withTimeout = <A, R>(effect: Effect.Effect<A, HttpError, R>, { timeout = "15 seconds" }: Request) =>
+    Effect.timeoutOrElse(effect, { duration: timeout, orElse: timedOut })
+
+  /** Sends a request once, and returns the body of a response with status 2xx or one of `accepted`. */
+  const sendOnce = (request: Request, accepted: ReadonlyArray<number>) =>
+    Effect.gen(function* () {
+      const response = yield* open(request)
+      const [status, text] = [response.statusCode ?? 0, yield* Stream.mkString(textOf(response))]
+      return status < 300 || accepted.includes(status) ? text : yield* refusal(response, text)
+    }).pipe(Effect.scoped, (attempt) => withTimeout(attempt, request))
+
+  const send = (request: Request, accepted: ReadonlyArray<number> = []) =>
+    Effect.retry(sendOnce(request, accepted), whileStarting)
+
+  /** Decodes JSON that the node has sent. */
+  const decode = <A>(schema: Schema.Codec<A, string>, text: string): Effect.Effect<A, HttpError> =>
+    Effect.fromResult(
+      Result.mapError(
+        Schema.decodeResult(schema)(text),
+        ({ issue }) => new HttpError({ message: `${name} does not answer as a node does: ${Issue.format(issue)}` })
+      )
+    )
+
+  return {
+    /** The URL, for messages. */
+    name,
+    send,
+    decode,
+    /** Sends a request, and decodes the body of its response. */
+    json: <A>(schema: Schema.Codec<A, string>, request: Request, accepted?: ReadonlyArray<number>) =>
+      Effect.flatMap(send(request, accepted), (text) => decode(schema, text)),
+    /** The body of a response as it arrives. It fails if the node falls silent. */
+    stream: (request: Request): Stream.Stream<string, HttpError> =>
+      Stream.unwrap(
+        Effect.gen(function* () {
+          const response = yield* withTimeout(open(request), request)
+          const text = Stream.timeoutOrElse(textOf(response), {
+            duration: idleTimeout,
+            orElse: () => Stream.fail(timedOut())
+          })
+          return response.statusCode === 200 ? text : yield* refusal(response, yield* Stream.mkString(text))
+        })
+      )
+  }
+})
+
+/** Sends requests to one node. */
+export type Requests = Effect.Success<ReturnType<typeof make>>

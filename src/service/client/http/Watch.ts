@@ -1,0 +1,88 @@
+/**
+ * Watches the map and the set at an HTTP port, across restarts of its node.
+ */
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import * as Sse from "effect/encoding/Sse"
+import { type Value, Values } from "../../../node/protocol/Value.ts"
+import { Change } from "../../map/Messages.ts"
+import type { Failure, makeStaleWarning } from "../Client.ts"
+import * as LongPoll from "../LongPoll.ts"
+import { monotonicMs, Shown } from "../Shown.ts"
+import { HttpError, type Requests } from "./Requests.ts"
+
+const ChangeEvent = Schema.fromJsonString(Change)
+
+/** Any other event may say whether the node is current. Later versions may add events. */
+const decodeNotice = Schema.decodeUnknownOption(
+  Schema.fromJsonString(Schema.Struct({ current: Schema.Boolean, reason: Schema.optionalKey(Schema.String) }))
+)
+
+const changeTypes = new Set(["put", "remove", "expire"])
+
+/** The changes of the keys with a prefix. Each connection begins with all keys, of which only the differences are emitted. */
+export const changes = (
+  requests: Requests,
+  warnIfStale: ReturnType<typeof makeStaleWarning>,
+  prefix: string
+): Stream.Stream<ReadonlyArray<Change>> => {
+  const shown = new Shown()
+  const connect = () => {
+    /** The keys that this connection has sent; undefined once it has sent all. */
+    let listed: Set<string> | undefined = new Set()
+    const onEvents = Effect.fnUntraced(function* (events: ReadonlyArray<Sse.Event>) {
+      const nowMs = yield* monotonicMs
+      let found: Array<Change> = []
+      for (const { data, event } of events) {
+        if (changeTypes.has(event)) {
+          const change = yield* requests.decode(ChangeEvent, data)
+          listed?.add(change.key)
+          if (shown.apply(change, nowMs)) found.push(change)
+          continue
+        }
+        yield* warnIfStale(
+          requests.name,
+          Option.getOrElse(decodeNotice(data), () => ({}))
+        )
+        if (event !== "synced" || listed === undefined) continue
+        found = found.concat(shown.retain({ after: undefined, last: undefined }, listed, nowMs))
+        listed = undefined
+      }
+      return found
+    })
+    const events: Array<Sse.Event> = []
+    const parser = Sse.makeParser((event) => void (event._tag === "Event" && events.push(event)))
+    return requests.stream({ method: "GET", path: "/v1/watch", query: { prefix } }).pipe(
+      Stream.mapEffect((text): Effect.Effect<ReadonlyArray<Change>, Failure> => {
+        const error = parser.feed(text)
+        return error === undefined ? onEvents(events.splice(0)) : Effect.fail(error)
+      }),
+      Stream.concat(Stream.fail(new HttpError({ message: `${requests.name} has ended the watch; reconnecting` })))
+    )
+  }
+  return LongPoll.forever(Stream.suspend(connect))
+}
+
+const ValuesPage = Schema.fromJsonString(Schema.Struct({ values: Values, next: Schema.optionalKey(Schema.String) }))
+
+/** The page of the set's values that follows a cursor, or the first. */
+export const readPage = ({ json }: Requests, after: string | undefined, limit?: number) =>
+  json(ValuesPage, { method: "GET", path: "/v1/values", query: { after, limit } })
+
+/** The values of the set, by polling. A restart of the node invalidates the cursor, and all values come again. */
+export const values = (requests: Requests): Stream.Stream<ReadonlyArray<Value>> =>
+  LongPoll.forever(
+    Stream.paginate<string | undefined, ReadonlyArray<Value>, HttpError>(
+      undefined,
+      Effect.fnUntraced(function* (after) {
+        const page = yield* readPage(requests, after)
+        if (page.next !== undefined) return [[page.values], Option.some(page.next)] as const
+        // The last page has no cursor. One that is a value shorter has, so that later polls repeat only that value.
+        const shorter = page.values.length > 1 ? yield* readPage(requests, after, page.values.length - 1) : undefined
+        if (shorter === undefined) yield* Effect.sleep(LongPoll.pollInterval)
+        return [[page.values, shorter?.values ?? []], Option.some(shorter?.next ?? after)] as const
+      })
+    )
+  )

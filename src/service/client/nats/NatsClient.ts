@@ -1,0 +1,73 @@
+/**
+ * A client that asks the nodes of a cluster over NATS: the one that its user has named, or any.
+ */
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import type * as Scope from "effect/Scope"
+import * as Stream from "effect/Stream"
+import * as Connection from "../../nats/Connection.ts"
+import * as Requests from "../../nats/Requests.ts"
+import type { Client, Lookup, Page, Survey } from "../Client.ts"
+import * as Nodes from "./Nodes.ts"
+import * as Values from "./Values.ts"
+import * as Watch from "./Watch.ts"
+import * as Write from "./Write.ts"
+
+const survey = ({ ask, askAll }: Requests.Requests, given: string | undefined): Effect.Effect<Survey, Nodes.Failure> =>
+  given === undefined
+    ? Effect.map(askAll(Nodes.getStatus, Nodes.isComplete), ({ errors, replies }) => ({
+        statuses: replies,
+        silent: Nodes.unanswered(replies),
+        // A node without the set has no status.
+        errors: errors.filter(({ _tag }) => _tag !== "NotSupported")
+      }))
+    : Effect.map(ask(given, Nodes.getStatus), (status) => ({ statuses: [status], silent: [], errors: [] }))
+
+const toLookup = ({ conflicts, entry, omitted, too_large = [], versions }: Nodes.GetOk): Lookup => {
+  if (entry === null) return { entries: [], omitted: too_large.length }
+  const entries = [entry, ...conflicts]
+  // A node of 0.3.0 does not count what it leaves out, but it names all its versions.
+  const unsent = versions.filter((held) => !entries.some(({ version }) => version === held))
+  return { entries, omitted: omitted ?? unsent.length }
+}
+
+/** Keys are sorted the same way on all nodes, so paging can fail over to any of them. */
+const list = (requests: Requests.Requests, given: string | undefined, prefix: string) => {
+  const read = Nodes.reader(requests, given)
+  return Stream.paginate<string | undefined, Page, Nodes.Failure>(undefined, (after) =>
+    Effect.map(
+      read((node, isFollowUp) => Nodes.list(requests, node, { prefix, after }, isFollowUp || after !== undefined)),
+      ({ entries, next, too_large = [] }) => [[{ entries, tooLarge: too_large }], Option.fromUndefinedOr(next)]
+    )
+  )
+}
+
+/** A client that sends these requests. */
+export const make = (requests: Requests.Requests, given: string | undefined, maxBytes: number): Client => ({
+  limit: { bytes: maxBytes, source: "the server's max_payload" },
+  survey: survey(requests, given),
+  ...Values.make(requests, given),
+  get: (key) =>
+    Effect.map(
+      Nodes.reader(requests, given)((node, isFollowUp) => Nodes.get(requests, node, key, isFollowUp)),
+      toLookup
+    ),
+  list: (prefix) => list(requests, given, prefix),
+  watch: (prefix) => Watch.changes(requests, given, prefix),
+  put: (write) => Write.put(requests, given, write),
+  putAll: (writes) => Write.putAll(requests, given, writes),
+  remove: (key) => Write.remove(requests, given, key),
+  removePrefix: (prefix) => Write.removePrefix(requests, given, prefix)
+})
+
+/** The sender's name in the subjects, to which NATS permissions refer. */
+const self = "cli"
+
+/** Connects until the scope closes. */
+export const connect = (
+  { cluster, ...options }: Connection.Options & { readonly cluster: string },
+  node: string | undefined
+): Effect.Effect<Client, Connection.NatsError, Scope.Scope> =>
+  Effect.map(Connection.open({ ...options, name: `maelstrom-gossip ${cluster}` }), (connection) =>
+    make(Requests.make(connection, cluster, self), node, connection.maxBytes())
+  )

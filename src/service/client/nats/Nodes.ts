@@ -1,0 +1,167 @@
+/**
+ * Finds the nodes that serve the map, and reads from them. A request to the queue group will not do: nodes before 0.3.0
+ * get their share of those, and have no map.
+ */
+import * as Effect from "effect/Effect"
+import * as Random from "effect/Random"
+import * as Schedule from "effect/Schedule"
+import * as Schema from "effect/Schema"
+import * as Message from "../../../node/protocol/Message.ts"
+import type { CallError } from "../../../node/runtime/CallError.ts"
+import * as Words from "../../../node/text/Words.ts"
+import * as Messages from "../../map/Messages.ts"
+import type { NatsError } from "../../nats/NatsError.ts"
+import type { Answers, Requests } from "../../nats/Requests.ts"
+import { ClientError, isReady, makeStaleWarning, StatusOk } from "../Client.ts"
+
+/** Why a request over NATS fails. */
+export type Failure = CallError | NatsError | ClientError
+
+/** Whether a node has refused a request for what it is, so that it would not help to wait or to ask another. */
+export const isRefusal = (error: Failure): boolean =>
+  "definite" in error && error.definite && error._tag !== "TemporarilyUnavailable"
+
+/** The fields that nodes before 0.4.0 leave out of their replies. */
+const Notes = Schema.Struct({
+  current: Schema.optionalKey(Schema.Boolean),
+  too_large: Schema.optionalKey(Schema.Array(Schema.String))
+})
+
+/** What a reply says besides its entries. */
+export type Notes = typeof Notes.Type
+
+const GetOk = Message.body("map_get_ok", {
+  ...Messages.GetOk.fields,
+  ...Notes.fields,
+  omitted: Schema.optionalKey(Schema.Int)
+})
+const ListOk = Message.body("map_list_ok", { ...Messages.ListOk.fields, ...Notes.fields })
+const WatchOk = Message.body("map_watch_ok", { ...Messages.WatchOk.fields, ...Notes.fields })
+
+/** What a node has for a key. */
+export type GetOk = typeof GetOk.Type
+
+/** Asks a node for a key. A follow-up is for a node that has just answered, so nobody waits for it to start. */
+export const get = ({ ask }: Requests, node: string, key: string, isFollowUp: boolean) =>
+  ask(node, { request: { type: "map_get", key }, reply: GetOk, isFollowUp })
+
+/** The page of a node's keys that follows the key `after`, or the first. */
+export const list = (
+  { ask }: Requests,
+  node: string,
+  fields: { readonly prefix: string; readonly after?: string | undefined; readonly limit?: number },
+  isFollowUp: boolean
+) => ask(node, { request: { type: "map_list", ...fields }, reply: ListOk, isFollowUp })
+
+/** The changes at a node since a cursor. */
+export const watch = (
+  { ask }: Requests,
+  node: string,
+  fields: { readonly prefix: string; readonly cursor: string; readonly wait_ms: number }
+) => ask(node, { request: { type: "map_watch", ...fields }, reply: WatchOk, isFollowUp: true })
+
+/** The request for a node's status. */
+export const getStatus = { request: { type: "gossip_status" }, reply: StatusOk }
+
+/** The nodes that others know, and that have sent no status. */
+export const unanswered = (found: ReadonlyArray<StatusOk>): ReadonlyArray<string> => {
+  const names = new Set(found.flatMap(({ nodes }) => nodes))
+  for (const { node } of found) names.delete(node)
+  return [...names]
+}
+
+/** Whether all nodes have answered, which spares a timeout. One without the set answers with an error. */
+export const isComplete = ({ errors, replies }: Answers<StatusOk>): boolean =>
+  unanswered(replies).length <= errors.length
+
+/** The nodes that can be asked. */
+export interface MapNodes {
+  /** Those that have caught up: first the current ones, in random order. */
+  readonly ready: ReadonlyArray<string>
+  /** Those that are catching up or shutting down. */
+  readonly unready: ReadonlyArray<string>
+  /** Those that the others know, and that have not answered. */
+  readonly silent: ReadonlyArray<string>
+}
+
+const advice = "that needs serve or join of version 0.3.0 or later, or ReplicatedMap.layer"
+
+/** Turns a node's "not supported" error into advice. */
+export const explain =
+  (node: string) =>
+  (error: Failure): Failure =>
+    error._tag === "NotSupported" ? new ClientError({ message: `the node ${node} has no map: ${advice}` }) : error
+
+const hasReadyMap = (status: StatusOk): boolean => status.map !== undefined && isReady(status)
+
+const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<StatusOk>) {
+  const namesOf = (matches: (status: StatusOk) => boolean) => replies.filter(matches).map(({ node }) => node)
+  const others = unanswered(replies)
+  // A node without the set has no status, but it may have a map. Its error does not say who it is.
+  const [unknown, silent] = errors.length > 0 ? [others, []] : [[], others]
+  const ready = [
+    ...(yield* Random.shuffle(namesOf((status) => hasReadyMap(status) && status.current !== false))),
+    ...namesOf((status) => hasReadyMap(status) && status.current === false),
+    ...unknown
+  ]
+  const unready = namesOf((status) => status.map !== undefined && !isReady(status))
+  if (ready.length + unready.length > 0) return { ready, unready, silent } satisfies MapNodes
+  const asked = Words.shortList(namesOf(() => true).toSorted())
+  const rest = silent.length === 0 ? "" : `; no answer from ${Words.shortList(silent)}`
+  return yield* new ClientError({ message: `no node has a map (asked ${asked}${rest}): ${advice}` })
+})
+
+/** Collects statuses until `areEnough` holds. If no node has a map, it waits for the timeout. */
+const survey = ({ askAll }: Requests, areEnough: (answers: Answers<StatusOk>) => boolean) =>
+  askAll(
+    getStatus,
+    (answers) =>
+      areEnough(answers) && (answers.errors.length > 0 || answers.replies.some(({ map }) => map !== undefined))
+  ).pipe(
+    Effect.catchTag("NotSupported", () =>
+      Effect.fail(new ClientError({ message: "no node answers gossip_status: name one that has a map, with --node" }))
+    ),
+    Effect.flatMap(classify)
+  )
+
+/** Nodes that have just started are ready within this time, unless they have much to pull. */
+const startupSchedule = Schedule.spaced("100 millis").pipe(Schedule.upTo({ duration: "3 seconds" }))
+
+const untilReady = (nodes: Effect.Effect<MapNodes, Failure>) =>
+  Effect.repeat(nodes, { until: ({ ready }) => ready.length > 0, schedule: startupSchedule })
+
+/** All nodes that have a map. */
+export const findAll = (requests: Requests): Effect.Effect<MapNodes, Failure> => survey(requests, isComplete)
+
+/** Some nodes that have a map: it does not wait for more once one is ready. */
+export const findSome = (requests: Requests): Effect.Effect<MapNodes, Failure> =>
+  survey(requests, (answers) => answers.replies.some(hasReadyMap) || isComplete(answers))
+
+/** The node to ask: the given one, or else one that is ready if there is any. */
+export const pick = Effect.fnUntraced(function* (requests: Requests, node: string | undefined) {
+  if (node !== undefined) return node
+  const { ready, unready } = yield* untilReady(findSome(requests))
+  const [name = ""] = [...ready, ...unready]
+  if (ready.length === 0) yield* Effect.logWarning(`no node has caught up; asking ${name}`)
+  return name
+})
+
+const maxRetries = 2
+
+/** Makes a function that reads from one node, and fails over to another unless the user named the node. */
+export const reader = (requests: Requests, given: string | undefined) => {
+  let node: string | undefined
+  const warnIfStale = makeStaleWarning()
+  return Effect.fnUntraced(function* <A extends Notes>(
+    read: (node: string, isFollowUp: boolean) => Effect.Effect<A, Failure>
+  ) {
+    for (let retries = 0; ; retries++) {
+      const name = (node ??= yield* pick(requests, given))
+      const result = yield* Effect.result(read(name, given === undefined))
+      if (result._tag === "Success") return yield* Effect.as(warnIfStale(name, result.success), result.success)
+      const isFinal = given !== undefined || retries === maxRetries || result.failure._tag !== "NatsError"
+      if (isFinal) return yield* explain(name)(result.failure)
+      node = undefined
+    }
+  })
+}

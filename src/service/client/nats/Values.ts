@@ -1,0 +1,100 @@
+/**
+ * The set, over NATS. Each node has its own order of values, so a command stays with one node for as long as it answers.
+ */
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import { BroadcastOk } from "../../../node/protocol/Broadcast.ts"
+import * as Message from "../../../node/protocol/Message.ts"
+import { type Value, Values } from "../../../node/protocol/Value.ts"
+import type { Requests } from "../../nats/Requests.ts"
+import { type Client, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
+import * as LongPoll from "../LongPoll.ts"
+import { forRequest } from "../RequestJson.ts"
+import { isRefusal } from "./Nodes.ts"
+
+const getStatus = {
+  request: { type: "gossip_status" },
+  reply: Message.body("gossip_status_ok", {
+    node: Schema.String,
+    current: Schema.optionalKey(Schema.Boolean),
+    reason: Schema.optionalKey(Schema.String)
+  })
+}
+
+const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
+
+/** Reads the page of a node's values that follows the first `after`. With `wait_ms`, the node may wait that long for one. */
+const readPage = ({ ask }: Requests, node: string, fields: { readonly after: number; readonly wait_ms?: number }) =>
+  // An offset means nothing to the next process of this node, which may have learned the values in another order.
+  ask(node, { request: { type: "read", ...fields }, reply: ReadOk, isFollowUp: fields.after > 0 })
+
+const pages = (requests: Requests, node: string) =>
+  Stream.unfold(0, (after) =>
+    Effect.map(readPage(requests, node, { after }), ({ messages, next }) =>
+      messages.length === 0 ? undefined : ([messages, next] as const)
+    )
+  )
+
+/** The pages of one node's values, for as long as it answers. */
+const follow = (requests: Requests, node: string) =>
+  Stream.unfold(
+    0,
+    Effect.fnUntraced(function* (after) {
+      const { messages, next } = yield* LongPoll.paced(
+        readPage(requests, node, { after, wait_ms: LongPoll.waitMs }),
+        (page) => page.messages.length === 0
+      )
+      // A node that has fewer values than before has restarted, and may have another order.
+      return next < after ? ([[], 0] as const) : ([messages, next] as const)
+    })
+  )
+
+const broadcast = (value: Value) => ({ request: { type: "broadcast", message: forRequest(value) }, reply: BroadcastOk })
+
+/** All requests go to one node, which receives them in order. */
+const maxInFlight = 500
+
+/** How often unanswered values are sent again. Adding a value is idempotent. */
+const maxRetries = 2
+
+const makeAddAll = ({ ask }: Requests, given: string | undefined): Client["addAll"] => {
+  let node: string | undefined
+  const pick = Effect.map(ask(given, getStatus), (status) => (node = status.node))
+  const addAt = Effect.fnUntraced(function* (
+    name: string,
+    values: ReadonlyArray<Value>,
+    retries: number
+  ): Effect.fn.Return<ReadonlyArray<Outcome>> {
+    const add = (value: Value) => ask(name, { ...broadcast(value), isFollowUp: true })
+    const outcomes = yield* writeAll(values, add, { concurrency: maxInFlight, isRefusal })
+    const first = outcomes.findIndex(({ _tag }) => _tag === "Unanswered")
+    if (first === -1 || retries === maxRetries) return outcomes
+    const next = yield* Effect.result(pick)
+    if (Result.isFailure(next)) return outcomes
+    return [...outcomes.slice(0, first), ...(yield* addAt(next.success, values.slice(first), retries + 1))]
+  })
+  return Effect.fnUntraced(function* (values) {
+    return yield* addAt(node ?? (yield* pick), values, 0)
+  })
+}
+
+/** The set at the given node, or at any. */
+export const make = (
+  requests: Requests,
+  given: string | undefined
+): Pick<Client, "add" | "addAll" | "values" | "watchValues"> => {
+  const warnIfStale = makeStaleWarning()
+  const pick = Effect.flatMap(requests.ask(given, getStatus), (status) =>
+    Effect.as(warnIfStale(status.node, status), status.node)
+  )
+  const followAny = Stream.unwrap(Effect.map(pick, (node) => follow(requests, node)))
+  return {
+    add: (value) => Effect.asVoid(requests.ask(given, broadcast(value))),
+    addAll: makeAddAll(requests, given),
+    values: Stream.unwrap(Effect.map(pick, (node) => pages(requests, node))),
+    // An unreachable cluster is an error only at the start; later failures are retried.
+    watchValues: Stream.unwrap(Effect.as(pick, LongPoll.forever(followAny)))
+  }
+}

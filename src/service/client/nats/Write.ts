@@ -1,0 +1,276 @@
+/**
+ * Read-your-writes for shell scripts: the next command sees a write, whichever nodes answer the two.
+ *
+ * A write first asks all nodes for the versions of its key, and names them as replaced. Afterwards it waits until those
+ * nodes have it. A node that does not answer delays the write by some seconds, and is named in a warning. One that
+ * answers with an error does not prevent the write either, but fails the command.
+ */
+import * as Arr from "effect/Array"
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Result from "effect/Result"
+import * as Schedule from "effect/Schedule"
+import * as Words from "../../../node/text/Words.ts"
+import { limits, PutOk, RemoveOk } from "../../map/Messages.ts"
+import { NoResponders } from "../../nats/NatsError.ts"
+import type { Requests } from "../../nats/Requests.ts"
+import { ClientError, type Removal, withWindow, type Write, writeAll } from "../Client.ts"
+import { forRequest } from "../RequestJson.ts"
+import * as Nodes from "./Nodes.ts"
+
+/** What one node has for a key. */
+type Held = Nodes.GetOk & { readonly node: string }
+
+/** A write that a node has acknowledged. */
+interface Written {
+  readonly key: string
+  readonly node: string
+  readonly version: string | undefined
+  readonly replaced: ReadonlySet<string>
+}
+
+/** Sends a write to a node. Returns the new version, if there is one. */
+type Send = (node: string, replaces: ReadonlyArray<string>) => Effect.Effect<string | undefined, Nodes.Failure>
+
+/** The nodes that one command writes to. */
+interface Session {
+  readonly requests: Requests
+  /** The only node that may take the writes, if the user has named one. */
+  readonly given: string | undefined
+  /** The nodes that are asked: the given one, then those that are ready. A node that stops answering is dropped. */
+  readonly nodes: Set<string>
+  /** The first error of each node that was passed over. */
+  readonly errors: Map<string, Nodes.Failure>
+}
+
+const warnOfSilence = (silent: ReadonlyArray<string>): Effect.Effect<void> =>
+  silent.length === 0
+    ? Effect.void
+    : Effect.logWarning(
+        `no answer from ${Words.shortList(silent)}: a version that only ${silent.length === 1 ? "it has" : "they have"} will stay`
+      )
+
+const noOthers: Nodes.MapNodes = { ready: [], unready: [], silent: [] }
+
+const open = Effect.fnUntraced(function* (requests: Requests, given: string | undefined) {
+  if (given !== undefined) {
+    // This waits for a node that is starting. Any other error will show again.
+    const probe = Effect.result(Nodes.list(requests, given, { prefix: "", limit: 1 }, false))
+    const error = Option.getOrUndefined(Result.getFailure(yield* probe))
+    if (error?._tag === "NatsError" || error?._tag === "NotSupported") return yield* Nodes.explain(given)(error)
+  }
+  const { ready, silent, unready } = yield* Effect.catchIf(
+    Nodes.findAll(requests),
+    () => given !== undefined,
+    ({ message }) => Effect.as(Effect.logWarning(`only ${given} is asked for versions: ${message}`), noOthers)
+  )
+  yield* warnOfSilence(silent.filter((node) => node !== given))
+  const nodes = new Set([...(given === undefined ? [] : [given]), ...ready, ...unready])
+  return { requests, given, nodes, errors: new Map() } satisfies Session
+})
+
+/** Records that a command goes on without a node's answer. */
+const passOver = ({ errors, nodes }: Session, node: string, error: Nodes.Failure): Effect.Effect<void> =>
+  Effect.suspend(() => {
+    if (error._tag === "NatsError") return warnOfSilence(nodes.delete(node) ? [node] : [])
+    // A node without a map has no versions.
+    if (error._tag === "NotSupported") nodes.delete(node)
+    else if (!errors.has(node)) errors.set(node, error)
+    return Effect.void
+  })
+
+/** Fails if a node's error was passed over. `done` says what has happened all the same. */
+const close = ({ errors }: Session, done: string): Effect.Effect<void, ClientError> => {
+  const reasons = [...errors.values()].map(({ message }) => message).join("; ")
+  const message = `${done}, but a version at ${Words.shortList([...errors.keys()])} may stay: ${reasons}`
+  return errors.size === 0 ? Effect.void : Effect.fail(new ClientError({ message }))
+}
+
+/** Asks nodes for a key, all at once. */
+const getAll = Effect.fnUntraced(function* ({ requests }: Session, nodes: Iterable<string>, key: string) {
+  const get = (node: string) =>
+    Nodes.get(requests, node, key, true).pipe(
+      Effect.mapBoth({ onSuccess: (reply): Held => ({ ...reply, node }), onFailure: (error) => ({ node, error }) }),
+      Effect.result
+    )
+  const results = yield* Effect.forEach([...nodes], get, { concurrency: "unbounded" })
+  return { held: Arr.getSuccesses(results), failed: Arr.getFailures(results) }
+})
+
+/**
+ * Writes at the first node that is reachable and not shutting down. An indeterminate write is never retried: if both
+ * were applied, the late one could resurrect a key that has been removed meanwhile.
+ */
+const writeOnce = Effect.fnUntraced(function* (session: Session, key: string, all: ReadonlyArray<Held>, send: Send) {
+  const replaced = new Set(all.flatMap(({ versions }) => versions))
+  let reason = "no node with a map answers"
+  for (const node of session.given === undefined ? session.nodes : [session.given]) {
+    // The node replaces what it holds anyway.
+    const own = all.find((held) => held.node === node)?.versions ?? []
+    const replaces = [...replaced].filter((version) => !own.includes(version)).slice(0, limits.replaces)
+    const result = yield* Effect.result(send(node, replaces))
+    if (Result.isSuccess(result)) return { key, node, version: result.success, replaced } satisfies Written
+    const error = result.failure
+    reason = error.message
+    if (error instanceof NoResponders || error._tag === "TemporarilyUnavailable") continue
+    return yield* new ClientError({
+      message: Nodes.isRefusal(error) ? reason : `${reason}; the write may have been carried out`
+    })
+  }
+  return yield* new ClientError({ message: reason })
+})
+
+/**
+ * The nodes that do not have a write yet. Once the version is overwritten or expired on its own node, no other needs
+ * it.
+ */
+const behind = (all: ReadonlyArray<Held>, { node, replaced, version }: Written): ReadonlyArray<string> => {
+  const lacks = ({ versions }: Held) => version !== undefined && !versions.includes(version)
+  const isOutdated = all.some((held) => held.node === node && lacks(held))
+  return all
+    .filter((held) => held.versions.some((old) => replaced.has(old)) || (lacks(held) && !isOutdated))
+    .map((held) => held.node)
+}
+
+/** A publish takes a millisecond or two, meetings take a second or two. */
+const spreadTimeout = "3 seconds"
+const spreadBackoff = Schedule.min([Schedule.exponential("2 millis"), Schedule.spaced("100 millis")])
+
+/** Waits until all nodes have a write. If they take too long, that is only a warning: the write has succeeded. */
+const awaitSpread = Effect.fnUntraced(function* (session: Session, written: Written) {
+  let pending: ReadonlyArray<string> = [...session.nodes].filter((node) => node !== written.node)
+  if (pending.length === 0) return
+  const poll = Effect.gen(function* () {
+    const { failed, held } = yield* getAll(session, new Set([written.node, ...pending]), written.key)
+    for (const { error, node } of failed) if (node !== written.node) yield* passOver(session, node, error)
+    pending = behind(held, written)
+  })
+  const spread = Effect.repeat(poll, { until: () => pending.length === 0, schedule: spreadBackoff })
+  if (Option.isNone(yield* Effect.timeoutOption(spread, spreadTimeout))) {
+    yield* Effect.logWarning(`${written.node} has the write; it may not have reached ${Words.shortList(pending)} yet`)
+  }
+})
+
+const sendPut =
+  ({ ask }: Requests, { key, ttlMs, value }: Write): Send =>
+  (node, replaces) => {
+    const request = { type: "map_put", key, value: forRequest(value), ttl_ms: ttlMs, replaces }
+    return Effect.map(ask(node, { request, reply: PutOk, isFollowUp: true }), ({ version }) => version)
+  }
+
+/** Sets a key, at the given node or any. */
+export const put = Effect.fnUntraced(function* (requests: Requests, given: string | undefined, write: Write) {
+  const session = yield* open(requests, given)
+  const { failed, held } = yield* getAll(session, session.nodes, write.key)
+  for (const { error, node } of failed) yield* passOver(session, node, error)
+  const written = yield* writeOnce(session, write.key, held, sendPut(requests, write))
+  // The writer has replaced its own versions, even if it could not tell them.
+  session.errors.delete(written.node)
+  yield* awaitSpread(session, written)
+  yield* close(session, `${written.node} has the write`)
+})
+
+/** As many requests as keep a node busy. */
+const maxPutsInFlight = 500
+
+/**
+ * Sets many keys at one node. It does not ask the others for their versions, which would take several requests a key.
+ * Writes spread in their order, so it waits only for the last.
+ */
+export const putAll = Effect.fnUntraced(function* (
+  requests: Requests,
+  given: string | undefined,
+  writes: ReadonlyArray<Write>
+) {
+  const node = yield* Nodes.pick(requests, given)
+  const session = yield* open(requests, node)
+  let last: Written | undefined
+  const send = withWindow((write) =>
+    Effect.map(sendPut(requests, write)(node, []), (version) => {
+      last = { key: write.key, node, version, replaced: new Set() }
+    })
+  )
+  const outcomes = yield* writeAll(writes, send, { concurrency: maxPutsInFlight, isRefusal: Nodes.isRefusal })
+  if (last === undefined || outcomes.some(({ _tag }) => _tag !== "Written")) return outcomes
+  yield* awaitSpread(session, last)
+  yield* close(session, `${node} has the writes`)
+  return outcomes
+})
+
+const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
+  const send: Send = (node, replaces) =>
+    Effect.as(
+      session.requests.ask(node, { request: { type: "map_remove", key, replaces }, reply: RemoveOk, isFollowUp: true }),
+      undefined
+    )
+  const { failed, held } = yield* getAll(session, session.nodes, key)
+  const entries = held.flatMap(({ conflicts, entry }) => (entry === null ? [] : [entry, ...conflicts]))
+  let wasThere =
+    entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)
+  for (const { error, node } of failed) {
+    // A node of 0.3.0 cannot tell the versions of a value that is too large for a message, but it can remove them.
+    const isRemoved = error._tag === "Crash" && Result.isSuccess(yield* Effect.result(send(node, [])))
+    if (isRemoved) wasThere = true
+    else yield* passOver(session, node, error)
+  }
+  const written = yield* writeOnce(session, key, held, send)
+  return { wasThere, owners: Arr.dedupe(entries.flatMap(({ node }) => node ?? [])), written }
+})
+
+/** Removes a key, at the given node or any. */
+export const remove = Effect.fnUntraced(function* (
+  requests: Requests,
+  given: string | undefined,
+  key: string
+): Effect.fn.Return<Removal, Nodes.Failure> {
+  const session = yield* open(requests, given)
+  const { written, ...removal } = yield* removeKey(session, key)
+  yield* awaitSpread(session, written)
+  yield* close(session, `${written.node} has the removal`)
+  return removal
+})
+
+/** The keys with a prefix that any node shows. */
+const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
+  const keys = new Set<string>()
+  const listAt = Effect.fnUntraced(function* (node: string) {
+    let after: string | undefined
+    do {
+      const { entries, next, too_large = [] } = yield* Nodes.list(session.requests, node, { prefix, after }, true)
+      for (const key of [...entries.map((entry) => entry.key), ...too_large]) keys.add(key)
+      after = next
+    } while (after !== undefined)
+  })
+  yield* Effect.forEach(
+    [...session.nodes],
+    (node) => Effect.catch(listAt(node), (error) => passOver(session, node, error)),
+    { concurrency: "unbounded" }
+  )
+  return session.nodes.size > 0 ? keys : yield* new ClientError({ message: "no node with a map answers" })
+})
+
+/** Every node answers each of these with the key's value, which may have a megabyte. */
+const maxRemovalsInFlight = 32
+
+/** Removes each key with a prefix as {@link remove} does, and waits for the last removal to spread. Returns how many there were. */
+export const removePrefix = Effect.fnUntraced(function* (
+  requests: Requests,
+  given: string | undefined,
+  prefix: string
+) {
+  const session = yield* open(requests, given)
+  let count = 0
+  let last: Written | undefined
+  const removeOne = (key: string) =>
+    Effect.map(removeKey(session, key), ({ wasThere, written }) => {
+      if (wasThere) [count, last] = [count + 1, written]
+    })
+  const done = () => `removed ${Words.plural(count, "key", "keys")}`
+  yield* Effect.mapError(
+    Effect.forEach(yield* listAll(session, prefix), removeOne, { concurrency: maxRemovalsInFlight, discard: true }),
+    ({ message }) => new ClientError({ message: `${done()} or more, but not all: ${message}` })
+  )
+  if (last !== undefined) yield* awaitSpread(session, last)
+  yield* close(session, done())
+  return count
+})

@@ -1,0 +1,69 @@
+/**
+ * What the commands on the map refuse before they connect, and how they print.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Output from "../../../src/cli/client/Output.ts"
+import { assertRefused, live } from "../../process/Executable.ts"
+import { run } from "../CommandLine.ts"
+
+describe("the commands on the map", () => {
+  it.live.each<readonly [named: string, args: ReadonlyArray<string>]>([
+    ["KEY", ["put", "", "1"]],
+    ["KEY", ["get", "é".repeat(513)]],
+    ["KEY", ["remove"]],
+    ["VALUE", ["put", "k", "text"]],
+    ["VALUE", ["put", "k", "9007199254740993"]],
+    ["VALUE", ["put", "k", "1234567890123456800"]],
+    ["VALUE", ["broadcast", "[1234567890123456800]"]],
+    ["VALUE", ["put", "k"]],
+    ["--file", ["put", "k", "1", "--file", "value.json"]],
+    ["missing.json", ["put", "k", "--file", "missing.json"]],
+    ["--all", ["remove", "--prefix", ""]],
+    ["--all", ["rm", "--all", "k"]],
+    ["--prefix", ["del", "k", "--prefix", "p"]],
+    ["--prefix", ["list", "a", "--prefix", "b"]],
+    ["--url", ["get", "k", "--url", "http://127.0.0.1"]],
+    ["--ttl", ["put", "k", "1", "--ttl", "30"]],
+    ["--ttl", ["put", "k", "1", "--ttl", "0s"]]
+  ])("a wrong argument is named before anything connects: %s", ([named, args]) =>
+    // The URL is invalid, so an attempt to connect would end with another error.
+    live(Effect.map(run([...args, "--nats", "nats://", "--cluster", "shop"]), (result) => assertRefused(result, named)))
+  )
+
+  it.live.each(["nats://127.0.0.1", "http://ann:secret@127.0.0.1", "http://"])(
+    "--url %s is refused, and not quoted",
+    (url) =>
+      live(
+        Effect.map(run(["status", "--url", url]), (result) => {
+          assertRefused(result, "--url")
+          assert.notInclude(result.stderr, "secret")
+        })
+      )
+  )
+
+  it.live("a flag that points at NATS wins over MAELSTROM_GOSSIP_URL", () =>
+    live(
+      Effect.gen(function* () {
+        const variables = { MAELSTROM_GOSSIP_URL: "ftp://" }
+        assertRefused(yield* run(["status"], variables), "MAELSTROM_GOSSIP_URL")
+        assertRefused(yield* run(["status", "--cluster", "other"], variables), "--nats")
+      })
+    )
+  )
+
+  it("a key is printed as it is, unless a reader of lines could mistake it", () => {
+    assert.deepStrictEqual(["a/é b", "a\nb", '"a"', "\u009B"].map(Output.key), [
+      "a/é b",
+      '"a\\nb"',
+      '"\\"a\\""',
+      '"\\u009b"'
+    ])
+  })
+
+  it("printed JSON has no character that a terminal would obey, and keeps its value", () => {
+    const value = { "\u001B[2J\u009B2J": "\u007F\u0085\r\n\u202Eé🦊" }
+    assert.match(Output.json(value), /^[ -~]+é🦊"\}$/u)
+    assert.deepStrictEqual(JSON.parse(Output.json(value)), value)
+  })
+})

@@ -1,0 +1,183 @@
+/**
+ * The client commands with `--url`, against a standalone node.
+ */
+import { createServer, request } from "node:http"
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import * as Sink from "effect/Sink"
+import * as Stdio from "effect/Stdio"
+import * as Stream from "effect/Stream"
+import * as ChildProcess from "effect/process/ChildProcess"
+import { assertMentions } from "../../Mentions.ts"
+import { freePort } from "../../nats/Servers.ts"
+import { dist, emptyFolder, live, start, text } from "../../process/Executable.ts"
+import { serve, standalone } from "../../service/http/Sidecar.ts"
+import { run } from "../CommandLine.ts"
+
+/** Runs a command in this process. */
+const ask = Effect.fnUntraced(function* (
+  url: string,
+  args: ReadonlyArray<string>,
+  { input = "", isTerminal = false } = {}
+) {
+  let printed = ""
+  const stdio = Stdio.layerTest({
+    stdin: Stream.encodeText(Stream.make(input)),
+    stdout: () => Sink.forEach((chunk) => Effect.sync(() => (printed += String(chunk)))),
+    stdoutIsTerminal: Effect.succeed(isTerminal)
+  })
+  const { exitCode, stderr, stdout } = yield* Effect.provide(run(args, { MAELSTROM_GOSSIP_URL: url }), stdio)
+  return { exitCode, stderr, stdout: printed + stdout }
+})
+
+/** The output of a command that must succeed. */
+const outputOf = (...args: Parameters<typeof ask>) =>
+  Effect.map(ask(...args), ({ exitCode, stderr, stdout }) => {
+    assert.strictEqual(exitCode, 0, stderr)
+    return stdout
+  })
+
+const jsonLines = (...values: ReadonlyArray<unknown>): string =>
+  values.map((value) => `${JSON.stringify(value)}\n`).join("")
+
+/** A proxy that answers the requests which 0.4.0 has added as a node of 0.3.0 does. Returns its URL. */
+const asReleased = Effect.fnUntraced(function* (port: number) {
+  const own = yield* freePort
+  const proxy = createServer((incoming, response) => {
+    const { headers, method, url: path = "" } = incoming
+    if (path === "/v1/status") return void response.writeHead(404).end()
+    if (method === "DELETE" && path.startsWith("/v1/keys?")) return void response.writeHead(405).end()
+    const forwarded = request({ host: "127.0.0.1", port, method, path, headers }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers))
+    )
+    incoming.pipe(forwarded.on("error", () => response.destroy()))
+  }).listen(own, "127.0.0.1")
+  yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close().closeAllConnections()))
+  return `http://127.0.0.1:${own}`
+})
+
+describe("the commands at a node's HTTP port", () => {
+  it.live("any key and any text come back unaltered, and only a terminal gets escapes", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        for (const key of ["..", "a//b/", "%2F?#+ é", "1"]) {
+          yield* outputOf(url, ["put", "--text", key, `"${key}"`])
+          assert.strictEqual(yield* outputOf(url, ["get", "--raw", key]), `"${key}"\n`)
+        }
+        assert.strictEqual(yield* outputOf(url, ["list", "--keys", "1"]), "1\n")
+        assert.strictEqual(yield* outputOf(url, ["list", "--count", "--prefix", "%2F?#+"]), "1\n")
+        const [file, content] = [`${yield* emptyFolder}/motd`, "\uFEFF\u001B[2J\u009B\r\nhello\n"]
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, content))
+        yield* outputOf(url, ["put", "motd", "--text", "--file", file])
+        yield* outputOf(url, ["broadcast", "-"], { input: '[\n  "\u009B",\n  1e20\n]\n' })
+        assert.strictEqual(yield* outputOf(url, ["get", "motd", "--raw"]), content)
+        assert.strictEqual(yield* outputOf(url, ["read"]), '["\u009B",100000000000000000000]\n')
+        for (const args of [["get", "motd", "--raw"], ["read"]]) {
+          assert.notMatch(yield* outputOf(url, args, { isTerminal: true }), /[^\P{Cc}\n]/u)
+        }
+      })
+    )
+  )
+
+  it.live("import writes all or nothing, keeps times to live, and leaves out announced keys", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        const value = JSON.parse('{"__proto__": 1}')
+        const good = jsonLines(
+          { key: "a", value, ttl_ms: 3_600_000 },
+          { key: "web", value: 1, node: "n" },
+          { key: "z", value: 1, ttl_ms: 0 }
+        )
+        const refused = yield* ask(url, ["import", "-"], {
+          input: `${good}{"key":"b","value":1,"ttl":5}\n{"key":"c","val`
+        })
+        assert.strictEqual(refused.exitCode, 2)
+        assertMentions(refused.stderr, "line 4", "ttl", "line 5")
+        assert.strictEqual(yield* outputOf(url, ["list"]), "")
+        assertMentions(yield* outputOf(url, ["import", "-"], { input: good }), "1")
+        const entry = JSON.parse(yield* outputOf(url, ["list"]))
+        assert.strictEqual(JSON.stringify(entry.value), '{"__proto__":1}')
+        assert.closeTo(entry.ttl_ms, 3_300_000, 300_000)
+      })
+    )
+  )
+
+  it.live.each(["today", "0.3.0"])(
+    "remove counts its keys and names what stays, and status shows the node: %s",
+    (version) =>
+      live(
+        Effect.gen(function* () {
+          const node = yield* standalone()
+          const url = version === "today" ? node.url : yield* asReleased(node.port)
+          const entries = Array.from({ length: 1100 }, (_, index) => ({ key: `k/${index}`, value: index }))
+          yield* outputOf(node.url, ["import", "-"], { input: jsonLines(...entries, { key: "l", value: 1 }) })
+          assert.deepInclude(yield* ask(url, ["rm", "k/0"]), { exitCode: 0, stderr: "" })
+          const again = yield* ask(url, ["delete", "k/0"])
+          assert.strictEqual(again.exitCode, 0)
+          assertMentions(again.stderr, "no key", "k/0")
+          assert.strictEqual((yield* ask(url, ["get", "k/0"])).exitCode, 1)
+          assertMentions(yield* outputOf(url, ["remove", "--prefix", "k/"]), "1099")
+          assert.match(yield* outputOf(url, ["status"]), /^standalone +0 +1 /m)
+          yield* (yield* node.announce("web", "1")).next
+          const all = yield* ask(url, ["remove", "--prefix", "", "--all"])
+          assert.strictEqual(all.exitCode, 1)
+          assertMentions(all.stdout + all.stderr, "1 key", "announced", "web")
+        })
+      )
+  )
+
+  it.live("a missing token is named, and is no missing key", () =>
+    live(
+      Effect.gen(function* () {
+        const file = `${yield* emptyFolder}/token`
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, "secret\r\n"))
+        const { url } = yield* serve(["--standalone", "--http-token-file", file], {
+          headers: { authorization: "Bearer secret" }
+        })
+        const denied = yield* ask(url, ["get", "k"])
+        assert.strictEqual(denied.exitCode, 3)
+        assertMentions(denied.stderr, "401", "--http-token-file")
+        assert.strictEqual((yield* ask(url, ["get", "k", "--http-token-file", file])).exitCode, 1)
+        assert.strictEqual((yield* ask(`${url}/wrong`, ["get", "k", "--http-token-file", file])).exitCode, 3)
+      })
+    )
+  )
+
+  it.live("both kinds of watch outlive a restart of the node, and print only what differs", () =>
+    live(
+      Effect.gen(function* () {
+        const first = yield* standalone()
+        yield* first.put("k/old", "1")
+        yield* outputOf(first.url, ["broadcast", "-"], { input: "1\n2\n3\n" })
+        const keys = yield* start({ args: ["watch", "--url", first.url, "--prefix", "k/"] })
+        const values = yield* start({ args: ["watch", "--url", first.url] })
+        const nextChange = Effect.map(Effect.map(keys.next, JSON.parse), ({ key, type }) => `${type} ${key}`)
+        assert.strictEqual(yield* nextChange, "put k/old")
+        assert.deepStrictEqual(yield* Effect.replicateEffect(values.next, 3), ["1", "2", "3"])
+        yield* outputOf(first.url, ["broadcast", "4"])
+        assert.strictEqual(yield* values.next, "4")
+        yield* first.kill
+        const second = yield* serve(["--standalone"], { port: first.port })
+        assert.strictEqual(yield* nextChange, "remove k/old")
+        yield* second.put("k/new", "1")
+        yield* outputOf(second.url, ["broadcast", "-"], { input: "2\n5\n" })
+        assert.deepStrictEqual([yield* nextChange, yield* values.next], ["put k/new", "5"])
+      })
+    )
+  )
+
+  it.live("an argument that is not UTF-8 is refused, and one with a real U+FFFD is not", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        const put = (key: string) => `"$0" "$1/maelstrom-gossip.cjs" put --url ${url} "$(printf '${key}')" 1; echo $?`
+        const script = `${put(String.raw`caf\351`)}; ${put(String.raw`caf\357\277\275`)}`
+        const shell = yield* ChildProcess.make("sh", ["-c", script, process.execPath, yield* dist])
+        assert.strictEqual(yield* text(shell.stdout), process.platform === "linux" ? "2\n0\n" : "2\n2\n")
+      })
+    )
+  )
+})
