@@ -5,6 +5,9 @@ import selectors, signal, socket, subprocess, sys, threading, time
 
 DATA = bytes(1_000_000)
 
+# The other methods start a child process to track semaphores.
+multiprocessing.set_start_method("fork")
+
 
 def later(action, *args):
     threading.Timer(0.1, action, args).start()

@@ -112,22 +112,35 @@ def _join_all() -> None:
             thread.join()
 
 
-def _patch_semaphores(module: ModuleType, scheduler: Scheduler) -> None:
-    """The locks, queues and pools of multiprocessing work between threads too. They wait for semaphores of the system."""
+class Semaphore:
+    """Wraps a semaphore of the system. The locks, queues and pools of multiprocessing use them, also between threads."""
 
-    class SemLock(module.SemLock):
-        def acquire(self, block: bool = True, timeout: float | None = None) -> bool:
-            while not super().acquire(False):
-                if not block:
-                    scheduler.yield_turn()
-                    return False
-                if not scheduler.wait_until(lambda: not self._is_zero(), timeout):
-                    return False
-            return True
+    def __init__(self, real: object) -> None:
+        self._real = real
 
-        __enter__ = acquire
+    def acquire(self, block: bool = True, timeout: float | None = None) -> bool:
+        while not self._real.acquire(False):
+            if not block:
+                Lock.scheduler.yield_turn()
+                return False
+            if not Lock.scheduler.wait_until(lambda: not self._real._is_zero(), timeout):
+                return False
+        return True
 
-    module.SemLock = SemLock
+    __enter__ = acquire
+
+    def __getattr__(self, name: str) -> object:
+        return getattr(self._real, name)
+
+
+def _patch_semaphores(module: ModuleType) -> None:
+    real = module.SemLock._make_methods
+
+    def make_methods(lock: object) -> None:
+        lock._semlock = Semaphore(lock._semlock)
+        real(lock)
+
+    module.SemLock._make_methods = make_methods
 
 
 def install(scheduler: Scheduler) -> None:
@@ -145,4 +158,4 @@ def install(scheduler: Scheduler) -> None:
     threading.Thread.is_alive = _is_alive
     # The first to be registered runs last, after executors have told their workers to end.
     threading._register_atexit(_join_all)
-    on_import("_multiprocessing", lambda module: _patch_semaphores(module, scheduler))
+    on_import("multiprocessing.synchronize", _patch_semaphores)
