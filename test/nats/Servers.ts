@@ -102,7 +102,7 @@ export const servers = Effect.fnUntraced(function* (count: number) {
 })
 
 /** A TCP proxy to a port, which can be cut and healed. */
-const proxy = Effect.fnUntraced(function* (to: number) {
+export const proxy = Effect.fnUntraced(function* (to: number) {
   const port = yield* freePort
   let isCut = false
   const open = new Set<Socket>()

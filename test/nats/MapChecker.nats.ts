@@ -1,0 +1,147 @@
+/**
+ * Real processes under real faults, held against the workload and the checker of `simulate -w map`.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import type { MapOperation } from "../../src/harness/checker/map/KeyHistory.ts"
+import * as Scenario from "../../src/harness/drivers/Scenario.ts"
+import { Fault, type FaultPeriod } from "../../src/harness/history/History.ts"
+import * as MapWorkload from "../../src/harness/workload/Map.ts"
+import type { Asked } from "../../src/harness/workload/Workload.ts"
+import type { RawBody } from "../../src/node/protocol/Wire.ts"
+import { emptyFolder, live, start } from "../process/Executable.ts"
+import { cluster, proxy, server } from "./Servers.ts"
+
+const nodes = ["a", "b", "c"]
+
+/** A node that takes longer than half of this to answer is recorded as paused, so a busy machine raises no false alarm. */
+const maxStallMs = 700
+
+/** The final reads wait for all countdowns, so they are cut to this. */
+const maxTtlMs = 2000
+
+const workload = MapWorkload.map({ maxStallMs, brokerLatencyMs: 0, hasMessages: false })
+
+const withShortTtl = (asked: Asked<MapOperation>): Asked<MapOperation> => {
+  const { ttl_ms } = asked.body
+  if (typeof ttl_ms !== "number" || workload.ask === undefined) return asked
+  return workload.ask({ ...asked.body, ttl_ms: Math.min(ttl_ms, maxTtlMs) } as MapOperation["request"])
+}
+
+/** A node that can be asked, killed and started again. */
+const pipedNode = Effect.fnUntraced(function* (url: string, name: string, folder: string) {
+  const spawn = start({ folder: "test/nats", file: "PipedNode.mjs", args: [url, cluster, name, folder] })
+  let child = yield* spawn
+  let lastId = 0
+  /** The body of the reply; undefined if the process has died. */
+  const ask = Effect.fnUntraced(function* (body: object) {
+    const { next, send } = child
+    yield* send(JSON.stringify({ src: "client", dest: name, body: { ...body, msg_id: ++lastId } }))
+    return Option.getOrUndefined(yield* Effect.option(Effect.map(next, (line): RawBody => JSON.parse(line).body)))
+  })
+  return {
+    ask,
+    kill: Effect.suspend(() => Effect.andThen(child.signal("SIGKILL"), Effect.exit(child.exitCode))),
+    restart: Effect.gen(function* () {
+      const next = yield* spawn
+      yield* next.send(JSON.stringify({ src: "client", dest: name, body: { type: "map_list", msg_id: ++lastId } }))
+      yield* next.next
+      child = next
+    })
+  }
+})
+
+/** Waits until all nodes hear each other, by announcements that are gone again afterwards. */
+const awaitCluster = Effect.fnUntraced(function* (
+  processes: ReadonlyArray<Effect.Success<ReturnType<typeof pipedNode>>>
+) {
+  for (const [request, count] of [
+    [{ type: "map_announce", value: 0 }, processes.length],
+    [{ type: "map_withdraw" }, 0]
+  ] as const) {
+    for (const [index, { ask }] of processes.entries()) yield* ask({ ...request, key: `up/${index}` })
+    const until = (reply: RawBody | undefined) => Array.isArray(reply?.["entries"]) && reply["entries"].length === count
+    for (const { ask } of processes)
+      yield* Effect.repeat(Effect.delay(ask({ type: "map_list" }), "50 millis"), { until })
+  }
+})
+
+it.live("the map keeps its promises at every read while a node is killed, a link breaks and the server freezes", () =>
+  live(
+    Effect.gen(function* () {
+      const [nats, folder] = [yield* server(), yield* emptyFolder]
+      const link = yield* proxy(Number(new URL(nats.url).port))
+      const [a, b, c] = yield* Effect.all([
+        pipedNode(nats.url, "a", folder),
+        pipedNode(nats.url, "b", folder),
+        pipedNode(`nats://127.0.0.1:${link.port}`, "c", folder)
+      ])
+      const processes = [a, b, c]
+      yield* awaitCluster(processes)
+
+      const startMs = performance.now()
+      const now = () => performance.now() - startMs
+      const operations: Array<MapOperation> = []
+      const faults: Array<FaultPeriod> = []
+      const conversation = workload.converse?.({ nodes: 3, clients: 3 }, yield* Scenario.chance(1, "requests"))
+      assert.isDefined(conversation)
+      let lastRequestsAt = Infinity
+
+      const runClient = Effect.fnUntraced(function* ({ ask }: typeof a, place: number) {
+        const [node = "", client] = [nodes[place], `c${place}`]
+        for (;;) {
+          const [invoked, final] = [now(), lastRequestsAt < Infinity]
+          const turn = { client, place, now: invoked }
+          const asked = final ? conversation.last(turn) : withShortTtl(conversation.next(turn))
+          if (asked === undefined) return
+          const reply = yield* ask(asked.body)
+          const operation = asked.conclude({ client, node, final, invoked, completed: now() }, reply)
+          if (now() - invoked > maxStallMs / 2)
+            faults.push({ fault: Fault.Pause({ nodes: [node] }), from: invoked, to: now() })
+          operations.push(operation)
+          conversation.learn(operation)
+          yield* Effect.sleep(final ? "5 millis" : "25 millis")
+        }
+      })
+      const inject = Effect.fnUntraced(function* <E1, E2, R>(
+        fault: Fault,
+        begin: Effect.Effect<unknown, E1>,
+        durationMs: number,
+        end: Effect.Effect<unknown, E2, R>
+      ) {
+        yield* Effect.sleep("2 seconds")
+        const from = now()
+        yield* Effect.andThen(begin, Effect.andThen(Effect.sleep(durationMs), end))
+        faults.push({ fault, from, to: now() })
+      })
+      const nemesis = Effect.gen(function* () {
+        yield* Effect.all(
+          [
+            inject(Fault.Crash({ nodes: ["b"] }), b.kill, 8000, b.restart),
+            inject(Fault.Disconnect({ nodes: ["c"] }), link.cut, 5000, link.heal)
+          ],
+          { concurrency: 2 }
+        )
+        yield* inject(Fault.Hang({ nodes }), nats.signal("SIGSTOP"), 8000, nats.signal("SIGCONT"))
+        yield* Effect.sleep("1 second")
+        lastRequestsAt = now()
+      })
+      yield* Effect.all([nemesis, ...processes.map(runClient)], { concurrency: "unbounded" })
+
+      const { complete, figures, problems } = workload.check({
+        nodes,
+        services: [],
+        operations: operations.toSorted((one, other) => one.invoked - other.invoked),
+        transmissions: [],
+        faults,
+        defects: [],
+        lastRequestsAt
+      })
+      assert.deepStrictEqual(problems, [])
+      assert.isTrue(complete)
+      assert.isAbove(figures["acknowledged"] ?? 0, 100)
+      assert.isAbove(figures["events"] ?? 0, 100)
+    })
+  )
+)
