@@ -66,6 +66,7 @@ describe.concurrent("sidecars", () => {
         const restored = yield* sidecar(nats.url, "b", "--data", backup)
         const stale = yield* restored.get("/v1/keys/removed")
         assert.deepStrictEqual([stale.text, stale.headers["gossip-current"]], ["1", "false"])
+        assert.strictEqual((yield* restored.get("/v1/keys/named")).headers["gossip-current"], "false")
         assertProblem(yield* restored.get("/readyz"), 503, "not connected")
         assert.include((yield* restored.get("/v1/health")).json, { ready: false, connected: false })
         assert.strictEqual((yield* restored.get("/healthz")).status, 200)
@@ -87,17 +88,19 @@ describe.concurrent("sidecars", () => {
     )
   )
 
-  it.live("a sidecar that cannot catch up refuses reads, and takes writes", () =>
+  it.live("a sidecar that cannot catch up refuses reads, holds the events of watchers, and takes writes", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
         const a = yield* sidecar(url, "a")
         for (const key of ["1", "2", "3"]) yield* a.put(key, `"${"x".repeat(900_000)}"`)
-        const { get, send } = yield* sidecar(url, "b", "--max-memory-mb", "1")
+        const { get, send, signal, watch } = yield* sidecar(url, "b", "--max-memory-mb", "1")
+        const { rest } = yield* watch()
         assertProblem(yield* get("/v1/keys/3"), 503, "caught up")
-        assertProblem(yield* get("/v1/watch"), 503, "caught up")
         const { headers, status } = yield* send("POST", "/v1/values", { body: "1" })
         assert.deepStrictEqual([status, headers["gossip-current"]], [204, "false"])
+        yield* signal("SIGTERM")
+        assert.isEmpty(yield* rest)
       })
     )
   )

@@ -15,6 +15,19 @@ import * as Problems from "./Problems.ts"
 
 const text = (description: string) => Schema.String.annotate({ description })
 const count = (description: string) => Schema.Int.annotate({ description })
+
+/** An integer in a query or a header. Document.ts shows it as the number that it stands for. */
+const digits = (description: string, range: { readonly minimum: number; readonly maximum?: number }) => {
+  const { maximum = Infinity, minimum } = range
+  return Schema.String.annotate({ description, contentSchema: { type: "integer", ...range } }).check(
+    Schema.makeFilter(
+      (given) =>
+        (/^(?:0|[1-9]\d*)$/.test(given) && Number(given) >= minimum && Number(given) <= maximum) ||
+        `must be an integer from ${minimum} to ${maximum}`
+    )
+  )
+}
+
 const about = (summary: string, description: string) => OpenApi.annotations({ summary, description })
 
 const Value = Schema.Unknown.annotate({ description: "Any JSON" })
@@ -42,15 +55,20 @@ const event = <const Type extends string, Fields extends Schema.Struct.Fields>(
 
 const WatchEvent = Schema.Union([
   event("put", "The key shows this value", entryFields),
-  event("synced", "All keys that were there have been sent", { current: Schema.Boolean }),
+  event("synced", "All keys that were there have been sent. It comes again whenever `current` changes", {
+    current: Schema.Boolean
+  }),
   event("remove", "The key was removed, or its announcement has ended", { key: Schema.String }),
   event("expire", "The key's time to live is over", { key: Schema.String })
 ]).annotate({ identifier: "WatchEvent" })
 
 const Health = Schema.Struct({
   node: Schema.String,
-  ready: Schema.Boolean.annotate({ description: "Whether the node is connected, and has caught up with its cluster" }),
-  reason: Schema.optionalKey(text("Why it is not ready")),
+  ready: Schema.Boolean.annotate({ description: "Whether the node should be sent requests" }),
+  current: Schema.Boolean.annotate({
+    description: "Whether it is connected, hears its peers, and has caught up with them"
+  }),
+  reason: Schema.optionalKey(text("Why it is not current")),
   connected: Schema.Boolean,
   keys: Schema.Int,
   values: Schema.Int,
@@ -67,12 +85,7 @@ const after = Schema.optionalKey(text("The `next` of the previous page"))
 const next = Schema.optionalKey(text("The `after` of the next page; absent in the last one"))
 const { pageSize } = Messages.limits
 const limit = Schema.optionalKey(
-  text(`How many a page has at most: 1 to ${pageSize}, which is the default`).check(
-    Schema.makeFilter(
-      (digits) =>
-        (/^[1-9]\d*$/.test(digits) && Number(digits) <= pageSize) || `must be an integer from 1 to ${pageSize}`
-    )
-  )
+  digits("How many a page has at most. The default is the maximum", { minimum: 1, maximum: pageSize })
 )
 const ttl = Schema.optionalKey(
   text(`After how long the key expires: ${Ttl.expected}`).check(
@@ -88,101 +101,96 @@ const replaces = Schema.optionalKey(
 const etag = text("The version, in quotes")
 const entryHeaders = {
   etag,
-  "gossip-conflicts": text("How many concurrent values the key has besides this one"),
-  "gossip-ttl-ms": Schema.optionalKey(text("What is left of the time to live, if there is one"))
+  "gossip-conflicts": digits("How many concurrent values the key has besides this one", { minimum: 0 }),
+  "gossip-ttl-ms": Schema.optionalKey(digits("What is left of the time to live, if there is one", { minimum: 0 }))
 }
 
-const writeProblems = [Problems.TooLarge, Problems.NoRoom] as const
+const writeProblems = [Problems.TooLarge, Problems.UnsupportedEncoding, Problems.NoRoom] as const
 
-/** Middleware that declares the errors common to all requests, and formats decoding errors. */
-export class Checks extends HttpApiMiddleware.Service<Checks>()("maelstrom-gossip/http/Api/Checks", {
-  error: [Problems.BadRequest, Problems.Unauthorized, Problems.Forbidden, Problems.Unavailable]
+/** Declares the errors that any request may get. */
+class Checks extends HttpApiMiddleware.Service<Checks>()("maelstrom-gossip/http/Api/Checks", {
+  error: [
+    Problems.BadRequest,
+    Problems.Unauthorized,
+    Problems.Forbidden,
+    Problems.ExpectationFailed,
+    Problems.Unavailable
+  ]
 }) {}
 
-/** Holds requests while a node that has just started catches up, and says in each response whether it is current. */
-export class CatchUp extends HttpApiMiddleware.Service<CatchUp>()("maelstrom-gossip/http/Api/CatchUp", {
-  error: Problems.Unavailable
-}) {}
+const map = HttpApiGroup.make("map").add(
+  HttpApiEndpoint.put("put", "/v1/keys/:key", {
+    params,
+    query: { ttl, replaces },
+    payload: Value,
+    success: HttpApiSchema.WithHeaders(Schema.Struct({ version: Version }), { etag }),
+    error: writeProblems
+  }).annotateMerge(
+    about("Set a key", "Answered when the node has the write, on disk if it has one. Preconditions are refused.")
+  ),
+  HttpApiEndpoint.get("get", "/v1/keys/:key", {
+    params,
+    headers: {
+      "if-none-match": Schema.optionalKey(text("304 if it names the version")),
+      "if-match": Schema.optionalKey(text("412 unless it names the version"))
+    },
+    success: [
+      HttpApiSchema.WithHeaders(Value, entryHeaders),
+      HttpApiSchema.WithHeaders(HttpApiSchema.Empty(304).annotate({ description: "Not Modified" }), entryHeaders)
+    ],
+    error: [Problems.NotFound, Problems.PreconditionFailed]
+  }).annotateMerge(about("Get a key's value", "Of concurrent values, every node shows the same one.")),
+  HttpApiEndpoint.delete("remove", "/v1/keys/:key", {
+    params,
+    query: { replaces },
+    success: HttpApiSchema.NoContent.annotate({ description: "Removed" }),
+    error: [Problems.NotFound, Problems.Conflict, Problems.TooLarge, Problems.NoRoom]
+  }).annotateMerge(
+    about(
+      "Remove a key",
+      "Removes the versions that this node holds, and those in `replaces`. 404 if there are none; 409 if the key is only announced."
+    )
+  ),
+  HttpApiEndpoint.get("entries", "/v1/entries/:key", {
+    params,
+    success: Schema.Struct({ entries: Schema.Array(Entry) }),
+    error: Problems.NotFound
+  }).annotateMerge(about("Get a key with its conflicts", "The entry that it shows, then those of concurrent writes.")),
+  HttpApiEndpoint.get("list", "/v1/keys", {
+    query: { prefix, after, limit },
+    success: Schema.Struct({ entries: Schema.Array(Entry), next })
+  }).annotateMerge(about("List keys", "One page, in the order of UTF-16 code units.")),
+  HttpApiEndpoint.get("watch", "/v1/watch", {
+    query: { prefix },
+    success: HttpApiSchema.StreamSse({ events: WatchEvent })
+  }).annotateMerge(
+    about(
+      "Watch keys",
+      "Server-sent events: a `put` for each key, then `synced`, then every change. A client that reconnects gets all keys again, and drops the others at the first `synced`. A node that has just started holds the events until it has caught up."
+    )
+  ),
+  HttpApiEndpoint.put("announce", "/v1/announcements/:key", {
+    params,
+    payload: Value,
+    success: HttpApiSchema.StreamSse({
+      events: event("announced", "The node announces the key", { key: Schema.String, version: Version })
+    }),
+    error: writeProblems
+  }).annotateMerge(about("Announce a key", "The key is set for as long as the response's stream stays open."))
+)
 
-const map = HttpApiGroup.make("map")
-  .add(
-    HttpApiEndpoint.put("put", "/v1/keys/:key", {
-      params,
-      query: { ttl, replaces },
-      payload: Value,
-      success: HttpApiSchema.WithHeaders(Schema.Struct({ version: Version }), { etag }),
-      error: writeProblems
-    }).annotateMerge(
-      about("Set a key", "Answered when the node has the write, on disk if it has one. Preconditions are refused.")
-    ),
-    HttpApiEndpoint.get("get", "/v1/keys/:key", {
-      params,
-      headers: {
-        "if-none-match": Schema.optionalKey(text("304 if it names the version")),
-        "if-match": Schema.optionalKey(text("412 unless it names the version"))
-      },
-      success: [
-        HttpApiSchema.WithHeaders(Value, entryHeaders),
-        HttpApiSchema.WithHeaders(HttpApiSchema.Empty(304).annotate({ description: "Not Modified" }), entryHeaders)
-      ],
-      error: [Problems.NotFound, Problems.PreconditionFailed]
-    }).annotateMerge(about("Get a key's value", "Of concurrent values, every node shows the same one.")),
-    HttpApiEndpoint.delete("remove", "/v1/keys/:key", {
-      params,
-      query: { replaces },
-      success: HttpApiSchema.NoContent.annotate({ description: "Removed" }),
-      error: [Problems.NotFound, Problems.Conflict, ...writeProblems]
-    }).annotateMerge(
-      about(
-        "Remove a key",
-        "Removes the versions that this node holds, and those in `replaces`. 404 if there are none; 409 if the key is only announced."
-      )
-    ),
-    HttpApiEndpoint.get("entries", "/v1/entries/:key", {
-      params,
-      success: Schema.Struct({ entries: Schema.Array(Entry) }),
-      error: Problems.NotFound
-    }).annotateMerge(
-      about("Get a key with its conflicts", "The entry that it shows, then those of concurrent writes.")
-    ),
-    HttpApiEndpoint.get("list", "/v1/keys", {
-      query: { prefix, after, limit },
-      success: Schema.Struct({ entries: Schema.Array(Entry), next })
-    }).annotateMerge(about("List keys", "One page, in the order of UTF-16 code units.")),
-    HttpApiEndpoint.get("watch", "/v1/watch", {
-      query: { prefix },
-      success: HttpApiSchema.StreamSse({ events: WatchEvent })
-    }).annotateMerge(
-      about(
-        "Watch keys",
-        "Server-sent events: a `put` for each key, then `synced`, then every change. A client that reconnects gets all keys again, and drops the others at `synced`."
-      )
-    ),
-    HttpApiEndpoint.put("announce", "/v1/announcements/:key", {
-      params,
-      payload: Value,
-      success: HttpApiSchema.StreamSse({
-        events: event("announced", "The node announces the key", { key: Schema.String, version: Version })
-      }),
-      error: writeProblems
-    }).annotateMerge(about("Announce a key", "The key is set for as long as the response's stream stays open."))
-  )
-  .middleware(CatchUp)
-
-const set = HttpApiGroup.make("set")
-  .add(
-    HttpApiEndpoint.post("add", "/v1/values", {
-      payload: Value,
-      success: HttpApiSchema.NoContent.annotate({ description: "The node has the value, on disk if it has one" }),
-      error: writeProblems
-    }).annotateMerge(about("Add a value to the set", "The set only grows. Adding a value again changes nothing.")),
-    HttpApiEndpoint.get("read", "/v1/values", {
-      query: { after, limit },
-      success: Schema.Struct({ values: Schema.Array(Value), next }),
-      error: Problems.Gone
-    }).annotateMerge(about("Read the set", "One page, oldest first. 410 if `after` is from another process."))
-  )
-  .middleware(CatchUp)
+const set = HttpApiGroup.make("set").add(
+  HttpApiEndpoint.post("add", "/v1/values", {
+    payload: Value,
+    success: HttpApiSchema.NoContent.annotate({ description: "The node has the value, on disk if it has one" }),
+    error: writeProblems
+  }).annotateMerge(about("Add a value to the set", "The set only grows. Adding a value again changes nothing.")),
+  HttpApiEndpoint.get("read", "/v1/values", {
+    query: { after, limit },
+    success: Schema.Struct({ values: Schema.Array(Value), next }),
+    error: Problems.Gone
+  }).annotateMerge(about("Read the set", "One page, oldest first. 410 if `after` is from another process."))
+)
 
 const ok = Schema.String.pipe(HttpApiSchema.asText())
 
@@ -198,7 +206,7 @@ const node = HttpApiGroup.make("node").add(
     about("Liveness probe", "200 while the process runs.")
   ),
   HttpApiEndpoint.get("ready", "/readyz", { success: ok }).annotateMerge(
-    about("Readiness probe", "200 while the node is connected and current.")
+    about("Readiness probe", "200 while the node should be sent requests.")
   ),
   HttpApiEndpoint.get("openapi", "/openapi.json", {
     success: Schema.Record(Schema.String, Schema.Unknown)

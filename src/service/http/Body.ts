@@ -1,20 +1,40 @@
 /**
  * The body of a request as a value. It is JSON whatever its Content-Type says, because curl and urllib call it a form unless told otherwise.
  */
-import * as NodeHttpServerRequest from "@effect/platform-node/NodeHttpServerRequest"
+import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
-import type { HttpServerRequest } from "effect/http/HttpServerRequest"
 import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
-import { BadRequest, TooLarge } from "./Problems.ts"
+import type { Exchange } from "./Connections.ts"
+import { BadRequest, ExpectationFailed, TooLarge, UnsupportedEncoding } from "./Problems.ts"
+
+/** HTTP/1.0 has no interim responses, so its expectations are ignored. */
+const expectationOf = ({ headers, httpVersion }: IncomingMessage): string | undefined =>
+  httpVersion === "1.0" ? undefined : headers.expect?.toLowerCase()
+
+/** Refuses a request whose headers say that its body is not simply the whole value. */
+export const check = (
+  incoming: IncomingMessage,
+  takesBody: boolean
+): BadRequest | ExpectationFailed | UnsupportedEncoding | undefined => {
+  if ((expectationOf(incoming) ?? "100-continue") !== "100-continue") {
+    return new ExpectationFailed({ detail: "Expect: can only be 100-continue" })
+  }
+  if (!takesBody) return undefined
+  const { "content-encoding": encoding = "", "content-range": range } = incoming.headers
+  if (range !== undefined)
+    return new BadRequest({ detail: "Content-Range: a value is written whole; nothing was written" })
+  return encoding === "" || encoding.toLowerCase() === "identity"
+    ? undefined
+    : new UnsupportedEncoding({ detail: "Content-Encoding: send the body uncompressed" })
+}
 
 const tooLarge = (maxBytes: number): TooLarge => new TooLarge({ detail: `body: may have at most ${maxBytes} bytes` })
 
 /** If the client leaves before the end, its request is interrupted. */
-const receive = (request: HttpServerRequest, maxBytes: number): Effect.Effect<Uint8Array, TooLarge> =>
+const receive = ({ incoming, outgoing }: Exchange, maxBytes: number): Effect.Effect<Uint8Array, TooLarge> =>
   Effect.callback((resume) => {
-    const incoming = NodeHttpServerRequest.toIncomingMessage(request)
     const chunks: Array<Uint8Array> = []
     let bytes = 0
     const onEnd = () => resume(Effect.succeed(Buffer.concat(chunks)))
@@ -27,7 +47,7 @@ const receive = (request: HttpServerRequest, maxBytes: number): Effect.Effect<Ui
     }
     incoming.on("data", onData).on("end", onEnd)
     // Only now, so that a client need not send a body that is refused anyway.
-    if (request.headers["expect"] !== undefined) NodeHttpServerRequest.toServerResponse(request).writeContinue()
+    if (expectationOf(incoming) !== undefined) outgoing.writeContinue()
   })
 
 /** It drops a byte order mark. */
@@ -45,9 +65,9 @@ const parse = (bytes: Uint8Array): Result.Result<Value, string> =>
   )
 
 /** Reads a value that nodes can carry unaltered. A body over the limit is refused without waiting for its end. */
-export const read = (request: HttpServerRequest, maxBytes: number): Effect.Effect<Value, BadRequest | TooLarge> =>
-  Number(request.headers["content-length"]) > maxBytes
+export const read = (exchange: Exchange, maxBytes: number): Effect.Effect<Value, BadRequest | TooLarge> =>
+  Number(exchange.incoming.headers["content-length"]) > maxBytes
     ? Effect.fail(tooLarge(maxBytes))
-    : Effect.flatMap(receive(request, maxBytes), (bytes) =>
+    : Effect.flatMap(receive(exchange, maxBytes), (bytes) =>
         Effect.fromResult(Result.mapError(parse(bytes), (detail) => new BadRequest({ detail })))
       )

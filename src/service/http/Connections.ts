@@ -1,82 +1,172 @@
 /**
- * The server's connections: how many there may be, how long each may take, and how they end.
+ * The server's connections: how many there may be, in which order their requests run, and how they end.
  */
-import { createServer, type RequestListener, type ServerResponse, STATUS_CODES } from "node:http"
+import { createServer, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http"
+import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import type * as Scope from "effect/Scope"
-import * as ProblemDetails from "effect/http/ProblemDetails"
+import * as Fiber from "effect/Fiber"
+import { boundedScope } from "../BoundedScope.ts"
 import { ListenError } from "../ListenError.ts"
 import { limits } from "./Limits.ts"
+import type { Failure, Headers } from "./Responses.ts"
 
-/** A server that does not listen yet. */
-export interface Listener {
-  /** Whether a connection came beyond the limit. */
-  readonly isSurplus: (socket: Duplex) => boolean
-  /** Listens until the scope closes. */
-  readonly listen: (
-    address: { readonly host: string; readonly port: number },
-    handle: RequestListener
-  ) => Effect.Effect<void, ListenError, Scope.Scope>
+/** A request and its response. */
+export interface Exchange {
+  readonly incoming: IncomingMessage
+  readonly outgoing: ServerResponse
+  /** Whether its connection came beyond the limit. */
+  readonly isSurplus: boolean
+  /** Done when the client has closed its side, or the server shuts down. Event streams then end. */
+  readonly ending: Deferred.Deferred<void>
+  /** Lets the next request of the connection begin. Call it once this one has taken effect, unless the connection is to close. */
+  readonly startNext: () => void
 }
 
-/** The number of connections beyond the limit that still get an error response. Further ones are just closed. */
+/** What answers requests. */
+export interface App {
+  /** It is interrupted if the connection closes. */
+  readonly handle: (exchange: Exchange) => Effect.Effect<void>
+  /** The headers and the body for what Node cannot parse. Its own response would have no body. */
+  readonly refuse: (failure: Failure) => { readonly headers: Headers; readonly body: string }
+}
+
+/** Beyond the limit, this many connections are kept open, to get an error or to probe liveness. A further one displaces the oldest. */
 const spareConnections = 64
+
+/** A connection is not read while this many of its requests wait for their turn. */
+const maxWaiting = 64
 
 /** How long responses may take to leave when the server shuts down. */
 const shutdownTimeout = "200 millis"
 
 /** By the code of Node's error. curl, for one, sends a query as it was typed. */
-const parseErrors: Readonly<Record<string, readonly [status: number, detail: string]>> = {
-  HPE_INVALID_URL: [400, "the URL has a character that must be percent-encoded; curl has --data-urlencode with -G"],
-  HPE_HEADER_OVERFLOW: [431, "the URL and the headers are too long"],
-  ERR_HTTP_REQUEST_TIMEOUT: [408, `a request must be sent within ${limits.requestTimeoutMs / 1000} s`]
+const parseErrors: Readonly<Record<string, Failure>> = {
+  HPE_INVALID_URL: {
+    status: 400,
+    detail: "the URL has a character that must be percent-encoded; curl has --data-urlencode with -G"
+  },
+  HPE_HEADER_OVERFLOW: { status: 431, detail: "the URL and the headers are too long" },
+  ERR_HTTP_REQUEST_TIMEOUT: { status: 408, detail: `a request must be sent within ${limits.requestTimeoutMs / 1000} s` }
 }
 
-/** The response to what Node cannot parse. Its own would have no body. */
-const responseTo = ({ code = "", message }: NodeJS.ErrnoException): string => {
-  const [status, detail] = parseErrors[code] ?? [400, `this is not HTTP/1.1 (${message})`]
-  const title = STATUS_CODES[status]
-  const body = JSON.stringify({ detail, type: ProblemDetails.blankType, status, title })
-  const headers = `content-type: ${ProblemDetails.contentType}\r\ncontent-length: ${Buffer.byteLength(body)}`
-  return `HTTP/1.1 ${status} ${title}\r\n${headers}\r\nconnection: close\r\n\r\n${body}`
+const responseTo = (app: App, { code = "", message }: NodeJS.ErrnoException): string => {
+  const failure = parseErrors[code] ?? { status: 400, detail: `this is not HTTP/1.1 (${message})` }
+  const { body, headers } = app.refuse(failure)
+  const lines = Object.entries({ ...headers, connection: "close" }).map(([name, value]) => `${name}: ${value}`)
+  return [`HTTP/1.1 ${failure.status} ${STATUS_CODES[failure.status]}`, ...lines, "", body].join("\r\n")
 }
 
-/** Makes a server with the limits. */
-export const make = (): Listener => {
+interface Connection {
+  readonly onRequest: (incoming: IncomingMessage, outgoing: ServerResponse) => void
+  readonly onError: (error: Error) => void
+  readonly endStreams: () => void
+}
+
+type Fork = (effect: Effect.Effect<void>) => Fiber.Fiber<void>
+
+/** Node would run pipelined requests at the same time. Here each sees the effects of those before it (RFC 9112, section 9.3.2). */
+const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork): Connection => {
+  const ending = Deferred.makeUnsafe<void>()
+  const endStreams = () => void Deferred.doneUnsafe(ending, Effect.void)
+  const fibers = new Set<Fiber.Fiber<void>>()
+  const waiting: Array<Exchange> = []
+  let isBusy = false
+  let hasFailed = false
+  /** The responses to the last two requests. Only the last request can be incomplete. */
+  let [previous, last]: ReadonlyArray<ServerResponse | undefined> = []
+
+  const start = (handle: Effect.Effect<void>): void => {
+    const fiber = fork(handle)
+    if (fiber.pollUnsafe() !== undefined) return
+    fibers.add(fiber)
+    fiber.addObserver(() => fibers.delete(fiber))
+  }
+
+  const startNext = (): void => {
+    const next = waiting.shift()
+    isBusy = next !== undefined
+    // Other connections get their turn in between.
+    if (next !== undefined && !socket.destroyed) start(Effect.flatMap(Effect.yieldNow, () => app.handle(next)))
+    if (waiting.length === maxWaiting - 1) socket.resume()
+  }
+
+  // Node resumes the socket after each request that it has parsed.
+  const throttle = (): void => {
+    if (waiting.length >= maxWaiting) socket.pause()
+  }
+
+  socket.on("resume", throttle).once("end", endStreams)
+  socket.once("close", () => fibers.forEach((fiber) => fiber.interruptUnsafe()))
+
+  return {
+    endStreams,
+    onRequest: (incoming, outgoing) => {
+      ;[previous, last] = [last, outgoing]
+      const exchange = { incoming, outgoing, isSurplus, ending, startNext }
+      if (isBusy) {
+        waiting.push(exchange)
+        return throttle()
+      }
+      isBusy = true
+      start(app.handle(exchange))
+    },
+    onError: (error) => {
+      if (hasFailed) return
+      hasFailed = true
+      const [before, broken] = last?.req.complete === false ? [previous, last] : [last, undefined]
+      const refuse = () => {
+        if (socket.writable && broken?.headersSent !== true) socket.write(responseTo(app, error))
+        socket.destroy()
+      }
+      if (before === undefined || before.writableFinished) return refuse()
+      // The client would take the refusal for the answer to an earlier request.
+      endStreams()
+      before.once("finish", refuse)
+    }
+  }
+}
+
+/** Serves an app until the scope closes. */
+export const listen = Effect.fnUntraced(function* (
+  { host, port }: { readonly host: string; readonly port: number },
+  app: App
+) {
+  // Its end is bounded, because the withdrawal of an announcement may wait for a failed disk.
+  const requests = yield* boundedScope("100 millis")
+  const run = Effect.runForkWith(yield* Effect.context<never>())
+  const fork: Fork = (effect) => Fiber.runIn(run(effect), requests)
+
   const server = createServer({
     requestTimeout: limits.requestTimeoutMs,
     keepAliveTimeout: limits.idleTimeoutMs,
-    connectionsCheckingInterval: 1000
+    connectionsCheckingInterval: 1000,
+    // The app refuses such a request, with a reason.
+    requireHostHeader: false
   })
-  const admitted = new Set<Duplex>()
-  const openResponses = new WeakMap<Duplex, Set<ServerResponse>>()
+  // Otherwise Node drops the responses of a client that closes its side after sending, as netcat does.
+  Object.assign(server, { httpAllowHalfOpen: true })
 
-  server.maxConnections = limits.connections + spareConnections
+  const connections = new Map<Duplex, Connection>()
+  const surplus = new Set<Duplex>()
+  const forget = (socket: Duplex): void => {
+    connections.delete(socket)
+    surplus.delete(socket)
+  }
   server.on("connection", (socket) => {
-    const responses = new Set<ServerResponse>()
-    openResponses.set(socket, responses)
-    if (admitted.size < limits.connections) admitted.add(socket)
-    socket.once("close", () => {
-      admitted.delete(socket)
-      // Node does not emit `close` on responses that are pipelined behind another, so an announcement among them would
-      // stay for ever.
-      for (const response of responses) if (response.socket === null) response.emit("close")
-    })
+    const isSurplus = connections.size - surplus.size >= limits.connections
+    connections.set(socket, makeConnection(socket, isSurplus, app, fork))
+    socket.once("close", () => forget(socket))
+    if (isSurplus) surplus.add(socket)
+    const [oldest] = surplus
+    if (oldest !== undefined && surplus.size > spareConnections) forget(oldest.destroy())
   })
-  server.on("clientError", (error, socket) => {
-    const isResponding = [...(openResponses.get(socket) ?? [])].some(({ headersSent }) => headersSent)
-    if (socket.writable && !isResponding) socket.write(responseTo(error))
-    socket.destroy()
-  })
-
-  const onRequest: RequestListener = ({ socket }, response) => {
-    const responses = openResponses.get(socket)?.add(response)
-    response.once("close", () => responses?.delete(response))
-    // The timeout also fires while the node is the slow one. A reset frees the kernel's buffers too.
-    response.setTimeout(limits.sendTimeoutMs, () => {
-      if (socket.writableLength > 0) socket.resetAndDestroy()
-    })
+  server.on("clientError", (error, socket) => connections.get(socket)?.onError(error))
+  for (const event of ["request", "checkContinue", "checkExpectation"]) {
+    server.on(event, (incoming: IncomingMessage, outgoing: ServerResponse) =>
+      connections.get(incoming.socket)?.onRequest(incoming, outgoing)
+    )
   }
 
   // A connection becomes idle when its response has left, and Node closes only those that are idle already.
@@ -86,23 +176,21 @@ export const make = (): Listener => {
       "5 millis"
     )
   )
-  const close = Effect.callback<void>((resume) => void server.close(() => resume(Effect.void))).pipe(
+  const close = Effect.callback<void>((resume) => {
+    for (const { endStreams } of connections.values()) endStreams()
+    server.close(() => resume(Effect.void))
+  }).pipe(
     Effect.raceFirst(closeIdle),
     Effect.interruptible,
     Effect.timeoutOption(shutdownTimeout),
     Effect.andThen(Effect.sync(() => server.closeAllConnections()))
   )
 
-  return {
-    isSurplus: (socket) => !admitted.has(socket),
-    listen: ({ host, port }, handle) =>
-      Effect.acquireRelease(
-        Effect.callback<void, ListenError>((resume) => {
-          for (const event of ["request", "checkContinue"]) server.on(event, onRequest).on(event, handle)
-          server.on("error", ({ message }) => resume(Effect.fail(new ListenError({ server: "http", port, message }))))
-          server.listen(port, host, () => resume(Effect.void))
-        }),
-        () => close
-      )
-  }
-}
+  yield* Effect.acquireRelease(
+    Effect.callback<void, ListenError>((resume) => {
+      server.on("error", ({ message }) => resume(Effect.fail(new ListenError({ server: "http", port, message }))))
+      server.listen(port, host, () => resume(Effect.void))
+    }),
+    () => close
+  )
+})

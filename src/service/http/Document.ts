@@ -5,22 +5,43 @@ import * as Record from "effect/Record"
 import * as OpenApi from "effect/http-api/OpenApi"
 import { api } from "./Api.ts"
 
-const header = (description: string) => ({ description, required: true, schema: { type: "string" } })
+type Operation = OpenApi.OpenAPISpecOperation
 
-const headersOf = (operation: OpenApi.OpenAPISpecOperation, status: number) => {
-  if (status === 401) return { "www-authenticate": header("Bearer") }
-  if (status === 503) return { "retry-after": header("In seconds") }
-  if (status >= 400 || operation.tags.includes("node")) return {}
-  return { "gossip-current": header("`false` if the node may lack writes that its cluster has, and otherwise `true`") }
+const header = (description: string, type: string) => ({ description, required: true, schema: { type } })
+
+const headersOf = (status: string) => ({
+  "gossip-current": header("False if the node may lack writes that its cluster has", "boolean"),
+  ...(status === "401" ? { "www-authenticate": header("Bearer", "string") } : {}),
+  ...(status === "503" ? { "retry-after": header("In seconds", "integer") } : {})
+})
+
+/** `HttpApi` describes a parameter or a header as the text that it is on the wire. A generated client needs the type behind that. */
+const withContentType = <A extends { readonly schema?: object }>(field: A): A => {
+  const { contentSchema, ...schema }: { readonly contentSchema?: object } = field.schema ?? {}
+  return contentSchema === undefined ? field : { ...field, schema: { ...schema, ...contentSchema } }
 }
 
-const complete = (operation: OpenApi.OpenAPISpecOperation, needsToken: boolean) => ({
+/** Every GET may be conditional. */
+const conditional = (operation: Operation): Operation => ({
+  ...operation,
+  responses: {
+    304: { description: "Not Modified" },
+    412: {
+      description: "Precondition Failed",
+      content: { "application/problem+json": { schema: { type: "object" } } }
+    },
+    ...operation.responses
+  }
+})
+
+const complete = (operation: Operation, needsToken: boolean) => ({
   ...operation,
   security: needsToken ? [{ bearer: [] }] : [],
+  parameters: operation.parameters.map(withContentType),
   responses: Object.fromEntries(
     Object.entries(operation.responses).map(([status, response]) => [
       status,
-      { ...response, headers: { ...response.headers, ...headersOf(operation, Number(status)) } }
+      { ...response, headers: { ...Record.map(response.headers ?? {}, withContentType), ...headersOf(status) } }
     ])
   )
 })
@@ -33,8 +54,9 @@ export const make = (version: string, needsToken: boolean): Readonly<Record<stri
     info: { ...info, version },
     servers: [{ url: "/" }],
     paths: Record.map(paths, (item) =>
-      Record.map({ get: item.get, put: item.put, post: item.post, delete: item.delete }, (operation) =>
-        operation === undefined ? undefined : complete(operation, needsToken)
+      Record.map(
+        { get: item.get && conditional(item.get), put: item.put, post: item.post, delete: item.delete },
+        (operation) => (operation === undefined ? undefined : complete(operation, needsToken))
       )
     ),
     components: { ...components, securitySchemes: { bearer: { type: "http", scheme: "bearer" } } }

@@ -1,23 +1,71 @@
 /**
- * The JSON of responses, and their pages.
+ * Responses as values: their JSON, their errors and their pages.
  */
+import { STATUS_CODES } from "node:http"
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
-import * as HttpServerResponse from "effect/http/HttpServerResponse"
 import * as Packed from "../../node/gossip/data/Packed.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import { limits } from "./Limits.ts"
 
+/** By their names in lower case. */
+export type Headers = Readonly<Record<string, string>>
+
+/** A body with its media type. */
+export interface Content<Body = string | Stream.Stream<string>> {
+  readonly type: string
+  readonly body: Body
+}
+
+/** A response, without the headers that the server adds to all. */
+export interface Response<C = Content | undefined> {
+  readonly status: number
+  readonly headers: Headers
+  readonly content: C
+}
+
+/** A response without a body. */
+export const empty = (status: 204 | 304, headers: Headers = {}): Response => ({ status, headers, content: undefined })
+
+/** Every type names its charset, because some clients, such as Python's requests and PowerShell, would assume Latin-1. */
+export const contentTypes = {
+  json: "application/json; charset=utf-8",
+  problem: "application/problem+json; charset=utf-8",
+  text: "text/plain; charset=utf-8",
+  events: "text/event-stream; charset=utf-8"
+} as const
+
+/** A response of plain text. */
+export const text = (body: string): Response => ({
+  status: 200,
+  headers: {},
+  content: { type: contentTypes.text, body }
+})
+
 /** JSON that a node takes back unaltered. `JSON.stringify` would print 1e20 as an integer that it refuses. */
 export const print = (value: Value): string => Packed.textOf(Packed.pack(value))
 
-/** For bodies with users' values, whose numbers `HttpApi` would print otherwise than nodes take them. */
-export const json = (
-  body: Value,
-  headers: Readonly<Record<string, string | undefined>> = {}
-): HttpServerResponse.HttpServerResponse =>
-  HttpServerResponse.text(print(body), { contentType: "application/json", headers })
+/** A response of JSON. */
+export const json = (body: Value, headers: Headers = {}, status = 200): Response => ({
+  status,
+  headers,
+  content: { type: contentTypes.json, body: print(body) }
+})
+
+/** What was wrong with a request. */
+export interface Failure {
+  readonly status: number
+  readonly title?: string | undefined
+  readonly detail?: string | undefined
+}
+
+/** An error as problem details (RFC 9457). */
+export const problem = ({ detail, status, title = STATUS_CODES[status] }: Failure): Response<Content<string>> => ({
+  status,
+  headers: {},
+  content: { type: contentTypes.problem, body: JSON.stringify({ detail, type: "about:blank", status, title }) }
+})
 
 /** The first elements of a sequence. */
 export interface Page<A> {

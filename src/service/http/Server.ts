@@ -1,35 +1,34 @@
 /**
- * The HTTP server of a node, by which a service in any language uses it as a sidecar. It admits requests, and hands them to the
- * router.
+ * The HTTP server of a node, by which a service in any language uses it as a sidecar. This is the way of every request: it is admitted,
+ * routed, handled, counted and answered, all in one fiber.
+ *
+ * The API is declared with `HttpApi`, but served on `node:http` directly. Effect's server would double the processor time of a read.
  */
-import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
-import * as NodeHttpServerRequest from "@effect/platform-node/NodeHttpServerRequest"
 import * as Cause from "effect/Cause"
-import * as Deferred from "effect/Deferred"
+import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
 import * as Redacted from "effect/Redacted"
+import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
-import * as HttpRouter from "effect/http/HttpRouter"
-import * as HttpServer from "effect/http/HttpServer"
-import { HttpServerRequest } from "effect/http/HttpServerRequest"
-import * as HttpServerRespondable from "effect/http/HttpServerRespondable"
-import * as HttpServerResponse from "effect/http/HttpServerResponse"
-import * as HttpApiBuilder from "effect/http-api/HttpApiBuilder"
 import manifest from "../../../package.json" with { type: "json" }
-import { boundedScope } from "../BoundedScope.ts"
+import * as Readiness from "../../node/runtime/Readiness.ts"
+import { NodeState, readiness } from "../../node/runtime/State.ts"
 import * as Access from "./Access.ts"
-import { api } from "./Api.ts"
+import * as Body from "./Body.ts"
+import * as CatchUp from "./CatchUp.ts"
 import * as Conditions from "./Conditions.ts"
 import * as Connections from "./Connections.ts"
 import * as Document from "./Document.ts"
+import * as EventStreams from "./EventStreams.ts"
 import * as MapHandlers from "./handlers/Map.ts"
-import * as Middleware from "./handlers/Middleware.ts"
 import * as NodeHandlers from "./handlers/Node.ts"
 import * as SetHandlers from "./handlers/Set.ts"
 import { limits } from "./Limits.ts"
-import { Unavailable } from "./Problems.ts"
-import * as Target from "./Target.ts"
+import * as Metrics from "./Metrics.ts"
+import { type Problem, Unavailable } from "./Problems.ts"
+import { type Headers, problem, type Response } from "./Responses.ts"
+import * as Router from "./Router.ts"
+import { headersOf, send } from "./Send.ts"
 
 /** What is served, and where. */
 export interface Options {
@@ -39,84 +38,99 @@ export interface Options {
   readonly token: Redacted.Redacted | undefined
 }
 
-/** Browsers must not keep a response, guess its type, or embed it in a page. */
-const commonHeaders = {
-  "cache-control": "no-store",
-  "x-content-type-options": "nosniff",
-  "cross-origin-resource-policy": "same-origin"
-}
-
-const headersOfStatus = (status: number, target: string): Readonly<Record<string, string>> => {
-  if (status === 401) return { "www-authenticate": "Bearer" }
-  if (status === 405) return { allow: Target.allowedMethods(target) }
-  return status === 503 ? { "retry-after": "1" } : {}
-}
-
-const makeRouter = ({ token }: Options, closing: Effect.Effect<void>) => {
-  const makeDocument = () => Document.make(manifest.version, token !== undefined)
-  const handlers = HttpApiBuilder.layer(api).pipe(
-    Layer.provide([MapHandlers.layer(closing), SetHandlers.layer, NodeHandlers.layer(makeDocument)]),
-    Layer.provide(Middleware.layer)
-  )
-  return HttpRouter.toHttpEffect(Layer.provide(handlers, HttpServer.layerServices)).pipe(
-    // The schema of a key has its limit, and says so.
-    Effect.provideService(HttpRouter.RouterConfig, { maxParamLength: Infinity })
-  )
-}
-
-const hasBody = ({ headers }: HttpServerRequest): boolean =>
-  "transfer-encoding" in headers || Number(headers["content-length"]) > 0
+/** A node that is merely busy is alive, and must not be restarted. */
+const checkLoad = ({ isSurplus }: Connections.Exchange, route: Router.Route | undefined): Unavailable | undefined =>
+  isSurplus && route?.name !== "alive"
+    ? new Unavailable({ detail: `this node has ${limits.connections} connections, its limit` })
+    : undefined
 
 const logDefect = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
   Cause.hasDies(cause) ? Effect.logError("a defect in an HTTP request", cause) : Effect.void
 
-/** What happens to every request, before and after the router. */
-const makeApp = (
-  { isSurplus }: Connections.Listener,
-  router: Effect.Success<ReturnType<typeof makeRouter>>,
-  { token }: Options
-) => {
-  const checkAccess = Access.make(token && Redacted.value(token))
-
-  const route = (request: HttpServerRequest, target: string) => {
-    const url = Target.resolve(request.method, target)
-    if (Result.isFailure(url)) return HttpServerRespondable.toResponse(url.failure)
-    const problem = Conditions.checkWrite(request.method, request.headers)
-    if (problem !== undefined) return HttpServerRespondable.toResponse(problem)
-    return Effect.provideService(router, HttpServerRequest, request.modify({ url: url.success }))
+/** Calls to the node are interrupted when it stops. */
+const responseToCause = (cause: Cause.Cause<Problem>): Effect.Effect<Response> => {
+  const failure = Cause.findError(cause)
+  if (Result.isSuccess(failure)) return Effect.succeed(problem(failure.success))
+  if (Cause.hasInterruptsOnly(cause)) {
+    return Effect.succeed(problem(new Unavailable({ detail: "this node is shutting down: ask another one" })))
   }
-
-  return Effect.gen(function* () {
-    const request = yield* HttpServerRequest
-    const incoming = NodeHttpServerRequest.toIncomingMessage(request)
-    const target = incoming.url ?? ""
-    const denial = isSurplus(incoming.socket)
-      ? new Unavailable({ detail: `this node has ${limits.connections} connections, its limit` })
-      : checkAccess(request.headers)
-    const response = yield* denial === undefined ? route(request, target) : HttpServerRespondable.toResponse(denial)
-    // A client such as urllib reads the response only after it has sent all. So the rest of a refused body is discarded until the close.
-    const isUnread = !incoming.complete && hasBody(request)
-    if (isUnread) incoming.resume()
-    return HttpServerResponse.setHeaders(response, {
-      ...commonHeaders,
-      ...headersOfStatus(response.status, target),
-      ...(isUnread || denial !== undefined ? { connection: "close" } : {})
-    })
-  }).pipe(Effect.tapCause(logDefect))
+  return Effect.as(logDefect(cause), problem({ status: 500, detail: "this is a bug; the node's log has the details" }))
 }
 
-/** The scope of the requests in progress. Its end is bounded, because the withdrawal of an announcement may wait for a failed disk. */
-const requestScope = boundedScope("100 millis")
+const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
+  const [state, clock, catchUp] = [yield* NodeState, yield* Clock.Clock, yield* CatchUp.make]
+  const router = Router.make({
+    ...(yield* MapHandlers.make(catchUp)),
+    ...(yield* SetHandlers.make),
+    ...(yield* NodeHandlers.make(() => Document.make(manifest.version, token !== undefined)))
+  })
+  const checkAccess = Access.make(token && Redacted.value(token))
+  const observe = Metrics.make(router.routes, yield* Effect.context<never>())
+  const isCurrent = (): boolean => Readiness.isCurrent(readiness(Ref.getUnsafe(state)))
+
+  /** The headers that HTTP demands of an error. A client that is denied access gets no second request. */
+  const headersOfError = (status: number, target: Router.Target): Headers => {
+    if (status === 401) return { "www-authenticate": "Bearer", connection: "close" }
+    if (status === 403) return { connection: "close" }
+    if (status === 405) return { allow: router.allowedMethods(target) }
+    if (status === 415) return { "accept-encoding": "identity" }
+    return status === 503 ? { "retry-after": "1" } : {}
+  }
+
+  const handle = (exchange: Connections.Exchange): Effect.Effect<void> => {
+    const beginNs = clock.monotonicTimeNanosUnsafe()
+    const { incoming } = exchange
+    const target = Router.split(incoming.url ?? "")
+    const found = router.find(incoming.method ?? "", target)
+    const route = Result.getOrUndefined(found)
+    const isRead = route?.method === "GET"
+    let wasCurrent = isCurrent()
+
+    const answer = Effect.suspend(() => {
+      const denial = checkLoad(exchange, route) ?? checkAccess(incoming, target.authority)
+      if (denial !== undefined) return Effect.fail(denial)
+      if (Result.isFailure(found)) return Effect.fail(found.failure)
+      const { group, name, prepare, takesBody } = found.success
+      const flaw = Body.check(incoming, takesBody) ?? (isRead ? undefined : Conditions.checkWrite(incoming.headers))
+      const call = flaw === undefined ? prepare(target, exchange) : Result.fail(flaw)
+      if (Result.isFailure(call)) return Effect.fail(call.failure)
+      // A watch is answered at once, and holds its events instead.
+      if (catchUp.isOver() || group === "node" || name === "watch") return call.success()
+      return Effect.flatMap(catchUp.hold(isRead), () => {
+        wasCurrent = isCurrent()
+        return call.success()
+      })
+    })
+
+    const respond = (unconditional: Response): Effect.Effect<void> => {
+      let response = isRead ? Conditions.applyToRead(incoming.headers, unconditional) : unconditional
+      const { status } = response
+      observe(route, status, Number(clock.monotonicTimeNanosUnsafe() - beginNs) / 1e9)
+      if (status === 503 && route?.name === "watch" && EventStreams.isFromEventSource(incoming)) {
+        response = EventStreams.retryLater(response)
+      } else if (status > 400) response = { ...response, headers: headersOfError(status, target) }
+      // A handler may wait for the disk between reading and answering, so the node must be current at both moments.
+      return send(exchange, response, wasCurrent && isCurrent())
+    }
+
+    return Effect.matchCauseEffect(answer, {
+      onSuccess: respond,
+      onFailure: (cause) => Effect.flatMap(responseToCause(cause), respond)
+    }).pipe(Effect.scoped, Effect.tapCause(logDefect))
+  }
+
+  const refuse: Connections.App["refuse"] = (failure) => {
+    observe(undefined, failure.status, 0)
+    const response = problem(failure)
+    return { headers: headersOf(response, isCurrent()), body: response.content.body }
+  }
+
+  return { handle, refuse }
+})
 
 /** Serves the node that this is a part of, until the scope closes. */
 export const serve = Effect.fnUntraced(function* (options: Options) {
-  const closing = yield* Deferred.make<void>()
-  const listener = Connections.make()
-  const app = makeApp(listener, yield* makeRouter(options, Deferred.await(closing)), options)
-  // Not `NodeHttpServer.make`: that takes over every request with `Upgrade`, which Java's client and `curl --http2` send unasked.
-  const handle = yield* NodeHttpServer.makeHandler(app, { scope: yield* requestScope })
-  yield* listener.listen(options, handle)
-  yield* Effect.addFinalizer(() => Deferred.succeed(closing, undefined))
+  yield* Connections.listen(options, yield* makeApp(options))
   const { host, port } = options
   yield* Effect.logInfo(`serving HTTP at http://${host.includes(":") ? `[${host}]` : host}:${port}`)
 })

@@ -198,6 +198,71 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
+  it.effect("pipelined requests take effect in their order, also many, behind a refusal, and after a half-close", () =>
+    Effect.gen(function* () {
+      const { read, socket } = yield* bare((yield* Node).port)
+      const put = (query: string, body: string) =>
+        head(`PUT /v1/keys/order${query}`, `Content-Length: ${body.length}`) + body
+      const get = head("GET /v1/keys/order")
+      const values = Array.from({ length: 700 }, (_, index) => `"v${index}"`)
+      const writes = values.map((value) => put("", value) + get).join("")
+      socket.end(`${put("?ttl=x", "0")}${writes}${head("DELETE /v1/keys/order")}${get}`)
+      const text = yield* read(/"status":404/)
+      assert.deepStrictEqual([...(text.match(/"v\d+"/g) ?? [])], values)
+      const statuses = [...text.matchAll(/HTTP\/1.1 (\d+)/g)].map(([, status]) => Number(status))
+      assert.deepStrictEqual(statuses, [400, ...values.flatMap(() => [200, 200]), 204, 404])
+    })
+  )
+
+  it.effect("the error for what is not HTTP comes after the answers to the requests before it", () =>
+    Effect.gen(function* () {
+      const { read, write } = yield* bare((yield* Node).port)
+      yield* write(`${head("PUT /v1/keys/before", "Content-Length: 1")}1nonsense\r\n\r\n`)
+      assert.match(yield* read(/"status":400/), /^HTTP\/1.1 200 .*HTTP\/1.1 400 /s)
+    })
+  )
+
+  it.effect.each([
+    ["GET /readyz HTTP/1.0", 200],
+    ["OPTIONS /readyz HTTP/1.0", 200],
+    ["HEAD /v1/watch HTTP/1.0", 200],
+    ["GET /v1/health HTTP/1.0\r\nHost: [0:0:0:0:0:0:0:1]:80", 200],
+    ["GET /v1/health HTTP/1.0\r\nHost: [::ffff:127.0.0.1]", 200],
+    ["GET /v1/health HTTP/1.0\r\nHost: [::2]", 403],
+    ["GET http://shop.example/readyz HTTP/1.0\r\nHost: localhost", 403],
+    ["GET /readyz HTTP/1.1", 400],
+    ["GET /readyz HTTP/1.1\r\nHost: localhost\r\nHost: shop.example", 400],
+    ["PUT /v1/keys/old HTTP/1.0\r\nExpect: 100-continue\r\nContent-Length: 1\r\n\r\n1", 200],
+    ["PUT /v1/keys/old HTTP/1.1\r\nHost: localhost\r\nExpect: more", 417],
+    ["GET /v1/keys/a b HTTP/1.1", 400]
+  ] as const)("%j gets %i, and is told whether the node is current", ([request, status]) =>
+    Effect.gen(function* () {
+      const { read, write } = yield* bare((yield* Node).port)
+      yield* write(`${request}\r\n\r\n`)
+      assert.match(yield* read(/\r\n\r\n/), new RegExp(`^HTTP/1.1 ${status} .*gossip-current: true`, "s"))
+    })
+  )
+
+  it.effect("a part of a value and a compressed one are refused, and a read of a range gets the whole", () =>
+    Effect.gen(function* () {
+      const { get, put, send } = yield* Node
+      yield* put("part", "1234")
+      for (const [method, target] of [
+        ["PUT", "/v1/keys/part"],
+        ["PUT", "/v1/announcements/part"],
+        ["POST", "/v1/values"]
+      ] as const) {
+        assertProblem(
+          yield* send(method, target, { body: "34", headers: { "content-range": "bytes 2-3/4" } }),
+          400,
+          "Content-Range"
+        )
+        assertProblem(yield* send(method, target, { body: "34", headers: { "content-encoding": "gzip" } }), 415)
+      }
+      assert.include(yield* get("/v1/keys/part", { range: "bytes=0-1" }), { status: 200, text: "1234" })
+    })
+  )
+
   it.effect("a body that breaks off writes nothing", () =>
     Effect.gen(function* () {
       const { get, port } = yield* Node
@@ -232,6 +297,30 @@ shared("the HTTP API of a standalone node", (it) => {
       yield* put("if", "3")
       assert.include(yield* get("/v1/keys/if", { "if-none-match": etag }), { status: 200, text: "3" })
       assertProblem(yield* get("/v1/keys/if", { "if-match": etag }), 412)
+    })
+  )
+
+  it.effect("If-Match compares strongly, conditions hold for every read, and those on dates are ignored", () =>
+    Effect.gen(function* () {
+      const { get, put, send } = yield* Node
+      const etag = (yield* put("when", "1")).headers.etag ?? ""
+      const date = "Thu, 01 Jan 1970 00:00:00 GMT"
+      for (const [target, headers, status] of [
+        ["/v1/keys/when", { "if-match": `"x", ${etag}` }, 200],
+        ["/v1/keys/when", { "if-match": `W/${etag}` }, 412],
+        ["/v1/keys/when", { "if-match": '"x"', "if-none-match": etag }, 412],
+        ["/v1/keys/when", { "if-modified-since": date, "if-unmodified-since": date }, 200],
+        ["/v1/keys/when/none", { "if-match": "*" }, 404],
+        ["/v1/keys?limit=1", { "if-match": etag }, 412],
+        ["/v1/keys?limit=1", { "if-match": "*" }, 200],
+        ["/v1/entries/when", { "if-none-match": "*" }, 304]
+      ] as const) {
+        assert.strictEqual((yield* get(target, headers)).status, status, JSON.stringify([target, headers]))
+      }
+      assert.strictEqual(
+        (yield* send("PUT", "/v1/keys/when", { body: "2", headers: { "if-unmodified-since": date } })).status,
+        200
+      )
     })
   )
 
@@ -321,6 +410,21 @@ shared("the HTTP API of a standalone node", (it) => {
         ["key", "ttl", "replaces", "prefix", "after", "limit"]
       )
       for (const { name, schema } of parameters) assert.property(schema, "description", name)
+    })
+  )
+
+  it.effect("numbers in the OpenAPI document are numbers", () =>
+    Effect.gen(function* () {
+      const { paths } = (yield* Node).document
+      for (const path of ["/v1/keys", "/v1/values"]) {
+        const limit = paths[path]?.get?.parameters.find(({ name }) => name === "limit")
+        assert.include(limit?.schema, { type: "integer", minimum: 1, maximum: 1000 })
+      }
+      const responses = paths["/v1/keys/{key}"]?.get?.responses
+      const headers = { ...responses?.[200]?.headers, ...responses?.[503]?.headers }
+      for (const name of ["gossip-conflicts", "gossip-ttl-ms", "retry-after"]) {
+        assert.include(headers[name]?.schema, { type: "integer" }, name)
+      }
     })
   )
 })

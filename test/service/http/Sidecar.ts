@@ -44,6 +44,7 @@ const assertDocumented = (document: OpenAPISpec, method: string, target: string,
     operation.responses[response.statusCode ?? 0] ?? assert.fail(`${what} is undocumented`)
   const type = response.headers["content-type"]?.replace(/;.*/, "")
   assert.include(Object.keys(content).length === 0 ? [undefined] : Object.keys(content), type, what)
+  if (type !== undefined) assert.include(response.headers["content-type"], "charset=utf-8", what)
   const own = Object.keys(response.headers).filter((header) => /^(gossip-|etag|retry-|www-)/.test(header))
   assert.includeMembers(Object.keys(headers), own, what)
   assert.includeMembers(

@@ -9,6 +9,9 @@ import { limits } from "../../../src/service/http/Limits.ts"
 import { linesOf, live } from "../../process/Executable.ts"
 import { assertProblem, bare, head, standalone, until } from "./Sidecar.ts"
 
+/** It reconnects when a stream ends, but never after another status than 200. */
+const eventSource = { headers: { accept: "text/event-stream" } }
+
 describe.concurrent("event streams", () => {
   it.live("a watcher gets the keys of its prefix, then synced, then their puts, removals and expiries", () =>
     live(
@@ -129,6 +132,9 @@ describe.concurrent("event streams", () => {
         const announcements = yield* Effect.forEach(keys, (key) => announce(key, "1"))
         const watchers = yield* Effect.replicateEffect(watch("none"), limits.watchers)
         assertProblem(yield* send("GET", "/v1/watch"), 503, "watchers")
+        const refused = yield* send("GET", "/v1/watch", eventSource)
+        assert.strictEqual(refused.status, 200)
+        assert.match(refused.text, /^: .*watchers.*\n\n$/)
         assertProblem(yield* send("PUT", "/v1/announcements/more", { body: "1" }), 503, "announcements")
         assert.strictEqual((yield* put("other", "1")).status, 200)
         yield* Effect.forEach([watchers[0], announcements[0]], (stream) => stream?.close ?? Effect.void)
@@ -139,7 +145,7 @@ describe.concurrent("event streams", () => {
     )
   )
 
-  it.live("a connection beyond the limit gets 503, until one has closed", () =>
+  it.live("a connection beyond the limit gets 503 until one has closed, but liveness never fails", () =>
     live(
       Effect.gen(function* () {
         const { get, port } = yield* standalone()
@@ -147,9 +153,12 @@ describe.concurrent("event streams", () => {
           Effect.tap(bare(port), ({ read, write }) => Effect.andThen(write(head("GET /healthz")), read(/\nok\n|}$/))),
           limits.connections
         )
-        assertProblem(yield* get("/healthz"), 503, "connections")
+        assertProblem(yield* get("/v1/keys"), 503, "connections")
+        yield* Effect.replicateEffect(bare(port), 100)
+        assert.strictEqual((yield* get("/healthz")).status, 200)
+        assert.strictEqual((yield* get("/v1/watch", eventSource.headers)).status, 200)
         held[0]?.socket.destroy()
-        yield* until(200, get("/healthz"))
+        yield* until(200, get("/v1/keys"))
       })
     )
   )

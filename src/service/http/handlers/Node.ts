@@ -4,46 +4,49 @@
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
-import * as HttpServerResponse from "effect/http/HttpServerResponse"
-import * as HttpApiBuilder from "effect/http-api/HttpApiBuilder"
 import { LocalNode } from "../../../node/api/Gossip.ts"
-import { isReady } from "../../../node/runtime/Readiness.ts"
+import { isCurrent, isReady } from "../../../node/runtime/Readiness.ts"
 import { Self } from "../../../node/runtime/Self.ts"
 import { NodeState, readiness } from "../../../node/runtime/State.ts"
-import { api } from "../Api.ts"
-import * as Problems from "../Problems.ts"
+import { Unavailable } from "../Problems.ts"
+import { contentTypes, json, text } from "../Responses.ts"
+import type { Handlers } from "../Router.ts"
 
-/** `makeDocument` makes the OpenAPI document. */
-export const layer = (makeDocument: () => Readonly<Record<string, unknown>>) =>
-  HttpApiBuilder.group(
-    api,
-    "node",
-    Effect.fnUntraced(function* (handlers) {
-      const [local, state, { awake }] = [yield* LocalNode, yield* NodeState, yield* Self]
-      const getReadiness = Effect.map(Ref.get(state), readiness)
-      const status = Effect.suspend(() =>
-        Deferred.isDoneUnsafe(awake)
-          ? Problems.read(local.status)
-          : Effect.fail(new Problems.Unavailable({ detail: "this node is starting" }))
-      )
-      return handlers
-        .handle("members", () => Effect.map(status, ({ members, node }) => ({ node, members })))
-        .handle("health", () =>
-          Effect.map(status, ({ connected, current, keys, lagMs, node, reason, unconfirmed, values }) =>
-            HttpServerResponse.jsonUnsafe(
-              { node, ready: current, reason, connected, keys, values, unconfirmed, lag_ms: Math.round(lagMs) },
-              { status: current ? 200 : 503 }
-            )
-          )
-        )
-        .handle("alive", () => Effect.succeed("ok\n"))
-        .handle("ready", () =>
-          Effect.flatMap(getReadiness, (found) =>
-            isReady(found)
-              ? Effect.succeed("ok\n")
-              : Effect.fail(new Problems.Unavailable({ detail: `${found.reason}` }))
-          )
-        )
-        .handle("openapi", () => Effect.sync(() => HttpServerResponse.jsonUnsafe(makeDocument())))
-    })
-  )
+const ok = Effect.succeed(text("ok\n"))
+
+/** Makes the handlers. `makeDocument` makes the OpenAPI document. */
+export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
+  const [local, state, { awake }] = [yield* LocalNode, yield* NodeState, yield* Self]
+  const getReadiness = Effect.map(Ref.get(state), readiness)
+
+  /** These endpoints do not wait for a node that is still replaying its journal. */
+  const ifAwake = <A>(call: Effect.Effect<A>): Effect.Effect<A, Unavailable> =>
+    Deferred.isDoneUnsafe(awake) ? call : Effect.fail(new Unavailable({ detail: "this node is starting" }))
+
+  return {
+    members: () => Effect.map(ifAwake(local.status), ({ members, node }) => json({ node, members })),
+
+    health: Effect.fnUntraced(function* () {
+      const { connected, keys, lagMs, node, unconfirmed, values } = yield* ifAwake(local.status)
+      const found = yield* getReadiness
+      const ready = isReady(found)
+      const reason = found.reason === undefined ? {} : { reason: found.reason }
+      const counts = { keys, values, unconfirmed, lag_ms: Math.round(lagMs) }
+      return json({ node, ready, current: isCurrent(found), ...reason, connected, ...counts }, {}, ready ? 200 : 503)
+    }),
+
+    alive: () => ok,
+
+    ready: () =>
+      Effect.flatMap(getReadiness, (found) =>
+        isReady(found) ? ok : Effect.fail(new Unavailable({ detail: `${found.reason}` }))
+      ),
+
+    openapi: () =>
+      Effect.succeed({
+        status: 200,
+        headers: {},
+        content: { type: contentTypes.json, body: JSON.stringify(makeDocument()) }
+      })
+  } satisfies Handlers<"node">
+})

@@ -5,7 +5,6 @@ import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
-import * as HttpApiBuilder from "effect/http-api/HttpApiBuilder"
 import { Gossip } from "../../../node/api/Gossip.ts"
 import { setIn } from "../../../node/api/Replicas.ts"
 import { asGSet } from "../../../node/gossip/data/GSet.ts"
@@ -13,11 +12,11 @@ import { Journal } from "../../../node/runtime/Journal.ts"
 import { NodeState } from "../../../node/runtime/State.ts"
 import { drawWriter } from "../../map/data/Version.ts"
 import { limits as mapLimits } from "../../map/Messages.ts"
-import { api } from "../Api.ts"
 import * as Body from "../Body.ts"
 import { limits } from "../Limits.ts"
 import * as Problems from "../Problems.ts"
-import { firstPage, json } from "../Responses.ts"
+import { empty, firstPage, json } from "../Responses.ts"
+import type { Handlers } from "../Router.ts"
 
 /** A cursor is an index and the id of the process, because another process may have learned the values in another order. */
 const parseCursor = (cursor: string, processId: string): Effect.Effect<number, Problems.BadRequest | Problems.Gone> => {
@@ -28,33 +27,28 @@ const parseCursor = (cursor: string, processId: string): Effect.Effect<number, P
     : Effect.fail(new Problems.Gone({ detail: "after: is from another node, or from before a restart; begin again" }))
 }
 
-/** The handlers. */
-export const layer = HttpApiBuilder.group(
-  api,
-  "set",
-  Effect.fnUntraced(function* (handlers) {
-    const [gossip, state, journal] = [yield* Gossip, yield* NodeState, yield* Journal]
-    const processId = drawWriter(yield* Random.Random)
+/** Makes the handlers. */
+export const make = Effect.gen(function* () {
+  const [gossip, state, journal] = [yield* Gossip, yield* NodeState, yield* Journal]
+  const processId = drawWriter(yield* Random.Random)
 
-    const readPage = Effect.fnUntraced(function* (from: number, limit: number) {
-      const store = setIn(yield* Ref.get(state))?.store
-      yield* journal.synced
-      const all = store === undefined ? [] : asGSet(store).valuesFrom(from)
-      // Small chunks, because each value is parsed, and may have a megabyte.
-      return yield* firstPage(Stream.fromIterable(all, { chunkSize: 8 }), limit)
-    })
-
-    return handlers
-      .handleRaw("add", ({ request }) =>
-        Effect.flatMap(Body.read(request, limits.bodyBytes), (value) => Problems.write(gossip.add(value)))
-      )
-      .handle(
-        "read",
-        Effect.fnUntraced(function* ({ query: { after = "", limit = mapLimits.pageSize } }) {
-          const from = after === "" ? 0 : yield* parseCursor(after, processId)
-          const { elements: values, hasMore } = yield* Problems.read(readPage(from, Number(limit)))
-          return json(hasMore ? { values, next: `${processId}-${from + values.length}` } : { values })
-        })
-      )
+  const readPage = Effect.fnUntraced(function* (from: number, limit: number) {
+    const store = setIn(yield* Ref.get(state))?.store
+    yield* journal.synced
+    const all = store === undefined ? [] : asGSet(store).valuesFrom(from)
+    // Small chunks, because each value is parsed, and may have a megabyte.
+    return yield* firstPage(Stream.fromIterable(all, { chunkSize: 8 }), limit)
   })
-)
+
+  return {
+    add: ({ exchange }) =>
+      Effect.flatMap(Body.read(exchange, limits.bodyBytes), (value) =>
+        Effect.as(Problems.write(gossip.add(value)), empty(204))
+      ),
+    read: Effect.fnUntraced(function* ({ query: { after = "", limit = mapLimits.pageSize } }) {
+      const from = after === "" ? 0 : yield* parseCursor(after, processId)
+      const { elements: values, hasMore } = yield* readPage(from, Number(limit))
+      return json(hasMore ? { values, next: `${processId}-${from + values.length}` } : { values })
+    })
+  } satisfies Handlers<"set">
+})
