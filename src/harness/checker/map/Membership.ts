@@ -9,4 +9,4 @@ export const heartbeatIntervalMs = (nodeCount: number): number => Math.max(1000,
 export const missedHeartbeats = 4
 
 /** A node has noticed a peer's silence by then: it looks once an interval, and takes a moment to tell its parts. */
-export const detectionMs = (nodeCount: number): number => (missedHeartbeats + 1.5) * heartbeatIntervalMs(nodeCount)
+export const detectionMs = (nodeCount: number): number => (missedHeartbeats + 2) * heartbeatIntervalMs(nodeCount)
