@@ -158,7 +158,7 @@ export const judge = Command.make(
     yield* Effect.forEach([...warnings, ...notes], (warning) => warn(source, Numbers.unseal(warning)))
     const satisfies = (model: Models.Name): boolean =>
       (models.join() === model ? judgement : check(loaded, history, [model])).valid === true
-    const valid = troubles.length > 0 ? false : judgement.valid
+    const valid = run?.isUnsupported === true ? "unknown" : troubles.length > 0 ? false : judgement.valid
     const output = json
       ? JSON.stringify({
           workload,

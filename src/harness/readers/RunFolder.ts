@@ -29,6 +29,8 @@ export interface Run {
   readonly cluster: Cluster | undefined
   /** The node failures that aborted it. */
   readonly failures: ReadonlyArray<Failure>
+  /** Whether it was aborted only because virtual time could not run its nodes. */
+  readonly isUnsupported: boolean
   readonly defectCount: number
   /** The first occurrence of each distinct defect. */
   readonly defects: ReadonlyArray<Defect>
@@ -49,7 +51,13 @@ const decodeResults = Schema.decodeUnknownResult(
       scenario: Schema.optionalKey(Schema.Struct({ availability: Schema.optionalKey(Schema.Finite) })),
       failures: Schema.optionalKey(
         Schema.Array(
-          Schema.Struct({ node: Schema.String, at: Schema.Finite, text: Schema.String, hasRun: Schema.Boolean })
+          Schema.Struct({
+            node: Schema.String,
+            at: Schema.Finite,
+            text: Schema.String,
+            hasRun: Schema.Boolean,
+            isUnsupported: Schema.optionalKey(Schema.Boolean)
+          })
         )
       ),
       defect_count: Schema.optionalKey(Schema.Int),
@@ -79,6 +87,7 @@ const parseResults = (text: string): Result.Result<Run, string> => {
       availability: scenario?.availability ?? 0,
       cluster: undefined,
       failures,
+      isUnsupported: failures.length > 0 && failures.every(({ isUnsupported }) => isUnsupported === true),
       defectCount: defect_count,
       defects: defects.map((defect) => ({ ...defect, from: undefined }))
     })
@@ -129,6 +138,7 @@ const parseLog = (log: string): Run | undefined => {
     availability: toFraction(option("availability")),
     cluster: isNames(nodes) && isCount(concurrency) ? { nodes, concurrency } : undefined,
     failures: [],
+    isUnsupported: false,
     defectCount: 0,
     defects: []
   }

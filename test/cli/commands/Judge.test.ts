@@ -343,6 +343,17 @@ describe("judge on folders", () => {
     )
   )
 
+  it.live("the validity of a run that virtual time gave up is unknown", () =>
+    live(
+      Effect.gen(function* () {
+        const failures = [{ node: "n1", at: 3, text: "starts a worker thread", hasRun: false, isUnsupported: true }]
+        const results = JSON.stringify({ workload: "echo", failures })
+        const folder = yield* folderWith({ "operations.jsonl": right, "results.json": results })
+        assert.strictEqual(JSON.parse((yield* run(["judge", "--json", folder])).stdout).valid, "unknown")
+      })
+    )
+  )
+
   it.live("a run that a node aborted is not valid", () =>
     live(
       Effect.gen(function* () {
