@@ -33,7 +33,10 @@ type Entry = typeof Entry.Type
 const decodeEntry = Schema.decodeUnknownResult(Entry, { onExcessProperty: "error" })
 
 const toEntry = (value: Value): Result.Result<Entry, string> =>
-  Result.mapError(decodeEntry(value), ({ issue }) => `${Issue.format(issue)}; an entry is {"key": …, "value": …}`)
+  Result.mapError(
+    decodeEntry(value),
+    ({ issue }) => `${Issue.format(issue)}; each entry is an object of its own, {"key": …, "value": …}`
+  )
 
 const keys = (count: number): string => `${count} ${count === 1 ? "key" : "keys"}`
 

@@ -165,9 +165,9 @@ const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSign
     if (signal.aborted) await connection.close()
     return toSession(connection, socket)
   } catch (error) {
-    const isSilent = isAccepted && socket?.bytesRead === 0
+    const bytesRead = isAccepted ? socket?.bytesRead : undefined
     abort()
-    throw Diagnosis.explain(error, { endpoint, options, isSilent })
+    throw Diagnosis.explain(error, { endpoint, options, bytesRead })
   } finally {
     signal.removeEventListener("abort", abort)
   }

@@ -21,8 +21,8 @@ export const isMisconfiguration = (error: unknown): boolean => error instanceof 
 export interface Attempt {
   readonly endpoint: Endpoint
   readonly options: Options
-  /** Whether the server accepted the connection, and sent nothing. */
-  readonly isSilent: boolean
+  /** How much the server has sent; undefined if it has not accepted the connection. */
+  readonly bytesRead: number | undefined
 }
 
 const codeOf = (error: unknown): string => {
@@ -32,6 +32,11 @@ const codeOf = (error: unknown): string => {
 
 /** OpenSSL's messages begin with addresses and end with source lines; `reason` is the part for people. */
 const textOf = (error: Error): string => ("reason" in error ? String(error.reason) : error.message.trim())
+
+const clientCertificateProblem = (tls: Options["tls"]): string =>
+  tls?.certificate === undefined
+    ? "wants a client certificate (--tlscert and --tlskey, NATS_CERT and NATS_KEY)"
+    : `refuses the client certificate in ${tls.certificate}`
 
 const explainTls = (code: string, text: string, { options: { tls } }: Attempt): Error => {
   if (code === "ERR_TLS_CERT_ALTNAME_INVALID")
@@ -43,13 +48,8 @@ const explainTls = (code: string, text: string, { options: { tls } }: Attempt): 
         : `${tls.ca} is not its CA, or an intermediate certificate is missing`
     return new Misconfiguration(`the server's certificate is not trusted: ${text}; ${advice}`)
   }
-  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code)) {
-    return new Misconfiguration(
-      tls?.certificate === undefined
-        ? `the server wants a client certificate: ${text}; name one (--tlscert and --tlskey, NATS_CERT and NATS_KEY)`
-        : `the server refuses the client certificate in ${tls.certificate}: ${text}`
-    )
-  }
+  if (/ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code))
+    return new Misconfiguration(`${text}: the server ${clientCertificateProblem(tls)}`)
   return new Misconfiguration(
     code === "ERR_SSL_WRONG_VERSION_NUMBER"
       ? "the server does not begin with a TLS handshake; leave out --tlsfirst and NATS_TLSFIRST"
@@ -67,11 +67,11 @@ const explainSilence = (error: Error, { options }: Attempt): Error => {
 /** Replaces an error of the client with one that names the cause, if that is known. */
 export const explain = (error: unknown, attempt: Attempt): unknown => {
   if (!(error instanceof Error)) return error
-  const { endpoint, isSilent, options } = attempt
+  const { bytesRead, endpoint, options } = attempt
   const [code, text] = [codeOf(error), textOf(error)]
   if (/CERT|^ERR_(?:SSL|TLS|OSSL)_|^UNABLE_TO_|^INVALID_(?:CA|PURPOSE)$/.test(code))
     return explainTls(code, text, attempt)
-  if (isSilent) return explainSilence(error, attempt)
+  if (bytesRead === 0) return explainSilence(error, attempt)
   // The client has no codes for the rest.
   if (/does not support 'tls'/.test(text)) {
     const advice =
@@ -80,8 +80,14 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
         : "tls:// and every TLS option require it"
     return new Misconfiguration(`the server does not offer TLS; ${advice}`)
   }
-  if (!/authorization violation|authentication (expired|revoked)|does not support/i.test(text)) return error
-  const isAnonymous = endpoint.login === undefined && options.credentials === undefined
-  const advice = "; no user was given (in the URL, NATS_USER and NATS_PASSWORD, or --creds)"
-  return new Misconfiguration(text + (isAnonymous ? advice : ""))
+  if (/authorization violation|authentication (expired|revoked)|does not support/i.test(text)) {
+    const isAnonymous = endpoint.login === undefined && options.credentials === undefined
+    const advice = "; no user was given (in the URL, NATS_USER and NATS_PASSWORD, or --creds)"
+    return new Misconfiguration(text + (isAnonymous ? advice : ""))
+  }
+  // A server that refuses a certificate closes at once, and the reset often overtakes the alert that says why.
+  const isBrokenOff = endpoint.requiresTls && bytesRead !== undefined && /^(ECONNRESET|EPIPE)$/.test(code)
+  return isBrokenOff
+    ? new Error(`${text}: the server has broken off the handshake; perhaps it ${clientCertificateProblem(options.tls)}`)
+    : error
 }

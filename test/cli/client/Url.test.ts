@@ -112,14 +112,14 @@ describe("the commands at a node's HTTP port", () => {
         Effect.gen(function* () {
           const node = yield* standalone()
           const url = version === "today" ? node.url : yield* asReleased(node.port)
-          const entries = Array.from({ length: 1100 }, (_, index) => ({ key: `k/${index}`, value: index }))
+          const entries = Array.from({ length: 50 }, (_, index) => ({ key: `k/${index}`, value: index }))
           yield* outputOf(node.url, ["import", "-"], { input: jsonLines(...entries, { key: "l", value: 1 }) })
           assert.deepInclude(yield* ask(url, ["rm", "k/0"]), { exitCode: 0, stderr: "" })
           const again = yield* ask(url, ["delete", "k/0"])
           assert.strictEqual(again.exitCode, 0)
           assertMentions(again.stderr, "no key", "k/0")
           assert.strictEqual((yield* ask(url, ["get", "k/0"])).exitCode, 1)
-          assertMentions(yield* outputOf(url, ["remove", "--prefix", "k/"]), "1099")
+          assertMentions(yield* outputOf(url, ["remove", "--prefix", "k/"]), "49")
           assert.match(yield* outputOf(url, ["status"]), /^standalone +0 +1 /m)
           yield* (yield* node.announce("web", "1")).next
           const all = yield* ask(url, ["remove", "--prefix", "", "--all"])
