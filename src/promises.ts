@@ -32,8 +32,8 @@ import * as Startup from "./service/Startup.ts"
 
 export type { JoinOptions, Options, StandaloneOptions } from "./service/promises/Options.ts"
 export type { Status } from "./node/api/Gossip.ts"
-export type { Change, Entry, RemoveOptions } from "./service/map/ReplicatedMap.ts"
-export type { Announcement, PutOptions, SharedMap } from "./service/promises/Map.ts"
+export type { Change, Entry, RemoveOptions, RemovePrefixOptions, Synced } from "./service/map/ReplicatedMap.ts"
+export type { Announcement, NodeMap, PutOptions, SharedMap } from "./service/promises/Map.ts"
 
 /**
  * A set of values that all nodes of a cluster share. It only grows.
@@ -75,7 +75,7 @@ export interface Member extends Gossip {
   readonly members: () => Promise<ReadonlyArray<string>>
   /** Whether the node is connected and current, how many of its values may not have reached another node, and more. */
   readonly status: () => Promise<GossipNode.Status>
-  /** Resolves as soon as the node is connected and current. */
+  /** Resolves as soon as the node is connected and has caught up. One that has lost all its peers is ready, though not current. */
   readonly ready: () => Promise<void>
 }
 
@@ -125,7 +125,9 @@ const awaitStart = Effect.fnUntraced(function* (hasJournal: boolean) {
  * @category constructors
  * @since 0.2.0
  */
-export const join = async (options: JoinOptions | StandaloneOptions): Promise<Member> => {
+export const join = async (
+  options: JoinOptions | StandaloneOptions
+): Promise<Member & { readonly map: SharedMap.NodeMap }> => {
   const checked = check(options)
   if (Result.isFailure(checked)) throw new TypeError(Issue.format(checked.failure.issue, ["options"]))
   const context = Layer.mergeAll(

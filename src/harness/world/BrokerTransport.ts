@@ -37,12 +37,12 @@ export const make = Effect.fnUntraced(function* (options: Options) {
   const { client, direct, isNode, killed, self, setup } = options
   const { connection } = client
   const scope = yield* Effect.scope
-  const presence: Presence.Presence & { readonly intercept?: (message: Message) => boolean } = yield* Effect.raceFirst(
+  const presence = yield* Effect.raceFirst(
     Effect.orDie(Presence.make(connection, cluster, self)),
     Deferred.await(killed)
   )
   // The messages of the node's parts come over the network. So only those of the membership reach these subscriptions.
-  const intercept = (message: Message): void => void presence.intercept?.(message)
+  const intercept = (message: Message): void => void presence.intercept(message)
   const join = Effect.gen(function* () {
     connection.subscribe(Subjects.wildcard(cluster, self), intercept)
     connection.subscribe(Subjects.groupWildcard(cluster, Subjects.allNodes), intercept)
@@ -66,7 +66,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
         return direct.send(copies)
       }),
     closed: Deferred.await(killed),
-    onHealth: ({ notCurrent }, components) => presence.describe({ current: notCurrent === undefined, components }),
+    onHealth: presence.onHealth,
     batches: true,
     farewell
   })

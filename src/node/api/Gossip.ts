@@ -8,10 +8,9 @@ import * as Context from "effect/Context"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import type { RefusalKind } from "../gossip/Admission.ts"
-import { make, refusalOf } from "../gossip/Component.ts"
+import { make } from "../gossip/Component.ts"
 import { asGSet, type GSet } from "../gossip/data/GSet.ts"
 import * as Packed from "../gossip/data/Packed.ts"
 import * as Options from "../gossip/Options.ts"
@@ -22,9 +21,8 @@ import { areValues, maxDepth, type Value } from "../protocol/Value.ts"
 import * as Component from "../runtime/Component.ts"
 import type { Registry } from "../runtime/Registry.ts"
 import type { Self } from "../runtime/Self.ts"
-import { NodeState } from "../runtime/State.ts"
+import type { NodeState } from "../runtime/State.ts"
 import * as LocalNode from "./LocalNode.ts"
-import * as Replicas from "./Replicas.ts"
 import * as Status from "./Status.ts"
 
 export { component, due, step } from "../gossip/Component.ts"
@@ -122,22 +120,21 @@ export class Gossip extends Context.Service<
   > = Layer.unwrap(
     Effect.gen(function* () {
       const gossipComponent = make(yield* Settings.Settings, yield* Peers, yield* Options.read)
-      const { changes, state, tell } = yield* Component.register(gossipComponent)
-      const node = yield* NodeState
+      const { ask, changes, state } = yield* Component.register(gossipComponent)
       const gossip = Gossip.of({
         add: Effect.fnUntraced(function* (value) {
           if (!areValues([value])) return yield* new InvalidValue({ value })
           // Copied, because the caller may mutate the value later. `structuredClone` would throw on a proxy.
           const message = Packed.unpack(Packed.pack(value))
-          const refusal = refusalOf(Replicas.setIn(yield* Ref.get(node)) ?? gossipComponent.initial, message)
-          if (refusal !== undefined)
-            return yield* new InvalidValue({
-              value,
-              reason: refusal.text,
-              refusalCode: refusal.code,
-              kind: refusal.kind
-            })
-          yield* tell({ type: "broadcast", message })
+          const answer = yield* ask({ type: "broadcast", message })
+          if (answer?.type !== "error") return
+          const refusalCode = Number(answer["code"])
+          return yield* new InvalidValue({
+            value,
+            reason: String(answer["text"]),
+            refusalCode,
+            kind: kindOf(refusalCode)
+          })
         }),
         known: Effect.flatMap(state, ({ store }) => Stream.runCollect(copies(asGSet(store), 0))),
         learned: changes.pipe(
@@ -148,7 +145,7 @@ export class Gossip extends Context.Service<
           Stream.flatten()
         )
       })
-      return Layer.mergeAll(Layer.succeed(Gossip, gossip), LocalNode.layer(state), Status.layer(state))
+      return Layer.mergeAll(Layer.succeed(Gossip, gossip), LocalNode.layer(state), Layer.fresh(Status.layer))
     })
   )
 
@@ -160,6 +157,10 @@ export class Gossip extends Context.Service<
     Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])
   )
 }
+
+/** `add` has validated its value, so error 12 can only be about the size. */
+const kindOf = (code: number): RefusalKind =>
+  code === ErrorCode.abort ? "no-room" : code === ErrorCode.temporarilyUnavailable ? "shutting-down" : "too-large"
 
 /** How many values are copied before other fibers get their turn. */
 const copiesPerChunk = 8192

@@ -25,7 +25,7 @@ export interface Status {
   /** All nodes of the cluster as far as it knows, itself included. */
   readonly members: ReadonlyArray<NodeId>
   readonly connected: boolean
-  /** Whether it has caught up with its cluster since it last connected, or has good reason to believe that it is alone. */
+  /** Whether its answers are up to date: it has caught up with its cluster, and has not lost all its peers since. */
   readonly current: boolean
   /** Why it is not current; undefined if it is. */
   readonly reason: string | undefined
@@ -62,7 +62,7 @@ export class LocalNode extends Context.Service<
     readonly has: (value: Value) => Effect.Effect<boolean>
     /** Waits until the node is awake. */
     readonly status: Effect.Effect<Status>
-    /** Waits until the node is connected and current. */
+    /** Waits until the node is connected and has caught up. One that has lost all its peers is ready, though not current. */
     readonly ready: Effect.Effect<void>
   }
 >()("maelstrom-gossip/gossip/LocalNode") {}

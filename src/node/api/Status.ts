@@ -9,10 +9,11 @@ import * as Record from "effect/Record"
 import * as Ref from "effect/Ref"
 import * as Schema from "effect/Schema"
 import * as Handler from "../runtime/Handler.ts"
+import { Journal } from "../runtime/Journal.ts"
 import * as Metrics from "../runtime/Metrics.ts"
 import * as Readiness from "../runtime/Readiness.ts"
 import type { Registry } from "../runtime/Registry.ts"
-import { NodeState, readiness } from "../runtime/State.ts"
+import { NodeState, readiness, type State as Node } from "../runtime/State.ts"
 import * as Message from "../protocol/Message.ts"
 import * as Settings from "../gossip/Settings.ts"
 import { boundsOf, type Meetings, publishAddress, type State } from "../gossip/State.ts"
@@ -60,8 +61,12 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   meeting: Meeting,
   /** How it sends its clients' values. */
   spreading: Schema.optionalKey(Schema.Literals(["publish", "fanout"])),
-  /** Whether it has caught up with its cluster. */
+  /** Whether it has caught up with its cluster, and has not lost all its peers since. */
   current: Schema.optionalKey(Schema.Boolean),
+  /** Why it is not current. */
+  reason: Schema.optionalKey(Schema.String),
+  /** Whether it should be sent requests: it is current, or has only lost its peers. Nodes before 0.4.0 do not say. */
+  ready: Schema.optionalKey(Schema.Boolean),
   /** How much of the heap its values take, and may take; null if there is no limit. */
   memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) })),
   /** How many live keys its map has, and how much of the heap that takes, if it has one. The limit is the same. */
@@ -85,38 +90,46 @@ const meetingOf = ({ confirmed, dueMs, hosted, waitMs }: Meetings): typeof Meeti
       : { meeting: hosted.beginMs, in_time: hosted.inTime, arrivals: hosted.latenessesMs.length }
 })
 
-/** Adds the handler of `gossip_status` to a node, for the component that has this state. */
-export const layer = (getState: Effect.Effect<State>): Layer.Layer<never, never, NodeState | Registry> =>
-  Handler.layer({
-    request: GossipStatus,
-    sends: [GossipStatusOk],
-    handle: Effect.fnUntraced(function* (_, { nodes, reply, self }) {
-      const state = yield* getState
-      const node = yield* Ref.get(yield* NodeState)
-      const map = mapIn(node)?.store
-      const { maxHeapBytes } = state.options
-      // A server's max_payload may be below the range of the setting, which clients check.
-      const bounds = boundsOf(state)
-      return [
-        reply({
-          type: "gossip_status_ok",
-          node: self,
-          nodes,
-          counters: yield* counters,
-          settings: {
-            ...state.settings,
-            ...bounds,
-            message_bytes: Math.max(bounds.message_bytes, Settings.descriptions.message_bytes.range.minimum)
-          },
-          values: state.store.size,
-          unconfirmed: unconfirmedCount(node),
-          lag: lagMs(node, node.time),
-          meeting: meetingOf(state.meetings),
-          spreading: publishAddress(state) === undefined ? "fanout" : "publish",
-          current: Readiness.isCurrent(readiness(node)),
-          memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes },
-          ...(map === undefined ? {} : { map: { keys: map.size, bytes: map.heapBytes } })
-        })
-      ]
-    })
-  })
+const statusOf = (node: Node, state: State, counted: Readonly<Record<string, number>>): typeof GossipStatusOk.Type => {
+  const map = mapIn(node)?.store
+  const { maxHeapBytes } = state.options
+  const found = readiness(node)
+  // A server's max_payload may be below the range of the setting, which clients check.
+  const bounds = boundsOf(state)
+  return {
+    type: "gossip_status_ok",
+    node: node.identity?.self ?? "",
+    nodes: node.identity?.nodes ?? [],
+    counters: counted,
+    settings: {
+      ...state.settings,
+      ...bounds,
+      message_bytes: Math.max(bounds.message_bytes, Settings.descriptions.message_bytes.range.minimum)
+    },
+    values: state.store.size,
+    unconfirmed: unconfirmedCount(node),
+    lag: lagMs(node, node.time),
+    meeting: meetingOf(state.meetings),
+    spreading: publishAddress(state) === undefined ? "fanout" : "publish",
+    current: Readiness.isCurrent(found),
+    ...(found.reason === undefined ? {} : { reason: found.reason }),
+    ready: Readiness.isReady(found),
+    memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes },
+    ...(map === undefined ? {} : { map: { keys: map.size, bytes: map.heapBytes } })
+  }
+}
+
+/** The status of this node, which must have the set. */
+export const report: Effect.Effect<typeof GossipStatusOk.Type, never, NodeState> = Effect.gen(function* () {
+  const node = yield* Ref.get(yield* NodeState)
+  const state = yield* Effect.orDie(Effect.fromNullishOr(setIn(node)))
+  yield* (yield* Journal).synced
+  return statusOf(node, state, yield* counters)
+})
+
+/** Adds the handler of `gossip_status` to a node. */
+export const layer: Layer.Layer<never, never, NodeState | Registry> = Handler.layer({
+  request: GossipStatus,
+  sends: [GossipStatusOk],
+  handle: (_, { reply }) => Effect.map(report, (status) => [reply(status)])
+})

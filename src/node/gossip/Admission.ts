@@ -4,11 +4,12 @@
 import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"
 import { ErrorCode } from "../protocol/Message.ts"
-import type { Value } from "../protocol/Value.ts"
+import { byteLength, print } from "../protocol/JsonText.ts"
+import type { Note } from "../runtime/Output.ts"
 import * as Batches from "./data/Batches.ts"
-import type { Packed } from "./data/Packed.ts"
+import { type Packed, textOf, unpack } from "./data/Packed.ts"
 import { mebibyte } from "./Options.ts"
-import { maxMessageBytes, type State } from "./State.ts"
+import { maxSharedBytes, type State } from "./State.ts"
 
 /** The error code of each kind of refusal. All are definite: the write had no effect. */
 const codes = {
@@ -42,21 +43,29 @@ export const maxPeerHeapBytes = ({ options }: State): number => 1.5 * options.ma
 /** The wire form takes at most this many bytes per character of the compact JSON text. */
 const maxBytesPerCharacter = 3
 
-/** Whether one message can carry an item. */
-const fitsMessage = (value: Value, packed: Packed, maxBytes: number): boolean => {
-  const roomBytes = Batches.roomBytes({ message_bytes: maxBytes })
-  const isShort = typeof packed !== "string" || maxBytesPerCharacter * packed.length < roomBytes / 2
-  return isShort || Batches.bytesOf(value) <= roomBytes
+/** How many bytes a value takes in a message. Only a transport with a link prints it without white space. */
+export const wireBytesOf = ({ link }: State, packed: Packed): number =>
+  byteLength(link === undefined ? print(unpack(packed)) : textOf(packed))
+
+/** Refuses a value if it has more bytes than `maxBytes`. */
+export const checkSize = (state: State, packed: Packed, maxBytes: number): Refusal | undefined => {
+  const isShort = maxBytesPerCharacter * (typeof packed === "string" ? packed.length : 25) <= maxBytes
+  const bytes = isShort ? 0 : wireBytesOf(state, packed)
+  if (bytes <= maxBytes) return undefined
+  const limit = `${Math.max(0, maxBytes)} fit into a message of ${maxSharedBytes(state)} bytes`
+  return refusal("too-large", `the value is too large to be spread: it has ${bytes} bytes as JSON, and ${limit}`)
 }
 
+/** The line for the log about a refusal. Only a lack of room concerns the operator. */
+export const notesOn = ({ kind, text }: Refusal): ReadonlyArray<Note> =>
+  kind === "no-room" ? [{ _tag: "Note", level: "Warn", topic: "no room", text: `a write was refused: ${text}` }] : []
+
 /** Why an item that would add `addedBytes` to the replica is refused; undefined if it is not. */
-export const refusalOf = (state: State, value: Value, packed: Packed, addedBytes: number): Refusal | undefined => {
+export const refusalOf = (state: State, packed: Packed, addedBytes: number): Refusal | undefined => {
   const { delivery, options, store } = state
   if (delivery.drain !== undefined) return refusal("shutting-down", "this node is shutting down: ask another one")
-  const maxBytes = maxMessageBytes(state)
-  if (!fitsMessage(value, packed, maxBytes)) {
-    return refusal("too-large", `the value is too large to be spread, where no message has more than ${maxBytes} bytes`)
-  }
+  const tooLarge = checkSize(state, packed, Batches.roomBytes({ message_bytes: maxSharedBytes(state) }))
+  if (tooLarge !== undefined) return tooLarge
   if (addedBytes <= 0 || store.heapBytes + addedBytes <= options.maxHeapBytes) return undefined
   const [held, limit] = [store.heapBytes, options.maxHeapBytes].map((bytes) => (bytes / mebibyte).toFixed(1))
   const text = `no room for this value: the node holds ${held} MB, and its limit is ${limit} MB; raise --max-memory-mb (maxMemoryMb)`

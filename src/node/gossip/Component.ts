@@ -5,7 +5,7 @@
  * spread is in `transitions/`.
  */
 import * as Schema from "effect/Schema"
-import { ErrorCode, type NodeId } from "../protocol/Message.ts"
+import type { NodeId } from "../protocol/Message.ts"
 import { type Value, Values } from "../protocol/Value.ts"
 import type * as Component from "../runtime/Component.ts"
 import * as Output from "../runtime/Output.ts"
@@ -35,9 +35,10 @@ const broadcastOk = [reply({ type: "broadcast_ok" })]
 
 /** `broadcast`: a new value is stored and spread; a known one is only acknowledged. */
 const onBroadcast = (state: State, value: Value, from: NodeId, env: Component.Env): Step => {
-  // Local writes (`Gossip.add`) get no reply, so `add` checks admission itself.
-  const refusal = from === env.self ? undefined : refusalOf(state, value)
-  if (refusal !== undefined) return [state, [reply({ type: "error", code: refusal.code, text: refusal.text })]]
+  const refusal = refusalOf(state, value)
+  if (refusal !== undefined) {
+    return [state, [reply({ type: "error", code: refusal.code, text: refusal.text }), ...Admission.notesOn(refusal)]]
+  }
   // A peer may forward values by `broadcast`. That does not count as a client operation.
   const isPeer = from !== env.self && env.nodes.includes(from)
   const [next, outputs] = isPeer
@@ -47,9 +48,9 @@ const onBroadcast = (state: State, value: Value, from: NodeId, env: Component.En
 }
 
 /** Why a client's value is refused. A known value takes no more room, so it is acknowledged even at the limit. */
-export const refusalOf = (state: State, value: Value): Admission.Refusal | undefined => {
+const refusalOf = (state: State, value: Value): Admission.Refusal | undefined => {
   const packed = Packed.pack(value)
-  const refusal = Admission.refusalOf(state, value, packed, heapBytesOf(packed))
+  const refusal = Admission.refusalOf(state, packed, heapBytesOf(packed))
   return refusal?.kind === "no-room" && asGSet(state.store).has(value) ? undefined : refusal
 }
 
@@ -65,21 +66,10 @@ const onStats = (state: State): Step => {
   return [state, [stats]]
 }
 
-/** `configure`: the given settings override those of the given profile, or else the current ones. */
-const onConfigure = (
-  state: State,
-  { profile, ...changes }: typeof Configure.Type,
-  from: NodeId,
-  env: Component.Env
-): Step => {
-  if (!state.options.isConfigurable) {
-    const text = "configure: this node was started with --refuse-configure; restart it with other settings instead"
-    return [state, [reply({ type: "error", code: ErrorCode.notSupported, text })]]
-  }
-  const settings = Settings.change(profile === undefined ? state.settings : Settings.profiles[profile], changes)
-  // As at startup, naming a profile or a fanout switches from publishing to gossip among random peers.
-  const publishes = state.options.publishes && profile === undefined && changes.fanout === undefined
-  const next = Protocol.reconfigure(state, settings, publishes, env)
+const onConfigure = (state: State, message: typeof Configure.Type, from: NodeId, env: Component.Env): Step => {
+  if (!state.options.isConfigurable) return [state, [reply({ type: "error", ...Protocol.configureRefusal })]]
+  const next = Protocol.reconfigure(state, message, env)
+  const { settings } = next
   const changed = [
     ...Settings.names.flatMap((key) => (settings[key] === state.settings[key] ? [] : [`${key} ${settings[key]}`])),
     ...(State.publishAddress(next) === State.publishAddress(state) ? [] : ["spreading fanout"])

@@ -267,7 +267,11 @@ export const GossipPull = Message.body("gossip_pull", {
     Schema.isMaxLength(Pages.maxBuckets)
   ),
   /** Asks for the receiver's digest as of this time, too. */
-  up_to: Schema.optionalKey(Time)
+  up_to: Schema.optionalKey(Time),
+  /** The `digest` of the pull's last page: this page should come from the same state. */
+  snapshot: Schema.optionalKey(Digest),
+  /** The size limit of messages at the sender. */
+  max_bytes: Schema.optionalKey(Schema.Natural)
 })
 
 const Split = Schema.Array(Schema.Int).check(
@@ -286,8 +290,12 @@ export const GossipPage = Message.body("gossip_page", {
   splits: Schema.Array(Split),
   /** How many values of these buckets are left out, because no message can carry them any more. */
   omitted: Schema.optionalKey(Schema.Natural),
-  /** The digest of all that the sender has now. */
+  /** Their labels. Nodes before 0.4.0 send none. */
+  omitted_labels: Schema.optionalKey(Schema.Array(Schema.String)),
+  /** The digest of the state that the page comes from. */
   digest: Digest,
+  /** Whether that is not the snapshot that was asked for. Nodes before 0.4.0 keep no snapshots, and do not say. */
+  torn: Schema.optionalKey(Schema.Boolean),
   /** Whether the sender has caught up with its cluster. */
   current: Schema.Boolean,
   confirmed: Schema.optionalKey(Confirmed)
@@ -307,7 +315,11 @@ export const GossipOffer = Message.body("gossip_offer", {
 })
 
 /** The sender has stored the values of the `gossip`, or all those of the `gossip_offer`, that asked for this id. */
-export const GossipAck = Message.body("gossip_ack", { id: Schema.Int })
+export const GossipAck = Message.body("gossip_ack", {
+  id: Schema.Int,
+  /** Whether the copy outlives the sender's process. Default: false. */
+  durable: Schema.optionalKey(Schema.Boolean)
+})
 
 /** Asks a node for its counters. */
 export const GossipStats = Message.body("gossip_stats", {})

@@ -4,6 +4,7 @@
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
 import * as Option from "effect/Option"
+import * as Journal from "../runtime/Journal.ts"
 import { Transport } from "../runtime/Transport.ts"
 import * as Settings from "./Settings.ts"
 import type { Options } from "./State.ts"
@@ -59,6 +60,7 @@ export const read: Effect.Effect<Options> = Effect.gen(function* () {
     publishes: yield* Settings.Publish,
     isConfigurable: yield* Settings.Configurable,
     maxHeapBytes: maxMemoryMb === undefined ? defaultMaxHeapBytes() : maxMemoryMb * mebibyte,
-    maxMessageBytes: Option.getOrUndefined(yield* Effect.serviceOption(Transport))?.maxBytes ?? Infinity
+    maxMessageBytes: Option.getOrUndefined(yield* Effect.serviceOption(Transport))?.maxBytes ?? Infinity,
+    isDurable: (yield* Journal.Journal) !== Journal.none
   }
 })

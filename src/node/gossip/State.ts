@@ -4,6 +4,8 @@
  * Meetings and comparisons go by the meeting clock, which all nodes share. Timeouts that concern this node alone go by `Env.now`.
  */
 import * as Chunk from "effect/Chunk"
+import * as HashMap from "effect/HashMap"
+import type { Value } from "../protocol/Value.ts"
 import type * as Component from "../runtime/Component.ts"
 import type { Link } from "../runtime/Link.ts"
 import type { NodeId } from "../protocol/Message.ts"
@@ -39,6 +41,8 @@ export interface Options {
   readonly maxHeapBytes: number
   /** The message size limit of a transport without a {@link Link}. A link reports its own. */
   readonly maxMessageBytes: number
+  /** Whether the node has a journal. */
+  readonly isDurable: boolean
 }
 
 /** The options of a node under Maelstrom. */
@@ -46,7 +50,8 @@ export const defaultOptions: Options = {
   publishes: false,
   isConfigurable: true,
   maxHeapBytes: Infinity,
-  maxMessageBytes: Infinity
+  maxMessageBytes: Infinity,
+  isDurable: false
 }
 
 /** A node that has sent an arrival to this one. */
@@ -156,8 +161,17 @@ export interface Pull extends PullTarget {
   /** The buckets that are left, those of the outstanding request first. */
   readonly buckets: ReadonlyArray<Bucket>
   readonly pages: number
-  /** How many items the peer has left out, because the transport does not carry them any more. */
+  /** The digest of the peer's state that the pages come from, and whether the peer has lost that state on the way. */
+  readonly snapshot: Digest.Digest | undefined
+  readonly isTorn: boolean
+  /** The removals among the pages. They are merged last, and only if all pages have come. */
+  readonly removals: Chunk.Chunk<Value>
+  /** The labels of items that this node has to do without, and whose predecessors the removals must spare. */
+  readonly missing: Chunk.Chunk<string>
+  /** How many items the peer has left out, because no message can carry them. */
   readonly omitted: number
+  /** Whether this node has dropped items for lack of memory. */
+  readonly hasDropped: boolean
   /** Whether the peer had caught up at every page. */
   readonly isPeerCaughtUp: boolean
   /** How many times the request has timed out. */
@@ -175,6 +189,8 @@ export interface CatchUp {
   readonly failed: ReadonlyArray<NodeId>
   /** Whether it has never caught up, or has found that it lacks much. A node that has only reconnected may lack nothing. */
   readonly isBehind: boolean
+  /** Whether it had caught up, and has only been without peers since. It stays ready then. */
+  readonly wasIsolated: boolean
 }
 
 /** The state of repair by pull. */
@@ -191,8 +207,16 @@ export interface Pulls {
    * shown.
    */
   readonly verifiedMs: number
-  /** How many items the last complete pull has had to do without. */
-  readonly omitted: number
+  /** When a node that has dropped items tries again, in ms of `Env.now`. */
+  readonly retryMs: number
+}
+
+/** The state of the replica from which a peer is pulling. */
+export interface Snapshot {
+  readonly peer: NodeId
+  readonly store: Replica
+  /** In ms of `Env.now`. */
+  readonly expiresMs: number
 }
 
 /** A graceful shutdown in progress. */
@@ -210,8 +234,8 @@ export interface Delivery {
   readonly retryMs: number | undefined
   /** How many retransmissions in a row went unanswered. */
   readonly retries: number
-  /** Writes that were acknowledged while peers were lost: perhaps by a short job, which takes its copy with it. */
-  readonly provisional: Unacknowledged.Count
+  /** For each peer without a disk, how many writes it has acknowledged. They are unacknowledged again when its process ends. */
+  readonly volatileCopies: HashMap.HashMap<NodeId, number>
   /** The id of the offer that covers what was replayed from the journal; undefined if nothing was. */
   readonly replayOfferId: number | undefined
   readonly hasHadPeers: boolean
@@ -273,6 +297,8 @@ export interface State {
   readonly repair: Repair
   readonly pushes: ReadonlyArray<Push>
   readonly pulls: Pulls
+  /** The least recently used first. */
+  readonly snapshots: ReadonlyArray<Snapshot>
   readonly delivery: Delivery
   readonly readers: ReadonlyArray<Reader>
 }
@@ -333,13 +359,14 @@ export const initial = (
     timeoutMs: initialTimeoutMs,
     catchUp: undefined,
     verifiedMs: -Infinity,
-    omitted: 0
+    retryMs: -Infinity
   },
+  snapshots: [],
   delivery: {
     unacknowledged: Unacknowledged.none,
     retryMs: undefined,
     retries: 0,
-    provisional: Unacknowledged.zero,
+    volatileCopies: HashMap.empty(),
     replayOfferId: undefined,
     hasHadPeers: false,
     hasPeersSinceMs: undefined,
@@ -369,6 +396,7 @@ export const update = (state: State, changes: Partial<State>): State => ({
   repair: changes.repair ?? state.repair,
   pushes: changes.pushes ?? state.pushes,
   pulls: changes.pulls ?? state.pulls,
+  snapshots: changes.snapshots ?? state.snapshots,
   delivery: changes.delivery ?? state.delivery,
   readers: changes.readers ?? state.readers
 })
@@ -397,10 +425,14 @@ export const countWrite = (state: State): State => {
 /** The largest message that the transport carries at present. */
 export const maxMessageBytes = ({ link, options }: State): number => link?.maxBytes ?? options.maxMessageBytes
 
+/** The size limit of a message that has to reach every node. */
+export const maxSharedBytes = (state: State): number =>
+  Math.min(maxMessageBytes(state), state.link?.sharedMaxBytes ?? Infinity)
+
 /** How large this node's messages may be. */
 export const boundsOf = (state: State): Bounds => {
   const { message_bytes, message_values } = state.settings
-  return { message_values, message_bytes: Math.min(message_bytes, maxMessageBytes(state)) }
+  return { message_values, message_bytes: Math.min(message_bytes, maxSharedBytes(state)) }
 }
 
 /** The address to which new items are published; undefined if they go to K random peers. */

@@ -53,3 +53,23 @@ export const printOpen = (object: { readonly [name: string]: unknown }): string 
   }
   return text
 }
+
+/** A value as JSON without white space. Only one with an integer that needs an exponent is printed piece by piece. */
+export const printCompact = (value: unknown): string => {
+  const text = JSON.stringify(value)
+  return /\d{16}/.test(text) ? printNested(value, Infinity) : text
+}
+
+/** As {@link printCompact}, for a value that may have {@link Printed} parts in its first `depth` levels of objects. */
+export const printNested = (value: unknown, depth: number): string => {
+  if (value instanceof Printed) return value.print()
+  if (!Predicate.isObjectOrArray(value)) return print(value)
+  if (Array.isArray(value))
+    return depth === Infinity ? `[${value.map((one) => printNested(one, depth)).join()}]` : printCompact(value)
+  if (depth === 0) return printCompact(value)
+  let text = ""
+  for (const [name, member] of Object.entries(value)) {
+    if (member !== undefined) text += `,${JSON.stringify(name)}:${printNested(member, depth - 1)}`
+  }
+  return `{${text.slice(1)}}`
+}

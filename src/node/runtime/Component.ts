@@ -104,6 +104,12 @@ export interface Component<State, Request extends Tagged, Body extends Tagged, R
   readonly name: string
   /** The messages that it handles: `Message.union(…)`. */
   readonly requests: Bodies<Request>
+  /**
+   * Types among `requests` that another component may handle too, with the same schema. That one answers them. Default: none.
+   *
+   * @since 0.4.0
+   */
+  readonly shares?: ReadonlyArray<string>
   /** The bodies of all its replies, messages and calls: `Message.union(…)`. */
   readonly sends: Bodies<Body>
   /** The replies to its calls, without error replies: `Message.union(…)`. Default: it makes no calls. */
@@ -243,6 +249,7 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
     name,
     requests: requests.cases,
     override,
+    shares: component.shares ?? [],
     receive,
     unasked: {
       due: (slices, awake) => due?.(Slices.get(slices, component), awake),

@@ -22,7 +22,10 @@ import type { Stepper, Taken } from "./Stepper.ts"
 import * as Tasks from "./Tasks.ts"
 import * as Timer from "./Timer.ts"
 import { Transport } from "./Transport.ts"
-import type { Action } from "./Turn.ts"
+import type { Action, Log } from "./Turn.ts"
+
+/** The least time between two log lines with one topic. */
+const topicIntervalMs = 10_000
 
 /** Drives a node. */
 export interface Dispatcher {
@@ -66,10 +69,18 @@ export const make = Effect.fnUntraced(function* (
       dispatch({ _tag: "Own", what: `${name}, Returned`, step: (slices, env) => onResult(slices, result, env) })
     )
 
+  const loggedMs = new Map<string, number>()
+  const isSuppressed = ({ topic }: Log): boolean => {
+    if (topic === undefined) return false
+    if (nowMs() - (loggedMs.get(topic) ?? -Infinity) < topicIntervalMs) return true
+    loggedMs.set(topic, nowMs())
+    return false
+  }
+
   const perform = (action: Action): Effect.Effect<unknown> => {
     switch (action._tag) {
       case "Log":
-        return Effect.logWithLevel(action.level)(action.text)
+        return isSuppressed(action) ? Effect.void : Effect.logWithLevel(action.level)(action.text)
       case "Defect":
         return Effect.logError(`a defect in ${action.where}`, Cause.die(action.thrown))
       case "Deliver":

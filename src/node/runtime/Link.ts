@@ -31,6 +31,39 @@ export interface Link {
   readonly all: NodeId | undefined
   /** The current size limit for a serialized message body. */
   readonly maxBytes: number
+  /**
+   * The smallest such limit among all members. Default: `maxBytes`.
+   *
+   * @since 0.4.0
+   */
+  readonly sharedMaxBytes?: number
+  /**
+   * Whether this node has had peers, and hears none of them. Default: false.
+   *
+   * @since 0.4.0
+   */
+  readonly isIsolated?: boolean
+  /**
+   * What each peer says about itself. Default: unknown.
+   *
+   * @since 0.4.0
+   */
+  readonly peers?: ReadonlyMap<NodeId, Peer>
+  /**
+   * Changes whenever comparing with peers may find something new: one has come or gone, or messages may have been missed. Default: every
+   * update counts as such a change.
+   *
+   * @since 0.4.0
+   */
+  readonly epoch?: number
+}
+
+/** What a peer says about itself. */
+export interface Peer {
+  /** Distinguishes its process from earlier and later ones of the same name. */
+  readonly process: string
+  /** The `revisions` of its health. Nodes before 0.4.0 have none. */
+  readonly revisions?: Readonly<Record<string, string>>
 }
 
 /**
@@ -52,14 +85,27 @@ export interface Health {
   readonly undelivered: number
   /** Whether it is still handing writes to its peers after it was asked to drain. */
   readonly isDraining: boolean
+  /**
+   * By component, the version of state that lives and ends with this process. The membership carries it to all peers, so a component
+   * needs no heartbeats of its own. Default: none.
+   *
+   * @since 0.4.0
+   */
+  readonly revisions?: Readonly<Record<string, string>> | undefined
 }
 
 /** The health of a part with this readiness. */
-export const healthOf = (readiness: Readiness.Readiness, undelivered: number, isDraining: boolean): Health => ({
+export const healthOf = (
+  readiness: Readiness.Readiness,
+  undelivered: number,
+  isDraining: boolean,
+  revisions?: Health["revisions"]
+): Health => ({
   notCurrent: readiness.reason,
   readiness,
   undelivered,
-  isDraining
+  isDraining,
+  revisions
 })
 
 /** The readiness of a part with this health. */

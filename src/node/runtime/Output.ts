@@ -76,6 +76,12 @@ export interface Note {
   readonly text: string
   /** Default: `Debug`. */
   readonly level?: "Debug" | "Info" | "Warn"
+  /**
+   * Limits the rate: of the notes with one topic, a node logs one in ten seconds. There must be few topics. Default: no limit.
+   *
+   * @since 0.4.0
+   */
+  readonly topic?: string
 }
 
 /**

@@ -3,7 +3,8 @@
  */
 
 /**
- * Whether a node has caught up with its cluster. Programs branch on `state`; `reason` is for people.
+ * Whether a node has caught up with its cluster. Programs branch on `state`; `reason` is for people. A node that is `current` or
+ * `isolated` is *ready*: it should be sent requests.
  *
  * @category models
  * @since 0.4.0
@@ -11,12 +12,15 @@
 export type Readiness =
   | { readonly state: "current"; readonly reason: undefined }
   | {
-      readonly state: "starting" | "disconnected" | "catching-up" | "out-of-memory" | "shutting-down"
+      readonly state: "isolated" | "starting" | "disconnected" | "catching-up" | "out-of-memory" | "shutting-down"
       readonly reason: string
     }
 
 /** The node has everything that its cluster has, apart from the latest writes. */
 export const current: Readiness = { state: "current", reason: undefined }
+
+/** The node hears none of its peers. It cannot tell whether it is cut off or the last survivor, so it goes on answering. */
+export const isolated: Readiness = { state: "isolated", reason: "lost all its peers, so its answers may be stale" }
 
 /** The node has not joined its cluster yet. It may be replaying its journal. */
 export const starting: Readiness = { state: "starting", reason: "starting" }
@@ -37,7 +41,7 @@ export const shuttingDown: Readiness = { state: "shutting-down", reason: "shutti
 export const catchingUp = (reason: string): Readiness => ({ state: "catching-up", reason })
 
 /** Whether a node should be sent requests. */
-export const isReady = ({ state }: Readiness): boolean => state === "current"
+export const isReady = ({ state }: Pick<Readiness, "state">): boolean => state === "current" || state === "isolated"
 
 /** Whether a node's answers are up to date, as far as it can tell. */
 export const isCurrent = ({ state }: Readiness): boolean => state === "current"

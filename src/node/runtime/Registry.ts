@@ -182,6 +182,13 @@ export interface Part {
   /** Whether it replaces other parts for these types. */
   readonly override: boolean
   /**
+   * Types that it also takes if another part handles them with the same schema. It then gets each message second, and its replies are
+   * dropped. Default: none.
+   *
+   * @since 0.4.0
+   */
+  readonly shares?: ReadonlyArray<string>
+  /**
    * Handles a message. Declared as a method so that a part may narrow the request type: it only receives messages that
    * one of its own schemas decoded.
    */
@@ -263,6 +270,20 @@ export interface Resolved {
   readonly read: (line: Line) => Wire.Reading
 }
 
+/** A part that hands its messages to two. */
+const chain = (first: Part, second: Part): Part => ({
+  ...first,
+  receive: (slices, received, env) => {
+    const before = first.receive(slices, received, env)
+    if (before._tag === "Work") return before
+    const after = second.receive(before.slices, received, env)
+    if (after._tag === "Work") return before
+    // Replies that name another request, such as a long poll, are not answers to this one.
+    const others = after.outputs.filter((output) => output._tag !== "Reply" || output.received !== undefined)
+    return { ...after, outputs: [...before.outputs, ...others] }
+  }
+})
+
 const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, Part>, Conflict> => {
   const [plain, overrides] = [new Map<string, Part>(), new Map<string, Part>()]
   const names = new Set<string>()
@@ -270,11 +291,18 @@ const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<stri
     if (part.unasked !== undefined && names.has(part.name)) return Effect.fail(new DuplicateName({ name: part.name }))
     names.add(part.name)
     const byType = part.override ? overrides : plain
-    for (const type of Object.keys(part.requests)) {
+    for (const type of Object.keys(part.requests).filter((one) => part.shares?.includes(one) !== true)) {
       const other = byType.get(type)
       if (type === initType) return Effect.fail(new DuplicateHandler({ type, names: [part.name] }))
       if (other !== undefined) return Effect.fail(new DuplicateHandler({ type, names: [other.name, part.name] }))
       byType.set(type, part)
+    }
+  }
+  for (const part of parts) {
+    for (const type of part.shares ?? []) {
+      const first = plain.get(type)
+      if (first === undefined) plain.set(type, part)
+      else if (first.requests[type] === part.requests[type]) plain.set(type, chain(first, part))
     }
   }
   return Effect.succeed(new Map([...plain, ...overrides]))

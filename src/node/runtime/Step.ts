@@ -18,7 +18,7 @@ import {
 import type { Header, Received, Refused } from "../protocol/Wire.ts"
 import * as LogRateLimit from "./LogRateLimit.ts"
 import { Defect, textOf } from "./Defect.ts"
-import { healthOf, readinessOf } from "./Link.ts"
+import { type Health, healthOf, readinessOf } from "./Link.ts"
 import * as Metrics from "./Metrics.ts"
 import * as Output from "./Output.ts"
 import * as Readiness from "./Readiness.ts"
@@ -351,6 +351,7 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
   let readiness = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
   let undelivered = 0
   let isDraining = false
+  let revisions: Health["revisions"]
   for (const { name, unasked } of parts) {
     try {
       const own = unasked?.health?.(slices)
@@ -358,13 +359,22 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
       readiness = Readiness.worse(readiness, readinessOf(own))
       undelivered += own.undelivered
       isDraining ||= own.isDraining
+      if (own.revisions !== undefined)
+        revisions = revisions === undefined ? own.revisions : { ...revisions, ...own.revisions }
     } catch (thrown) {
       next.actions.push(new Defect(`${name}, health`, thrown))
     }
   }
   const isSame =
-    health?.undelivered === undelivered && health.notCurrent === readiness.reason && health.isDraining === isDraining
-  if (!isSame) next.state.health = healthOf(readiness, undelivered, isDraining)
+    health?.undelivered === undelivered &&
+    health.notCurrent === readiness.reason &&
+    health.isDraining === isDraining &&
+    health.revisions === revisions
+  if (isSame) return
+  next.state.health = healthOf(readiness, undelivered, isDraining, revisions)
+  const wasIsolated = health?.readiness?.state === "isolated"
+  if (readiness.state === "isolated" && !wasIsolated) next.log("Warn", `this node has ${readiness.reason}`)
+  if (readiness.state === "current" && wasIsolated) next.log("Info", "this node is current again")
 }
 
 /**

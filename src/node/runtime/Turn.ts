@@ -21,6 +21,7 @@ export interface Log {
   readonly _tag: "Log"
   readonly level: "Warn" | "Info" | "Debug"
   readonly text: string
+  readonly topic?: string
 }
 
 /** Runs a handler in its own fiber. */
@@ -81,7 +82,7 @@ export class Draft implements Turn {
     const src = header.to
     for (const output of outputs) {
       if (output._tag === "Count") this.counts.push(output)
-      else if (output._tag === "Note") this.log(output.level ?? "Debug", output.text)
+      else if (output._tag === "Note") this.actions.push({ level: "Debug", ...output, _tag: "Log" })
       else if (output._tag === "Call") this.actions.push(output)
       else if (output._tag === "Send") {
         const { body, to: dest } = output

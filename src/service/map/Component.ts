@@ -4,42 +4,60 @@
  * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. So it has forwarding or publishing, meetings, repair
  * and acknowledgements from there, and adds what its deltas mean.
  */
+import type * as Random from "effect/Random"
+import type { Configure } from "../../node/gossip/Messages.ts"
 import { mapName } from "../../node/api/Replicas.ts"
 import type { Selection } from "../../node/gossip/Peers.ts"
 import type { SettingsShape } from "../../node/gossip/Settings.ts"
 import * as Gossip from "../../node/gossip/State.ts"
-import * as Outbound from "../../node/gossip/transitions/Outbound.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import { withParticipants } from "../../node/runtime/Participants.ts"
 import type * as Component from "../../node/runtime/Component.ts"
 import type { Health } from "../../node/runtime/Link.ts"
-import * as Readiness from "../../node/runtime/Readiness.ts"
-import * as Announcements from "./Announcements.ts"
+import * as OfPeers from "./announcements/OfPeers.ts"
+import * as Own from "./announcements/Own.ts"
 import { emptyTable, sliceSize, type Table } from "./data/Table.ts"
 import { drawWriter } from "./data/Version.ts"
 import { reply, Request, Sent } from "./Messages.ts"
+import { readinessOf } from "./Readiness.ts"
 import * as Reads from "./Reads.ts"
 import * as Records from "./Records.ts"
-import { andThen, initial, lift, type State, type Step, tableOf, withTable } from "./State.ts"
+import { andThen, initial, lift, type State, type Step, tableOf, timeOf } from "./State.ts"
 import * as Upkeep from "./Upkeep.ts"
+import * as Writer from "./Writer.ts"
 import * as Writes from "./Writes.ts"
 
 type Env = Component.Env
 
-const onRequest = (state: State, received: Component.Received<Request>, env: Env): Step =>
+/** A delta takes several times as long to merge as a value of the set. */
+const bound = (settings: SettingsShape): SettingsShape => ({
+  ...settings,
+  message_values: Math.min(settings.message_values, sliceSize)
+})
+
+/** `configure`. At a node with the set, that answers it. */
+const onConfigure = (state: State, message: typeof Configure.Type, env: Env): Step => {
+  if (!state.gossip.options.isConfigurable)
+    return [state, [reply({ type: "error", ...Protocol.configureRefusal, kind: "invalid" })]]
+  const gossip = Protocol.reconfigure(state.gossip, message, env)
+  return [
+    { ...state, gossip: Gossip.update(gossip, { settings: bound(gossip.settings) }) },
+    [reply({ type: "configure_ok" })]
+  ]
+}
+
+const onRequest = (state: State, received: Component.Received<Request>, entropy: Random.Random, env: Env): Step =>
   Request.match(received.message, {
-    map_put: (put) => Writes.onPut(state, put, env),
+    map_put: (put) => Writes.onPut(state, put, entropy, env),
     map_remove: (remove) => Writes.onRemove(state, remove, env),
-    map_announce: (announce) => Announcements.onAnnounce(state, announce, env),
-    map_withdraw: (withdraw): Step => [
-      Announcements.withdraw(state, withdraw, env),
-      [reply({ type: "map_withdraw_ok" })]
-    ],
+    map_announce: (announce) => Own.onAnnounce(state, announce, env),
+    map_withdraw: (withdraw): Step => [Own.withdraw(state, withdraw, env), [reply({ type: "map_withdraw_ok" })]],
     map_get: (get) => Reads.onGet(state, get),
     map_list: (list) => Reads.onList(state, list),
     map_watch: (watch) => Reads.onWatch(state, watch, received, env),
-    gossip_announced: (announced) => Announcements.onAnnounced(state, announced, received.from, env),
-    gossip_announced_ask: () => Announcements.onAsk(state, received.from),
+    configure: (configure) => onConfigure(state, configure, env),
+    gossip_announced: (announced) => OfPeers.onAnnounced(state, announced, received.from, env),
+    gossip_announced_ask: () => Own.onAsk(state, received.from),
     gossip_map: ({ message }) => {
       const merged = lift(state, Protocol.onMessage(state.gossip, message, received.from, env))
       // A small repair is complete in the step of its last page.
@@ -50,21 +68,18 @@ const onRequest = (state: State, received: Component.Received<Request>, env: Env
   })
 
 const onTick = (state: State, env: Env): Step =>
-  andThen(
-    // A lone node lifts masks without a peer. A tick may be the first step after a restart, so it sets `isAlone` itself.
-    andThen(lift(state, Protocol.onTick(state.gossip, env)), (next) =>
-      Upkeep.onTick({ ...next, isAlone: Protocol.isAlone(next.gossip, env) }, env)
-    ),
-    (next) => Announcements.onTick(next, env)
+  [Upkeep.onTick, Own.onTick, OfPeers.onTick].reduce<Step>(
+    (step, tick) => andThen(step, (next) => tick(next, env)),
+    lift(state, Protocol.onTick(state.gossip, env))
   )
 
 /** What a process does last, whether it is shut down or its input ends. */
-const leave = (state: State, env: Env): Step => Announcements.withdrawAll(Upkeep.checkpoint(state), env)
+const leave = (state: State, env: Env): Step => Own.withdrawAll(Upkeep.checkpoint(state), env)
 
-const handle = (state: State, input: Component.Input<Request>, env: Env): Step => {
+const handle = (state: State, input: Component.Input<Request>, entropy: Random.Random, env: Env): Step => {
   switch (input._tag) {
     case "Received":
-      return onRequest(state, input, env)
+      return onRequest(state, input, entropy, env)
     case "Tick":
       return onTick(state, env)
     case "Ended":
@@ -75,86 +90,84 @@ const handle = (state: State, input: Component.Input<Request>, env: Env): Step =
   }
 }
 
-/** Brings both clocks up to date. The first step of a process goes on from the uptime that the last one has stored. */
+/** The first step of a process goes on from the uptime that the last one has stored. */
+const start = (state: State, env: Env): State =>
+  Own.markSent({
+    ...state,
+    process: { id: drawWriter(env.random), originMs: Math.floor(env.now) - tableOf(state).uptimeMs }
+  })
+
+/** Brings the clocks up to date. */
 const advanceClocks = (before: State, env: Env): State => {
-  const table = tableOf(before)
-  const process = before.process ?? { id: drawWriter(env.random), originMs: Math.floor(env.now) - table.uptimeMs }
-  const gossip = Protocol.advanceClock(before.gossip, env)
-  return withTable({ ...before, process, gossip }, table.at(Math.floor(env.now) - process.originMs))
+  const state = Writer.checkForGap(before.process === undefined ? start(before, env) : before, env)
+  const store = tableOf(state).at(Math.floor(env.now) - timeOf(state, 0))
+  const gossip = Protocol.advanceClock(state.gossip, env)
+  if (store === gossip.store && gossip === state.gossip) return state
+  return { ...state, gossip: Gossip.update(gossip, { store }) }
 }
 
 /** Takes a transition among the nodes that have a map, and then sends what need not wait any longer. */
 const run = (before: State, cluster: Env, transition: (state: State, env: Env) => Step): Step =>
   withParticipants(mapName, cluster, (env) => {
     const flushed = andThen(transition(advanceClocks(before, env), env), (state) =>
-      lift(
-        { ...state, nodes: env.nodes, isAlone: Protocol.isAlone(state.gossip, env) },
-        Protocol.flush(state.gossip, env)
-      )
+      lift(state, Protocol.flush(state.gossip, env))
     )
     return env.more === true ? flushed : andThen(flushed, (state) => Reads.answerDue(state, env.now))
   })
 
-/** The step of the map: (state, input, env) → (next state, outputs). */
-export const step = (state: State, input: Component.Input<Request>, env: Env): Step =>
-  run(state, env, (next, inner) => handle(next, input, inner))
-
 /** When the map wants its next tick, in ms of `Env.now`. */
-export const due = (state: State, awakeMs: number): number | undefined => {
+const due = (state: State, awakeMs: number): number | undefined => {
   // Countdowns from the journal run from the first step on.
   if (state.process === undefined) return awakeMs
   const dueMs = Math.min(
     Protocol.dueMs(state.gossip, awakeMs),
     Upkeep.dueMs(state),
-    Announcements.dueMs(state),
+    Own.dueMs(state),
+    OfPeers.dueMs(state),
+    Writer.dueMs(state),
     Reads.dueMs(state)
   )
   return dueMs === Infinity ? undefined : Math.ceil(dueMs)
 }
 
 const members = (before: State, cluster: Env): Step =>
-  run(before, cluster, (state, env) => {
-    const known = new Set(env.link?.connects === state.gossip.link?.connects ? state.nodes : [])
-    // Before a node has joined, it gets no answers, and has not been told which peers have no map.
-    const peers = env.link?.isConnected === false ? [] : Outbound.peersOf(env)
-    const asked: Step = [state, Announcements.askPeers(peers.filter((peer) => !known.has(peer)))]
-    return andThen(asked, (next) => lift(next, Protocol.onMembers(next.gossip, env)))
-  })
+  run(before, cluster, (state, env) =>
+    andThen(OfPeers.onMembers(Own.onMembers(state, env), state.gossip.link, env), (next) =>
+      lift(next, Protocol.onMembers(next.gossip, env))
+    )
+  )
 
 const drain = (before: State, cluster: Env, isDurable: boolean): Step =>
   run(before, cluster, (state, env) =>
     andThen(leave(state, env), (next) => lift(next, Protocol.onDrain(next.gossip, env, isDurable)))
   )
 
-const applyingRemovals = Readiness.catchingUp("applying removals")
+const health = (state: State): Health =>
+  Protocol.health(state.gossip, readinessOf(state), state.announcements.revisions)
 
-const health = (state: State): Health => {
-  const own = Protocol.readiness(state.gossip)
-  const isRemoving = tableOf(state).hasPendingRemovals && state.gossip.pulls.active === undefined
-  return Protocol.health(state.gossip, isRemoving ? Readiness.worse(own, applyingRemovals) : own)
-}
-
-/** The map with these settings of the protocol, among the peers that this selection chooses. */
+/** The map with these settings of the protocol, among the peers that this selection chooses. Writer ids come from `entropy`, or else from `env`. */
 export const component = (
   settings: SettingsShape,
   selection: Selection,
-  options: Gossip.Options = Gossip.defaultOptions
+  options: Gossip.Options = Gossip.defaultOptions,
+  entropy?: Random.Random
 ): Component.Component<State, Request, Sent> => {
-  // A delta of the map takes several times as long to merge as a value of the set.
-  const bounded = { ...settings, message_values: Math.min(settings.message_values, sliceSize) }
-  const start = (table: Table): State => initial(Gossip.initial(table, bounded, selection, options))
+  const holding = (table: Table, from = bound(settings)): State =>
+    initial(Gossip.initial(table, from, selection, options))
   return {
     name: mapName,
     requests: Request,
+    shares: ["configure"],
     sends: Sent,
-    initial: start(emptyTable),
-    step,
+    initial: holding(emptyTable),
+    step: (state, input, cluster) =>
+      run(state, cluster, (next, env) => handle(next, input, entropy ?? env.random, env)),
     due,
     members,
     drain,
     health,
-    recover: (state) => start(tableOf(Announcements.forgetAll(state))),
-    persistence: Records.persistence(() => start(emptyTable)),
+    recover: (state) => holding(tableOf(OfPeers.forgetAll(state)), state.gossip.settings),
+    persistence: Records.persistence(() => holding(emptyTable)),
     violations: (before, after) => Gossip.violations(before.gossip, after.gossip)
   }
 }

@@ -90,6 +90,14 @@ export const Withdraw = Message.body("map_withdraw", { key: Key, version: Schema
 /** The node does not announce that any more. */
 export const WithdrawOk = Message.body("map_withdraw_ok", {})
 
+/** What every reply to a read has. Nodes before 0.4.0 send neither field. */
+const readFields = {
+  /** Whether the node has caught up with its cluster, and has not lost all its peers since. */
+  current: Schema.optionalKey(Schema.Boolean),
+  /** The keys whose entries are left out, because no message can carry their values. */
+  too_large: Schema.optionalKey(Schema.Array(Schema.String))
+}
+
 /** Asks for a key. */
 export const Get = Message.body("map_get", { key: Key })
 /** What the node has for a key. */
@@ -99,7 +107,10 @@ export const GetOk = Message.body("map_get_ok", {
   /** The concurrent values, as many as fit into the message. */
   conflicts: Schema.Array(Entry),
   /** All replicated versions that it holds, hidden ones included: what a write elsewhere should name in `replaces`. */
-  versions: Schema.Array(Schema.String)
+  versions: Schema.Array(Schema.String),
+  /** How many concurrent values did not fit. */
+  omitted: Schema.optionalKey(Schema.Natural),
+  ...readFields
 })
 
 /** Asks for a page of the keys with a prefix, in the order of their UTF-16 code units. */
@@ -115,23 +126,27 @@ export const ListOk = Message.body("map_list_ok", {
   /** The `after` of the next page; absent in the last one. */
   next: Schema.optionalKey(Schema.String),
   /** From where `map_watch` tells what has changed since this page. */
-  cursor: Schema.String
+  cursor: Schema.String,
+  ...readFields
 })
 
 /** A long poll for the changes of the keys with a prefix. */
 export const Watch = Message.body("map_watch", {
   prefix: Schema.optionalKey(Schema.String),
   cursor: Schema.String,
+  /** The `current` of the last reply. The poll ends as soon as that is no longer so. Default: what it is now. */
+  current: Schema.optionalKey(Schema.Boolean),
   wait_ms: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limits.waitMs })))
 })
 /** Changes, oldest first. */
 export const WatchOk = Message.body("map_watch_ok", {
   changes: Schema.Array(Change),
   /** From where to go on. Null if the cursor was too old or of another process: list the keys again. */
-  cursor: Schema.NullOr(Schema.String)
+  cursor: Schema.NullOr(Schema.String),
+  ...readFields
 })
 
-/** The heartbeat of a process that announces keys. It has the `entries` after a change, and when a peer has asked. */
+/** The keys that a process announces: after a change, and when a peer has asked. Without `entries` it is the heartbeat of a lease. */
 export const Announced = Message.body("gossip_announced", {
   process: Schema.String.check(Schema.isMaxLength(32)),
   /** Grows with every change. */
@@ -152,6 +167,7 @@ export const Request = Message.union(
   Get,
   List,
   Watch,
+  Gossip.Configure,
   Announced,
   AskAnnounced,
   Message.body("gossip_map", { message: Gossip.PeerMessage })
@@ -171,6 +187,7 @@ export const Sent = Message.union(
   GetOk,
   ListOk,
   WatchOk,
+  Gossip.ConfigureOk,
   Refused,
   Announced,
   AskAnnounced,

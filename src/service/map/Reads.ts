@@ -1,29 +1,53 @@
 /**
  * `map_get`, `map_list` and `map_watch`. Each answer fits into one message, and takes bounded work.
  */
+import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as LongPolls from "../../node/gossip/LongPolls.ts"
-import { boundsOf } from "../../node/gossip/State.ts"
+import { boundsOf, maxMessageBytes } from "../../node/gossip/State.ts"
 import type { Env } from "../../node/runtime/Component.ts"
-import { byteLength, print } from "../../node/protocol/JsonText.ts"
+import { byteLength, print, printCompact } from "../../node/protocol/JsonText.ts"
 import type { Header } from "../../node/protocol/Wire.ts"
 import * as Version from "./data/Version.ts"
 import * as Views from "./data/Views.ts"
 import { type Get, limits, type List, reply, type Watch } from "./Messages.ts"
+import { isCurrent } from "./Readiness.ts"
 import { type State, type Step, tableOf, timeOf, type Watcher } from "./State.ts"
 
 /** A page ends after this many keys, even if none of them shows anything. */
 export const maxScannedKeys = 20_000
 
-/** Makes a predicate that holds for as many elements as fit into a message, and always for the first. */
-const fitting = (state: State, reservedBytes = 0): ((element: object) => boolean) => {
-  let leftBytes = Batches.roomBytes(boundsOf(state.gossip)) - reservedBytes
-  let isFirst = true
-  return (element) => {
-    leftBytes -= byteLength(print(element)) + 2
-    const fits = isFirst || leftBytes >= 0
-    isFirst = false
-    return fits
+/** Collects the entries or changes of one reply. */
+class Page<A extends { readonly key: string }> {
+  readonly elements: Array<A> = []
+  readonly #tooLarge: Array<string> = []
+  readonly #state: State
+  readonly #maxElementBytes: number
+  #leftBytes: number
+
+  constructor(state: State, reservedBytes = 0) {
+    this.#state = state
+    this.#leftBytes = Batches.roomBytes(boundsOf(state.gossip)) - reservedBytes
+    this.#maxElementBytes = Batches.roomBytes({ message_bytes: maxMessageBytes(state.gossip) }) - reservedBytes
+  }
+
+  /** Adds an element, or only its key if no message can carry it. Returns false if the page is full; an empty one never is. */
+  add(element: A): boolean {
+    const { gossip } = this.#state
+    // The key may be repeated as the page's `next`.
+    const keyBytes = byteLength(JSON.stringify(element.key))
+    const bytes = Admission.wireBytesOf(gossip, printCompact(element)) + keyBytes + 2
+    const isTooLarge = bytes > this.#maxElementBytes
+    this.#leftBytes -= isTooLarge ? 2 * keyBytes + 2 : bytes
+    if (this.#leftBytes < 0 && this.elements.length + this.#tooLarge.length > 0) return false
+    if (isTooLarge) this.#tooLarge.push(element.key)
+    else this.elements.push(element)
+    return true
+  }
+
+  /** The fields that all replies have. */
+  get fields(): { readonly current: boolean; readonly too_large?: ReadonlyArray<string> } {
+    return { current: isCurrent(this.#state), ...(this.#tooLarge.length === 0 ? {} : { too_large: this.#tooLarge }) }
   }
 }
 
@@ -39,73 +63,85 @@ export const parseCursor = (cursor: string): { readonly process: string; readonl
 export const onGet = (state: State, { key }: typeof Get.Type): Step => {
   const table = tableOf(state)
   const versions = Views.heldVersions(table, key).slice(0, limits.replaces).map(Version.format)
-  const [entry = null, ...conflicts] = Views.lookup(table, key).filter(fitting(state, print(versions).length))
-  return [state, [reply({ type: "map_get_ok", entry, conflicts, versions })]]
+  const page = new Page<Views.Entry>(state, print(versions).length)
+  const [shown, ...others] = Views.lookup(table, key)
+  if (shown !== undefined) page.add(shown)
+  const { fields } = page
+  const entry = page.elements[0] ?? null
+  for (const other of entry === null ? [] : others) if (!page.add(other)) break
+  const conflicts = page.elements.slice(1)
+  const omitted = others.length - conflicts.length
+  return [
+    state,
+    [reply({ type: "map_get_ok", entry, conflicts, versions, ...(omitted === 0 ? {} : { omitted }), ...fields })]
+  ]
 }
 
 /** `map_list`. */
 export const onList = (state: State, { after, limit = limits.pageSize, prefix = "" }: typeof List.Type): Step => {
   const table = tableOf(state)
-  const fits = fitting(state, 2 * limits.keyBytes)
-  const entries: Array<Views.Entry> = []
-  const page = { type: "map_list_ok", entries, cursor: cursorOf(state, table.keys.changes.next) } as const
+  const page = new Page<Views.Entry>(state)
+  const body = {
+    type: "map_list_ok",
+    entries: page.elements,
+    cursor: cursorOf(state, table.keys.changes.next)
+  } as const
   let [next, scanned] = ["", 0]
   for (const [key, entry] of Views.scan(table, prefix, after)) {
-    const isFull = entry === undefined ? scanned >= maxScannedKeys : entries.length === limit || !fits(entry)
-    if (isFull) return [state, [reply({ ...page, next })]]
-    if (entry !== undefined) entries.push(entry)
-    next = key
+    // Only a key with an entry is sure to have room as the page's `next`.
+    const isFull = entry === undefined ? scanned >= maxScannedKeys : page.elements.length === limit || !page.add(entry)
+    if (isFull) return [state, [reply({ ...body, next, ...page.fields })]]
+    if (entry !== undefined || page.elements.length === 0) next = key
     scanned++
   }
-  return [state, [reply(page)]]
+  return [state, [reply({ ...body, ...page.fields })]]
 }
 
-/** The changes for a watcher; a null cursor if it has fallen behind the log. */
+/** The changes for a watcher, and the number of the next one; undefined if it has fallen behind the log. */
 const poll = (
   state: State,
   { next, prefix }: Watcher
-): { changes: ReadonlyArray<Views.Change>; next: number | undefined } => {
+): { readonly page: Page<Views.Change>; readonly next: number | undefined } => {
   const table = tableOf(state)
+  const page = new Page<Views.Change>(state)
   const logged = table.keys.changes.since(next)
-  if (logged === undefined) return { changes: [], next: undefined }
-  const fits = fitting(state)
-  const changes: Array<Views.Change> = []
+  if (logged === undefined) return { page, next: undefined }
   let number = next
   for (const change of logged) {
-    if (change.key.startsWith(prefix)) {
-      const found = Views.changeOf(change, table)
-      if (changes.length === limits.pageSize || !fits(found)) break
-      changes.push(found)
-    }
+    const isFull =
+      change.key.startsWith(prefix) &&
+      (page.elements.length === limits.pageSize || !page.add(Views.changeOf(change, table)))
+    if (isFull) break
     number++
   }
-  return { changes, next: number }
+  return { page, next: number }
 }
 
 /** `map_watch`. It is answered by {@link answerDue}. */
 export const onWatch = (
   state: State,
-  { cursor, prefix = "", wait_ms = 0 }: typeof Watch.Type,
+  { current = isCurrent(state), cursor, prefix = "", wait_ms = 0 }: typeof Watch.Type,
   request: Header,
   env: Env
 ): Step => {
   const from = parseCursor(cursor)
   if (from === undefined || from.process !== state.process?.id)
-    return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null })]]
+    return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null, current: isCurrent(state) })]]
   const waitMs = state.watchers.length < LongPolls.maxWaiting ? wait_ms : 0
   const deadlineMs = LongPolls.deadlineOf(request, waitMs, env)
   return [
     {
       ...state,
-      watchers: [...state.watchers, { request, prefix, next: from.next, deadlineMs, notBeforeMs: -Infinity }]
+      watchers: [...state.watchers, { request, prefix, next: from.next, current, deadlineMs, notBeforeMs: -Infinity }]
     },
     []
   ]
 }
 
-const dueOf = (state: State, { deadlineMs, next, notBeforeMs }: Watcher): number => {
+const dueOf = (state: State, { current, deadlineMs, next, notBeforeMs }: Watcher): number => {
   const table = tableOf(state)
-  const waits = next === table.keys.changes.next && state.gossip.delivery.drain === undefined
+  const waits =
+    next === table.keys.changes.next && current === isCurrent(state) && state.gossip.delivery.drain === undefined
   return Math.max(notBeforeMs, waits ? deadlineMs : timeOf(state, table.uptimeMs))
 }
 
@@ -117,12 +153,14 @@ export const dueMs = (state: State): number =>
 export const answerDue = (state: State, nowMs: number): Step => {
   if (dueMs(state) > nowMs) return [state, []]
   const [watchers, outputs] = LongPolls.answerWithinBudget(state.watchers, nowMs, (watcher) => {
-    const { changes, next } = poll(state, watcher)
-    const waits = changes.length === 0 && watcher.deadlineMs > nowMs && state.gossip.delivery.drain === undefined
+    const { next, page } = poll(state, watcher)
+    const { elements: changes, fields } = page
+    const hasNews = changes.length > 0 || fields.too_large !== undefined || fields.current !== watcher.current
+    const waits = !hasNews && watcher.deadlineMs > nowMs && state.gossip.delivery.drain === undefined
     if (waits && next !== undefined) return { waiting: { ...watcher, next } }
     const cursor = next === undefined ? null : cursorOf(state, next)
     return {
-      answer: reply({ type: "map_watch_ok", changes, cursor }, watcher.request),
+      answer: reply({ type: "map_watch_ok", changes, cursor, ...fields }, watcher.request),
       bytes: byteLength(print(changes))
     }
   })

@@ -35,7 +35,7 @@ export const persistence = (empty: (state: State) => State): Persistence<State> 
   },
   without: empty,
   snapshot: function* (state) {
-    for (const deltas of Batches.chunkLazily<Value>(tableOf(state).snapshot(), recordBounds))
+    for (const deltas of Batches.chunkLazily<Value>(tableOf(state).deltas(), recordBounds))
       yield recordOf(state, deltas)
   },
   liveBytes: (state) => tableOf(state).textBytes

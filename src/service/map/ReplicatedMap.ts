@@ -11,6 +11,7 @@ import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
+import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
@@ -21,9 +22,12 @@ import * as Options from "../../node/gossip/Options.ts"
 import { Peers } from "../../node/gossip/Peers.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Component from "../../node/runtime/Component.ts"
+import { Journal } from "../../node/runtime/Journal.ts"
+import { isCurrent } from "../../node/runtime/Readiness.ts"
 import type { Registry } from "../../node/runtime/Registry.ts"
-import { running, Self } from "../../node/runtime/Self.ts"
-import type { NodeState } from "../../node/runtime/State.ts"
+import { changesOf, running, Self } from "../../node/runtime/Self.ts"
+import * as Slices from "../../node/runtime/Slices.ts"
+import { NodeState, readiness } from "../../node/runtime/State.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import type { Value } from "../../node/protocol/Value.ts"
@@ -31,8 +35,10 @@ import * as Announcer from "./Announcer.ts"
 import { component } from "./Component.ts"
 import { emptyTable, type Table } from "./data/Table.ts"
 import * as Views from "./data/Views.ts"
+import { entropy } from "./Entropy.ts"
 import * as Messages from "./Messages.ts"
-import { type State, tableOf, timeOf } from "./State.ts"
+import { tableOf, timeOf } from "./State.ts"
+import * as Watchers from "./Watchers.ts"
 
 /**
  * What a key, a value, a time to live and a page may have at most.
@@ -70,13 +76,19 @@ export type Change<A = Value> =
   | { readonly type: "remove" | "expire"; readonly key: string }
 
 /**
- * Marks the end of the keys that were there when a stream began.
+ * Marks the end of the keys that were there when a stream began. It comes again whenever `current` changes.
  *
  * @category models
  * @since 0.3.0
  */
 export interface Synced {
   readonly type: "synced"
+  /**
+   * Whether the node is current. While it is not, keys may be stale, and announced ones may be missing.
+   *
+   * @since 0.4.0
+   */
+  readonly current?: boolean
 }
 
 /**
@@ -88,6 +100,17 @@ export interface Synced {
 export interface RemoveOptions {
   /** Versions that the caller has seen, perhaps at other nodes. They go too, even if this node has not heard of them yet. */
   readonly replaces?: ReadonlyArray<string> | undefined
+}
+
+/**
+ * The options of a removal by prefix.
+ *
+ * @category models
+ * @since 0.4.0
+ */
+export interface RemovePrefixOptions {
+  /** Allows the empty prefix, which removes every key. Default: false. */
+  readonly all?: boolean | undefined
 }
 
 /**
@@ -160,7 +183,7 @@ export interface Api<A, E = never> {
    * the net change of each key instead, so nothing is buffered for it.
    */
   readonly watch: (prefix?: string) => Stream.Stream<Change<A>, E>
-  /** As `watch`, with one `synced` after the first puts. A reader with a copy from earlier then drops the keys that were not among them. */
+  /** As `watch`, with a `synced` after the first puts and whenever the node ceases or begins to be current. */
   readonly mirror: (prefix?: string) => Stream.Stream<Change<A> | Synced, E>
 }
 
@@ -202,6 +225,17 @@ function* shownEntries(table: Table, prefix: string, after: string | undefined):
 }
 
 const isRefused = Schema.is(Messages.Refused)
+/** A watcher hears that its node is no longer current before the changes that this brings, and that it is current again after them. */
+const eventsOf = ({ from, to }: Watchers.Advance, prefix: string): Stream.Stream<Change | Synced> => {
+  const changes = Stream.map(
+    sliced(Views.changesBetween(from?.table ?? emptyTable, to.table, prefix, from === undefined)),
+    (change): Change => (change.type === "put" ? { ...fromWire(change), type: "put" } : change)
+  )
+  if (from?.current === to.current) return changes
+  const synced = Stream.succeed<Synced>({ type: "synced", current: to.current })
+  return from === undefined || to.current ? Stream.concat(changes, synced) : Stream.concat(synced, changes)
+}
+
 const decodeRequest = Schema.decodeUnknownResult(Messages.Request)
 
 type Body = { readonly type: string; readonly [field: string]: unknown }
@@ -231,18 +265,22 @@ const ttlField = (ttl: Duration.Input | undefined): Effect.Effect<{ readonly ttl
 }
 
 const make = Effect.gen(function* () {
-  const made = component(yield* Settings.Settings, yield* Peers, yield* Options.read)
-  const { ask, changes, state } = yield* Component.register(made)
-  const self = yield* Self
+  const made = component(yield* Settings.Settings, yield* Peers, yield* Options.read, yield* entropy)
+  const { ask } = yield* Component.register(made)
+  const [self, node, journal] = [yield* Self, yield* NodeState, yield* Journal]
+  const awake = running(self, "a read of the map")
+  let nowMs: (() => number) | undefined
+  const started = Effect.map(awake, (found) => (nowMs = found.nowMs))
 
-  /** The table at this moment, which may be long after the last step. */
-  const tableNow = (current: State): Effect.Effect<Table> =>
-    Effect.map(running(self, "a read of the map"), ({ nowMs }) =>
-      current.process === undefined || nowMs === undefined
-        ? tableOf(current)
-        : tableOf(current).at(Math.floor(nowMs()) - timeOf(current, 0))
-    )
-  const table = Effect.flatMap(Effect.andThen(running(self, "a read of the map"), state), tableNow)
+  /** The node at this moment, which may be long after its last step. */
+  const getView = (): Watchers.View => {
+    const all = Ref.getUnsafe(node)
+    const state = Slices.get(all.slices, made)
+    const uptimeMs = state.process === undefined || nowMs === undefined ? 0 : Math.floor(nowMs()) - timeOf(state, 0)
+    return { table: tableOf(state).at(uptimeMs), current: isCurrent(readiness(all)) }
+  }
+  const table = Effect.flatMap(started, () => Effect.as(journal.synced, getView().table))
+  const follow = yield* Watchers.make(getView, changesOf(self))
 
   /** Hands a request to the component as a client's would be, and returns the `version` of the answer. */
   const submit = Effect.fnUntraced(function* (request: Messages.Request) {
@@ -259,24 +297,18 @@ const make = Effect.gen(function* () {
   const entries = (key: string) => Effect.map(table, (now) => Views.lookup(now, key).map(fromWire))
 
   const mirror = (prefix = ""): Stream.Stream<Change | Synced> =>
-    changes.pipe(
-      Stream.mapEffect(tableNow),
-      Stream.mapAccum(
-        (): Table | undefined => undefined,
-        (seen, now): readonly [Table, ReadonlyArray<Stream.Stream<Views.Change | Synced>>] => {
-          if (seen?.keys.changes.next === now.keys.changes.next) return [now, []]
-          const found = sliced(Views.changesBetween(seen ?? emptyTable, now, prefix, seen === undefined))
-          return [now, seen === undefined ? [found, Stream.succeed({ type: "synced" })] : [found]]
-        }
-      ),
-      Stream.flatten(),
-      Stream.map((event): Change | Synced => (event.type === "put" ? { ...fromWire(event), type: "put" } : event))
+    Stream.unwrap(Effect.map(started, () => follow(prefix))).pipe(
+      Stream.tap(() => journal.synced),
+      Stream.flatMap((advance) => eventsOf(advance, prefix))
     )
+
+  const remove: Api<Value>["remove"] = (key, { replaces = [] } = {}) =>
+    Effect.asVoid(write({ type: "map_remove", key, replaces }))
 
   return ReplicatedMap.of({
     put: (key, value, { replaces = [], ttl } = {}) =>
       Effect.flatMap(ttlField(ttl), (field) => write({ type: "map_put", key, value, replaces, ...field })),
-    remove: (key, { replaces = [] } = {}) => Effect.asVoid(write({ type: "map_remove", key, replaces })),
+    remove,
     announce: (key, value, { onLost } = {}) =>
       Effect.flatMap(requestOf({ type: "map_announce", key, value }), (request) =>
         hold(key, {
@@ -351,6 +383,30 @@ export class ReplicatedMap extends Context.Service<ReplicatedMap, Api<Value>>()(
     Layer.provide([Peers.layer, Settings.Settings.layer(), Layer.succeed(Settings.Publish, true)])
   )
 }
+
+/**
+ * Removes the keys with a prefix that this node shows, and returns how many there were. Each is a write of its own, so a key that is put
+ * meanwhile may stay. Announced keys stay, and are not counted.
+ *
+ * @category combinators
+ * @since 0.4.0
+ */
+export const removePrefix = Effect.fnUntraced(function* <A, E>(
+  map: Api<A, E>,
+  prefix: string,
+  { all = false }: RemovePrefixOptions = {}
+): Effect.fn.Return<number, E | MapError> {
+  if (prefix === "" && !all)
+    return yield* invalid("prefix: is empty, which would remove every key; pass all: true to do that")
+  const removeKey = Effect.fnUntraced(function* (entry: Entry<A>) {
+    // An announcement may cover a value that was put.
+    const entries = entry.node === undefined ? [entry] : yield* map.entries(entry.key)
+    yield* map.remove(entry.key)
+    return Number(entries.some(({ node }) => node === undefined))
+  })
+  // Concurrent removals share their fsync.
+  return yield* Stream.runSum(Stream.mapEffect(map.list(prefix), removeKey, { concurrency: 256, unordered: true }))
+})
 
 /**
  * The same map, with values of a schema. They are stored in its JSON form. Reading one that does not fit fails, and names its key.

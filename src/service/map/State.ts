@@ -26,22 +26,30 @@ export interface Announcement {
   readonly versions: ReadonlyArray<Version>
 }
 
-/** A peer's announcement. It ends unless the peer's heartbeats renew it. */
-export interface Lease extends Announcement {
+/** A peer's announcement. */
+export interface PeerAnnouncement extends Announcement {
   readonly owner: NodeId
+  /** When its lease runs out; infinite if the membership carries its revision instead. */
   readonly expiresMs: number
 }
 
 /** The announced keys of this process and of its peers. */
 export interface Announcements {
   readonly own: Announcement
-  /** The revision whose entries were last sent to all. */
+  /** The revision whose entries were last sent to all, and the same as the membership carries it. */
   readonly sentRevision: number
-  /** When that happens next, or the next heartbeat; infinite if there is nothing to send. */
+  readonly revisions: Readonly<Record<string, string>> | undefined
+  /** When entries are sent next, or a heartbeat for leases; infinite if there is nothing to send. */
   readonly sendMs: number
   /** By process. */
-  readonly leases: ReadonlyMap<string, Lease>
-  /** When leases were last checked. */
+  readonly ofPeers: ReadonlyMap<string, PeerAnnouncement>
+  /** When the peers are asked again whose entries are missing; infinite if none are. */
+  readonly askMs: number
+  /** Since what this node has not had all announcements: a connect, or a time without peers. Undefined once it has. */
+  readonly behindSince: "connect" | "isolation" | undefined
+  /** Whether entries were dropped for lack of memory. */
+  readonly isFull: boolean
+  /** When leases were last checked; infinite if there are none. */
   readonly checkedMs: number
 }
 
@@ -51,6 +59,8 @@ export interface Watcher {
   readonly prefix: string
   /** The number of the next change that it has not been checked against. */
   readonly next: number
+  /** Whether its client takes this node for current. */
+  readonly current: boolean
   readonly deadlineMs: number
   readonly notBeforeMs: number
 }
@@ -59,19 +69,18 @@ export interface Watcher {
 export interface State extends MapState {
   /** Undefined before the first step. */
   readonly process: Process | undefined
-  /** The members at the last step, and whether there were no others for certain. */
+  /** The members at their last change. */
   readonly nodes: ReadonlyArray<NodeId>
-  readonly isAlone: boolean
-  /** The dot of the next write; undefined before the first. */
+  /** The dot of the next write; undefined if that takes a new writer id. */
   readonly nextDot: Dot | undefined
+  /** The time of the last step, and how far the wall clock was ahead of it. */
+  readonly lastStep: { readonly nowMs: number; readonly wallLeadMs: number }
   /** The uptime that was last written to the journal for its own sake. */
   readonly checkpointMs: number
   /** No slice of background work begins earlier, so that other inputs get their turn. */
   readonly nextSliceMs: number
   /** Expired versions are not removed earlier. */
   readonly nextReapMs: number
-  /** No pull is begun earlier for the sake of masks. */
-  readonly nextVerifyMs: number
   readonly announcements: Announcements
   readonly watchers: ReadonlyArray<Watcher>
 }
@@ -84,18 +93,21 @@ export const initial = (gossip: Gossip.State): State => ({
   gossip,
   process: undefined,
   nodes: [],
-  isAlone: false,
   nextDot: undefined,
+  lastStep: { nowMs: -Infinity, wallLeadMs: 0 },
   checkpointMs: 0,
   nextSliceMs: -Infinity,
   nextReapMs: -Infinity,
-  nextVerifyMs: -Infinity,
   announcements: {
     own: { revision: 0, versions: [] },
     sentRevision: 0,
+    revisions: undefined,
     sendMs: Infinity,
-    leases: new Map(),
-    checkedMs: -Infinity
+    ofPeers: new Map(),
+    askMs: Infinity,
+    behindSince: undefined,
+    isFull: false,
+    checkedMs: Infinity
   },
   watchers: []
 })
@@ -106,6 +118,12 @@ export const tableOf = ({ gossip }: State): Table => asTable(gossip.store)
 /** The state with a table that has changed otherwise than by new deltas. */
 export const withTable = (state: State, table: Table): State =>
   table === state.gossip.store ? state : { ...state, gossip: Gossip.update(state.gossip, { store: table }) }
+
+/** The state with fields of its announcements replaced. */
+export const updateAnnouncements = (state: State, changes: Partial<Announcements>): State => ({
+  ...state,
+  announcements: { ...state.announcements, ...changes }
+})
 
 /** The time at which the node has this uptime. */
 export const timeOf = ({ process }: State, uptimeMs: number): number => (process?.originMs ?? 0) + uptimeMs

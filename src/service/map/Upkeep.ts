@@ -8,7 +8,7 @@ import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import * as Pull from "../../node/gossip/transitions/Pull.ts"
 import type { Env } from "../../node/runtime/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
-import { isExpired, type Keys } from "./data/Keys.ts"
+import { isExpired } from "./data/Keys.ts"
 import { sliceSize } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
 import { lift, type State, type Step, tableOf, timeOf, withTable } from "./State.ts"
@@ -22,12 +22,8 @@ const reapIntervalMs = 1000
 /** The most that a range takes in a message. */
 const rangeBytes = 60
 
-/** A mask is lifted by a comparison that begins this long after it was set. By then the writes that were in flight have reached the peer. */
-export const maskMs = 3000
-/** If no comparison has come by itself for this much longer, the node pulls, and then again at this interval. */
-const verifyIntervalMs = 2000
-/** A node that reaches no peer lifts the masks that hide nothing by this timeout. Otherwise every removal would stay in its memory. */
-const maskTimeoutMs = 600_000
+/** How long a mask lasts. A node that has missed a write is repaired well within this time, if it reaches a peer. */
+export const maskMs = 5000
 
 /** Of the first elements, those that satisfy a condition, up to a limit. */
 const takeWhile = <A>(all: Iterable<A>, limit: number, holds: (element: A) => boolean): ReadonlyArray<A> => {
@@ -40,9 +36,9 @@ const takeWhile = <A>(all: Iterable<A>, limit: number, holds: (element: A) => bo
 }
 
 const removalsDueMs = (state: State): number =>
-  tableOf(state).hasPendingRemovals && !Pull.isTransferring(state.gossip) ? -Infinity : Infinity
+  tableOf(state).hasPendingRemovals && !Pull.isMergingRemovals(state.gossip) ? -Infinity : Infinity
 
-/** Applies a slice of the removals that a pull has brought, once that is over. */
+/** Applies a slice of the removals that a pull has brought, once they are all there. */
 export const applyPendingRemovals = (state: State): State =>
   removalsDueMs(state) === Infinity ? state : withTable(state, tableOf(state).applyPendingRemovals())
 
@@ -63,35 +59,13 @@ const reap = (state: State, env: Env): Step => {
   return lift(expired.length === limit ? state : waiting, Protocol.derive(gossip, [delta], env))
 }
 
-/** The queues of masks, each with the uptime up to which its masks may be lifted. */
-const maskQueues = (state: State): ReadonlyArray<{ readonly masks: Keys["masks"]; readonly upToMs: number }> => {
-  const { hasPendingRemovals, keys, uptimeMs } = tableOf(state)
-  const verifiedMs = state.isAlone ? uptimeMs : state.gossip.pulls.verifiedMs - timeOf(state, 0)
-  return [
-    { masks: keys.hidingMasks, upToMs: hasPendingRemovals ? -Infinity : verifiedMs - maskMs },
-    {
-      masks: keys.masks,
-      upToMs: hasPendingRemovals ? -Infinity : Math.max(verifiedMs - maskMs, uptimeMs - maskTimeoutMs)
-    }
-  ]
-}
+const masksDueMs = (state: State): number =>
+  timeOf(state, (tableOf(state).keys.masks.minKey()?.sinceMs ?? Infinity) + maskMs)
 
-const masksDueMs = (state: State): number => {
-  const waitMs = state.isAlone ? maskMs : maskMs + verifyIntervalMs
-  return maskQueues(state).reduce((minMs, { masks, upToMs }) => {
-    const sinceMs = masks.minKey()?.sinceMs ?? Infinity
-    return sinceMs <= upToMs
-      ? -Infinity
-      : Math.min(minMs, Math.max(state.nextVerifyMs, timeOf(state, sinceMs + waitMs)))
-  }, Infinity)
-}
-
-const liftMasks = (state: State, env: Env): Step => {
-  const liftable = maskQueues(state)
-    .flatMap(({ masks, upToMs }) => takeWhile(masks.keys(), sliceSize, ({ sinceMs }) => sinceMs <= upToMs))
-    .slice(0, sliceSize)
-  if (liftable.length > 0) return [withTable(state, tableOf(state).liftMasks(liftable.map(({ key }) => key))), []]
-  return lift({ ...state, nextVerifyMs: env.now + verifyIntervalMs }, Protocol.verify(state.gossip, env))
+const liftMasks = (state: State): Step => {
+  const table = tableOf(state)
+  const over = takeWhile(table.keys.masks.keys(), sliceSize, ({ sinceMs }) => sinceMs + maskMs <= table.uptimeMs)
+  return [withTable(state, table.liftMasks(over.map(({ key }) => key))), []]
 }
 
 const hideDueMs = (state: State): number => timeOf(state, tableOf(state).keys.nextDeadlineMs)

@@ -2,8 +2,11 @@
  * `map_put` and `map_remove`. A write removes every version of its key that the node holds, in the same delta that has its own. Nothing else
  * destroys a version but expiry, so a put survives a concurrent remove.
  */
+import type * as Random from "effect/Random"
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
+import { maxSharedBytes } from "../../node/gossip/State.ts"
+import { byteLength } from "../../node/protocol/JsonText.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import type { Env } from "../../node/runtime/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
@@ -13,11 +16,12 @@ import * as Version from "./data/Version.ts"
 import { heldVersions } from "./data/Views.ts"
 import { type Put, type Remove, reply, type Sent } from "./Messages.ts"
 import { andThen, lift, type State, type Step, tableOf } from "./State.ts"
+import { takeDot } from "./Writer.ts"
 
 /** Answers with an error, and changes nothing. */
 export const refuse = (state: State, refusal: Admission.Refusal): Step => [
   state,
-  [reply({ type: "error", ...refusal })]
+  [reply({ type: "error", ...refusal }), ...Admission.notesOn(refusal)]
 ]
 
 /** The stamp of a new version of a key. It is above all that the node has for the key, so that the node shows its own write, whatever its clock says. */
@@ -56,26 +60,31 @@ const growthByReplacing = (state: State, key: string, replaced: ReadonlyArray<Ve
 
 /** Stores and spreads a delta, if it is admitted. */
 const commit = (before: State, after: State, delta: Deltas.Delta, addedBytes: number, ok: Sent, env: Env): Step => {
-  const refusal = Admission.refusalOf(before.gossip, delta, Packed.pack(delta), addedBytes)
+  const refusal = Admission.refusalOf(before.gossip, Packed.pack(delta), addedBytes)
   if (refusal !== undefined) return refuse(before, refusal)
   return andThen(lift(after, Protocol.write(after.gossip, [delta], env)), (next) => [next, [reply(ok)]])
 }
 
-/** The dot of this write. If a client has named that as replaced already, the write would be lost, so the process becomes another writer. */
-const takeDot = (state: State, replaced: ReadonlyArray<Version.Dot>, env: Env): Version.Dot => {
-  const { nextDot } = state
-  const isFree =
-    nextDot !== undefined &&
-    tableOf(state).dots.find(nextDot) === undefined &&
-    !replaced.some((dot) => Version.compareDots(dot, nextDot) === 0)
-  return isFree ? nextDot : { writer: Version.drawWriter(env.random), seq: 0 }
-}
+/** What a message needs besides a value and its key, which a page of a list has twice. */
+const reservedBytes = 1024
+
+/** The one rule for size. Whatever it accepts fits into a delta, and into the replies to `map_get`, `map_list` and `map_watch`. */
+export const checkValueSize = ({ gossip }: State, key: string, packed: Packed.Packed): Admission.Refusal | undefined =>
+  Admission.checkSize(gossip, packed, maxSharedBytes(gossip) - reservedBytes - 2 * byteLength(JSON.stringify(key)))
 
 /** `map_put`. */
-export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeof Put.Type, env: Env): Step => {
+export const onPut = (
+  state: State,
+  { key, replaces = [], ttl_ms, value }: typeof Put.Type,
+  entropy: Random.Random,
+  env: Env
+): Step => {
+  const packed = Packed.pack(value)
+  const tooLarge = checkValueSize(state, key, packed)
+  if (tooLarge !== undefined) return refuse(state, tooLarge)
   const replaced = replacedDots(state, key, replaces)
   if (typeof replaced === "string") return refuseVersion(state, replaced)
-  const { seq, writer } = takeDot(state, replaced, env)
+  const { seq, writer } = takeDot(state, replaced, entropy)
   const delta: Deltas.Delta = {
     put: [writer, seq, nextStamp(state, key), key],
     value,
@@ -83,7 +92,7 @@ export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeo
     ...(ttl_ms === undefined ? {} : { ttl: ttl_ms + 1 }),
     ...removalOf(replaced)
   }
-  const addedBytes = heapBytesOf({ key, packed: Packed.pack(value) }) + growthByReplacing(state, key, replaced)
+  const addedBytes = heapBytesOf({ key, packed }) + growthByReplacing(state, key, replaced)
   const version = Version.format({ writer, seq, key, owner: undefined })
   return commit(
     state,

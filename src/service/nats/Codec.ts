@@ -1,14 +1,15 @@
 /**
- * The codec for NATS payloads. A payload is the body of a message alone; its sender and receiver are in the subject.
+ * The codec for NATS payloads. A payload is the body of a message alone; its sender and receiver are in the subject. It has no
+ * white space, so that a value takes as many bytes as its writer counts.
  */
 import * as Result from "effect/Result"
-import { printOpen } from "../../node/protocol/JsonText.ts"
+import { printNested } from "../../node/protocol/JsonText.ts"
 import { type Line, Unreadable } from "../../node/protocol/Lines.ts"
 import type { MessageId, NodeId, WireBody } from "../../node/protocol/Message.ts"
 import type { Outgoing } from "../../node/protocol/Wire.ts"
 
 const printIds = (in_reply_to: MessageId | undefined, msg_id: MessageId): string =>
-  `${in_reply_to === undefined ? "" : `, "in_reply_to": ${in_reply_to}`}, "msg_id": ${msg_id}}`
+  `${in_reply_to === undefined ? "" : `,"in_reply_to":${in_reply_to}`},"msg_id":${msg_id}}`
 
 /**
  * Makes the function that serializes the body of a message. It caches the last one, because one body often goes to many
@@ -18,7 +19,7 @@ export const printer = (): ((message: Outgoing) => string) => {
   let last: WireBody | undefined
   let members = ""
   return ({ body, in_reply_to, msg_id }) => {
-    if (body !== last) members = printOpen(body)
+    if (body !== last) members = printNested(body, 2).slice(0, -1)
     last = body
     return members + printIds(in_reply_to, msg_id)
   }

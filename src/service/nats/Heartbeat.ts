@@ -7,8 +7,17 @@
 import * as Effect from "effect/Effect"
 import type { Session } from "./Session.ts"
 
-/** How long a link may be silent while nothing is being uploaded. */
-const timeoutSeconds = 4
+/** How often the link is looked at. */
+const tickMs = 250
+
+/** A link that is silent for this long is pinged. */
+const pingAfterMs = 1000
+
+/**
+ * How long a link may be silent while nothing is being uploaded. With another server to turn to, the node must be there before its peers
+ * take it for dead, which they may do 3.5 s after its server has frozen.
+ */
+const timeoutMs = { withFailover: 2250, without: 4000 }
 
 /** The slowest upload that counts as alive: about 0.5 Mbit/s. */
 const minBytesPerSecond = 64 * 1024
@@ -22,7 +31,10 @@ export interface Heartbeat {
 }
 
 /** Makes the heartbeat of a session. */
-export const make = (session: Pick<Session, "bytesReceived" | "bytesSent" | "ping">): Heartbeat => {
+export const make = (
+  session: Pick<Session, "bytesReceived" | "bytesSent" | "ping">,
+  canFailOver: () => boolean = () => false
+): Heartbeat => {
   /** For each unanswered ping, oldest first: the bytes between the ping before it and itself. */
   const bytesAhead: Array<number> = []
   let sentAtLastPing = 0
@@ -39,11 +51,13 @@ export const make = (session: Pick<Session, "bytesReceived" | "bytesSent" | "pin
     untilDead: Effect.gen(function* () {
       let received = session.bytesReceived()
       // Ticks are counted instead of reading a clock, so that a pause of this process is not held against the server.
-      let silentSeconds = 0
-      while (silentSeconds < timeoutSeconds + Math.floor((bytesAhead[0] ?? 0) / minBytesPerSecond)) {
-        if (silentSeconds > 0 && bytesAhead.length === 0) ping()
-        yield* Effect.sleep("1 second")
-        silentSeconds = session.bytesReceived() === received ? silentSeconds + 1 : 0
+      let silentMs = 0
+      const limitMs = (): number =>
+        (canFailOver() ? timeoutMs.withFailover : timeoutMs.without) + (1000 * (bytesAhead[0] ?? 0)) / minBytesPerSecond
+      while (silentMs < limitMs()) {
+        if (silentMs >= pingAfterMs && bytesAhead.length === 0) ping()
+        yield* Effect.sleep(tickMs)
+        silentMs = session.bytesReceived() === received ? silentMs + tickMs : 0
         received = session.bytesReceived()
       }
     })

@@ -13,8 +13,6 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
-import { readinessOf } from "../../node/runtime/Link.ts"
-import { isReady } from "../../node/runtime/Readiness.ts"
 import * as Metrics from "../../node/runtime/Metrics.ts"
 import { OutputClosed, Transport } from "../../node/runtime/Transport.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
@@ -70,6 +68,7 @@ const warningIntervalMs = 10_000
 /** Makes the function that publishes a node's messages. `onDrop` is called for each one that is not sent. */
 const makeSender = Effect.fnUntraced(function* (
   connection: Connection.Connection,
+  { maxBytesTo }: Presence.Presence,
   cluster: string,
   count: Traffic.Count,
   onDrop: () => void
@@ -85,9 +84,9 @@ const makeSender = Effect.fnUntraced(function* (
   const publish = (message: Outgoing, print: (message: Outgoing) => string): string | undefined => {
     const { body, dest, in_reply_to, src } = message
     const text = print(message)
-    const [bytes, maxBytes] = [byteLength(text), connection.maxBytes()]
+    const [bytes, maxBytes] = [byteLength(text), maxBytesTo(dest)]
     if (bytes > maxBytes) {
-      const reason = `${body.type} has ${bytes} bytes, and the server's max_payload is ${maxBytes}`
+      const reason = `${body.type} has ${bytes} bytes, and a server on its way has a max_payload of ${maxBytes}`
       if (in_reply_to === undefined || body.type === "error") {
         onDrop()
         return reason
@@ -138,7 +137,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
   const inbox = yield* Inbox.make<Connection.Message>(onDrop)
 
   const enqueue = (message: Connection.Message): void => {
-    if (!message.isNoResponders) inbox.offer(message)
+    if (!message.isNoResponders && !presence.intercept(message)) inbox.offer(message)
   }
 
   const decode = ({ payload, reply, subject }: Connection.Message): Line => {
@@ -178,12 +177,12 @@ const make = Effect.fnUntraced(function* (options: Options) {
         return Stream.map(inbox.messages, decode)
       })
     ),
-    send: yield* makeSender(connection, cluster, count, onDrop),
+    send: yield* makeSender(connection, presence, cluster, count, onDrop),
     closed: Effect.mapError(
       Effect.raceFirst(presence.nameTaken, connection.refused),
       (cause) => new OutputClosed({ cause })
     ),
-    onHealth: (health, components) => presence.describe({ current: isReady(readinessOf(health)), components }),
+    onHealth: presence.onHealth,
     get maxBytes() {
       return connection.maxBytes()
     },

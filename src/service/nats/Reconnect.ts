@@ -65,8 +65,8 @@ export interface Failure {
 }
 
 /** Makes a session the active one, until it ends or its link is dead. */
-const runSession = Effect.fnUntraced(function* (state: State, session: Session) {
-  const heartbeat = Heartbeat.make(session)
+const runSession = Effect.fnUntraced(function* (state: State, session: Session, canFailOver: () => boolean) {
+  const heartbeat = Heartbeat.make(session, canFailOver)
   const notify = PubSub.publish(state.changes, undefined)
   // Subscriptions go first on the wire, so that no reply to a publish can miss them.
   for (const subscription of state.subscriptions.keys()) {
@@ -120,8 +120,9 @@ export const run = Effect.fnUntraced(function* (
     const spacing = yield* Effect.forkChild(Effect.sleep(minSessionSpacing))
     if (state.hasLoggedOutage) yield* Effect.logInfo(`connected to NATS at ${endpoint.address}`)
     logged.clear()
-    yield* runSession(state, session)
-    const next = yield* Random.shuffle(Endpoints.withAdvertised(configured, endpoint, session.info().advertised))
+    const known = () => Endpoints.withAdvertised(configured, endpoint, session.info().advertised)
+    yield* runSession(state, session, () => known().length > 1)
+    const next = yield* Random.shuffle(known())
     // The server that was just lost is the least likely to answer.
     endpoints = next.toSorted((a, b) => Number(a.address === endpoint.address) - Number(b.address === endpoint.address))
     return spacing

@@ -7,7 +7,16 @@ import * as Option from "effect/Option"
 import * as Predicate from "effect/Predicate"
 import * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
-import { type Api, type Change, type Entry, MapError, type RemoveOptions } from "../map/ReplicatedMap.ts"
+import {
+  type Api,
+  type Change,
+  type Entry,
+  MapError,
+  removePrefix,
+  type RemoveOptions,
+  type RemovePrefixOptions,
+  type Synced
+} from "../map/ReplicatedMap.ts"
 import * as Ttl from "../map/Ttl.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import { areValues, type Value } from "../../node/protocol/Value.ts"
@@ -62,6 +71,27 @@ export interface SharedMap {
   readonly announce: (key: string, value: Value | object) => Promise<Announcement>
 }
 
+/**
+ * The map of a node that `join` has started. {@link SharedMap} stays as it is, so that programs may implement it.
+ *
+ * @category models
+ * @since 0.4.0
+ */
+export interface NodeMap extends SharedMap {
+  /**
+   * Removes the keys with a prefix that this node holds, and resolves to their number. The empty prefix needs `all: true`.
+   *
+   * @since 0.4.0
+   */
+  readonly removePrefix: (prefix: string, options?: RemovePrefixOptions) => Promise<number>
+  /**
+   * As `watch`, with a `synced` after the first puts and whenever the node ceases or begins to be current.
+   *
+   * @since 0.4.0
+   */
+  readonly mirror: (prefix?: string) => AsyncIterable<Change | Synced>
+}
+
 /** How effects are run against a node that may end at any time. */
 export interface Runner {
   /** Rejects if the node has ended. */
@@ -101,7 +131,7 @@ const ttlMsOf = (ttl: PutOptions["ttl"]): Effect.Effect<number | undefined, MapE
 }
 
 /** The map of a running node. */
-export const make = (map: Api<Value>, { iterate, run }: Runner): SharedMap => ({
+export const make = (map: Api<Value>, { iterate, run }: Runner): NodeMap => ({
   put: (key, value, options = {}) =>
     run(
       Effect.gen(function* () {
@@ -113,8 +143,16 @@ export const make = (map: Api<Value>, { iterate, run }: Runner): SharedMap => ({
   entries: (key) => run(Effect.flatMap(checkText("key", key), map.entries)),
   remove: (key, options = {}) =>
     run(Effect.flatMap(checkOptions(options, ["replaces"]), (checked) => map.remove(key, checked))),
+  removePrefix: (prefix, options = {}) =>
+    run(
+      Effect.gen(function* () {
+        const { all } = yield* checkOptions(options, ["all"])
+        return yield* removePrefix(map, yield* checkText("prefix", prefix), { all: all === true })
+      })
+    ),
   list: (prefix = "") => run(Effect.flatMap(checkText("prefix", prefix), (text) => Stream.runCollect(map.list(text)))),
   watch: (prefix = "") => iterate(Stream.unwrap(Effect.map(checkText("prefix", prefix), map.watch))),
+  mirror: (prefix = "") => iterate(Stream.unwrap(Effect.map(checkText("prefix", prefix), map.mirror))),
   announce: async (key, value) => {
     const scope = Scope.makeUnsafe()
     const version = await run(

@@ -34,6 +34,7 @@ describe("gossip_status", () => {
         unconfirmed: 0,
         lag: 0,
         current: true,
+        ready: true,
         spreading: "fanout",
         meeting: { wait: null, due: null, confirmed: null, hosted: null }
       })
@@ -70,6 +71,7 @@ describe("gossip_status", () => {
         unconfirmed: 1,
         lag: 0,
         current: true,
+        ready: true,
         spreading: "fanout"
       })
       assert.deepStrictEqual(meeting, { wait: null, due: 150, confirmed: -1000, hosted: null })

@@ -3,7 +3,8 @@ import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import { withParticipants } from "../../../src/node/runtime/Participants.ts"
 import * as Output from "../../../src/node/runtime/Output.ts"
-import * as Membership from "../../../src/service/nats/Membership.ts"
+import * as Membership from "../../../src/service/nats/membership/Membership.ts"
+import { summarize } from "../../../src/service/nats/membership/Summary.ts"
 
 const { send } = Output.of<{ readonly type: "news" }>()
 
@@ -12,9 +13,11 @@ const heartbeats = {
   released: { process: "2" },
   setOnly: { process: "3", current: true, components: ["gossip"] }
 }
-const membership = Object.entries(heartbeats).reduce(
-  (before, [name, heartbeat]) => Membership.onHeartbeat(before, name, heartbeat, 0),
-  Membership.empty(0)
+const { nodes: members, ...summary } = summarize(
+  Object.entries(heartbeats).reduce(
+    (before, [name, heartbeat]) => Membership.onMessage(before, name, { type: "here", ...heartbeat }, 0)[0],
+    Membership.join("self", { process: "0", components: ["gossip", "map"] }, 0)
+  )
 )
 
 /** The members that a component sees, and the receivers of its publish. */
@@ -23,15 +26,13 @@ const publish = Effect.fnUntraced(function* (component: string) {
     isConnected: true,
     connects: 1,
     isDiscovered: true,
-    hasLostPeers: false,
-    legacyPeers: Membership.legacyPeers(membership),
-    peersWithout: Membership.peersWithout(membership, ["gossip", "map"]),
+    ...summary,
     all: "all",
     maxBytes: Infinity
   }
   const env = {
     self: "self",
-    nodes: Membership.nodes(membership, "self"),
+    nodes: members,
     now: 0,
     wall: 0,
     random: yield* Random.Random,

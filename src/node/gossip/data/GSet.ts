@@ -108,6 +108,7 @@ export class GSet implements Replica {
     const log = this.#ownLog()
     const fresh: Array<Item> = []
     const known: Array<Item> = []
+    const dropped: Array<Value> = []
     let { heapBytes, textBytes } = this
     for (const value of values) {
       const packed = Packed.pack(value)
@@ -120,11 +121,16 @@ export class GSet implements Replica {
         heapBytes += bytes
         textBytes += typeof packed === "string" ? packed.length + 1 : bytesPerScalar
         fresh.push(item)
-      }
+      } else dropped.push(value)
     }
     const replica =
       fresh.length === 0 ? this : new GSet(log, { count: log.trie.count, sum: log.trie.sum }, heapBytes, textBytes)
-    return { replica, fresh, known, dropped: values.length - fresh.length - known.length }
+    return { replica, fresh, known, dropped }
+  }
+
+  /** The beginning of the value. */
+  labelOf(value: Value): string {
+    return `${JsonText.printCompact(value).slice(0, 40)}…`
   }
 
   has(value: Value): boolean {

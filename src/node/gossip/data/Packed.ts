@@ -3,7 +3,7 @@
  *
  * Text takes half the memory of a parsed object, and every reader gets a copy of its own.
  */
-import { print } from "../../protocol/JsonText.ts"
+import { print, printCompact } from "../../protocol/JsonText.ts"
 import { key, type Value } from "../../protocol/Value.ts"
 
 /** A stored value. */
@@ -13,9 +13,7 @@ export type Packed = string | number | boolean | null
 export const pack = (value: Value): Packed => {
   if (typeof value === "number") return value === 0 ? 0 : value
   if (typeof value === "boolean" || value === null) return value
-  const text = JSON.stringify(value)
-  // The text may be sent as it is, and peers refuse an integer beyond 2^53 unless it has an exponent.
-  return /\d{16}/.test(text) ? print(value) : text
+  return printCompact(value)
 }
 
 /** A value as JSON. */

@@ -3,13 +3,13 @@
  * difference. Meyer: Range-Based Set Reconciliation (2023).
  *
  * The puller sends its digests of some buckets. For each that differs, the peer sends the items that the puller lacks if it can tell
- * which, and otherwise its digests of the 16 sub-buckets. The puller goes on with those that differ. The peer keeps no state.
+ * which, and otherwise its digests of the 16 sub-buckets. The puller goes on with those that differ.
  */
 import { byteLength } from "../../protocol/JsonText.ts"
 import * as Batches from "./Batches.ts"
 import * as Digest from "./Digest.ts"
 import * as HashTrie from "./HashTrie.ts"
-import { type Packed, textOf } from "./Packed.ts"
+import { type Packed, textOf, unpack } from "./Packed.ts"
 import type { Replica } from "./Replica.ts"
 
 /** A bucket, and the count and the sum of its digest. */
@@ -24,8 +24,8 @@ export interface Page {
   readonly covered: number
   readonly items: ReadonlyArray<Packed>
   readonly splits: ReadonlyArray<Split>
-  /** How many items are left out for their size. */
-  readonly omitted: number
+  /** The labels of the items that are left out for their size. */
+  readonly omitted: ReadonlyArray<string>
 }
 
 /** A page takes some tens of ms to process, and a tenth of a second on a link of 10 Mbit/s. */
@@ -75,7 +75,7 @@ const soleSurplus = (replica: Replica, ours: Digest.Digest, theirs: Digest.Diges
 interface Answer {
   readonly hashes: ReadonlyArray<number>
   readonly split?: Split
-  readonly omitted?: number
+  readonly omitted?: ReadonlyArray<string>
   readonly bytes: number
   /** The bytes of items that were measured, but are not sent. */
   readonly wastedBytes: number
@@ -113,9 +113,9 @@ const answerBucket = (
     // A single item may be larger than a page.
     const hashes = surplus === undefined ? replica.hashesIn(bucket) : [surplus]
     const { bytes, fits } = measure(replica, hashes, maxItemBytes)
-    return fits
-      ? { hashes, bytes, wastedBytes: 0 }
-      : { hashes: [], omitted: hashes.length, bytes: 0, wastedBytes: bytes }
+    if (fits) return { hashes, bytes, wastedBytes: 0 }
+    const omitted = replica.select(hashes).map((packed) => replica.labelOf(unpack(packed)))
+    return { hashes: [], omitted, bytes: Batches.bytesOf(omitted), wastedBytes: bytes }
   }
   const maxBytes = count <= maxRedundancy * ours.count ? Batches.roomBytes(bounds) : splitBytes
   const mayFit = ours.count <= Math.min(bounds.message_values, maxBytes / 2)
@@ -137,7 +137,8 @@ export const answer = (
   const roomBytes = Batches.roomBytes(bounds)
   const hashes: Array<number> = []
   const splits: Array<Split> = []
-  let [covered, bytes, wastedBytes, omitted] = [0, 0, 0, 0]
+  const omitted: Array<string> = []
+  let [covered, bytes, wastedBytes] = [0, 0, 0]
   for (const bucket of buckets) {
     const next = answerBucket(replica, bucket, bounds, maxItemBytes)
     const fits = bytes + next.bytes <= roomBytes && hashes.length + next.hashes.length <= bounds.message_values
@@ -145,7 +146,7 @@ export const answer = (
     hashes.push(...next.hashes)
     if (next.split !== undefined) splits.push(next.split)
     covered++
-    omitted += next.omitted ?? 0
+    omitted.push(...(next.omitted ?? []))
     bytes += next.bytes
     wastedBytes += next.wastedBytes
     // The work of a step is bounded, not only its result.

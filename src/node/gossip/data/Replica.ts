@@ -29,8 +29,22 @@ export interface Merged<Next extends Replica = Replica> {
   readonly fresh: ReadonlyArray<Item>
   /** The items that it had already. */
   readonly known: ReadonlyArray<Item>
-  /** How many items were left out for lack of memory. */
-  readonly dropped: number
+  /** The items that were left out for lack of memory. */
+  readonly dropped: ReadonlyArray<Value>
+}
+
+/**
+ * For a replica in which items make others obsolete. A *removal* says that items are obsolete, but not what has replaced them. So it is only
+ * safe to merge together with everything that its sender had.
+ */
+export interface Removals {
+  readonly isRemoval: (item: Value) => boolean
+  /** Whether the replica has anything under a label. */
+  readonly holds: (label: string) => boolean
+  /** The share of some removals that is safe although items with these labels are missing. */
+  readonly sparing: (removals: ReadonlyArray<Value>, labels: ReadonlySet<string>) => ReadonlyArray<Value>
+  /** An earlier version of the replica, with its items as they would be sent now. */
+  readonly rewindTo: (earlier: Replica) => Replica
 }
 
 /** One node's copy of a CRDT. Immutable. */
@@ -43,6 +57,10 @@ export interface Replica {
   readonly digest: Digest
   /** Whether it has merged removals that it has not applied yet, so that its items are not up to date. */
   readonly hasPendingRemovals?: boolean
+  /** Undefined if the replica only grows. */
+  readonly removals?: Removals
+  /** What an item is about, as users would name it. Items that replace each other have one label. */
+  labelOf(item: Value): string
   /** Merges items, except those that would take it beyond `maxHeapBytes`. */
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged
   /** The digest of the items in a bucket, of those that make up the present state. O(log n). */

@@ -28,7 +28,7 @@ export interface Count {
 }
 
 /** No writes. */
-export const zero: Count = { count: 0, oldestMs: Infinity }
+const zero: Count = { count: 0, oldestMs: Infinity }
 
 /** Writes that are only counted. */
 interface Overflow extends Count {

@@ -15,7 +15,6 @@ import { type GossipOffer, send } from "../Messages.ts"
 import { andThen, digestAsOf, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Legacy from "./Legacy.ts"
-import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
 import * as Sketches from "./Sketches.ts"
@@ -59,8 +58,8 @@ const counterpartOf = (state: State, { up_to }: Digest.AsOf): Digest.AsOf | unde
   up_to > state.clock.timeMs ? undefined : digestAsOf(state, up_to)
 
 /** Two digests are equal: each node has what the other had confirmed. */
-const markEqual = (state: State, ours: Digest.AsOf, env: Env): State =>
-  Delivery.onEqualDigest(Pull.markVerified(state, ours), env)
+const markEqual = (state: State, ours: Digest.AsOf, peer: NodeId, env: Env): State =>
+  Delivery.onEqualDigest(Pull.markVerified(state, ours), peer, env)
 
 /** Two digests differ. With a link, the node that has less pulls. Without one, an IBLT saves round trips, and every version speaks it. */
 const startRepair = (
@@ -95,7 +94,7 @@ export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId,
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]
   return Digest.equals(ours, theirs)
-    ? [onListCompared(markEqual(state, ours, env)), []]
+    ? [onListCompared(markEqual(state, ours, host, env)), []]
     : startRepair(state, ours, theirs, host, true, env)
 }
 
@@ -112,7 +111,7 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   const { backoff } = state.repair
   if (backoff === undefined) return [state, []]
   const next = Backoff.increase(backoff, state.clock.timeMs, Schedule.comparisonIntervalMs(state))
-  return [updateRepair(markEqual(state, ours, env), { backoff: next }), []]
+  return [updateRepair(markEqual(state, ours, peer, env), { backoff: next }), []]
 }
 
 /** `gossip_offer`. One without a time follows a pull the other way, so it is not answered with an offer in turn. */
@@ -120,14 +119,6 @@ export const onOffer = (state: State, { ack, up_to }: typeof GossipOffer.Type, p
   (ack === undefined ? Schedule.repairs(state) : Delivery.mayAcknowledge(state))
     ? Pull.enqueue(state, { peer, upToMs: up_to, ackId: ack, mayOffer: up_to !== undefined }, env)
     : [state, []]
-
-/** Checks against a random peer that this node lacks nothing. An equal digest is not answered, so this takes a pull. */
-export const verify = (state: State, env: Env): Step => {
-  const digest = state.pulls.active === undefined ? settledDigest(state, state.clock.timeMs) : undefined
-  const peer = digest && Outbound.choosePeer(state, Outbound.peersOf(env), env)
-  if (peer === undefined) return [state, []]
-  return Pull.enqueue(state, { peer, upToMs: digest?.up_to, ackId: undefined, mayOffer: false }, env)
-}
 
 /** The members have changed, perhaps because a partition has healed: this node compares at once. If all publish, one goes first. */
 export const compareNow = (before: State, env: Env): State => {

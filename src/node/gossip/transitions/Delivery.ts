@@ -6,6 +6,10 @@
  *
  * Under Maelstrom there is no link, and so no acknowledgement: every message counts there.
  */
+import * as HashMap from "effect/HashMap"
+import * as Option from "effect/Option"
+import type { Link } from "../../runtime/Link.ts"
+import type { Output } from "../../runtime/Output.ts"
 import type { Env } from "../../runtime/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Batches from "../data/Batches.ts"
@@ -13,7 +17,7 @@ import * as Packed from "../data/Packed.ts"
 import * as Pages from "../data/Pages.ts"
 import type { Item } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
-import { type Arrival, type Forward, type List, send } from "../Messages.ts"
+import { type Arrival, type Forward, type GossipAck, type List, send, type Sent } from "../Messages.ts"
 import {
   andThen,
   boundsOf,
@@ -71,10 +75,14 @@ export const trackReplayed = (state: State, env: Env): State => {
 export const mayAcknowledge = ({ delivery: { drain }, isFull }: State): boolean =>
   !isFull && (drain === undefined || drain.isDurable)
 
+/** An acknowledgement, which says whether this node's copy outlives its process. */
+export const sendAck = ({ options }: State, peer: NodeId, id: number): Output<Sent> =>
+  send(peer, options.isDurable ? { type: "gossip_ack", id, durable: true } : { type: "gossip_ack", id })
+
 /** Acknowledges a message whose values were stored, if this node was asked to. The journal syncs them before it is sent. */
 export const acknowledge = (state: State, { ack }: Forward | Arrival | List, sender: NodeId, env: Env): Step => [
   state,
-  ack?.by === env.self && mayAcknowledge(state) ? [send(sender, { type: "gossip_ack", id: ack.id })] : []
+  ack?.by === env.self && mayAcknowledge(state) ? [sendAck(state, sender, ack.id)] : []
 ]
 
 /** A peer is receiving this node's data. A drain without a disk extends its deadline for as long as that goes on. */
@@ -91,21 +99,28 @@ const endDrain = (state: State): State => {
     : updateDelivery(state, { drain: { ...drain, deadlineMs: undefined }, retryMs: undefined })
 }
 
+const copiesAt = ({ delivery }: State, holder: NodeId): number =>
+  Option.getOrElse(HashMap.get(delivery.volatileCopies, holder), () => 0)
+
 const isSettled = (unacknowledged: Unacknowledged.Unacknowledged): boolean =>
   Unacknowledged.size(unacknowledged) === 0 && unacknowledged.overflow.offer === undefined
 
-const countProvisional = (state: State, after: Unacknowledged.Unacknowledged): State => {
-  if (state.link?.hasLostPeers !== true) return state
-  const { provisional, unacknowledged } = state.delivery
-  const count = provisional.count + Unacknowledged.size(unacknowledged) - Unacknowledged.size(after)
-  const oldestMs = provisional.count > 0 ? provisional.oldestMs : Unacknowledged.oldestMs(unacknowledged)
-  return updateDelivery(state, { provisional: { count, oldestMs } })
-}
-
-const settle = (before: State, unacknowledged: Unacknowledged.Unacknowledged, env: Env): State => {
-  const { retries, retryMs } = before.delivery
+/** A peer has the writes that `unacknowledged` no longer has. `holder` is its name, unless it has them on a disk. */
+const settle = (
+  before: State,
+  unacknowledged: Unacknowledged.Unacknowledged,
+  holder: NodeId | undefined,
+  env: Env
+): State => {
+  const { retries, retryMs, volatileCopies } = before.delivery
   if (unacknowledged === before.delivery.unacknowledged) return before
-  const state = countProvisional(before, unacknowledged)
+  const count = Unacknowledged.size(before.delivery.unacknowledged) - Unacknowledged.size(unacknowledged)
+  const state =
+    holder === undefined
+      ? before
+      : updateDelivery(before, {
+          volatileCopies: HashMap.set(volatileCopies, holder, copiesAt(before, holder) + count)
+        })
   if (isSettled(unacknowledged)) {
     return endDrain(updateDelivery(state, { unacknowledged, retries: 0, retryMs: undefined }))
   }
@@ -117,36 +132,46 @@ const settle = (before: State, unacknowledged: Unacknowledged.Unacknowledged, en
 }
 
 /** `gossip_ack`: the writes of that request or offer are delivered. */
-export const onAck = (state: State, id: number, env: Env): State =>
-  settle(state, Unacknowledged.acknowledge(state.delivery.unacknowledged, id), env)
+export const onAck = (
+  state: State,
+  { durable, id }: Omit<typeof GossipAck.Type, "type">,
+  peer: NodeId,
+  env: Env
+): State =>
+  settle(state, Unacknowledged.acknowledge(state.delivery.unacknowledged, id), durable === true ? undefined : peer, env)
 
 /** A list may stand for an acknowledgement. */
 export const onList = (state: State, list: List, host: NodeId, env: Env): State => {
   const { unacknowledged } = state.delivery
   if (unacknowledged.tracked.count === 0) return state
-  return settle(state, Unacknowledged.removeHashes(unacknowledged, Legacy.acknowledgedBy(state, list, host)), env)
+  return settle(state, Unacknowledged.removeHashes(unacknowledged, Legacy.acknowledgedBy(state, list, host)), host, env)
 }
 
-/** A peer without a disk is leaving. If it is the only one, what it has acknowledged is on this node alone again. */
-export const onPeerLeaving = (state: State, env: Env): State => {
-  const { provisional, unacknowledged } = state.delivery
-  if (provisional.count === 0 || Outbound.peersOf(env).length > 1) return state
+/** What these peers have acknowledged may be on this node alone again. */
+const releaseCopies = (state: State, holders: ReadonlyArray<NodeId>, env: Env): State => {
+  const { unacknowledged, volatileCopies } = state.delivery
+  const count = holders.reduce((sum, holder) => sum + copiesAt(state, holder), 0)
+  if (count === 0) return state
   return updateDelivery(state, {
-    unacknowledged: Unacknowledged.addToOverflow(unacknowledged, provisional),
-    provisional: Unacknowledged.zero
+    unacknowledged: Unacknowledged.addToOverflow(unacknowledged, { count, oldestMs: env.now }),
+    volatileCopies: HashMap.removeMany(volatileCopies, holders)
   })
 }
 
+/** A peer without a disk is leaving. If it is the only one while others are lost, it can hand its copies to nobody else. */
+export const onPeerLeaving = (state: State, peer: NodeId, env: Env): State =>
+  state.link?.hasLostPeers === true && Outbound.peersOf(env).length <= 1 ? releaseCopies(state, [peer], env) : state
+
 /** A peer's IBLT shows that it lacks nothing. That stands for the acknowledgement of an offer. */
-export const onPeerComplete = (state: State, env: Env): State => {
+export const onPeerComplete = (state: State, peer: NodeId, env: Env): State => {
   const { offer } = state.delivery.unacknowledged.overflow
-  return offer === undefined ? state : onAck(state, offer.id, env)
+  return offer === undefined ? state : onAck(state, offer, peer, env)
 }
 
 /** A peer's digest equals this node's. Replayed items are in every digest, so the peer has them. */
-export const onEqualDigest = (state: State, env: Env): State => {
+export const onEqualDigest = (state: State, peer: NodeId, env: Env): State => {
   const { replayOfferId } = state.delivery
-  return replayOfferId === undefined ? state : onAck(state, replayOfferId, env)
+  return replayOfferId === undefined ? state : onAck(state, { id: replayOfferId }, peer, env)
 }
 
 /** The first of these items, as many as fit into a page. */
@@ -231,19 +256,20 @@ export const onTick = (state: State, env: Env): Step => {
 }
 
 /** The members or the link have changed. */
-export const onMembers = (before: State, env: Env): State => {
-  if (before.link === undefined) return before
-  const {
-    drain,
-    expectsPeersSinceMs = env.now,
-    hasPeersSinceMs = env.now,
-    provisional,
-    unacknowledged
-  } = before.delivery
+export const onMembers = (previous: State, previousLink: Link | undefined, env: Env): State => {
+  const { link } = previous
+  if (link === undefined) return previous
+  const hasEnded = (peer: NodeId): boolean =>
+    !env.nodes.includes(peer) ||
+    link.peers?.get(peer)?.process !== (previousLink?.peers?.get(peer) ?? link.peers?.get(peer))?.process
+  // When a whole cluster shuts down, its nodes lose nothing that was meant to stay.
+  const isClusterEnding = previous.delivery.drain !== undefined && !link.hasLostPeers
+  const ended = isClusterEnding ? [] : [...HashMap.keys(previous.delivery.volatileCopies)].filter(hasEnded)
+  const before = releaseCopies(previous, ended, env)
+  const { drain, expectsPeersSinceMs = env.now, hasPeersSinceMs = env.now, unacknowledged } = before.delivery
   const hasHadPeers = before.delivery.hasHadPeers || env.nodes.length > 1
   const alone = isAlone(before, env)
   const state = updateDelivery(before, {
-    provisional: before.link.hasLostPeers ? provisional : Unacknowledged.zero,
     hasHadPeers,
     hasPeersSinceMs: env.nodes.length > 1 ? hasPeersSinceMs : undefined,
     expectsPeersSinceMs: alone && !hasHadPeers ? undefined : expectsPeersSinceMs,
@@ -257,7 +283,7 @@ export const onMembers = (before: State, env: Env): State => {
 
 /** Whether this node has caught up and none of its peers has. */
 const holdsOnlyCopy = (state: State): boolean =>
-  state.pulls.catchUp === undefined && state.link?.hasCurrentPeer === false && !Legacy.hasCaughtUpPeer(state)
+  state.pulls.catchUp?.wasIsolated !== false && state.link?.hasCurrentPeer === false && !Legacy.hasCaughtUpPeer(state)
 
 /**
  * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the

@@ -32,7 +32,7 @@ export const resetBackoff = (state: State): State => {
 
 /** Takes the result of a merge into the state. */
 export const accept = (before: State, { dropped, fresh, replica }: Merged): State => {
-  const state = dropped === 0 ? before : update(before, { isFull: true })
+  const state = dropped.length === 0 ? before : update(before, { isFull: true })
   return fresh.length === 0 ? state : resetBackoff(update(state, { store: replica }))
 }
 

@@ -2,27 +2,28 @@
  * The gossip protocol for any replica: which transition handles which event. A component adds its clients' requests.
  */
 import type { Env } from "../../runtime/Component.ts"
-import { type Health, healthOf } from "../../runtime/Link.ts"
+import { type Health, healthOf, type Link } from "../../runtime/Link.ts"
 import * as Readiness from "../../runtime/Readiness.ts"
-import type { NodeId } from "../../protocol/Message.ts"
+import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"
 import * as Unconfirmed from "../data/Unconfirmed.ts"
-import { type Gossip, matchGossip, PeerMessage } from "../Messages.ts"
-import type { SettingsShape } from "../Settings.ts"
+import { type Configure, type Gossip, matchGossip, PeerMessage } from "../Messages.ts"
+import * as Settings from "../Settings.ts"
 import { andThen, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
+import * as CatchUp from "./CatchUp.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Forwarding from "./Forwarding.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Meetings from "./Meetings.ts"
 import * as Publish from "./Publish.ts"
 import * as Pull from "./Pull.ts"
+import * as PullServer from "./PullServer.ts"
 import * as Schedule from "./Schedule.ts"
 import * as Sketches from "./Sketches.ts"
 
 export type { PeerMessage } from "../Messages.ts"
-export { verify } from "./AntiEntropy.ts"
 export { advanceClock } from "./Meetings.ts"
 
 /** A client's write: its items are stored and spread. */
@@ -57,10 +58,10 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
       gossip.kind === "compare" || gossip.ack === undefined
         ? onGossip(state, gossip, peer, env)
         : andThen(onGossip(state, gossip, peer, env), (next) => Delivery.acknowledge(next, gossip, peer, env)),
-    gossip_ack: ({ id }): Step => [Delivery.onAck(state, id, env), []],
+    gossip_ack: (ack): Step => [Delivery.onAck(state, ack, peer, env), []],
     gossip_offer: (offer) =>
-      AntiEntropy.onOffer(offer.leaving === true ? Delivery.onPeerLeaving(state, env) : state, offer, peer, env),
-    gossip_pull: (request) => Pull.onRequest(state, request, peer, env),
+      AntiEntropy.onOffer(offer.leaving === true ? Delivery.onPeerLeaving(state, peer, env) : state, offer, peer, env),
+    gossip_pull: (request) => PullServer.onRequest(state, request, peer, env),
     gossip_page: (page) => Pull.onPage(state, page, peer, env),
     gossip_sketch: (summary) => Sketches.onSketch(state, summary, peer, env),
     gossip_repair: (repair) => Sketches.onRepair(state, repair, peer, env)
@@ -74,7 +75,14 @@ const inOrder =
     transitions.reduce<Step>((step, next) => andThen(step, (after) => next(after, env)), [state, []])
 
 /** Does all that is due. */
-export const onTick = inOrder(Meetings.onTick, AntiEntropy.onTick, Legacy.onTick, Pull.onTick, Delivery.onTick)
+export const onTick = inOrder(
+  Meetings.onTick,
+  AntiEntropy.onTick,
+  Legacy.onTick,
+  Pull.onTick,
+  PullServer.onTick,
+  Delivery.onTick
+)
 
 /** The end of input: what was never sent is sent now. */
 export const onEnd = inOrder(Publish.flush, Meetings.flush)
@@ -90,8 +98,15 @@ export const step = (before: State, env: Env, transition: (state: State) => Step
   return andThen(flush(state, env), (next) => [next, outputs])
 }
 
+const isSameEpoch = (before: Link | undefined, after: Link): boolean =>
+  before?.epoch !== undefined &&
+  before.epoch === after.epoch &&
+  before.isConnected === after.isConnected &&
+  before.isDiscovered === after.isDiscovered
+
 /** The members or the link have changed. */
 export const onMembers = (before: State, env: Env): Step => {
+  if (env.link !== undefined && isSameEpoch(before.link, env.link)) return [update(before, { link: env.link }), []]
   const isFirstLink = before.link === undefined && env.link !== undefined
   const timed = Meetings.advanceClock(isFirstLink ? Delivery.trackReplayed(before, env) : before, env)
   const selection = timed.selection.withMembers?.(env) ?? timed.selection
@@ -99,11 +114,20 @@ export const onMembers = (before: State, env: Env): Step => {
     update(timed, env.link === undefined ? { selection } : { selection, link: env.link }),
     env
   )
-  return Pull.onMembers(Delivery.onMembers(AntiEntropy.compareNow(state, env), env), before.link, env)
+  return Pull.onMembers(Delivery.onMembers(AntiEntropy.compareNow(state, env), before.link, env), before.link, env)
 }
 
-/** The settings have changed. */
-export const reconfigure = (state: State, settings: SettingsShape, publishes: boolean, env: Env): State => {
+/** The error with which a node answers `configure` if it was told to. */
+export const configureRefusal = {
+  code: ErrorCode.notSupported,
+  text: "configure: this node was started with --refuse-configure; restart it with other settings instead"
+}
+
+/** `configure`: the given settings override those of the given profile, or else the present ones. */
+export const reconfigure = (state: State, { profile, ...changes }: typeof Configure.Type, env: Env): State => {
+  const settings = Settings.change(profile === undefined ? state.settings : Settings.profiles[profile], changes)
+  // As at startup, naming a profile or a fanout switches from publishing to gossip among random peers.
+  const publishes = state.options.publishes && profile === undefined && changes.fanout === undefined
   const next = Meetings.reschedule(update(state, { settings, options: { ...state.options, publishes } }), env)
   const [nowMs, baseMs] = [next.clock.timeMs, Schedule.comparisonIntervalMs(next)]
   return updateRepair(next, {
@@ -120,17 +144,23 @@ export const dueMs = (state: State, awakeMs: number): number => {
   const { leadMs, timeMs } = state.clock
   if (state.unforwarded.length > 0) return timeMs - leadMs
   const byMeetingClock = Math.min(Meetings.dueMs(state), AntiEntropy.dueMs(state, awakeMs + leadMs))
-  const own = Math.min(Publish.dueMs(state), Legacy.dueMs(state), Pull.dueMs(state), Delivery.dueMs(state))
+  const own = Math.min(
+    Publish.dueMs(state),
+    Legacy.dueMs(state),
+    Pull.dueMs(state),
+    PullServer.dueMs(state),
+    Delivery.dueMs(state)
+  )
   return Math.ceil(Math.min(byMeetingClock - leadMs, Math.max(own, timeMs - leadMs)))
 }
 
 /** Whether the replica has caught up. */
 export const readiness = (state: State): Readiness.Readiness =>
-  state.delivery.drain === undefined ? Pull.readiness(state) : Readiness.shuttingDown
+  state.delivery.drain === undefined ? CatchUp.readiness(state) : Readiness.shuttingDown
 
 /** Whether the replica has caught up, and what a shutdown would lose. */
-export const health = (state: State, own = readiness(state)): Health =>
-  healthOf(own, Delivery.pendingCount(state), state.delivery.drain?.deadlineMs !== undefined)
+export const health = (state: State, own = readiness(state), revisions?: Health["revisions"]): Health =>
+  healthOf(own, Delivery.pendingCount(state), state.delivery.drain?.deadlineMs !== undefined, revisions)
 
 /** How many items may not have left this node: no host has listed them, or no peer has acknowledged them. */
 export const unconfirmedCount = (state: State): number =>
@@ -139,7 +169,3 @@ export const unconfirmedCount = (state: State): number =>
 /** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
 export const lagMs = (state: State, nowMs: number): number =>
   Math.max(0, nowMs - Math.min(Unconfirmed.oldestMs(state.unconfirmed), Delivery.pendingSinceMs(state)))
-
-/** Whether there is no other node, as far as this one can tell. */
-export const isAlone = (state: State, env: Env): boolean =>
-  state.link === undefined ? env.nodes.length === 1 : Delivery.isAlone(state, env)

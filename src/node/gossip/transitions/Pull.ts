@@ -4,30 +4,27 @@
  * The next page is asked for when the last one is stored. That is the flow control: a transfer goes at the pace of the puller and of its
  * link, and both nodes handle other inputs between pages. What is pulled is old news, so it is not forwarded.
  *
- * A node with a link catches up this way after every connect. It has caught up once it has pulled from a peer that has caught up itself, or
- * from all peers.
+ * Removals are held back until the last page has come, and are discarded if it does not. So a replica never has a removal without what has
+ * replaced the removed item, wherever a transfer breaks.
+ *
+ * A node with a link catches up this way. It has caught up once it has pulled from a peer that has caught up itself, or from all peers.
  */
+import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/Component.ts"
 import type { Link } from "../../runtime/Link.ts"
 import * as Output from "../../runtime/Output.ts"
-import * as Readiness from "../../runtime/Readiness.ts"
-import { Printed } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
-import * as Batches from "../data/Batches.ts"
+import type { Value } from "../../protocol/Value.ts"
 import * as Confirmed from "../data/Confirmed.ts"
 import * as Digest from "../data/Digest.ts"
 import * as HashTrie from "../data/HashTrie.ts"
-import { textOf } from "../data/Packed.ts"
 import * as Pages from "../data/Pages.ts"
-import { type GossipPage, type GossipPull, send } from "../Messages.ts"
+import { type GossipPage, send } from "../Messages.ts"
 import {
   andThen,
   boundsOf,
-  type CatchUp,
-  countSent,
   digestAsOf,
   initialTimeoutMs,
-  maxMessageBytes,
   type Pull,
   type Pulls,
   type PullTarget,
@@ -36,6 +33,7 @@ import {
   update,
   updateMeetings
 } from "../State.ts"
+import * as CatchUp from "./CatchUp.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Ingest from "./Ingest.ts"
 import * as Legacy from "./Legacy.ts"
@@ -49,6 +47,10 @@ const maxTimeoutMs = 8000
 const maxRetries = 2
 /** Further offers are dropped. Their senders repeat them. */
 const maxQueued = 64
+/** A step merges this many removals. */
+const removalsPerStep = 1000
+/** A node without room pulls again after this time at least, and spends no more than a tenth of its time on such pulls. */
+const minRetryWhenFullMs = 2000
 
 const updatePulls = (state: State, changes: Partial<Pulls>): State =>
   update(state, { pulls: { ...state.pulls, ...changes } })
@@ -61,68 +63,31 @@ const raiseTimeoutToInitial = (state: State): State =>
 export const markVerified = (state: State, { up_to }: Digest.AsOf): State =>
   updatePulls(state, { verifiedMs: Math.max(state.pulls.verifiedMs, up_to - state.clock.leadMs) })
 
-const startCatchUp = (isBehind: boolean): CatchUp => ({ pulled: [], failed: [], isBehind })
-
-/** Whether a node has lost the peer that it needed. That may be paused or partitioned, so what the node has is not all there is. */
-const hasLostSource = ({ link, pulls: { catchUp } }: State): boolean =>
-  catchUp !== undefined && catchUp.isBehind && catchUp.failed.length > 0 && link?.hasLostPeers === true
-
-const lostSource = Readiness.catchingUp(
-  "lost the peer that it was catching up with: start that again, or restart this node"
-)
-const lookingForPeers = Readiness.catchingUp("looking for peers")
-
-/** Whether this node may lack something that its cluster has, and why. */
-export const readiness = (state: State): Readiness.Readiness => {
-  const { isFull, link, pulls } = state
-  if (link?.isConnected === false) return Readiness.disconnected
-  if (isFull) return Readiness.outOfMemory
-  if (pulls.catchUp === undefined) return Readiness.current
-  if (pulls.active !== undefined) return Readiness.catchingUp(`catching up with ${pulls.active.peer}`)
-  return hasLostSource(state) ? lostSource : lookingForPeers
-}
-
 /** Whether a peer is sending pages. Until they end, every digest of this node is about to change. */
 export const isTransferring = ({ pulls }: State): boolean => (pulls.active?.pages ?? 0) > 0
 
-/** `gossip_pull`: answers with a page. */
-export const onRequest = (
-  state: State,
-  { buckets, id, up_to }: typeof GossipPull.Type,
-  peer: NodeId,
-  env: Env
-): Step => {
-  const maxItemBytes = Batches.roomBytes({ message_bytes: maxMessageBytes(state) })
-  const { covered, items, omitted, splits } = Pages.answer(
-    state.store,
-    buckets,
-    Pages.boundsOf(boundsOf(state)),
-    maxItemBytes
-  )
-  const confirmed = up_to === undefined ? undefined : digestAsOf(state, up_to)
-  const page = send(peer, {
-    type: "gossip_page",
-    id,
-    covered,
-    messages: new Printed(() => `[${items.map(textOf).join()}]`),
-    splits,
-    ...(omitted === 0 ? {} : { omitted }),
-    digest: state.store.digest,
-    current: Readiness.isReady(readiness(state)) && state.store.hasPendingRemovals !== true,
-    ...(confirmed === undefined ? {} : { confirmed })
-  })
-  const next = items.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
-  return items.length === 0 ? [next, [page]] : [countSent(next, 1), [page, Output.count(Ingest.repairsSent, 1)]]
-}
-
 const sendRequest = (state: State, pull: Pull, env: Env): Step => {
-  const { buckets, pages, peer, requestId: id, upToMs } = pull
+  const { buckets, pages, peer, requestId: id, snapshot, upToMs } = pull
   // A joiner's pages are full, and each retry would be a further copy.
   const timeoutMs = Math.max(state.pulls.timeoutMs, state.pulls.catchUp === undefined ? 0 : initialTimeoutMs)
   const next = updatePulls(state, { active: { ...pull, deadlineMs: env.now + timeoutMs * 2 ** pull.timeouts } })
   const recheck = pages === 0 && upToMs !== undefined ? { up_to: upToMs } : {}
+  const continuation = snapshot === undefined || state.store.removals === undefined ? {} : { snapshot }
+  const limit = state.link === undefined || state.link.maxBytes === Infinity ? {} : { max_bytes: state.link.maxBytes }
   const request = Pages.request(state.store, buckets, boundsOf(state))
-  return [next, [Legacy.sendOrProbe(state, peer, { type: "gossip_pull", id, buckets: request, ...recheck })]]
+  return [
+    next,
+    [
+      Legacy.sendOrProbe(state, peer, {
+        type: "gossip_pull",
+        id,
+        buckets: request,
+        ...recheck,
+        ...continuation,
+        ...limit
+      })
+    ]
+  ]
 }
 
 const requestPage = (
@@ -143,10 +108,26 @@ const begin = (state: State, target: PullTarget, env: Env): Step => {
   return requestPage(
     // A repair begins with a small page, however long the last transfer took for its own.
     catchUp === undefined ? updatePulls(state, { timeoutMs: Math.min(timeoutMs, initialTimeoutMs) }) : state,
-    { ...target, upToMs, beganMs: env.now, buckets: [HashTrie.root], pages: 0, omitted: 0, isPeerCaughtUp: true },
+    {
+      ...target,
+      upToMs,
+      beganMs: env.now,
+      buckets: [HashTrie.root],
+      pages: 0,
+      snapshot: undefined,
+      isTorn: false,
+      removals: Chunk.empty(),
+      missing: Chunk.empty(),
+      omitted: 0,
+      hasDropped: false,
+      isPeerCaughtUp: true
+    },
     env
   )
 }
+
+/** Only removals make room. Nodes with equal digests do not pull, so such a node pulls by a timer to find that it lacks nothing. */
+const retriesWhenFull = ({ isFull, store }: State): boolean => isFull && store.removals !== undefined
 
 /** Begins the next pull, if none is active and there is a reason for one. */
 const advance = (state: State, env: Env): Step => {
@@ -162,7 +143,9 @@ const advance = (state: State, env: Env): Step => {
   const peer = Outbound.choosePeer(state, untried.length > 0 ? untried : candidates, env)
   if (peer === undefined) {
     return [
-      state.link?.isDiscovered === false || hasLostSource(state) ? state : updatePulls(state, { catchUp: undefined }),
+      state.link?.isDiscovered === false || CatchUp.hasLostSource(state)
+        ? state
+        : updatePulls(state, { catchUp: undefined }),
       []
     ]
   }
@@ -177,7 +160,7 @@ export const enqueue = (state: State, target: PullTarget, env: Env): Step => {
   const others = queue.filter(({ ackId, peer }) =>
     target.ackId === undefined ? ackId !== undefined : peer !== target.peer
   )
-  if (isRepeat || others.length >= maxQueued) return [state, []]
+  if (isRepeat || others.length >= maxQueued || retriesWhenFull(state)) return [state, []]
   // Prefer a peer that has just sent a message to one that has never answered. But only once: all peers may be slow.
   const isStuck =
     active?.pages === 0 && active.timeouts > 0 && active.peer !== target.peer && active.hasPreempted !== true
@@ -192,44 +175,73 @@ const abort = (state: State, { peer }: Pull, env: Env): Step => {
   return advance(updatePulls(state, { active: undefined, catchUp: next }), env)
 }
 
-const warnOmitted = ({ omitted, peer }: Pull): Output.Note =>
-  Output.note(
-    `${peer} has ${omitted} values that no message can carry any more: raise max_payload of the NATS server`,
-    "Warn"
-  )
+const warnOmitted = (
+  { omitted = 0, omitted_labels }: typeof GossipPage.Type,
+  peer: NodeId
+): ReadonlyArray<Output.Note> => {
+  if (omitted === 0) return []
+  const names =
+    omitted_labels === undefined
+      ? ""
+      : ` (${omitted_labels
+          .slice(0, 5)
+          .map((label) => JSON.stringify(label))
+          .join(", ")})`
+  const text = `${peer} has ${omitted} values that no message to this node can carry${names}: raise max_payload of the NATS servers`
+  return [{ _tag: "Note", level: "Warn", topic: "omitted", text }]
+}
 
-/** This node has all that the peer had when the pull began. */
-const complete = (before: State, pull: Pull, differs: boolean, env: Env): Step => {
-  const { ackId, isPeerCaughtUp, mayOffer, omitted, peer } = pull
+/** This node has all that the peer had when the pull began, as far as messages can carry it. */
+const complete = (before: State, pull: Pull, env: Env): Step => {
+  const { ackId, isPeerCaughtUp, mayOffer, omitted, peer, snapshot } = pull
   const { catchUp } = before.pulls
   const state = updatePulls(update(before, { isFull: false }), {
     active: undefined,
-    omitted,
     verifiedMs: Math.max(before.pulls.verifiedMs, pull.beganMs),
     catchUp: catchUp === undefined || isPeerCaughtUp ? undefined : { ...catchUp, pulled: [...catchUp.pulled, peer] }
   })
+  const differs = snapshot !== undefined && !Digest.equals(state.store.digest, snapshot)
   const outputs = [
     ...(ackId !== undefined && omitted === 0 && Delivery.mayAcknowledge(state)
-      ? [send(peer, { type: "gossip_ack", id: ackId })]
+      ? [Delivery.sendAck(state, peer, ackId)]
       : []),
-    ...(omitted > before.pulls.omitted ? [warnOmitted(pull)] : []),
     ...(differs && mayOffer ? [send(peer, { type: "gossip_offer" })] : [])
   ]
   return andThen([state, outputs], (next) => advance(next, env))
 }
 
+/** Whether all pages of the pull have come, and its removals are being merged. */
+export const isMergingRemovals = ({ pulls }: State): boolean => pulls.active?.buckets.length === 0
+
+/** All pages have come. Merges a batch of the removals, and ends the pull after the last. */
+const mergeRemovals = (before: State, pull: Pull, env: Env): Step => {
+  const batch = Chunk.toReadonlyArray(Chunk.take(pull.removals, removalsPerStep))
+  const rest = Chunk.drop(pull.removals, removalsPerStep)
+  const safe = Chunk.isEmpty(pull.missing)
+    ? batch
+    : (before.store.removals?.sparing(batch, new Set(pull.missing)) ?? [])
+  const [state, { dropped }] = storePulled(before, safe)
+  const hasDropped = pull.hasDropped || dropped.length > 0
+  if (Chunk.isNonEmpty(rest)) {
+    return [updatePulls(state, { active: { ...pull, removals: rest, hasDropped, deadlineMs: env.now + 1 } }), []]
+  }
+  if (!hasDropped) return complete(state, pull, env)
+  const retryMs = env.now + Math.max(minRetryWhenFullMs, 10 * (env.now - pull.beganMs))
+  return [updatePulls(state, { active: undefined, queue: [], retryMs }), []]
+}
+
 /** A peer's IBLT shows that this node lacks nothing. That completes a pull from a legacy peer. */
 export const onNothingMissing = (state: State, peer: NodeId, env: Env): Step => {
   const { active } = state.pulls
-  return active?.peer === peer && !Legacy.isModern(state, peer) ? complete(state, active, false, env) : [state, []]
+  return active?.peer === peer && !Legacy.isModern(state, peer) ? complete(state, active, env) : [state, []]
 }
 
 /**
  * Stores pulled items as confirmed long ago. Some may really be in flight, and other nodes will date those later. So digests as of the
  * next moments would differ for no loss, and each pull would set off the next one.
  */
-const storePage = (before: State, { messages }: typeof GossipPage.Type): Ingest.Stored => {
-  const [state, merged] = Ingest.merge(before, messages, "peer")
+const storePulled = (before: State, items: ReadonlyArray<Value>): Ingest.Stored => {
+  const [state, merged] = Ingest.merge(before, items, "peer")
   if (merged.fresh.length === 0) return [state, merged]
   const untilMs = state.clock.timeMs + 2 * state.settings.meeting_ms
   return [updateMeetings(state, { confirmed: Confirmed.invalidateBefore(state.meetings.confirmed, untilMs) }), merged]
@@ -248,53 +260,89 @@ const timeoutAfter = ({ messages }: typeof GossipPage.Type, roundTripMs: number)
 /** `gossip_page`: stores its items, and asks for the next one. */
 export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId, env: Env): Step => {
   const { active, catchUp } = before.pulls
-  if (active?.peer !== peer || active.requestId !== page.id) return [before, []]
+  if (active?.peer !== peer || active.requestId !== page.id || isMergingRemovals(before)) return [before, []]
   const timed = updatePulls(before, { timeoutMs: timeoutAfter(page, env.now - active.sentMs) })
   // By now both nodes have worked off what was queued when the digests were taken. If that was the difference, nothing is lost.
   const ours = page.confirmed === undefined ? undefined : digestAsOf(before, page.confirmed.up_to)
   if (ours !== undefined && page.confirmed !== undefined && Digest.equals(ours, page.confirmed)) {
     return advance(updatePulls(markVerified(timed, ours), { active: undefined }), env)
   }
-  const [state, merged] = storePage(timed, page)
-  const counted: Step = [state, Ingest.countDuplicates(merged)]
-  if (merged.dropped > 0) return andThen(counted, (next) => abort(next, active, env))
-  const buckets = [
-    ...page.splits.flatMap((split) => Pages.differing(state.store, split)),
-    ...active.buckets.slice(Math.max(1, page.covered))
-  ]
-  const pull = {
+  const { removals } = before.store
+  const isRemoval = (item: Value): boolean => removals?.isRemoval(item) === true
+  const [state, merged] = storePulled(
+    timed,
+    page.messages.filter((item) => !isRemoval(item))
+  )
+  const stored: Step = [state, [...Ingest.countDuplicates(merged), ...warnOmitted(page, peer)]]
+  // With removals, the rest of the pull may make room.
+  if (merged.dropped.length > 0 && removals === undefined) return andThen(stored, (next) => abort(next, active, env))
+  const missing = [...(page.omitted_labels ?? []), ...merged.dropped.map((item) => state.store.labelOf(item))]
+  // The first label stays in any case: it says that the pull is incomplete.
+  const relevant = missing.filter(
+    (label, index) => (index === 0 && Chunk.isEmpty(active.missing)) || removals?.holds(label) === true
+  )
+  const pull: Pull = {
     ...active,
-    buckets,
+    buckets: [
+      ...page.splits.flatMap((split) => Pages.differing(state.store, split)),
+      ...active.buckets.slice(Math.max(1, page.covered))
+    ],
     pages: active.pages + 1,
+    snapshot: page.digest,
+    isTorn: active.isTorn || page.torn === true,
+    removals: Chunk.appendAll(active.removals, Chunk.fromIterable(page.messages.filter(isRemoval))),
+    missing: Chunk.appendAll(active.missing, Chunk.fromIterable(relevant)),
     omitted: active.omitted + (page.omitted ?? 0),
+    hasDropped: active.hasDropped || merged.dropped.length > 0,
     isPeerCaughtUp: active.isPeerCaughtUp && page.current
   }
-  if (buckets.length === 0) {
+  if (pull.buckets.length === 0) {
     const note = Output.note(`pulled from ${peer} in ${pull.pages} pages: ${state.store.size} values here`)
-    const differs = !Digest.equals(state.store.digest, page.digest)
-    return andThen([state, [...counted[1], note]], (next) => complete(next, pull, differs, env))
+    // What a torn pull has stored stays, so the next one is short.
+    return andThen([state, [...stored[1], note]], (next) =>
+      pull.isTorn ? begin(next, pull, env) : mergeRemovals(next, pull, env)
+    )
   }
   // A node that lacks more than a page knows that it is behind.
   const isBehind =
     state.link !== undefined &&
     merged.fresh.length > 0 &&
     page.covered < Math.min(active.buckets.length, Pages.maxBuckets)
-  return andThen(counted, (next) =>
+  return andThen(stored, (next) =>
     requestPage(
-      isBehind ? updatePulls(next, { catchUp: { ...(catchUp ?? startCatchUp(true)), isBehind } }) : next,
+      isBehind ? updatePulls(next, { catchUp: { ...(catchUp ?? CatchUp.start(true)), isBehind } }) : next,
       pull,
       env
     )
   )
 }
 
-/** When the outstanding request times out, in ms of `Env.now`. */
-export const dueMs = ({ pulls }: State): number => pulls.active?.deadlineMs ?? Infinity
+/** When the next tick is due, in ms of `Env.now`. */
+export const dueMs = (state: State): number => {
+  const { clock, pulls } = state
+  return (
+    pulls.active?.deadlineMs ??
+    (retriesWhenFull(state) ? Math.max(pulls.retryMs, clock.timeMs - clock.leadMs) : Infinity)
+  )
+}
+
+/** Looks whether there is room by now. A node that is the only one lacks nothing. */
+const retryWhenFull = (before: State, env: Env): Step => {
+  const state = updatePulls(before, { retryMs: env.now + minRetryWhenFullMs })
+  if (Delivery.isAlone(state, env)) return advance(update(state, { isFull: false }), env)
+  const peer = state.link?.isConnected === false ? undefined : Outbound.choosePeer(state, Outbound.peersOf(env), env)
+  return peer === undefined
+    ? [state, []]
+    : begin(state, { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
+}
 
 /** Retries a request that has timed out, or gives up on the peer. */
 export const onTick = (state: State, env: Env): Step => {
   const { active, catchUp, timeoutMs } = state.pulls
-  if (active === undefined || active.deadlineMs > env.now) return [state, []]
+  if (active === undefined)
+    return retriesWhenFull(state) && state.pulls.retryMs <= env.now ? retryWhenFull(state, env) : [state, []]
+  if (active.deadlineMs > env.now) return [state, []]
+  if (isMergingRemovals(state)) return mergeRemovals(state, active, env)
   // A joiner does not wait for a peer that may have just died. In case its own link is slow, it gives the next one longer.
   if (catchUp !== undefined && active.pages === 0) {
     return abort(updatePulls(state, { timeoutMs: Math.min(maxTimeoutMs, 2 * timeoutMs) }), active, env)
@@ -307,8 +355,8 @@ export const onTick = (state: State, env: Env): Step => {
 export const onMembers = (before: State, previous: Link | undefined, env: Env): Step => {
   const { link, pulls } = before
   if (link === undefined) return [before, []]
-  if (!link.isConnected || link.connects !== previous?.connects) {
-    const catchUp = startCatchUp(previous === undefined || pulls.catchUp?.isBehind === true)
+  const catchUp = CatchUp.afterChange(before, previous, link)
+  if (catchUp !== undefined) {
     return advance(updatePulls(before, { active: undefined, timeoutMs: initialTimeoutMs, catchUp }), env)
   }
   const state = updatePulls(before, { queue: pulls.queue.filter(({ peer }) => env.nodes.includes(peer)) })

@@ -142,7 +142,7 @@ export const onSketch = (received: State, summary: typeof GossipSketch.Type, pee
     if (prefersPull && !Reconciliation.canGrow(summary, message_bytes)) return switchToPull(state, summary, peer, env)
     return [state, Reconciliation.refine(side, summary, message_bytes).map((finer) => sendSummary(peer, finer))]
   }
-  if (isComplete(summary) && difference.ours.length === 0) state = Delivery.onPeerComplete(state, env)
+  if (isComplete(summary) && difference.ours.length === 0) state = Delivery.onPeerComplete(state, peer, env)
   const lacksNothing = isComplete(summary) && difference.theirs.every((hash) => side.excluded.has(hash))
   return andThen(repairGroup(state, peer, difference.ours, difference.theirs, env), (next) =>
     lacksNothing ? Pull.onNothingMissing(next, peer, env) : [next, []]

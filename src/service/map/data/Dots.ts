@@ -99,13 +99,17 @@ export class Dots {
     return found !== undefined && isRange(found) && found.end >= range.end
   }
 
-  /** Whether a live version lies in a range. */
-  hasVersionIn({ end, seq, writer }: DotRange): boolean {
+  /** The live versions in a range. */
+  *versionsIn({ end, seq, writer }: DotRange): Generator<Version, undefined> {
     for (const segment of this.#segments.keys({ writer, seq, end: 0 })) {
-      if (segment.writer !== writer || segment.seq >= end) break
-      if (!isRange(segment)) return true
+      if (segment.writer !== writer || segment.seq >= end) return
+      if (!isRange(segment)) yield segment
     }
-    return false
+  }
+
+  /** Whether a live version lies in a range. */
+  hasVersionIn(range: DotRange): boolean {
+    return this.versionsIn(range).next().done !== true
   }
 
   /** Adds a segment that overlaps no other. */

@@ -9,8 +9,8 @@ import * as SortedMap from "./SortedMap.ts"
 import { compareDots, compareStamps, type Stamp, type Version } from "./Version.ts"
 
 /**
- * Hides the versions of a key that are older than one that has gone. A node that has missed a write still holds what that replaced, and a
- * removal would uncover it. A mask is local: it is not sent or hashed. It is lifted once the node has found that it misses nothing.
+ * A local tombstone: it hides the versions of a key that are older than one that a client has removed. A node that has missed a write still
+ * holds what that replaced, and the removal would uncover it. A mask is not sent, hashed or stored, and lasts a few seconds.
  */
 interface Mask extends Stamp {
   readonly key: string
@@ -31,21 +31,13 @@ export interface Slot {
 export const isExpired = ({ deadlineMs }: Version, nowMs: number): boolean =>
   deadlineMs !== undefined && deadlineMs <= nowMs
 
-/** The versions that readers may see: the one that is shown, and then its conflicts. An expired one hides older ones as a mask does. */
-export const visible = ({ mask, versions }: Pick<Slot, "mask" | "versions">, nowMs: number): ReadonlyArray<Version> => {
-  let isHidden = false
-  let hasShown = false
-  return versions.filter((version) => {
-    if (version.owner !== undefined) return true
-    if (isExpired(version, nowMs)) {
-      isHidden ||= !hasShown
-      return false
-    }
-    isHidden ||= mask !== undefined && compareStamps(mask, version) > 0
-    hasShown ||= !isHidden
-    return !isHidden
-  })
-}
+/** The versions that readers may see: the one that is shown, and then its conflicts. */
+export const visible = ({ mask, versions }: Pick<Slot, "mask" | "versions">, nowMs: number): ReadonlyArray<Version> =>
+  versions.filter(
+    (version) =>
+      version.owner !== undefined ||
+      (!isExpired(version, nowMs) && (mask === undefined || compareStamps(version, mask) > 0))
+  )
 
 /** What a version takes in the heap besides its key and value: itself, its slot, and its share of the trees and of the trie. */
 const overheadBytes = 280
@@ -83,8 +75,8 @@ export interface Counts {
 export interface Update {
   readonly added?: Version | undefined
   readonly removed?: ReadonlyArray<Version>
-  /** Whether they are removed because their time is over, by another node's countdown perhaps. */
-  readonly isExpiry?: boolean
+  /** Why they are removed, if it is known and nothing replaces them. An expiry may go by another node's countdown. */
+  readonly cause?: "removal" | "expiry" | undefined
   readonly liftsMask?: boolean
 }
 
@@ -95,10 +87,8 @@ export class Keys {
   countdowns = SortedMap.make<Version>(compareDeadlines)
   /** The last of them whose key was updated for its expiry. */
   #lastHidden: Version | undefined
-  /** The masks that hide nothing, the oldest first. */
+  /** The oldest first. */
   masks = SortedMap.make<Mask>(compareMasks)
-  /** The masks that hide a version, the oldest first. Without one of these, a removed key could come back. */
-  hidingMasks = SortedMap.make<Mask>(compareMasks)
   changes = new ChangeLog()
   counts: Counts = { shown: 0, conflicts: 0, expiries: 0, heapBytes: 0, textBytes: 0 }
 
@@ -108,14 +98,13 @@ export class Keys {
     fork.countdowns = this.countdowns.clone()
     fork.#lastHidden = this.#lastHidden
     fork.masks = this.masks.clone()
-    fork.hidingMasks = this.hidingMasks.clone()
     fork.changes = this.changes.fork()
     fork.counts = { ...this.counts }
     return fork
   }
 
   /** Adds and removes versions of a key, and logs what that changes for readers. */
-  update(key: string, { added, isExpiry = false, liftsMask = false, removed = [] }: Update, nowMs: number): void {
+  update(key: string, { added, cause, liftsMask = false, removed = [] }: Update, nowMs: number): void {
     const before = this.slots.get(key)
     const rest = before?.versions.filter((version) => !removed.includes(version)) ?? []
     // A literal has no spare room, unlike an array that has grown.
@@ -125,32 +114,33 @@ export class Keys {
         : rest.length === 0
           ? [added]
           : [added, ...rest].toSorted((a, b) => compareStamps(b, a))
-    const mask = nextMask(liftsMask ? undefined : before?.mask, removed, versions, nowMs)
+    const mask = nextMask(liftsMask ? undefined : before?.mask, cause === "removal" ? removed : [], versions, nowMs)
     const [shown] = visible({ mask, versions }, nowMs)
     if (versions.length === 0 && mask === undefined) this.slots.delete(key)
     else this.slots.set(key, { key, versions, mask, shown })
 
-    if (before !== undefined) this.#accountMask(before, -1)
-    this.#accountMask({ mask, versions }, 1)
+    if (mask !== before?.mask) {
+      this.#accountMask(before?.mask, -1)
+      this.#accountMask(mask, 1)
+    }
     for (const version of removed) this.#account(version, -1)
     if (added !== undefined) this.#account(added, 1)
     this.counts.conflicts += Number(versions.length > 1) - Number((before?.versions.length ?? 0) > 1)
     this.counts.shown += Number(shown !== undefined) - Number(before?.shown !== undefined)
 
     if (shown === before?.shown) return
-    const hasExpired = before?.shown !== undefined && (isExpiry || isExpired(before.shown, nowMs))
+    const hasExpired = before?.shown !== undefined && (cause === "expiry" || isExpired(before.shown, nowMs))
     const change: Change =
       shown === undefined ? { type: hasExpired ? "expire" : "remove", key } : { type: "put", key, version: shown }
     if (change.type === "expire") this.counts.expiries++
     this.changes.append(change)
   }
 
-  #accountMask({ mask, versions }: Pick<Slot, "mask" | "versions">, sign: 1 | -1): void {
+  #accountMask(mask: Mask | undefined, sign: 1 | -1): void {
     if (mask === undefined) return
     this.counts.heapBytes += sign * (maskOverheadBytes + Packed.heapBytes(mask.key))
-    const masks = versions.some(({ owner }) => owner === undefined) ? this.hidingMasks : this.masks
-    if (sign === 1) masks.set(mask, true)
-    else masks.delete(mask)
+    if (sign === 1) this.masks.set(mask, true)
+    else this.masks.delete(mask)
   }
 
   #account(version: Version, sign: 1 | -1): void {
@@ -177,7 +167,7 @@ export class Keys {
   }
 }
 
-/** The mask of a key after some of its versions have gone. None is needed while a later replicated version hides the same. */
+/** The mask of a key after a client has removed some of its versions. None is needed while a later replicated version hides the same. */
 const nextMask = (
   before: Mask | undefined,
   removed: ReadonlyArray<Version>,

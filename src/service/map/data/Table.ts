@@ -4,16 +4,17 @@
  * A table is immutable. Every change forks its trees, which copy only the nodes that it touches. No change does more than a bounded amount of
  * work: what is left of a large removal is pending.
  */
+import * as Predicate from "effect/Predicate"
 import * as Digest from "../../../node/gossip/data/Digest.ts"
 import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
-import type { Item, Merged, Replica } from "../../../node/gossip/data/Replica.ts"
+import type { Item, Merged, Removals, Replica } from "../../../node/gossip/data/Replica.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import { Dots, hashOfDot, hashOfRange, isRange, type Segment } from "./Dots.ts"
 import * as Deltas from "./Deltas.ts"
-import { heapBytesOf, Keys } from "./Keys.ts"
+import { heapBytesOf, Keys, type Update } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
-import { compareDots, type DotRange, type Version } from "./Version.ts"
+import { coalesce, compareDots, type DotRange, rangeOf, type Version } from "./Version.ts"
 
 /** How many versions one step removes, hides or unmasks at most: some tens of ms. */
 export const sliceSize = 1000
@@ -32,6 +33,12 @@ interface Parts {
 const heapBytes = ({ pendingRemovals, dots, keys }: Parts): number =>
   keys.counts.heapBytes + rangeBytes.heap * (dots.rangeCount + pendingRemovals.size)
 
+const causeOf = ({ expired, put }: Deltas.Delta): Update["cause"] =>
+  expired !== undefined ? "expiry" : put === undefined ? "removal" : undefined
+
+const rangeIn = (item: Value): DotRange | undefined =>
+  Deltas.isDelta(item) && item.range !== undefined ? Deltas.decodeRange(item.range) : undefined
+
 /** A table in the making. */
 class Draft implements Parts {
   readonly dots: Dots
@@ -49,35 +56,43 @@ class Draft implements Parts {
     this.budget = budget
   }
 
-  /** Removes ranges and adds a version, as one change of its key. */
-  write(ranges: ReadonlyArray<DotRange>, added: Version | undefined, isExpiry: boolean): void {
-    const replaced: Array<Version> = []
+  #isPending({ seq, writer }: Version): boolean {
+    const range = this.pendingRemovals.nextLowerKey({ writer, seq: seq + 1, end: 0 })
+    return range?.writer === writer && range.end > seq
+  }
+
+  /** Removes the other versions of a key whose removal is pending. Otherwise the key would show one of them in between. */
+  #removePendingSiblings(key: string): ReadonlyArray<Version> {
+    const versions = this.pendingRemovals.size === 0 ? [] : (this.keys.slots.get(key)?.versions ?? [])
+    const pending = versions.length < 2 ? [] : versions.filter((one) => one.owner === undefined && this.#isPending(one))
+    return pending.flatMap((version) => this.dots.remove(rangeOf(version), Infinity).versions)
+  }
+
+  /** Removes ranges and adds a version, as one change of each key. */
+  write(ranges: ReadonlyArray<DotRange>, added: Version | undefined, cause: Update["cause"]): void {
+    const removedByKey = new Map<string, ReadonlyArray<Version>>()
     for (const range of ranges) {
       const { rest, versions, work } = this.dots.remove(range, this.budget)
       // A range of one dot is the work that its message has paid for.
       if (range.end - range.seq > 1) this.budget -= work
       if (rest !== undefined) this.pendingRemovals.set(rest, true)
-      for (const version of versions) {
-        if (version.key === added?.key) replaced.push(version)
-        else this.keys.update(version.key, { removed: [version], isExpiry }, this.#uptimeMs)
-      }
+      for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
     }
-    if (added === undefined) return
-    const stored =
-      this.dots.find(added) === undefined ? { ...added, writer: this.dots.intern(added.writer) } : undefined
-    if (stored !== undefined) this.dots.add(stored)
-    if (stored !== undefined || replaced.length > 0) {
-      this.keys.update(added.key, { added: stored, removed: replaced }, this.#uptimeMs)
+    if (added !== undefined && this.dots.find(added) === undefined) {
+      const stored = { ...added, writer: this.dots.intern(added.writer) }
+      this.dots.add(stored)
+      this.keys.update(added.key, { added: stored, removed: removedByKey.get(added.key) ?? [] }, this.#uptimeMs)
+      removedByKey.delete(added.key)
+    }
+    for (const [key, removed] of removedByKey) {
+      this.keys.update(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause }, this.#uptimeMs)
     }
   }
 
-  /**
-   * Takes a range that repair has brought. If it removes anything, it waits until the pull is over: the version that has replaced the removed one
-   * may come in a later page, and the key must not seem removed meanwhile.
-   */
+  /** Takes a range that repair has brought. If it removes anything, it waits for the others, which may remove more versions of its keys. */
   takeRange(range: DotRange): void {
     if (this.dots.hasVersionIn(range)) this.pendingRemovals.set(range, true)
-    else this.write([range], undefined, false)
+    else this.write([range], undefined, undefined)
   }
 
   /** Applies the pending removals, as far as the budget goes. */
@@ -89,17 +104,25 @@ class Draft implements Parts {
     ) {
       this.pendingRemovals.delete(range)
       this.budget--
-      this.write([range], undefined, false)
+      this.write([range], undefined, undefined)
     }
   }
 
-  /** How many bytes of the heap a version would add, less those of the versions that it replaces. */
+  /**
+   * How many bytes of the heap a version would add, less those of the versions that it replaces. A pulled version does not name those. If
+   * its key has a single older version, the pull's removals will most likely free that.
+   */
   growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
     if (this.dots.find(version) !== undefined) return 0
-    return ranges.reduce((bytes, range) => {
-      const found = this.dots.find(range)
-      return found === undefined || isRange(found) ? bytes : bytes - heapBytesOf(found)
-    }, heapBytesOf(version))
+    const held = ranges.length === 0 ? (this.keys.slots.get(version.key)?.versions ?? []) : []
+    const replaced =
+      held.length === 1
+        ? held.filter(({ at, owner }) => owner === undefined && at < version.at)
+        : ranges.map((range) => this.dots.find(range))
+    return replaced.reduce(
+      (bytes, found) => (found === undefined || isRange(found) ? bytes : bytes - heapBytesOf(found)),
+      heapBytesOf(version)
+    )
   }
 }
 
@@ -147,6 +170,27 @@ export class Table implements Replica {
     return this.#parts.pendingRemovals.size > 0
   }
 
+  get removals(): Removals {
+    return {
+      isRemoval: (item) => Predicate.hasProperty(item, "range"),
+      holds: (key) => this.keys.slots.get(key) !== undefined,
+      // Of dots that this table does not hold, it cannot tell the keys. It would pass their removal on without their replacements.
+      sparing: (removals, keys) => {
+        const versions = removals.flatMap((item) => {
+          const range = rangeIn(item)
+          return range === undefined ? [] : [...this.dots.versionsIn(range)].filter(({ key }) => !keys.has(key))
+        })
+        return coalesce(versions).map((range) => ({ range: Deltas.encodeRange(range) }))
+      },
+      rewindTo: (earlier) => asTable(earlier).at(this.uptimeMs)
+    }
+  }
+
+  /** The key of a version. */
+  labelOf(item: Value): string {
+    return (Deltas.isDelta(item) && item.put?.[3]) || ""
+  }
+
   /** The same table at a later uptime. */
   at(uptimeMs: number): Table {
     return uptimeMs <= this.uptimeMs ? this : new Table(this.#parts, uptimeMs)
@@ -161,7 +205,7 @@ export class Table implements Replica {
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged<Table> {
     const fresh: Array<Item> = []
     const known: Array<Item> = []
-    let dropped = 0
+    const dropped: Array<Value> = []
     const merged = this.#edit((draft) => {
       // What is no delta comes from no node, and is ignored.
       for (const value of values) {
@@ -172,12 +216,12 @@ export class Table implements Replica {
         const growth =
           version === undefined ? growthByRanges(draft, range ? [range] : ranges) : draft.growthBy(version, ranges)
         if (growth > 0 && heapBytes(draft) + growth > maxHeapBytes) {
-          dropped++
+          dropped.push(value)
           continue
         }
         const [digest, pendingCount] = [draft.dots.digest, draft.pendingRemovals.size]
         if (range !== undefined) draft.takeRange(range)
-        draft.write(ranges, version, value.expired !== undefined)
+        draft.write(ranges, version, causeOf(value))
         const { count, sum } = Digest.without(draft.dots.digest, digest)
         const hash = version ? hashOfDot(version) : (range ? [range] : ranges).map(hashOfRange).reduce(Digest.plus, 0)
         const isFresh = count > 0 || draft.pendingRemovals.size > pendingCount
@@ -225,13 +269,6 @@ export class Table implements Replica {
 
   #deltaOf(segment: Segment): Deltas.Delta {
     return isRange(segment) ? { range: Deltas.encodeRange(segment) } : Deltas.encodeVersion(segment, this.uptimeMs)
-  }
-
-  /** What {@link restore} needs to make this table again: its deltas, and the masks that hide a version. */
-  *snapshot(): Iterable<Deltas.Delta> {
-    // A mask is stored as the version that it was made from. One of the ranges removes that again, which sets the mask.
-    for (const { at, key, seq, writer } of this.keys.hidingMasks.keys()) yield { put: [writer, seq, at, key] }
-    yield* this.deltas()
   }
 
   /** All deltas, each made when it is asked for. */

@@ -92,9 +92,7 @@ export const versionVector = afterStep((table) => {
 })
 
 /** Nothing is masked after a removal. */
-export const noMask = afterStep((table) =>
-  table.liftMasks([...table.keys.masks.keys(), ...table.keys.hidingMasks.keys()].map(({ key }) => key))
-)
+export const noMask = afterStep((table) => table.liftMasks([...table.keys.masks.keys()].map(({ key }) => key)))
 
 /** Countdowns follow a clock that is this far ahead of the node's monotonic time. */
 const expiringBy =
@@ -130,12 +128,12 @@ export const relayedAnnouncements: Trap = () => (map) => ({
   step: (before, input, env) => {
     if (input._tag === "Received" && input.message.type === "gossip_announced") {
       const [process = "", owner] = input.message.process.split("@")
-      if (owner !== undefined && before.announcements.leases.has(process)) return [before, []]
+      if (owner !== undefined && before.announcements.ofPeers.has(process)) return [before, []]
       return map.step(before, { ...input, from: owner ?? input.from, message: { ...input.message, process } }, env)
     }
     const [after, outputs] = map.step(before, input, env)
     if (after.announcements.checkedMs === before.announcements.checkedMs) return [after, outputs]
-    const relayed = [...after.announcements.leases].flatMap(([process, { owner, revision, versions }]) => {
+    const relayed = [...after.announcements.ofPeers].flatMap(([process, { owner, revision, versions }]) => {
       const entries = versions.map(({ at, key, packed, seq }) => [seq, at, key, Packed.unpack(packed)] as const)
       const peers = env.nodes.filter((node) => node !== env.self && node !== owner)
       return peers.map((to) =>

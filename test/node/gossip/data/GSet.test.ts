@@ -207,7 +207,7 @@ describe("membership in a set", () => {
   it("a merge leaves out the values that would take a set beyond its limit, and still recognises known ones", () => {
     const set = storeOf("a", "b")
     const { dropped, fresh, known, replica } = set.merge(["x".repeat(1000), "a", "c"], set.heapBytes + 500)
-    assert.deepStrictEqual([dropped, known.length, fresh.length], [1, 1, 1])
+    assert.deepStrictEqual([dropped.length, known.length, fresh.length], [1, 1, 1])
     assert.deepStrictEqual(replica.slice(), ["a", "b", "c"])
   })
 

@@ -87,16 +87,15 @@ describe("a pull", () => {
     })
   )
 
-  it.effect("a value that the transport no longer carries is left out, with one warning", () =>
+  it.effect("a value that the transport no longer carries is left out, and named in a warning", () =>
     Effect.gen(function* () {
       const cluster = yield* connected({ count: 2 })
       cluster.load("n1", ["x".repeat(50_000), "small"])
       for (const name of cluster.names) cluster.announce(name, cluster.names, { maxBytes: 10_000, connects: 2 })
       cluster.advance(10_000)
       assert.deepStrictEqual(cluster.known("n2"), ['"small"'])
-      assert.lengthOf(
-        cluster.notes.filter((note) => note.startsWith("n2:") && note.includes("max_payload")),
-        1
+      assert.isTrue(
+        cluster.notes.some((note) => note.startsWith("n2:") && note.includes("max_payload") && note.includes("xxx"))
       )
     })
   )

@@ -115,11 +115,23 @@ describe("the table of the map", () => {
     assert.deepStrictEqual(shown(removed.liftMasks(["k"]), "k"), ["a1"])
   })
 
-  it("a table that is restored from its snapshot still hides the version under a removed one", () => {
-    const removed = merge(emptyTable, put("a", 1, "k"), put("b", 2, "k"), { gone: [["b", 2, 3]] })
-    const restored = [...removed.snapshot()].reduce((table, delta) => table.restore([delta]), emptyTable)
-    assert.deepStrictEqual([shown(restored, "k"), restored.digest], [[], removed.digest])
-    assert.deepStrictEqual(shown(restored.liftMasks(["k"]), "k"), ["a1"])
+  it("an expiry, an overwrite and a removal by repair set no mask", () => {
+    const table = merge(emptyTable, put("a", 1, "k"), put("b", 2, "k"))
+    const range = ["b", 2, 3] as const
+    assert.deepStrictEqual(shown(merge(table, { expired: [range] }), "k"), ["a1"])
+    assert.deepStrictEqual(shown(merge(table, put("c", 0, "k", { gone: [range] })), "k"), ["a1", "c0"])
+    assert.deepStrictEqual(shown(merge(table, { range }).applyPendingRemovals(), "k"), ["a1"])
+  })
+
+  it("a repair that removes two versions of a key shows neither in between", () => {
+    const table = merge(emptyTable, put("b", 1, "k"), put("a", 2, "k"))
+    const after = merge(table, { range: ["a", 2, 3] }, { range: ["b", 1, 2] }).applyPendingRemovals(1)
+    assert.deepStrictEqual([...Views.changesBetween(table, after, "", false)], [{ type: "remove", key: "k" }])
+  })
+
+  it("the journal of 0.3.0 may hold a mask as a version without a value, which shows nothing", () => {
+    const restored = emptyTable.restore([{ put: ["b", 2, 2, "k"] }]).restore([{ range: ["b", 2, 3] }])
+    assert.deepStrictEqual([shown(restored, "k"), restored.size], [[], 0])
   })
 
   it("a removed key counts towards the memory limit until its mask is lifted", () => {
@@ -141,7 +153,7 @@ describe("the table of the map", () => {
 
   it("a table at its limit drops a new key, and takes an overwrite and a removal", () => {
     const table = merge(emptyTable, put("w", 1, "k"))
-    const dropped = (delta: Delta) => table.merge([delta], table.heapBytes).dropped
+    const dropped = (delta: Delta) => table.merge([delta], table.heapBytes).dropped.length
     const gone = [["w", 1, 2]] as const
     assert.deepStrictEqual([put("w", 2, "new"), put("w", 2, "k", { gone }), { gone }].map(dropped), [1, 0, 0])
   })

@@ -1,0 +1,74 @@
+/**
+ * The peer's side of a pull: it answers each request with a page.
+ *
+ * A replica with removals serves all pages of a pull from one snapshot. Otherwise a write during the pull could put its removal into a later
+ * page, and its replacement into an earlier one. States are immutable, so a snapshot costs only what has been replaced since.
+ */
+import { Printed } from "../../protocol/JsonText.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import type { Env } from "../../runtime/Component.ts"
+import * as Output from "../../runtime/Output.ts"
+import { isReady } from "../../runtime/Readiness.ts"
+import * as Batches from "../data/Batches.ts"
+import * as Digest from "../data/Digest.ts"
+import { textOf } from "../data/Packed.ts"
+import * as Pages from "../data/Pages.ts"
+import type { Replica } from "../data/Replica.ts"
+import { type GossipPull, send } from "../Messages.ts"
+import { countSent, digestAsOf, maxMessageBytes, type State, type Step, update } from "../State.ts"
+import * as CatchUp from "./CatchUp.ts"
+import * as Delivery from "./Delivery.ts"
+import * as Ingest from "./Ingest.ts"
+
+/** A snapshot is dropped this long after its last request: longer than the largest page takes on the slowest link. */
+const snapshotTimeoutMs = 20_000
+
+/** The state that a request asks for; undefined if this node no longer has it. */
+const findSnapshot = ({ snapshots, store }: State, digest: Digest.Digest | undefined): Replica | undefined => {
+  if (digest === undefined || store.removals === undefined || Digest.equals(store.digest, digest)) return store
+  const found = snapshots.find((snapshot) => Digest.equals(snapshot.store.digest, digest))
+  return found && store.removals.rewindTo(found.store)
+}
+
+/** `gossip_pull`. */
+export const onRequest = (before: State, request: typeof GossipPull.Type, peer: NodeId, env: Env): Step => {
+  const { buckets, id, max_bytes = Infinity, snapshot, up_to } = request
+  const found = findSnapshot(before, snapshot)
+  const store = found ?? before.store
+  const message_bytes = Math.min(maxMessageBytes(before), max_bytes)
+  const { settings } = before
+  const bounds = Pages.boundsOf({ ...settings, message_bytes: Math.min(settings.message_bytes, message_bytes) })
+  const { covered, items, omitted, splits } = Pages.answer(store, buckets, bounds, Batches.roomBytes({ message_bytes }))
+  const confirmed = up_to === undefined ? undefined : digestAsOf(before, up_to)
+  const page = send(peer, {
+    type: "gossip_page",
+    id,
+    covered,
+    messages: new Printed(() => `[${items.map(textOf).join()}]`),
+    splits,
+    ...(omitted.length === 0 ? {} : { omitted: omitted.length, omitted_labels: omitted }),
+    digest: store.digest,
+    ...(found === undefined ? { torn: true } : {}),
+    current: isReady(CatchUp.readiness(before)) && store.hasPendingRemovals !== true,
+    ...(confirmed === undefined ? {} : { confirmed })
+  })
+  const isOnlyPage = snapshot === undefined && splits.length === 0
+  const others = before.snapshots.filter((other) => other.peer !== peer)
+  const state =
+    store.removals === undefined || isOnlyPage
+      ? before
+      : update(before, { snapshots: [...others, { peer, store, expiresMs: env.now + snapshotTimeoutMs }] })
+  const next = items.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
+  return items.length === 0 ? [next, [page]] : [countSent(next, 1), [page, Output.count(Ingest.repairsSent, 1)]]
+}
+
+/** When the next snapshot expires, in ms of `Env.now`. */
+export const dueMs = ({ snapshots }: State): number => snapshots[0]?.expiresMs ?? Infinity
+
+/** Drops the snapshots that have expired. */
+export const onTick = (state: State, env: Env): Step => [
+  dueMs(state) > env.now
+    ? state
+    : update(state, { snapshots: state.snapshots.filter(({ expiresMs }) => expiresMs > env.now) }),
+  []
+]

@@ -1,0 +1,39 @@
+/**
+ * The system's randomness, for writer ids. A generator in the process would be part of a snapshot of its memory, and repeat itself after a
+ * restore. That holds for `Math.random`, and for OpenSSL's generator behind `crypto`.
+ */
+import * as Context from "effect/Context"
+import * as Effect from "effect/Effect"
+import * as Random from "effect/Random"
+
+/** The part of Node's `process` that is used here. A browser has neither it nor its types. */
+interface Host {
+  readonly getBuiltinModule?: (name: "node:fs") => {
+    readonly openSync: (path: string, flags: "r") => number
+    readonly readSync: (fd: number, buffer: Uint32Array) => number
+    readonly closeSync: (fd: number) => void
+  }
+}
+
+const drawUint32 = (): number => {
+  const words = crypto.getRandomValues(new Uint32Array(1))
+  const host: Host | undefined = Reflect.get(globalThis, "process")
+  const fs = host?.getBuiltinModule?.("node:fs")
+  try {
+    const fd = fs?.openSync("/dev/urandom", "r")
+    if (fd !== undefined) {
+      fs?.readSync(fd, words)
+      fs?.closeSync(fd)
+    }
+  } catch {
+    // Windows and some sandboxes have no such device. The words from `crypto` stay.
+  }
+  return words[0] ?? 0
+}
+
+const system: Random.Random = { nextIntUnsafe: drawUint32, nextDoubleUnsafe: () => drawUint32() / 2 ** 32 }
+
+/** The system's randomness, unless a test or a simulation has provided its own `Random`. */
+export const entropy: Effect.Effect<Random.Random> = Effect.map(Effect.service(Random.Random), (random) =>
+  random === Context.get(Context.empty(), Random.Random) ? system : random
+)

@@ -1,0 +1,18 @@
+/**
+ * Whether the map has caught up: with its deltas, with the removals among them, and with its peers' announcements.
+ */
+import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
+import * as Readiness from "../../node/runtime/Readiness.ts"
+import * as OfPeers from "./announcements/OfPeers.ts"
+import { type State, tableOf } from "./State.ts"
+
+const applyingRemovals = Readiness.catchingUp("applying removals")
+
+/** The readiness of the map. */
+export const readinessOf = (state: State): Readiness.Readiness => {
+  const own = Readiness.worse(Protocol.readiness(state.gossip), OfPeers.readiness(state))
+  return tableOf(state).hasPendingRemovals ? Readiness.worse(own, applyingRemovals) : own
+}
+
+/** Whether the map's answers are up to date, as far as it can tell. */
+export const isCurrent = (state: State): boolean => Readiness.isCurrent(readinessOf(state))

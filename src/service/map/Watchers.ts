@@ -1,0 +1,97 @@
+/**
+ * The watchers in this process. One fiber follows the node, and wakes only those whose prefix has changed. So a write costs the watchers of
+ * other prefixes nothing.
+ */
+import * as Effect from "effect/Effect"
+import * as FiberHandle from "effect/FiberHandle"
+import * as Latch from "effect/Latch"
+import type * as Scope from "effect/Scope"
+import * as Stream from "effect/Stream"
+import type { Table } from "./data/Table.ts"
+
+/** What a watcher sees of a node at one moment. */
+export interface View {
+  readonly table: Table
+  readonly current: boolean
+}
+
+/** A move from one view to a later one. A watcher's first has no `from`. */
+export interface Advance {
+  readonly from: View | undefined
+  readonly to: View
+}
+
+interface Watcher {
+  /** The view before the first change that it has not taken; undefined while there is none, so that it keeps no old table alive. */
+  behindSince: View | undefined
+  readonly wakeUp: Latch.Latch
+}
+
+/** Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have changed. */
+export const make = Effect.fnUntraced(function* (
+  getView: () => View,
+  changes: Stream.Stream<unknown>
+): Effect.fn.Return<(prefix: string) => Stream.Stream<Advance>, never, Scope.Scope> {
+  const byPrefix = new Map<string, Set<Watcher>>()
+  let prefixLengths: ReadonlyArray<number> = []
+  let last: View | undefined
+  const follower = yield* FiberHandle.make<void, never>()
+
+  const wake = (watchers: Iterable<Watcher> = []): void => {
+    for (const watcher of watchers) {
+      watcher.behindSince ??= last
+      watcher.wakeUp.openUnsafe()
+    }
+  }
+
+  /** Reads the node, and wakes the watchers that its changes concern. */
+  const refresh = (): View => {
+    const view = getView()
+    const logged =
+      last?.current === view.current ? view.table.keys.changes.since(last.table.keys.changes.next) : undefined
+    if (logged === undefined) byPrefix.forEach((watchers) => wake(watchers))
+    else for (const { key } of logged) for (const length of prefixLengths) wake(byPrefix.get(key.slice(0, length)))
+    last = view
+    return view
+  }
+
+  const reindex = Effect.suspend(() => {
+    prefixLengths = [...new Set([...byPrefix.keys()].map(({ length }) => length))]
+    if (byPrefix.size > 0) {
+      return FiberHandle.run(
+        follower,
+        Stream.runForEach(changes, () => Effect.sync(refresh)),
+        { onlyIfMissing: true }
+      )
+    }
+    last = undefined
+    return FiberHandle.clear(follower)
+  })
+
+  return (prefix) =>
+    Stream.unwrap(
+      Effect.gen(function* () {
+        const watcher: Watcher = { behindSince: undefined, wakeUp: Latch.makeUnsafe() }
+        const first = yield* Effect.acquireRelease(
+          Effect.suspend(() => {
+            const view = refresh()
+            byPrefix.set(prefix, (byPrefix.get(prefix) ?? new Set<Watcher>()).add(watcher))
+            return Effect.as(reindex, view)
+          }),
+          () => {
+            if (byPrefix.get(prefix)?.size === 1) byPrefix.delete(prefix)
+            else byPrefix.get(prefix)?.delete(watcher)
+            return reindex
+          }
+        )
+        const next = Effect.map(watcher.wakeUp.await, (): Advance => {
+          const to = refresh()
+          const from = watcher.behindSince ?? to
+          watcher.behindSince = undefined
+          watcher.wakeUp.closeUnsafe()
+          return { from, to }
+        })
+        return Stream.concat(Stream.succeed<Advance>({ from: undefined, to: first }), Stream.fromEffectRepeat(next))
+      })
+    )
+})

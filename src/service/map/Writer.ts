@@ -1,0 +1,43 @@
+/**
+ * The writer id of a process, which keeps the ids of its versions apart from all others.
+ *
+ * A machine that is set back to a snapshot with its memory would count on from an old number, and use ids twice. Such a return looks like a
+ * gap: a clock jumps, or the connection breaks. So after any gap the process becomes a new writer, with an id from the system's randomness.
+ */
+import type * as Random from "effect/Random"
+import type { Env } from "../../node/runtime/Component.ts"
+import { compareDots, type Dot, drawWriter } from "./data/Version.ts"
+import { type State, tableOf } from "./State.ts"
+
+/** A writer takes a step at this interval at least, so that it can tell a gap from being idle. */
+const tickIntervalMs = 500
+
+/** A longer time between two steps, or a larger jump of the wall clock, is a gap. */
+const maxGapMs = 1000
+
+/** Retires the writer id if there has been a gap since the last step. Nodes without a link run in tests, and keep theirs. */
+export const checkForGap = (state: State, { link, now, wall = now }: Env): State => {
+  const { gossip, lastStep } = state
+  if (link === undefined) return state
+  const hasGap =
+    now - lastStep.nowMs > maxGapMs ||
+    Math.abs(wall - now - lastStep.wallLeadMs) > maxGapMs ||
+    link.isConnected !== gossip.link?.isConnected ||
+    link.connects !== gossip.link.connects
+  if (!hasGap && now === lastStep.nowMs) return state
+  return { ...state, lastStep: { nowMs: now, wallLeadMs: wall - now }, nextDot: hasGap ? undefined : state.nextDot }
+}
+
+/** When the next tick is due, in ms of `Env.now`. */
+export const dueMs = ({ gossip, lastStep, nextDot }: State): number =>
+  nextDot === undefined || gossip.link === undefined ? Infinity : lastStep.nowMs + tickIntervalMs
+
+/** The dot of the next write. If a client has named that as replaced already, the write would be lost, so the process becomes another writer. */
+export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, entropy: Random.Random): Dot => {
+  const { nextDot } = state
+  const isFree =
+    nextDot !== undefined &&
+    tableOf(state).dots.find(nextDot) === undefined &&
+    !replaced.some((dot) => compareDots(dot, nextDot) === 0)
+  return isFree ? nextDot : { writer: drawWriter(entropy), seq: 0 }
+}

@@ -1,0 +1,55 @@
+/**
+ * Announcements where the membership does not carry their revision: those of peers of 0.3.0, and all under a transport without a membership,
+ * such as Maelstrom's. The owner sends heartbeats, which renew a lease at each peer.
+ */
+import { mapName } from "../../../node/api/Replicas.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { Env } from "../../../node/runtime/Component.ts"
+import { type PeerAnnouncement, type State, updateAnnouncements } from "../State.ts"
+
+/** A heartbeat is sent every second, or less often in a large cluster. A lease runs out when four in a row are missing. */
+export const heartbeatIntervalMs = ({ nodes }: Env): number => Math.max(1000, 10 * nodes.length)
+const missedHeartbeats = 4
+
+/** How often leases are checked. */
+const checkIntervalMs = 250
+
+/** Whether the membership says nothing of a node's announcements. */
+export const isNeededFor = (node: NodeId, { link }: Env): boolean =>
+  link?.peers?.get(node)?.revisions?.[mapName] === undefined
+
+/** Whether some peer needs this node's heartbeats. */
+export const areNeeded = (env: Env): boolean => env.nodes.some((node) => node !== env.self && isNeededFor(node, env))
+
+/** When a lease that is renewed now runs out. */
+export const expiryMs = (env: Env): number => env.now + missedHeartbeats * heartbeatIntervalMs(env)
+
+/** When the next check is due, in ms of `Env.now`. */
+export const dueMs = ({ announcements }: State): number => announcements.checkedMs + checkIntervalMs
+
+/** What a check has found: the processes whose leases are over, and the members to ask instead, because only the membership judges them. */
+export interface Checked {
+  readonly state: State
+  readonly ended: ReadonlyArray<string>
+  readonly toAsk: ReadonlyArray<NodeId>
+}
+
+/** Checks the leases. Time does not count in which this node could not listen: it was paused, or had no connection. */
+export const check = (state: State, env: Env): Checked => {
+  const elapsedMs = env.now - state.announcements.checkedMs
+  const wasDeaf = env.link?.isConnected === false || elapsedMs > heartbeatIntervalMs(env)
+  const ofPeers = new Map<string, PeerAnnouncement>(state.announcements.ofPeers)
+  const [ended, toAsk]: [Array<string>, Array<NodeId>] = [[], []]
+  let hasLeases = false
+  for (const [process, held] of ofPeers) {
+    if (held.expiresMs === Infinity) continue
+    hasLeases = true
+    if (wasDeaf) ofPeers.set(process, { ...held, expiresMs: Math.min(expiryMs(env), held.expiresMs + elapsedMs) })
+    else if (held.expiresMs > env.now) continue
+    else if (held.versions.length > 0 && env.link?.peers?.has(held.owner) === true && isNeededFor(held.owner, env)) {
+      toAsk.push(held.owner)
+      ofPeers.set(process, { ...held, expiresMs: env.now + heartbeatIntervalMs(env) })
+    } else ended.push(process)
+  }
+  return { state: updateAnnouncements(state, { ofPeers, checkedMs: hasLeases ? env.now : Infinity }), ended, toAsk }
+}

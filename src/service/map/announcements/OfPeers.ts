@@ -1,0 +1,159 @@
+/**
+ * The keys that peers announce. They end with their owner's membership, so the node has one failure detector for both. A node that is behind
+ * the revision in the membership asks the owner for its entries.
+ */
+import { mapName } from "../../../node/api/Replicas.ts"
+import * as Admission from "../../../node/gossip/Admission.ts"
+import * as Packed from "../../../node/gossip/data/Packed.ts"
+import * as Outbound from "../../../node/gossip/transitions/Outbound.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { Env } from "../../../node/runtime/Component.ts"
+import type { Link } from "../../../node/runtime/Link.ts"
+import * as Readiness from "../../../node/runtime/Readiness.ts"
+import type { Version } from "../data/Version.ts"
+import { type Announced, send } from "../Messages.ts"
+import { andThen, type State, type Step, tableOf, updateAnnouncements, withTable } from "../State.ts"
+import * as Leases from "./Leases.ts"
+
+/** How long a request for entries waits for its answer before it is repeated. */
+const askTimeoutMs = 1000
+
+/** The process and the revision of a member's announcements, as the membership has them. */
+const advertisedBy = (
+  owner: NodeId,
+  link: Link | undefined
+): { readonly process: string; readonly revision: number } | undefined => {
+  const [process, revision] = link?.peers?.get(owner)?.revisions?.[mapName]?.split(" ") ?? []
+  return process === undefined ? undefined : { process, revision: Number(revision) }
+}
+
+/** The members whose latest entries this node lacks. */
+const missingOwners = ({ announcements: { ofPeers } }: State, env: Env): ReadonlyArray<NodeId> =>
+  env.nodes.filter((node) => {
+    const advertised = advertisedBy(node, env.link)
+    return advertised !== undefined && advertised.revision > (ofPeers.get(advertised.process)?.revision ?? 0)
+  })
+
+const ask = (owners: ReadonlyArray<NodeId>): Step[1] =>
+  owners.map((owner) => send(owner, { type: "gossip_announced_ask" }))
+
+/** Notes if this node has all announcements now. It cannot know that before it knows all members. */
+const checkComplete = (state: State, env: Env): State => {
+  const { askMs, behindSince } = state.announcements
+  if ((askMs === Infinity && behindSince === undefined) || missingOwners(state, env).length > 0) return state
+  const knowsMembers =
+    env.link?.isConnected !== false && env.link?.isDiscovered !== false && env.link?.isIsolated !== true
+  const isLastSurvivor = env.link?.isConnected === true && env.link.isDiscovered && env.link.isIsolated === true
+  return updateAnnouncements(state, {
+    askMs: Infinity,
+    isFull: false,
+    behindSince: knowsMembers ? undefined : isLastSurvivor ? "isolation" : behindSince
+  })
+}
+
+const askMissing = (state: State, env: Env): Step => {
+  const owners = env.link?.isConnected === false ? [] : missingOwners(state, env)
+  return [checkComplete(updateAnnouncements(state, { askMs: env.now + askTimeoutMs }), env), ask(owners)]
+}
+
+const versionsOf = (
+  { entries = [], process }: typeof Announced.Type,
+  owner: NodeId,
+  held: ReadonlyArray<Version>
+): ReadonlyArray<Version> => {
+  const known = new Map(held.map((version) => [version.seq, version]))
+  return [...new Map(entries.map((entry) => [entry[2], entry])).values()].map(([seq, at, key, value]): Version => {
+    const same = known.get(seq)
+    return same?.key === key
+      ? same
+      : { writer: process, seq, at, key, packed: Packed.pack(value), deadlineMs: undefined, owner }
+  })
+}
+
+/** `gossip_announced`: takes a peer's entries, or asks for them. It renews the lease, if there is one. */
+export const onAnnounced = (state: State, message: typeof Announced.Type, owner: NodeId, env: Env): Step => {
+  const { entries, process, revision } = message
+  const { checkedMs, ofPeers } = state.announcements
+  const before = ofPeers.get(process)
+  if (before !== undefined && (before.owner !== owner || revision < before.revision)) return [state, []]
+  const isBehind = revision !== before?.revision
+  const outputs = isBehind && entries === undefined ? ask([owner]) : []
+  const held = before?.versions ?? []
+  const next = isBehind && entries !== undefined ? { revision, versions: versionsOf(message, owner, held) } : before
+  if (next === undefined) return [state, outputs]
+  const table = next === before ? tableOf(state) : tableOf(state).replaceAnnounced(held, next.versions)
+  if (table.heapBytes > Math.max(tableOf(state).heapBytes, Admission.maxPeerHeapBytes(state.gossip))) {
+    return [Leases.isNeededFor(owner, env) ? state : updateAnnouncements(state, { isFull: true }), []]
+  }
+  // Entries may come before the membership knows their process, or after it has given up on it.
+  const hasLease = advertisedBy(owner, env.link)?.process !== process
+  const stored = updateAnnouncements(state, {
+    ofPeers: new Map(ofPeers).set(process, { ...next, owner, expiresMs: hasLease ? Leases.expiryMs(env) : Infinity }),
+    checkedMs: hasLease ? Math.min(checkedMs, env.now) : checkedMs
+  })
+  return [checkComplete(withTable(stored, table), env), outputs]
+}
+
+const drop = (state: State, processes: ReadonlyArray<string>): State => {
+  if (processes.length === 0) return state
+  const ofPeers = new Map(state.announcements.ofPeers)
+  let table = tableOf(state)
+  for (const process of processes) {
+    table = table.replaceAnnounced(ofPeers.get(process)?.versions ?? [], [])
+    ofPeers.delete(process)
+  }
+  return withTable(updateAnnouncements(state, { ofPeers }), table)
+}
+
+/** Ends the announcements of processes that have left the membership, and the leases of those that have entered it. */
+const followMembership = (state: State, previous: Link | undefined, { link }: Env): State => {
+  const ofPeers = new Map(state.announcements.ofPeers)
+  const ended: Array<string> = []
+  for (const [process, held] of ofPeers) {
+    const member = previous?.peers?.get(held.owner)?.process
+    if (advertisedBy(held.owner, link)?.process === process) ofPeers.set(process, { ...held, expiresMs: Infinity })
+    else if (member !== undefined && member !== link?.peers?.get(held.owner)?.process) ended.push(process)
+  }
+  return drop(updateAnnouncements(state, { ofPeers }), ended)
+}
+
+/** The members or the link have changed. `previous` is the link before. */
+export const onMembers = (before: State, previous: Link | undefined, env: Env): Step => {
+  const { link } = env
+  const hasConnected = link !== undefined && (!link.isConnected || link.connects !== previous?.connects)
+  const known = new Set(hasConnected ? [] : before.nodes)
+  // Before a node has joined, it gets no answers, and has not been told which peers have no map.
+  const peers = link?.isConnected === false ? [] : Outbound.peersOf(env)
+  const unheard = peers.filter((peer) => !known.has(peer) && Leases.isNeededFor(peer, env))
+  const state = followMembership({ ...before, nodes: env.nodes }, previous, env)
+  const behindSince = hasConnected && link.peers !== undefined ? "connect" : state.announcements.behindSince
+  return andThen([updateAnnouncements(state, { behindSince }), ask(unheard)], (next) => askMissing(next, env))
+}
+
+const fetching = Readiness.catchingUp("fetching the keys that its peers announce")
+
+/** Whether this node has the announcements of all members. Like any write, a change that is under way does not count. */
+export const readiness = ({ announcements: { behindSince, isFull } }: State): Readiness.Readiness => {
+  if (isFull) return Readiness.outOfMemory
+  return behindSince === undefined ? Readiness.current : behindSince === "connect" ? fetching : Readiness.isolated
+}
+
+/** When the next tick is due, in ms of `Env.now`. */
+export const dueMs = (state: State): number => Math.min(state.announcements.askMs, Leases.dueMs(state))
+
+const checkLeases = (before: State, env: Env): Step => {
+  const { ended, state, toAsk } = Leases.check(before, env)
+  return [drop(state, ended), ask(toAsk)]
+}
+
+/** Checks the leases and asks again, as far as these are due. */
+export const onTick = (state: State, env: Env): Step =>
+  andThen(Leases.dueMs(state) <= env.now ? checkLeases(state, env) : [state, []], (next) =>
+    next.announcements.askMs <= env.now ? askMissing(next, env) : [next, []]
+  )
+
+/** The table without any announced key, as it survives a crash. */
+export const forgetAll = (state: State): State => {
+  const dropped = drop(state, [...state.announcements.ofPeers.keys()])
+  return withTable(dropped, tableOf(dropped).replaceAnnounced(state.announcements.own.versions, []))
+}

@@ -1,0 +1,134 @@
+/**
+ * The keys that this process announces, for service discovery: they belong to it, and go with it.
+ *
+ * Unlike deltas, they are never journalled and never relayed, because a peer that passed them on would keep a dead process alive. The owner
+ * sends all its entries after each change, and the membership carries their revision, by which a peer finds that it has missed one.
+ */
+import { mapName } from "../../../node/api/Replicas.ts"
+import * as Admission from "../../../node/gossip/Admission.ts"
+import * as Batches from "../../../node/gossip/data/Batches.ts"
+import * as Packed from "../../../node/gossip/data/Packed.ts"
+import { maxSharedBytes } from "../../../node/gossip/State.ts"
+import * as Outbound from "../../../node/gossip/transitions/Outbound.ts"
+import { byteLength } from "../../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { Env } from "../../../node/runtime/Component.ts"
+import type { Note } from "../../../node/runtime/Output.ts"
+import { heapBytesOf } from "../data/Keys.ts"
+import * as Version from "../data/Version.ts"
+import { type Announce, type Announced, limits, reply, send, type Sent, type Withdraw } from "../Messages.ts"
+import { type State, type Step, tableOf, updateAnnouncements, withTable } from "../State.ts"
+import { checkValueSize, nextStamp, refuse } from "../Writes.ts"
+import * as Leases from "./Leases.ts"
+
+/** Changes within this time share a message, which has all entries. */
+const debounceMs = 5
+
+type Entry = NonNullable<(typeof Announced.Type)["entries"]>[number]
+
+const entryOf = ({ at, key, packed, seq }: Version.Version): Entry => [seq, at, key, Packed.unpack(packed)]
+
+const bytesOf = ({ gossip }: State, version: Version.Version): number =>
+  Admission.wireBytesOf(gossip, Packed.pack(entryOf(version))) + byteLength(", ")
+
+const roomBytes = ({ gossip }: State): number => Batches.roomBytes({ message_bytes: maxSharedBytes(gossip) })
+
+/** All entries go into one message. If its limit has been lowered since, those that no longer fit are named, and the others still go. */
+const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>): Step[1] => {
+  const { revision, versions } = state.announcements.own
+  const entries: Array<Entry> = []
+  const notes: Array<Note> = []
+  let leftBytes = roomBytes(state)
+  for (const version of versions) {
+    const bytes = bytesOf(state, version)
+    if (bytes <= leftBytes) {
+      entries.push(entryOf(version))
+      leftBytes -= bytes
+    } else {
+      const text = `map: no message can carry the announcement of ${JSON.stringify(version.key)}: raise max_payload of the NATS servers`
+      notes.push({ _tag: "Note", level: "Warn", topic: "announcement too large", text })
+    }
+  }
+  const body: Sent = { type: "gossip_announced", process: state.process?.id ?? "", revision, entries }
+  return [...receivers.map((to) => send(to, body)), ...notes]
+}
+
+const replaceOwn = (state: State, versions: ReadonlyArray<Version.Version>, env: Env): State => {
+  const { own, sendMs } = state.announcements
+  const next = updateAnnouncements(state, {
+    own: { revision: own.revision + 1, versions },
+    sendMs: Math.min(sendMs, env.now + debounceMs)
+  })
+  return withTable(next, tableOf(state).replaceAnnounced(own.versions, versions))
+}
+
+/** `map_announce`. */
+export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, env: Env): Step => {
+  const { announcements, gossip, process } = state
+  const packed = Packed.pack(value)
+  const [writer, seq] = [process?.id ?? "", announcements.own.revision]
+  const version = { writer, seq, at: nextStamp(state, key), key, packed, deadlineMs: undefined, owner: env.self }
+  const versions = [...announcements.own.versions.filter((other) => other.key !== key), version]
+  const maxBytes = Math.min(limits.announcedBytes, roomBytes(state))
+  if (versions.reduce((sum, one) => sum + bytesOf(state, one), 0) > maxBytes) {
+    const text = `value: all that one node announces may take ${maxBytes} bytes; withdraw something, or put it instead`
+    return refuse(state, Admission.refusal("no-room", text))
+  }
+  const refusal = checkValueSize(state, key, packed) ?? Admission.refusalOf(gossip, packed, heapBytesOf(version))
+  if (refusal !== undefined) return refuse(state, refusal)
+  return [replaceOwn(state, versions, env), [reply({ type: "map_announce_ok", version: Version.format(version) })]]
+}
+
+/** Ends this process's announcement of a key, if there is one. With a `version`, only if it is still that one. */
+export const withdraw = (state: State, { key, version }: Omit<typeof Withdraw.Type, "type">, env: Env): State => {
+  const { versions } = state.announcements.own
+  const rest = versions.filter((own) => own.key !== key || (version !== undefined && version !== Version.format(own)))
+  return rest.length === versions.length ? state : replaceOwn(state, rest, env)
+}
+
+/** Hands the revision to the membership. */
+export const markSent = (state: State): State => {
+  const { revision } = state.announcements.own
+  return updateAnnouncements(state, {
+    sentRevision: revision,
+    revisions: { [mapName]: `${state.process?.id} ${revision}` }
+  })
+}
+
+/** Sends the entries if they have changed, and else a heartbeat for the peers that hold leases. */
+const sendToAll = (before: State, env: Env): Step => {
+  const { own, sentRevision } = before.announcements
+  const receivers = env.link?.all === undefined ? Outbound.peersOf(env) : [env.link.all]
+  const sendMs = own.versions.length > 0 && Leases.areNeeded(env) ? env.now + Leases.heartbeatIntervalMs(env) : Infinity
+  const state = updateAnnouncements(before, { sendMs })
+  if (own.revision !== sentRevision) return [markSent(state), sendEntries(state, receivers)]
+  const body: Sent = { type: "gossip_announced", process: state.process?.id ?? "", revision: own.revision }
+  return [state, receivers.map((to) => send(to, body))]
+}
+
+/** The process is about to end: its keys go at once. */
+export const withdrawAll = (state: State, env: Env): Step => {
+  const { own, sentRevision } = state.announcements
+  return own.versions.length === 0 && own.revision === sentRevision
+    ? [state, []]
+    : sendToAll(replaceOwn(state, [], env), env)
+}
+
+/** `gossip_announced_ask`. */
+export const onAsk = (state: State, peer: NodeId): Step => [
+  state,
+  state.announcements.own.revision === 0 ? [] : sendEntries(state, [peer])
+]
+
+/** The members have changed: a new one may need heartbeats. */
+export const onMembers = (state: State, env: Env): State => {
+  const { own, sendMs } = state.announcements
+  const begins = sendMs === Infinity && own.versions.length > 0 && Leases.areNeeded(env)
+  return begins ? updateAnnouncements(state, { sendMs: env.now }) : state
+}
+
+/** When the next tick is due, in ms of `Env.now`. */
+export const dueMs = ({ announcements }: State): number => announcements.sendMs
+
+/** Sends what is due. */
+export const onTick = (state: State, env: Env): Step => (dueMs(state) <= env.now ? sendToAll(state, env) : [state, []])

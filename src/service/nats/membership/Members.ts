@@ -1,0 +1,107 @@
+/**
+ * The members of a cluster, as one node knows them. Immutable.
+ *
+ * They stand on a ring, in the order of the hashes of their names, so that nodes of one machine or rack are not neighbours. Each sends its
+ * heartbeats to its next few successors, which watch it.
+ */
+import * as HashMap from "effect/HashMap"
+import * as Option from "effect/Option"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { Description } from "./Messages.ts"
+
+/** A node and its peers. */
+export interface Members {
+  readonly self: NodeId
+  /** This node included. */
+  readonly descriptions: HashMap.HashMap<NodeId, Description>
+  /** The nodes on the ring, this one included. */
+  readonly ring: ReadonlyArray<NodeId>
+  /** The peers before 0.4.0. They send their heartbeats to all and expect the same, so they are not on the ring. */
+  readonly offRing: ReadonlyArray<NodeId>
+  /** Equal at nodes that know the same descriptions. */
+  readonly digest: number
+}
+
+/** How many nodes watch each node. */
+export const watcherCount = 3
+
+/** FNV-1a with a final mix, because all versions of the package must agree on it. */
+const hashOf = (text: string): number => {
+  let hash = 0x811c9dc5
+  for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193)
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b)
+  return hash ^ (hash >>> 13)
+}
+
+const digestOf = (name: NodeId, { process, seq = 0 }: Description): number => hashOf(`${name} ${process} ${seq}`)
+
+/** Where a name stands on the ring, or would. */
+const indexOn = (ring: ReadonlyArray<NodeId>, name: NodeId): number => {
+  const hash = hashOf(name)
+  let [low, high] = [0, ring.length]
+  while (low < high) {
+    const middle = (low + high) >>> 1
+    const other = ring[middle] ?? name
+    const otherHash = hashOf(other)
+    if (otherHash < hash || (otherHash === hash && other < name)) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+/** A node that knows only itself. */
+export const alone = (self: NodeId, description: Description): Members =>
+  set({ self, descriptions: HashMap.empty(), ring: [], offRing: [], digest: 0 }, self, description)
+
+/** The description of a member. */
+export const get = ({ descriptions }: Members, name: NodeId): Description | undefined =>
+  Option.getOrUndefined(HashMap.get(descriptions, name))
+
+/** How many members there are. */
+export const size = ({ offRing, ring }: Members): number => ring.length + offRing.length
+
+/** Removes a member. */
+export const remove = (before: Members, name: NodeId): Members => {
+  const description = get(before, name)
+  if (description === undefined) return before
+  const { descriptions, digest, offRing, ring, self } = before
+  return {
+    self,
+    descriptions: HashMap.remove(descriptions, name),
+    ring: description.seq === undefined ? ring : ring.toSpliced(indexOn(ring, name), 1),
+    offRing: offRing.filter((other) => other !== name),
+    digest: digest ^ digestOf(name, description)
+  }
+}
+
+/** Adds a member, or replaces its description. */
+export const set = (before: Members, name: NodeId, description: Description): Members => {
+  const { descriptions, digest, offRing, ring, self } = remove(before, name)
+  const isOnRing = description.seq !== undefined
+  return {
+    self,
+    descriptions: HashMap.set(descriptions, name, description),
+    ring: isOnRing ? ring.toSpliced(indexOn(ring, name), 0, name) : ring,
+    offRing: isOnRing ? offRing : [...offRing, name],
+    digest: digest ^ digestOf(name, description)
+  }
+}
+
+const neighbours = ({ ring, self }: Members, direction: 1 | -1): ReadonlyArray<NodeId> => {
+  const index = indexOn(ring, self)
+  const found: Array<NodeId> = []
+  for (let distance = 1; distance <= Math.min(watcherCount, ring.length - 1); distance++) {
+    found.push(ring.at((index + direction * distance) % ring.length) ?? self)
+  }
+  return found
+}
+
+/** The nodes that watch this one. */
+export const successors = (members: Members): ReadonlyArray<NodeId> => neighbours(members, 1)
+
+/** The nodes that this one watches on the ring. */
+export const predecessors = (members: Members): ReadonlyArray<NodeId> => neighbours(members, -1)
+
+/** The other members with their descriptions. */
+export const peers = ({ descriptions, self }: Members): ReadonlyArray<readonly [NodeId, Description]> =>
+  HashMap.toEntries(descriptions).filter(([name]) => name !== self)

@@ -1,0 +1,61 @@
+/**
+ * The messages of the membership protocol. They go to all nodes on the subject `@members`, or to one node on its own subject.
+ */
+import * as Schema from "effect/Schema"
+
+/** What a node says about itself. Fields are optional where nodes of earlier versions do not send them. */
+export const Description = Schema.Struct({
+  /** Distinguishes this process from earlier and later ones of the same name. */
+  process: Schema.String,
+  /** Grows whenever the rest changes. Nodes before 0.4.0 have none. */
+  seq: Schema.optionalKey(Schema.Natural),
+  /** Whether it has caught up with its cluster. Nodes before 0.3.0 do not say. */
+  current: Schema.optionalKey(Schema.Boolean),
+  /** Its replicated components. */
+  components: Schema.optionalKey(Schema.Array(Schema.String)),
+  /** The `max_payload` of its server. */
+  max_bytes: Schema.optionalKey(Schema.Natural),
+  /** See `Health.revisions`. */
+  revisions: Schema.optionalKey(Schema.Record(Schema.String, Schema.String))
+})
+/** What a node says about itself. */
+export type Description = typeof Description.Type
+
+/** A heartbeat, or the answer to any other message. */
+export const Here = Schema.Struct({
+  type: Schema.tag("here"),
+  ...Description.fields,
+  /** How long the process has been a member, in ms. */
+  age: Schema.optionalKey(Schema.Finite),
+  /** How many members it knows, and the digest of their descriptions. */
+  view: Schema.optionalKey(Schema.Tuple([Schema.Natural, Schema.Int]))
+})
+/** A heartbeat. */
+export type Here = typeof Here.Type
+
+/** Every message of the protocol. */
+export const Message = Schema.Union([
+  Here,
+  /** Asks all nodes for a heartbeat. With `from`, the sender introduces itself, and is answered directly. */
+  Schema.Struct({
+    type: Schema.tag("who"),
+    from: Schema.optionalKey(Here),
+    /** The sender has not joined yet, and only needs to know whether its name is taken. */
+    starting: Schema.optionalKey(Schema.Boolean)
+  }),
+  /** Answers `who` while the node replays its journal. */
+  Schema.Struct({ type: Schema.tag("starting") }),
+  /** A goodbye. */
+  Schema.Struct({ type: Schema.tag("gone"), process: Schema.String }),
+  /** Asks one node for a heartbeat. */
+  Schema.Struct({ type: Schema.tag("probe") }),
+  /** A node has missed its heartbeat and several probes. It may refute that. */
+  Schema.Struct({ type: Schema.tag("suspect"), node: Schema.String }),
+  /** Several nodes may have failed with all their watchers, so every node is suspected. */
+  Schema.Struct({ type: Schema.tag("roll_call") })
+]).pipe(Schema.toTaggedUnion("type"))
+/** A message of the protocol. */
+export type Message = typeof Message.Type
+
+/** Decodes a payload. */
+export const decode = Schema.decodeUnknownOption(Schema.fromJsonString(Message))

@@ -1,0 +1,38 @@
+/**
+ * What the parts of a node are told about its peers: the share of a `Link` that follows from the membership.
+ */
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { Link } from "../../../node/runtime/Link.ts"
+import * as Members from "./Members.ts"
+import type { Membership } from "./Membership.ts"
+
+/** The members, and the fields of the link that describe them. */
+export interface Summary extends Required<
+  Omit<Link, "all" | "connects" | "isConnected" | "isDiscovered" | "maxBytes">
+> {
+  /** All nodes, in an order that is the same everywhere. */
+  readonly nodes: ReadonlyArray<NodeId>
+}
+
+/** Nodes before 0.3.0 name no components, and replicate only the set. */
+const setOnly = ["gossip"]
+
+/** Sums up a membership. */
+export const summarize = ({ epoch, isIsolated, lost, members, own }: Membership): Summary => {
+  const peers = Members.peers(members)
+  const peersWithout = (own.components ?? []).flatMap((component) => {
+    const others = peers.filter(([, { components = setOnly }]) => !components.includes(component))
+    return others.length === 0 ? [] : [[component, new Set(others.map(([name]) => name))] as const]
+  })
+  return {
+    nodes: [...members.ring, ...members.offRing].toSorted(),
+    epoch,
+    isIsolated,
+    hasLostPeers: lost.length > 0,
+    hasCurrentPeer: peers.some(([, { current }]) => current === true),
+    legacyPeers: new Set(peers.flatMap(([name, { current }]) => (current === undefined ? [name] : []))),
+    peersWithout: new Map(peersWithout),
+    peers: new Map(peers),
+    sharedMaxBytes: peers.reduce((min, [, { max_bytes = min }]) => Math.min(min, max_bytes), own.max_bytes ?? Infinity)
+  }
+}
