@@ -1,77 +1,174 @@
 /**
- * `npm run bench -- http`: requests a second at a standalone node over keep-alive connections, beside a bare `node:http` server with a `Map`.
- * Each figure is the median of five interleaved rounds.
+ * `npm run bench -- http`: five sidecars beside five members of etcd, and a standalone node beside a bare `node:http` server. Linux only.
  */
-import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
-import * as Queue from "effect/Queue"
-import * as ChildProcess from "effect/process/ChildProcess"
-import { bare, head, serve } from "../../service/http/Sidecar.ts"
-import { emptyFolder, linesOf, live } from "../../process/Executable.ts"
-import { formatNumber, median, printTable } from "../Results.ts"
+import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
+import { emptyFolder } from "../../process/Executable.ts"
+import { formatRuns } from "../Results.ts"
+import * as Benchmark from "../service/Benchmark.ts"
+import { install } from "../service/Nodes.ts"
+import { indices, type Run, supervise } from "../service/Processes.ts"
+import { etcd } from "../service/systems/Etcd.ts"
+import { cpuMs, untilIdle } from "../service/Usage.ts"
+import * as Markdown from "../tables/Markdown.ts"
+import * as Client from "./Client.ts"
+import * as Servers from "./Servers.ts"
 
-const [connections, rounds, roundMs, keys] = [16, 5, 1000, 1000]
-
-const body = '{"why":"abuse","by":"ops"}'
-
-const requests = {
-  PUT: (key: number) => head(`PUT /v1/keys/block/${key}`, `Content-Length: ${body.length}`) + body,
-  GET: (key: number) => head(`GET /v1/keys/block/${key}`)
+interface Workload {
+  readonly operation: "put" | "get"
+  readonly inFlight: number
 }
 
-const baseline = Effect.gen(function* () {
-  const script = `const map = new Map()
-    const server = require("node:http").createServer((request, response) => {
-      let text = ""
-      request.on("data", (chunk) => (text += chunk)).on("end", () => {
-        if (request.method === "PUT") map.set(request.url, JSON.parse(text))
-        response.end(JSON.stringify(map.get(request.url) ?? {}))
-      })
-    }).listen(0, "127.0.0.1", () => console.log(String(server.address().port)))`
-  const child = yield* ChildProcess.make(process.execPath, ["-e", script])
-  return Number(yield* Queue.take(yield* linesOf(child.stdout)))
+interface Comparison {
+  /** For `--only`. */
+  readonly name: string
+  readonly label: string
+  readonly start: (dist: string) => Run<readonly [own: Servers.Server, baseline: Servers.Server]>
+  readonly workloads: ReadonlyArray<Workload>
+  /** The share of `--seconds` and `--warm-up` that it gets. A single process is steady sooner. */
+  readonly share: number
+}
+
+const beside = (
+  name: string,
+  label: string,
+  own: (dist: string) => Run<Servers.Server>,
+  ...operations: ReadonlyArray<Workload["operation"]>
+): Comparison => ({
+  name: `single-${name}`,
+  label: `${label} / bare server`,
+  start: (dist) => Effect.all([own(dist), Servers.bareNode]),
+  workloads: operations.map((operation) => ({ operation, inFlight: 16 })),
+  share: 0.2
 })
 
-const sidecar = Effect.fnUntraced(function* (watchers: number, ...args: ReadonlyArray<string>) {
-  const { port, put, watch } = yield* serve(["--standalone", ...args], { folder: "dist" })
-  for (let key = 0; key < keys; key++) yield* put(`block/${key}`, body)
-  yield* Effect.replicateEffect(watch("other/"), watchers)
-  return port
+const comparisons: ReadonlyArray<Comparison> = [
+  {
+    name: "cluster",
+    label: "five sidecars / etcd",
+    start: (dist) => Effect.all([Servers.sidecars(dist), Effect.andThen(etcd.describe, Servers.etcd(dist))]),
+    workloads: [
+      { operation: "put", inFlight: 64 },
+      { operation: "put", inFlight: 1 },
+      { operation: "get", inFlight: 64 }
+    ],
+    share: 1
+  },
+  beside("memory", "one node", (dist) => Servers.standalone(dist, 0), "get", "put"),
+  beside(
+    "data",
+    "one node with --data",
+    (dist) => Effect.flatMap(emptyFolder, (data) => Servers.standalone(dist, 0, "--data", data)),
+    "put"
+  ),
+  beside("watchers", "one node with 256 watchers of other keys", (dist) => Servers.standalone(dist, 256), "put")
+]
+
+/** Runs a load, and waits until the servers have done all that it has caused. That counts as its processor time. */
+const apply = Effect.fnUntraced(function* (
+  server: Servers.Server,
+  { inFlight, operation }: Workload,
+  nextKey: () => string | undefined
+) {
+  const { expected, request } = server[operation]
+  const next = () => {
+    const key = nextKey()
+    return key === undefined ? undefined : request(key)
+  }
+  const beforeMs = cpuMs(server.pids)
+  const { answered, elapsedMs } = yield* Client.run({ ports: server.ports, inFlight, next, expected })
+  yield* untilIdle(server.pids, 100)
+  return {
+    perSecond: (1000 * answered) / elapsedMs,
+    cpuMicroseconds: (1000 * (cpuMs(server.pids) - beforeMs)) / answered
+  }
 })
 
-/** Each connection has one request in flight. Both servers send a response in one piece. */
-const measure = Effect.fnUntraced(function* (port: number, request: (key: number) => string) {
-  let answered = 0
-  const opened = yield* Effect.replicateEffect(bare(port), connections)
-  const beginMs = performance.now()
-  for (const { socket } of opened) {
-    socket.write(request(0))
-    socket.on("data", (response: Buffer) => {
-      if (response.toString("latin1", 9, 12) !== "200") throw new Error(response.toString())
-      socket.write(request(++answered % keys))
+/** Warms a server up, and returns what measures one run. Every write has a new key; reads go through the keys of the warm-up. */
+const warmUp = Effect.fnUntraced(function* (server: Servers.Server, writes: number, seconds: number) {
+  let [written, read] = [0, 0]
+  const keys = { put: () => `block/${written++}`, get: () => `block/${read++ % writes}` }
+  yield* apply(server, { operation: "put", inFlight: 64 }, () => (written < writes ? keys.put() : undefined))
+  yield* apply(server, { operation: "get", inFlight: 64 }, () => (read < writes ? keys.get() : undefined))
+  return (workload: Workload) => {
+    let endMs: number | undefined
+    return apply(server, workload, () => {
+      endMs ??= performance.now() + 1000 * seconds
+      return performance.now() < endMs ? keys[workload.operation]() : undefined
     })
   }
-  yield* Effect.sleep(roundMs)
-  return (1000 * answered) / (performance.now() - beginMs)
-}, Effect.scoped)
-
-const main = Effect.gen(function* () {
-  const [barePort, plain] = [yield* baseline, yield* sidecar(0)]
-  const cases = [
-    ["GET", plain, requests.GET],
-    ["PUT", plain, requests.PUT],
-    ["PUT with --data", yield* sidecar(0, "--data", yield* emptyFolder), requests.PUT],
-    ["PUT with 256 watchers of other keys", yield* sidecar(256), requests.PUT]
-  ] as const
-  const rows = cases.map(
-    Effect.fnUntraced(function* ([name, port, request]) {
-      const pair = Effect.all([measure(port, request), measure(barePort, request)])
-      const [, ...pairs] = yield* Effect.replicateEffect(pair, 1 + rounds)
-      const ratio = median(pairs.map(([own, other]) => own / other))
-      return [name, formatNumber(median(pairs.map(([own]) => own))), ratio.toFixed(2)]
-    })
-  )
-  yield* printTable(["request", "per second", "times the bare server"], rows)
 })
 
-NodeRuntime.runMain(live(main))
+interface Options {
+  readonly dist: string
+  readonly runs: number
+  readonly seconds: number
+  readonly writes: number
+}
+
+const compare = Effect.fnUntraced(function* (
+  { label, share, start, workloads }: Comparison,
+  { dist, runs, seconds, writes }: Options
+) {
+  const prepare = (server: Servers.Server) => warmUp(server, Math.ceil(share * writes), share * seconds)
+  const servers = yield* start(dist)
+  const [own, baseline] = [yield* prepare(servers[0]), yield* prepare(servers[1])]
+  const rounds = yield* Effect.forEach(
+    indices(runs).flatMap((run) => workloads.map((workload) => ({ run, workload }))),
+    Effect.fnUntraced(function* ({ run, workload }) {
+      yield* Console.error(`${label}: run ${run + 1} of ${runs}, ${workload.operation}, ${workload.inFlight} in flight`)
+      // Neither is always the first.
+      const pair =
+        run % 2 === 0
+          ? { own: own(workload), baseline: baseline(workload) }
+          : { baseline: baseline(workload), own: own(workload) }
+      return { workload, ...(yield* Effect.all(pair)) }
+    })
+  )
+  return workloads.map((workload) => {
+    const column = (read: (round: (typeof rounds)[number]) => number) =>
+      formatRuns(rounds.filter((round) => round.workload === workload).map(read))
+    return [
+      label,
+      `${workload.operation.toUpperCase()}, ${workload.inFlight} in flight`,
+      column((round) => round.own.perSecond),
+      column((round) => round.baseline.perSecond),
+      column((round) => round.own.perSecond / round.baseline.perSecond),
+      column((round) => round.own.cpuMicroseconds),
+      column((round) => round.baseline.cpuMicroseconds)
+    ]
+  })
+})
+
+const command = Command.make(
+  "npm run bench -- http",
+  {
+    ...Benchmark.flags,
+    seconds: Benchmark.positive(
+      Flag.Finite("seconds"),
+      4,
+      "How long a run lasts in the cluster; a fifth of it at one node"
+    ),
+    writes: Benchmark.positive(
+      Flag.Int("warm-up"),
+      60_000,
+      "Writes, and then reads, before the first run; a fifth of them at one node"
+    ),
+    selected: Benchmark.selection("only", comparisons)
+  },
+  Effect.fnUntraced(function* ({ selected, ...given }) {
+    const options = { ...given, dist: yield* install(given.dist) }
+    const rows = yield* Effect.forEach(selected, (comparison) => supervise(compare(comparison, options)))
+    const head = ["servers / baseline", "request", "per second", "baseline", "ratio", "CPU µs", "baseline"]
+    const notes = [
+      Benchmark.describeSetup(options.runs),
+      "All servers have the same client, which keeps its connections alive and spreads them over the nodes. CPU is that of all server processes, for each request.",
+      "A sidecar acknowledges a write after its own fsync, etcd after that of a majority. etcd's reads are serializable: local, as a sidecar's are."
+    ]
+    yield* Console.log(`${Markdown.table(head, rows.flat())}\n\n${notes.map((note) => `- ${note}`).join("\n")}`)
+  })
+)
+
+Benchmark.runMain(Command.run(command, { version: "" }))
