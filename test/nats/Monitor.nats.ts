@@ -60,11 +60,12 @@ describe.concurrent("the metrics of a node", () => {
       Effect.gen(function* () {
         const { url } = yield* server()
         const port = yield* freePort
-        yield* node(url, "a", "--data", yield* emptyFolder, "--metrics-port", `${port}`)
+        const ports = ["--metrics-port", `${port}`, "--http-port", `${yield* freePort}`]
+        yield* node(url, "a", "--data", yield* emptyFolder, ...ports)
         const requests = yield* client(url)
         yield* requests.joined("a", "a")
         const names = new Set(
-          [...(yield* scrape(port)).matchAll(/^(?<name>\w+)\{node="a"/gm)].map(({ groups }) => groups?.["name"])
+          [...(yield* scrape(port)).matchAll(/^(?<name>\w+)\{.*\bnode="a"/gm)].map(({ groups }) => groups?.["name"])
         )
         const dashboard = yield* FileSystem.FileSystem.use((fs) => fs.readFileString("docs/grafana.json"))
         const shown = dashboard.match(/\b(?:gossip|process)_\w+/g) ?? []
