@@ -44,18 +44,24 @@ def announce(key, value):
 
 
 def watch(prefix):
-    """Yields all keys with a prefix, at first and after each change."""
+    """Yields all keys with a prefix, at first and after each change.
+
+    A sidecar that is not current may have lost sight of instances that live. Meanwhile this yields nothing, so the
+    caller keeps its last good list. Only a caller that has none yet gets what the sidecar still knows.
+    """
+    has_good_list = False
     while True:
         # Each connection begins with all keys, so those that went in between are not in the new copy.
-        instances, synced = {}, False
+        instances, synced, current = {}, False, False
         for event in events("GET", "/v1/watch?" + urllib.parse.urlencode({"prefix": prefix})):
             if event["type"] == "put":
                 instances[event["key"]] = event["value"]
-            elif event["type"] == "synced":
-                synced = True
-            else:
+            elif event["type"] in ("remove", "expire"):
                 instances.pop(event["key"], None)
-            if synced:
+            elif event["type"] == "synced":
+                synced, current = True, event["current"]
+            if current or (synced and instances and not has_good_list):
+                has_good_list = current
                 yield dict(instances)
 
 
