@@ -8,14 +8,27 @@ import * as Stdio from "effect/Stdio"
 import * as CliError from "effect/cli/CliError"
 import * as CliOutput from "effect/cli/CliOutput"
 import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
+import * as GlobalFlag from "effect/cli/GlobalFlag"
 import manifest from "../../package.json" with { type: "json" }
 import * as Words from "../node/text/Words.ts"
 import * as Completion from "./flags/Completion.ts"
 import * as Flags from "./flags/Flags.ts"
 import * as Help from "./flags/Help.ts"
 import * as NodeFlags from "./flags/NodeFlags.ts"
+import * as Logging from "./Logging.ts"
 import * as Storage from "./node/Storage.ts"
 import * as Process from "./Process.ts"
+
+/** For the help, and to refuse a wrong value. The process has read the flag before the parser runs. */
+const logFormat = GlobalFlag.Setting("log-format")({
+  flag: Flags.last(Flag.Literals("log-format", Logging.formats)).pipe(
+    Flag.optional,
+    Flag.withDescription(
+      `The format of the log: logfmt, or json for one object a line (${Logging.variables.format}; the level is ${Logging.variables.level})`
+    )
+  )
+})
 
 /** Without a subcommand, the executable is a node on standard input and output. Its flags are that node's settings. */
 export const root = Command.make(
@@ -23,6 +36,7 @@ export const root = Command.make(
   { ...NodeFlags.options, ...Flags.parsers({ ...NodeFlags.storage, ...NodeFlags.guards }) },
   Storage.serve
 ).pipe(
+  Command.withGlobalFlags([logFormat]),
   Command.withDescription(
     "Gossip for people who write, test and run distributed systems. " +
       "Without a command it is a gossip node that speaks Maelstrom's protocol on standard input and output."

@@ -4,6 +4,7 @@
  */
 import { fstatSync, writeFileSync } from "node:fs"
 import { relative, resolve } from "node:path"
+import { isatty } from "node:tty"
 import * as NodeStdio from "@effect/platform-node/NodeStdio"
 import * as Cause from "effect/Cause"
 import type * as Config from "effect/Config"
@@ -11,14 +12,15 @@ import * as Console from "effect/Console"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
-import * as Logger from "effect/Logger"
 import * as Predicate from "effect/Predicate"
+import * as References from "effect/References"
 import * as Result from "effect/Result"
 import * as Runtime from "effect/Runtime"
 import * as Schema from "effect/Schema"
-import type * as Stdio from "effect/Stdio"
+import * as Stdio from "effect/Stdio"
 import * as Issue from "../node/protocol/Issue.ts"
 import { quote } from "../node/text/Shell.ts"
+import * as Logging from "./Logging.ts"
 
 /** A usage error: exit code 2. The message names the flag or variable and the values that it accepts. */
 export class UsageError extends Data.TaggedError("UsageError")<{ readonly message: string }> {
@@ -59,7 +61,7 @@ export class OutputFailed extends Data.TaggedError("OutputFailed")<{ readonly me
 }
 
 /** Reports a failure on stderr. The runtime's own report would go to stdout. */
-const report = (cause: Cause.Cause<unknown>) => {
+const report = (cause: Cause.Cause<unknown>, format: Logging.Format) => {
   const error = Cause.squash(cause)
   if (
     error instanceof UsageError ||
@@ -67,7 +69,7 @@ const report = (cause: Cause.Cause<unknown>) => {
     error instanceof Failed ||
     error instanceof NoResult
   ) {
-    return Console.error(`maelstrom-gossip: ${error.message}`)
+    return format === "json" ? Effect.logFatal(error.message) : Console.error(`maelstrom-gossip: ${error.message}`)
   }
   return Cause.hasInterruptsOnly(cause) || !Runtime.getErrorReported(error) ? Effect.void : Effect.logFatal(cause)
 }
@@ -141,9 +143,30 @@ const withFlushedOutput = Effect.fnUntraced(function* <E, R>(program: Effect.Eff
   return yield* exit
 })
 
-/** Sends a program's logs, and the report of its failure, to stderr. */
-export const withStderrLogging = <A, E, R>(program: Effect.Effect<A, E, R>) =>
-  program.pipe(Effect.tapCause(report), Effect.provide(Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])))
+/** Logs Node's own warnings, which it would print as plain text. */
+const logWarnings = Effect.map(Effect.context<never>(), (context) => {
+  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for these
+  process
+    .removeAllListeners("warning")
+    .on("warning", (warning) => Effect.runForkWith(context)(Effect.logWarning(String(warning))))
+})
+
+const toUsageError = (error: Config.ConfigError): UsageError => new UsageError({ message: formatConfigError(error) })
+
+/** Sends a program's logs, and the report of its failure, to stderr, as its arguments and the variables say. */
+export const withStderrLogging = Effect.fnUntraced(function* <A, E, R>(
+  program: Effect.Effect<A, E, R>,
+  args: ReadonlyArray<string> = []
+) {
+  const format = yield* Effect.orElseSucceed(Logging.formatOf(args), (): Logging.Format => "logfmt")
+  const logged = format === "json" ? Effect.andThen(logWarnings, program) : program
+  return yield* Effect.andThen(Logging.formatOf(args), Logging.levelOf(args)).pipe(
+    Effect.mapError(toUsageError),
+    Effect.flatMap((level) => Effect.provideService(logged, References.MinimumLogLevel, level)),
+    Effect.tapCause((cause) => report(cause, format)),
+    Effect.provide(Logging.layer(format))
+  )
+})
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const
 
@@ -178,6 +201,19 @@ const runMain = Runtime.makeRunMain(({ fiber, teardown }) => {
   fiber.addObserver((exit) => teardown(exit, (code) => process.exit(process.exitCode ?? code)))
 })
 
+/**
+ * Ignores SIGHUP from now on, unless a standard stream is a terminal. That is how `nohup` leaves a process. It also makes the process
+ * ignore the signal, but Node undoes that when it starts.
+ */
+export const outliveTerminal = (): void => {
+  if ([0, 1, 2].some((fd) => isatty(fd))) return
+  // oxlint-disable-next-line no-restricted-globals -- Effect has no service for signals
+  const self = process
+  const listeners = self.listeners("SIGHUP")
+  self.on("SIGHUP", constVoid)
+  for (const listener of listeners) self.off("SIGHUP", listener)
+}
+
 /** Sets the exit code to 1. A finalizer needs this after a signal, because the interruption would replace its error. */
 export const markFailed: Effect.Effect<void> = Effect.sync(() => {
   // oxlint-disable-next-line no-restricted-globals -- Effect has no service for the exit code
@@ -187,8 +223,8 @@ export const markFailed: Effect.Effect<void> = Effect.sync(() => {
 /** Runs a program as this process. */
 export const run = <E>(program: Effect.Effect<void, E, Stdio.Stdio>): void =>
   Effect.all([ignoreStderrErrors, failShortWrites]).pipe(
-    Effect.andThen(withFlushedOutput(program)),
-    withStderrLogging,
+    Effect.andThen(Stdio.Stdio.use(({ args }) => args)),
+    Effect.flatMap((args) => withStderrLogging(withFlushedOutput(program), args)),
     Effect.ensuring(
       Effect.all([flush("stdout"), flush("stderr")], { concurrency: "unbounded" }).pipe(
         Effect.interruptible,

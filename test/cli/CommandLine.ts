@@ -59,7 +59,7 @@ export const run = Effect.fnUntraced(function* (
     }
   const console = { ...globalThis.console, log: writer("stdout"), error: writer("stderr") }
   const exit = yield* runCommand(args).pipe(
-    Process.withStderrLogging,
+    (program) => Process.withStderrLogging(program, args),
     Effect.provide(inProcess),
     Effect.provideService(Console.Console, console),
     Effect.provideService(ConfigProvider.ConfigProvider, ConfigProvider.fromEnv({ env: { ...variables } })),

@@ -29,26 +29,27 @@ const usage = (message: string) => new Process.UsageError({ message })
 
 /** Standalone is never the default: a node whose `--nats` was forgotten would look healthy and replicate nothing. */
 const natsOptionsOf = (
-  flags: NatsFlags.Options & { readonly standalone: boolean }
+  flags: NatsFlags.Options & { readonly standalone: boolean | undefined }
 ): Effect.Effect<Service.Options["nats"], Process.UsageError> => {
   if (!flags.standalone) return NatsFlags.connection(flags, "--standalone runs a cluster of one")
   return flags.nats === undefined
     ? Effect.undefined
-    : Effect.fail(usage("--standalone: runs without NATS; leave out either it or --nats"))
+    : Effect.fail(
+        usage(`--standalone (${ServeFlags.variableOf("standalone")}): runs without NATS; leave out either it or --nats`)
+      )
 }
 
 const serve = Command.withHandler(
   ServeFlags.command,
   Effect.fnUntraced(function* (flags) {
-    const { cluster, data, durability, maxMemoryMb, metricsHost, metricsPort, node, refuseConfigure } = flags
+    const { cluster, data, durability, maxMemoryMb, metricsPort, node, refuseConfigure } = flags
     const options: Service.Options = {
       nats: yield* natsOptionsOf(flags),
       node,
       journal: data === undefined ? undefined : { folder: data, durability, cluster },
       gossip: Parts.ofService({ ...flags.options, maxMemoryMb, refuseConfigure })
     }
-    // An unset shell variable expands to "", and Node would then listen on all addresses.
-    if (metricsHost === "") return yield* usage("--metrics-host: is empty; name an address, or leave it out")
+    const metricsHost = yield* Sidecar.addressOf("--metrics-host", flags.metricsHost)
     const http = yield* Sidecar.configure(flags)
     if (flags.standalone && http === undefined)
       yield* Effect.logWarning("without --http-port, no client reaches this node")
@@ -76,4 +77,7 @@ const serve = Command.withHandler(
 export const command = CommandLine.run(Command.withSubcommands(CommandLine.root, [serve]))
 
 /** Runs it as this process. */
-export const main = (): void => CommandLine.runAsProcess(command)
+export const main = (): void => {
+  CommandLine.runAsProcess(command)
+  Process.outliveTerminal()
+}

@@ -46,10 +46,6 @@ export const number = (name: string, range: Range.Range): Flag.Flag<number> => {
   )
 }
 
-/** An optional flag that takes a TCP port. */
-export const optionalPort = (name: string): Flag.Flag<number | undefined> =>
-  Flag.withDefault(number(name, { minimum: 1, maximum: 65_535, isInteger: true }), undefined)
-
 /** An optional flag that takes free text. */
 export const optionalText = (name: string, metavar: string): Flag.Flag<string | undefined> =>
   last(Flag.String(name)).pipe(Flag.withMetavar(metavar), Flag.withDefault(undefined))

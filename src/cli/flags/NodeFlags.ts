@@ -78,25 +78,30 @@ export const peers = choice("peers", Node.peerChoices, Node.config.peers, {
   variable: Node.peersVariable
 })
 
+/** Documents a flag that has a variable and no default. */
+const withVariable = <A>(flag: string, variable: string, description: string, parser: Flag.Flag<A>): NodeFlag<A> => ({
+  ...describe(flag, `${description} (${variable})`, parser),
+  description,
+  variable
+})
+
 /** The environment variable for the data folder. */
 export const dataVariable = "MAELSTROM_GOSSIP_DATA"
 
-const data: NodeFlag<string | undefined> = {
-  ...describe(
-    "--data DIR",
-    "Keeps a journal in this folder, one subfolder per node; a restarted node recovers from it",
-    last(Flag.String("data")).pipe(
-      Flag.withMetavar("dir"),
-      Flag.map((folder): string | undefined => folder),
-      orVariable(Config.withDefault(Config.String(dataVariable), undefined)),
-      Flag.filterMap(
-        (folder) => (folder === "" ? Option.none() : Option.some(folder)),
-        () => "the name of a folder"
-      )
+const data = withVariable(
+  "--data DIR",
+  dataVariable,
+  "Keeps a journal in this folder, one subfolder per node; a restarted node recovers from it",
+  last(Flag.String("data")).pipe(
+    Flag.withMetavar("dir"),
+    Flag.map((folder): string | undefined => folder),
+    orVariable(Config.withDefault(Config.String(dataVariable), undefined)),
+    Flag.filterMap(
+      (folder) => (folder === "" ? Option.none() : Option.some(folder)),
+      () => "the name of a folder"
     )
-  ),
-  variable: dataVariable
-}
+  )
+)
 
 const durabilityVariable = "MAELSTROM_GOSSIP_DURABILITY"
 
@@ -131,14 +136,12 @@ const maxMemoryMb: NodeFlag<number | undefined> = {
   )
 }
 
-const refuseConfigure: NodeFlag<boolean> = {
-  ...describe(
-    "--refuse-configure",
-    "Rejects configure messages, so that no client can change the settings",
-    last(Flag.Boolean("refuse-configure")).pipe(orVariable(Node.config.refuseConfigure))
-  ),
-  variable: Node.refuseConfigureVariable
-}
+const refuseConfigure = withVariable(
+  "--refuse-configure",
+  Node.refuseConfigureVariable,
+  "Rejects configure messages, so that no client can change the settings",
+  last(Flag.Boolean("refuse-configure")).pipe(orVariable(Node.config.refuseConfigure))
+)
 
 /** The flags that protect a node from its clients. Simulated nodes do not have them. */
 export const guards = { maxMemoryMb, refuseConfigure }

@@ -1,8 +1,10 @@
 /**
  * The flags and the help of `serve`. They are apart from its handler, so that other commands need not load the service.
  */
+import * as Config from "effect/Config"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
+import * as Range from "../../node/text/Range.ts"
 import * as Process from "../Process.ts"
 import * as Flags from "./Flags.ts"
 import * as NatsFlags from "./NatsFlags.ts"
@@ -11,48 +13,69 @@ import * as NodeFlags from "./NodeFlags.ts"
 /** Where the node's ports listen by default. */
 export const defaultHost = "127.0.0.1"
 
+/** The variable of a flag: `--http-port` has `MAELSTROM_GOSSIP_HTTP_PORT`. */
+export const variableOf = (name: string): string => `MAELSTROM_GOSSIP_${name.toUpperCase().replaceAll("-", "_")}`
+
+/** A flag that falls back to its variable, and then to undefined. */
+const optional = <A>(
+  name: string,
+  placeholder: string,
+  description: string,
+  parser: Flag.Flag<A>,
+  config: (variable: string) => Config.Config<A>
+): Flags.Described<A | undefined> =>
+  Flags.describe(
+    `--${name} ${placeholder}`.trimEnd(),
+    `${description} (${variableOf(name)})`,
+    Flags.orVariable<A | undefined>(Config.withDefault(config(variableOf(name)), undefined))(parser)
+  )
+
+const text = (name: string, metavar: string, description: string) =>
+  optional(
+    name,
+    metavar.toUpperCase(),
+    description,
+    Flag.withMetavar(Flags.last(Flag.String(name)), metavar),
+    Config.String
+  )
+
+const host = (name: string, description: string) => ({ ...text(name, "host", description), defaultText: defaultHost })
+
+const ports: Range.Range = { minimum: 1, maximum: 65_535, isInteger: true }
+
+const port = (name: string, description: string) =>
+  optional(name, "PORT", description, Flags.number(name, ports), (variable) =>
+    Config.schema(Range.fromText(ports), variable)
+  )
+
 /** The flags, apart from the gossip settings. */
 export const described = {
   ...NatsFlags.described,
-  standalone: Flags.toggle("standalone", "Runs a cluster of one, without NATS; it needs no --cluster"),
-  node: Flags.describe(
-    "--node NAME",
-    "The name of this node, unique among the cluster's running nodes (the host name, or standalone)",
-    Flags.optionalText("node", "name")
+  standalone: optional(
+    "standalone",
+    "",
+    "Runs a cluster of one, without NATS; it needs no --cluster",
+    Flags.last(Flag.Boolean("standalone")),
+    Config.Boolean
+  ),
+  node: text(
+    "node",
+    "name",
+    "The name of this node, unique among the cluster's running nodes; by default the host name, or standalone"
   ),
   ...NodeFlags.storage,
   ...NodeFlags.guards,
-  httpPort: Flags.describe(
-    "--http-port PORT",
-    "Serves the map and the set over HTTP at this port; /openapi.json describes the API",
-    Flags.optionalPort("http-port")
+  httpPort: port("http-port", "Serves the map and the set over HTTP at this port; /openapi.json describes the API"),
+  httpHost: host(
+    "http-host",
+    `The address of the HTTP port, by default ${defaultHost}; any but loopback needs --http-token-file`
   ),
-  httpHost: {
-    ...Flags.describe(
-      "--http-host HOST",
-      `The address that the HTTP API listens on; any but loopback needs --http-token-file (${defaultHost})`,
-      Flags.optionalText("http-host", "host")
-    ),
-    defaultText: defaultHost
-  },
-  httpTokenFile: Flags.describe(
-    "--http-token-file FILE",
-    "A file with the bearer token that every HTTP request must carry",
-    Flags.optionalText("http-token-file", "file")
-  ),
-  metricsPort: Flags.describe(
-    "--metrics-port PORT",
-    "Serves /metrics for Prometheus, /healthz and /readyz at this port",
-    Flags.optionalPort("metrics-port")
-  ),
-  metricsHost: {
-    ...Flags.describe(
-      "--metrics-host HOST",
-      "The address that the metrics port listens on (127.0.0.1)",
-      Flags.last(Flag.String("metrics-host")).pipe(Flag.withMetavar("host"), Flag.withDefault("127.0.0.1"))
-    ),
-    defaultText: "127.0.0.1"
-  }
+  httpTokenFile: text("http-token-file", "file", "A file with the bearer token that every HTTP request must carry"),
+  metricsPort: port("metrics-port", "Serves /metrics for Prometheus, /healthz and /readyz at this port"),
+  metricsHost: host(
+    "metrics-host",
+    `The address of the metrics port, by default ${defaultHost}; :: is all, of IPv4 and IPv6`
+  )
 }
 
 /** The subcommand, without its handler. */

@@ -6,7 +6,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Redacted from "effect/Redacted"
 import { isLoopback } from "../../service/http/Access.ts"
 import type { Options } from "../../service/http/Server.ts"
-import { defaultHost } from "../flags/ServeFlags.ts"
+import { defaultHost, variableOf } from "../flags/ServeFlags.ts"
 import * as Process from "../Process.ts"
 
 /** The parsed flags. */
@@ -32,6 +32,12 @@ export const readToken = Effect.fnUntraced(function* (file: string) {
   return yield* refusal(`${reason}; "openssl rand -hex 32" makes a token`)
 })
 
+/** The address to listen on. One of IPv6 may be in brackets. An unset shell variable expands to "", which Node takes for all addresses. */
+export const addressOf = (flag: string, given = defaultHost): Effect.Effect<string, Process.UsageError> => {
+  const host = given.replace(/^\[(.*)\]$/, "$1")
+  return host === "" ? Effect.fail(usage(`${flag}: is empty; name an address, or leave it out`)) : Effect.succeed(host)
+}
+
 /** Validates the flags, and reads the token. Returns undefined if the HTTP API is off. */
 export const configure = Effect.fnUntraced(function* ({
   httpHost,
@@ -40,11 +46,10 @@ export const configure = Effect.fnUntraced(function* ({
 }: HttpFlags): Effect.fn.Return<Options | undefined, Process.UsageError, FileSystem.FileSystem> {
   if (port === undefined) {
     if (httpHost === undefined && httpTokenFile === undefined) return undefined
-    return yield* usage(`${httpHost === undefined ? "--http-token-file" : "--http-host"}: needs --http-port`)
+    const name = httpHost === undefined ? "http-token-file" : "http-host"
+    return yield* usage(`--${name} (${variableOf(name)}): needs --http-port`)
   }
-  const host = httpHost?.replace(/^\[(.*)\]$/, "$1") ?? defaultHost
-  // An unset shell variable expands to "", and Node would then listen on all addresses.
-  if (host === "") return yield* usage("--http-host: is empty; name an address, or leave it out")
+  const host = yield* addressOf("--http-host", httpHost)
   if (httpTokenFile !== undefined) return { host, port, token: yield* readToken(httpTokenFile) }
   if (isLoopback(host)) return { host, port, token: undefined }
   return yield* usage(`--http-host ${host}: other machines could read and write, so it needs --http-token-file`)

@@ -31,7 +31,9 @@ const respond = (
   method: string | undefined,
   path: string | undefined
 ): Response => {
-  if (method !== "GET" && method !== "HEAD") {
+  // HAProxy's health check uses OPTIONS unless it is told otherwise.
+  const isProbe = method === "OPTIONS" && (path === "/healthz" || path === "/readyz")
+  if (method !== "GET" && method !== "HEAD" && !isProbe) {
     return { status: 405, body: "Use GET or HEAD.\n", headers: { allow: "GET, HEAD" } }
   }
   switch (path) {
@@ -56,7 +58,7 @@ const respond = (
 export const serve = Effect.fnUntraced(function* (options: Options) {
   const { host, port } = options
   const server = createServer(({ method, url }, response) => {
-    const { body, headers, status } = respond(options, method, url?.split("?")[0])
+    const { body, headers, status } = respond(options, method, url?.replace(/^https?:\/\/[^/]*|\?.*/gi, ""))
     // Node leaves out the body for HEAD.
     response.writeHead(status, { "content-type": "text/plain; charset=utf-8", ...headers }).end(body)
   })

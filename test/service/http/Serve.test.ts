@@ -119,10 +119,11 @@ describe.concurrent("serve --standalone", () => {
     )
   )
 
-  it.live("a full node answers writes with 507, until a key is removed", () =>
+  it.live("a full node answers writes with 507, and counts them, until a key is removed", () =>
     live(
       Effect.gen(function* () {
-        const { put, send } = yield* standalone("--max-memory-mb", "1")
+        const port = yield* freePort
+        const { get, put, send } = yield* standalone("--max-memory-mb", "1", "--metrics-port", `${port}`)
         const [x, y] = [`"${"x".repeat(600_000)}"`, `"${"y".repeat(600_000)}"`]
         yield* put("a", x)
         assertProblem(yield* put("b", y), 507, "--max-memory-mb")
@@ -130,6 +131,55 @@ describe.concurrent("serve --standalone", () => {
         assert.strictEqual((yield* put("b", y)).status, 200)
         yield* send("POST", "/v1/values", { body: x })
         assertProblem(yield* send("POST", "/v1/values", { body: y }), 507)
+
+        yield* get("/made/up")
+        const metrics = yield* Effect.promise(async () => (await fetch(`http://127.0.0.1:${port}/metrics`)).text())
+        const valueOf = (...parts: ReadonlyArray<string>) =>
+          metrics
+            .split("\n")
+            .find((line) => parts.every((part) => line.includes(part)))
+            ?.split(" ")
+            .at(-1)
+        const putKey = ['method="PUT"', 'route="/v1/keys/{key}"']
+        assert.strictEqual(valueOf("gossip_http_requests_total", ...putKey, 'status="507"'), "1")
+        assert.strictEqual(valueOf("gossip_http_requests_total", ...putKey, 'status="200"'), "2")
+        assert.strictEqual(valueOf("gossip_http_request_duration_seconds_count", ...putKey), "3")
+        assert.strictEqual(valueOf("gossip_http_requests_total", 'route="other"', 'status="404"'), "1")
+      })
+    )
+  )
+
+  it.live("a node without a terminal, as under nohup, outlives SIGHUP", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, put, signal } = yield* standalone()
+        yield* signal("SIGHUP")
+        for (const key of ["a", "b", "c"]) assert.strictEqual((yield* put(key, "1")).status, 200)
+        yield* signal("SIGTERM")
+        assert.strictEqual(yield* exitCode, 130)
+      })
+    )
+  )
+
+  it.live("variables stand in for flags, a flag wins, and a wrong variable is named in the log's format", () =>
+    live(
+      Effect.gen(function* () {
+        const env = {
+          MAELSTROM_GOSSIP_STANDALONE: "true",
+          MAELSTROM_GOSSIP_NODE: "from-variable",
+          MAELSTROM_GOSSIP_HTTP_PORT: "tcp://10.0.0.1:80",
+          MAELSTROM_GOSSIP_HTTP_TOKEN_FILE: yield* fileWith("t"),
+          MAELSTROM_GOSSIP_LOG_LEVEL: "NONE"
+        }
+        const { get } = yield* serve(["--log-level", "info"], { env, headers: { authorization: "Bearer t" } })
+        assert.strictEqual((yield* get("/v1/members")).json["node"], "from-variable")
+        assertProblem(yield* get("/v1/members", { authorization: "" }), 401)
+
+        const { exitCode, stderr } = yield* run("", { env, args: ["serve", "--log-format", "json"] })
+        assert.strictEqual(exitCode, 2)
+        assert.include(JSON.parse(stderr).message, "MAELSTROM_GOSSIP_HTTP_PORT")
+        assert.isEmpty((yield* run("no JSON\n", { env })).stderr)
+        assertRefused(yield* run("", { env: { MAELSTROM_GOSSIP_LOG_LEVEL: "loud" } }), "MAELSTROM_GOSSIP_LOG_LEVEL")
       })
     )
   )
@@ -137,8 +187,17 @@ describe.concurrent("serve --standalone", () => {
 
 describe.concurrent("access to the HTTP port", () => {
   it("only names that cannot lead elsewhere count as loopback", () => {
-    const loopback = ["localhost", "LOCALHOST", "127.0.0.1", "127.8.9.10", "::1"]
-    const others = ["", "0.0.0.0", "::", "128.0.0.1", "127.0.0.1.example", "localhost.example", "a.localhost"]
+    const loopback = ["localhost", "LOCALHOST", "127.0.0.1", "127.8.9.10", "::1", "0:0:0:0:0:0:0:1", "::ffff:127.0.0.1"]
+    const others = [
+      "",
+      "0.0.0.0",
+      "::",
+      "::ffff:10.0.0.1",
+      "128.0.0.1",
+      "127.0.0.1.example",
+      "localhost.example",
+      "a.localhost"
+    ]
     assert.deepStrictEqual([...loopback, ...others].filter(isLoopback), loopback)
   })
 

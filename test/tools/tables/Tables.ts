@@ -3,6 +3,7 @@
  *
  * Each lies between two markers, `<!-- name: npm run tables -->` and `<!-- /name -->`.
  */
+import * as Record from "effect/Record"
 import * as Flags from "../../../src/cli/flags/Flags.ts"
 import * as NodeFlags from "../../../src/cli/flags/NodeFlags.ts"
 import * as Serve from "../../../src/cli/flags/ServeFlags.ts"
@@ -49,13 +50,17 @@ const flagTable = (described: Readonly<Record<string, Flags.Doc>>): string =>
     ])
   )
 
+/** Most flags of `serve` name their variable in their description. Those of every node have a field for it. */
+const withVariable = (doc: Flags.Doc): Flags.Doc =>
+  "variable" in doc ? { ...doc, description: `${doc.description} (${String(doc.variable)})` } : doc
+
 const tables = {
   node,
   simulate: flagTable(Simulate.described),
   test: flagTable(TestFlags.described),
   search: flagTable(Search.described),
   plan: flagTable(Plan.described),
-  serve: flagTable(Serve.described)
+  serve: flagTable(Record.map(Serve.described, withVariable))
 }
 
 /** The documents that have such tables. */
