@@ -3,10 +3,11 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import * as ChildProcess from "effect/process/ChildProcess"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
-import { assertRefused, live, run as runExecutable, start, text } from "../process/Executable.ts"
+import { assertRefused, emptyFolder, live, run as runExecutable, start, text } from "../process/Executable.ts"
 import { eventually, libraryNode, mapClient } from "./Keys.ts"
 import { cluster, freePort, node, run, server } from "./Servers.ts"
 
@@ -207,6 +208,32 @@ describe.concurrent("put, get, remove, list and watch", () => {
         assertMentions(got.stderr, "not current", "1 more")
         assertMentions(listed.stderr, "big")
         assert.deepInclude(yield* ask("list", "--keys"), { exitCode: 0, stdout: "big\nk\n" })
+      })
+    )
+  )
+
+  it.live("after max_payload was lowered, a larger value is named, holds up no other key, and can be removed", () =>
+    live(
+      Effect.gen(function* () {
+        const file = `${yield* emptyFolder}/nats.conf`
+        const configure = (line: string) => FileSystem.FileSystem.use((fs) => fs.writeFileString(file, line))
+        yield* configure("")
+        const { kill, start: restart, url } = yield* server("-c", file)
+        const requests = yield* Effect.andThen(node(url, "a"), mapClient(url))
+        yield* requests.ready("a")
+        for (const key of ["first", "large", "last"])
+          yield* requests.put("a", key, "x".repeat(key === "large" ? 200_000 : 1))
+        yield* Effect.all([kill, configure("max_payload: 65536"), restart])
+        yield* requests.ready("a")
+        const [listed, got] = yield* Effect.all([run(url, "list"), run(url, "get", "large")], { concurrency: 2 })
+        assert.deepStrictEqual(
+          listed.lines.map((line) => parse(line).key),
+          ["first", "last"]
+        )
+        assert.deepStrictEqual([listed.exitCode, got.exitCode], [1, 3])
+        for (const { stderr } of [listed, got]) assertMentions(stderr, '"large"')
+        assertMentions((yield* linesOf(url, "remove", "--prefix", "lar"))[0], "1")
+        assert.deepStrictEqual(yield* requests.contents("a"), { first: "x", last: "x" })
       })
     )
   )

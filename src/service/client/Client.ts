@@ -4,11 +4,9 @@
  */
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
-import * as Schema from "effect/Schema"
 import * as Semaphore from "effect/Semaphore"
 import type * as Stream from "effect/Stream"
-import { GossipStatusOk } from "../../node/api/Status.ts"
-import * as Message from "../../node/protocol/Message.ts"
+import type { GossipStatusOk } from "../../node/api/Status.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import type { Change, Entry } from "../map/Messages.ts"
 
@@ -21,15 +19,8 @@ export interface Failure {
 /** The cluster was reached, but has not done what was asked. The message says which nodes were asked, and what to do. */
 export class ClientError extends Data.TaggedError("ClientError")<{ readonly message: string }> {}
 
-/** The status of a node of any version. */
-export const StatusOk = Message.body("gossip_status_ok", {
-  ...GossipStatusOk.fields,
-  ready: Schema.optionalKey(Schema.Boolean),
-  reason: Schema.optionalKey(Schema.String)
-})
-
-/** The status of a node of any version. */
-export type StatusOk = typeof StatusOk.Type
+/** The reply to `gossip_status`. */
+export type StatusOk = typeof GossipStatusOk.Type
 
 /** What `status` shows of a node. The HTTP port of 0.3.0 tells neither meetings nor settings. */
 export interface Status

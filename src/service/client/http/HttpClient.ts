@@ -7,6 +7,7 @@ import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as Struct from "effect/Struct"
+import { GossipStatusOk } from "../../../node/api/Status.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import { Entry } from "../../map/Messages.ts"
 import {
@@ -15,7 +16,6 @@ import {
   type Page,
   type Removal,
   type Status,
-  StatusOk,
   withWindow,
   type Write,
   writeAll
@@ -30,7 +30,7 @@ const json = <Fields extends Schema.Struct.Fields>(fields: Fields) => Schema.fro
 const Members = json({ node: Schema.String, members: Schema.Array(Schema.String) })
 const Entries = json({ entries: Schema.Array(Entry), next: Schema.optionalKey(Schema.String) })
 const Removed = json({ removed: Schema.Int })
-const StatusBody = json(Struct.omit(StatusOk.fields, ["type"]))
+const StatusBody = json(Struct.omit(GossipStatusOk.fields, ["type"]))
 const Health = json({
   node: Schema.String,
   ready: Schema.Boolean,

@@ -5,6 +5,7 @@ import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import type { GetOk } from "../../map/Messages.ts"
 import * as Connection from "../../nats/Connection.ts"
 import * as Requests from "../../nats/Requests.ts"
 import type { Client, Lookup, Page, Survey } from "../Client.ts"
@@ -23,12 +24,13 @@ const survey = ({ ask, askAll }: Requests.Requests, given: string | undefined): 
       }))
     : Effect.map(ask(given, Nodes.getStatus), (status) => ({ statuses: [status], silent: [], errors: [] }))
 
-const toLookup = ({ conflicts, entry, omitted, too_large = [], versions }: Nodes.GetOk): Lookup => {
+const toLookup = ({ conflicts, current, entry, omitted = 0, too_large = [], versions }: typeof GetOk.Type): Lookup => {
   if (entry === null) return { entries: [], omitted: too_large.length }
   const entries = [entry, ...conflicts]
+  if (current !== undefined) return { entries, omitted }
   // A node of 0.3.0 does not count what it leaves out, but it names all its versions.
   const unsent = versions.filter((held) => !entries.some(({ version }) => version === held))
-  return { entries, omitted: omitted ?? unsent.length }
+  return { entries, omitted: unsent.length }
 }
 
 /** Keys are sorted the same way on all nodes, so paging can fail over to any of them. */

@@ -5,14 +5,13 @@
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import * as Schedule from "effect/Schedule"
-import * as Schema from "effect/Schema"
-import * as Message from "../../../node/protocol/Message.ts"
+import { GossipStatusOk } from "../../../node/api/Status.ts"
 import type { CallError } from "../../../node/runtime/CallError.ts"
 import * as Words from "../../../node/text/Words.ts"
-import * as Messages from "../../map/Messages.ts"
+import { GetOk, ListOk, WatchOk } from "../../map/Messages.ts"
 import type { NatsError } from "../../nats/NatsError.ts"
 import type { Answers, Requests } from "../../nats/Requests.ts"
-import { ClientError, isReady, makeStaleWarning, StatusOk } from "../Client.ts"
+import { ClientError, isReady, makeStaleWarning, type StatusOk } from "../Client.ts"
 
 /** Why a request over NATS fails. */
 export type Failure = CallError | NatsError | ClientError
@@ -21,25 +20,8 @@ export type Failure = CallError | NatsError | ClientError
 export const isRefusal = (error: Failure): boolean =>
   "definite" in error && error.definite && error._tag !== "TemporarilyUnavailable"
 
-/** The fields that nodes before 0.4.0 leave out of their replies. */
-const Notes = Schema.Struct({
-  current: Schema.optionalKey(Schema.Boolean),
-  too_large: Schema.optionalKey(Schema.Array(Schema.String))
-})
-
-/** What a reply says besides its entries. */
-export type Notes = typeof Notes.Type
-
-const GetOk = Message.body("map_get_ok", {
-  ...Messages.GetOk.fields,
-  ...Notes.fields,
-  omitted: Schema.optionalKey(Schema.Int)
-})
-const ListOk = Message.body("map_list_ok", { ...Messages.ListOk.fields, ...Notes.fields })
-const WatchOk = Message.body("map_watch_ok", { ...Messages.WatchOk.fields, ...Notes.fields })
-
-/** What a node has for a key. */
-export type GetOk = typeof GetOk.Type
+/** What a reply says besides its entries. Nodes before 0.4.0 say none of it. */
+export type Notes = Pick<typeof GetOk.Type, "current" | "too_large">
 
 /** Asks a node for a key. A follow-up is for a node that has just answered, so nobody waits for it to start. */
 export const get = ({ ask }: Requests, node: string, key: string, isFollowUp: boolean) =>
@@ -61,7 +43,7 @@ export const watch = (
 ) => ask(node, { request: { type: "map_watch", ...fields }, reply: WatchOk, isFollowUp: true })
 
 /** The request for a node's status. */
-export const getStatus = { request: { type: "gossip_status" }, reply: StatusOk }
+export const getStatus = { request: { type: "gossip_status" }, reply: GossipStatusOk }
 
 /** The nodes that others know, and that have sent no status. */
 export const unanswered = (found: ReadonlyArray<StatusOk>): ReadonlyArray<string> => {

@@ -11,7 +11,7 @@ import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Schedule from "effect/Schedule"
 import * as Words from "../../../node/text/Words.ts"
-import { limits, PutOk, RemoveOk } from "../../map/Messages.ts"
+import { type GetOk, limits, PutOk, RemoveOk } from "../../map/Messages.ts"
 import { NoResponders } from "../../nats/NatsError.ts"
 import type { Requests } from "../../nats/Requests.ts"
 import { ClientError, type Removal, withWindow, type Write, writeAll } from "../Client.ts"
@@ -19,7 +19,7 @@ import { forRequest } from "../RequestJson.ts"
 import * as Nodes from "./Nodes.ts"
 
 /** What one node has for a key. */
-type Held = Nodes.GetOk & { readonly node: string }
+type Held = typeof GetOk.Type & { readonly node: string }
 
 /** A write that a node has acknowledged. */
 interface Written {
