@@ -132,8 +132,12 @@ const hasWaited = ({ transmissions }: History, isActive: (at: number) => boolean
   transmissions.some(({ fate }) => fate._tag === "Delivered" && fate.read !== undefined && isActive(fate.at))
 
 /** Why a kind of fault had no effect; undefined if it had one. */
-const explain = (history: History, kind: string, settings: Settings): string | undefined => {
-  const periods = history.faults.filter(({ fault }) => descriptorOf(fault).name === kind)
+const explain = (
+  history: History,
+  kind: string,
+  periods: ReadonlyArray<FaultPeriod>,
+  settings: Settings
+): string | undefined => {
   const end = periods.at(-1)?.to ?? -Infinity
   // At rate 0, the user wants to watch the nodes without clients.
   if (settings.rate > 0 && !history.operations.some(({ final, invoked }) => !final && invoked < end)) {
@@ -173,13 +177,12 @@ const findUnmatchedFates = (
 }
 
 /** The kinds of fault in the scenario's nemesis, and its fates, that had no effect. An aborted run has none. */
-export const find = (history: History, settings: Settings): ReadonlyArray<IneffectiveFault> =>
-  (history.failures ?? []).length > 0
-    ? []
-    : [
-        ...[...new Set(settings.nemesis)].flatMap((fault) => {
-          const reason = explain(history, fault, settings)
-          return reason === undefined ? [] : [{ fault, text: `${fault} had no effect: ${reason}` }]
-        }),
-        ...findUnmatchedFates(history, settings)
-      ]
+export const find = (history: History, settings: Settings): ReadonlyArray<IneffectiveFault> => {
+  if ((history.failures ?? []).length > 0) return []
+  const byKind = Arr.groupBy(history.faults, ({ fault }) => descriptorOf(fault).name)
+  const kinds = [...new Set(settings.nemesis)].flatMap((fault) => {
+    const reason = explain(history, fault, byKind[fault] ?? [], settings)
+    return reason === undefined ? [] : [{ fault, text: `${fault} had no effect: ${reason}` }]
+  })
+  return [...kinds, ...findUnmatchedFates(history, settings)]
+}

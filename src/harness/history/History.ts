@@ -153,7 +153,7 @@ export const ClockError = Data.taggedEnum<ClockError>()
  * - `Restore`: the same, but they restart with their disks as these were `age` ms before the fault.
  * - `Leave`: the `nodes` shut down gracefully and stop being members. They come back with their disks.
  * - `Join`: the `nodes` leave for good, and new ones with these names and empty disks join when the fault ends.
- * - `Hang`: the broker of the `nodes` is frozen. Their connections look alive until they give up, after 4 to 5 s.
+ * - `Hang`: the broker of the `nodes` is frozen. Their connections look alive until they give up, after about 4 s.
  * - `Split`: the broker's servers lose their routes, so that only nodes in the same one of the `groups` hear each other.
  * - `Disconnect`: the links of the `nodes` to the broker are down.
  * - `Flap`: these links break for `down` ms, and do so again whenever they have carried `bytes` to the node.

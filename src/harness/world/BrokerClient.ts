@@ -12,8 +12,8 @@ import type { Broker } from "./Broker.ts"
 import type { BrokerLink } from "./BrokerLink.ts"
 import type { Gate } from "./Time.ts"
 
-/** The real client looks at its link once a second, and gives up after this many looks in a row that found it silent. */
-const silentSeconds = 4
+/** The real client gives up after 4 to 4.25 s of silence. Up to a second of that may have passed before the broker froze. */
+const giveUp = { seconds: 3, maxJitterMs: 1250 }
 
 /** The longest pause of the real client between two attempts to connect. */
 const maxBackoffMs = 480
@@ -117,7 +117,8 @@ export class BrokerClient {
       this.#maxBytes = maxBytes
       this.#gate(this.#notify)
     }
-    if (this.#isConnected && isHung) this.#startTimer("give up", 1000, silentSeconds, () => this.#link.close())
+    if (this.#isConnected && isHung)
+      this.#startTimer("give up", giveUp.maxJitterMs, giveUp.seconds, () => this.#link.close())
     else if (!this.#isConnected && isUp) this.#startTimer("dial", maxBackoffMs, 0, () => this.#connect())
     else this.#timer = undefined
   }

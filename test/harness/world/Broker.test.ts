@@ -124,10 +124,10 @@ describe("messages on the simulated broker", () => {
     })
   )
 
-  it.effect("clients give up on a broker that hangs after 4 to 5 s, and reconnect when it resumes", () =>
+  it.effect("clients give up on a broker that hangs after about 4 s, and reconnect when it resumes", () =>
     Effect.gen(function* () {
       const { countsAt, viewOf } = yield* run(during(1000, 9000, Fault.Hang({ nodes: all })))
-      const states = [4900, 6100, 9600].map((at) => viewOf("n1", at)?.link?.isConnected)
+      const states = [3900, 5400, 9600].map((at) => viewOf("n1", at)?.link?.isConnected)
       assert.deepStrictEqual(states, [true, false, true])
       assert.isTrue(hasGap(countsAt("n1")))
     })

@@ -87,8 +87,7 @@ export const isWrite = (update: Update): update is Write => update.f === "map_pu
 export const isRead = (operation: MapOperation): operation is Read => operation.isQuery
 
 /** Whether a read has succeeded, and its node says that it has caught up. Nodes before 0.4.0 do not say, and so claim it. */
-export const saysCurrent = ({ reply }: Read): boolean =>
-  reply !== undefined && !("current" in reply && reply.current === false)
+export const saysCurrent = ({ reply }: Read): boolean => reply !== undefined && reply.current !== false
 
 /** Nodes count whole ms, so each one that passes a countdown on may round it. */
 export const roundingMs = 10
@@ -112,13 +111,20 @@ export const formatKey = (key: string): string => JSON.stringify(key)
 export const entriesOf = ({ conflicts, entry }: typeof Messages.GetOk.Type): ReadonlyArray<Messages.Entry> =>
   entry === null ? conflicts : [entry, ...conflicts]
 
-/** The keys that a read covers, each with its entries. A list also covers the known keys that it does not show. */
+/**
+ * The keys that a read covers, each with its entries. A list also covers the known keys that it does not show. A key whose
+ * values did not fit into the reply is not covered.
+ */
 const covered = (
   read: Get | List,
   sortedKeys: ReadonlyArray<string>
 ): ReadonlyMap<string, ReadonlyArray<Messages.Entry>> => {
   if (read.ending !== "ok") return new Map()
-  if (read.f === "map_get") return new Map([[read.request.key, entriesOf(read.reply)]])
+  const { too_large = [] } = read.reply
+  if (read.f === "map_get") {
+    const isWhole = too_large.length === 0 && read.reply.omitted === undefined
+    return new Map(isWhole ? [[read.request.key, entriesOf(read.reply)]] : [])
+  }
   const { after = "", prefix = "" } = read.request
   const { entries, next } = read.reply
   const isPast = (key: string) => (key > prefix && !key.startsWith(prefix)) || (next !== undefined && key > next)
@@ -128,6 +134,7 @@ const covered = (
   )
   const found = new Map<string, ReadonlyArray<Messages.Entry>>(keys.map((key) => [key, []]))
   for (const entry of entries) found.set(entry.key, [entry])
+  for (const key of too_large) found.delete(key)
   return found
 }
 

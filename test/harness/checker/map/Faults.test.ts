@@ -17,6 +17,7 @@ import {
   remove,
   stale,
   watch,
+  withFields,
   type World
 } from "./Histories.ts"
 
@@ -38,6 +39,11 @@ describe("keys that go missing", () => {
   checkCases([
     ["a key that was only overwritten must not be absent", vanished, [...shown, next, get("n1", 900, [])]],
     ["a list must not lack a key that was only overwritten", vanished, [...shown, next, list("n1", 900, [])]],
+    [
+      "a list may name a key instead of showing its value",
+      [],
+      [...shown, next, withFields(list("n1", 900, []), { too_large: ["k"] })]
+    ],
     ["a key may be absent at a node that has never shown it", [], [old, next, get("n1", 900, [])]],
     [
       "a key may be absent at a process that has never shown it",

@@ -80,9 +80,12 @@ export const watch = (
   return operation(node, at, poll, { changes, cursor: to })
 }
 
+/** The same read, with further fields in its reply. */
+export const withFields = (one: MapOperation, fields: object) =>
+  ({ ...one, reply: { ...one.reply, ...fields } }) as MapOperation
+
 /** The same read, from a node that says that it is not current. */
-export const stale = (one: MapOperation) =>
-  ({ ...one, reply: { ...one.reply, current: false } }) as unknown as MapOperation
+export const stale = (one: MapOperation) => withFields(one, { current: false })
 
 export const final = (one: MapOperation): MapOperation => ({ ...one, final: true })
 
