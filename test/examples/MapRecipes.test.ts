@@ -3,12 +3,19 @@
  */
 import { createServer } from "node:http"
 import { assert, it } from "@effect/vitest"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Queue from "effect/Queue"
+import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
 import { block, guard, unblock } from "../../docs/examples/map/blocklist.ts"
 import { parts } from "../../docs/examples/map/feature-flags.ts"
 import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
-import { join } from "../../src/promises.ts"
+import * as Node from "../../src/node/runtime/Node.ts"
+import { Transport } from "../../src/node/runtime/Transport.ts"
+import { join, type NodeMap } from "../../src/promises.ts"
+import * as StandaloneTransport from "../../src/service/StandaloneTransport.ts"
 import { freePort } from "../nats/Servers.ts"
 
 it("the blocklist refuses an address until it is unblocked, or its time is over", async ({ onTestFinished }) => {
@@ -34,6 +41,62 @@ it("the blocklist refuses an address until it is unblocked, or its time is over"
   for await (const { type } of { [Symbol.asyncIterator]: () => changes }) if (type === "expire") break
   assert.strictEqual(await status(), 200)
 })
+
+it("the blocklist keeps a block that expires until its node is current again", async ({ onTestFinished }) => {
+  const { close, map } = await join({ standalone: true })
+  onTestFinished(close)
+  const key = "block/127.0.0.1"
+  const [expired, caughtUp] = [Deferred.makeUnsafe<void>(), Deferred.makeUnsafe<void>()]
+  const mirror: NodeMap["mirror"] = async function* () {
+    yield { type: "put", key, value: {}, version: "1" }
+    yield { type: "synced", current: true }
+    yield { type: "synced", current: false }
+    yield { type: "expire", key }
+    Deferred.doneUnsafe(expired, Effect.void)
+    await Effect.runPromise(Deferred.await(caughtUp))
+    yield { type: "synced", current: true }
+  }
+  const port = await Effect.runPromise(freePort)
+  const server = createServer(guard({ ...map, mirror }, (_, response) => response.end()))
+  await new Promise<void>((resolve) => server.listen(port, "127.0.0.1", resolve))
+  onTestFinished(() => void server.close())
+  const status = async () => (await fetch(`http://127.0.0.1:${port}`, { method: "HEAD" })).status
+
+  await Effect.runPromise(Deferred.await(expired))
+  assert.strictEqual(await status(), 403)
+  Deferred.doneUnsafe(caughtUp, Effect.void)
+  assert.strictEqual(await status(), 200)
+})
+
+it.live("a node that is not current answers with the feature flags that it has, and calls no other one off", () =>
+  Effect.gen(function* () {
+    const [incoming, sent] = [yield* Queue.unbounded<string>(), yield* Queue.unbounded<object>()]
+    const { members = Stream.empty } = yield* Effect.provide(Transport, StandaloneTransport.layer("n0"))
+    const disconnected = Layer.succeed(Transport, {
+      members: Stream.map(members, ({ link, ...rest }) =>
+        link === undefined ? rest : { ...rest, link: { ...link, isConnected: false } }
+      ),
+      incoming: Stream.fromQueue(incoming),
+      send: (messages) =>
+        Effect.asVoid(
+          Queue.offerAll(
+            sent,
+            messages.map(({ body }) => body)
+          )
+        )
+    })
+    yield* Effect.forkChild(Effect.provide(Node.run(parts), disconnected))
+    const ask = (body: object) =>
+      Effect.andThen(
+        Queue.offer(incoming, JSON.stringify({ src: "c1", dest: "n0", body: { ...body, msg_id: 1 } })),
+        Queue.take(sent)
+      )
+
+    yield* ask({ type: "set_flag", flag: "known", percent: 100 })
+    assert.include(yield* ask({ type: "is_enabled", flag: "known", user: "u" }), { enabled: true })
+    assert.include(yield* ask({ type: "is_enabled", flag: "other", user: "u" }), { type: "error", code: 11 })
+  })
+)
 
 it.effect("feature flags roll out to the same users at every node, and agree after a partition", () =>
   Effect.gen(function* () {

@@ -1,11 +1,13 @@
 /**
  * Python's standard library as a client of the HTTP API.
  */
+import { createServer } from "node:http"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { serve, standalone } from "../service/http/Sidecar.ts"
+import { freePort } from "../nats/Servers.ts"
 import { linesOf, live, root } from "../process/Executable.ts"
 
 const python = Effect.fnUntraced(function* (url: string, ...args: ReadonlyArray<string>) {
@@ -42,6 +44,29 @@ describe.concurrent("a sidecar for Python", () => {
         yield* b.kill
         yield* serve(["--standalone"], { port })
         assert.strictEqual(yield* Effect.repeat(next, { while: (line) => line === "{}" }), '{"web/c \\u00fc": 80}')
+      })
+    )
+  )
+
+  it.live("the discovery recipe keeps its last list while the sidecar is not current, also across connections", () =>
+    live(
+      Effect.gen(function* () {
+        const put = (key: string) => ({ type: "put", key, value: 1 })
+        const synced = (current: boolean) => ({ type: "synced", current })
+        const connections = [
+          [put("a"), synced(true), synced(false), { type: "remove", key: "a" }],
+          [put("old"), synced(false), { type: "remove", key: "old" }, put("a"), put("b"), synced(true)]
+        ]
+        const server = createServer((_, response) =>
+          response.end((connections.shift() ?? []).map((event) => `data: ${JSON.stringify(event)}\n\n`).join(""))
+        )
+        const port = yield* freePort
+        yield* Effect.acquireRelease(
+          Effect.callback<void>((resume) => void server.listen(port, "127.0.0.1", () => resume(Effect.void))),
+          () => Effect.sync(() => server.close())
+        )
+        const { next } = yield* python(`http://127.0.0.1:${port}`, "docs/examples/map/discovery.py", "watch", "")
+        assert.deepStrictEqual([yield* next, yield* next], ['{"a": 1}', '{"a": 1, "b": 1}'])
       })
     )
   )

@@ -7,7 +7,7 @@
  *     createServer(guard(map, (_, response) => response.end("welcome\n"))).listen(3000)
  */
 import type { RequestListener } from "node:http"
-import type { SharedMap } from "maelstrom-gossip/promises"
+import type { NodeMap, SharedMap } from "maelstrom-gossip/promises"
 
 /** A server that listens on IPv6 too sees an IPv4 client as `::ffff:203.0.113.9`. */
 const keyOf = (address: string) => `block/${address.replace(/^::ffff:/, "")}`
@@ -19,12 +19,39 @@ export const block = (map: SharedMap, address: string, why: string, ttl: string)
 /** Lifts the blocks that this node has heard of. A concurrent one at another node stays. */
 export const unblock = (map: SharedMap, address: string) => map.remove(keyOf(address))
 
+/**
+ * Returns whether a key is blocked. While the node is not current, a block that expires may have been renewed elsewhere. So the last good
+ * state holds: such a block stays until the node is current again.
+ */
+const follow = (map: NodeMap): ((key: string) => Promise<boolean>) => {
+  const [blocks, expired] = [new Set<string>(), new Set<string>()]
+  let isCurrent = false
+  const mirror = async () => {
+    for await (const event of map.mirror("block/")) {
+      if (event.type === "synced") isCurrent = event.current === true
+      else if (event.type === "expire") expired.add(event.key)
+      else {
+        expired.delete(event.key)
+        if (event.type === "put") blocks.add(event.key)
+        else blocks.delete(event.key)
+      }
+      if (!isCurrent) continue
+      for (const key of expired) blocks.delete(key)
+      expired.clear()
+    }
+  }
+  // It fails when the node has left its cluster, and then so does `get`.
+  mirror().catch(() => undefined)
+  return async (key) => (await map.get(key)) !== undefined || (!isCurrent && blocks.has(key))
+}
+
 /** Answers blocked clients with 403, and hands the others on. */
-export const guard =
-  (map: SharedMap, next: RequestListener): RequestListener =>
-  (request, response) =>
-    map.get(keyOf(request.socket.remoteAddress ?? "")).then(
-      (entry) => (entry === undefined ? next(request, response) : response.writeHead(403).end()),
+export const guard = (map: NodeMap, next: RequestListener): RequestListener => {
+  const isBlocked = follow(map)
+  return (request, response) =>
+    isBlocked(keyOf(request.socket.remoteAddress ?? "")).then(
+      (blocked) => (blocked ? response.writeHead(403).end() : next(request, response)),
       // The node has left its cluster.
       () => response.writeHead(503).end()
     )
+}

@@ -1,12 +1,15 @@
 /**
  * Feature flags with a gradual rollout, with Effect. A schema types the values, and any node may change a flag, also during a partition.
  * If two do so concurrently, all show the same one afterwards, and `conflicts` has the other until the flag is set again.
+ *
+ * A node that is not current goes on with the flags that it knew last. But it does not call a flag "off" that it has never heard of.
  */
 import { createHash } from "node:crypto"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
 import * as ReplicatedMap from "maelstrom-gossip/map/ReplicatedMap"
 import * as Handler from "maelstrom-gossip/node/Handler"
 import * as Message from "maelstrom-gossip/protocol/Message"
@@ -14,6 +17,19 @@ import * as Message from "maelstrom-gossip/protocol/Message"
 const Flag = Schema.Struct({ percent: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 100 })) })
 
 const flags = Effect.map(ReplicatedMap.ReplicatedMap, (map) => ReplicatedMap.schema(map, Flag))
+
+/** A flag. If the node has none and is not current, the caller gets an error, and keeps the answer that it had. */
+const getFlag = Effect.fnUntraced(function* (flag: string) {
+  const map = yield* flags
+  const found = yield* map.get(`flag/${flag}`)
+  if (Option.isSome(found)) return found
+  const synced = yield* Stream.runHead(Stream.filter(map.mirror(`flag/${flag}`), (event) => event.type === "synced"))
+  if (Option.exists(synced, ({ current }) => current === true)) return yield* map.get(`flag/${flag}`)
+  return yield* Effect.fail({
+    code: Message.ErrorCode.temporarilyUnavailable,
+    message: `this node is not current, and does not know the flag ${flag}`
+  })
+})
 
 /** From 0 to 99, and the same at every node. So a user keeps a feature while its rollout grows. */
 const bucketOf = (flag: string, user: string) =>
@@ -32,7 +48,7 @@ const IsEnabled = Handler.layer({
   request: Message.body("is_enabled", { flag: Schema.String, user: Schema.String }),
   sends: [Message.body("is_enabled_ok", { enabled: Schema.Boolean })],
   handle: Effect.fnUntraced(function* ({ flag, user }, { reply }) {
-    const found = yield* (yield* flags).get(`flag/${flag}`)
+    const found = yield* getFlag(flag)
     const enabled = Option.exists(found, ({ percent }) => bucketOf(flag, user) < percent)
     return [reply({ type: "is_enabled_ok", enabled })]
   })
