@@ -12,7 +12,7 @@ const sidecar = (url: string, name: string, ...args: ReadonlyArray<string>) =>
   serve(["--nats", url, "--cluster", cluster, "--node", name, ...args])
 
 describe.concurrent("sidecars", () => {
-  it.live("two sidecars share keys, announcements and values, and the one that joins never denies a key", () =>
+  it.live("two sidecars share their data; the one that joins denies no key, and the last says it is alone", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
@@ -42,7 +42,16 @@ describe.concurrent("sidecars", () => {
         yield* a.announce("web/2", "80")
         yield* next
         yield* a.kill
+        assert.deepStrictEqual(yield* next, { type: "synced", current: false })
         assert.deepStrictEqual(yield* next, { type: "remove", key: "web/2" })
+        const health = yield* b.get("/v1/health")
+        assert.strictEqual(health.status, 200)
+        assert.include(health.json, { ready: true, current: false })
+        assert.isString(health.json["reason"])
+        assert.strictEqual((yield* b.get("/v1/keys/web/2")).headers["gossip-current"], "false")
+
+        yield* sidecar(url, "a")
+        assert.deepStrictEqual(yield* next, { type: "synced", current: true })
       })
     )
   )

@@ -9,6 +9,7 @@ import * as HttpApiGroup from "effect/http-api/HttpApiGroup"
 import * as HttpApiMiddleware from "effect/http-api/HttpApiMiddleware"
 import * as HttpApiSchema from "effect/http-api/HttpApiSchema"
 import * as OpenApi from "effect/http-api/OpenApi"
+import { GossipStatusOk } from "../../node/api/Status.ts"
 import * as Messages from "../map/Messages.ts"
 import * as Ttl from "../map/Ttl.ts"
 import * as Problems from "./Problems.ts"
@@ -81,6 +82,12 @@ const params = {
 }
 
 const prefix = Schema.optionalKey(text("Only the keys that begin with this"))
+const all = Schema.optionalKey(
+  Schema.String.annotate({
+    description: "Allows an empty prefix, which removes every key",
+    contentSchema: { type: "boolean" }
+  }).check(Schema.makeFilter((given) => given === "true" || given === "false" || "must be true or false"))
+)
 const after = Schema.optionalKey(text("The `next` of the previous page"))
 const next = Schema.optionalKey(text("The `after` of the next page; absent in the last one"))
 const { pageSize } = Messages.limits
@@ -160,6 +167,16 @@ const map = HttpApiGroup.make("map").add(
     query: { prefix, after, limit },
     success: Schema.Struct({ entries: Schema.Array(Entry), next })
   }).annotateMerge(about("List keys", "One page, in the order of UTF-16 code units.")),
+  HttpApiEndpoint.delete("removePrefix", "/v1/keys", {
+    query: { prefix, all },
+    success: Schema.Struct({ removed: count("How many keys went") }),
+    error: [Problems.TooLarge, Problems.NoRoom]
+  }).annotateMerge(
+    about(
+      "Remove the keys with a prefix",
+      "Each is a write of its own, so some may be gone after an error. Announced keys stay."
+    )
+  ),
   HttpApiEndpoint.get("watch", "/v1/watch", {
     query: { prefix },
     success: HttpApiSchema.StreamSse({ events: WatchEvent })
@@ -202,6 +219,9 @@ const node = HttpApiGroup.make("node").add(
     success: Health,
     error: Health.pipe(HttpApiSchema.status(503))
   }).annotateMerge(about("Get the node's health", "200 if it is ready, and otherwise 503.")),
+  HttpApiEndpoint.get("status", "/v1/status", { success: GossipStatusOk }).annotateMerge(
+    about("Get the node's status", "Its counters, settings and memory, as the message `gossip_status_ok` has them.")
+  ),
   HttpApiEndpoint.get("alive", "/healthz", { success: ok }).annotateMerge(
     about("Liveness probe", "200 while the process runs.")
   ),

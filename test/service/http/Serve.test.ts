@@ -149,6 +149,22 @@ describe.concurrent("serve --standalone", () => {
     )
   )
 
+  it.live("a removal by prefix says how many keys went, and takes all only if it is told to", () =>
+    live(
+      Effect.gen(function* () {
+        const { announce, get, put, send } = yield* standalone()
+        for (const key of ["a/1", "a/2", "ab", "b"]) yield* put(key, "1")
+        yield* announce("a/held", "1")
+        for (const query of ["", "?prefix=", "?prefix=&all=false", "?prefix=a&all=yes"]) {
+          assertProblem(yield* send("DELETE", `/v1/keys${query}`), 400, "all")
+        }
+        assert.deepStrictEqual((yield* send("DELETE", "/v1/keys?prefix=a/")).json, { removed: 2 })
+        assert.deepStrictEqual((yield* send("DELETE", "/v1/keys?prefix=&all=true")).json, { removed: 2 })
+        assert.deepStrictEqual([...((yield* get("/v1/keys")).text.match(/(?<="key":")[^"]*/g) ?? [])], ["a/held"])
+      })
+    )
+  )
+
   it.live("a node without a terminal, as under nohup, outlives SIGHUP", () =>
     live(
       Effect.gen(function* () {

@@ -3,10 +3,7 @@
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
-import { isCurrent } from "../../../node/runtime/Readiness.ts"
-import { NodeState, readiness } from "../../../node/runtime/State.ts"
 import { type Entry, limits as mapLimits } from "../../map/Messages.ts"
 import * as ReplicatedMap from "../../map/ReplicatedMap.ts"
 import * as Ttl from "../../map/Ttl.ts"
@@ -22,6 +19,9 @@ import type { Handlers } from "../Router.ts"
 const toWire = ({ ttlMs, ...entry }: ReplicatedMap.Entry): Entry =>
   ttlMs === undefined ? entry : { ...entry, ttl_ms: ttlMs }
 
+const toEvent = (event: ReplicatedMap.Change | ReplicatedMap.Synced): EventStreams.Event =>
+  event.type === "put" ? { ...toWire(event), type: "put" } : { ...event }
+
 /** Made once, because it is the usual answer of a blocklist. */
 const noSuchKey = problem(new Problems.NotFound({ detail: "this node has no such key" }))
 
@@ -35,14 +35,8 @@ const valueOf = (entries: ReadonlyArray<ReplicatedMap.Entry>): Response => {
 /** Makes the handlers. */
 export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
   const map = yield* ReplicatedMap.ReplicatedMap
-  const state = yield* NodeState
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
   const takeAnnouncementSlot = EventStreams.makeSlots(limits.announcements, "announcements")
-
-  const toEvent = (event: ReplicatedMap.Change | ReplicatedMap.Synced): EventStreams.Event => {
-    if (event.type === "synced") return { ...event, current: isCurrent(readiness(Ref.getUnsafe(state))) }
-    return event.type === "put" ? { ...toWire(event), type: "put" } : event
-  }
 
   return {
     put: Effect.fnUntraced(function* ({ exchange, params: { key }, query }) {
@@ -75,6 +69,15 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
       const { elements: entries, hasMore } = yield* firstPage(all, Number(limit))
       const next = hasMore ? entries.at(-1)?.key : undefined
       return json(next === undefined ? { entries } : { entries, next })
+    }),
+
+    removePrefix: Effect.fnUntraced(function* ({ query: { all = "false", prefix = "" } }) {
+      if (prefix === "" && all !== "true") {
+        return yield* new Problems.BadRequest({
+          detail: "prefix: is empty, which would remove every key; add all=true to do that"
+        })
+      }
+      return json({ removed: yield* Problems.write(ReplicatedMap.removePrefix(map, prefix, { all: true })) })
     }),
 
     watch: ({ query: { prefix = "" } }) => {

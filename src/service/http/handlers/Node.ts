@@ -1,10 +1,11 @@
 /**
- * The endpoints on the node itself: members, health, probes, and the description of the API.
+ * The endpoints on the node itself: members, health, status, probes, and the description of the API.
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import { LocalNode } from "../../../node/api/Gossip.ts"
+import * as Status from "../../../node/api/Status.ts"
 import { isCurrent, isReady } from "../../../node/runtime/Readiness.ts"
 import { Self } from "../../../node/runtime/Self.ts"
 import { NodeState, readiness } from "../../../node/runtime/State.ts"
@@ -34,6 +35,8 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
       const counts = { keys, values, unconfirmed, lag_ms: Math.round(lagMs) }
       return json({ node, ready, current: isCurrent(found), ...reason, connected, ...counts }, {}, ready ? 200 : 503)
     }),
+
+    status: () => Effect.map(ifAwake(Effect.provideService(Status.report, NodeState, state)), (status) => json(status)),
 
     alive: () => ok,
 
