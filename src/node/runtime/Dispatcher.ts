@@ -80,7 +80,9 @@ export const make = Effect.fnUntraced(function* (
   const perform = (action: Action): Effect.Effect<unknown> => {
     switch (action._tag) {
       case "Log":
-        return isSuppressed(action) ? Effect.void : Effect.logWithLevel(action.level)(action.text)
+        return isSuppressed(action)
+          ? Effect.void
+          : Effect.provideContext(Effect.logWithLevel(action.level)(action.text), metrics)
       case "Defect":
         return Effect.logError(`a defect in ${action.where}`, Cause.die(action.thrown))
       case "Deliver":

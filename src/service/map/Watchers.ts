@@ -37,21 +37,23 @@ export const make = Effect.fnUntraced(function* (
   let last: View | undefined
   const follower = yield* FiberHandle.make<void, never>()
 
-  const wake = (watchers: Iterable<Watcher> = []): void => {
-    for (const watcher of watchers) {
-      watcher.behindSince ??= last
-      watcher.wakeUp.openUnsafe()
-    }
-  }
-
   /** Reads the node, and wakes the watchers that its changes concern. */
   const refresh = (): View => {
-    const view = getView()
-    const logged =
-      last?.current === view.current ? view.table.keys.changes.since(last.table.keys.changes.next) : undefined
-    if (logged === undefined) byPrefix.forEach((watchers) => wake(watchers))
-    else for (const { key } of logged) for (const length of prefixLengths) wake(byPrefix.get(key.slice(0, length)))
+    const [before, view] = [last, getView()]
     last = view
+    const logged =
+      before?.current === view.current ? view.table.keys.changes.since(before.table.keys.changes.next) : undefined
+    const concerned = new Set(logged === undefined ? byPrefix.values() : [])
+    for (const { key } of logged ?? []) {
+      for (const length of prefixLengths) {
+        const watchers = byPrefix.get(key.slice(0, length))
+        if (watchers !== undefined) concerned.add(watchers)
+      }
+    }
+    const woken = [...concerned].flatMap((watchers) => [...watchers])
+    // A woken watcher runs at once and calls this again, so all must be marked first.
+    for (const watcher of woken) watcher.behindSince ??= before
+    for (const { wakeUp } of woken) wakeUp.openUnsafe()
     return view
   }
 

@@ -218,3 +218,40 @@ describe("the map as a service", () => {
     })
   )
 })
+
+describe("prefixes", () => {
+  it("removePrefix counts the keys that it removes, leaves announced ones, and takes the empty prefix only with `all`", async () => {
+    const { close, map } = await join({ standalone: true })
+    await Promise.all(["a/1", "a/2", "b/1"].map((key) => map.put(key, 0)))
+    await map.announce("a/3", 0)
+    assert.strictEqual(await map.removePrefix("a/"), 2)
+    await expect(map.removePrefix("")).rejects.toThrow(/all/)
+    assert.deepStrictEqual(
+      (await map.list()).map(({ key }) => key),
+      ["a/3", "b/1"]
+    )
+    assert.strictEqual(await map.removePrefix("", { all: true }), 1)
+    await close()
+  })
+
+  it("a watcher gets each change of its prefix, however many other keys have changed before", async () => {
+    const { close, map } = await join({ standalone: true })
+    const events = map.mirror("mine/")[Symbol.asyncIterator]()
+    assert.deepStrictEqual((await events.next()).value, { type: "synced", current: true })
+    await Promise.all(Array.from({ length: 9000 }, (_, index) => map.put(`other/${index}`, 0)))
+    await map.put("mine/k", 1)
+    await map.put("mine/k", 2)
+    assert.deepStrictEqual([(await events.next()).value.value, (await events.next()).value.value], [1, 2])
+    await close()
+  })
+
+  it("refusals for lack of room are logged, but not each of them", async () => {
+    const logged = vi.spyOn(console, "error").mockImplementation(() => undefined)
+    await withNode({ maxMemoryMb: 1 }, ({ map }) =>
+      Promise.allSettled(["a", "b", "c", "d"].map((key) => map.put(key, "x".repeat(600_000))))
+    )
+    const lines = logged.mock.calls.filter((line) => line.join().includes("--max-memory-mb"))
+    logged.mockRestore()
+    assert.lengthOf(lines, 1)
+  })
+})

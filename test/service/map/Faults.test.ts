@@ -1,0 +1,303 @@
+/**
+ * What a map with a link shows and says while a fault lasts.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
+import { tableOf } from "../../../src/service/map/State.ts"
+import { MapCluster, type Transit } from "./MapCluster.ts"
+
+const keys = Arr.makeBy(300, (index) => `key/${index}`)
+const isFor =
+  (name: string) =>
+  ({ from, to }: Transit) =>
+    from === name || to === name
+const sizeAt = (cluster: MapCluster, name: string) => tableOf(cluster.node(name).state).size
+const stateAt = (cluster: MapCluster, name: string) => cluster.health(name).readiness?.state
+
+/** `b` has all keys, and has missed what `change` does at `a`. Only a pull can bring that: `c` has acknowledged it. */
+const afterMissing = (change: (cluster: MapCluster) => void, options = {}) => {
+  const cluster = new MapCluster({ a: {}, b: options, c: {} })
+  for (const key of keys) cluster.put("a", key, "old")
+  cluster.advance(2000)
+  cluster.filter = (transit) => !isFor("b")(transit)
+  cluster.connect(["a", "c"])
+  change(cluster)
+  cluster.advance(2000)
+  cluster.filter = () => true
+  return cluster
+}
+
+const overwriteHalf = (cluster: MapCluster) =>
+  keys.forEach((key, index) => index % 2 === 0 && cluster.put("a", key, "new"))
+
+const reconnect = (cluster: MapCluster) => {
+  for (const name of ["a", "c"]) cluster.tell(name, ["a", "b", "c"])
+  cluster.tell("b", ["a", "b", "c"], { connects: 2 })
+}
+
+describe("a pull", () => {
+  it.each([2, 5, 9, 14])("a pull that breaks after %i pages makes no overwritten key vanish", (pages) => {
+    const cluster = afterMissing(overwriteHalf)
+    let left = pages
+    cluster.filter = (transit) =>
+      !isFor("b")(transit) || (transit.type === "gossip_page" && transit.to === "b" ? left-- : left) > 0
+    reconnect(cluster)
+    cluster.advance(20_000, () => assert.strictEqual(sizeAt(cluster, "b"), keys.length))
+    assert.notDeepEqual(cluster.shown("b"), cluster.shown("a"))
+    cluster.filter = () => true
+    cluster.advance(20_000, () => assert.strictEqual(sizeAt(cluster, "b"), keys.length))
+    assert.deepStrictEqual(cluster.shown("b"), cluster.shown("a"))
+  })
+
+  it("keys that are overwritten during a pull do not vanish, though the puller misses these writes too", () => {
+    const cluster = afterMissing(overwriteHalf)
+    cluster.filter = ({ to, type }) => {
+      if (type === "gossip_page" && to === "b")
+        for (const key of keys.slice(0, 60)) cluster.put("a", key, cluster.nowMs)
+      return to !== "b" || type !== "gossip"
+    }
+    reconnect(cluster)
+    cluster.advance(1500, () => assert.strictEqual(sizeAt(cluster, "b"), keys.length))
+    assert.strictEqual(cluster.shown("b")["key/298"], "new")
+  })
+
+  it("a value that is too large for a link is named, keeps its predecessor shown, and holds up no removal", () => {
+    const cluster = afterMissing((changed) => {
+      changed.put("a", "key/1", "x".repeat(20_000))
+      changed.ask("a", { type: "map_remove", key: "key/2" })
+    })
+    cluster.node("b").link = { ...cluster.node("b").link, maxBytes: 8000 }
+    reconnect(cluster)
+    cluster.advance(5000)
+    assert.deepStrictEqual(
+      [cluster.shown("b")["key/1"], cluster.shown("b")["key/2"], stateAt(cluster, "b")],
+      ["old", undefined, "current"]
+    )
+    assert.isTrue(cluster.notes.some((note) => note.startsWith("b:") && note.includes('"key/1"')))
+  })
+})
+
+describe("a node without room", () => {
+  const limit = { maxHeapBytes: 75_000 }
+
+  it("a node that has dropped a value is current again by itself once that is removed", () => {
+    const cluster = afterMissing(() => undefined, limit)
+    cluster.connect()
+    cluster.put("a", "large", "x".repeat(50_000))
+    cluster.advance(5000)
+    assert.strictEqual(stateAt(cluster, "b"), "out-of-memory")
+    cluster.ask("a", { type: "map_remove", key: "large" })
+    cluster.advance(5000)
+    assert.strictEqual(stateAt(cluster, "b"), "current")
+  })
+
+  it.each(["overwritten", "replaced by other keys"])(
+    "a node at its limit catches up when all keys were %s meanwhile",
+    (how) => {
+      const cluster = afterMissing((changed) => {
+        for (const key of keys) {
+          if (how !== "overwritten") changed.ask("a", { type: "map_remove", key })
+          changed.put("a", how === "overwritten" ? key : `new/${key}`, "newer")
+        }
+      }, limit)
+      reconnect(cluster)
+      cluster.advance(90_000, () => how === "overwritten" && assert.strictEqual(sizeAt(cluster, "b"), keys.length))
+      assert.deepStrictEqual([cluster.shown("b"), stateAt(cluster, "b")], [cluster.shown("a"), "current"])
+    }
+  )
+})
+
+describe("a node without peers", () => {
+  it("an isolated node says so in its answers, and is current again only when it has caught up", () => {
+    const cluster = new MapCluster({ a: {}, b: {} })
+    cluster.filter = () => false
+    cluster.put("a", "k", 1)
+    cluster.advance(100)
+    cluster.tell("b", ["b"], { isIsolated: true, hasLostPeers: true })
+    assert.include(cluster.ask("b", { type: "map_get", key: "k" }), { entry: null, current: false })
+    cluster.filter = () => true
+    cluster.tell("b", ["a", "b"], { isIsolated: false, hasLostPeers: false })
+    assert.strictEqual(stateAt(cluster, "b"), "isolated")
+    cluster.advance(100)
+    assert.containSubset(cluster.ask("b", { type: "map_get", key: "k" }), { entry: { value: 1 }, current: true })
+  })
+
+  it("a long poll ends at once if its client is wrong about the node being current", () => {
+    const cluster = new MapCluster({ a: {} })
+    const watch = {
+      type: "map_watch",
+      cursor: String(cluster.ask("a", { type: "map_list" })["cursor"]),
+      wait_ms: 5000
+    } as const
+    assert.include(cluster.ask("a", { ...watch, current: false }), { current: true })
+    assert.isEmpty(cluster.ask("a", watch))
+  })
+
+  it("a put that is concurrent with a removal shows after five seconds, though no peer is in reach", () => {
+    const cluster = new MapCluster({ a: {}, b: {} })
+    cluster.put("a", "k", "kept")
+    cluster.nowMs++
+    const { version } = cluster.put("b", "k", "removed")
+    cluster.advance(100)
+    cluster.filter = () => false
+    const [writer = "", seq] = String(version).split("-")
+    const message = {
+      type: "gossip",
+      kind: "forward",
+      values: [{ gone: [[writer, Number(seq), Number(seq) + 1]] }]
+    } as const
+    cluster.ask("a", { type: "gossip_map", message }, "b")
+    cluster.advance(4900, () => assert.isEmpty(cluster.shown("a")))
+    cluster.advance(200)
+    assert.deepStrictEqual(cluster.shown("a"), { k: "kept" })
+  })
+
+  it.each([
+    { isDurable: false, undelivered: 1 },
+    { isDurable: true, undelivered: 0 }
+  ])(
+    "when the only holder of a copy dies, $undelivered writes are undelivered if its disk is $isDurable",
+    ({ isDurable, undelivered }) => {
+      const cluster = new MapCluster({ a: {}, b: { isDurable } })
+      cluster.put("a", "k", 1)
+      cluster.advance(100)
+      assert.strictEqual(cluster.health("a").undelivered, 0)
+      cluster.tell("a", ["a"], { hasLostPeers: true })
+      assert.strictEqual(cluster.health("a").undelivered, undelivered)
+    }
+  )
+
+  it("a write whose holder has restarted is undelivered until a peer has it again", () => {
+    const cluster = new MapCluster({ a: {}, b: {} })
+    cluster.put("a", "k", 1)
+    cluster.advance(100)
+    cluster.add("b")
+    cluster.tell("b", ["a", "b"])
+    cluster.tell("a", ["a", "b"])
+    assert.strictEqual(cluster.health("a").undelivered, 1)
+    cluster.advance(500)
+    assert.deepStrictEqual([cluster.health("a").undelivered, cluster.shown("b")], [0, { k: 1 }])
+  })
+})
+
+describe("announcements", () => {
+  const announced = () => {
+    const cluster = new MapCluster({ a: {}, b: {} })
+    cluster.ask("a", { type: "map_announce", key: "web/a", value: 80 })
+    cluster.advance(100)
+    return cluster
+  }
+
+  it("an announcement needs no heartbeats, and ends with its owner's membership", () => {
+    const cluster = announced()
+    cluster.connect()
+    cluster.filter = () => false
+    cluster.advance(60_000)
+    assert.deepStrictEqual(cluster.shown("b"), { "web/a": 80 })
+    assert.lengthOf(
+      cluster.sent.filter(({ type }) => type === "gossip_announced"),
+      1
+    )
+    cluster.tell("b", ["b"])
+    assert.isEmpty(cluster.shown("b"))
+  })
+
+  it("a node has not caught up until it has the announcements of its peers", () => {
+    const cluster = announced()
+    cluster.add("c")
+    cluster.filter = ({ type }) => type !== "gossip_announced"
+    cluster.tell("c", ["a", "b", "c"])
+    cluster.connect()
+    assert.strictEqual(stateAt(cluster, "c"), "catching-up")
+    cluster.filter = () => true
+    cluster.advance(1100)
+    assert.deepStrictEqual([stateAt(cluster, "c"), cluster.shown("c")], ["current", { "web/a": 80 }])
+  })
+
+  it("a missed withdrawal is found by the revision in the membership", () => {
+    const cluster = announced()
+    cluster.filter = () => false
+    cluster.ask("a", { type: "map_withdraw", key: "web/a" })
+    cluster.advance(100)
+    cluster.filter = () => true
+    cluster.tell("b", ["a", "b"])
+    cluster.advance(50)
+    assert.isEmpty(cluster.shown("b"))
+  })
+
+  it("a peer of 0.3.0 gets heartbeats, and its announcements outlast a silence while it is a member", () => {
+    const cluster = announced()
+    cluster.withoutRevisions.add("a").add("b")
+    cluster.add("b")
+    cluster.connect()
+    cluster.filter = () => false
+    const from = cluster.sent.length
+    cluster.advance(20_000)
+    assert.lengthOf(
+      cluster.sent.slice(from).filter(({ type }) => type === "gossip_announced"),
+      20
+    )
+    assert.deepStrictEqual(cluster.shown("b"), { "web/a": 80 })
+    cluster.tell("b", ["b"])
+    assert.isEmpty(cluster.shown("b"))
+  })
+})
+
+describe("the writer id", () => {
+  const gaps: Record<string, (cluster: MapCluster) => void> = {
+    "a pause": (cluster) => void (cluster.nowMs += 1100),
+    "a jump of the wall clock": (cluster) => void (cluster.node("a").wallLeadMs = -2000),
+    "a reconnect": (cluster) => cluster.tell("a", ["a"], { connects: 2 })
+  }
+
+  it.each(Object.keys(gaps))("a node keeps its writer id while it is idle, and takes a new one after %s", (gap) => {
+    const cluster = new MapCluster({ a: {} })
+    const writer = () => String(cluster.put("a", "k", 1)["version"]).split("-")[0]
+    const first = writer()
+    cluster.advance(60_000)
+    assert.strictEqual(writer(), first)
+    gaps[gap]?.(cluster)
+    assert.notStrictEqual(writer(), first)
+  })
+})
+
+describe("the size of a value", () => {
+  it.each(["k", "\u0001".repeat(1024)])(
+    "the largest value that the smallest max_payload allows can be spread, read, listed and removed (%#)",
+    (key) => {
+      const cluster = new MapCluster({ a: {}, b: {} })
+      cluster.tell("a", ["a", "b"], { sharedMaxBytes: 20_000 })
+      cluster.tell("b", ["a", "b"], { maxBytes: 20_000 })
+      const maxBytes = 20_000 - 1024 - 2 * JSON.stringify(key).length
+      const listOf = (bytes: number) => [bytes % 2 === 0 ? 10 : 1, ...Arr.replicate(1, Math.floor((bytes - 3) / 2))]
+      assert.include(cluster.put("a", key, listOf(maxBytes + 1)), { type: "error", kind: "too-large" })
+      const { cursor } = cluster.ask("b", { type: "map_list" })
+      cluster.put("a", "z", 1)
+      assert.include(cluster.put("a", key, listOf(maxBytes)), { type: "map_put_ok" })
+      cluster.advance(100)
+      const value = listOf(maxBytes)
+      assert.containSubset(cluster.ask("b", { type: "map_get", key }), { entry: { value } })
+      assert.containSubset(cluster.ask("b", { type: "map_list" }), { entries: [{ value }] })
+      assert.notProperty(cluster.ask("b", { type: "map_watch", cursor: String(cursor), prefix: key }), "too_large")
+      cluster.ask("b", { type: "map_remove", key })
+      cluster.advance(100)
+      assert.deepStrictEqual(cluster.shown("a"), { z: 1 })
+    }
+  )
+
+  it("after max_payload is lowered, reads name the key that no longer fits, and go on past it", () => {
+    const cluster = new MapCluster({ a: {} })
+    for (const [key, value] of Object.entries({ first: 1, large: "x".repeat(9000), next: 3 }))
+      cluster.put("a", key, value)
+    cluster.tell("a", ["a"], { maxBytes: 4000 })
+    assert.containSubset(cluster.ask("a", { type: "map_list" }), {
+      entries: [{ key: "first" }, { key: "next" }],
+      too_large: ["large"]
+    })
+    assert.containSubset(cluster.ask("a", { type: "map_get", key: "large" }), {
+      entry: null,
+      too_large: ["large"],
+      versions: { length: 1 }
+    })
+  })
+})
