@@ -140,8 +140,6 @@ export const makeStaleWarning = () => {
       if (current === undefined || current === wasCurrent) return Effect.void
       wasCurrent = current
       if (current) return Effect.logInfo(`the answers of ${node} are current again`)
-      return Effect.logWarning(
-        `${node} is not current${reason === undefined ? "" : ` (${reason})`}, and may show old data`
-      )
+      return Effect.logWarning(`${node} is not current: ${reason ?? "it may show old data"}`)
     })
 }
