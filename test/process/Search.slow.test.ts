@@ -2,8 +2,9 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import { execFile } from "node:child_process"
+import { assertMentions } from "../Mentions.ts"
 import * as Bugs from "../tools/search/Bugs.ts"
-import { emptyFolder, file, live, root } from "./Executable.ts"
+import { emptyFolder, file, live, root, run } from "./Executable.ts"
 
 const exitCodeOf = (...args: ReadonlyArray<string>) =>
   Effect.callback<unknown>((resume) => {
@@ -62,6 +63,22 @@ it.live("requests that only delay others in a node's inbox are shrunk away", () 
         yield* exitCodeOf("test", "--virtual-time", "--bin", node, "--script", `${out}/script.json`),
         1
       )
+    })
+  )
+)
+
+it.live("a shell script is searched and shrunk in real time, and the printed command repeats its failure", () =>
+  live(
+    Effect.gen(function* () {
+      const [bin, out] = [`${root}/test/harness/drivers/process/nodes/counts.sh`, yield* emptyFolder]
+      const flags = "-w unique-ids --nemesis clock --node-count 2 --rate 30 --time-limit 0.4 --runs 1 --json".split(" ")
+      const { exitCode, stderr, stdout } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out] })
+      const { command, repeats, script } = JSON.parse(stdout)
+      assert.deepStrictEqual([exitCode, script.requests.length, repeats.of], [1, 2, 10])
+      assertMentions(stderr, "real time", "clock")
+      assert.isFalse(JSON.parse(yield* file(out, "results.json")).valid)
+      const again = command.split(" ").slice(1)
+      assert.deepStrictEqual([yield* exitCodeOf(...again), yield* exitCodeOf(...again, "--", "right")], [1, 0])
     })
   )
 )

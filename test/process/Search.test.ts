@@ -61,15 +61,20 @@ describe("search --bin", () => {
     )
   )
 
-  it.live("a hang after the first run gives a script and a command that repeats it", () =>
-    live(
-      Effect.gen(function* () {
-        const { exitCode, found } = yield* search("hangs")
-        assert.strictEqual(exitCode, 3)
-        assert.isAbove(found.run, 1)
-        const { stdout } = yield* run("", { args: found.command.split(" ").slice(1) })
-        assert.include(stdout, "never waits")
-      })
-    )
+  it.live(
+    "a node that turns out not to suit virtual time is searched in real time, unless --virtual-time is given",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const flags = "-w echo --node-count 1 --concurrency 2n --rate 10 --time-limit 0.5 --runs 1 --json".split(" ")
+          const searchWith = (...more: ReadonlyArray<string>) =>
+            run("", { args: ["search", "--bin", bin, ...flags, ...more, "--", "spawns"] })
+          const { exitCode, stderr, stdout } = yield* searchWith()
+          assert.strictEqual(exitCode, 0, stdout)
+          assert.include(stderr, "real time")
+          assert.isAbove(JSON.parse(stdout).succeeded, 0)
+          assert.strictEqual((yield* searchWith("--virtual-time")).exitCode, 3)
+        })
+      )
   )
 })

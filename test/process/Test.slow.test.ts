@@ -141,7 +141,7 @@ describe("the test command", () => {
         assert.strictEqual(exitCode, 0)
         assert.match(stderr, /node-logs \d+ B/)
         const fs = yield* FileSystem.FileSystem
-        const names = ["index.html", "messages.jsonl", "node-logs", "operations.jsonl", "results.json"]
+        const names = ["index.html", "messages.jsonl", "node-logs", "operations.jsonl", "results.json", "script.json"]
         assert.sameMembers(yield* fs.readDirectory(folder), names)
         assert.match(yield* file(folder, "node-logs/a.log"), /^\d+,\d+,\d+\n/)
         const again = yield* test("echo.cjs", `${flags} --force`)

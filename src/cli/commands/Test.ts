@@ -10,6 +10,8 @@ import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as Validation from "../../harness/drivers/Validation.ts"
+import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Flags from "../flags/Flags.ts"
@@ -65,14 +67,9 @@ const settingFlags = [
   "max_writes_per_key"
 ] as const
 
-const refuse = (message: string) => new Process.UsageError({ message })
+const needsVirtualTime = "which needs --virtual-time; in real time, test cannot set the clock of a process"
 
-const workloadOptionsOf = (given: Given): Workloads.Options => ({
-  consistencyModels: given.consistency_models,
-  keyCount: given.key_count,
-  maxTxnLength: given.max_txn_length,
-  maxWritesPerKey: given.max_writes_per_key
-})
+const refuse = (message: string) => new Process.UsageError({ message })
 
 /** The runs of a command. */
 interface Series {
@@ -89,6 +86,7 @@ const fromFlags = Effect.fnUntraced(function* (given: Given, program: Program.Pr
   const commandOf = (...more: ScenarioFlags.FlagValues) =>
     Program.formatCommand(program, [...settings, ...nodeFlags, ...more])
   const { workload } = given
+  const { count, isPerNode } = TestFlags.parseConcurrency(given.concurrency)
   const scenario = {
     ...Scenario.defaults,
     ...Struct.pick(given, scenarioFlags),
@@ -98,9 +96,9 @@ const fromFlags = Effect.fnUntraced(function* (given: Given, program: Program.Pr
   const series: Series = {
     runAt: (index) => ({
       workload,
-      options: workloadOptionsOf(given),
+      options: TestFlags.workloadOptionsOf(given),
       nodes,
-      clients: TestFlags.clientsOf(given.concurrency, nodes.length),
+      clients: isPerNode ? count * nodes.length : count,
       scenario: { ...scenario, seed: given.seed + index },
       command: commandOf(["seed", given.seed + index])
     }),
@@ -119,11 +117,15 @@ const fromScript = Effect.fnUntraced(function* (given: Given, program: Program.P
     Struct.pick(given, [...settingFlags, "seed", "runs"])
   )
   yield* ScenarioFlags.refuseBesideScript([...settings, ...(yield* NodeNameFlags.resolve(given)).flags], workload)
-  const options = {
-    ...workloadOptionsOf(given),
-    consistencyModels: script.consistency_models ?? [TestFlags.defaultModel]
-  }
-  const command = Program.formatCommand(program, [["script", path]])
+  const hasClockFault =
+    Validation.faultKinds(Script.toScenario(script)).includes("clock") || (script.clock_skew ?? 0) > 0
+  if (hasClockFault && program.launch === undefined)
+    return yield* refuse(`--script: ${path} has wrong clocks, ${needsVirtualTime}`)
+  const options = TestFlags.workloadOptionsOf({ ...given, consistency_models: script.consistency_models })
+  const command = Program.formatCommand(program, [
+    ["script", path],
+    ...(given.tries > 1 ? [["tries", given.tries] as const] : [])
+  ])
   const series: Series = { runAt: () => ({ ...Program.runOf(script, workload, options), command }), command }
   return series
 })
@@ -147,14 +149,36 @@ const perform = Effect.fnUntraced(function* (
   const tap = NetLog.make({ showsSends: given.log_net_send, showsDeliveries: given.log_net_recv })
   const report = yield* Program.runAndTrace(program, job, { log: logs.log, progress, tap })
   const divergence = job.isRepeated ? yield* Program.findDivergence(program, job, report.history) : undefined
-  const done = yield* Job.finish(report, { ...job, hasScript: program.launch !== undefined }, { evidence: true })
+  const done = yield* Job.finish(report, { ...job, hasScript: true }, { evidence: true })
   const files = [...done.files, ...(yield* toNotWritten(logs.written))]
   return divergence === undefined
     ? { ...done, files }
     : { ...done, files, explanation: Divergence.explain(divergence), hasDiverged: true }
 }, Effect.scoped)
 
-const printHint = (hint: string | undefined) => (hint === undefined ? Effect.void : Console.error(`hint: ${hint}`))
+/** Performs a job until it fails, at most `--tries` times. Only the last try is shown and kept. */
+const performUntilFailed = Effect.fnUntraced(function* (
+  given: Given,
+  program: Program.Program,
+  job: ProgramJob,
+  progress: Job.OnProgress
+) {
+  for (let count = 1; ; count++) {
+    const done = yield* perform(given, program, job, progress)
+    const hasPassed = done.outline.valid === true && done.outline.complete
+    if (given.tries > 1) yield* Console.error(`Try ${count} of ${given.tries} ${hasPassed ? "passes" : "fails"}.`)
+    if (!hasPassed || count === given.tries) return done
+  }
+})
+
+/** Prints a hint if the nodes of a run never got a request, and the command line may be the reason. */
+const hintAtStart = Effect.fnUntraced(function* ({ args, bin, lockstep }: Given, { outline }: Job.Result) {
+  const { failures = [], logs = {}, ops } = outline
+  if (failures.length === 0 || ops > 0) return
+  const symptoms = [...failures.map(({ text }) => text), ...Object.values(logs).flat()]
+  const hint = (yield* Bin.adviseOnArguments(bin, args)) ?? Bin.adviseOnProtocol(lockstep, symptoms)
+  if (hint !== undefined) yield* Console.error(`hint: ${hint}`)
+})
 
 /** Executes and prints the runs, or with `--shrink` the first that fails. */
 const execute = Effect.fnUntraced(function* (given: Given, program: Program.Program, { command, runAt }: Series) {
@@ -167,7 +191,15 @@ const execute = Effect.fnUntraced(function* (given: Given, program: Program.Prog
       return Script.fromScenario(workload, { ...scenario, concurrency: clients }, nodes)
     }
     const subject = ProgramSubject.make(program, runAt(0))
-    yield* Searches.shrinkFirstFailure(subject, { folder, isJson, jobs: 1, runs, scriptOf })
+    const jobs = program.launch === undefined ? LoadGuard.defaultJobs() : 1
+    yield* Searches.shrinkFirstFailure(subject, {
+      folder,
+      isJson,
+      jobs,
+      searchJobs: 1,
+      runs: runs * given.tries,
+      scriptOf
+    })
   }
   const jobOf = (index: number): ProgramJob => {
     const run = runAt(index)
@@ -177,17 +209,22 @@ const execute = Effect.fnUntraced(function* (given: Given, program: Program.Prog
       isRepeated: index === 0
     }
   }
+  let last: Job.Result | undefined
+  const run = (job: ProgramJob, progress: Job.OnProgress) =>
+    Effect.tap(performUntilFailed(given, program, job, progress), (done) => Effect.sync(() => (last = done)))
   yield* Runs.execute(jobOf, {
     command,
     folder,
     isJson,
     note: [],
     runs,
-    start: () => Effect.succeed((job, progress) => perform(given, program, job, progress)),
+    start: () => Effect.succeed(run),
     threads: 1,
     showsFirstFailure: true,
     time: program.launch === undefined ? "real" : "virtual"
-  }).pipe(Effect.tapErrorTag("NotRun", () => Effect.flatMap(Bin.adviseOnArguments(given.bin, given.args), printHint)))
+  }).pipe(
+    Effect.tapErrorTag(["NotRun", "RunFailed"], () => (last === undefined ? Effect.void : hintAtStart(given, last)))
+  )
 })
 
 /** The subcommand. */
@@ -196,19 +233,14 @@ export const test = Command.make(
   flags,
   Effect.fnUntraced(
     function* (given) {
-      const { lockstep, script, shrink } = given
+      const { lockstep, script } = given
       const isVirtual = given.virtual_time || lockstep
-      if (!isVirtual && given.nemesis.includes("clock")) {
-        return yield* refuse(
-          "--nemesis: clock needs --virtual-time; in real time, test cannot set the clock of a process"
-        )
-      }
-      if (!isVirtual && (shrink || script !== undefined)) {
-        return yield* refuse(
-          `--${shrink ? "shrink" : "script"}: needs --virtual-time; in real time, a run cannot be repeated`
-        )
-      }
+      if (!isVirtual && given.nemesis.includes("clock"))
+        return yield* refuse(`--nemesis: has clock, ${needsVirtualTime}`)
+      if (given.tries > 1 && script === undefined)
+        return yield* refuse("--tries: is for --script; --runs tries several seeds")
       const located = yield* Program.locate(given.bin, given.args)
+      if (!isVirtual) yield* Program.checkForRealTime(located)
       const program = isVirtual
         ? yield* Effect.mapError(
             Program.inVirtualTime(located, lockstep),

@@ -18,31 +18,41 @@ const { shared } = ScenarioFlags
 const defaultWorkload = "lin-kv"
 const defaultTimeLimitMs = 60_000
 const defaultMaxWrites = 16
-export const defaultModel = "strict-serializable"
+const defaultModel = "strict-serializable"
 
-const concurrency = (): Flags.Described<string> => {
+/** A number of clients: in all, or for each node. */
+export interface Concurrency {
+  readonly count: number
+  readonly isPerNode: boolean
+}
+
+/** Parses a valid `--concurrency`, such as `2n`. */
+export const parseConcurrency = (text: string): Concurrency => ({
+  count: Number.parseInt(text, 10),
+  isPerNode: text.endsWith("n")
+})
+
+/** `--concurrency`, with this default. */
+export const concurrency = <const Default extends string | undefined>(
+  defaultValue: Default
+): Flags.Described<string | Default> => {
   const description = "The number of concurrent clients; 2n is twice the number of nodes"
-  const defaultText = "1n"
   return {
     flag: "--concurrency",
     description,
     accepts: "1 to 99,999, or that and `n`",
-    defaultText: Flags.code(defaultText),
+    defaultText: defaultValue === undefined ? "drawn" : Flags.code(defaultValue),
     parser: Flags.last(Flag.String("concurrency")).pipe(
       Flag.withMetavar("number"),
-      Flag.withDefault(defaultText),
       Flag.filter(
         (text) => /^[1-9]\d{0,4}n?$/.test(text),
         () => "a number from 1 to 99,999, or one followed by n, as in 2n"
       ),
-      Flag.withDescription(`${description} (${defaultText})`)
+      Flag.withDefault(defaultValue),
+      Flag.withDescription(`${description} (${defaultValue ?? "drawn"})`)
     )
   }
 }
-
-/** Resolves a `--concurrency` value, such as `2n`, to a number of clients. */
-export const clientsOf = (text: string, nodes: number): number =>
-  Number.parseInt(text, 10) * (text.endsWith("n") ? nodes : 1)
 
 const consistencyModels = (): Flags.Described<ReadonlyArray<Models.Name>> => {
   const description = "The models that transactions must satisfy, separated by commas"
@@ -105,7 +115,7 @@ export const described = {
   ),
   // Rate 0 is allowed, because Maelstrom's chapter on Raft uses it to watch elections.
   rate: Flags.numeric("rate", shared.rate.description, unlimited, defaults.rate),
-  concurrency: concurrency(),
+  concurrency: concurrency("1n"),
   latency: shared.latency,
   latency_dist: shared.latency_dist,
   topology: shared.topology,
@@ -136,14 +146,19 @@ export const described = {
   log_net_recv: Flags.toggle("log-net-recv", "Shows every message on standard error when it is delivered"),
   script: Flags.describe(
     "--script FILE",
-    "With --virtual-time: replays a script.json",
+    "Replays a script.json, as search or --out writes it",
     Flags.optionalText("script", "file")
   ),
-  shrink: Flags.toggle(
-    "shrink",
-    "With --virtual-time: shrinks the first failing run to a small script, and shows that instead"
+  tries: Flags.numeric(
+    "tries",
+    "With --script: runs it up to this many times, until it fails",
+    Range.integer(1, 1000),
+    1
   ),
-  out: ScenarioFlags.out("results, operations, messages (compressed above 10 MB), node logs and an HTML report"),
+  shrink: Flags.toggle("shrink", "Shrinks the first failing run to a small script, and shows that instead"),
+  out: ScenarioFlags.out(
+    "the script, results, operations, messages (compressed above 10 MB), node logs and an HTML report"
+  ),
   force: shared.force,
   json: shared.json
 }
@@ -153,3 +168,15 @@ export const ignored = [
   ...["no-ssh", "strict-host-key-checking", "leave-db-running", "logging-json"].map((name) => Flag.Boolean(name)),
   ...["username", "password", "ssh-private-key"].map((name) => Flag.String(name))
 ].map((flag: Flag.Flag<unknown>) => flag.pipe(Flag.withHidden, Flag.atLeast(0)))
+/** The options of a workload, from their flags. */
+export const workloadOptionsOf = (given: {
+  readonly consistency_models: ReadonlyArray<Models.Name> | undefined
+  readonly key_count: number
+  readonly max_txn_length: number
+  readonly max_writes_per_key: number
+}): Workloads.Options => ({
+  consistencyModels: given.consistency_models ?? [defaultModel],
+  keyCount: given.key_count,
+  maxTxnLength: given.max_txn_length,
+  maxWritesPerKey: given.max_writes_per_key
+})

@@ -1,13 +1,14 @@
 /**
- * Advice for a `--bin` that is meant as a shell command. As in Maelstrom, it is the path of one file: it is not split
- * into words or looked up in `PATH`, and the nodes run in another folder.
+ * Advice for a `--bin` that cannot run as it is given. As in Maelstrom, it is the path of one executable: it is not split into
+ * words or looked up in `PATH`, and the nodes run in another folder.
  */
-import { delimiter } from "node:path"
+import { delimiter, extname } from "node:path"
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
 import * as Path from "effect/Path"
+import * as Stream from "effect/Stream"
 import { quote } from "../../node/text/Shell.ts"
 
 const exists = (path: string) => FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.exists(path), () => false))
@@ -60,3 +61,46 @@ export const adviseOnArguments = Effect.fnUntraced(function* (bin: string, args:
     ? undefined
     : `the nodes run in an empty folder, where there is no ${quote(relative)}; try ${formatFlags(bin, absolute)}`
 })
+
+/** The first bytes of a file as Latin-1; undefined if it cannot be read. */
+const readHead = (path: string) =>
+  FileSystem.FileSystem.use((fs) => Stream.runCollect(fs.stream(path, { bytesToRead: 200 }))).pipe(
+    Effect.map((chunks) => Buffer.concat(chunks).toString("latin1")),
+    Effect.orElseSucceed(() => undefined)
+  )
+
+/** How to get an executable, by the extension of a file that is none. */
+const builds: ReadonlyMap<string, string> = new Map([
+  [".go", "is Go source; run go build -o node, and use --bin ./node"],
+  [".rs", "is Rust source; run cargo build --release, and use the executable in target/release"],
+  [".java", "is Java source; build a jar, and use --bin /usr/bin/java -- -jar /path/to/node.jar"],
+  [".jar", "is a Java archive; use --bin /usr/bin/java -- -jar /path/to/node.jar"]
+])
+
+/** What to use instead, if `bin` must be built or needs a runtime; otherwise undefined. */
+export const adviseOnSource = Effect.fnUntraced(function* (bin: string) {
+  const advice = builds.get(extname(bin))
+  const head = advice === undefined ? undefined : yield* readHead(bin)
+  // Some tools run source through a shebang, and a jar may begin with a launcher.
+  return head === undefined || head.startsWith("#!") ? undefined : `--bin: ${quote(bin)} ${advice}`
+})
+
+/** What to use instead of real time, if `bin` is WebAssembly; otherwise undefined. */
+export const adviseOnWebAssembly = Effect.fnUntraced(function* (bin: string) {
+  return (yield* readHead(bin))?.startsWith("\0asm") === true
+    ? `--bin: ${quote(bin)} is WebAssembly, which runs only in virtual time; use test --virtual-time or search, or for real time a native build`
+    : undefined
+})
+
+/** The variable that every program of the lock-step protocol reads. */
+const lockstepVariable = "MAELSTROM_LOCKSTEP_SEED"
+
+/** A hint for nodes that never began their workload, if `--lockstep` may be wrong for them or missing; otherwise undefined. */
+export const adviseOnProtocol = (speaksLockstep: boolean, symptoms: ReadonlyArray<string>): string | undefined => {
+  if (speaksLockstep) {
+    return "--lockstep is only for programs that speak the protocol of docs/LOCKSTEP.md; for an ordinary node, leave it out or use --virtual-time"
+  }
+  return symptoms.some((text) => text.includes(lockstepVariable) || text.includes("\\u001e"))
+    ? "the program seems to speak the lock-step protocol; use --lockstep, without --virtual-time"
+    : undefined
+}

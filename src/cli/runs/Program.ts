@@ -36,9 +36,9 @@ export interface Program {
   readonly speaksLockstep: boolean
 }
 
-/** The program in real time. Fails if `bin` is meant as a shell command. */
+/** The program in real time. Fails if `bin` is meant as a shell command, or is source code. */
 export const locate = Effect.fnUntraced(function* (bin: string, args: ReadonlyArray<string>) {
-  const advice = yield* Bin.adviseOnCommand(bin, args)
+  const advice = (yield* Bin.adviseOnCommand(bin, args)) ?? (yield* Bin.adviseOnSource(bin))
   if (advice !== undefined) return yield* new Process.NoResult({ message: advice })
   const program: Program = {
     bin,
@@ -48,6 +48,12 @@ export const locate = Effect.fnUntraced(function* (bin: string, args: ReadonlyAr
     speaksLockstep: false
   }
   return program
+})
+
+/** Fails if only virtual time can run the program. */
+export const checkForRealTime = Effect.fnUntraced(function* ({ bin }: Program) {
+  const advice = yield* Bin.adviseOnWebAssembly(bin)
+  if (advice !== undefined) return yield* new Process.NoResult({ message: advice })
 })
 
 /** The same program in virtual time, until the scope closes. Fails if virtual time cannot run it. */
@@ -101,11 +107,16 @@ const historyOf = Effect.fnUntraced(
   Effect.orDie
 )
 
+/** The report of a run. */
+export interface Result extends Report.Report<Driver.Scenario> {
+  readonly history: LockstepRun.Result<Operation>
+}
+
 /** Runs the program, and checks the history. */
 export const run = (program: Program, spec: Run, observers: Observers = {}) =>
   Workloads.workloads[spec.workload]((make) => {
     const workload = make(spec.options)
-    return Effect.map(historyOf(program, spec, workload, observers), (history): Report.Report<Driver.Scenario> =>
+    return Effect.map(historyOf(program, spec, workload, observers), (history): Result =>
       Report.assess(spec.scenario, workload, history)
     )
   })

@@ -4,16 +4,33 @@
 import * as Effect from "effect/Effect"
 import type * as FileSystem from "effect/FileSystem"
 import type * as Path from "effect/Path"
+import { requestTimeoutMs } from "../../harness/drivers/Driver.ts"
 import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
-import type { Script } from "../../harness/search/Script.ts"
-import { simplifierOf } from "../../harness/search/Shrinker.ts"
+import * as LoadGuard from "../../harness/search/LoadGuard.ts"
+import { type Script, toScenario } from "../../harness/search/Script.ts"
+import { type Shrunk, simplifierOf } from "../../harness/search/Shrinker.ts"
 import { outcomeOf } from "../../harness/search/Trial.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Folder from "../output/Folder.ts"
 import * as NodeLogs from "../output/NodeLogs.ts"
 import * as Job from "./Job.ts"
 import * as Program from "./Program.ts"
 import type { Subject } from "./Searches.ts"
+
+/** A run with the logs of its nodes. */
+interface Logged {
+  readonly report: Program.Result
+  readonly chunks: ReadonlyArray<readonly [node: NodeId, bytes: Uint8Array]>
+}
+
+/** How much of the logs of a run is kept in memory. */
+const maxLogBytes = 5_000_000
+
+/** How many tries see a failure with a probability of 99 %, given how often it has repeated. */
+const triesFor = ({ failed, of }: Shrunk["repeats"] = { failed: 2, of: 10 }): number =>
+  // One more run than was made counts as a pass, because ten failures in a row are no proof.
+  Math.ceil(Math.log(0.01) / Math.log(1 - failed / (of + 1)))
 
 /** Makes the subject. */
 export const make = (
@@ -21,24 +38,60 @@ export const make = (
   { options, workload }: Pick<Program.Run, "options" | "workload">
 ): Subject<Folder.NotWritten, FileSystem.FileSystem | Path.Path> => {
   const runOf = (script: Script) => Program.runOf(script, workload, options)
+  /** The failing runs in real time, by their scripts. Another run for the files might pass. */
+  const failed = new WeakMap<Script, Logged>()
+
+  const runInVirtualTime = (script: Script) =>
+    Effect.tap(Program.run(program, runOf(script)), ({ history }) => history.unsupported ?? Effect.void)
+
+  const runInRealTime = Effect.fnUntraced(function* (script: Script, onStarted: () => void) {
+    const chunks: Array<Logged["chunks"][number]> = []
+    let remainingBytes = maxLogBytes
+    const report = yield* Program.run(program, runOf(script), {
+      log: (node, bytes) => void ((remainingBytes -= bytes.length) >= 0 && chunks.push([node, bytes])),
+      progress: ({ at }) => (at > 0 ? Effect.sync(onStarted) : Effect.void)
+    })
+    const outcome = outcomeOf(report)
+    if (outcome.failure !== undefined)
+      for (const key of [script, outcome.failure.script]) failed.set(key, { report, chunks })
+    return outcome
+  })
+
+  const timeoutMsOf = (script: Script) =>
+    Workloads.workloads[workload]((makeOne) =>
+      requestTimeoutMs({ scenario: toScenario(script), workload: makeOne(options) })
+    )
+
+  const runTwice = Effect.fnUntraced(function* (script: Script) {
+    const first = yield* runInVirtualTime(script)
+    const divergence = yield* Program.findDivergence(program, runOf(script), first.history)
+    return { outcome: outcomeOf(first), warning: divergence === undefined ? [] : Divergence.explain(divergence) }
+  })
+
   return {
-    start: () => Effect.succeed((script) => Effect.map(Program.run(program, runOf(script)), outcomeOf)),
-    simplify: Workloads.workloads[workload]((makeWorkload) => simplifierOf(makeWorkload(options))),
-    runTwice: Effect.fnUntraced(function* (script) {
-      const first = yield* Program.run(program, runOf(script))
-      const divergence = yield* Program.findDivergence(program, runOf(script), first.history)
-      return { outcome: outcomeOf(first), warning: divergence === undefined ? [] : Divergence.explain(divergence) }
-    }),
+    start: (_count, jobs) =>
+      program.launch === undefined
+        ? Effect.map(LoadGuard.make({ run: runInRealTime, timeoutMsOf, jobs }), (guard) => ({
+            trial: guard.trial,
+            guard
+          }))
+        : Effect.succeed({ trial: (script) => Effect.map(runInVirtualTime(script), outcomeOf), runTwice }),
+    simplify: Workloads.workloads[workload]((makeOne) => simplifierOf(makeOne(options))),
     writeRun: Effect.fnUntraced(
       function* (script, folder, command) {
         const logs = yield* NodeLogs.make(folder, script.nodes, false)
-        const report = yield* Program.run(program, runOf(script), { log: logs.log })
+        const kept = failed.get(script)
+        for (const [node, bytes] of kept?.chunks ?? []) logs.log(node, bytes)
+        const report = kept?.report ?? (yield* Program.run(program, runOf(script), { log: logs.log }))
         yield* Job.finish(report, { command, folder, scenario: report.scenario, workload }, { evidence: true })
         yield* logs.written
       },
       Effect.scoped,
       (effect, _script, folder) => Effect.catchTag(effect, "PlatformError", (error) => Folder.notWritten(folder, error))
     ),
-    replayCommand: (file) => Program.formatCommand(program, [["script", file]])
+    replayCommand: (file, repeats) => {
+      const tries = program.launch === undefined ? [["tries", triesFor(repeats)] as const] : []
+      return Program.formatCommand(program, [["script", file], ...tries])
+    }
   }
 }

@@ -7,13 +7,16 @@ import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type * as Scope from "effect/Scope"
+import { Unsupported } from "../../harness/drivers/lockstep/Unsupported.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Exploration from "../../harness/search/Exploration.ts"
+import type { Guard } from "../../harness/search/LoadGuard.ts"
+import * as Patience from "../../harness/search/Patience.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Shrinker from "../../harness/search/Shrinker.ts"
 import type { Settings } from "../../harness/search/Swarm.ts"
-import type { Failure, Outcome, Trial } from "../../harness/search/Trial.ts"
+import { dependsOnSize, type Failure, type Outcome, type Trial } from "../../harness/search/Trial.ts"
 import { number, plural } from "../../node/text/Words.ts"
 import * as Folder from "../output/Folder.ts"
 import * as RunFiles from "../output/RunFiles.ts"
@@ -28,28 +31,38 @@ export interface Repeated {
   readonly warning: ReadonlyArray<string>
 }
 
-/** The nodes under test: simulated ones, or a program in virtual time. */
+/** Makes the runs of a search. They fail with `Unsupported` if virtual time turns out not to suit the nodes. */
+export interface Workers<E, R> {
+  readonly trial: Trial<E | Unsupported, R>
+  /** Runs a script twice, to check that the nodes are deterministic. Default: that is not checked. */
+  readonly runTwice?: (script: Script.Script) => Effect.Effect<Repeated, E | Unsupported, R>
+  /** Present if the runs are in real time. */
+  readonly guard?: Guard<E, R>
+}
+
+/** The nodes under test: simulated ones, or a program. */
 export interface Subject<E, R> {
-  /** Prepares `count` parallel workers. */
-  readonly start: (count: number) => Effect.Effect<Trial<E, R>, never, R | Scope.Scope>
+  /** Prepares `count` parallel workers for the search. Shrinking in real time makes up to `jobs` runs at once. */
+  readonly start: (count: number, jobs: number) => Effect.Effect<Workers<E, R>, never, R | Scope.Scope>
   readonly simplify: Shrinker.Simplify
-  /** Runs a script twice, to check that the nodes are deterministic. Default: they are. */
-  readonly runTwice?: (script: Script.Script) => Effect.Effect<Repeated, E, R>
-  /** Runs a script, and writes the files of the run into a folder. */
+  /** Writes the files of a script's run into a folder. */
   readonly writeRun: (script: Script.Script, folder: string, command: string) => Effect.Effect<unknown, E, R>
-  /** The command that replays the script in this file. */
-  readonly replayCommand: (file: string) => string
+  /** The command that replays the script in this file, often enough for a failure that repeats so often. */
+  readonly replayCommand: (file: string, repeats?: Shrinker.Shrunk["repeats"]) => string
 }
 
 /** What to try, and where the result goes. */
 export interface Options {
   readonly scriptOf: (index: number) => Script.Script
-  /** The settings that shrinking must keep. Default: none. */
-  readonly fixed?: Settings
+  /** The settings that the shrinking of a script must keep. */
+  readonly fixedOf: (script: Script.Script) => Settings
   readonly budget: Exploration.Budget
-  /** The limit on the time of shrinking. */
+  /** The limit on the time of shrinking. What the search has left of its budget is added, up to half as much. */
   readonly shrinkMs: number
+  /** The most runs at a time. */
   readonly jobs: number
+  /** The most runs at a time before one has failed. Default: `jobs`. */
+  readonly searchJobs?: number
   /** The output folder, which must have been prepared. Default: a new temporary one, for the script alone. */
   readonly folder: string | undefined
   readonly isJson: boolean
@@ -79,7 +92,7 @@ interface Found {
 }
 
 const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson: boolean): string => {
-  const { ending, runs, smallest } = shrunk
+  const { ending, repeats, runs, smallest } = shrunk
   const { seed } = failure.script
   if (isJson) {
     const { evidence, kind, script } = smallest
@@ -91,6 +104,7 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
       evidence,
       shrink_runs: runs,
       ending,
+      repeats,
       command,
       script
     })
@@ -111,31 +125,58 @@ const formatProgress = (runs: number, shrinking: Found | undefined, elapsedMs: n
     ? `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, no failure`
     : `shrinking, run ${number(shrinking.shrunk.runs)}: ${SearchText.formatSize(shrinking.shrunk.smallest.script)}`
 
+/** Shrinks a failure. A candidate that virtual time cannot run is rejected. */
+const shrink = <E, R>(
+  { guard, trial }: Workers<E, R>,
+  options: Omit<Shrinker.Options<never, never>, "realTimeJobs" | "trial">,
+  jobs: number
+) =>
+  guard === undefined
+    ? Shrinker.shrink({
+        ...options,
+        trial: (script) =>
+          Effect.catchIf(
+            trial(script),
+            (error) => error instanceof Unsupported,
+            () => Effect.succeed({ failure: undefined })
+          )
+      })
+    : Shrinker.shrink({ ...options, trial: guard.candidate, realTimeJobs: jobs })
+
 /** Searches. Fails after printing the failing run if there is one, and otherwise returns what was tried. */
 export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>, options: Options) {
-  const { budget, fixed = {}, folder, isJson, scriptOf } = options
+  const { budget, fixedOf, folder, isJson, jobs, scriptOf, shrinkMs } = options
   const startedAt = yield* Clock.currentTimeMillis
+  const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => Math.max(0, startedAt + budget.timeMs - now))
   let tally = Exploration.emptyTally
   let found: Found | undefined
   const current = (): Found | undefined => found
 
   const findAndShrink = Effect.gen(function* () {
-    const concurrency = Math.min(options.jobs, budget.runs)
-    const trial = yield* subject.start(concurrency)
+    const concurrency = Math.min(options.searchJobs ?? jobs, budget.runs)
+    const workers = yield* subject.start(concurrency, jobs)
+    const { guard, runTwice, trial } = workers
     const line = yield* Progress.showLine(
       Effect.map(Clock.currentTimeMillis, (now) => formatProgress(tally.runs, found, now - startedAt))
     )
     let hasDiverged = false
-    const run = Effect.fnUntraced(function* (index: number) {
-      if (index > 0 || subject.runTwice === undefined) return yield* trial(scriptOf(index))
-      const { outcome, warning } = yield* subject.runTwice(scriptOf(index))
+    const runFirst = Effect.fnUntraced(function* (script: Script.Script) {
+      if (runTwice === undefined) return yield* Patience.attempt(trial, script)
+      const { outcome, warning } = yield* runTwice(script)
       hasDiverged = warning.length > 0
       if (hasDiverged) yield* Effect.andThen(line.clear, Console.error(warning.join("\n")))
-      return outcome
+      return yield* Patience.settle(trial, script, outcome)
     })
+    const run = (index: number) => (index === 0 ? runFirst(scriptOf(index)) : Patience.attempt(trial, scriptOf(index)))
     const { found: first } = yield* Exploration.explore({
-      run,
-      budget: { ...budget, timeMs: budget.timeMs - ((yield* Clock.currentTimeMillis) - startedAt) },
+      // In real time a run takes as long as its script says, and others go on beside it.
+      run: guard === undefined ? yield* Exploration.withoutHogs(run, budget) : run,
+      // A run that load has slowed down has made too few requests, so its recording would have too few again.
+      recheck:
+        guard &&
+        (({ failure, index }) =>
+          guard.recheck(dependsOnSize(failure.kind) ? scriptOf(index) : failure.script, failure)),
+      budget: { ...budget, timeMs: yield* remainingMs },
       concurrency,
       onProgress: (state) => {
         tally = state.tally
@@ -148,23 +189,28 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     if (first === undefined) return
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.
-    if (!failure.hasRun && index === 0) return yield* new Process.NoResult({ message: failure.evidence.join("\n") })
+    if (!failure.hasRun && (index === 0 || tally.requests === 0))
+      return yield* new Process.NoResult({ message: failure.evidence.join("\n") })
     const shrunk: Shrinker.Shrunk =
       hasDiverged || !failure.hasRun
         ? { smallest: failure, runs: 0, ending: hasDiverged ? "not-deterministic" : "cannot-run" }
-        : yield* Shrinker.shrink({
-            failure,
-            trial,
-            simplify: subject.simplify,
-            fixed,
-            budget: { runs: Shrinker.defaultRuns, timeMs: options.shrinkMs },
-            onProgress: (state) => (found = { ...first, shrunk: { ...state, ending: "interrupted" } })
-          })
+        : yield* shrink(
+            workers,
+            {
+              failure,
+              simplify: subject.simplify,
+              fixed: fixedOf(failure.script),
+              budget: { runs: Shrinker.defaultRuns, timeMs: shrinkMs + Math.min(shrinkMs / 2, yield* remainingMs) },
+              onProgress: (state) => (found = { ...first, shrunk: { ...state, ending: "interrupted" } })
+            },
+            jobs
+          )
     found = { ...first, shrunk }
   }).pipe(Effect.scoped)
 
   const print = Effect.fnUntraced(function* (result: Found) {
-    const command = subject.replayCommand(yield* writeScript(result.shrunk.smallest.script, folder))
+    const { repeats, smallest } = result.shrunk
+    const command = subject.replayCommand(yield* writeScript(smallest.script, folder), repeats)
     yield* Console.log(formatFound(result, command, isJson))
     return command
   })
@@ -187,19 +233,33 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     yield* writeScript(script, folder)
     yield* Console.error(`The page of the run: ${folder}/index.html`)
   }
-  if (!result.failure.hasRun) return yield* new Process.NoResult({ message: "a node hangs or does not start" })
+  if (!result.failure.hasRun) return yield* new Process.NoResult({ message: "a node does not start" })
   return yield* new RunFailed({ message: "a run fails" })
 })
 
 /** `--shrink`: shrinks the first of these runs that fails. Succeeds, and prints nothing, if none does. */
 export const shrinkFirstFailure = <E, R>(
   subject: Subject<E, R>,
-  { runs, ...options }: Pick<Options, "folder" | "isJson" | "jobs" | "scriptOf"> & { readonly runs: number }
+  {
+    runs,
+    ...options
+  }: Pick<Options, "folder" | "isJson" | "jobs" | "scriptOf" | "searchJobs"> & { readonly runs: number }
 ) => {
   const { faults, latency_dist = "constant", nemesis = [] } = options.scriptOf(0)
   const reorders =
     latency_dist !== "constant" || nemesis.includes("reorder") || faults.some(({ fault }) => fault._tag === "Reorder")
   // The nodes may depend on links that keep the order of messages.
   const fixed: Settings = reorders ? {} : { latency_dist }
-  return execute(subject, { ...options, fixed, budget: { runs, timeMs: Infinity }, shrinkMs: defaultBudgetMs })
+  return execute(subject, {
+    ...options,
+    fixedOf: () => fixed,
+    budget: { runs, timeMs: Infinity },
+    shrinkMs: defaultBudgetMs
+  }).pipe(
+    // The caller makes the runs again, and reports this.
+    Effect.catchIf(
+      (error) => error instanceof Unsupported,
+      () => Effect.void
+    )
+  )
 }

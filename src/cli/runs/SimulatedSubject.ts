@@ -58,7 +58,8 @@ export const make = Effect.fnUntraced(function* (workload: Programs.WorkloadName
     ScenarioFlags.formatCommand(`${Process.executablePath()} simulate`, [...nodeFlags, ["script", file]])
   const name = Workloads.names.find((known) => known === workload)
   const subject: Subject<NotFinished | NotWritten, never> = {
-    start: (count) => Effect.map(simulator.startTrials(count), (run) => (script) => Effect.flatMap(toJob(script), run)),
+    start: (count) =>
+      Effect.map(simulator.startTrials(count), (run) => ({ trial: (script) => Effect.flatMap(toJob(script), run) })),
     simplify: name === undefined ? () => [] : Workloads.workloads[name]((makeOne) => simplifierOf(makeOne())),
     writeRun: Effect.fnUntraced(function* (script, folder, command) {
       const run = yield* simulator.start(1)

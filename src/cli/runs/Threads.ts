@@ -24,8 +24,8 @@ const thread = Effect.acquireRelease(
 )
 
 /**
- * Sends a job to a worker, and emits its messages. An interruption leaves the worker busy, so this may be interrupted
- * only when the pool shuts down.
+ * Sends a job to a worker, and emits its messages. An interruption leaves the worker busy, so it must not get
+ * another job.
  */
 const assign = (worker: Worker, request: Request) =>
   Stream.callback<Finished | Tried | Progressed, Job.NotFinished | Folder.NotWritten>((queue) =>
@@ -73,8 +73,12 @@ export const layer = Layer.succeed(Job.Simulator, {
   startTrials: Effect.fnUntraced(function* (count: number) {
     const pool = yield* Pool.make({ acquire: thread, size: count })
     return Effect.fnUntraced(function* (job: Job.Job) {
-      const reports = assign(yield* Pool.get(pool), { job, isTrial: true })
-      const tried = yield* Stream.runHead(Stream.filter(reports, (report) => report._tag === "Tried"))
+      const worker = yield* Pool.get(pool)
+      const tried = yield* assign(worker, { job, isTrial: true }).pipe(
+        Stream.filter((report) => report._tag === "Tried"),
+        Stream.runHead,
+        Effect.onInterrupt(() => Pool.invalidate(pool, worker))
+      )
       return (yield* Effect.orDie(Effect.fromOption(tried))).outcome
     }, Effect.scoped)
   })

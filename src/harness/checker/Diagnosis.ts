@@ -55,8 +55,15 @@ export const ofChecker = (history: History, result: Result): ReadonlyArray<Findi
 /** The findings that only say that a run has too little to check, as every run does that a node has cut short. */
 const symptomKinds = new Set(["unknown", "incomplete", Failures.noFinalRead])
 
-/** All findings of a run. Those that fail it come first, and causes come before their likely consequences. */
-export const ofRun = (history: History, result: Result, isAvailable: boolean): ReadonlyArray<Finding.Finding> => {
+/**
+ * All findings of a run. Those that fail it come first, and causes come before their likely consequences. `unmetAvailability` is
+ * the availability that was demanded, if the run falls short of it.
+ */
+export const ofRun = (
+  history: History,
+  result: Result,
+  unmetAvailability: number | undefined
+): ReadonlyArray<Finding.Finding> => {
   const { operations } = history
   const causes = [
     ...NodeFailures.findFailures(history),
@@ -73,7 +80,8 @@ export const ofRun = (history: History, result: Result, isAvailable: boolean): R
   return [
     ...causes,
     ...checked.filter(isFailing),
-    ...(isAvailable ? [] : Failures.findUnavailable(operations)),
+    ...Failures.findStuck(history),
+    ...(unmetAvailability === undefined ? [] : Failures.findUnavailable(history, unmetAvailability)),
     ...checked.filter((finding) => !isFailing(finding)),
     ...warnings.map(Finding.asWarning)
   ]

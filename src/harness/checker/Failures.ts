@@ -6,6 +6,7 @@ import * as Arr from "effect/Array"
 import { type History, left, type Operation } from "../history/History.ts"
 import * as Unanswered from "../history/Unanswered.ts"
 import * as Words from "../../node/text/Words.ts"
+import * as ExpectedErrors from "./ExpectedErrors.ts"
 import * as Finding from "./Finding.ts"
 
 /** Why an operation did not succeed. A client crash is part of some workloads, and sends no request. */
@@ -70,13 +71,52 @@ export const findNeverSucceeded = (history: Exchanges): ReadonlyArray<Finding.Fi
     )
   )
 
+/** A clause that says so if the demanded availability would be met, were expected errors counted as answers; otherwise empty. */
+export const expectedErrorsClause = (history: Exchanges, demanded: number): string => {
+  const { operations } = history
+  const { size } = ExpectedErrors.find(history)
+  const answered = operations.length - unsuccessful(operations).length + size
+  return size > 0 && answered >= demanded * operations.length
+    ? `; the run falls short only because Maelstrom's availability counts expected errors as failures, such as a missing key or a failed cas (${Words.number(size)} here)`
+    : ""
+}
+
 /** Finds the first requests that count against the availability, for each cause. */
-export const findUnavailable = (operations: ReadonlyArray<Operation>): ReadonlyArray<Finding.Finding> =>
-  Finding.reportByKind(
-    unsuccessful(operations),
+export const findUnavailable = (history: Exchanges, demanded: number): ReadonlyArray<Finding.Finding> => {
+  const clause = expectedErrorsClause(history, demanded)
+  const expected = ExpectedErrors.find(history)
+  // Name the requests that matter: the expected errors if they alone are the reason, and otherwise the others.
+  return Finding.reportByKind(
+    unsuccessful(history.operations).filter((one) => expected.has(one) === (clause !== "")),
     (one) => `unavailable: ${causeOf(one)}`,
-    (one) => ({ text: describe(one), operations: [one] })
+    (one) => ({ text: `${describe(one)}${clause}`, operations: [one] })
   )
+}
+
+/** The kind of finding for a cluster that does not answer again after its faults. */
+export const stuck = "stuck"
+
+/** Reports the first probe that hangs, with the request of the workload since which its node has answered none of that type. */
+export const findStuck = (history: History): ReadonlyArray<Finding.Finding> => {
+  const { operations, recovery } = history
+  const [probe] = recovery?.hanging ?? []
+  if (recovery === undefined || probe === undefined) return []
+  const nodes = Words.shortList(Arr.dedupe(recovery.hanging.map(({ node }) => node)))
+  const expected = ExpectedErrors.find(history)
+  const same = operations.filter(({ f, node }) => f === probe.f && node === probe.node)
+  const first = same[same.findLastIndex((one) => one.ending === "ok" || expected.has(one)) + 1]
+  const since = first === undefined ? "" : `; ${probe.node} has answered no ${probe.f} since #2`
+  return Finding.report(stuck, [probe], () => ({
+    text: `${nodes} did not answer again in ${Words.number((probe.completed - recovery.since) / 1000)} s of retries, without any fault: ${describe(probe)}${since}`,
+    operations: first === undefined ? [probe] : [probe, first]
+  }))
+}
+
+/** The problem of a cluster that does not answer again, if it has that. */
+export const explainStuck = ({ recovery }: History): ReadonlyArray<string> =>
+  (recovery?.hanging ?? [])
+    .slice(0, 1)
+    .map(({ f, node, reason }) => `${node} is stuck: it no longer answers ${f} (${reason})`)
 
 /** Finds malformed replies to request types that succeeded at other times. The network never causes them. */
 export const findMalformedReplies = (operations: ReadonlyArray<Operation>): ReadonlyArray<Finding.Finding> => {

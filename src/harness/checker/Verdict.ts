@@ -13,7 +13,7 @@ import type { Finding } from "./Finding.ts"
 import type { IneffectiveFault } from "./IneffectiveFaults.ts"
 import { formatFailure, formatSilence } from "./NodeFailures.ts"
 import { type Quantiles, quantiles } from "./Quantiles.ts"
-import { explainNeverSucceeded } from "./Failures.ts"
+import { expectedErrorsClause, explainNeverSucceeded, explainStuck } from "./Failures.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import {
   betweenServers,
@@ -233,6 +233,15 @@ const latenciesOf = (operations: ReadonlyArray<Operation>): Latencies => {
   return { all: measure(succeeded), by_type: Record.map(byType, measure) }
 }
 
+/** The problems of requests that did not succeed. */
+const explainUnsuccessful = (history: History, demanded: number): ReadonlyArray<string> => [
+  ...explainNeverSucceeded(history),
+  ...explainStuck(history),
+  ...unavailability({ ops: history.operations.length, availability: successRate(history.operations) }, demanded).map(
+    (problem) => `${problem}${expectedErrorsClause(history, demanded)}`
+  )
+]
+
 const formatSilences = ({ operations, silences = [] }: History): ReadonlyArray<string> =>
   silences.map((silence) => formatSilence(operations, silence))
 
@@ -243,15 +252,11 @@ const formatSilences = ({ operations, silences = [] }: History): ReadonlyArray<s
  * @category validation
  * @since 0.2.0
  */
-export const troubles = (history: History, demanded: number): ReadonlyArray<string> => {
-  const { failures = [], operations } = history
-  return [
-    ...failures.map(formatFailure),
-    ...explainNeverSucceeded(history),
-    ...unavailability({ ops: operations.length, availability: successRate(operations) }, demanded),
-    ...formatSilences(history)
-  ]
-}
+export const troubles = (history: History, demanded: number): ReadonlyArray<string> => [
+  ...(history.failures ?? []).map(formatFailure),
+  ...explainUnsuccessful(history, demanded),
+  ...formatSilences(history)
+]
 
 /** The log tails of the nodes that failed or did not reply. */
 const logsOf = ({ failures = [], logs, nodes, operations, silences = [] }: History) => {
@@ -285,14 +290,19 @@ export const judge = <Op extends Operation, Judged extends Judgement>(
   const clients = transmissions.filter((transmission) => !isBetweenServers(transmission))
   const ops = operations.length
   const availability = successRate(operations)
-  const unsuccessful = [...explainNeverSucceeded(history), ...unavailability({ ops, availability }, demanded)]
+  const unsuccessful = explainUnsuccessful(history, demanded)
   const lastChange = operations.reduce((last, { invoked, isQuery }) => (isQuery ? last : Math.max(last, invoked)), 0)
   const byType = new Map<string, number>()
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
-  const findings = Diagnosis.ofRun(history, judgement, availability >= demanded)
+  const isUnsupported = failures.length > 0 && failures.every((failure) => failure.isUnsupported === true)
+  const findings = Diagnosis.ofRun(history, judgement, availability >= demanded ? undefined : demanded)
   return {
     ...judgement,
-    valid: defects.length + failures.length + unsuccessful.length > 0 ? false : judgement.valid,
+    valid: isUnsupported
+      ? "unknown"
+      : defects.length + failures.length + unsuccessful.length > 0
+        ? false
+        : judgement.valid,
     complete: judgement.complete && failures.length === 0,
     problems: [
       ...failures.map(formatFailure),

@@ -1,5 +1,6 @@
 /**
- * The phases of every run: `init`, the workload under the nemesis, a quiet period, the final requests.
+ * The phases of every run: `init`, the workload under the nemesis, a quiet period, and the final requests
+ * with which {@link Recovery} ends it.
  *
  * The driver is independent of the kind of node (a {@link Backend} starts them) and of time (its caller advances the
  * clock, or waits).
@@ -19,6 +20,7 @@ import type { Time } from "../world/Time.ts"
 import * as SlotPicker from "../world/SlotPicker.ts"
 import * as World from "../world/World.ts"
 import * as MessageLimit from "./MessageLimit.ts"
+import * as Recovery from "./Recovery.ts"
 import * as Requests from "./Requests.ts"
 import * as Scenarios from "./Scenario.ts"
 
@@ -84,8 +86,8 @@ export interface Progress {
 
 /** A run. Nothing happens in it before `init`. */
 export interface Driver<Op extends Operation, E> extends Pick<World.World<Op>, "inflict" | "delivered" | "history"> {
-  /** Makes this request now, from a temporary client. */
-  readonly ask: (node: NodeId, asked: Workload.Asked<Op>) => void
+  /** Makes this request now, from a temporary client. Its id has the time `atMs` since the start of the workload. Default: now. */
+  readonly ask: (node: NodeId, asked: Workload.Asked<Op>, atMs?: number) => void
   /** Starts the nodes, and calls `onReady` when the workload can begin. */
   readonly init: (onReady: () => void) => void
   /** Begins the workload and the nemesis now, and schedules the final requests. */
@@ -99,7 +101,10 @@ export interface Driver<Op extends Operation, E> extends Pick<World.World<Op>, "
 /**
  * The scenario's timeout if it differs from the default. Otherwise the timeout that Maelstrom uses for this workload.
  */
-const requestTimeoutMs = <Op extends Operation>({ scenario, workload }: Options<Op>): number =>
+export const requestTimeoutMs = <Op extends Operation>({
+  scenario,
+  workload
+}: Pick<Options<Op>, "scenario" | "workload">): number =>
   workload.timeout === undefined || scenario.request_timeout !== Scenarios.defaults.request_timeout
     ? scenario.request_timeout
     : workload.timeout(scenario.latency)
@@ -117,6 +122,14 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   let begunAt: number | undefined
   const requests = yield* Requests.make(workload, scenario, nodes, clients)
   const limit = MessageLimit.make(scenario.max_messages, nodes, onEnd)
+  const recovery = Recovery.make({
+    scenario,
+    workload,
+    time,
+    session: requests.session,
+    tap: limit.watch(options.tap),
+    random: yield* rng("probes")
+  })
 
   const backend = yield* makeBackend({ time, hasBegun: () => begunAt !== undefined, abort: onEnd })
   const { onUnready } = backend
@@ -125,12 +138,12 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     clients,
     settings: { ...scenario, request_timeout: requestTimeoutMs(options) },
     time,
-    session: requests.session,
+    session: recovery.session,
     topologyScope: workload.topology ? topology : "nothing",
     onUnready: onUnready === undefined ? undefined : (unready) => onUnready([unready], history()),
     takesLateAnswers: scenario.allow_late_replies === true || workload.takesLateAnswers === true,
     services,
-    tap: limit.watch(options.tap),
+    tap: recovery.tap,
     start: backend.start,
     setClock: backend.setClock ?? constVoid,
     setMemoryLimit: backend.setMemoryLimit,
@@ -153,7 +166,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   }
   const history = (): History<Op> =>
     limit.report({
-      ...world.history(),
+      ...recovery.amend(world.history()),
       ...backend.diagnostics?.(),
       ...(begunAt !== undefined && {
         inputs: { begunAt, clients, faults, requests: requests.recorded(world.issued, begunAt), fates: world.fates }
@@ -174,7 +187,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
         isOverdue = unsent > 0
         if (isOverdue) return
         if (time.now < quietSince + scenario.quiet) finishWhenQuiet()
-        else world.finish(onEnd)
+        else recovery.run(world, onEnd)
       })
     finishWhenQuiet()
   }
@@ -197,7 +210,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     },
     begunAt: () => begunAt,
     inflict: world.inflict,
-    ask: (node, asked) => world.ask(node, defaultId(node, time.now - (begunAt ?? 0)), asked),
+    ask: (node, asked, atMs = time.now - (begunAt ?? 0)) => world.ask(node, defaultId(node, atMs), asked),
     delivered: world.delivered,
     history,
     failure: backend.failure

@@ -187,6 +187,20 @@ export const Scenario = Schema.Struct({
   allow_inconclusive: Schema.optionalKey(Schema.Boolean),
   /** Aborts the run when the nodes have sent this many messages. Default: no limit. */
   max_messages: Schema.optionalKey(Range.schema(Range.integer(1, 1e9))),
+  /**
+   * If the final reads are wrong, repeats them for as long as they improve, and gives up after this long without progress.
+   * Default: the first final reads count, as in Maelstrom.
+   *
+   * @since 0.4.0
+   */
+  convergence_timeout: Schema.optionalKey(Range.schema(time)),
+  /**
+   * At the end of the run, every node must answer each type of request again. The run fails as `stuck` after this long without
+   * progress. Default: that is not checked, as in Maelstrom.
+   *
+   * @since 0.4.0
+   */
+  liveness_timeout: Schema.optionalKey(Range.schema(time)),
   /** How long a client waits for a reply. */
   request_timeout: numbers.request_timeout,
   /** The quiet period between the workload and the final requests, in which the cluster can converge. */

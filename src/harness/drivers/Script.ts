@@ -7,6 +7,9 @@ import type { Operation } from "../history/History.ts"
 import type { Run } from "./VirtualRun.ts"
 import type { Scenario, TimedFault } from "./Scenario.ts"
 
+/** What a script needs of a run, in real or in virtual time. */
+export type Player<Op extends Operation, E> = Pick<Run<Op, E>, "advance" | "ask" | "finish" | "inflict" | "isOver">
+
 type Scripted = Pick<Scenario, "faults" | "requests">
 
 /** A scripted action, at a time in ms since the start of the workload. */
@@ -17,7 +20,7 @@ interface Action {
 
 /** The actions of a scenario in time order. At equal times, faults come first, in the order listed. */
 const actionsOf = <Op extends Operation, E>(
-  run: Run<Op, E>,
+  run: Player<Op, E>,
   { faults, requests = [] }: Scripted
 ): ReadonlyArray<Action> => {
   const healers = new Map<TimedFault, Effect.Effect<void>>()
@@ -32,7 +35,7 @@ const actionsOf = <Op extends Operation, E>(
 }
 
 /** Performs each scripted action at its time, and then runs to the end. */
-export const play = Effect.fnUntraced(function* <Op extends Operation, E>(run: Run<Op, E>, scenario: Scripted) {
+export const play = Effect.fnUntraced(function* <Op extends Operation, E>(run: Player<Op, E>, scenario: Scripted) {
   for (const { at, perform } of actionsOf(run, scenario)) {
     yield* run.advance(at)
     if (yield* run.isOver) break

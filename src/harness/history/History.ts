@@ -237,6 +237,27 @@ export interface Failure {
   readonly text: string
   /** Whether the node ran at all: its process started, and did not exit before the workload began. */
   readonly hasRun: boolean
+  /**
+   * Whether virtual time cannot run the node, which may well be correct. Default: false.
+   *
+   * @since 0.4.0
+   */
+  readonly isUnsupported?: boolean
+}
+
+/**
+ * How a cluster recovered after its workload, in a run with a `convergence_timeout` or a `liveness_timeout`.
+ *
+ * @category models
+ * @since 0.4.0
+ */
+export interface Recovery {
+  /** When the quiet period ended. */
+  readonly since: number
+  /** How long after that the final reads became right; undefined if they were right at once, or never. */
+  readonly lateMs: number | undefined
+  /** The last attempts of the probes that were never answered. Probes are not among the operations of the history. */
+  readonly hanging: ReadonlyArray<Operation>
 }
 
 /**
@@ -271,6 +292,12 @@ export interface History<Op extends Operation = Operation> {
    * @since 0.3.0
    */
   readonly inputs?: Inputs
+  /**
+   * Absent if the run did not wait for its cluster to recover.
+   *
+   * @since 0.4.0
+   */
+  readonly recovery?: Recovery
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

@@ -39,6 +39,37 @@ export const truncate = (script: Script, endMs: number): Script => ({
   faults: script.faults.filter(({ from }) => from < endMs).map((timed) => ({ ...timed, to: Math.min(timed.to, endMs) }))
 })
 
+/** How long an excerpt goes on after its last request. */
+const excerptTailMs = 500
+
+/** Keeps only these requests, and ends the workload soon after them. */
+export const excerpt = (script: Script, requests: Script["requests"]): Script =>
+  truncate({ ...script, requests }, Math.ceil(requests.at(-1)?.at ?? 0) + excerptTailMs)
+
+/**
+ * Makes faults last for the whole workload, and `loss` and `duplicate` hit every message. It then no longer matters just when a
+ * message is sent.
+ */
+export const saturate = (script: Script, faults: Script["faults"]): Script => {
+  const time_limit = Math.max(durationOf(script), Math.ceil(script.requests.at(-1)?.at ?? 0) + excerptTailMs)
+  return {
+    ...script,
+    time_limit,
+    faults: faults.map(({ fault }) => ({
+      from: 0,
+      to: time_limit,
+      fault: fault._tag === "Loss" || fault._tag === "Duplicate" ? { ...fault, share: 1 } : fault
+    }))
+  }
+}
+
+/** Rounds all times to whole ms, which is as precise as real time gets. */
+export const roundTimes = (script: Script): Script => ({
+  ...script,
+  requests: script.requests.map((request) => ({ ...request, at: Math.floor(request.at) })),
+  faults: script.faults.map((timed) => ({ ...timed, from: Math.floor(timed.from), to: Math.ceil(timed.to) }))
+})
+
 /** The new name of a node, or none if it is removed. */
 type Rename = (node: NodeId) => ReadonlyArray<NodeId>
 
@@ -106,6 +137,17 @@ export const renumberClients = (script: Script): Script => {
     return { ...request, client }
   })
   return { ...Struct.omit(script, ["concurrency"]), requests }
+}
+
+/** Sends all requests at the time of the first. With `addsClients`, each gets a client of its own, so that none waits for another. */
+export const collide = (script: Script, addsClients: boolean): Script => {
+  const { at = 0 } = script.requests[0] ?? {}
+  const requests = script.requests.map((request, index) => ({
+    ...request,
+    at,
+    ...(addsClients && request.client !== undefined && { client: index })
+  }))
+  return addsClients ? renumberClients({ ...script, requests }) : { ...script, requests }
 }
 
 /** Gives the requests of one node to further clients of another. */

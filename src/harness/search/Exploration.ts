@@ -2,14 +2,23 @@
  * Tries one run after another, several at a time, until one fails or the budget is spent.
  */
 import * as Clock from "effect/Clock"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import type { Failure, Outcome } from "./Trial.ts"
 
-/** No run begins after this many runs, or after this much time. */
+/** No run begins after this many. When the time is over, the runs in progress are abandoned. */
 export interface Budget {
   readonly runs: number
   readonly timeMs: number
 }
+
+/** Runs an effect, and interrupts it when the time is over. */
+export const within = <A, E, R>(timeMs: number, effect: Effect.Effect<A, E, R>): Effect.Effect<A | undefined, E, R> =>
+  timeMs === Infinity
+    ? effect
+    : timeMs <= 0
+      ? Effect.undefined
+      : Effect.timeoutOrElse(effect, { duration: timeMs, orElse: () => Effect.undefined })
 
 /**
  * What a search has tried.
@@ -19,9 +28,21 @@ export interface Budget {
  */
 export interface Tally {
   readonly runs: number
-  /** How many runs could not be judged: too few requests succeeded, or the nodes sent too much during a fault. */
+  /** How many runs could not be judged: too few requests succeeded, the nodes sent too much during a fault, or it took too long. */
   readonly inconclusive: number
+  /**
+   * In real time: how many runs failed in a way that the load of the machine may explain, and were not confirmed.
+   *
+   * @since 0.4.0
+   */
+  readonly unconfirmed: number
   readonly requests: number
+  /**
+   * How many of the requests succeeded.
+   *
+   * @since 0.4.0
+   */
+  readonly succeeded: number
   /** The sizes of the clusters, ascending. */
   readonly node_counts: ReadonlyArray<number>
   /** How many faults of each kind were injected. */
@@ -29,52 +50,129 @@ export interface Tally {
 }
 
 /** The tally before the first run. */
-export const emptyTally: Tally = { runs: 0, inconclusive: 0, requests: 0, node_counts: [], faults: {} }
+export const emptyTally: Tally = {
+  runs: 0,
+  inconclusive: 0,
+  unconfirmed: 0,
+  requests: 0,
+  succeeded: 0,
+  node_counts: [],
+  faults: {}
+}
 
-const count = (tally: Tally, outcome: Outcome): Tally => {
+const count = (tally: Tally, outcome: Outcome | undefined): Tally => {
+  if (outcome === undefined) return { ...tally, runs: tally.runs + 1, inconclusive: tally.inconclusive + 1 }
   const faults = { ...tally.faults }
   for (const kind of outcome.faults) faults[kind] = (faults[kind] ?? 0) + 1
   return {
     runs: tally.runs + 1,
     inconclusive: tally.inconclusive + Number(outcome.isInconclusive),
+    unconfirmed: tally.unconfirmed + Number(outcome.failure?.isDoubtful === true),
     requests: tally.requests + outcome.requestCount,
+    succeeded: tally.succeeded + outcome.succeededCount,
     node_counts: [...new Set([...tally.node_counts, outcome.nodeCount])].toSorted((a, b) => a - b),
     faults
   }
 }
 
+/** The run with an index, which has failed. */
+export interface Found {
+  readonly index: number
+  readonly failure: Failure
+}
+
 /** The state of an exploration. */
 export interface State {
   readonly tally: Tally
-  /** The failing run with the lowest index, so that the result does not depend on which run finishes first. */
-  readonly found: { readonly index: number; readonly failure: Failure } | undefined
+  readonly found: Found | undefined
 }
 
-/** Makes the run of each index, from 0. */
-export const explore = Effect.fnUntraced(function* <E, R>(options: {
-  readonly run: (index: number) => Effect.Effect<Outcome, E, R>
+/** Options for an exploration. */
+export interface Options<E, R> {
+  /** Makes a run; undefined if it was abandoned. */
+  readonly run: (index: number) => Effect.Effect<Outcome | undefined, E, R>
+  /**
+   * For real time: makes a run whose failure is doubtful again, while no other runs. With this, the first failure ends the runs in
+   * progress. Without it they finish and the lowest index counts, so that the result does not depend on the concurrency.
+   */
+  readonly recheck?: ((found: Found) => Effect.Effect<Outcome, E, R>) | undefined
   readonly budget: Budget
   readonly concurrency: number
   readonly onProgress?: (state: State) => void
-}) {
-  const { budget, concurrency, onProgress, run } = options
-  const deadline = (yield* Clock.currentTimeMillis) + budget.timeMs
+}
+
+/** The share of the budget that one run may take. */
+const maxBudgetShare = 1 / 8
+
+/** A run may always take this many times as long as the first, which tells how slow the nodes and the machine are. */
+const maxFirstRuns = 4
+
+/** Abandons the runs that take too much of a budget of time. Some nodes compute for minutes on a long log. */
+export const withoutHogs = Effect.fnUntraced(function* <E, R>(run: Options<E, R>["run"], { timeMs }: Budget) {
+  const firstMs = yield* Deferred.make<number>()
+  const limited: Options<E, R>["run"] = Effect.fnUntraced(function* (index) {
+    const startedAt = yield* Clock.currentTimeMillis
+    const elapsedMs = Effect.map(Clock.currentTimeMillis, (now) => now - startedAt)
+    if (index === 0) return yield* Effect.tap(run(index), Deferred.complete(firstMs, elapsedMs))
+    const expiry = Effect.gen(function* () {
+      const limitMs = Math.max(maxBudgetShare * timeMs, maxFirstRuns * (yield* Deferred.await(firstMs)))
+      yield* Effect.sleep(limitMs - (yield* elapsedMs))
+      return undefined
+    })
+    return yield* Effect.raceFirst(run(index), expiry)
+  })
+  return timeMs === Infinity ? run : limited
+})
+
+/** Makes the run of each index, from 0. */
+export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
+  const { budget, concurrency, onProgress, recheck, run } = options
   let state: State = { tally: emptyTally, found: undefined }
-  let nextIndex = 0
   // Other workers change the state while a trial runs.
   const current = (): State => state
-  const worker = Effect.gen(function* () {
-    while (state.found === undefined && nextIndex < budget.runs) {
-      const index = nextIndex++
-      const outcome = yield* run(index)
-      const { failure } = outcome
-      const { found, tally } = current()
-      const isFirst = failure !== undefined && (found === undefined || index < found.index)
-      state = { tally: count(tally, outcome), found: isFirst ? { index, failure } : found }
-      onProgress?.(state)
-      if ((yield* Clock.currentTimeMillis) >= deadline) return
+  const note = (index: number, outcome: Outcome | undefined, { found, tally }: State) => {
+    const failure = outcome?.failure
+    const isFirst = failure !== undefined && failure.isDoubtful !== true && index < (found?.index ?? Infinity)
+    state = { tally: count(tally, outcome), found: isFirst ? { index, failure } : found }
+    onProgress?.(state)
+  }
+  let nextIndex = 0
+  /** The runs that have begun and have no outcome yet. Those that were ended for a recheck begin again after it. */
+  const unfinished = new Set<number>()
+
+  /** Runs until one fails or none is left. In real time, it returns that failure with the state before it. */
+  const runBatch = Effect.gen(function* () {
+    const stopped = yield* Deferred.make<Found & { readonly before: State }>()
+    const resumed = [...unfinished]
+    const worker = Effect.gen(function* () {
+      while (state.found === undefined && (resumed.length > 0 || nextIndex < budget.runs)) {
+        const index = resumed.shift() ?? nextIndex++
+        unfinished.add(index)
+        const outcome = yield* run(index)
+        if (yield* Deferred.isDone(stopped)) return
+        const [failure, before] = [outcome?.failure, current()]
+        unfinished.delete(index)
+        note(index, outcome, before)
+        if (failure !== undefined && recheck !== undefined) {
+          yield* Deferred.succeed(stopped, { index, failure, before })
+          return
+        }
+      }
+    })
+    yield* Effect.raceFirst(
+      Deferred.await(stopped),
+      Effect.replicateEffect(worker, concurrency, { concurrency, discard: true })
+    )
+    return (yield* Deferred.isDone(stopped)) ? yield* Deferred.await(stopped) : undefined
+  })
+
+  const runAll = Effect.gen(function* () {
+    while (state.found === undefined) {
+      const stop = yield* runBatch
+      if (stop === undefined || recheck === undefined) return
+      if (stop.failure.isDoubtful === true) note(stop.index, yield* recheck(stop), stop.before)
     }
   })
-  yield* Effect.replicateEffect(worker, concurrency, { concurrency, discard: true })
+  yield* within(budget.timeMs, runAll)
   return state
 })

@@ -2,6 +2,7 @@
  * The passes of the shrinker. A pass is a pure generator: it yields a candidate script, and is told whether that still fails
  * for the same reason.
  */
+import * as Arr from "effect/Array"
 import * as Struct from "effect/Struct"
 import type { WireBody } from "../../node/protocol/Message.ts"
 import { descriptorOf, type Fault } from "../faults/Fault.ts"
@@ -12,7 +13,7 @@ import * as Timing from "./Timing.ts"
 import { type Failure, tooManyMessages } from "./Trial.ts"
 
 /** Yields candidates, receives the failure of each that is accepted, and returns the smallest. */
-type Steps = Generator<Script, Failure, Failure | undefined>
+export type Steps = Generator<Script, Failure, Failure | undefined>
 
 /** Makes a failing run smaller in one respect. */
 export type Pass = (best: Failure) => Steps
@@ -105,13 +106,81 @@ export const shortenWorkload: Pass = sequence(
   )
 )
 
-/** Keeps only the requests that the finding names, or else those with the same `key`. */
-export const keepSuspects: Pass = firstOf((script, { suspects }) => {
+type Requests = Script["requests"]
+
+/** The requests that the finding names, and then all with the same `key`; nothing if it names none. */
+const suspectsOf = ({ script, suspects }: Failure): ReadonlyArray<Requests> => {
   const named = script.requests.filter(({ at, node, id = defaultId(node, at) }) => suspects.includes(id))
   const keys = new Set(named.map(({ request }) => request?.["key"]))
-  const related = script.requests.filter(({ request }) => keys.has(request?.["key"]))
-  return named.length === 0 ? [] : [named, related].map((requests) => ({ ...script, requests }))
-})
+  return named.length === 0 ? [] : [named, script.requests.filter(({ request }) => keys.has(request?.["key"]))]
+}
+
+/** Keeps only the requests that the finding names, or else those with the same `key`. */
+export const keepSuspects: Pass = firstOf((script, best) =>
+  suspectsOf(best).map((requests) => ({ ...script, requests }))
+)
+
+/** The runs of `size` consecutive requests that take the least time, without overlaps. Races happen there. */
+const densestWindows = (requests: Requests, size: number, count: number): ReadonlyArray<Requests> => {
+  const spanOf = (start: number) => (requests[start + size - 1]?.at ?? 0) - (requests[start]?.at ?? 0)
+  const starts = Array.from({ length: Math.max(0, requests.length - size + 1) }, (_, start) => start)
+  const chosen: Array<number> = []
+  for (const start of starts.toSorted((a, b) => spanOf(a) - spanOf(b))) {
+    if (chosen.length < count && chosen.every((other) => Math.abs(other - start) >= size)) chosen.push(start)
+  }
+  return chosen.map((start) => requests.slice(start, start + size))
+}
+
+/** How many windows of single nodes are tried for each size. */
+const maxWindows = 8
+
+/**
+ * Scripts with a single fault: of each kind, the one that is active at the first request or comes next. A fault of the network
+ * is saturated.
+ */
+const withOneFault = (script: Script): ReadonlyArray<Script> => {
+  const ofProcesses = new Set(Timing.withoutNetworkFaults(script))
+  const { at = 0 } = script.requests[0] ?? {}
+  const later = script.faults.filter(({ to }) => to > at).toSorted((a, b) => a.from - b.from)
+  return Arr.dedupeWith(later, (a, b) => a.fault._tag === b.fault._tag).map((timed) =>
+    ofProcesses.has(timed) ? { ...script, faults: [timed] } : Edits.saturate(script, [timed])
+  )
+}
+
+/** Keeps one fault, and if it can makes that independent of timing, which real time cannot repeat exactly. */
+export const keepOneFault: Pass = firstOf(withOneFault)
+
+/**
+ * Guesses at the few requests that matter, the boldest guess first. Delta debugging needs many steps one after the other, which
+ * real time cannot afford. Guesses can all be tried at once.
+ */
+export const guessRequests = (addsClients: boolean): Pass =>
+  firstOf((script, best) => {
+    const isUpdate = ({ request }: Requests[number]) => !best.queries.includes(request?.type ?? "")
+    const updates = script.requests.filter(isUpdate)
+    const byNode = script.nodes.map((node) => updates.filter((request) => request.node === node))
+    const [named = [], related = []] = suspectsOf(best)
+    const only = (requests: Requests): Script => ({ ...script, requests })
+    const excerpt = (requests: Requests): Script => Edits.excerpt(script, requests)
+    const windowsOf = (size: number, count: number) => [
+      ...byNode.flatMap((own) => densestWindows(own, size, count)).slice(0, maxWindows),
+      ...densestWindows(updates, size, count)
+    ]
+    return [
+      ...[named.filter(isUpdate), named].flatMap((requests) => [
+        ...withOneFault(excerpt(requests)),
+        excerpt(requests),
+        only(requests)
+      ]),
+      // A race that took many requests to occur by chance may need only a few that arrive together.
+      ...[...windowsOf(fewRequests, 2), ...windowsOf(2 * fewRequests, 1)].map((requests) =>
+        Edits.collide(excerpt(requests), addsClients)
+      ),
+      ...[fewRequests, 4 * fewRequests].flatMap((size) => densestWindows(updates, size, 2)).map(excerpt),
+      only(related),
+      only(updates)
+    ].filter(({ requests }) => requests.length > 0 && requests.length < script.requests.length)
+  })
 
 /** Removes the noise in timing, and then the latency. */
 export const simplifyTiming: Pass = sequence(
@@ -171,6 +240,12 @@ const removeUnusedFates: Pass = firstOf((script, { fates }) => {
 
 /** A run with more requests than this is worth the passes that cost many runs. */
 export const fewRequests = 3
+
+/** Runs a pass only while the run has more than a few requests. */
+export const ifManyRequests = (pass: Pass): Pass =>
+  function* (best) {
+    return best.script.requests.length > fewRequests ? yield* pass(best) : best
+  }
 
 /** The limit on the candidates of {@link pinTiming}. */
 const maxPinnedCandidates = 100
@@ -244,14 +319,18 @@ const gapLimitsMs = [10, 100, 1000]
 /** With more gaps than this, only all are closed at once. */
 const maxSingleGaps = 12
 
-/** Closes the gaps in time, and rounds them to whole ms: all at once, and then one by one. */
-export const closeGaps: Pass = function* (start) {
-  let best = yield* firstOf((script) =>
-    [...gapLimitsMs, Infinity].map((limitMs) => ({
+/** Closes all gaps in time at once, to the first of these limits that works, and rounds them to whole ms. */
+export const closeAllGaps = (limitsMs: ReadonlyArray<number>): Pass =>
+  firstOf((script) =>
+    limitsMs.map((limitMs) => ({
       ...Edits.resizeGaps(script, (gapMs) => Math.min(limitMs, Math.max(1, Math.round(gapMs)))),
       fates: script.fates.map((fate) => (fate.delay === undefined ? fate : { ...fate, delay: Math.round(fate.delay) }))
     }))
-  )(start)
+  )
+
+/** Closes the gaps in time: all at once, and then one by one. */
+export const closeGaps: Pass = function* (start) {
+  let best = yield* closeAllGaps([...gapLimitsMs, Infinity])(start)
   const { length } = Edits.gapsOf(best.script)
   if (length > maxSingleGaps) return best
   for (let index = 0; index < length; index++) {

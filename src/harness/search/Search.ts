@@ -16,6 +16,7 @@ import type { Operation } from "../history/History.ts"
 import type { Workload } from "../workload/Workload.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import * as Exploration from "./Exploration.ts"
+import * as Patience from "./Patience.ts"
 import * as Script from "./Script.ts"
 import * as SearchText from "./SearchText.ts"
 import * as Shrinker from "./Shrinker.ts"
@@ -113,7 +114,8 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
   }
   const trial = trialOf(options)
   const { found, tally } = yield* Exploration.explore({
-    run: (index) => trial(Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index))),
+    run: (index) =>
+      Patience.attempt(trial, Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index))),
     budget: { runs, timeMs: Infinity },
     concurrency: 1
   })

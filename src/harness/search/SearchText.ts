@@ -82,27 +82,39 @@ const endings: Readonly<Record<Ending, (runs: string) => string>> = {
   done: (runs) => `Shrunk in ${runs}.`,
   budget: (runs) => `Shrunk for ${runs}, until the budget was spent.`,
   interrupted: (runs) => `Shrunk for ${runs}, until it was interrupted.`,
-  "not-deterministic": () => "Not shrunk: the nodes are not deterministic, so the script may not repeat the failure.",
-  "cannot-run": () => "Not shrunk: a node hangs or does not start.",
+  "not-deterministic": () =>
+    "Not shrunk: the failure did not repeat reliably, because the nodes or their timing are not deterministic.",
+  "cannot-run": () => "Not shrunk: a node does not start.",
   "depends-on-size": () => "Its requests are all kept: with fewer, correct nodes could fail in the same way."
 }
 
-/** How a shrink ended, as a sentence. */
-export const formatEnding = ({ ending, runs }: Shrunk): string => endings[ending](plural(runs, "run", "runs"))
+/** How a shrink ended, and how often its result repeats. */
+export const formatEnding = ({ ending, repeats, runs }: Shrunk): string =>
+  endings[ending](plural(runs, "run", "runs")) +
+  (repeats === undefined ? "" : ` The result failed in ${repeats.failed} of ${repeats.of} further runs.`)
 
 /** What a search without a failure has tried. It also names the kinds of fault that it never injected. */
 export const formatTally = (tally: Tally, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const { faults, inconclusive, node_counts, requests, runs } = tally
+  const { faults, inconclusive, node_counts, requests, runs, succeeded, unconfirmed } = tally
+  if (runs === 0)
+    return Terminal.paragraph(
+      "No run was completed, so nothing is known about the nodes. Raise --budget, or make the runs smaller."
+    )
   const injected = [...new Set(nemesis)].map((kind) => `${number(faults[kind] ?? 0)} ${kind}`)
   return [
-    `No failure in ${plural(runs, "run", "runs")}.`,
+    `No ${unconfirmed === 0 ? "" : "confirmed "}failure in ${plural(runs, "run", "runs")}.`,
     ...Terminal.entry("  nodes:    ", Words.list(node_counts.map(String), "or")),
-    `  requests: ${number(requests)}`,
+    `  requests: ${number(requests)}, of which ${number(succeeded)} succeeded`,
     ...Terminal.entry("  faults:   ", injected.length === 0 ? "none were allowed" : injected.join(", ")),
     ...(inconclusive === 0
       ? []
       : Terminal.paragraph(
-          `${plural(inconclusive, "run", "runs")} could not be judged: too few requests succeeded, or the nodes sent too many messages.`
+          `${plural(inconclusive, "run", "runs")} could not be judged: too few requests succeeded, or the nodes sent or computed too much.`
+        )),
+    ...(unconfirmed === 0
+      ? []
+      : Terminal.paragraph(
+          `${plural(unconfirmed, "run", "runs")} went wrong in a way that the load of this machine may explain, and a second run did not confirm it.`
         ))
   ]
 }

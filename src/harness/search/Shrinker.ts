@@ -1,20 +1,21 @@
 /**
  * Shrinks a failing run to a small one that fails for the same reason. The result is a local minimum at best.
  */
-import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
-import * as Hash from "effect/Hash"
+import { identity } from "effect/Function"
 import * as Result from "effect/Result"
 import type { WireBody } from "../../node/protocol/Message.ts"
 import * as Requests from "../drivers/Requests.ts"
+import * as Scenario from "../drivers/Scenario.ts"
 import type { Operation } from "../history/History.ts"
 import type { Workload } from "../workload/Workload.ts"
-import { restoreSettings } from "./Edits.ts"
-import type { Budget } from "./Exploration.ts"
+import { descend } from "./Descent.ts"
+import { roundTimes } from "./Edits.ts"
+import { type Budget, within } from "./Exploration.ts"
 import * as Passes from "./Passes.ts"
-import { format, type Script } from "./Script.ts"
+import { type Script, toScenario } from "./Script.ts"
 import type { Settings } from "./Swarm.ts"
-import { dependsOnSize, type Failure, type Trial } from "./Trial.ts"
+import { dependsOnSize, type Failure, isSame, type Outcome } from "./Trial.ts"
 
 /** Simpler requests to try in the place of one. */
 export type Simplify = (request: WireBody) => ReadonlyArray<WireBody>
@@ -36,27 +37,42 @@ export interface State {
 
 /**
  * Why shrinking ended: no pass made the run smaller, the budget was spent, the user interrupted it, the nodes are not deterministic,
- * a node hangs or does not start, or correct nodes might fail a run with fewer requests in the same way.
+ * a node does not start, or correct nodes might fail a run with fewer requests in the same way.
  */
 export type Ending = "done" | "budget" | "interrupted" | "not-deterministic" | "cannot-run" | "depends-on-size"
 
 /** The result of a shrink. */
 export interface Shrunk extends State {
   readonly ending: Ending
+  /** In real time: how often the result failed when it was run again. Absent if that is unknown. */
+  readonly repeats?: { readonly failed: number; readonly of: number }
 }
 
 /** The default limit on the runs of a shrink. */
 export const defaultRuns = 1000
 
-const { fewRequests, repeat, sequence } = Passes
+const { fewRequests, ifManyRequests, repeat, sequence } = Passes
 
-const allPasses = (simplify: Simplify, fixed: Settings): Passes.Pass => {
+const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Passes.Pass => {
   // A fixed number of clients has no room for the requests of a removed node.
   const keepsNodes = fixed.node_count !== undefined || fixed.concurrency !== undefined
   const remove = sequence(Passes.removeFaults, Passes.removeRequests, ...(keepsNodes ? [] : [Passes.removeNodes]))
   // Removing a pinned delay reorders messages, which a constant latency never does.
   const pinTiming = fixed.latency === undefined && fixed.latency_dist !== "constant" ? Passes.pinTiming : sequence()
-  const reseed = Passes.withMoreSeeds(remove)
+  const reseed = ifManyRequests(Passes.withMoreSeeds(remove))
+  const simplifyRequests = Passes.simplifyRequests(simplify)
+  // Real time allows a dozen accepted edits, so it goes for the requests first, and leaves out the polish.
+  if (isRealTime) {
+    return sequence(
+      repeat(Passes.guessRequests(fixed.concurrency === undefined)),
+      Passes.keepOneFault,
+      ifManyRequests(Passes.shortenWorkload),
+      pinTiming,
+      repeat(sequence(remove, simplifyRequests, pinTiming, reseed)),
+      Passes.simplifyTiming,
+      Passes.closeAllGaps([500])
+    )
+  }
   return sequence(
     Passes.shortenWorkload,
     Passes.keepSuspects,
@@ -64,12 +80,10 @@ const allPasses = (simplify: Simplify, fixed: Settings): Passes.Pass => {
     pinTiming,
     repeat(
       sequence(
-        repeat(sequence(remove, Passes.isolateMessages, Passes.simplifyRequests(simplify), Passes.simplifyTiming)),
+        repeat(sequence(remove, Passes.isolateMessages, simplifyRequests, Passes.simplifyTiming)),
         Passes.narrowFaults,
         pinTiming,
-        function* (best) {
-          return best.script.requests.length > fewRequests ? yield* reseed(best) : best
-        }
+        reseed
       )
     ),
     Passes.removeSettings,
@@ -79,69 +93,121 @@ const allPasses = (simplify: Simplify, fixed: Settings): Passes.Pass => {
   )
 }
 
-/** The same for scripts that differ only in the order of their settings. A script may have megabytes, and a collision only skips it. */
-const cacheKey = (script: Script): number => Hash.string(format(script).split(/,?\n/).toSorted().join())
-
 const needsDisks = ({ faults }: Script): boolean =>
   faults.some(({ fault: { _tag } }) => _tag === "Crash" || _tag === "Restore" || _tag === "Leave")
 
 const sizeOf = ({ script: { fates, faults, nodes, requests } }: Failure): number =>
   requests.length + faults.length + fates.length + nodes.length
 
-/** Shrinks a failure, one run at a time, so that the result depends on the failure and the budget alone. */
-export const shrink = Effect.fnUntraced(function* <E, R>(options: {
+/** The smallest first; among equals, the latest. */
+const bySize = (failures: ReadonlyArray<Failure>): ReadonlyArray<Failure> =>
+  failures.toReversed().toSorted((a, b) => sizeOf(a) - sizeOf(b))
+
+/** In real time, candidates wait no longer for their nodes than Maelstrom does. The result is confirmed with the full waits. */
+const shortenWaits = (script: Script): Script => {
+  const { convergence_timeout, liveness_timeout } = script
+  const quiet = Math.min(toScenario(script).quiet, Scenario.defaults.quiet)
+  const maxWaitMs = Math.max(3000, Scenario.defaults.quiet - quiet)
+  return {
+    ...script,
+    quiet,
+    ...(convergence_timeout !== undefined && { convergence_timeout: Math.min(convergence_timeout, maxWaitMs) }),
+    ...(liveness_timeout !== undefined && { liveness_timeout: Math.min(liveness_timeout, maxWaitMs) })
+  }
+}
+
+/** How many runs measure how often a result repeats in real time. */
+const confirmingRuns = 10
+
+/** Options for a shrink. */
+export interface Options<E, R> {
   readonly failure: Failure
-  readonly trial: Trial<E, R>
+  readonly trial: (script: Script) => Effect.Effect<Pick<Outcome, "failure">, E, R>
   readonly simplify: Simplify
   /** Settings that the nodes may depend on. All are kept, except for the load: `rate` and `time_limit`. */
   readonly fixed: Settings
+  /** It does not include the runs that confirm the result. */
   readonly budget: Budget
+  /** For runs in real time: how many are made at once. Default: runs are in virtual time, and are made one by one. */
+  readonly realTimeJobs?: number | undefined
   readonly onProgress?: (state: State) => void
-}) {
-  const { budget, failure, fixed, onProgress, simplify, trial } = options
-  const deadline = (yield* Clock.currentTimeMillis) + budget.timeMs
-  let state: State = { smallest: failure, runs: 0 }
-  const end = (ending: Ending, smallest: Failure): Shrunk => ({ runs: state.runs, smallest, ending })
+}
 
-  const attempt = Effect.fnUntraced(function* (script: Script) {
-    const { failure: found } = yield* trial(script)
-    const isSame = found?.kind === failure.kind && found.exception === failure.exception
-    const accepted = isSame ? { ...found, script } : undefined
-    const isSmallest = accepted !== undefined && sizeOf(accepted) <= sizeOf(state.smallest)
-    state = { smallest: isSmallest ? accepted : state.smallest, runs: state.runs + 1 }
-    onProgress?.(state)
-    return accepted
-  })
-  const repeats = ({ digest, script }: Failure) => Effect.map(attempt(script), (again) => again?.digest === digest)
-  /** Runs the result again, because nodes that are not deterministic may have failed by luck. */
-  const confirm = Effect.fnUntraced(function* (ending: Ending, smallest: Failure) {
-    return (yield* repeats(smallest)) ? end(ending, smallest) : end("not-deterministic", failure)
-  })
-
+/** Shrinks a failure. In virtual time, the result depends on the failure and the budget alone. */
+export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
+  const { budget, failure, fixed, onProgress, realTimeJobs, simplify, trial } = options
   const isSizeDependent = dependsOnSize(failure.kind, failure.script.availability)
-  const replayed = yield* attempt({
+  const passes = isSizeDependent ? Passes.removeFaults : allPasses(simplify, fixed, realTimeJobs !== undefined)
+  const prepared: Script = {
     // Without latency, say, nodes may send without end.
     max_messages: 20_000 + 10 * failure.messageCount,
     ...failure.script,
     ...(!isSizeDependent && { allow_inconclusive: true }),
     // Removing the last crash must not remove the disks.
     ...(needsDisks(failure.script) && { disks: failure.script.disks ?? true })
-  })
-  if (replayed === undefined) return end("not-deterministic", failure)
-  // The additions to the script may explain a difference. Only another run of the same script tells.
-  if (replayed.digest !== failure.digest && !(yield* repeats(replayed))) return end("not-deterministic", failure)
-
-  // No candidate is tried twice. One that was accepted before is no progress, so the passes cannot cycle.
-  const tried = new Set([cacheKey(replayed.script)])
-  const steps = (isSizeDependent ? Passes.removeFaults : allPasses(simplify, fixed))(replayed)
-  let step = steps.next()
-  while (step.done !== true) {
-    const candidate = restoreSettings(step.value, fixed)
-    const key = cacheKey(candidate)
-    const isSpent = state.runs >= budget.runs || (yield* Clock.currentTimeMillis) >= deadline
-    if (isSpent) return yield* confirm("budget", state.smallest)
-    step = steps.next(tried.has(key) ? undefined : yield* attempt(candidate))
-    tried.add(key)
   }
-  return yield* confirm(isSizeDependent ? "depends-on-size" : "done", step.value)
+  const accepted: Array<Failure> = []
+  let runs = 0
+  const smallest = (): Failure => bySize(accepted)[0] ?? failure
+  const attemptAs = (edit: (script: Script) => Script) =>
+    Effect.fnUntraced(function* (script: Script) {
+      onProgress?.({ smallest: smallest(), runs })
+      const { failure: found } = yield* trial(edit(script))
+      runs++
+      return found !== undefined && isSame(found, failure) ? { ...found, script } : undefined
+    })
+  const attempt = attemptAs(identity)
+  const common = { accepted, fixed, passes, isSpent: () => runs >= budget.runs }
+  const end = (result: Failure, isDone: boolean): Shrunk => ({
+    runs,
+    smallest: result,
+    ending: isDone ? (isSizeDependent ? "depends-on-size" : "done") : "budget"
+  })
+  const unshrunk = (): Shrunk => ({ runs, smallest: failure, ending: "not-deterministic" })
+
+  if (realTimeJobs === undefined) {
+    const repeats = ({ digest, script }: Failure) => Effect.map(attempt(script), (again) => again?.digest === digest)
+    const start = yield* attempt(prepared)
+    // The additions to the script may explain a difference. Only another run of the same script tells.
+    if (start === undefined || (start.digest !== failure.digest && !(yield* repeats(start)))) return unshrunk()
+    accepted.push(start)
+    const effort = { width: 1, tries: 1, rechecks: 0 }
+    const done = yield* within(budget.timeMs, descend({ ...common, start, attempt, effort }))
+    // Nodes that are not deterministic may have failed by luck.
+    const result = done ?? smallest()
+    return (yield* repeats(result)) ? end(result, done !== undefined) : unshrunk()
+  }
+
+  const descendFrom = (start: Failure, tries: number) => {
+    const rechecks = 2 * tries
+    const width = Math.max(1, Math.floor((realTimeJobs - rechecks) / tries))
+    return descend({ ...common, start, attempt: attemptAs(shortenWaits), effort: { width, tries, rechecks } })
+  }
+  // Real time has no use for simulated noise.
+  const start = { ...failure, script: { ...roundTimes(prepared), scatter: 0, timer_lateness: 0 } }
+  accepted.push(start)
+  const descents = Effect.gen(function* () {
+    const best = yield* descendFrom(start, 1)
+    // A failure that is rare in small runs gets a second descent, with more tries for each candidate.
+    const isLarge = best !== undefined && best.script.requests.length > fewRequests && !isSizeDependent
+    return isLarge ? yield* descendFrom(best, 3) : best
+  })
+  const done = yield* within(budget.timeMs, descents)
+  const finalists = [...new Set([done ?? smallest(), ...bySize(accepted)])].slice(0, 2)
+  const [first, second] = yield* Effect.forEach(
+    finalists,
+    ({ script }) =>
+      Effect.map(Effect.replicateEffect(attempt(script), confirmingRuns, { concurrency: confirmingRuns }), (all) =>
+        all.filter((one) => one !== undefined)
+      ),
+    { concurrency: 2 }
+  )
+  const failures = second !== undefined && second.length > 2 * (first?.length ?? 0) ? second : (first ?? [])
+  const [result] = failures
+  if (result === undefined) return unshrunk()
+  const confirmed: Shrunk = {
+    ...end(result, done !== undefined),
+    repeats: { failed: failures.length, of: confirmingRuns }
+  }
+  return confirmed
 })

@@ -1,11 +1,14 @@
 /**
  * Swarm testing (Groce et al., 2012): each seed draws its own size, load, network and subset of the faults. Faults mask each
  * other, and most bugs need a short run that is dense in one of them, so varied runs find more than equal ones.
+ *
+ * The first runs are small, and later ones may be larger: most bugs show in a small run, which is cheap to make and to shrink.
  */
 import type * as Random from "effect/Random"
+import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
-import type * as Faults from "../faults/Fault.ts"
-import { randomInt, shuffle } from "../faults/Sampling.ts"
+import * as Faults from "../faults/Fault.ts"
+import { randomInt, shuffle, split } from "../faults/Sampling.ts"
 import { KeyedRng } from "../world/Rng.ts"
 
 /** The settings of a scenario, without its faults and seed. */
@@ -19,6 +22,8 @@ export interface Space<Kind extends Faults.Kind> {
   readonly fixed: Settings
   /** The seed of the first run. */
   readonly seed: number
+  /** Fixes the clients in proportion to the nodes. Default: as `fixed.concurrency` says, or drawn. */
+  readonly clientsPerNode?: number | undefined
 }
 
 const pick = <const A>(random: Random.Random, values: readonly [A, ...Array<A>]): A =>
@@ -28,7 +33,7 @@ const logUniform = (random: Random.Random, minimum: number, maximum: number): nu
   Math.round(minimum * (maximum / minimum) ** random.nextDoubleUnsafe())
 
 /** The kinds of run, each as often as it is drawn. */
-const shapes = ["light", "light", "light", "burst", "burst", "long", "busy", "busy"] as const
+const shapes = ["light", "light", "light", "burst", "burst", "long", "busy", "busy", "quorum", "quorum"] as const
 type Shape = (typeof shapes)[number]
 
 /** What a kind of run prescribes. The other settings are drawn alike for all. */
@@ -40,7 +45,11 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
     }
     // For requests that must meet within a millisecond.
     case "burst":
-      return { time_limit: logUniform(random, 200, 1000), rate: logUniform(random, 200, 1000) }
+      return {
+        time_limit: logUniform(random, 200, 1000),
+        rate: logUniform(random, 200, 1000),
+        latency: pick(random, [0, 1, 2, 5, 20])
+      }
     // For faults that must outlast a lease, a timeout or all retries.
     case "long":
       return {
@@ -57,7 +66,60 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         latency: pick(random, [5, 20, 50]),
         latency_dist: "exponential"
       }
+    // For consensus: the smallest cluster whose minority has a peer to talk to, and time for several elections.
+    case "quorum":
+      return {
+        time_limit: 25_000,
+        rate: pick(random, [4, 6, 10]),
+        node_count: 5,
+        latency: pick(random, [0, 5, 20]),
+        nemesis_interval: pick(random, [1500, 5000, 5000, 5000])
+      }
   }
+}
+
+/** The limits on the size of a run double with every so many runs. */
+const runsPerDoubling = 4
+
+/** Cuts a shape down to the size that the run with this index may have. */
+const limitSize = (
+  shape: Shape,
+  settings: ReturnType<typeof drawShape>,
+  index: number
+): ReturnType<typeof drawShape> => {
+  const scale = 2 ** (index / runsPerDoubling)
+  const [maxRequests, maxMs] = [25 * scale, 3000 * scale]
+  const { nemesis_interval, node_count, rate } = settings
+  // Some shapes are about their duration, and the others about their rate.
+  const keepsRate = shape !== "long" && shape !== "quorum"
+  const time_limit = Math.ceil(Math.min(settings.time_limit, maxMs, keepsRate ? (1000 * maxRequests) / rate : Infinity))
+  return {
+    ...settings,
+    time_limit,
+    rate: Math.min(rate, Math.ceil((1000 * maxRequests) / time_limit)),
+    ...(node_count !== undefined && index < runsPerDoubling && { node_count: 3 }),
+    ...(nemesis_interval !== undefined && { nemesis_interval: Math.min(nemesis_interval, time_limit / 2) })
+  }
+}
+
+/**
+ * Splits the cluster into a bare majority and the rest, again and again. Each split begins after a calm in which a leader may be
+ * elected, or straight after the previous one. Whoever leads will sooner or later be left with just too few followers.
+ */
+const drawSplits = (
+  random: Random.Random,
+  nodes: ReadonlyArray<NodeId>,
+  { nemesis_interval: meanMs, time_limit }: Pick<Scenario.Scenario, "nemesis_interval" | "time_limit">
+): ReadonlyArray<Scenario.TimedFault> => {
+  const drawMs = () => Math.ceil(meanMs * (0.5 + random.nextDoubleUnsafe()))
+  const splits: Array<Scenario.TimedFault> = []
+  for (let from = Math.ceil(time_limit / 5); from < time_limit;) {
+    const to = Math.min(from + drawMs(), time_limit)
+    const groups = split(shuffle(random, nodes), Math.floor((nodes.length - 1) / 2))
+    splits.push({ from, to, fault: Faults.Fault.Partition({ groups }) })
+    from = to + pick(random, [0, 0, Math.ceil(drawMs() / 2)])
+  }
+  return splits
 }
 
 const drawFaults = <Kind>(random: Random.Random, kinds: ReadonlyArray<Kind>, shape: Shape): ReadonlyArray<Kind> => {
@@ -70,10 +132,14 @@ const drawFaults = <Kind>(random: Random.Random, kinds: ReadonlyArray<Kind>, sha
   return shuffle(random, kinds).slice(0, count)
 }
 
-const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings) => {
-  const given = { node_count: pick(random, [1, 2, 2, 3, 3, 3, 3, 4, 5, 5]), ...drawShape(random, shape), ...fixed }
+const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, index: number) => {
+  const drawnCount = pick(random, index < runsPerDoubling ? [2, 3] : [1, 2, 2, 3, 3, 3, 3, 4, 5, 5])
+  const sized = { node_count: drawnCount, ...limitSize(shape, drawShape(random, shape), index) }
+  // Every node needs a client.
+  const given = { ...sized, node_count: Math.min(sized.node_count, fixed.concurrency ?? Infinity), ...fixed }
   return {
-    concurrency: given.node_count * pick(random, [1, 2, 2, 4]),
+    // Requests can meet at a node only if it has several clients.
+    concurrency: given.node_count * pick(random, shape === "burst" || shape === "busy" ? [2, 4, 8] : [1, 2, 2, 4]),
     latency: pick(random, [0, 1, 5, 10, 20, 50, 100]),
     latency_dist: pick(random, Scenario.latencyDistributions),
     topology: pick(random, Scenario.topologies),
@@ -94,29 +160,56 @@ const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings) => {
  * that, so they would let a node pass that answers nothing.
  */
 const baselineSettings = (fixed: Settings) => {
-  const { node_count = 3, rate, time_limit } = fixed
+  const { node_count = Math.min(3, fixed.concurrency ?? 3), rate, time_limit } = fixed
   const allow_inconclusive = rate !== undefined || time_limit !== undefined
   return { node_count, concurrency: 2 * node_count, rate: 15, time_limit: 10_000, allow_inconclusive, ...fixed }
 }
 
+/** The least time without progress for which a search waits before it blames the nodes. */
+const minPatienceMs = 20_000
+
+/** How long a run waits for its nodes. A backoff that has doubled throughout the workload may take as long again. */
+const patience = (time_limit: number, { latency, rate, time_limit: fixedLimit }: Settings): Settings => {
+  const patienceMs = Math.max(minPatienceMs, time_limit)
+  // Whoever chooses both the load and the latency expects the nodes to keep up with them.
+  const isChosen = latency !== undefined && rate !== undefined && fixedLimit !== undefined
+  return { liveness_timeout: patienceMs, ...(!isChosen && { convergence_timeout: patienceMs }) }
+}
+
 /** For each pair of nodes, this allows ten messages per request, and a timer of 5 ms. */
-const messageLimit = ({ node_count, quiet, rate, time_limit }: Omit<Scenario.Scenario, "nemesis">): number =>
-  Math.min(1e9, Math.ceil(20_000 + node_count ** 2 * ((10 * rate * time_limit) / 1000 + (time_limit + quiet) / 5)))
+const messageLimit = (scenario: Omit<Scenario.Scenario, "nemesis">): number => {
+  const { liveness_timeout = 0, node_count, quiet, rate, time_limit } = scenario
+  const durationMs = time_limit + quiet + liveness_timeout
+  return Math.min(1e9, Math.ceil(20_000 + node_count ** 2 * ((10 * rate * time_limit) / 1000 + durationMs / 5)))
+}
 
 /** The scenario of the run with this index, from 0. */
 export const draw = <Kind extends Faults.Kind>(
-  { fixed, nemesis, seed: firstSeed }: Space<Kind>,
+  { clientsPerNode, fixed, nemesis: allowed, seed: firstSeed }: Space<Kind>,
   index: number
 ): Omit<Scenario.Scenario, "nemesis"> & { readonly nemesis: ReadonlyArray<Kind> } => {
   const seed = firstSeed + index
   const random = new KeyedRng(seed, "swarm")
   const shape = pick(random, shapes)
-  const scenario = {
+  const settings = {
     ...Scenario.defaults,
     // A paused node answers late through no fault of its own.
     allow_late_replies: true,
-    ...(index === 0 ? baselineSettings(fixed) : drawSettings(random, shape, fixed)),
-    nemesis: index === 0 ? [] : drawFaults(random, [...new Set(nemesis)], shape),
+    ...(index === 0 ? baselineSettings(fixed) : drawSettings(random, shape, fixed, index))
+  }
+  const kinds = index === 0 ? [] : [...new Set(allowed)]
+  const hasSplits = shape === "quorum" && settings.node_count > 2 && kinds.some((kind) => kind === "partition")
+  const scenario = {
+    ...patience(settings.time_limit, fixed),
+    ...settings,
+    ...(clientsPerNode !== undefined && { concurrency: clientsPerNode * settings.node_count }),
+    // The splits get at most one other kind of fault beside them.
+    nemesis: hasSplits
+      ? shuffle(random, kinds)
+          .filter((kind) => kind !== "partition")
+          .slice(0, pick(random, [0, 1]))
+      : drawFaults(random, kinds, shape),
+    faults: hasSplits ? drawSplits(random, Scenario.nodeIds(settings.node_count), settings) : [],
     seed
   }
   return { max_messages: messageLimit(scenario), ...scenario }

@@ -3,6 +3,8 @@
  */
 import type * as Effect from "effect/Effect"
 import * as Hash from "effect/Hash"
+import * as Struct from "effect/Struct"
+import { stuck } from "../checker/Failures.ts"
 import { type Finding, patternFor } from "../checker/Finding.ts"
 import { isInconclusive } from "../checker/Inconclusive.ts"
 import type { Report } from "../checker/Report.ts"
@@ -20,10 +22,14 @@ import * as Timing from "./Timing.ts"
 
 /** A run that failed. */
 export interface Failure {
-  /** The kind of its first finding. Two runs fail for the same reason if this and `exception` are equal. */
+  /** The kind of its first finding. */
   readonly kind: string
   /** The exception that ended a node, or the error that made it unavailable, with numbers, node names and values masked. */
   readonly exception: string | undefined
+  /** How often the run has that kind of finding. */
+  readonly count: number
+  /** Whether the load of the machine might explain it, so that it must be checked again. Default: false. */
+  readonly isDoubtful?: boolean
   /** That finding with its requests and likely causes, as lines. */
   readonly evidence: ReadonlyArray<string>
   readonly script: Script.Script
@@ -33,7 +39,9 @@ export interface Failure {
   readonly hasRun: boolean
   /** The ids of the requests that the finding names. */
   readonly suspects: ReadonlyArray<Cause>
-  /** When the last of them completed, or the event of the finding happened, in ms since the start of the workload. */
+  /** The types of request that change nothing. */
+  readonly queries: ReadonlyArray<string>
+  /** When the last suspect completed, or the event of the finding happened, in ms since the start of the workload. */
   readonly provenAt: number | undefined
   /** What faults and fates did to single messages. */
   readonly fates: ReadonlyArray<MessageFate>
@@ -50,6 +58,9 @@ export interface Outcome {
   readonly isInconclusive: boolean
   readonly nodeCount: number
   readonly requestCount: number
+  readonly succeededCount: number
+  /** How long after the quiet period the final reads became right; undefined if they were right at once, or never. */
+  readonly lateMs: number | undefined
   /** The kind of each fault that was injected. */
   readonly faults: ReadonlyArray<string>
 }
@@ -69,10 +80,26 @@ const fatesOf = ({ inputs, transmissions }: History): ReadonlyArray<MessageFate>
 const digestOf = ({ transmissions }: History): number =>
   transmissions.reduce((hash, { sent, text }) => Math.imul(hash, 31) ^ Hash.string(`${sent} ${text}`), 0)
 
+/** The script of a failing run, without the phases at its end that the failure does not need. */
+const scriptOf = (report: Report<Told>, { event, kind }: Finding): Script.Script => {
+  const { lastRequestsAt, recovery } = report.history
+  const script = Script.fromReport(report)
+  const hasFailedInRecovery = kind === stuck || (event?.at ?? -Infinity) >= (recovery?.since ?? Infinity)
+  if (hasFailedInRecovery) return script
+  const checked = Struct.omit(script, ["liveness_timeout"])
+  // The time for which the final reads stayed wrong becomes part of the quiet period, and they are made once.
+  const waitedMs = recovery === undefined ? 0 : Math.round(lastRequestsAt - recovery.since)
+  return waitedMs > 0
+    ? { ...Struct.omit(checked, ["convergence_timeout"]), quiet: report.scenario.quiet + waitedMs }
+    : checked
+}
+
 const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   const { history } = report
   const { begunAt = 0, requests = [] } = history.inputs ?? {}
-  const named = finding.operations.filter(({ invoked }) => invoked < history.lastRequestsAt)
+  const named = finding.operations.filter(
+    ({ invoked }) => invoked < (history.recovery?.since ?? history.lastRequestsAt)
+  )
   const times = [...named.map(({ completed }) => completed), ...(finding.event ? [finding.event.at] : [])]
   const evidence = Evidence.collect(history, [finding]).map((all) => ({ ...all, steps: [], omitted: 0 }))
   const stderr = Crashes.stderrOf(history, finding)
@@ -87,7 +114,9 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
       ...(shown === undefined ? [] : Terminal.entry("  stderr: ", shown))
     ],
     begunAt,
-    script: Script.fromReport(report),
+    script: scriptOf(report, finding),
+    count: finding.count,
+    queries: [...new Set(history.operations.flatMap(({ f, isQuery }) => (isQuery ? [f] : [])))],
     hasRun: (history.failures ?? []).every(({ hasRun }) => hasRun),
     suspects: named.flatMap(({ invoked, node }) => {
       const at = invoked - begunAt
@@ -105,6 +134,9 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
 /** Whether a smaller run could have this kind of finding although its nodes are correct, given the availability demanded. */
 export const dependsOnSize = (kind: string, availability = 0): boolean =>
   isInconclusive(kind) || (kind.startsWith("unavailable") && availability < 1)
+
+/** Whether two runs fail for the same reason. */
+export const isSame = (a: Failure, b: Failure): boolean => a.kind === b.kind && a.exception === b.exception
 
 /** The kind of finding for a run that exceeded `max_messages`. */
 export const tooManyMessages = `node-failed: ${MessageLimit.exceeded}`
@@ -124,6 +156,8 @@ export const outcomeOf = (report: Report<Told>): Outcome => {
       (finding === undefined && findings.some(({ kind }) => isInconclusive(kind) && !kind.startsWith("never-"))),
     nodeCount: history.nodes.length,
     requestCount: history.operations.length,
+    succeededCount: history.operations.filter(({ ending }) => ending === "ok").length,
+    lateMs: history.recovery?.lateMs,
     faults: history.faults.map(({ fault }) => descriptorOf(fault).name)
   }
 }

@@ -40,6 +40,12 @@ export interface SlotRequest<Op extends Operation> {
   readonly ask: (turn: Turn) => Asked<Op>
 }
 
+/** A request that may have a timeout of its own. */
+export interface AskedWithin<Op extends Operation> extends Asked<Op> {
+  /** Default: the timeout of all requests. */
+  readonly timeoutMs?: number
+}
+
 /** A request that the client in a slot has sent. */
 export interface Issued extends Omit<SlotRequest<Operation>, "ask"> {
   readonly request: Message.WireBody
@@ -158,7 +164,12 @@ export class Clients<Op extends Operation> {
   }
 
   /** Performs one operation with a temporary client, outside the slots. */
-  performOnce(node: Message.NodeId, id: Cause, asked: Asked<Op>, done: (operation: Op) => void = constVoid): void {
+  performOnce(
+    node: Message.NodeId,
+    id: Cause,
+    asked: AskedWithin<Op>,
+    done: (operation: Op) => void = constVoid
+  ): void {
     const client = this.#createClient(node)
     client.cause = id
     this.#perform(client, asked, false, (operation) => {
@@ -311,7 +322,7 @@ export class Clients<Op extends Operation> {
   }
 
   /** Performs an operation, which may take several requests, and records its outcome. */
-  #perform(client: Client, first: Asked<Op>, final: boolean, done: (operation: Op) => void): void {
+  #perform(client: Client, first: AskedWithin<Op>, final: boolean, done: (operation: Op) => void): void {
     const invoked = this.#time.now
     const { name, node } = client
     client.acceptsLateReply = first.acceptsLateReply ?? false
@@ -325,11 +336,12 @@ export class Clients<Op extends Operation> {
     }
     const sendNext = (asked: Asked<Op>): void => {
       if (asked.leaves === true) return end(asked, undefined)
-      this.#ask(client, asked.body, (reply) => {
+      const onReply = (reply: Wire.RawBody | undefined) => {
         const more = asked.more?.(reply)
         if (more === undefined) end(asked, reply)
         else sendNext(more)
-      })
+      }
+      this.#ask(client, asked.body, onReply, first.timeoutMs)
     }
     sendNext(first)
   }

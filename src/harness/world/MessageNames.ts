@@ -43,7 +43,8 @@ export class MessageNames {
   /** Names a message that `sender` sends now. */
   readonly name = (frame: Frame, sender: NodeId): Frame => {
     const received = this.#lastReceived.get(sender)
-    const cause = received?.at === this.#time.now ? received.cause : "timer"
+    const { now, reactionMs } = this.#time
+    const cause = received !== undefined && now - received.at <= reactionMs ? received.cause : "timer"
     const counts = this.#counts.get(cause) ?? new Map<string, number>()
     const key = `${frame.src} ${frame.dest} ${frame.type}`
     const nth = (counts.get(key) ?? 0) + 1

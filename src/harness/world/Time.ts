@@ -13,6 +13,9 @@ export abstract class Time {
   /** The time in ms since the start. */
   abstract readonly now: number
 
+  /** A message that a process sends within this time after it has received one counts as a reaction to that. */
+  readonly reactionMs: number = 0
+
   /** Schedules an event for a time in ms since the start, or for now if that has passed. */
   abstract schedule(time: number, event: Event): void
 

@@ -63,6 +63,16 @@ describe("search and --shrink", () => {
     )
   )
 
+  it.live("a search that completes no run claims nothing, and exits with 3", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, stdout } = yield* run("search -w echo --budget 0".split(" "))
+        assert.strictEqual(exitCode, 3)
+        assert.notInclude(stdout, "No failure")
+      })
+    )
+  )
+
   it.live("the script that --out writes repeats the run, and flags cannot contradict it", () =>
     live(
       Effect.gen(function* () {

@@ -72,3 +72,65 @@ describe("a --bin that is a command", () => {
     )
   )
 })
+
+describe("a program of the wrong kind", () => {
+  it.live.each([
+    { command: "test", name: "node.wasm", content: "\0asm", use: "--virtual-time" },
+    { command: "search --real-time", name: "node.wasm", content: "\0asm", use: "--virtual-time" },
+    { command: "search", name: "main.go", content: "package main", use: "go build" },
+    { command: "test", name: "node.jar", content: "PK", use: "java -- -jar" },
+    { command: "test --lockstep -n a", name: "node.sh", content: "#!/bin/sh\nexit 1", use: "leave it out" },
+    {
+      command: "test -n a",
+      name: "node.sh",
+      content: "#!/bin/sh -u\necho $MAELSTROM_LOCKSTEP_SEED",
+      use: "use --lockstep"
+    }
+  ])("$command --bin $name is told to use $use", ({ command, content, name, use }) =>
+    live(
+      Effect.gen(function* () {
+        const path = `${yield* emptyFolder}/${name}`
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(path, content, { mode: 0o755 }))
+        const { exitCode, stderr } = yield* run([...command.split(" "), "--bin", path])
+        assert.isAbove(exitCode, 1)
+        assert.include(stderr, use)
+      })
+    )
+  )
+})
+
+describe("--script in real time", () => {
+  const replay = Effect.fnUntraced(function* (fault: object) {
+    const path = `${yield* emptyFolder}/script.json`
+    const script = {
+      workload: "echo",
+      nodes: ["a"],
+      time_limit: 700,
+      quiet: 0,
+      requests: [{ at: 100, node: "a", client: 0, request: { type: "echo", echo: "hello" } }],
+      faults: [{ from: 0, to: 600, fault }]
+    }
+    yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(path, JSON.stringify(script)))
+    return yield* run(["test", "--bin", "test/harness/drivers/process/nodes/shell.sh", "--script", path, "--json"])
+  })
+
+  it.live("makes the script's requests under the script's faults", () =>
+    live(
+      Effect.gen(function* () {
+        const { latencies, ops, valid } = JSON.parse((yield* replay({ _tag: "Pause", nodes: ["a"] })).stdout)
+        assert.deepStrictEqual([valid, ops], [true, 1])
+        assert.isAbove(latencies.all["1"], 100)
+      })
+    )
+  )
+
+  it.live("refuses a script with a wrong clock, and names --virtual-time", () =>
+    live(
+      Effect.gen(function* () {
+        const { exitCode, stderr } = yield* replay({ _tag: "Clock", errors: [["a", { _tag: "Offset", offset: 5 }]] })
+        assert.strictEqual(exitCode, 2)
+        assert.include(stderr, "--virtual-time")
+      })
+    )
+  )
+})

@@ -8,7 +8,7 @@ import * as Flags from "../../../src/cli/flags/Flags.ts"
 import * as NodeFlags from "../../../src/cli/flags/NodeFlags.ts"
 import * as Serve from "../../../src/cli/flags/ServeFlags.ts"
 import * as Plan from "../../../src/cli/commands/Plan.ts"
-import * as Search from "../../../src/cli/commands/Search.ts"
+import * as SearchFlags from "../../../src/cli/flags/SearchFlags.ts"
 import * as Simulate from "../../../src/cli/commands/Simulate.ts"
 import * as TestFlags from "../../../src/cli/flags/TestFlags.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
@@ -58,7 +58,7 @@ const tables = {
   node,
   simulate: flagTable(Simulate.described),
   test: flagTable(TestFlags.described),
-  search: flagTable(Search.described),
+  search: flagTable(SearchFlags.described),
   plan: flagTable(Plan.described),
   serve: flagTable(Record.map(Serve.described, withVariable))
 }

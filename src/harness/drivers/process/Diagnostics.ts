@@ -52,7 +52,7 @@ export const make = (nodes: ReadonlyArray<NodeId>, { abort, hasBegun, time }: Co
   }
   return {
     fail,
-    cannotRun: (node, text) => void failures.push({ node, at: time.now, text, hasRun: false }),
+    cannotRun: (node, text) => void failures.push({ node, at: time.now, text, hasRun: false, isUnsupported: true }),
     onUnready: (unready, history) =>
       unready.forEach((one, index) => {
         const text = explainUnready(one, index === 0, history)

@@ -10,6 +10,8 @@ import * as Schedule from "effect/Schedule"
 import * as Services from "../../../node/kv/Services.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Driver from "../Driver.ts"
+import * as Script from "../Script.ts"
+import * as Validation from "../Validation.ts"
 import * as Diagnostics from "./Diagnostics.ts"
 import * as Executables from "./Executables.ts"
 import { RealTime, type Timers } from "./RealTime.ts"
@@ -69,7 +71,10 @@ const makeBackend = Effect.fnUntraced(function* <Op extends Operation>(
   } satisfies Driver.Backend<never>
 })
 
-/** Runs the executables, and returns the history. All processes have ended by then. */
+/**
+ * Runs the scenario, scripted faults and requests included, and returns the history. All processes have ended by then. A script
+ * must have been validated.
+ */
 export const run = Effect.fnUntraced(function* <Op extends Operation>(options: Options<Op>) {
   const { clients, nodes, progress = () => Effect.void, tap, workload } = options
   // Real processes compete for the CPU anyway, so scatter is not simulated.
@@ -87,7 +92,31 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
     return progress({ at: now - (driver.begunAt() ?? now), messages: driver.delivered() })
   })
   yield* Effect.forkScoped(Effect.repeat(report, Schedule.spaced(progressIntervalMs)))
-  driver.init(driver.begin)
-  yield* Effect.raceAllFirst([Deferred.await(ended), failure, driver.failure])
+  const play = Effect.gen(function* () {
+    yield* Effect.callback<void>((resume) =>
+      driver.init(() => {
+        driver.begin()
+        resume(Effect.void)
+      })
+    )
+    let positionMs = 0
+    const player: Script.Player<Op, never> = {
+      advance: (toMs) =>
+        Effect.callback<void>((resume) => {
+          positionMs = toMs
+          time.at((driver.begunAt() ?? 0) + toMs, () => resume(Effect.void))
+        }),
+      inflict: (fault) => Effect.sync(() => ({ end: Effect.sync(driver.inflict(fault)) })),
+      ask: (node, request) =>
+        Effect.map(Validation.toAsked(workload, nodes, { node, request }), (asked) =>
+          driver.ask(node, asked, positionMs)
+        ),
+      // The race below ends the script.
+      isOver: Effect.succeed(false),
+      finish: Effect.never
+    }
+    return yield* Effect.orDie(Script.play(player, scenario))
+  })
+  yield* Effect.raceAllFirst([Deferred.await(ended), failure, driver.failure, play])
   return driver.history()
 }, Effect.scoped)

@@ -1,7 +1,8 @@
 /**
  * `Time` on the real clock: due events run at once, one at a time.
  *
- * No event runs early, and `now` is always the clock's reading, because latencies are measured with it. All events
+ * No event runs early, and `now` is the clock's reading, because latencies are measured with it. During an event it stands
+ * still, as in virtual time, so that a request has the same time wherever it is recorded. All events
  * share one timer, because thousands are pending at once: the timeout of a request stays queued even after the reply.
  */
 import { EventQueue } from "../../world/EventQueue.ts"
@@ -17,6 +18,7 @@ export interface Timers {
 
 /** Real time since construction. */
 export class RealTime extends Time {
+  override readonly reactionMs = 100
   readonly #timers: Timers
   readonly #start: number
   readonly #fail: (thrown: unknown) => void
@@ -24,6 +26,8 @@ export class RealTime extends Time {
   readonly #due: Array<Event> = []
   #timer: { readonly at: number; readonly cancel: () => void } | undefined
   #state: "waiting" | "busy" | "stopped" = "waiting"
+  /** When the running event began; undefined between events. */
+  #eventAt: number | undefined
 
   /** `fail` is called if an event throws. No event runs after that. */
   constructor(timers: Timers, fail: (thrown: unknown) => void) {
@@ -34,7 +38,7 @@ export class RealTime extends Time {
   }
 
   get now(): number {
-    return this.#timers.now() - this.#start
+    return this.#eventAt ?? this.#timers.now() - this.#start
   }
 
   schedule(time: number, event: Event): void {
@@ -63,12 +67,21 @@ export class RealTime extends Time {
     this.#runDue()
   }
 
+  #run(event: Event): void {
+    this.#eventAt = this.now
+    try {
+      event.run()
+    } finally {
+      this.#eventAt = undefined
+    }
+  }
+
   #runDue(): void {
     if (this.#state !== "waiting") return
     this.#state = "busy"
     try {
       // Events may append to the list during the loop.
-      for (const event of this.#due) if (this.#state === "busy") event.run()
+      for (const event of this.#due) if (this.#state === "busy") this.#run(event)
     } catch (thrown) {
       this.stop()
       this.#fail(thrown)

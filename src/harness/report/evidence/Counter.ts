@@ -6,6 +6,7 @@ import * as Predicate from "effect/Predicate"
 import { number, plural } from "../../../node/text/Words.ts"
 import * as Sums from "../../checker/counter/Sums.ts"
 import type { Operation } from "../../history/History.ts"
+import { endedAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
 import { ms } from "./Messages.ts"
 import * as Network from "./Network.ts"
@@ -117,9 +118,16 @@ const noteWrongUpdate = (found: Case, updates: ReadonlyArray<Update>): void => {
 }
 
 /** Notes the first addition whose message reached a node twice, or never did. Returns whether there was one. */
-const noteMessages = (found: Case, additions: ReadonlyArray<Addition>, node: string, error: number): boolean => {
+const noteMessages = (
+  found: Case,
+  additions: ReadonlyArray<Addition>,
+  { completed, node }: Operation,
+  error: number
+): boolean => {
   const affected = additions.flatMap(({ delta, operation }) => {
-    const repeats = Network.repeatsOf(found, operation).filter(({ again }) => again.dest === node)
+    const repeats = Network.repeatsOf(found, operation).filter(
+      ({ again }) => again.dest === node && endedAt(again) <= completed
+    )
     const drop = Network.dropsOf(found, operation).find(({ dest, type }) => dest === node && !type.endsWith("_ok"))
     return delta === 0 ? [] : [{ delta, operation, repeats, drop }]
   })
@@ -180,5 +188,5 @@ export const analyze = (found: Case, value: number): void => {
   const updates = updatesOfSum(found, additions)
   if (updates.length > 0) {
     if (!isStoredRight(found, additions, updates)) noteWrongUpdate(found, updates)
-  } else if (!noteMessages(found, additions, read.node, value - acknowledgedSum(additions))) noteCrash(found, additions)
+  } else if (!noteMessages(found, additions, read, value - acknowledgedSum(additions))) noteCrash(found, additions)
 }

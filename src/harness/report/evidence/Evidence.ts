@@ -111,7 +111,7 @@ export const collect = (
   findings: ReadonlyArray<Finding.Finding>,
   maxCount = Infinity
 ): ReadonlyArray<Evidence> => {
-  const run = index(history)
+  const run = index({ ...history, operations: [...history.operations, ...(history.recovery?.hanging ?? [])] })
   const kinds = Object.values(Arr.groupBy(withoutRepeats(findings), ({ kind }) => `kind ${kind}`)).slice(0, maxKinds)
   const failingKinds = kinds.filter(([{ fails }]) => fails).length
   const perKind = Math.max(1, Math.floor(maxCount / failingKinds))

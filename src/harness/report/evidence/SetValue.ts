@@ -77,12 +77,30 @@ const carrying = (value: Value, otherFields: ReadonlySet<string>) => {
 interface Flow {
   /** The first message that brought it to each server. */
   readonly deliveries: ReadonlyMap<NodeId, Transmission>
-  /** The messages with it that did not arrive at a server that lacked it. */
+  /** The messages with it that were dropped on the way to a server that lacked it, or were still on that way at its last read. */
   readonly drops: ReadonlyArray<Transmission>
 }
 
-/** Follows a value from the node that a client gave it to. */
-const follow = (history: History, origin: NodeId, since: number, carries: (message: Transmission) => boolean): Flow => {
+/** When the last read of each of these nodes reached it. What arrives later need not show in the reply. */
+const lastReadTimes = (found: Case, nodes: ReadonlySet<NodeId>): ReadonlyMap<NodeId, number> =>
+  new Map(
+    found.run.history.operations
+      .filter(({ final, node }) => final && nodes.has(node))
+      .map((read) => {
+        const [request] = found.clientMessagesOf(read)
+        return [read.node, (request && readAt(request)) ?? read.invoked]
+      })
+  )
+
+/** Follows a value from the node that a client gave it to, until the last read of each node that lacks it. */
+const follow = (
+  history: History,
+  origin: NodeId,
+  since: number,
+  carries: (message: Transmission) => boolean,
+  lastReadAt: ReadonlyMap<NodeId, number>
+): Flow => {
+  const isInTime = (message: Transmission) => (readAt(message) ?? Infinity) < (lastReadAt.get(message.dest) ?? Infinity)
   const isBetweenServers = betweenServers(history)
   const messages = history.transmissions.filter(
     (one) => one.sent >= since && one.dest !== origin && isBetweenServers(one)
@@ -92,7 +110,7 @@ const follow = (history: History, origin: NodeId, since: number, carries: (messa
     (message.src === origin || senderLearnedAt <= message.sent) && carries(message)
   const arrivals = messages.flatMap((message) => {
     const at = readAt(message)
-    return at === undefined ? [] : [{ from: message.src, to: message.dest, at, message }]
+    return at === undefined || !isInTime(message) ? [] : [{ from: message.src, to: message.dest, at, message }]
   })
   const deliveries = new Map(
     trace(arrivals, { carries: ({ message }, senderLearnedAt) => passesOn(message, senderLearnedAt) })
@@ -105,13 +123,15 @@ const follow = (history: History, origin: NodeId, since: number, carries: (messa
     return delivery === undefined ? Infinity : endedAt(delivery)
   }
   const drops = messages.filter(
-    (one) => readAt(one) === undefined && learnedAt(one.dest) > endedAt(one) && passesOn(one, learnedAt(one.src))
+    (one) => !isInTime(one) && learnedAt(one.dest) > endedAt(one) && passesOn(one, learnedAt(one.src))
   )
   return { deliveries, drops }
 }
 
 /** How many nodes get a note of their own. */
 const maxNodes = 4
+
+const describe = ({ sent, src, type }: Transmission): string => `the ${type} that ${src} sent at ${ms(sent)}`
 
 /** Notes why the value never reached these nodes. */
 const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, { deliveries, drops }: Flow): void => {
@@ -122,14 +142,17 @@ const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, { 
   })
   for (const same of attempts.slice(0, maxNodes)) {
     const [first, last] = [same[0], Arr.lastNonEmpty(same)]
+    const pending = same.find(({ fate }) => fate._tag !== "Dropped")
+    found.highlight(first)
+    found.highlight(pending ?? last)
     const again =
       last.sent === first.sent
         ? "and it was never sent again"
         : `as were ${number(same.length - 1)} more, the last sent at ${ms(last.sent)}`
-    found.highlight(first)
-    found.highlight(last)
     found.notes.push(
-      `${first.dest} never learned ${id}: the ${first.type} that ${first.src} sent at ${ms(first.sent)} was ${formatDrop(first)}, ${again}`
+      pending === undefined
+        ? `${first.dest} never learned ${id}: ${describe(first)} was ${formatDrop(first)}, ${again}`
+        : `${id} was late, and may not be lost: ${describe(pending)} was still on its way when ${first.dest} was last read`
     )
   }
   if (attempts.length > maxNodes) found.notes.push(`likewise ${number(attempts.length - maxNodes)} more nodes`)
@@ -174,8 +197,9 @@ const noteSecondDelivery = (
 ): void => {
   const { transmissions } = found.run.history
   const since = found.operations[0]?.invoked ?? 0
+  const until = found.operations.at(-1)?.completed ?? Infinity
   const isDelivery = (one: Transmission) =>
-    one.dest === node && one.sent >= since && readAt(one) !== undefined && carries(one)
+    one.dest === node && one.sent >= since && (readAt(one) ?? Infinity) <= until && carries(one)
   const first = transmissions.find(isDelivery)
   const second = transmissions.find((one) => one !== first && isDelivery(one))
   if (first === undefined || second === undefined) return
@@ -205,11 +229,11 @@ export const analyze = (found: Case, value: Value): void => {
 
   const [request] = found.clientMessagesOf(addition)
   const start = (request && readAt(request)) ?? addition.invoked
-  const flow = follow(history, addition.node, start, carries)
   const finalReads = history.operations.flatMap(({ final, node, reply }) =>
     final && reply !== undefined ? [{ node, hasValue: lists(reply, id) }] : []
   )
   const lacking = new Set(finalReads.flatMap(({ hasValue, node }) => (hasValue ? [] : [node])))
+  const flow = follow(history, addition.node, start, carries, lastReadTimes(found, lacking))
   const isReached = (node: NodeId) => node === addition.node || flow.deliveries.has(node)
   const arrivals = [...flow.deliveries].map(([node, message]) => [node, endedAt(message)] as const)
   const holders = [[addition.node, start] as const, ...arrivals].filter(([node]) => lacking.has(node))

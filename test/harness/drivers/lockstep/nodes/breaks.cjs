@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// An echo node that hangs unless the cluster has three nodes, or that crashes: one way with a peer, and another way alone.
+// An echo node that starts a child process, or that crashes: one way with a peer, and another way alone.
 // Given a file, a node that is alone writes its process id there, and hangs.
 const [, , mode, pidFile] = process.argv
 let nodeCount = 0
@@ -13,7 +13,7 @@ require("node:readline")
       require("node:fs").writeFileSync(pidFile, String(process.pid))
       for (;;);
     } else if (mode === "crashes") throw new Error(nodeCount > 1 ? `planted in ${dest} at ${Date.now()}` : "alone")
-    else if (nodeCount !== 3) for (;;) Date.now()
+    else if (mode === "spawns") require("node:child_process").spawn("true")
     const reply = { type: `${body.type}_ok`, in_reply_to: body.msg_id, echo: body.echo }
     console.log(JSON.stringify({ src: dest, dest: src, body: reply }))
   })

@@ -1,0 +1,92 @@
+/**
+ * The flags of `search`. A setting that has no flag on the command line is drawn anew for each run.
+ */
+import * as Flag from "effect/cli/Flag"
+import * as Scenario from "../../harness/drivers/Scenario.ts"
+import * as Faults from "../../harness/faults/Fault.ts"
+import { flagOf, msPerUnit } from "../../harness/playground/Flags.ts"
+import * as Programs from "../../harness/programs/Programs.ts"
+import * as Range from "../../node/text/Range.ts"
+import * as Flags from "./Flags.ts"
+import * as ScenarioFlags from "./ScenarioFlags.ts"
+import * as TestFlags from "./TestFlags.ts"
+
+const { shared } = ScenarioFlags
+
+/** A number whose default is not a constant. */
+const optionalNumber = (
+  name: string,
+  description: string,
+  range: Range.Range,
+  defaultText: string
+): Flags.Described<number | undefined> => ({
+  flag: `--${flagOf(name)}`,
+  description,
+  accepts: Range.describe(range),
+  defaultText,
+  parser: Flags.number(flagOf(name), range).pipe(
+    Flag.map((value) => value * (msPerUnit[name] ?? 1)),
+    Flag.withDefault(undefined),
+    Flag.withDescription(`${description}. ${Range.describe(range)} (${defaultText})`)
+  )
+})
+
+/** A setting that each run draws, unless the flag fixes it. */
+const drawn = (name: string, description: string, range: Range.Range) =>
+  optionalNumber(name, description, range, "drawn")
+
+const drawnChoice = <const Names extends ReadonlyArray<string>>(name: string, description: string, names: Names) => ({
+  ...Flags.describe(`--${name}`, description, Flags.last(Flag.Literals(name, names)).pipe(Flag.withDefault(undefined))),
+  accepts: Flags.codes(names),
+  defaultText: "drawn"
+})
+
+/** The flags, apart from those of the simulated nodes. */
+export const described = {
+  workload: ScenarioFlags.workload(Programs.workloads, "broadcast"),
+  bin: Flags.describe(
+    "--bin FILE",
+    "The program that each node runs, as for test; without it, the nodes of simulate",
+    Flags.optionalText("bin", "file")
+  ),
+  real_time: Flags.toggle("real-time", "Searches in real time, even if the program could run in virtual time"),
+  virtual_time: Flags.toggle(
+    "virtual-time",
+    "Fails if virtual time cannot run the program, instead of going on in real time"
+  ),
+  lockstep: Flags.toggle("lockstep", "The program speaks the lock-step protocol itself"),
+  nemesis: ScenarioFlags.nemesis([...Faults.kinds, "kill"]),
+  budget: optionalNumber(
+    "budget",
+    "How long to search, in seconds; shrinking may take as long again, and at least 120 s",
+    Range.number(0, 1e9),
+    "120, or no limit with --runs"
+  ),
+  runs: optionalNumber("runs", "The most runs to try", Range.integer(1, 1e9), "no limit"),
+  jobs: optionalNumber("jobs", "The most runs at a time", Range.integer(1, 256), "one for each core; in real time 12"),
+  seed: ScenarioFlags.numeric("seed", "The seed of the first run"),
+  node_count: drawn("node_count", "The number of nodes", Range.integer(1, 100)),
+  concurrency: TestFlags.concurrency(undefined),
+  rate: drawn("rate", "Client requests per second, in total", Scenario.ranges.rate),
+  time_limit: drawn("time_limit", "The duration of each run's workload, in seconds", Range.number(0.001, 86_400)),
+  latency: drawn("latency", "The mean latency between nodes in ms", Scenario.ranges.latency),
+  latency_dist: drawnChoice("latency-dist", "The latency distribution", Scenario.latencyDistributions),
+  topology: drawnChoice("topology", "The topology that is suggested to the nodes", Scenario.topologies),
+  nemesis_interval: drawn("nemesis_interval", "The mean duration of a fault, in seconds", Range.number(0.001, 86_400)),
+  loss_rate: drawn("loss_rate", shared.loss_rate.description, Scenario.ranges.loss_rate),
+  duplicate_rate: drawn("duplicate_rate", shared.duplicate_rate.description, Scenario.ranges.duplicate_rate),
+  availability: shared.availability,
+  service_faults: shared.service_faults,
+  publish: Flags.toggle("publish", "Without --bin: spreads values as serve does over NATS"),
+  consistency_models: Flags.describe(
+    "--consistency-models",
+    "With --bin: the models that transactions must satisfy, as for test",
+    Flag.withDefault(ScenarioFlags.consistencyModels, undefined)
+  ),
+  key_count: TestFlags.described.key_count,
+  max_txn_length: TestFlags.described.max_txn_length,
+  max_writes_per_key: TestFlags.described.max_writes_per_key,
+  out: ScenarioFlags.out("script.json, the page and the other files of the shrunk run"),
+  force: shared.force,
+  json: Flags.toggle("json", "Prints the result as one JSON object")
+}

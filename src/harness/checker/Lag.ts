@@ -1,0 +1,36 @@
+/**
+ * Measures how far the final reads of a run are from being right. While that falls, the nodes are making progress.
+ */
+import type { CounterJudgement } from "./counter/Counter.ts"
+import type { SetJudgement } from "./set/SetFull.ts"
+import type { Judgement } from "./Verdict.ts"
+
+const isOfSet = (judgement: Judgement): judgement is SetJudgement => "set" in judgement
+const isOfCounter = (judgement: Judgement): judgement is CounterJudgement => "counter" in judgement
+
+const sum = (numbers: ReadonlyArray<number>): number => numbers.reduce((total, one) => total + one, 0)
+
+/** A node that cannot be read is further behind than any that can. */
+const unreadLag = 1e9
+
+/** How far the reads are from a possible sum, and from the highest of them. */
+const counterLag = ({ counter: { last_reads, possible } }: CounterJudgement, nodeCount: number): number => {
+  const highest = Math.max(...last_reads.map(({ value }) => value))
+  const distanceOf = (value: number) =>
+    possible.intervals.reduce(
+      (least, [first, last]) => Math.min(least, Math.max(first - value, value - last, 0)),
+      Infinity
+    )
+  const unread = nodeCount - new Set(last_reads.map(({ node }) => node)).size
+  // The spread counts for less, because it may grow while one node catches up before the others.
+  const weight = 1 / (last_reads.length + 1)
+  return unread * unreadLag + sum(last_reads.map(({ value }) => distanceOf(value) + weight * (highest - value)))
+}
+
+/** The lag of a cluster of this size; undefined if the checker has nothing against its final reads. Lags have no unit. */
+export const lagOf = (judgement: Judgement, nodeCount: number): number | undefined => {
+  if (judgement.valid !== false && judgement.complete) return undefined
+  if (isOfSet(judgement)) return sum(judgement.set.incomplete.map(({ nodes }) => nodes.length))
+  if (isOfCounter(judgement)) return counterLag(judgement, nodeCount)
+  return judgement.problems.length
+}

@@ -1,0 +1,139 @@
+/**
+ * Checks liveness at the end of a run: every node is asked each type of request, again and again, until it answers.
+ *
+ * Probes come after the final reads and are kept from the workload's checker. Before the reads, a new update could
+ * repair what the faults had broken, and so hide a bug.
+ */
+import * as Arr from "effect/Array"
+import type * as Random from "effect/Random"
+import { ErrorCode, type NodeId } from "../../node/protocol/Message.ts"
+import type { RawBody } from "../../node/protocol/Wire.ts"
+import * as ExpectedErrors from "../checker/ExpectedErrors.ts"
+import { betweenServers, type History, type Operation } from "../history/History.ts"
+import { timedOut } from "../history/Unanswered.ts"
+import type { Asked, Workload } from "../workload/Workload.ts"
+import type { AskedWithin } from "../world/Clients.ts"
+import type { Time } from "../world/Time.ts"
+
+/** A request that a node must answer. */
+export interface Probe<Op extends Operation> {
+  readonly node: NodeId
+  readonly asked: Asked<Op>
+}
+
+/** Enough for every common type of request to occur. */
+const minDraws = 50
+
+/**
+ * For each node: a request of each type, and the last request of each type that it left unanswered, in case only one key is
+ * stuck. The generator is run past the size of the history, because a node may answer at once for a value that it knows.
+ */
+export const choose = <Op extends Operation>(
+  workload: Workload<Op>,
+  { nodes, operations }: History<Op>,
+  random: Random.Random
+): ReadonlyArray<Probe<Op>> => {
+  const source = workload.requests(random)
+  const drawn = Array.from({ length: minDraws + 2 * operations.length }, () => source.next().value)
+  const fresh = new Map(drawn.map((asked) => [asked.body.type, asked]))
+  const unanswered = new Map(
+    operations.filter(({ reason }) => reason === timedOut).map((one) => [`${one.f} ${one.node}`, one])
+  )
+  return [
+    ...nodes.flatMap((node) => [...fresh.values()].map((asked) => ({ node, asked }))),
+    ...[...unanswered.values()].flatMap(({ node, request }) =>
+      workload.ask ? [{ node, asked: workload.ask(request) }] : []
+    )
+  ].filter(({ asked }) => asked.leaves !== true)
+}
+
+/** One attempt at a probe, and its reply. */
+interface Attempt<Op extends Operation> {
+  readonly probe: Probe<Op>
+  readonly operation: Op
+  readonly reply: RawBody | undefined
+}
+
+const isAnswered = <Op extends Operation>({ operation, reply }: Attempt<Op>): boolean =>
+  reply !== undefined && (reply["type"] !== "error" || ExpectedErrors.isExpected(operation, reply["code"]))
+
+/** The timeout of the first attempts. It doubles with each round that has a timeout, so that a slow node is not taken for a stuck one. */
+const firstTimeoutMs = 1000
+
+/** The least time from one round of attempts to the next. */
+const roundMs = 1000
+
+/** What the probes need of their run. */
+export interface Options<Op extends Operation> {
+  readonly time: Time
+  readonly ask: (node: NodeId, asked: AskedWithin<Op>) => void
+  /** How long to go on without progress. */
+  readonly timeoutMs: number
+  /** When a node last answered a request that had timed out. It is then working off a backlog, which is progress too. */
+  readonly lastLateReplyAt: () => number
+}
+
+/** The result of the probes. */
+export interface Result {
+  readonly answeredCount: number
+  /** The last attempts of the probes that were never answered. */
+  readonly hanging: ReadonlyArray<Operation>
+}
+
+/** Repeats the probes until all are answered, or the nodes make no progress. */
+export const run = <Op extends Operation>(
+  probes: ReadonlyArray<Probe<Op>>,
+  { ask, lastLateReplyAt, time, timeoutMs }: Options<Op>,
+  done: (result: Result) => void
+): void => {
+  const answered: Array<Probe<Op>> = []
+  let progressAt = time.now
+  const remainingMs = () => Math.max(progressAt, lastLateReplyAt()) + timeoutMs - time.now
+
+  /** Followers may refuse what only their leader serves. So a refusal is fine if exactly one node answers that type of request. */
+  const isLeftToLeader = ({ operation, reply }: Attempt<Op>): boolean =>
+    reply?.["code"] === ErrorCode.temporarilyUnavailable &&
+    Arr.dedupe(answered.flatMap(({ asked, node }) => (asked.body.type === operation.f ? [node] : []))).length === 1
+
+  const attemptAll = (open: ReadonlyArray<Probe<Op>>, attemptMs: number): void => {
+    const startedAt = time.now
+    const attempts: Array<Attempt<Op>> = []
+    const endRound = () => {
+      const failed = attempts.filter((attempt) => !isAnswered(attempt) && !isLeftToLeader(attempt))
+      if (failed.length === 0 || remainingMs() <= 0) {
+        return done({ answeredCount: answered.length, hanging: failed.map(({ operation }) => operation) })
+      }
+      const nextMs = failed.some(({ reply }) => reply === undefined) ? 2 * attemptMs : attemptMs
+      const again = failed.map(({ probe }) => probe)
+      time.at(startedAt + roundMs, () => attemptAll(again, Math.max(firstTimeoutMs, Math.min(nextMs, remainingMs()))))
+    }
+    for (const probe of open) {
+      const conclude: Asked<Op>["conclude"] = (circumstances, reply) => {
+        const attempt = { probe, reply, operation: probe.asked.conclude(circumstances, reply) }
+        if (isAnswered(attempt)) {
+          answered.push(probe)
+          progressAt = time.now
+        }
+        if (attempts.push(attempt) === open.length) time.after(0, endRound)
+        return attempt.operation
+      }
+      ask(probe.node, { body: probe.asked.body, conclude, timeoutMs: attemptMs, acceptsLateReply: true })
+    }
+  }
+  if (probes.length === 0) done({ answeredCount: 0, hanging: [] })
+  else attemptAll(probes, firstTimeoutMs)
+}
+
+/**
+ * Whether probes that hang show that the cluster got stuck: it has answered before, or it has lost a message. Otherwise it may
+ * never work at this size, like many a Raft on a single node.
+ */
+export const showsStuck = (history: History, { answeredCount }: Result): boolean => {
+  const isBetweenServers = betweenServers(history)
+  return (
+    answeredCount > 0 ||
+    history.operations.some(({ ending }) => ending === "ok") ||
+    history.transmissions.some((one) => one.fate._tag === "Dropped" && isBetweenServers(one)) ||
+    ExpectedErrors.find(history).size > 0
+  )
+}

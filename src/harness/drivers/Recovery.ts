@@ -1,0 +1,142 @@
+/**
+ * The end of a run, after its quiet period.
+ *
+ * Maelstrom makes the final requests once. That blames a node that is only slow, and misses one that hangs. So a scenario may
+ * ask for two more phases: with `convergence_timeout`, the final reads are repeated while they improve; with
+ * `liveness_timeout`, {@link Probes} follow them.
+ */
+import type * as Random from "effect/Random"
+import type { NodeId } from "../../node/protocol/Message.ts"
+import { lagOf } from "../checker/Lag.ts"
+import type { History, Operation, Recovery as Recovered } from "../history/History.ts"
+import { timedOut } from "../history/Unanswered.ts"
+import type { Session, Workload } from "../workload/Workload.ts"
+import type { Tap } from "../world/Network.ts"
+import type { Time } from "../world/Time.ts"
+import type { World } from "../world/World.ts"
+import * as Probes from "./Probes.ts"
+import type { Scenario } from "./Scenario.ts"
+
+/** The end of one run. */
+export interface Recovery<Op extends Operation> {
+  /** The session and the tap to give to the world. */
+  readonly session: Session<Op>
+  readonly tap: Tap | undefined
+  /** Runs the last phases, and then calls `done`. */
+  readonly run: (world: World<Op>, done: () => void) => void
+  /** Takes the probes out of a history, and leaves only the last round of final reads marked as final. */
+  readonly amend: (history: History<Op>) => History<Op>
+}
+
+/** What the end of a run depends on. */
+export interface Options<Op extends Operation> extends Pick<Recovery<Op>, "session" | "tap"> {
+  readonly scenario: Pick<Scenario, "convergence_timeout" | "liveness_timeout" | "quiet">
+  readonly workload: Workload<Op>
+  readonly time: Time
+  /** Draws the probes. */
+  readonly random: Random.Random
+}
+
+/** How many rounds of final reads fit into the convergence timeout. */
+const roundsPerTimeout = 4
+
+/** Makes the end of a run. */
+export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> => {
+  const { random, scenario, session, tap, time, workload } = options
+  const { convergence_timeout: convergenceMs, liveness_timeout: livenessMs, quiet } = scenario
+  if (convergenceMs === undefined && livenessMs === undefined) {
+    return { session, tap, run: (world, done) => world.finish(done), amend: (history) => history }
+  }
+  let record: Recovered | undefined
+  let isProbing = false
+  const probed = new Set<Operation>()
+  /** The clients whose request during the workload has timed out, and has had no reply since. */
+  const abandoned = new Set<NodeId>()
+  let lastLateReplyAt = -Infinity
+  /** The slots that have made their final request in this round. */
+  const finished = new Set<number>()
+  /** A generator with a state of its own makes its final requests only once. */
+  const finalRead = workload.converse === undefined ? workload.final : undefined
+
+  const amend = (history: History<Op>): History<Op> => ({
+    ...history,
+    operations: history.operations
+      .filter((one) => !probed.has(one))
+      .map((one) => (one.final && one.invoked < history.lastRequestsAt ? { ...one, final: false } : one)),
+    ...(record && { recovery: record })
+  })
+
+  /** Waits until late replies have ceased for a quiet period. */
+  const drain = (then: () => void): void => {
+    const drainedAt = lastLateReplyAt + quiet
+    if (convergenceMs !== undefined && time.now < drainedAt) time.at(drainedAt, () => drain(then))
+    else then()
+  }
+
+  const run: Recovery<Op>["run"] = (world, done) => {
+    const base: Recovered = { since: time.now, lateMs: undefined, hanging: [] }
+    record = base
+    const probe = (): void => {
+      if (livenessMs === undefined) return done()
+      isProbing = true
+      const history = amend(world.history())
+      Probes.run(
+        Probes.choose(workload, history, random),
+        {
+          time,
+          timeoutMs: livenessMs,
+          lastLateReplyAt: () => lastLateReplyAt,
+          ask: (node, asked) => world.ask(node, "probe", asked)
+        },
+        (result) => {
+          const { hanging } = result
+          if (hanging.length > 0 && Probes.showsStuck(history, result)) record = { ...base, ...record, hanging }
+          done()
+        }
+      )
+    }
+    const converge = (least: { readonly lag: number; readonly at: number } | undefined): void => {
+      const startedAt = time.now
+      finished.clear()
+      world.finish(() => {
+        if (convergenceMs === undefined || finalRead === undefined) return probe()
+        const history = amend(world.history())
+        const lag = lagOf(workload.check(history), history.nodes.length)
+        if (lag === undefined) {
+          if (least !== undefined) record = { ...base, lateMs: startedAt - base.since }
+          return probe()
+        }
+        const best = least === undefined || lag < least.lag ? { lag, at: startedAt } : least
+        if (time.now >= Math.max(best.at, lastLateReplyAt) + convergenceMs) return done()
+        time.at(startedAt + convergenceMs / roundsPerTimeout, () => converge(best))
+      })
+    }
+    drain(() => converge(undefined))
+  }
+
+  return {
+    run,
+    amend,
+    session: {
+      ...session,
+      last: (turn) => {
+        if (finalRead === undefined) return session.last(turn)
+        if (finished.has(turn.place)) return undefined
+        finished.add(turn.place)
+        return finalRead
+      },
+      learn: (operation) => {
+        if (isProbing) return void probed.add(operation)
+        if (operation.reason === timedOut && !operation.final) abandoned.add(operation.client)
+        session.learn(operation)
+      }
+    },
+    tap: {
+      ...tap,
+      onDeliver: (message, at) => {
+        tap?.onDeliver?.(message, at)
+        if (abandoned.delete(message.dest)) lastLateReplyAt = at
+      }
+    }
+  }
+}

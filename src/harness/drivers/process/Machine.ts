@@ -1,0 +1,101 @@
+/**
+ * Measures how busy this machine is. Runs in real time share it with each other, and with whatever else it does.
+ */
+import { readFileSync } from "node:fs"
+import { cpus } from "node:os"
+import { performance } from "node:perf_hooks"
+import { availableMemory, cpuUsage, platform } from "node:process"
+import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
+
+const sampleMs = 50
+
+/** Timers that are later than this show that the harness is short of processor time. */
+const maxLagMs = 100
+
+/** The share of its time that the harness may work. It has one thread for the messages of all runs. */
+const maxUtilization = 0.6
+
+/** With more threads than this waiting for each core, nodes wait noticeably. */
+const maxThreadsPerCore = 3
+
+/** Several runs may be starting, each with five processes. */
+const minFreeBytes = 1_000_000_000
+
+/** Other systems count their file cache as used. */
+const lacksMemory = (): boolean => platform === "linux" && availableMemory() < minFreeBytes
+
+/** How many threads want a core right now; 0 where the system does not tell. */
+const runnableThreads = (): number =>
+  Result.getOrElse(
+    Result.try(() => Number(/ (\d+)\//.exec(readFileSync("/proc/loadavg", "latin1"))?.[1] ?? 0)),
+    () => 0
+  )
+
+/** How busy the machine was during some time. */
+export interface Load {
+  /** The longest time for which the harness was held up. */
+  readonly stallMs: number
+  /** Whether the machine was crowded for a good part of the time. */
+  readonly wasCrowded: boolean
+}
+
+/** The state of the machine. */
+export interface Machine {
+  /** Whether the harness lags or memory is short, so that another run would disturb those in progress. */
+  readonly isFull: () => boolean
+  /** Whether many threads compete for the cores, perhaps those of other programs. */
+  readonly isCrowded: () => boolean
+  /** Runs an effect, and also returns how busy the machine was meanwhile. */
+  readonly measure: <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<readonly [A, Load], E, R>
+}
+
+/** Watches the machine until the scope closes. */
+export const watch = Effect.gen(function* () {
+  const cores = Math.max(1, cpus().length)
+  const watchers = new Set<{ stallMs: number; samples: number; crowded: number }>()
+  let [lagMs, utilization, threads] = [0, 0, 0]
+  const isCrowded = () => threads > maxThreadsPerCore * cores
+  const sample = Effect.gen(function* () {
+    const [before, loop] = [performance.now(), performance.eventLoopUtilization()]
+    yield* Effect.sleep(sampleMs)
+    const lateMs = performance.now() - before - sampleMs
+    for (const watcher of watchers) {
+      watcher.stallMs = Math.max(watcher.stallMs, lateMs)
+      watcher.samples++
+      watcher.crowded += Number(isCrowded())
+    }
+    lagMs = Math.max(lateMs, 0.8 * lagMs)
+    utilization += 0.1 * (performance.eventLoopUtilization(loop).utilization - utilization)
+    threads += 0.1 * (runnableThreads() - threads)
+  })
+  yield* Effect.forkScoped(Effect.forever(sample))
+  const machine: Machine = {
+    isFull: () => lagMs > maxLagMs || utilization > maxUtilization || lacksMemory(),
+    isCrowded,
+    measure: (effect) =>
+      Effect.suspend(() => {
+        const watcher = { stallMs: 0, samples: 0, crowded: 0 }
+        watchers.add(watcher)
+        return effect.pipe(
+          Effect.map(
+            (result) =>
+              [result, { stallMs: watcher.stallMs, wasCrowded: 3 * watcher.crowded > watcher.samples }] as const
+          ),
+          Effect.ensuring(Effect.sync(() => watchers.delete(watcher)))
+        )
+      })
+  }
+  return machine
+})
+
+/** Long enough to outlast the head start that a scheduler gives to a process that has slept. */
+const spinMs = 200
+
+/** By what factor a computation is slowed down by other work right now. It blocks the thread for a moment. */
+export const measureSlowdown: Effect.Effect<number> = Effect.sync(() => {
+  const [startedAt, before] = [performance.now(), cpuUsage()]
+  while (performance.now() - startedAt < spinMs);
+  const { system, user } = cpuUsage(before)
+  return Math.max(1, (performance.now() - startedAt) / Math.max(1, (system + user) / 1000))
+})

@@ -1,0 +1,221 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
+import * as Report from "../../../src/harness/checker/Report.ts"
+import { clientCount } from "../../../src/harness/drivers/Requests.ts"
+import { play } from "../../../src/harness/drivers/Script.ts"
+import * as VirtualRun from "../../../src/harness/drivers/VirtualRun.ts"
+import type { Operation } from "../../../src/harness/history/History.ts"
+import * as Patience from "../../../src/harness/search/Patience.ts"
+import { type Script, toScenario } from "../../../src/harness/search/Script.ts"
+import { outcomeOf } from "../../../src/harness/search/Trial.ts"
+import { gCounter } from "../../../src/harness/workload/Counter.ts"
+import { gSet } from "../../../src/harness/workload/GSet.ts"
+import { linKv } from "../../../src/harness/workload/LinKv.ts"
+import type { Workload } from "../../../src/harness/workload/Workload.ts"
+import type { Time } from "../../../src/harness/world/Time.ts"
+
+interface Body {
+  readonly type: string
+  readonly [field: string]: unknown
+}
+
+/** A node as a function of its messages. It need not answer `init`. */
+type Node = (tools: {
+  readonly self: string
+  readonly time: Time
+  readonly send: (dest: string, body: Body) => void
+}) => (body: Body, reply: (body: Body) => void) => void
+
+const run = Effect.fnUntraced(function* <Op extends Operation>(workload: Workload<Op>, node: Node, script: Script) {
+  const scenario = toScenario(script)
+  const started = yield* VirtualRun.start(
+    { clients: clientCount(scenario), nodes: script.nodes, scenario, workload, clientScheduling: "round-robin" },
+    ({ time }) =>
+      Effect.succeed({
+        failure: Effect.never,
+        start: (self, output) => {
+          const send = (dest: string, body: Body) =>
+            output.send({ src: self, dest, type: body.type, text: JSON.stringify({ src: self, dest, body }) })
+          const handle = node({ self, time, send })
+          return {
+            kill: constVoid,
+            write: ({ src, text }) => {
+              const { body } = JSON.parse(text)
+              const reply = (answer: Body) => send(src, { ...answer, in_reply_to: body.msg_id })
+              if (body.type === "init") reply({ type: "init_ok" })
+              else handle(body, reply)
+            }
+          }
+        }
+      }),
+    () => Effect.void
+  )
+  return Report.assess(scenario, workload, yield* play(started, scenario))
+}, Effect.scoped)
+
+/** The failure that a search would report for this script. */
+const failureOf = <Op extends Operation>(workload: Workload<Op>, node: Node, script: Script) =>
+  Effect.map(
+    Patience.attempt((one) => Effect.map(run(workload, node, one), outcomeOf), script),
+    ({ failure }) => failure
+  )
+
+const scriptOf = (workload: string, bodies: ReadonlyArray<Body>, settings: Partial<Script> = {}): Script => ({
+  workload,
+  nodes: ["n0", "n1", "n2"],
+  time_limit: 1000,
+  scatter: 0,
+  allow_inconclusive: true,
+  allow_late_replies: true,
+  convergence_timeout: 20_000,
+  liveness_timeout: 20_000,
+  requests: bodies.map((request, index) => ({ id: index + 1, at: index, node: "n0", client: 0, request })),
+  faults: [],
+  fates: [],
+  ...settings
+})
+
+const error = (code: number): Body => ({ type: "error", code })
+
+describe("liveness", () => {
+  const script = scriptOf("lin-kv", [{ type: "read", key: 0 }], { quiet: 0 })
+  /** Has no keys, and misbehaves once the workload is over. */
+  const laterOn =
+    (misbehave: (self: string, answer: () => void, reply: (body: Body) => void, time: Time) => void): Node =>
+    ({ self, time }) =>
+    ({ type }, reply) => {
+      const answer = () => reply(type === "write" ? { type: "write_ok" } : error(20))
+      if (time.now < 500) answer()
+      else misbehave(self, answer, reply, time)
+    }
+
+  it.effect.each([
+    { name: "one node that stays silent", node: laterOn((self, answer) => self !== "n1" && answer()) },
+    { name: "a cluster that refuses everything", node: laterOn((_self, _answer, reply) => reply(error(11))) },
+    {
+      name: "one node that refuses what two others serve",
+      node: laterOn((self, answer, reply) => (self === "n1" ? reply(error(11)) : answer()))
+    }
+  ])("$name is stuck, and the evidence has the request that hangs", ({ node }) =>
+    Effect.gen(function* () {
+      const failure = yield* failureOf(linKv, node, script)
+      assert.strictEqual(failure?.kind, "stuck")
+      assert.match(failure?.evidence.join("\n") ?? "", /#1 n\d, .*"key"/)
+    })
+  )
+
+  it.effect.each([
+    { name: "a cluster that answers with expected errors", node: laterOn((_self, answer) => answer()) },
+    { name: "a node that takes 4 s", node: laterOn((_self, answer, _reply, time) => time.after(4000, answer)) },
+    {
+      name: "a cluster that needs 15 s to recover",
+      node: laterOn((_self, answer, reply, time) => (time.now < 16_000 ? reply(error(11)) : answer()))
+    },
+    {
+      name: "a leader whose followers refuse",
+      node: laterOn((self, answer, reply) => (self === "n2" ? answer() : reply(error(11))))
+    }
+  ])("$name is not stuck", ({ node }) => Effect.map(failureOf(linKv, node, script), assert.isUndefined))
+
+  it.effect("a counter that still reads but no longer adds is stuck, and its probes do not count in its sum", () =>
+    Effect.gen(function* () {
+      const counter =
+        (hangs: boolean): Node =>
+        () =>
+        ({ type }, reply) =>
+          type === "read" ? reply({ type: "read_ok", value: 0 }) : !hangs && reply({ type: "add_ok" })
+      const reads = scriptOf("g-counter", [{ type: "read" }])
+      assert.strictEqual((yield* failureOf(gCounter, counter(true), reads))?.kind, "stuck")
+      assert.isUndefined(yield* failureOf(gCounter, counter(false), reads))
+    })
+  )
+
+  it.effect("an availability that only expected errors spoil says so", () =>
+    Effect.gen(function* () {
+      const { liveness_timeout: _, ...plain } = { ...script, availability: 1 }
+      const problemsOf = (code: number) =>
+        Effect.map(
+          run(linKv, () => (_body, reply) => reply(error(code)), plain),
+          ({ verdict }) => verdict.problems.join()
+        )
+      assert.include(yield* problemsOf(20), "expected errors")
+      assert.notInclude(yield* problemsOf(11), "expected errors")
+    })
+  )
+})
+
+describe("late is not lost", () => {
+  /** Serves a set or a counter. n0 passes on one update every `stepMs`, and `drops` one of them. */
+  const replica =
+    (stepMs: number, drops?: number): Node =>
+    ({ send, time }) => {
+      const values: Array<number> = []
+      return ({ delta, element, type }, reply) => {
+        if (type === "read") return reply({ type: "read_ok", value: values })
+        const value = Number(element ?? delta)
+        values.push(value)
+        if (type !== "add") return
+        reply({ type: "add_ok" })
+        if (value !== drops)
+          time.after(stepMs * values.length, () =>
+            ["n1", "n2"].forEach((peer) => send(peer, { type: "tell", element: value }))
+          )
+      }
+    }
+  const summed =
+    (node: Node): Node =>
+    (tools) => {
+      const handle = node(tools)
+      return (body, reply) =>
+        handle(body, ({ value, ...rest }) =>
+          reply(Array.isArray(value) ? { ...rest, value: value.reduce((a, b) => a + b, 0) } : rest)
+        )
+    }
+  const elements = Array.from({ length: 30 }, (_, element) => ({ type: "add", element }))
+  const deltas = elements.map(({ element }) => ({ type: "add", delta: element }))
+
+  it.effect(
+    "a set and a counter that work off a backlog for minutes pass, though not without a convergence timeout",
+    () =>
+      Effect.gen(function* () {
+        assert.isUndefined(yield* failureOf(gSet, replica(6000), scriptOf("g-set", elements)))
+        assert.isUndefined(yield* failureOf(gCounter, summed(replica(6000)), scriptOf("g-counter", deltas)))
+        const { convergence_timeout: _, ...plain } = scriptOf("g-set", elements)
+        assert.isDefined(yield* failureOf(gSet, replica(6000), plain))
+      })
+  )
+
+  it.effect("a value that is lost behind a backlog is the only one blamed, in a script that waits as long", () =>
+    Effect.gen(function* () {
+      const failure = yield* failureOf(gSet, replica(2000, 25), scriptOf("g-set", elements))
+      assert.deepStrictEqual([failure?.count, failure?.suspects], [1, [26]])
+      assert.isAbove(failure?.script.quiet ?? 0, 60_000)
+    })
+  )
+
+  it.effect("a stale read is blamed although a second read would be right", () =>
+    Effect.gen(function* () {
+      const stale: Node = (tools) => {
+        const handle = replica(1)(tools)
+        let hasRead = tools.self === "n0"
+        return (body, reply) => {
+          if (body.type !== "read" || hasRead) return handle(body, reply)
+          hasRead = true
+          reply({ type: "read_ok", value: [] })
+        }
+      }
+      assert.strictEqual((yield* failureOf(gSet, stale, scriptOf("g-set", elements)))?.kind, "lost")
+    })
+  )
+
+  it.effect.each([10_500, 60_000])("the evidence does not blame a node for a message that takes %i ms", (delay) =>
+    Effect.gen(function* () {
+      const fates = [{ fate: "late", cause: "timer", src: "n0", dest: "n2", type: "tell", delay }] as const
+      const { convergence_timeout: _, ...plain } = scriptOf("g-set", elements.slice(7, 8), { fates, time_limit: 400 })
+      const evidence = (yield* failureOf(gSet, replica(1), plain))?.evidence.join(" ").replaceAll(/\s+/g, " ") ?? ""
+      assert.include(evidence, "on its way")
+      assert.notMatch(evidence, /never sent again|n2 received/)
+    })
+  )
+})

@@ -1,0 +1,125 @@
+/**
+ * Exploring and shrinking as in real time, with made-up outcomes and on the test's clock.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Clock from "effect/Clock"
+import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as Random from "effect/Random"
+import * as TestClock from "effect/testing/TestClock"
+import * as Exploration from "../../../src/harness/search/Exploration.ts"
+import type { Script } from "../../../src/harness/search/Script.ts"
+import * as Shrinker from "../../../src/harness/search/Shrinker.ts"
+import type { Failure } from "../../../src/harness/search/Trial.ts"
+import { failure, outcomeOf } from "./Outcomes.ts"
+
+/** Runs an effect to its end, and also returns how many ms that took. */
+const timed = Effect.fnUntraced(function* <A>(effect: Effect.Effect<A>) {
+  const fiber = yield* Effect.forkChild(Effect.zip(effect, Clock.currentTimeMillis))
+  while (fiber.pollUnsafe() === undefined) yield* TestClock.adjust("1 second")
+  return yield* Fiber.join(fiber)
+})
+
+describe("an exploration", () => {
+  it.effect("ends with its budget, and does not count the runs in progress", () =>
+    Effect.gen(function* () {
+      const [{ tally }, elapsedMs] = yield* timed(
+        Exploration.explore({
+          run: (index) => Effect.delay(Effect.succeed(outcomeOf()), index === 0 ? 1000 : 60_000),
+          budget: { runs: Infinity, timeMs: 5000 },
+          concurrency: 2
+        })
+      )
+      assert.deepStrictEqual([elapsedMs, tally.runs, tally.succeeded], [5000, 1, 1])
+    })
+  )
+
+  it.effect("abandons a run that takes much of the budget, and counts it as inconclusive", () =>
+    Effect.gen(function* () {
+      const budget = { runs: 3, timeMs: 80_000 }
+      const run = yield* Exploration.withoutHogs(
+        (index) => Effect.delay(Effect.succeed(outcomeOf()), index === 1 ? 70_000 : 1000),
+        budget
+      )
+      const [{ tally }, elapsedMs] = yield* timed(Exploration.explore({ run, budget, concurrency: 1 }))
+      assert.deepStrictEqual([elapsedMs, tally.runs, tally.inconclusive], [12_000, 3, 1])
+    })
+  )
+
+  it.effect.each([true, false])("rechecks a doubtful failure while nothing else runs; confirmed: %s", (isConfirmed) =>
+    Effect.gen(function* () {
+      const doubtful = outcomeOf({ ...failure, isDoubtful: true })
+      let running = 0
+      const alongside: Array<number> = []
+      const [{ found, tally }] = yield* timed(
+        Exploration.explore({
+          run: (index) =>
+            Effect.acquireUseRelease(
+              Effect.sync(() => running++),
+              () =>
+                index === 1
+                  ? Effect.delay(Effect.succeed(doubtful), 1000)
+                  : Effect.delay(Effect.succeed(outcomeOf()), 3000),
+              () => Effect.sync(() => running--)
+            ),
+          recheck: () => Effect.sync(() => (alongside.push(running), isConfirmed ? outcomeOf(failure) : doubtful)),
+          budget: { runs: 6, timeMs: Infinity },
+          concurrency: 4
+        })
+      )
+      assert.deepStrictEqual(
+        [alongside, found?.index, tally.runs, tally.unconfirmed],
+        isConfirmed ? [[0], 1, 1, 0] : [[0], undefined, 6, 1]
+      )
+    })
+  )
+})
+
+describe("shrinking in real time", () => {
+  const runMs = 12_000
+  const has = ({ requests }: Script, ...ids: ReadonlyArray<number>) =>
+    ids.every((id) => requests.some((one) => one.id === id))
+  const shrink = (decide: (script: Script, chance: number) => Failure | undefined) =>
+    timed(
+      Shrinker.shrink({
+        failure,
+        trial: (candidate) =>
+          Effect.delay(
+            Effect.map(Random.next, (chance) => outcomeOf(decide(candidate, chance))),
+            runMs
+          ),
+        simplify: () => [],
+        fixed: {},
+        budget: { runs: 1000, timeMs: 240_000 },
+        realTimeJobs: 24
+      }).pipe(Random.withSeed(1))
+    )
+
+  it.effect("finds two requests among forty within five minutes, and says how often the result repeats", () =>
+    Effect.gen(function* () {
+      const [{ repeats, runs, smallest }, elapsedMs] = yield* shrink((one) => (has(one, 7, 23) ? failure : undefined))
+      assert.deepStrictEqual([smallest.script.requests.map(({ id }) => id), repeats], [[7, 23], { failed: 10, of: 10 }])
+      assert.isBelow(elapsedMs, 300_000)
+      assert.isAbove(runs * runMs, 2 * elapsedMs)
+    })
+  )
+
+  it.effect("goes on after runs that pass or fail for another reason", () =>
+    Effect.gen(function* () {
+      const [{ smallest }] = yield* shrink((one, chance) =>
+        chance < 0.15 ? { ...failure, kind: "duplicated" } : chance > 0.3 && has(one, 7) ? failure : undefined
+      )
+      assert.isAtMost(smallest.script.requests.length, 3)
+      assert.isTrue(has(smallest.script, 7))
+    })
+  )
+
+  it.effect("prefers a script that always fails to a smaller one that sometimes does", () =>
+    Effect.gen(function* () {
+      const [{ repeats, smallest }] = yield* shrink((one, chance) =>
+        has(one, 0, 1) || (one.requests.length === 1 && chance < 0.4) ? failure : undefined
+      )
+      assert.deepStrictEqual([smallest.script.requests.length, repeats?.failed], [2, 10])
+    })
+  )
+})

@@ -1,0 +1,37 @@
+import { assert, it } from "@effect/vitest"
+import * as Swarm from "../../../src/harness/search/Swarm.ts"
+
+const draw = (from: number, to: number, space: Partial<Swarm.Space<"partition" | "loss">> = {}) =>
+  Array.from({ length: to - from }, (_, index) =>
+    Swarm.draw({ fixed: {}, nemesis: ["partition", "loss"], seed: 1, ...space }, from + index)
+  )
+
+const requestsOf = ({ rate, time_limit }: { readonly rate: number; readonly time_limit: number }) =>
+  (rate * time_limit) / 1000
+
+it.each([1, 2, 3, 100])(
+  "from seed %i, the first runs with faults are small, and later ones reach 1,000 requests",
+  (seed) => {
+    assert.isTrue(draw(1, 4, { seed }).every((one) => requestsOf(one) <= 50 && one.node_count <= 3))
+    assert.isAtLeast(Math.max(...draw(30, 80, { seed }).map(requestsOf)), 1000)
+  }
+)
+
+it("some runs split five nodes into two and three again and again, but only if partitions are allowed", () => {
+  const sizes = draw(15, 40).map(({ faults }) =>
+    faults.map(({ fault }) => (fault._tag === "Partition" ? fault.groups.map(({ length }) => length).join() : ""))
+  )
+  assert.isTrue(sizes.some((splits) => splits.length > 2 && splits.every((one) => one === "2,3")))
+  assert.isEmpty(draw(0, 40, { nemesis: ["loss"] }).flatMap(({ faults }) => faults))
+})
+
+it("every node has a client, whether the clients are fixed in all or for each node", () => {
+  assert.isTrue(draw(0, 40, { clientsPerNode: 2 }).every((one) => one.concurrency === 2 * one.node_count))
+  assert.isTrue(draw(0, 40, { fixed: { concurrency: 2 } }).every((one) => one.node_count <= 2))
+})
+
+it("a run waits for slow nodes unless both its load and its latency were chosen", () => {
+  const waits = (fixed: Swarm.Settings) => draw(1, 2, { fixed })[0]?.convergence_timeout !== undefined
+  const load = { rate: 100, time_limit: 20_000 }
+  assert.deepStrictEqual([waits(load), waits({ latency: 100 }), waits({ ...load, latency: 100 })], [true, true, false])
+})
