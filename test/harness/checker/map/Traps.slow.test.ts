@@ -35,6 +35,14 @@ const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: strin
     "lost-put",
     { nemesis: ["partition"], nemesis_interval: 8000 }
   ],
+  ["applying each page's removals", Traps.eagerRemovals, "vanished-key", { nemesis: ["flap", "low-payload"] }],
+  ["blaming peers for a broken link", Traps.blamesPeers, "vanished-announcement", { nemesis: ["disconnect"] }],
+  [
+    "a last survivor that is sure",
+    Traps.lastSurvivor,
+    "false-current",
+    { nemesis: ["split"], nemesis_interval: 15_000, node_count: 2 }
+  ],
   ["last write wins", Traps.lastWriteWins, "lost-put", { nemesis: ["partition"] }],
   ["a journal without uptime", Traps.renewedCountdowns, "expired-late", { nemesis: ["crash"], node_count: 1 }],
   ["not asking for announcements", Traps.unaskedAnnouncements, "missing-announcement", { nemesis: ["crash"] }]

@@ -174,3 +174,34 @@ export const unaskedAnnouncements: Trap = () => (map) => ({
       ? [state, []]
       : map.step(state, input, env)
 })
+
+/** The removals in a page are applied at once, though the versions that replace them may be in a later page. */
+export const eagerRemovals: Trap = () => (map) => ({
+  ...map,
+  step: (state, input, env) => {
+    const message = input._tag === "Received" && input.message.type === "gossip_map" ? input.message.message : undefined
+    const removals = message?.type === "gossip_page" ? message.messages.filter(tableOf(state).removals.isRemoval) : []
+    return map.step(removals.length === 0 ? state : withTable(state, tableOf(state).restore(removals)), input, env)
+  }
+})
+
+/** A node without a connection takes its peers for dead. */
+export const blamesPeers: Trap = () => (map) => ({
+  ...map,
+  members: (state, env) => {
+    const { link, self } = env
+    const alone = link?.isConnected === false ? { ...env, nodes: [self], link: { ...link, peers: new Map() } } : env
+    return map.members?.(state, alone) ?? [state, []]
+  }
+})
+
+/** A node that has lost all its peers takes itself for the last survivor, and so for current. */
+export const lastSurvivor: Trap = () => (map) => {
+  const hide = (env: Component.Env): Component.Env =>
+    env.link === undefined ? env : { ...env, link: { ...env.link, isIsolated: false, hasLostPeers: false } }
+  return {
+    ...map,
+    step: (state, input, env) => map.step(state, input, hide(env)),
+    members: (state, env) => map.members?.(state, hide(env)) ?? [state, []]
+  }
+}
