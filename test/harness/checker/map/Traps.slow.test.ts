@@ -16,7 +16,19 @@ const base = { ...Scenario.defaults, node_count: 4, rate: 40, time_limit: 15_000
 const maxSeeds = 50
 
 const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: string, Partial<Scenario.Scenario>]> = [
-  ["a writer id that is resumed from disk", Traps.resumedWriter, "lost-put", { nemesis: ["restore", "partition"] }],
+  // On a broker, every connect gives a node a new writer id.
+  [
+    "a writer id that is resumed from disk",
+    Traps.resumedWriter,
+    "lost-put",
+    { nemesis: ["restore", "partition"], publish: false }
+  ],
+  [
+    "a writer id that is resumed from disk",
+    Traps.resumedWriter,
+    "reused-version",
+    { nemesis: ["restore"], publish: false }
+  ],
   ["a grace period", Traps.gracePeriod, "resurrected", { nemesis: ["partition"], nemesis_interval: 6000 }],
   ["a plain version vector", Traps.versionVector, "lost-put", { nemesis: ["loss"] }],
   [
@@ -52,7 +64,7 @@ for (const [what, trap, kind, changes] of cases) {
   it.live(`${what} is caught as ${kind}, in a run that the real map passes`, () =>
     Effect.gen(function* () {
       for (let seed = 1; seed <= maxSeeds; seed++) {
-        const scenario = { ...base, ...changes, publish: true, seed }
+        const scenario = { ...base, publish: true, ...changes, seed }
         const workload = Programs.mapWorkload(scenario)
         const { verdict } = yield* Simulation.simulate({ scenario, workload, parts: Traps.partsWith(trap, node) })
         assert.deepStrictEqual(verdict.defects, [])
