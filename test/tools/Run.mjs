@@ -17,7 +17,7 @@ const lists = {
   // prettier-ignore
   bench: {
     node: { about: "speed and memory of the node and the simulator", files: "bench/Main.ts bench/Bare.ts bench/EchoNode.ts bench/Router.ts", builds: true },
-    http: { about: "requests per second at the HTTP port", files: "http/Main.ts", builds: true },
+    http: { about: "requests per second over HTTP, beside etcd", files: "http/Main.ts", builds: true },
     map: { about: "the map's memory, journal, reads and expiry", files: "service/MapMain.ts" },
     repair: { about: "what repair costs, on NATS", files: "service/RepairMain.ts" },
     service: { about: "throughput and latency, beside etcd and JetStream KV", files: "service/ServiceMain.ts service/Member.ts" },

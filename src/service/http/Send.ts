@@ -5,6 +5,7 @@ import type { IncomingMessage, ServerResponse } from "node:http"
 import * as Cause from "effect/Cause"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import { constVoid } from "effect/Function"
 import * as Stream from "effect/Stream"
 import type { Exchange } from "./Connections.ts"
 import { limits } from "./Limits.ts"
@@ -61,6 +62,9 @@ const sendAndLinger = ({ incoming, outgoing }: Exchange, body: string): Effect.E
   )
 }
 
+/** While more than this of a response has not left, the connection's next request waits. */
+const maxQueuedBytes = 64 * 1024
+
 /** Sends a response, and lets the connection's next request begin. The effect lasts as long as the body does. */
 export const send = (exchange: Exchange, response: Response, isCurrent: boolean): Effect.Effect<void> => {
   const { incoming, outgoing } = exchange
@@ -69,10 +73,15 @@ export const send = (exchange: Exchange, response: Response, isCurrent: boolean)
   const isUnread = hasUnreadBody(incoming)
   if ((isUnread && !canSkipBody(incoming)) || exchange.isSurplus) headers["connection"] = "close"
   outgoing.writeHead(response.status, headers)
-  if (headers["connection"] !== "close") exchange.startNext()
-  if (typeof body !== "string") return sendStream(exchange, body)
-  if (isUnread) return sendAndLinger(exchange, body)
+  const startNext = headers["connection"] === "close" ? constVoid : exchange.startNext
+  if (typeof body !== "string" || isUnread) {
+    startNext()
+    return typeof body === "string" ? sendAndLinger(exchange, body) : sendStream(exchange, body)
+  }
   outgoing.end(body)
   if (outgoing.writableLength > 0) resetIfStalled(outgoing)
+  // Otherwise a client that pipelines reads of a large value, and is slow to receive them, would fill the node's memory.
+  if (outgoing.writableLength > maxQueuedBytes) outgoing.once("finish", startNext)
+  else startNext()
   return Effect.void
 }

@@ -2,7 +2,7 @@
  * The HTTP server of a node, by which a service in any language uses it as a sidecar. This is the way of every request: it is admitted,
  * routed, handled, counted and answered, all in one fiber.
  *
- * The API is declared with `HttpApi`, but served on `node:http` directly. Effect's server would double the processor time of a read.
+ * The API is declared with `HttpApi`, but served on `node:http` directly. Effect's server would nearly double the processor time of a read.
  */
 import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"

@@ -214,6 +214,21 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
+  it.effect("pipelined requests wait while their client does not receive the responses before them", () =>
+    Effect.gen(function* () {
+      const { get, port, put } = yield* Node
+      yield* put("slow/large", `"${"x".repeat(900_000)}"`)
+      const { socket, write } = yield* bare(port)
+      // More than the kernel buffers.
+      const reads = head("GET /v1/keys/slow/large").repeat(40)
+      yield* write(`${reads}${head("PUT /v1/keys/slow/last", "Content-Length: 1")}1`)
+      yield* Effect.replicateEffect(get("/healthz"), 50)
+      assertProblem(yield* get("/v1/keys/slow/last"), 404)
+      socket.resume()
+      yield* until(200, get("/v1/keys/slow/last"))
+    })
+  )
+
   it.effect("the error for what is not HTTP comes after the answers to the requests before it", () =>
     Effect.gen(function* () {
       const { read, write } = yield* bare((yield* Node).port)

@@ -176,7 +176,8 @@ describe.concurrent("event streams", () => {
         yield* signal("SIGTERM")
         // Sooner than any timeout of those clients.
         assert.strictEqual(yield* Effect.timeout(exitCode, limits.sendTimeoutMs - 1000), 130)
-        for (const { rest } of streams) assert.isEmpty(yield* rest)
+        // The node may still tell its watchers that it is no longer current.
+        for (const { rest } of streams) assert.isEmpty((yield* rest).filter(({ current }) => current !== false))
         assert.notMatch(yield* log, /level=(WARN|ERROR|FATAL)/)
       })
     )
