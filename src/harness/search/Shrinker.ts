@@ -119,6 +119,21 @@ const shortenWaits = (script: Script): Script => {
 /** How many runs measure how often a result repeats in real time. */
 const confirmingRuns = 10
 
+/** The result of the descent, and a larger script in case that proves unreliable: one that still has few requests, or else the next. */
+const finalistsOf = (result: Failure, accepted: ReadonlyArray<Failure>): ReadonlyArray<Failure> => {
+  const others = bySize(accepted).filter((one) => one !== result)
+  const hasSomeMore = ({ script: { requests } }: Failure) =>
+    requests.length > result.script.requests.length && requests.length <= fewRequests
+  const fallback = others.find(hasSomeMore) ?? others[0]
+  return fallback === undefined ? [result] : [result, fallback]
+}
+
+/** Whether the larger finalist failed so much more often than the smaller that it makes the better regression test. */
+const isMoreUseful = (larger: ReadonlyArray<Failure>, smaller: ReadonlyArray<Failure>): boolean =>
+  (larger[0]?.script.requests.length ?? 0) <= fewRequests
+    ? larger.length > smaller.length + 2 || smaller.length === 0
+    : larger.length > 4 * smaller.length
+
 /** Options for a shrink. */
 export interface Options<E, R> {
   readonly failure: Failure
@@ -179,7 +194,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   }
 
   const descendFrom = (start: Failure, tries: number) => {
-    const rechecks = 2 * tries
+    const rechecks = 2 + tries
     const width = Math.max(1, Math.floor((realTimeJobs - rechecks) / tries))
     return descend({ ...common, start, attempt: attemptAs(shortenWaits), effort: { width, tries, rechecks } })
   }
@@ -193,7 +208,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
     return isLarge ? yield* descendFrom(best, 3) : best
   })
   const done = yield* within(budget.timeMs, descents)
-  const finalists = [...new Set([done ?? smallest(), ...bySize(accepted)])].slice(0, 2)
+  const finalists = finalistsOf(done ?? smallest(), accepted)
   const [first, second] = yield* Effect.forEach(
     finalists,
     ({ script }) =>
@@ -202,7 +217,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
       ),
     { concurrency: 2 }
   )
-  const failures = second !== undefined && second.length > 2 * (first?.length ?? 0) ? second : (first ?? [])
+  const failures = second !== undefined && isMoreUseful(second, first ?? []) ? second : (first ?? [])
   const [result] = failures
   if (result === undefined) return unshrunk()
   const confirmed: Shrunk = {
