@@ -15,20 +15,17 @@ const base = { ...Scenario.defaults, node_count: 4, rate: 40, time_limit: 15_000
 /** The rarest traps show in about one run of five. */
 const maxSeeds = 50
 
+/** There is no broker, because every connect to one gives a node a new writer id. */
+const oftenRestored = {
+  nemesis: ["restore", "partition"],
+  nemesis_interval: 1000,
+  node_count: 2,
+  publish: false
+} as const
+
 const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: string, Partial<Scenario.Scenario>]> = [
-  // On a broker, every connect gives a node a new writer id.
-  [
-    "a writer id that is resumed from disk",
-    Traps.resumedWriter,
-    "lost-put",
-    { nemesis: ["restore", "partition"], publish: false }
-  ],
-  [
-    "a writer id that is resumed from disk",
-    Traps.resumedWriter,
-    "reused-version",
-    { nemesis: ["restore"], publish: false }
-  ],
+  ["a writer id that is resumed from disk", Traps.resumedWriter, "lost-put", oftenRestored],
+  ["a writer id that is resumed from disk", Traps.resumedWriter, "reused-version", oftenRestored],
   ["a grace period", Traps.gracePeriod, "resurrected", { nemesis: ["partition"], nemesis_interval: 6000 }],
   ["a plain version vector", Traps.versionVector, "lost-put", { nemesis: ["loss"] }],
   [
