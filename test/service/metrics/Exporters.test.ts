@@ -134,6 +134,7 @@ describe("the probes of a node", () => {
       assert.deepStrictEqual(yield* probe("/readyz", "HEAD"), [503, ""])
       readiness = Readiness.current
       assert.deepStrictEqual(yield* probe("/readyz"), [200, "ok\n"])
+      assert.deepStrictEqual(yield* probe("/readyz", "OPTIONS"), [200, "ok\n"])
       assert.deepStrictEqual(yield* probe("/metrics", "HEAD"), [200, ""])
       assert.strictEqual((yield* probe("/readyz", "POST"))[0], 405)
     })
