@@ -9,7 +9,6 @@
  * @since 0.1.0
  */
 import * as Schema from "effect/Schema"
-import { nestsWithin } from "./Depth.ts"
 
 /**
  * A JSON value from a client.
@@ -45,19 +44,22 @@ export const isComposite = (value: Value): value is Composite => typeof value ==
 
 const isArray = (value: Composite): value is Schema.JsonArray => Array.isArray(value)
 
-const isJson = Schema.is(Schema.Json)
-
-const isValue = (u: unknown): u is Value => {
-  switch (typeof u) {
-    case "number":
-      return Number.isFinite(u)
-    case "string":
-    case "boolean":
-      return true
-    default:
-      return nestsWithin(u, maxDepth) && isJson(u)
-  }
+/** Whether an object is no instance of a class. A plain object of another realm has another `Object.prototype`. */
+const isPlain = (object: object): boolean => {
+  const prototype = Object.getPrototypeOf(object)
+  return prototype === Object.prototype || prototype === null || Object.getPrototypeOf(prototype) === null
 }
+
+/** `Schema.Json` and the depth in one traversal. It keeps no record of what it has visited, because a cycle is too deep. */
+const isJsonWithin = (u: unknown, depth: number): boolean => {
+  if (typeof u !== "object") return typeof u === "string" || typeof u === "boolean" || Number.isFinite(u)
+  if (u === null) return true
+  if (depth === 0 || !(Array.isArray(u) || isPlain(u))) return false
+  for (const member of Array.isArray(u) ? u : Object.values(u)) if (!isJsonWithin(member, depth - 1)) return false
+  return true
+}
+
+const isValue = (u: unknown): u is Value => isJsonWithin(u, maxDepth)
 
 /**
  * Any JSON value that nests at most {@link maxDepth} deep. Most values are scalars, which need no traversal.

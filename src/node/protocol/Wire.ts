@@ -258,20 +258,30 @@ export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => Wir
   }
 }
 
+/** Prints an argument only if it is not the same as the one before. */
+const cacheLast = <A>(printOne: (argument: A) => string): ((argument: A) => string) => {
+  let last: A | undefined
+  let text = ""
+  return (argument) => {
+    if (argument !== last) text = printOne(argument)
+    last = argument
+    return text
+  }
+}
+
 /**
- * Makes the function that serializes messages. It caches the text of the last body, because one body often goes to many
- * nodes.
+ * Makes the function that serializes messages. It caches the text of the last body and names, because one body often goes to many
+ * nodes, and many replies to one client.
  *
  * @category encoding
  * @since 0.1.0
  */
 export const printer = (): ((message: Outgoing) => string) => {
-  let last: WireBody | undefined
-  let members = ""
+  const printMembers = cacheLast<WireBody>(printOpen)
+  const printSource = cacheLast<NodeId>((src) => `{"src": ${print(src)}, "dest": `)
+  const printDestination = cacheLast<NodeId>((dest) => `${print(dest)}, "body": `)
   return ({ body, dest, in_reply_to, msg_id, src }) => {
-    if (last !== body) members = printOpen(body)
-    last = body
     const replies = in_reply_to === undefined ? "" : `, "in_reply_to": ${in_reply_to}`
-    return `{"src": ${print(src)}, "dest": ${print(dest)}, "body": ${members}${replies}, "msg_id": ${msg_id}}}`
+    return `${printSource(src)}${printDestination(dest)}${printMembers(body)}${replies}, "msg_id": ${msg_id}}}`
   }
 }
