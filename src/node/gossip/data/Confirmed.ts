@@ -38,14 +38,16 @@ const maxMeetings = 1000
 /** No meeting has confirmed anything. */
 export const none: Confirmed = { validFromMs: -Infinity, meetings: [] }
 
+/** How many of the meetings have begun by a time. That is usually recent, so the search begins at the end. */
+const countUpTo = (meetings: ReadonlyArray<Meeting>, timeMs: number): number =>
+  meetings.findLastIndex(({ beginMs }) => beginMs <= timeMs) + 1
+
 /** The digest of what was confirmed up to a time; undefined if that is too long ago. `all` is that of what is confirmed by now. */
-export const asOf = (confirmed: Confirmed, all: Digest.Digest, timeMs: number): Digest.Digest | undefined =>
-  timeMs < confirmed.validFromMs
-    ? undefined
-    : confirmed.meetings.reduce(
-        (rest, { beginMs, digest }) => (beginMs <= timeMs ? rest : Digest.without(rest, digest)),
-        all
-      )
+export const asOf = (confirmed: Confirmed, all: Digest.Digest, timeMs: number): Digest.Digest | undefined => {
+  const { meetings, validFromMs } = confirmed
+  if (timeMs < validFromMs) return undefined
+  return meetings.slice(countUpTo(meetings, timeMs)).reduce((rest, { digest }) => Digest.without(rest, digest), all)
+}
 
 /** Invalidates all digests as of a time before `timeMs`. */
 export const invalidateBefore = ({ meetings, validFromMs }: Confirmed, timeMs: number): Confirmed => ({
@@ -63,7 +65,7 @@ const insert = (confirmed: Confirmed, added: Meeting): Confirmed => {
   const { meetings, validFromMs } = confirmed
   const { beginMs, deltas, digest } = added
   if (deltas.length === 0) return confirmed
-  const index = meetings.findLastIndex((meeting) => meeting.beginMs <= beginMs)
+  const index = countUpTo(meetings, beginMs) - 1
   const same = meetings[index]
   if (same?.beginMs === beginMs) {
     const merged = { beginMs, deltas: Chunk.appendAll(same.deltas, deltas), digest: Digest.union(same.digest, digest) }
@@ -85,15 +87,16 @@ export const add = (
   fresh: ReadonlyArray<Delta>,
   known: ReadonlySet<number>
 ): Confirmed => {
-  if (known.size === 0) return insert(confirmed, meetingOf(beginMs, fresh))
+  const { meetings, validFromMs } = confirmed
+  const count = countUpTo(meetings, beginMs)
+  if (known.size === 0 || count === meetings.length) return insert(confirmed, meetingOf(beginMs, fresh))
   const moved: Array<Delta> = []
-  const meetings = confirmed.meetings.map((later) => {
-    if (later.beginMs <= beginMs) return later
+  const remaining = meetings.slice(count).map((later) => {
     const rest: Array<Delta> = []
     for (const delta of later.deltas) (known.has(delta.hash) ? moved : rest).push(delta)
     return rest.length === later.deltas.length ? later : meetingOf(later.beginMs, rest)
   })
-  const before = moved.length === 0 ? confirmed : { validFromMs: confirmed.validFromMs, meetings }
+  const before = moved.length === 0 ? confirmed : { validFromMs, meetings: meetings.slice(0, count).concat(remaining) }
   return insert(before, meetingOf(beginMs, [...fresh, ...moved]))
 }
 
@@ -108,16 +111,20 @@ export const violations = (
   total: number
 ): ReadonlyArray<string> => {
   const count = after.meetings.reduce((sum, { digest }) => sum + digest.count, 0)
-  const pending = Digest.unionAll(unconfirmed).count
+  const pending = unconfirmed.reduce((sum, delta) => sum + delta.count, 0)
   if (count + pending > total) {
     return [`of ${total} values, ${count} were confirmed by the last meetings and ${pending} are unconfirmed`]
   }
   if (after === before || unconfirmed.length === 0) return []
   const hashes = new Set(unconfirmed.map(({ hash }) => hash))
-  return after.meetings.flatMap((added) => {
-    const both = before.meetings.includes(added) ? [] : [...added.deltas].filter(({ hash }) => hashes.has(hash))
-    return both.length === 0
-      ? []
-      : [`the meeting of ${added.beginMs} has confirmed ${both.length} values that are unconfirmed`]
-  })
+  const broken: Array<string> = []
+  // Both lists are in order of time, so one pass finds the meetings that are new or have changed.
+  let index = 0
+  for (const meeting of after.meetings) {
+    while ((before.meetings[index]?.beginMs ?? Infinity) < meeting.beginMs) index++
+    if (before.meetings[index] === meeting) continue
+    const both = Chunk.toReadonlyArray(meeting.deltas).filter(({ hash }) => hashes.has(hash)).length
+    if (both > 0) broken.push(`the meeting of ${meeting.beginMs} has confirmed ${both} values that are unconfirmed`)
+  }
+  return broken
 }

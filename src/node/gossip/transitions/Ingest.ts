@@ -45,12 +45,9 @@ export const merge = (before: State, values: ReadonlyArray<Value>, sender: "clie
 /** Brings new items to the first meeting that begins at `notBeforeMs` or later. */
 export const markUnconfirmed = (state: State, items: ReadonlyArray<Item>, notBeforeMs: number, env: Env): State => {
   if (items.length === 0 || !Schedule.meets(state, env)) return state
-  const { meetings, unconfirmed } = state
   const dueMs = Schedule.nextMeetingMs(state, state.clock.timeMs, notBeforeMs)
-  return update(state, {
-    unconfirmed: Unconfirmed.add(unconfirmed, items, notBeforeMs, env.now),
-    meetings: dueMs < (meetings.dueMs ?? Infinity) ? { ...meetings, dueMs, hasMissed: false } : meetings
-  })
+  const next = update(state, { unconfirmed: Unconfirmed.add(state.unconfirmed, items, notBeforeMs, env.now) })
+  return dueMs < (state.meetings.dueMs ?? Infinity) ? updateMeetings(next, { dueMs, hasMissed: false }) : next
 }
 
 /** Stores a peer's items that, as far as this node knows, have not been sent to all nodes. */
