@@ -21,8 +21,8 @@ export interface AsOf extends Digest {
 /** Hashes and their sums are below this, so that adding two of them is exact in a float. */
 export const modulus = 2 ** 52
 
-/** Addition modulo 2^52. */
-export const plus = (a: number, b: number): number => (a + b < modulus ? a + b : a + b - modulus)
+/** Addition modulo 2^52. It has no branch, because sums of hashes would take each side at random. */
+export const plus = (a: number, b: number): number => a + b - modulus * Math.floor((a + b) / modulus)
 
 /** Subtraction modulo 2^52. */
 export const minus = (a: number, b: number): number => (a < b ? a - b + modulus : a - b)

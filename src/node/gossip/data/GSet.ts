@@ -2,18 +2,20 @@
  * The grow-only set of values (a G-Set), in the order in which they were learned.
  *
  * A set is immutable: it is a view of the first `size` values of an append-only log. Merging into the newest view appends to the log,
- * which later views share; merging into an older view copies its part of the log first. The log hashes each value once, and keeps
- * up to date what a comparison needs: a Merkle trie and two IBLTs.
+ * which later views share; merging into an older view copies its part of the log first. The log hashes each value once, and
+ * indexes it by that hash.
  */
 import * as JsonText from "../../protocol/JsonText.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Digest from "./Digest.ts"
-import * as HashTrie from "./HashTrie.ts"
-import * as Iblt from "./Iblt.ts"
+import { HashIndex, none } from "./HashIndex.ts"
+import type * as HashTrie from "./HashTrie.ts"
+import type * as Iblt from "./Iblt.ts"
 import * as Packed from "./Packed.ts"
 import type { Item, Merged, Replica } from "./Replica.ts"
+import { Summaries } from "./Summaries.ts"
 
-/** What the log and the trie take for each value, with the spare room of their arrays. */
+/** At most what the log and its index take for each value, with the spare room of their arrays. */
 const overheadBytes = 56
 
 /** How much of the heap a value takes in a set. */
@@ -22,38 +24,41 @@ export const heapBytesOf = (packed: Packed.Packed): number => overheadBytes + Pa
 /** A rough size of a printed number. Those are stored without their text. */
 const bytesPerScalar = 8
 
-/** A shorter log computes an IBLT on demand. Keeping one would take more memory than the values do. */
-const minSizeForIblts = 4096
-
 /** How many values one block of printed text holds. */
 const blockSize = 512
 
 /** Distinct values in the order of their insertion. Mutable. */
 class Log {
   readonly values: Array<Packed.Packed> = []
-  /** The index of each value in `values`. The log owns the trie, which is therefore changed in place. */
-  trie: HashTrie.HashTrie<number> = HashTrie.empty
-  #iblts: ReadonlyArray<Array<number>> = []
+  readonly index = new HashIndex()
+  readonly summaries = new Summaries(this.index)
   /** The text of all full blocks, so that a `read` prints only what is new. V8 keeps it as a rope until it is read. */
   #blocks = ""
   #valuesInBlocks = 0
   /** The text of each value after the last full block, as far as values were printed. */
   #tail: Array<string> = []
 
-  /** The index of a value, or −1. */
-  indexOf(packed: Packed.Packed, hash: number): number {
-    return HashTrie.get(this.trie, hash).find((index) => Packed.equals(this.values[index] ?? null, packed)) ?? -1
+  /** The position of a value, or {@link none}. */
+  positionOf(packed: Packed.Packed, hash: number): number {
+    let position = this.index.find(hash)
+    while (position !== none && !Packed.equals(this.values[position] ?? null, packed)) {
+      position = this.index.find(hash, position)
+    }
+    return position
+  }
+
+  /** The positions with this hash among the first `count`: none or one, unless hashes collide. */
+  positionsOf(hash: number, count: number): ReadonlyArray<number> {
+    const found: Array<number> = []
+    for (let position = this.index.find(hash); position !== none; position = this.index.find(hash, position)) {
+      if (position < count) found.push(position)
+    }
+    return found
   }
 
   append(packed: Packed.Packed, hash: number): void {
-    this.trie = HashTrie.insert(this.trie, hash, this.values.length, this)
-    for (const cells of this.#iblts) Iblt.insert(cells, hash)
-    if (this.values.push(packed) === minSizeForIblts) this.#iblts = Iblt.cellCounts.map((count) => this.iblt(count))
-  }
-
-  iblt(cellCount: number): Array<number> {
-    const kept = this.#iblts.find((cells) => Iblt.cellCount(cells) === cellCount)
-    return kept?.slice() ?? Iblt.make(HashTrie.hashesIn(this.trie, HashTrie.root), cellCount)
+    this.index.append(hash)
+    this.values.push(packed)
   }
 
   /** The first `count` values as a JSON array. */
@@ -100,7 +105,8 @@ export class GSet implements Replica {
     // The log of `empty` stays empty, because `empty` lives as long as the process.
     if (this.#log.values.length === this.size && this.size > 0) return this.#log
     const copy = new Log()
-    for (const packed of this.#log.values.slice(0, this.size)) copy.append(packed, Digest.hash(Packed.unpack(packed)))
+    const { index, values } = this.#log
+    index.hashes(0, this.size).forEach((hash, position) => copy.append(values[position] ?? null, hash))
     return copy
   }
 
@@ -110,21 +116,25 @@ export class GSet implements Replica {
     const known: Array<Item> = []
     const dropped: Array<Value> = []
     let { heapBytes, textBytes } = this
+    let { sum } = this.digest
     for (const value of values) {
       const packed = Packed.pack(value)
-      const hash = Digest.hash(value)
+      const hash = Packed.hash(packed, value)
       const item = { hash, packed, count: 1, sum: hash }
+      if (log.positionOf(packed, hash) !== none) {
+        known.push(item)
+        continue
+      }
       const bytes = heapBytesOf(packed)
-      if (log.indexOf(packed, hash) !== -1) known.push(item)
-      else if (heapBytes + bytes <= maxHeapBytes) {
+      if (heapBytes + bytes <= maxHeapBytes) {
         log.append(packed, hash)
+        sum = Digest.plus(sum, hash)
         heapBytes += bytes
         textBytes += typeof packed === "string" ? packed.length + 1 : bytesPerScalar
         fresh.push(item)
       } else dropped.push(value)
     }
-    const replica =
-      fresh.length === 0 ? this : new GSet(log, { count: log.trie.count, sum: log.trie.sum }, heapBytes, textBytes)
+    const replica = fresh.length === 0 ? this : new GSet(log, { count: log.values.length, sum }, heapBytes, textBytes)
     return { replica, fresh, known, dropped }
   }
 
@@ -134,12 +144,12 @@ export class GSet implements Replica {
   }
 
   has(value: Value): boolean {
-    const index = this.#log.indexOf(Packed.pack(value), Digest.hash(value))
-    return index !== -1 && index < this.size
+    const position = this.#log.positionOf(Packed.pack(value), Digest.hash(value))
+    return position !== none && position < this.size
   }
 
   hasHash(hash: number): boolean {
-    return HashTrie.get(this.#log.trie, hash).some((index) => index < this.size)
+    return this.#log.positionsOf(hash, this.size).length > 0
   }
 
   /** Copies of the values from index `from` up to but not including `to`, oldest first. */
@@ -163,23 +173,22 @@ export class GSet implements Replica {
   }
 
   digestOf(bucket: HashTrie.Bucket): Digest.Digest {
-    return HashTrie.digestOf(this.#ownLog().trie, bucket)
+    return this.#ownLog().summaries.digestOf(bucket)
   }
 
   hashesIn(bucket: HashTrie.Bucket): ReadonlyArray<number> {
-    return HashTrie.hashesIn(this.#ownLog().trie, bucket)
+    return this.#ownLog().index.hashesIn(bucket)
   }
 
   select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed.Packed> {
-    const { trie, values } = this.#log
     return [...new Set(hashes)]
-      .flatMap((hash) => HashTrie.get(trie, hash).filter((index) => index < this.size))
+      .flatMap((hash) => this.#log.positionsOf(hash, this.size))
       .toSorted((a, b) => a - b)
-      .map((index) => values[index] ?? null)
+      .map((position) => this.#log.values[position] ?? null)
   }
 
   iblt(cellCount: number): Iblt.Cells {
-    return this.#ownLog().iblt(cellCount)
+    return this.#ownLog().summaries.iblt(cellCount)
   }
 
   /** The invariant that is broken if this set follows another one, as a sentence: a set only grows. */

@@ -47,24 +47,42 @@ const offsetOf = (cells: Cells, hash: number, table: number): number => {
 
 const at = (cells: Cells, offset: number): number => cells[offset] ?? 0
 
-const change = (cells: Array<number>, hash: number, sign: 1 | -1): void => {
-  const combine = sign === 1 ? plus : minus
-  for (let table = 0; table < tables; table++) {
-    const offset = offsetOf(cells, hash, table)
-    cells[offset] = at(cells, offset) + sign
-    cells[offset + 1] = combine(at(cells, offset + 1), hash)
-    cells[offset + 2] = combine(at(cells, offset + 2), checksum(hash))
-  }
+const add = (cells: Array<number>, offset: number, count: number, sum: number, check: number): void => {
+  cells[offset] = at(cells, offset) + count
+  cells[offset + 1] = plus(at(cells, offset + 1), sum)
+  cells[offset + 2] = plus(at(cells, offset + 2), check)
 }
 
-/** Adds a hash, in place. */
-export const insert = (cells: Array<number>, hash: number): void => change(cells, hash, 1)
+const change = (cells: Array<number>, hash: number, sign: 1 | -1): void => {
+  const sum = sign === 1 ? hash : minus(0, hash)
+  const check = sign === 1 ? checksum(hash) : minus(0, checksum(hash))
+  for (let table = 0; table < tables; table++) add(cells, offsetOf(cells, hash, table), sign, sum, check)
+}
+
+/** Adds hashes, in place. */
+export const insertAll = (cells: Array<number>, hashes: ArrayLike<number>): void => {
+  for (let index = 0; index < hashes.length; index++) change(cells, hashes[index] ?? 0, 1)
+}
 
 /** The IBLT of a set of hashes in `cellCount` cells, rounded down to a multiple of the three tables; at least three. */
-export const make = (hashes: Iterable<number>, cellCount: number): Array<number> => {
+export const make = (hashes: ArrayLike<number>, cellCount: number): Array<number> => {
   const cells = Array.from({ length: Math.max(1, Math.floor(cellCount / tables)) * tables * numbersPerCell }, () => 0)
-  for (const hash of hashes) insert(cells, hash)
+  insertAll(cells, hashes)
   return cells
+}
+
+/**
+ * The IBLT of the same set in `cellCount` cells, which must be a multiple of three that divides the present number. A hash's cell in a
+ * table is a remainder, so cells with equal remainders add up.
+ */
+export const fold = (cells: Cells, cellCount: number): Cells => {
+  const folded = make([], cellCount)
+  const [tableLength, foldedLength] = [cells.length / tables, folded.length / tables]
+  for (let offset = 0; offset < cells.length; offset += numbersPerCell) {
+    const target = Math.floor(offset / tableLength) * foldedLength + (offset % foldedLength)
+    add(folded, target, at(cells, offset), at(cells, offset + 1), at(cells, offset + 2))
+  }
+  return folded
 }
 
 /** The IBLT of a set without some of its hashes. */

@@ -4,7 +4,8 @@
  * Text takes half the memory of a parsed object, and every reader gets a copy of its own.
  */
 import { print, printCompact } from "../../protocol/JsonText.ts"
-import { key, type Value } from "../../protocol/Value.ts"
+import { isComposite, key, type Value } from "../../protocol/Value.ts"
+import * as Digest from "./Digest.ts"
 
 /** A stored value. */
 export type Packed = string | number | boolean | null
@@ -15,6 +16,23 @@ export const pack = (value: Value): Packed => {
   if (typeof value === "boolean" || value === null) return value
   return printCompact(value)
 }
+
+/** Whether `pack` prints a value in its canonical form: all keys are in order, and no integer needs an exponent. */
+const isCanonical = (value: Value): boolean => {
+  if (typeof value === "number") return Math.abs(value) <= Number.MAX_SAFE_INTEGER
+  if (!isComposite(value)) return true
+  if (Array.isArray(value)) return value.every(isCanonical)
+  let last = ""
+  for (const [name, member] of Object.entries(value)) {
+    if (name < last || !isCanonical(member)) return false
+    last = name
+  }
+  return true
+}
+
+/** The `Digest.hash` of a value that was just packed. It is not printed again if its text is canonical. */
+export const hash = (packed: Packed, value: Value): number =>
+  typeof packed === "string" && isCanonical(value) ? Digest.hashText(packed) : Digest.hash(value)
 
 /** A value as JSON. */
 export const textOf = (packed: Packed): string => (typeof packed === "string" ? packed : print(packed))

@@ -192,6 +192,23 @@ describe("membership in a set", () => {
     { arbitrary: { runs: 200, seed: 1 } }
   )
 
+  it.prop(
+    "a set hashes a value by its canonical form, in whichever form it stores it",
+    { values: Schema.Array(Schema.Json) },
+    ({ values }) => {
+      const tricky = [
+        { b: 1, a: 2 },
+        [{ 9: 0, 10: 0 }],
+        [2 ** 53],
+        { a: -1e20 },
+        ["1234567890123456", -0, 1e21],
+        "\ud800"
+      ]
+      for (const value of [...values, ...tricky]) assert.strictEqual(Sets.digestOf([value]).sum, Digest.hash(value))
+    },
+    { arbitrary: { runs: 200, seed: 1 } }
+  )
+
   it("values are selected by their hashes, oldest first", () => {
     const set = storeOf(5, "x", { a: [1] }, 7)
     assert.deepStrictEqual(set.select([{ a: [1] }, 99, 5].map(Digest.hash)).map(unpack), [5, { a: [1] }])
@@ -211,7 +228,7 @@ describe("membership in a set", () => {
     assert.deepStrictEqual(replica.slice(), ["a", "b", "c"])
   })
 
-  it.each([100, 4095, 4096, 6000])(
+  it.each([100, 20_000])(
     "the IBLT of a set of %d values is that of its hashes, whether cached or computed on demand",
     (count) => {
       const values = numbered(count)

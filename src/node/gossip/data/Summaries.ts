@@ -1,0 +1,89 @@
+/**
+ * What only repair needs of a log's hashes: the digests of buckets, and IBLTs. Mutable.
+ *
+ * Appending to the log does not touch them. Each catches up with the log when it is asked for, so a node that never repairs never
+ * computes one, and a node that repairs often adds only the hashes that are new.
+ */
+import * as Digest from "./Digest.ts"
+import { type HashIndex, modulusOf } from "./HashIndex.ts"
+import type { Bucket } from "./HashTrie.ts"
+import * as Iblt from "./Iblt.ts"
+
+/** The summaries of a shorter log are computed anew each time. Keeping them would take more memory than its values do. */
+const minSizeToKeep = 16_384
+
+/** The digests of the buckets with this modulus are kept. Those of larger buckets are their unions, and smaller ones have few hashes. */
+const keptModulus = 16 ** 4
+
+/** A summary of the first `size` hashes. */
+interface Prefix<Summary> {
+  readonly summary: Summary
+  size: number
+}
+
+/** The digest of each bucket with the {@link keptModulus}, by its remainder. */
+interface Digests {
+  readonly counts: Int32Array
+  readonly sums: Float64Array
+}
+
+/** The summaries of the hashes in an index. */
+export class Summaries {
+  readonly #index: HashIndex
+  #digests: Prefix<Digests> | undefined
+  /** The largest IBLT that nodes send. The small one is folded from it. */
+  #iblt: Prefix<Array<number>> | undefined
+
+  constructor(index: HashIndex) {
+    this.#index = index
+  }
+
+  digestOf(bucket: Bucket): Digest.Digest {
+    const modulus = modulusOf(bucket)
+    if (modulus > keptModulus || this.#index.size < minSizeToKeep) {
+      const hashes = this.#index.hashesIn(bucket)
+      return { count: hashes.length, sum: hashes.reduce(Digest.plus, 0) }
+    }
+    const { counts, sums } = this.#updateDigests()
+    let count = 0
+    let sum = 0
+    for (let remainder = bucket - modulus; remainder < keptModulus; remainder += modulus) {
+      count += counts[remainder] ?? 0
+      sum = Digest.plus(sum, sums[remainder] ?? 0)
+    }
+    return { count, sum }
+  }
+
+  iblt(cellCount: number): Iblt.Cells {
+    const { size } = this.#index
+    return size >= minSizeToKeep && Iblt.cellCounts.includes(cellCount)
+      ? Iblt.fold(this.updateIblt(size), cellCount)
+      : Iblt.make(this.#index.hashes(0, size), cellCount)
+  }
+
+  /** Makes the kept IBLT cover at least the first `size` hashes. */
+  updateIblt(size: number): Iblt.Cells {
+    const kept = (this.#iblt ??= { summary: Iblt.make([], Iblt.largeCellCount), size: 0 })
+    Iblt.insertAll(kept.summary, this.#index.hashes(kept.size, size))
+    kept.size = Math.max(kept.size, size)
+    return kept.summary
+  }
+
+  #updateDigests(): Digests {
+    const kept = (this.#digests ??= {
+      summary: { counts: new Int32Array(keptModulus), sums: new Float64Array(keptModulus) },
+      size: 0
+    })
+    const { counts, sums } = kept.summary
+    const hashes = this.#index.hashes(kept.size, this.#index.size)
+    // An index loop, because an iterator takes several times as long in a function that runs once for a million hashes.
+    for (let index = 0; index < hashes.length; index++) {
+      const hash = hashes[index] ?? 0
+      const remainder = hash & (keptModulus - 1)
+      counts[remainder] = (counts[remainder] ?? 0) + 1
+      sums[remainder] = Digest.plus(sums[remainder] ?? 0, hash)
+    }
+    kept.size = this.#index.size
+    return kept.summary
+  }
+}
