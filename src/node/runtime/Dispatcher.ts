@@ -27,6 +27,9 @@ import type { Action, Log } from "./Turn.ts"
 /** The least time between two log lines with one topic. */
 const topicIntervalMs = 10_000
 
+/** After this many steps that did not wait for the journal, one does: backpressure from a slow disk. */
+const maxUnsyncedSteps = 32
+
 /** Drives a node. */
 export interface Dispatcher {
   /** Takes a step, and applies its effects. */
@@ -48,7 +51,8 @@ export const make = Effect.fnUntraced(function* (
   const journal = yield* Journal.Journal
   const metrics = yield* Effect.context<never>()
   const components = parts.parts.flatMap(({ name, unasked }) => (unasked?.health === undefined ? [] : [name]))
-  const dispatch = (input: Step.Input): Effect.Effect<void> => Effect.flatMap(step(input), apply)
+  const dispatch = (input: Step.Input): Effect.Effect<void> =>
+    Effect.flatMap(step(input), input._tag === "Lines" ? applyLines : apply)
   const tasks = yield* Tasks.make(nowMs, latestReply, dispatch)
   /**
    * Takes a step, and applies its effects in a fiber of their own. The state counts the step's messages as sent, so they must be sent even if
@@ -102,7 +106,15 @@ export const make = Effect.fnUntraced(function* (
     if (taken.after.alarm < taken.before.alarm) yield* timer.restart
   })
 
-  const apply = (taken: Taken): Effect.Effect<void> => {
+  let unsyncedSteps = 0
+  /** Lines that cause neither a message nor an action promise nothing, so their records wait for a later commit. */
+  const applyLines = (taken: Taken): Effect.Effect<void> => {
+    const isSilent = taken.turn.messages.length + taken.turn.actions.length === 0
+    unsyncedSteps = isSilent && unsyncedSteps < maxUnsyncedSteps ? unsyncedSteps + 1 : 0
+    return apply(taken, unsyncedSteps === 0)
+  }
+
+  const apply = (taken: Taken, awaitsJournal = true): Effect.Effect<void> => {
     const { after, before, turn } = taken
     observe(before, turn, after, parts)
     // Updated directly rather than through one Effect each, because nearly every message between nodes increments a
@@ -117,7 +129,7 @@ export const make = Effect.fnUntraced(function* (
         : Effect.catchDefect(transport.send(turn.messages), (thrown) => dispatch(new Defect("sending", thrown)))
     const isOnlySend = turn.actions.length === 0 && !wakes(taken) && after.alarm >= before.alarm
     const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
-    const durable = journal === Journal.none ? applied : Effect.andThen(journal.synced, applied)
+    const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)
     // `publishUnsafe` fails while any subscriber has not taken the previous notification. That must not delay the
     // others.
     const isNotified = after.slices === before.slices || PubSub.publishUnsafe(self.changed, undefined)

@@ -2,7 +2,7 @@
  * The journal writer, on any `FileSystem`.
  *
  * Group commit: all pending records get one write and one fsync, while the next batch accumulates. So the busier a node
- * is, the less each record costs.
+ * is, the less each record costs. A commit begins when somebody waits for it, or else at the next tick.
  */
 import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
@@ -139,7 +139,7 @@ const start = Effect.fnUntraced(function* (
     Effect.onError(Effect.forever(Effect.andThen(Queue.take(commitQueue.wakeUp), commitPending)), fail)
   )
   if (tickMs === undefined) return
-  // Live data also shrinks without new records, so the commit loop is woken to look at it.
+  // The commit loop is woken for records that nobody waits for, and because live data also shrinks without new records.
   const tick = active.verify.pipe(Effect.andThen(active.flush), Effect.map(wakeUp))
   yield* Effect.forkScoped(Effect.forever(Effect.delay(tick, tickMs)))
 })
@@ -192,10 +192,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
     open,
     note: (records) => {
       if (records.length === 0) return
-      if (commitQueue.pending === undefined) {
-        commitQueue.pending = { records: [], committed: Deferred.makeUnsafe() }
-        Queue.offerUnsafe(commitQueue.wakeUp, undefined)
-      }
+      commitQueue.pending ??= { records: [], committed: Deferred.makeUnsafe() }
       for (const record of records) commitQueue.pending.records.push(record)
     },
     enableCompaction: (sources) => {
@@ -204,6 +201,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
     },
     synced: Effect.interruptible(
       Effect.suspend(() => {
+        if (commitQueue.pending !== undefined) Queue.offerUnsafe(commitQueue.wakeUp, undefined)
         const last = commitQueue.pending ?? commitQueue.inFlight
         return last === undefined ? Effect.void : Deferred.await(last.committed)
       })

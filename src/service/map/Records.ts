@@ -6,11 +6,11 @@ import * as Schema from "effect/Schema"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import type { JournalRecord, Persistence } from "../../node/runtime/Component.ts"
 import { requireKind } from "../../node/runtime/UnknownKind.ts"
-import { type Value, Values } from "../../node/protocol/Value.ts"
+import type { Value } from "../../node/protocol/Value.ts"
 import { type State, tableOf, withTable } from "./State.ts"
 
 const decodeRecord = Schema.decodeUnknownSync(
-  Schema.Struct({ kind: Schema.tag("merge"), uptime: Schema.Finite, facts: Values })
+  Schema.Struct({ kind: Schema.tag("merge"), uptime: Schema.Finite, facts: Schema.Array(Schema.Unknown) })
 )
 
 const recordBounds = { message_values: 1000, message_bytes: 64 * 1024 }
@@ -31,7 +31,7 @@ export const persistence = (empty: (state: State) => State): Persistence<State> 
   },
   restore: (state, record) => {
     const { facts: deltas, uptime } = decodeRecord(requireKind(record, "merge"))
-    return withTable(state, tableOf(state).at(uptime).restore(deltas))
+    return withTable(state, tableOf(state).replay(deltas, uptime))
   },
   without: empty,
   snapshot: function* (state) {

@@ -23,17 +23,23 @@ export const members = "@members"
  */
 export const allAddress: NodeId = " all"
 
-/** Encodes a name as one subject token. Letters, digits, `-` and `_` stay as they are. */
+/** A name that is its own subject token. */
+const plainName = /^[\w-]+$/
+
+/** Encodes a name as one subject token. */
 export const encode = (name: string): string =>
-  encodeURIComponent(name.replaceAll(/\p{Surrogate}/gu, "\uFFFD"))
-    .replaceAll(".", "%2E")
-    .replaceAll("*", "%2A")
+  plainName.test(name)
+    ? name
+    : encodeURIComponent(name.replaceAll(/\p{Surrogate}/gu, "\uFFFD"))
+        .replaceAll(".", "%2E")
+        .replaceAll("*", "%2A")
 
 /**
  * Decodes a subject token; undefined if it is not a valid name. White space is invalid, because it would be mistaken
  * for the separator of {@link atInbox}.
  */
 const decode = (token: string): string | undefined => {
+  if (plainName.test(token)) return token
   const name = Result.getOrUndefined(Result.try(() => decodeURIComponent(token)))
   return name === undefined || /^$|\s/.test(name) ? undefined : name
 }

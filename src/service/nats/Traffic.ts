@@ -28,7 +28,10 @@ export const make = (context: Context.Context<never>): Count => {
     const known = series.get(key)
     if (known !== undefined) return known
     if (series.size >= maxSeries && type !== "other") return find(direction, "other")
-    const found = directions[direction].map(Metric.withAttributes({ type }))
+    const found = directions[direction].map(({ description, id }) =>
+      // `Metric.withAttributes` would build a context for every update.
+      Metric.counter(id, { description, incremental: true, attributes: { type } })
+    )
     series.set(key, found)
     return found
   }

@@ -39,6 +39,11 @@ export class LoneMap {
 
   /** Takes all deltas of another map, as repair would. */
   pull(from: LoneMap): void {
-    this.state = withTable(this.state, tableOf(this.state).restore([...tableOf(from.state).deltas()]))
+    this.state = withTable(
+      this.state,
+      tableOf(this.state)
+        .merge([...tableOf(from.state).deltas()], Infinity)
+        .replica.applyPendingRemovals(Infinity)
+    )
   }
 }

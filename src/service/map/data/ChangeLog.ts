@@ -2,7 +2,6 @@
  * The latest changes of what a node shows, numbered, for those who watch. It is bounded: a watcher that falls behind compares snapshots.
  */
 import * as Packed from "../../../node/gossip/data/Packed.ts"
-import * as SortedMap from "./SortedMap.ts"
 import type { Version } from "./Version.ts"
 
 /** A key shows another version, or none any more. */
@@ -18,38 +17,42 @@ const bytesOf = (change: Change): number =>
 
 /** Mutable. To keep a version, change only its forks. */
 export class ChangeLog {
-  #changes = SortedMap.make<number, Change>((a, b) => a - b)
-  #bytes = 0
+  /** Forks share this array, and each reads it up to its own `next`. */
+  #changes: Array<Change>
+  /** The number of the first change in it. */
+  #first: number
+  #bytes: number
   /** The number of the next change. */
-  next = 0
+  next: number
 
-  fork(): ChangeLog {
-    const fork = new ChangeLog()
-    fork.#changes = this.#changes.clone()
-    fork.#bytes = this.#bytes
-    fork.next = this.next
-    return fork
+  /** Makes a fork, or else an empty one. */
+  constructor(from?: ChangeLog) {
+    this.#changes = from === undefined ? [] : from.#changes
+    this.#first = from === undefined ? 0 : from.#first
+    this.#bytes = from === undefined ? 0 : from.#bytes
+    this.next = from?.next ?? 0
   }
 
   append(change: Change): void {
-    this.#changes.set(this.next++, change)
+    const size = this.next++ - this.#first
+    // The empty log is never written to, because all nodes of a simulation begin with it.
+    if (size === 0 || size < this.#changes.length) this.#changes = this.#changes.slice(0, size)
+    this.#changes.push(change)
     this.#bytes += bytesOf(change)
-    if (this.#changes.size > capacity.changes || this.#bytes > capacity.bytes) this.#trim()
+    if (size >= capacity.changes || this.#bytes > capacity.bytes) this.#trim()
   }
 
   /** Drops the oldest quarter at once, which is cheaper than one change each time. */
   #trim(): void {
-    const count = Math.ceil(this.#changes.size / 4)
-    let dropped = 0
-    for (const change of this.#changes.values()) {
-      if (dropped++ === count) break
-      this.#bytes -= bytesOf(change)
-    }
-    this.#changes.deleteRange(0, this.next - this.#changes.size + count, false)
+    const count = Math.ceil(this.#changes.length / 4)
+    for (const change of this.#changes.slice(0, count)) this.#bytes -= bytesOf(change)
+    this.#changes = this.#changes.slice(count)
+    this.#first += count
   }
 
   /** The changes from a number on; undefined if the log does not reach back that far, or not forward. */
-  since(number: number): Iterable<Change> | undefined {
-    return number < this.next - this.#changes.size || number > this.next ? undefined : this.#changes.values(number)
+  since(number: number): ReadonlyArray<Change> | undefined {
+    if (number < this.#first || number > this.next) return undefined
+    return this.#changes.slice(number - this.#first, this.next - this.#first)
   }
 }

@@ -29,10 +29,6 @@ const hashOf = (segment: Segment): number => (isRange(segment) ? hashOfRange(seg
 /** A removed dot counts twice, as written and as removed. So the count only grows, and the replica that is behind has the smaller one. */
 const weightOf = (segment: Segment): number => (isRange(segment) ? 2 * (segment.end - segment.seq) : 1)
 
-/** A range that is merged with another one differs from it, also if both begin at the same dot. */
-const compareSegments = (a: Dot | Segment, b: Dot | Segment): number =>
-  compareDots(a, b) || ("end" in a ? a.end : 0) - ("end" in b ? b.end : 0)
-
 /** The result of removing a range. */
 export interface Removal {
   /** The live versions that were in it. */
@@ -45,21 +41,21 @@ export interface Removal {
 
 /** Mutable. To keep a version, change only its forks. */
 export class Dots {
-  #segments = SortedMap.make<Segment>(compareSegments)
+  /** They do not overlap, so their first dots order them. */
+  readonly #segments: SortedMap.SortedSet<Segment>
   /** The same segments by their hashes. */
-  trie: HashTrie.HashTrie<Segment> = HashTrie.empty
+  trie: HashTrie.HashTrie<Segment>
   /** Owns what this fork has changed in the trie. Were that the fork itself, each node of the trie would keep a whole earlier version alive. */
   readonly #owner: HashTrie.Owner = {}
-  #weight = 0
-  rangeCount = 0
+  #weight: number
+  rangeCount: number
 
-  fork(): Dots {
-    const fork = new Dots()
-    fork.#segments = this.#segments.clone()
-    fork.trie = this.trie
-    fork.#weight = this.#weight
-    fork.rangeCount = this.rangeCount
-    return fork
+  /** Makes a fork, or else an empty one. */
+  constructor(from?: Dots) {
+    this.#segments = from === undefined ? SortedMap.make<Segment>(compareDots) : from.#segments.clone()
+    this.trie = from?.trie ?? HashTrie.empty
+    this.#weight = from === undefined ? 0 : from.#weight
+    this.rangeCount = from?.rangeCount ?? 0
   }
 
   get digest(): Digest.Digest {
@@ -69,11 +65,6 @@ export class Dots {
   /** All segments, in the order of their dots. */
   all(): Iterable<Segment> {
     return this.#segments.keys()
-  }
-
-  /** The segments that an earlier version did not have. */
-  addedSince(before: Dots): ReadonlyArray<Segment> {
-    return SortedMap.addedKeys(before.#segments, this.#segments)
   }
 
   /** The last segment that begins before a dot of this writer. */
@@ -86,11 +77,6 @@ export class Dots {
   find({ seq, writer }: Dot): Segment | undefined {
     const lower = this.#before(writer, seq + 1)
     return lower !== undefined && endOf(lower) > seq ? lower : undefined
-  }
-
-  /** The copy of a writer's id that is stored already, so that a million versions do not keep a million strings. */
-  intern(writer: string): string {
-    return this.#before(writer, Infinity)?.writer ?? writer
   }
 
   /** Whether all of a range is removed already. */
@@ -112,8 +98,19 @@ export class Dots {
     return this.versionsIn(range).next().done !== true
   }
 
+  /** Adds a version unless this replica has heard of its dot, and returns it as it is stored. */
+  addVersion(version: Version): Version | undefined {
+    const lower = this.#before(version.writer, version.seq + 1)
+    if (lower !== undefined && endOf(lower) > version.seq) return undefined
+    // A million versions must not keep a million copies of their writer's id.
+    const writer = (lower ?? this.#before(version.writer, Infinity))?.writer ?? version.writer
+    const stored = { ...version, writer }
+    this.#add(stored)
+    return stored
+  }
+
   /** Adds a segment that overlaps no other. */
-  add(segment: Segment): void {
+  #add(segment: Segment): void {
     this.#segments.set(segment, true)
     this.trie = HashTrie.insert(this.trie, hashOf(segment), segment, this.#owner)
     this.#weight += weightOf(segment)
@@ -145,13 +142,13 @@ export class Dots {
     }
     for (const segment of touched) this.#delete(segment)
     const [first, last] = [touched[0], touched.at(-1)]
-    this.add({
+    this.#add({
       writer: first?.writer ?? writer,
       seq: Math.min(range.seq, first?.seq ?? Infinity),
       end: rest?.seq ?? Math.max(range.end, last === undefined ? 0 : endOf(last))
     })
     return {
-      versions: touched.flatMap((segment) => (isRange(segment) ? [] : [segment])),
+      versions: touched.filter((segment): segment is Version => !isRange(segment)),
       work: touched.length + 1,
       rest
     }

@@ -82,25 +82,24 @@ export interface Update {
 
 /** Mutable. To keep a version, change only its forks. */
 export class Keys {
-  slots = SortedMap.make<string, Slot>(SortedMap.ascending)
+  readonly slots: SortedMap.SortedMap<string, Slot>
   /** The versions that have a time to live, the earliest deadline first. */
-  countdowns = SortedMap.make<Version>(compareDeadlines)
+  readonly countdowns: SortedMap.SortedSet<Version>
   /** The last of them whose key was updated for its expiry. */
   #lastHidden: Version | undefined
   /** The oldest first. */
-  masks = SortedMap.make<Mask>(compareMasks)
-  changes = new ChangeLog()
-  counts: Counts = { shown: 0, conflicts: 0, expiries: 0, heapBytes: 0, textBytes: 0 }
+  readonly masks: SortedMap.SortedSet<Mask>
+  readonly changes: ChangeLog
+  readonly counts: Counts
 
-  fork(): Keys {
-    const fork = new Keys()
-    fork.slots = this.slots.clone()
-    fork.countdowns = this.countdowns.clone()
-    fork.#lastHidden = this.#lastHidden
-    fork.masks = this.masks.clone()
-    fork.changes = this.changes.fork()
-    fork.counts = { ...this.counts }
-    return fork
+  /** Makes a fork, or else an empty one. */
+  constructor(from?: Keys) {
+    this.slots = from?.slots.clone() ?? SortedMap.make(SortedMap.ascending)
+    this.countdowns = from?.countdowns.clone() ?? SortedMap.make(compareDeadlines)
+    this.#lastHidden = from && from.#lastHidden
+    this.masks = from?.masks.clone() ?? SortedMap.make(compareMasks)
+    this.changes = new ChangeLog(from?.changes)
+    this.counts = { ...(from?.counts ?? { shown: 0, conflicts: 0, expiries: 0, heapBytes: 0, textBytes: 0 }) }
   }
 
   /** Adds and removes versions of a key, and logs what that changes for readers. */

@@ -39,20 +39,29 @@ const causeOf = ({ expired, put }: Deltas.Delta): Update["cause"] =>
 const rangeIn = (item: Value): DotRange | undefined =>
   Deltas.isDelta(item) && item.range !== undefined ? Deltas.decodeRange(item.range) : undefined
 
+/** The deltas that have changed a table, the latest merge first. */
+interface History {
+  readonly deltas: ReadonlyArray<Deltas.Delta>
+  readonly earlier: History | undefined
+}
+
+const removedBy = ({ expired = [], gone = [] }: Deltas.Delta): ReadonlyArray<DotRange> =>
+  [...gone, ...expired].map(Deltas.decodeRange)
+
 /** A table in the making. */
 class Draft implements Parts {
   readonly dots: Dots
   readonly keys: Keys
   readonly pendingRemovals: SortedMap.SortedSet<DotRange>
-  readonly #uptimeMs: number
+  uptimeMs: number
   /** How many more segments this draft may touch. */
   budget: number
 
   constructor({ pendingRemovals, dots, keys }: Parts, uptimeMs: number, budget: number) {
-    this.dots = dots.fork()
-    this.keys = keys.fork()
+    this.dots = new Dots(dots)
+    this.keys = new Keys(keys)
     this.pendingRemovals = pendingRemovals.clone()
-    this.#uptimeMs = uptimeMs
+    this.uptimeMs = uptimeMs
     this.budget = budget
   }
 
@@ -78,14 +87,13 @@ class Draft implements Parts {
       if (rest !== undefined) this.pendingRemovals.set(rest, true)
       for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
     }
-    if (added !== undefined && this.dots.find(added) === undefined) {
-      const stored = { ...added, writer: this.dots.intern(added.writer) }
-      this.dots.add(stored)
-      this.keys.update(added.key, { added: stored, removed: removedByKey.get(added.key) ?? [] }, this.#uptimeMs)
-      removedByKey.delete(added.key)
+    const stored = added && this.dots.addVersion(added)
+    if (stored !== undefined) {
+      this.keys.update(stored.key, { added: stored, removed: removedByKey.get(stored.key) ?? [] }, this.uptimeMs)
+      removedByKey.delete(stored.key)
     }
     for (const [key, removed] of removedByKey) {
-      this.keys.update(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause }, this.#uptimeMs)
+      this.keys.update(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause }, this.uptimeMs)
     }
   }
 
@@ -112,7 +120,7 @@ class Draft implements Parts {
    * How many bytes of the heap a version would add, less those of the versions that it replaces. A pulled version does not name those. If
    * its key has a single older version, the pull's removals will most likely free that.
    */
-  growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
+  #growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
     if (this.dots.find(version) !== undefined) return 0
     const held = ranges.length === 0 ? (this.keys.slots.get(version.key)?.versions ?? []) : []
     const replaced =
@@ -124,6 +132,13 @@ class Draft implements Parts {
       heapBytesOf(version)
     )
   }
+
+  /** Whether a delta leaves the table within a limit, or at least does not make it grow. */
+  hasRoomFor(version: Version | undefined, ranges: ReadonlyArray<DotRange>, maxHeapBytes: number): boolean {
+    const roomBytes = Math.max(0, maxHeapBytes - heapBytes(this))
+    if (version === undefined) return growthByRanges(this, ranges) <= roomBytes
+    return heapBytesOf(version) <= roomBytes || this.#growthBy(version, ranges) <= roomBytes
+  }
 }
 
 /** An immutable replica of the map. */
@@ -131,10 +146,15 @@ export class Table implements Replica {
   readonly #parts: Parts
   /** For how long this node and its earlier processes have run. Countdowns go by it, so no wall clock has a say in them. */
   readonly uptimeMs: number
+  /** What was merged at this uptime. A step has one uptime, so that covers what it must write to the journal. */
+  readonly #history: History | undefined
+  /** The same as `#parts`, if `replay` has made this table. */
+  #replayDraft: Draft | undefined
 
-  constructor(parts: Parts, uptimeMs: number) {
+  constructor(parts: Parts, uptimeMs: number, history?: History) {
     this.#parts = parts
     this.uptimeMs = uptimeMs
+    this.#history = history
   }
 
   /** For reading only. */
@@ -199,41 +219,54 @@ export class Table implements Replica {
   #edit(change: (draft: Draft) => void, budget = sliceSize): Table {
     const draft = new Draft(this.#parts, this.uptimeMs, budget)
     change(draft)
-    return new Table(draft, this.uptimeMs)
+    return new Table(draft, this.uptimeMs, this.#history)
   }
 
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged<Table> {
+    const draft = new Draft(this.#parts, this.uptimeMs, sliceSize)
     const fresh: Array<Item> = []
     const known: Array<Item> = []
     const dropped: Array<Value> = []
-    const merged = this.#edit((draft) => {
-      // What is no delta comes from no node, and is ignored.
-      for (const value of values) {
-        if (!Deltas.isDelta(value)) continue
-        const version = Deltas.decodeVersion(value, this.uptimeMs)
-        const ranges = [...(value.gone ?? []), ...(value.expired ?? [])].map(Deltas.decodeRange)
-        const range = value.range && Deltas.decodeRange(value.range)
-        const growth =
-          version === undefined ? growthByRanges(draft, range ? [range] : ranges) : draft.growthBy(version, ranges)
-        if (growth > 0 && heapBytes(draft) + growth > maxHeapBytes) {
-          dropped.push(value)
-          continue
-        }
-        const [digest, pendingCount] = [draft.dots.digest, draft.pendingRemovals.size]
-        if (range !== undefined) draft.takeRange(range)
-        draft.write(ranges, version, causeOf(value))
-        const { count, sum } = Digest.without(draft.dots.digest, digest)
-        const hash = version ? hashOfDot(version) : (range ? [range] : ranges).map(hashOfRange).reduce(Digest.plus, 0)
-        const isFresh = count > 0 || draft.pendingRemovals.size > pendingCount
-        ;(isFresh ? fresh : known).push({ hash, count, sum, packed: Packed.pack(value) })
+    const deltas: Array<Deltas.Delta> = []
+    // What is no delta comes from no node, and is ignored.
+    for (const value of values) {
+      if (!Deltas.isDelta(value)) continue
+      const version = Deltas.decodeVersion(value, this.uptimeMs)
+      const ranges = removedBy(value)
+      const range = value.range && Deltas.decodeRange(value.range)
+      if (!draft.hasRoomFor(version, range ? [range] : ranges, maxHeapBytes)) {
+        dropped.push(value)
+        continue
       }
-    })
-    return { replica: fresh.length === 0 ? this : merged, fresh, known, dropped }
+      const [digest, pendingCount] = [draft.dots.digest, draft.pendingRemovals.size]
+      if (range !== undefined) draft.takeRange(range)
+      draft.write(ranges, version, causeOf(value))
+      const { count, sum } = Digest.without(draft.dots.digest, digest)
+      const hash = version ? hashOfDot(version) : (range ? [range] : ranges).map(hashOfRange).reduce(Digest.plus, 0)
+      const isFresh = count > 0 || draft.pendingRemovals.size > pendingCount
+      ;(isFresh ? fresh : known).push({ hash, count, sum, packed: Packed.pack(value) })
+      if (isFresh) deltas.push(value)
+    }
+    const replica = deltas.length === 0 ? this : new Table(draft, this.uptimeMs, { deltas, earlier: this.#history })
+    return { replica, fresh, known, dropped }
   }
 
-  /** Merges deltas from the journal, all at once. */
-  restore(values: ReadonlyArray<Value>): Table {
-    return this.merge(values, Infinity).replica.applyPendingRemovals(Infinity)
+  /**
+   * Applies the deltas of a journal record, which was written at this uptime. If a replay has made this table, it is changed in place and
+   * must not be used again: to copy its nodes for every record would take longer than all the rest.
+   */
+  replay(values: ReadonlyArray<unknown>, uptimeMs: number): Table {
+    const draft = this.#replayDraft ?? new Draft(this.#parts, this.uptimeMs, Infinity)
+    draft.uptimeMs = Math.max(this.uptimeMs, uptimeMs)
+    for (const value of values) {
+      if (!Deltas.isDelta(value)) continue
+      const ranges =
+        value.range === undefined ? removedBy(value) : [Deltas.decodeRange(value.range), ...removedBy(value)]
+      draft.write(ranges, Deltas.decodeVersion(value, draft.uptimeMs), undefined)
+    }
+    const table = new Table(draft, draft.uptimeMs)
+    table.#replayDraft = draft
+    return table
   }
 
   /** Applies a slice of the pending removals. */
@@ -277,14 +310,13 @@ export class Table implements Replica {
     for (const range of this.#parts.pendingRemovals.keys()) yield this.#deltaOf(range)
   }
 
-  /** The deltas that make an earlier table this one. */
+  /** The deltas that one step has merged, given the table before that step. */
   deltasSince(before: Table): ReadonlyArray<Deltas.Delta> {
-    if (before.#parts === this.#parts) return []
-    const added = [
-      ...this.dots.addedSince(before.dots),
-      ...SortedMap.addedKeys(before.#parts.pendingRemovals, this.#parts.pendingRemovals)
-    ]
-    return added.map((segment) => this.#deltaOf(segment))
+    const merges: Array<ReadonlyArray<Deltas.Delta>> = []
+    for (let next = this.#history; next !== undefined && next !== before.#history; next = next.earlier) {
+      merges.push(next.deltas)
+    }
+    return merges.toReversed().flat()
   }
 
   digestOf(bucket: HashTrie.Bucket): Digest.Digest {

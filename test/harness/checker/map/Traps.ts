@@ -9,8 +9,8 @@ import * as Parts from "../../../../src/node/api/Parts.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import { Settings } from "../../../../src/node/gossip/Settings.ts"
 import { component } from "../../../../src/service/map/Component.ts"
+import { decodeVersion, encodeRange } from "../../../../src/service/map/data/Deltas.ts"
 import { isRange } from "../../../../src/service/map/data/Dots.ts"
-import { encodeRange } from "../../../../src/service/map/data/Deltas.ts"
 import { emptyTable, type Table } from "../../../../src/service/map/data/Table.ts"
 import { type Dot, type DotRange, rangeOf } from "../../../../src/service/map/data/Version.ts"
 import { send } from "../../../../src/service/map/Messages.ts"
@@ -70,7 +70,10 @@ const graceMs = 4000
 
 const withoutRanges = (table: Table): Table => {
   const announced = [...table.keys.slots.values()].flatMap(({ versions }) => versions.filter(({ owner }) => owner))
-  const live = emptyTable.at(table.uptimeMs).restore([...table.deltas()].filter(({ range }) => range === undefined))
+  const live = emptyTable.at(table.uptimeMs).merge(
+    [...table.deltas()].filter(({ range }) => range === undefined),
+    Infinity
+  ).replica
   return announced.reduce((before, version) => before.replaceAnnounced([], [version]), live)
 }
 
@@ -146,8 +149,8 @@ export const relayedAnnouncements: Trap = () => (map) => ({
 
 /** The ranges of old writers are merged into one. It covers every old dot that the node does not hold, also those that it has never heard of. */
 export const mergedWriters = afterStep((after, before, { gossip }) => {
-  const added = after.dots.addedSince(before.dots)
-  const covered = added.filter((segment) => !isRange(segment) && segment.at < gossip.clock.timeMs - graceMs)
+  const added = after.deltasSince(before).flatMap((delta) => decodeVersion(delta, 0) ?? [])
+  const covered = added.filter(({ at }) => at < gossip.clock.timeMs - graceMs)
   return declareGone(after, covered.map(rangeOf))
 })
 
@@ -181,7 +184,13 @@ export const eagerRemovals: Trap = () => (map) => ({
   step: (state, input, env) => {
     const message = input._tag === "Received" && input.message.type === "gossip_map" ? input.message.message : undefined
     const removals = message?.type === "gossip_page" ? message.messages.filter(tableOf(state).removals.isRemoval) : []
-    return map.step(removals.length === 0 ? state : withTable(state, tableOf(state).restore(removals)), input, env)
+    return map.step(
+      removals.length === 0
+        ? state
+        : withTable(state, tableOf(state).merge(removals, Infinity).replica.applyPendingRemovals(Infinity)),
+      input,
+      env
+    )
   }
 })
 

@@ -86,7 +86,7 @@ describe("the table of the map", () => {
       const before = [...earlier.deltas()]
       const later = stretches.reduce((table, stretch) => merge(table, ...deltasOf(stretch)), earlier)
       assert.deepStrictEqual([...earlier.deltas()], before)
-      const replayed = emptyTable.restore(before).restore(later.deltasSince(earlier))
+      const replayed = emptyTable.replay(before, 0).replay(later.deltasSince(earlier), 0)
       assert.deepStrictEqual([...replayed.deltas()], [...later.applyPendingRemovals(Infinity).deltas()])
     }
   )
@@ -96,7 +96,7 @@ describe("the table of the map", () => {
     { stretches: Stretches },
     ({ stretches }) => {
       const table = mergeAll(stretches)
-      const pulled = emptyTable.restore(table.select(table.hashesIn(HashTrie.root)).map(Packed.unpack))
+      const pulled = emptyTable.replay(table.select(table.hashesIn(HashTrie.root)).map(Packed.unpack), 0)
       assert.deepStrictEqual([pulled.digest, held(pulled)], [table.digest, held(table)])
     }
   )
@@ -130,7 +130,7 @@ describe("the table of the map", () => {
   })
 
   it("the journal of 0.3.0 may hold a mask as a version without a value, which shows nothing", () => {
-    const restored = emptyTable.restore([{ put: ["b", 2, 2, "k"] }]).restore([{ range: ["b", 2, 3] }])
+    const restored = emptyTable.replay([{ put: ["b", 2, 2, "k"] }], 0).replay([{ range: ["b", 2, 3] }], 0)
     assert.deepStrictEqual([shown(restored, "k"), restored.size], [[], 0])
   })
 
