@@ -4,19 +4,20 @@
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
+import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import { mapIn, setIn } from "../node/api/Replicas.ts"
 import * as Journal from "../node/runtime/Journal.ts"
 import * as Readiness from "../node/runtime/Readiness.ts"
 import { changesOf, Self } from "../node/runtime/Self.ts"
 import { NodeState, readiness, type State } from "../node/runtime/State.ts"
-import * as Ref from "effect/Ref"
 
-/** After how many ms in a state, without learning anything, a node counts as stuck. Default: never. */
+/** After how many ms in a state, without a page from a peer, a node counts as stuck. Default: never. */
 export type Timeouts = Partial<Readonly<Record<Readiness.Readiness["state"], number>>>
 
+/** Only pages count: the replica also changes by expiry, and by what peers publish. */
 const progressOf = (node: State): string =>
-  `${readiness(node).state} ${setIn(node)?.store.heapBytes} ${mapIn(node)?.store.heapBytes}`
+  [readiness(node).state, ...[setIn(node), mapIn(node)].map((state) => state?.pulls.active?.pages ?? 0)].join()
 
 /** Waits until the node is ready or stuck, and returns its readiness. */
 export const awaitReadyOrStuck = Effect.fnUntraced(function* (

@@ -152,7 +152,9 @@ export const Announced = Message.body("gossip_announced", {
   /** Grows with every change. */
   revision: Schema.Natural,
   /** `[seq, at, key, value]` for each. */
-  entries: Schema.optionalKey(Schema.Array(Schema.Tuple([Schema.Natural, Schema.Int, Key, Value])))
+  entries: Schema.optionalKey(Schema.Array(Schema.Tuple([Schema.Natural, Schema.Int, Key, Value]))),
+  /** The `seq` of entries that do not fit into the message. A peer that has them keeps them. */
+  omitted: Schema.optionalKey(Schema.Array(Schema.Natural))
 })
 
 /** Asks a node for the keys that it announces. */

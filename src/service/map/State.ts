@@ -31,13 +31,16 @@ export interface PeerAnnouncement extends Announcement {
   readonly owner: NodeId
   /** When its lease runs out; infinite if the membership carries its revision instead. */
   readonly expiresMs: number
+  /** How often its owner was asked in vain since the lease ran out. */
+  readonly unansweredAsks: number
 }
 
 /** The announced keys of this process and of its peers. */
 export interface Announcements {
   readonly own: Announcement
-  /** The revision whose entries were last sent to all, and the same as the membership carries it. */
+  /** The revision whose entries were last sent to all. */
   readonly sentRevision: number
+  /** That revision in the form in which the membership carries it. */
   readonly revisions: Readonly<Record<string, string>> | undefined
   /** When entries are sent next, or a heartbeat for leases; infinite if there is nothing to send. */
   readonly sendMs: number
@@ -45,7 +48,7 @@ export interface Announcements {
   readonly ofPeers: ReadonlyMap<string, PeerAnnouncement>
   /** When the peers are asked again whose entries are missing; infinite if none are. */
   readonly askMs: number
-  /** Since what this node has not had all announcements: a connect, or a time without peers. Undefined once it has. */
+  /** Why this node may lack announcements: it has just connected, or was without peers. Undefined once it has all. */
   readonly behindSince: "connect" | "isolation" | undefined
   /** Whether entries were dropped for lack of memory. */
   readonly isFull: boolean

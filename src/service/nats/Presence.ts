@@ -83,6 +83,7 @@ export const make = Effect.fnUntraced(function* (
   const changed = yield* Queue.sliding<void>(1)
   const linkChanged = yield* Queue.sliding<void>(1)
   const discoverer = yield* FiberHandle.make<void, never>()
+  const runDiscoverer = yield* FiberHandle.runtime(discoverer)()
   let membership = Membership.join(self, { process, current: false, components: [] }, nowMs())
   let summary = summarize(membership)
   let discovery = Discovery.start(nowMs())
@@ -115,6 +116,11 @@ export const make = Effect.fnUntraced(function* (
     }
     heartbeats.onChange()
     rounds.onChange()
+    // The first peer that an isolated node hears again is not all of them.
+    if (before.isIsolated && !next.isIsolated && isOnline()) {
+      restartDiscovery()
+      introduce()
+    }
   }
 
   const heartbeats = makeTimer(
@@ -138,7 +144,7 @@ export const make = Effect.fnUntraced(function* (
     if (other === process) return
     const olderByMs = age === undefined ? 0 : nowMs() - membership.joinedMs - age
     if (hasJoined && (Math.abs(olderByMs) > ageToleranceMs ? olderByMs > 0 : other > process)) {
-      return apply([Membership.announce(membership, nowMs()), []])
+      return apply([Membership.broadcastHeartbeat(membership, nowMs()), []])
     }
     const message = `the cluster ${cluster} has a node named ${self} already: give this one another name, with --node`
     Deferred.doneUnsafe(nameTaken, new NatsError({ message }))
@@ -146,7 +152,7 @@ export const make = Effect.fnUntraced(function* (
   const onOwnName = (message: Messages.Message): void => {
     if (message.type === "here") onNameConflict(message)
     else if (message.type === "who" && message.from !== undefined) onNameConflict(message.from)
-    else if (message.type === "who" && hasJoined) apply([Membership.announce(membership, nowMs()), []])
+    else if (message.type === "who" && hasJoined) apply([Membership.broadcastHeartbeat(membership, nowMs()), []])
   }
   const onMessage = ({ payload, subject }: Message): void => {
     const from = Subjects.senderOf(subject)
@@ -167,7 +173,7 @@ export const make = Effect.fnUntraced(function* (
       Discovery.awaitsStart(discovery, (node) => Members.get(membership.members, node) !== undefined, nowMs())
     while (
       awaitsStart() ||
-      !Discovery.isComplete(discovery, memberCount(), Membership.confirmedCount(membership), nowMs())
+      !Discovery.isComplete(discovery, memberCount(), Membership.answeredCount(membership), nowMs())
     ) {
       yield* Effect.sleep(Discovery.askIntervalMs / 5)
       const isWaiting = memberCount() === 1 || awaitsStart()
@@ -177,11 +183,15 @@ export const make = Effect.fnUntraced(function* (
     isDiscovered = true
     yield* Queue.offer(linkChanged, undefined)
   })
-  const introduce = Effect.suspend(() => {
+  const restartDiscovery = (): void => {
+    discovery = Discovery.start(nowMs())
+    isDiscovered = false
+  }
+  const introduce = (): void => {
     discovery = { ...discovery, beganMs: nowMs() }
     apply(Membership.onConnect(membership, nowMs()))
-    return FiberHandle.run(discoverer, discover, { startImmediately: true })
-  })
+    runDiscoverer(discover)
+  }
 
   const describe = (changes: Partial<Messages.Description>): void =>
     apply([Membership.describe(membership, changes, nowMs()), []])
@@ -191,9 +201,8 @@ export const make = Effect.fnUntraced(function* (
     if (!connection.isConnected()) yield* FiberHandle.clear(discoverer)
     else if (connects !== connection.connects()) {
       connects = connection.connects()
-      discovery = Discovery.start(nowMs())
-      isDiscovered = false
-      if (hasJoined) yield* introduce
+      restartDiscovery()
+      if (hasJoined) introduce()
       else publish({ to: undefined, message: { type: "who", starting: true } })
     }
     yield* Queue.offer(linkChanged, undefined)
@@ -254,7 +263,7 @@ export const make = Effect.fnUntraced(function* (
       })
       for (const loop of [heartbeats.run, rounds.run, debounced])
         yield* Effect.forkScoped(loop, { startImmediately: true })
-      if (isOnline()) yield* introduce
+      if (isOnline()) introduce()
       yield* Queue.offer(linkChanged, undefined)
     }),
     onHealth: (health, components) => {

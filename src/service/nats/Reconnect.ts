@@ -12,7 +12,7 @@ import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as Dialer from "./Dialer.ts"
 import * as Endpoints from "./Endpoints.ts"
-import * as Heartbeat from "./Heartbeat.ts"
+import * as Keepalive from "./Keepalive.ts"
 import { type NatsError, reasonOf } from "./NatsError.ts"
 import type { Session, Subscription } from "./Session.ts"
 
@@ -24,7 +24,7 @@ const minSessionSpacing = "250 millis"
 /** The current session. */
 export interface Active {
   readonly session: Session
-  readonly heartbeat: Heartbeat.Heartbeat
+  readonly heartbeat: Keepalive.Keepalive
 }
 
 /** What the reconnect loop shares with the methods of a connection. */
@@ -66,7 +66,7 @@ export interface Failure {
 
 /** Makes a session the active one, until it ends or its link is dead. */
 const runSession = Effect.fnUntraced(function* (state: State, session: Session, canFailOver: () => boolean) {
-  const heartbeat = Heartbeat.make(session, canFailOver)
+  const heartbeat = Keepalive.make(session, canFailOver)
   const notify = PubSub.publish(state.changes, undefined)
   // Subscriptions go first on the wire, so that no reply to a publish can miss them.
   for (const subscription of state.subscriptions.keys()) {

@@ -91,6 +91,23 @@ describe("a node without room", () => {
     assert.strictEqual(stateAt(cluster, "b"), "current")
   })
 
+  it("two nodes without room do not make each other current", () => {
+    const cluster = new MapCluster({ a: {}, b: limit, c: limit })
+    cluster.put("a", "large", "x".repeat(100_000))
+    cluster.advance(100)
+    cluster.advance(60_000, () => assert.notInclude([stateAt(cluster, "b"), stateAt(cluster, "c")], "current"))
+  })
+
+  it("a node without room that loses all its peers answers again, as isolated", () => {
+    const cluster = new MapCluster({ a: {}, b: limit })
+    cluster.put("a", "large", "x".repeat(100_000))
+    cluster.advance(5000)
+    cluster.filter = () => false
+    cluster.tell("b", ["b"], { isIsolated: true, hasLostPeers: true })
+    cluster.advance(3000)
+    assert.strictEqual(stateAt(cluster, "b"), "isolated")
+  })
+
   it.each(["overwritten", "replaced by other keys"])(
     "a node at its limit catches up when all keys were %s meanwhile",
     (how) => {
@@ -120,6 +137,24 @@ describe("a node without peers", () => {
     assert.strictEqual(stateAt(cluster, "b"), "isolated")
     cluster.advance(100)
     assert.containSubset(cluster.ask("b", { type: "map_get", key: "k" }), { entry: { value: 1 }, current: true })
+  })
+
+  it("a joiner does not take an isolated node's word that it has everything", () => {
+    const cluster = new MapCluster({ a: {}, b: {} })
+    cluster.tell("b", ["b"], { isIsolated: true, hasLostPeers: true })
+    cluster.put("a", "k", 1)
+    cluster.add("c")
+    cluster.filter = (transit) => !isFor("a")(transit)
+    cluster.tell("c", ["a", "b", "c"])
+    cluster.advance(10_000, () => assert.notStrictEqual(stateAt(cluster, "c"), "current"))
+  })
+
+  it("an acknowledgement counts for nothing once its sender is lost", () => {
+    const cluster = new MapCluster({ a: {}, b: {} })
+    cluster.put("a", "k", 1)
+    cluster.tell("a", ["a"], { hasLostPeers: true })
+    cluster.advance(100)
+    assert.strictEqual(cluster.health("a").undelivered, 1)
   })
 
   it("a long poll ends at once if its client is wrong about the node being current", () => {
@@ -223,6 +258,34 @@ describe("announcements", () => {
     cluster.tell("b", ["a", "b"])
     cluster.advance(50)
     assert.isEmpty(cluster.shown("b"))
+  })
+
+  it("an announcement that no longer fits stays at the peers that have it, and reaches the others once it fits again", () => {
+    const cluster = announced()
+    cluster.ask("a", { type: "map_announce", key: "web/large", value: "x".repeat(10_000) })
+    cluster.advance(100)
+    cluster.add("c")
+    cluster.tell("c", ["a", "b", "c"])
+    cluster.tell("a", ["a", "b", "c"], { sharedMaxBytes: 8000 })
+    cluster.ask("a", { type: "map_withdraw", key: "web/a" })
+    cluster.advance(100)
+    assert.deepStrictEqual([Object.keys(cluster.shown("b")), cluster.shown("c")], [["web/large"], {}])
+    cluster.tell("a", ["a", "b", "c"], { sharedMaxBytes: 1 << 20 })
+    cluster.advance(100)
+    assert.hasAllKeys(cluster.shown("c"), ["web/large"])
+  })
+
+  it("peers follow an owner that is set back to a snapshot, and its versions keep new ids", () => {
+    const cluster = announced()
+    const snapshot = cluster.node("a").state
+    const announce = (value: number) => cluster.ask("a", { type: "map_announce", key: "web/a", value })["version"]
+    const lost = announce(81)
+    cluster.advance(100)
+    cluster.connect()
+    cluster.node("a").state = snapshot
+    cluster.connect()
+    assert.deepStrictEqual(cluster.shown("b"), { "web/a": 80 })
+    assert.notStrictEqual(announce(82), lost)
   })
 
   it("a peer of 0.3.0 gets heartbeats, and its announcements outlast a silence while it is a member", () => {

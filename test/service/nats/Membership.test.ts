@@ -51,6 +51,16 @@ describe("membership", () => {
     })
   )
 
+  it("all agree again after a node is set back to a snapshot from before a change", () => {
+    const cluster = running(8)
+    const node = cluster.node(first)
+    const { members, own } = node.state
+    cluster.apply(node, [Membership.describe(node.state, { max_bytes: 8000 }, cluster.time.now), []])
+    cluster.advance(1000)
+    cluster.apply(node, Membership.onConnect({ ...node.state, members, own }, cluster.time.now))
+    assert.isBelow(cluster.settle(), 1000)
+  })
+
   it("a join and a goodbye cost a few messages for each node", () => {
     const cluster = running(200)
     const idle = cluster.measure(() => cluster.advance(8000)).messages

@@ -113,7 +113,9 @@ const settle = (
   env: Env
 ): State => {
   const { retries, retryMs, volatileCopies } = before.delivery
-  if (unacknowledged === before.delivery.unacknowledged) return before
+  // An acknowledgement may be handled after its sender has left.
+  const hasLeft = holder !== undefined && !env.nodes.includes(holder)
+  if (hasLeft || unacknowledged === before.delivery.unacknowledged) return before
   const count = Unacknowledged.size(before.delivery.unacknowledged) - Unacknowledged.size(unacknowledged)
   const state =
     holder === undefined
@@ -256,16 +258,21 @@ export const onTick = (state: State, env: Env): Step => {
 }
 
 /** The members or the link have changed. */
-export const onMembers = (previous: State, previousLink: Link | undefined, env: Env): State => {
-  const { link } = previous
-  if (link === undefined) return previous
+export const onMembers = (before: State, previousLink: Link | undefined, env: Env): State =>
+  before.link === undefined ? before : rescheduleRetry(releaseEnded(before, before.link, previousLink, env), env)
+
+/** Releases the copies of holders whose processes have ended. */
+const releaseEnded = (state: State, link: Link, previousLink: Link | undefined, env: Env): State => {
   const hasEnded = (peer: NodeId): boolean =>
     !env.nodes.includes(peer) ||
     link.peers?.get(peer)?.process !== (previousLink?.peers?.get(peer) ?? link.peers?.get(peer))?.process
   // When a whole cluster shuts down, its nodes lose nothing that was meant to stay.
-  const isClusterEnding = previous.delivery.drain !== undefined && !link.hasLostPeers
-  const ended = isClusterEnding ? [] : [...HashMap.keys(previous.delivery.volatileCopies)].filter(hasEnded)
-  const before = releaseCopies(previous, ended, env)
+  const isClusterEnding = state.delivery.drain !== undefined && !link.hasLostPeers
+  const ended = isClusterEnding ? [] : [...HashMap.keys(state.delivery.volatileCopies)].filter(hasEnded)
+  return releaseCopies(state, ended, env)
+}
+
+const rescheduleRetry = (before: State, env: Env): State => {
   const { drain, expectsPeersSinceMs = env.now, hasPeersSinceMs = env.now, unacknowledged } = before.delivery
   const hasHadPeers = before.delivery.hasHadPeers || env.nodes.length > 1
   const alone = isAlone(before, env)
@@ -282,8 +289,11 @@ export const onMembers = (previous: State, previousLink: Link | undefined, env: 
 }
 
 /** Whether this node has caught up and none of its peers has. */
-const holdsOnlyCopy = (state: State): boolean =>
-  state.pulls.catchUp?.wasIsolated !== false && state.link?.hasCurrentPeer === false && !Legacy.hasCaughtUpPeer(state)
+const holdsOnlyCopy = (state: State): boolean => {
+  const { catchUp } = state.pulls
+  const hasCaughtUp = catchUp === undefined || catchUp.wasIsolated
+  return hasCaughtUp && state.link?.hasCurrentPeer === false && !Legacy.hasCaughtUpPeer(state)
+}
 
 /**
  * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the

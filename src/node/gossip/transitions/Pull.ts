@@ -172,7 +172,7 @@ export const enqueue = (state: State, target: PullTarget, env: Env): Step => {
 const abort = (state: State, { peer }: Pull, env: Env): Step => {
   const { catchUp } = state.pulls
   const next = catchUp === undefined ? undefined : { ...catchUp, failed: [...catchUp.failed, peer] }
-  return advance(updatePulls(state, { active: undefined, catchUp: next }), env)
+  return advance(updatePulls(state, { active: undefined, catchUp: next, retryMs: env.now + minRetryWhenFullMs }), env)
 }
 
 const warnOmitted = (
@@ -217,9 +217,8 @@ export const isMergingRemovals = ({ pulls }: State): boolean => pulls.active?.bu
 const mergeRemovals = (before: State, pull: Pull, env: Env): Step => {
   const batch = Chunk.toReadonlyArray(Chunk.take(pull.removals, removalsPerStep))
   const rest = Chunk.drop(pull.removals, removalsPerStep)
-  const safe = Chunk.isEmpty(pull.missing)
-    ? batch
-    : (before.store.removals?.sparing(batch, new Set(pull.missing)) ?? [])
+  const isIncomplete = pull.hasDropped || pull.omitted > 0
+  const safe = isIncomplete ? (before.store.removals?.sparing(batch, new Set(pull.missing)) ?? []) : batch
   const [state, { dropped }] = storePulled(before, safe)
   const hasDropped = pull.hasDropped || dropped.length > 0
   if (Chunk.isNonEmpty(rest)) {
@@ -277,10 +276,7 @@ export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId
   // With removals, the rest of the pull may make room.
   if (merged.dropped.length > 0 && removals === undefined) return andThen(stored, (next) => abort(next, active, env))
   const missing = [...(page.omitted_labels ?? []), ...merged.dropped.map((item) => state.store.labelOf(item))]
-  // The first label stays in any case: it says that the pull is incomplete.
-  const relevant = missing.filter(
-    (label, index) => (index === 0 && Chunk.isEmpty(active.missing)) || removals?.holds(label) === true
-  )
+  const relevant = missing.filter((label) => removals?.holds(label) === true)
   const pull: Pull = {
     ...active,
     buckets: [
@@ -326,14 +322,18 @@ export const dueMs = (state: State): number => {
   )
 }
 
-/** Looks whether there is room by now. A node that is the only one lacks nothing. */
+/**
+ * Looks whether there is room by now. That is a catch-up, because a peer that is full too proves nothing. A node without peers has all that
+ * it can get.
+ */
 const retryWhenFull = (before: State, env: Env): Step => {
   const state = updatePulls(before, { retryMs: env.now + minRetryWhenFullMs })
-  if (Delivery.isAlone(state, env)) return advance(update(state, { isFull: false }), env)
-  const peer = state.link?.isConnected === false ? undefined : Outbound.choosePeer(state, Outbound.peersOf(env), env)
-  return peer === undefined
-    ? [state, []]
-    : begin(state, { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
+  const { link, pulls } = state
+  if (link?.isConnected === false || link?.isDiscovered === false) return [state, []]
+  const peer = Outbound.choosePeer(state, Outbound.peersOf(env), env)
+  if (peer === undefined) return advance(update(state, { isFull: false }), env)
+  const catchUp = link && CatchUp.start(pulls.catchUp?.isBehind === true)
+  return begin(updatePulls(state, { catchUp }), { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
 }
 
 /** Retries a request that has timed out, or gives up on the peer. */
@@ -359,7 +359,11 @@ export const onMembers = (before: State, previous: Link | undefined, env: Env): 
   if (catchUp !== undefined) {
     return advance(updatePulls(before, { active: undefined, timeoutMs: initialTimeoutMs, catchUp }), env)
   }
-  const state = updatePulls(before, { queue: pulls.queue.filter(({ peer }) => env.nodes.includes(peer)) })
-  const hasLeft = pulls.active !== undefined && !env.nodes.includes(pulls.active.peer)
+  const state = updatePulls(before, {
+    queue: pulls.queue.filter(({ peer }) => env.nodes.includes(peer)),
+    // A peer that had not caught up may have done so by now.
+    catchUp: pulls.catchUp && CatchUp.hasLostSource(before) ? { ...pulls.catchUp, pulled: [] } : pulls.catchUp
+  })
+  const hasLeft = pulls.active !== undefined && !env.nodes.includes(pulls.active.peer) && !isMergingRemovals(state)
   return hasLeft ? abort(state, pulls.active, env) : advance(state, env)
 }

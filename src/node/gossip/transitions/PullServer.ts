@@ -8,7 +8,7 @@ import { Printed } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/Component.ts"
 import * as Output from "../../runtime/Output.ts"
-import { isReady } from "../../runtime/Readiness.ts"
+import { isCurrent } from "../../runtime/Readiness.ts"
 import * as Batches from "../data/Batches.ts"
 import * as Digest from "../data/Digest.ts"
 import { textOf } from "../data/Packed.ts"
@@ -49,7 +49,7 @@ export const onRequest = (before: State, request: typeof GossipPull.Type, peer: 
     ...(omitted.length === 0 ? {} : { omitted: omitted.length, omitted_labels: omitted }),
     digest: store.digest,
     ...(found === undefined ? { torn: true } : {}),
-    current: isReady(CatchUp.readiness(before)) && store.hasPendingRemovals !== true,
+    current: isCurrent(CatchUp.readiness(before)) && store.hasPendingRemovals !== true,
     ...(confirmed === undefined ? {} : { confirmed })
   })
   const isOnlyPage = snapshot === undefined && splits.length === 0

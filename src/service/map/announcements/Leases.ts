@@ -11,6 +11,9 @@ import { type PeerAnnouncement, type State, updateAnnouncements } from "../State
 export const heartbeatIntervalMs = ({ nodes }: Env): number => Math.max(1000, 10 * nodes.length)
 const missedHeartbeats = 4
 
+/** By then the membership would have given up on a silent owner. So the name now belongs to another process. */
+const maxUnansweredAsks = 30
+
 /** How often leases are checked. */
 const checkIntervalMs = 250
 
@@ -34,6 +37,12 @@ export interface Checked {
   readonly toAsk: ReadonlyArray<NodeId>
 }
 
+const isWorthAsking = ({ owner, unansweredAsks, versions }: PeerAnnouncement, env: Env): boolean =>
+  versions.length > 0 &&
+  unansweredAsks < maxUnansweredAsks &&
+  env.link?.peers?.has(owner) === true &&
+  isNeededFor(owner, env)
+
 /** Checks the leases. Time does not count in which this node could not listen: it was paused, or had no connection. */
 export const check = (state: State, env: Env): Checked => {
   const elapsedMs = env.now - state.announcements.checkedMs
@@ -46,9 +55,13 @@ export const check = (state: State, env: Env): Checked => {
     hasLeases = true
     if (wasDeaf) ofPeers.set(process, { ...held, expiresMs: Math.min(expiryMs(env), held.expiresMs + elapsedMs) })
     else if (held.expiresMs > env.now) continue
-    else if (held.versions.length > 0 && env.link?.peers?.has(held.owner) === true && isNeededFor(held.owner, env)) {
+    else if (isWorthAsking(held, env)) {
       toAsk.push(held.owner)
-      ofPeers.set(process, { ...held, expiresMs: env.now + heartbeatIntervalMs(env) })
+      ofPeers.set(process, {
+        ...held,
+        expiresMs: env.now + heartbeatIntervalMs(env),
+        unansweredAsks: held.unansweredAsks + 1
+      })
     } else ended.push(process)
   }
   return { state: updateAnnouncements(state, { ofPeers, checkedMs: hasLeases ? env.now : Infinity }), ended, toAsk }

@@ -41,14 +41,9 @@ const ask = (owners: ReadonlyArray<NodeId>): Step[1] =>
 const checkComplete = (state: State, env: Env): State => {
   const { askMs, behindSince } = state.announcements
   if ((askMs === Infinity && behindSince === undefined) || missingOwners(state, env).length > 0) return state
-  const knowsMembers =
-    env.link?.isConnected !== false && env.link?.isDiscovered !== false && env.link?.isIsolated !== true
-  const isLastSurvivor = env.link?.isConnected === true && env.link.isDiscovered && env.link.isIsolated === true
-  return updateAnnouncements(state, {
-    askMs: Infinity,
-    isFull: false,
-    behindSince: knowsMembers ? undefined : isLastSurvivor ? "isolation" : behindSince
-  })
+  const complete = updateAnnouncements(state, { askMs: Infinity, isFull: false })
+  if (env.link?.isConnected === false || env.link?.isDiscovered === false) return complete
+  return updateAnnouncements(complete, { behindSince: env.link?.isIsolated === true ? "isolation" : undefined })
 }
 
 const askMissing = (state: State, env: Env): Step => {
@@ -57,17 +52,19 @@ const askMissing = (state: State, env: Env): Step => {
 }
 
 const versionsOf = (
-  { entries = [], process }: typeof Announced.Type,
+  { entries = [], omitted = [], process }: typeof Announced.Type,
   owner: NodeId,
   held: ReadonlyArray<Version>
 ): ReadonlyArray<Version> => {
   const known = new Map(held.map((version) => [version.seq, version]))
-  return [...new Map(entries.map((entry) => [entry[2], entry])).values()].map(([seq, at, key, value]): Version => {
+  const sent = entries.map(([seq, at, key, value]): Version => {
     const same = known.get(seq)
     return same?.key === key
       ? same
       : { writer: process, seq, at, key, packed: Packed.pack(value), deadlineMs: undefined, owner }
   })
+  const kept = omitted.flatMap((seq) => known.get(seq) ?? [])
+  return [...new Map([...kept, ...sent].map((version) => [version.key, version])).values()]
 }
 
 /** `gossip_announced`: takes a peer's entries, or asks for them. It renews the lease, if there is one. */
@@ -88,7 +85,12 @@ export const onAnnounced = (state: State, message: typeof Announced.Type, owner:
   // Entries may come before the membership knows their process, or after it has given up on it.
   const hasLease = advertisedBy(owner, env.link)?.process !== process
   const stored = updateAnnouncements(state, {
-    ofPeers: new Map(ofPeers).set(process, { ...next, owner, expiresMs: hasLease ? Leases.expiryMs(env) : Infinity }),
+    ofPeers: new Map(ofPeers).set(process, {
+      ...next,
+      owner,
+      unansweredAsks: 0,
+      expiresMs: hasLease ? Leases.expiryMs(env) : Infinity
+    }),
     checkedMs: hasLease ? Math.min(checkedMs, env.now) : checkedMs
   })
   return [checkComplete(withTable(stored, table), env), outputs]
@@ -111,8 +113,13 @@ const followMembership = (state: State, previous: Link | undefined, { link }: En
   const ended: Array<string> = []
   for (const [process, held] of ofPeers) {
     const member = previous?.peers?.get(held.owner)?.process
-    if (advertisedBy(held.owner, link)?.process === process) ofPeers.set(process, { ...held, expiresMs: Infinity })
-    else if (member !== undefined && member !== link?.peers?.get(held.owner)?.process) ended.push(process)
+    const [earlier, advertised] = [advertisedBy(held.owner, previous), advertisedBy(held.owner, link)]
+    if (advertised?.process === process) {
+      // An owner whose revision goes back was restored from a snapshot, so its entries are fetched again.
+      const isRestored = earlier?.process === process && advertised.revision < earlier.revision
+      ofPeers.set(process, { ...held, expiresMs: Infinity, revision: isRestored ? 0 : held.revision })
+      if (isRestored && advertised.revision === 0) ended.push(process)
+    } else if (member !== undefined && member !== link?.peers?.get(held.owner)?.process) ended.push(process)
   }
   return drop(updateAnnouncements(state, { ofPeers }), ended)
 }

@@ -8,7 +8,7 @@ import { mapName } from "../../../node/api/Replicas.ts"
 import * as Admission from "../../../node/gossip/Admission.ts"
 import * as Batches from "../../../node/gossip/data/Batches.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
-import { maxSharedBytes } from "../../../node/gossip/State.ts"
+import { maxSharedBytes, update } from "../../../node/gossip/State.ts"
 import * as Outbound from "../../../node/gossip/transitions/Outbound.ts"
 import { byteLength } from "../../../node/protocol/JsonText.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -33,30 +33,44 @@ const bytesOf = ({ gossip }: State, version: Version.Version): number =>
 
 const roomBytes = ({ gossip }: State): number => Batches.roomBytes({ message_bytes: maxSharedBytes(gossip) })
 
+const totalBytes = (state: State, versions: ReadonlyArray<Version.Version>): number =>
+  versions.reduce((sum, version) => sum + bytesOf(state, version), 0)
+
+/** What it takes to name an entry that is left out. */
+const omittedBytes = 16
+
 /** All entries go into one message. If its limit has been lowered since, those that no longer fit are named, and the others still go. */
 const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>): Step[1] => {
   const { revision, versions } = state.announcements.own
   const entries: Array<Entry> = []
-  const notes: Array<Note> = []
+  const omitted: Array<Version.Version> = []
   let leftBytes = roomBytes(state)
+  if (totalBytes(state, versions) > leftBytes) leftBytes -= omittedBytes * versions.length
   for (const version of versions) {
     const bytes = bytesOf(state, version)
-    if (bytes <= leftBytes) {
+    if (bytes > leftBytes) omitted.push(version)
+    else {
       entries.push(entryOf(version))
       leftBytes -= bytes
-    } else {
-      const text = `map: no message can carry the announcement of ${JSON.stringify(version.key)}: raise max_payload of the NATS servers`
-      notes.push({ _tag: "Note", level: "Warn", topic: "announcement too large", text })
     }
   }
-  const body: Sent = { type: "gossip_announced", process: state.process?.id ?? "", revision, entries }
+  const named = omitted.length === 0 ? {} : { omitted: omitted.map(({ seq }) => seq) }
+  const body: Sent = { type: "gossip_announced", process: state.process?.id ?? "", revision, entries, ...named }
+  const notes = omitted.map(({ key }): Note => {
+    const text = `map: no message can carry the announcement of ${JSON.stringify(key)}: raise max_payload of the NATS servers`
+    return { _tag: "Note", level: "Warn", topic: "announcement too large", text }
+  })
   return [...receivers.map((to) => send(to, body)), ...notes]
 }
+
+/** It follows the wall clock, so that a process that was set back to a snapshot does not use a number twice. */
+const nextRevision = ({ announcements }: State, { now, wall = now }: Env): number =>
+  Math.max(announcements.own.revision + 1, Math.floor(wall))
 
 const replaceOwn = (state: State, versions: ReadonlyArray<Version.Version>, env: Env): State => {
   const { own, sendMs } = state.announcements
   const next = updateAnnouncements(state, {
-    own: { revision: own.revision + 1, versions },
+    own: { revision: nextRevision(state, env), versions },
     sendMs: Math.min(sendMs, env.now + debounceMs)
   })
   return withTable(next, tableOf(state).replaceAnnounced(own.versions, versions))
@@ -66,11 +80,11 @@ const replaceOwn = (state: State, versions: ReadonlyArray<Version.Version>, env:
 export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, env: Env): Step => {
   const { announcements, gossip, process } = state
   const packed = Packed.pack(value)
-  const [writer, seq] = [process?.id ?? "", announcements.own.revision]
+  const [writer, seq] = [process?.id ?? "", nextRevision(state, env)]
   const version = { writer, seq, at: nextStamp(state, key), key, packed, deadlineMs: undefined, owner: env.self }
   const versions = [...announcements.own.versions.filter((other) => other.key !== key), version]
   const maxBytes = Math.min(limits.announcedBytes, roomBytes(state))
-  if (versions.reduce((sum, one) => sum + bytesOf(state, one), 0) > maxBytes) {
+  if (totalBytes(state, versions) > maxBytes) {
     const text = `value: all that one node announces may take ${maxBytes} bytes; withdraw something, or put it instead`
     return refuse(state, Admission.refusal("no-room", text))
   }
@@ -120,9 +134,11 @@ export const onAsk = (state: State, peer: NodeId): Step => [
   state.announcements.own.revision === 0 ? [] : sendEntries(state, [peer])
 ]
 
-/** The members have changed: a new one may need heartbeats. */
+/** The members have changed: a new one may need heartbeats, and entries that were left out may fit again. */
 export const onMembers = (state: State, env: Env): State => {
   const { own, sendMs } = state.announcements
+  const hasMoreRoom = roomBytes({ ...state, gossip: update(state.gossip, { link: env.link }) }) > roomBytes(state)
+  if (hasMoreRoom && totalBytes(state, own.versions) > roomBytes(state)) return replaceOwn(state, own.versions, env)
   const begins = sendMs === Infinity && own.versions.length > 0 && Leases.areNeeded(env)
   return begins ? updateAnnouncements(state, { sendMs: env.now }) : state
 }

@@ -194,7 +194,7 @@ export class Table implements Replica {
     return {
       isRemoval: (item) => Predicate.hasProperty(item, "range"),
       holds: (key) => this.keys.slots.get(key) !== undefined,
-      // Of dots that this table does not hold, it cannot tell the keys. It would pass their removal on without their replacements.
+      // Only versions that this table holds are removed. It does not know the keys of the others, so they may be of those to spare.
       sparing: (removals, keys) => {
         const versions = removals.flatMap((item) => {
           const range = rangeIn(item)

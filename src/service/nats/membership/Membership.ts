@@ -34,14 +34,14 @@ const misses = {
   lost: 14
 }
 
-/** After a connect, peers get this many rounds more, because they may still be reconnecting too. */
-const reconnectRounds = 10
+/** After a connect, a peer's count of missed rounds begins below zero, because it may still be reconnecting too. */
+const missesAfterConnect = -6
 
 /** A node that has not run for this long was paused, and its peers may have given up on it. */
 const pauseMs = 2000
 
 /** The least time between two heartbeats to all, between two roll calls, and between two resyncs for a differing digest. */
-const minSpacingMs = { announcement: 50, rollCall: 2500, resync: 5000 }
+const minSpacingMs = { broadcast: 50, rollCall: 2500, resync: 5000 }
 
 /** Instances with generated names never return, so the list of lost peers needs a bound. */
 const maxLost = 1024
@@ -69,9 +69,9 @@ export interface Membership {
   readonly epoch: number
   /** When the next heartbeat is due, and when the next one to all is; infinite if none is wanted. */
   readonly heartbeatDueMs: number
-  readonly announcementDueMs: number
+  readonly broadcastDueMs: number
   /** When each of these last happened. */
-  readonly announcedMs: number
+  readonly broadcastMs: number
   readonly roundBeganMs: number
   readonly rollCallMs: number
   readonly resyncMs: number
@@ -99,8 +99,8 @@ export const join = (self: NodeId, description: Omit<Description, "seq">, nowMs:
     isIsolated: false,
     epoch: 0,
     heartbeatDueMs: nowMs + heartbeatIntervalMs,
-    announcementDueMs: Infinity,
-    announcedMs: -Infinity,
+    broadcastDueMs: Infinity,
+    broadcastMs: -Infinity,
     roundBeganMs: -Infinity,
     rollCallMs: -Infinity,
     resyncMs: -Infinity
@@ -121,15 +121,17 @@ export const who = (state: Membership, nowMs: number): Outgoing => ({
 })
 
 /** Has a heartbeat sent to all soon. Requests that come close together share one. */
-export const announce = (state: Membership, nowMs: number): Membership => ({
+export const broadcastHeartbeat = (state: Membership, nowMs: number): Membership => ({
   ...state,
-  announcementDueMs: Math.max(nowMs, state.announcedMs + minSpacingMs.announcement)
+  broadcastDueMs: Math.max(nowMs, state.broadcastMs + minSpacingMs.broadcast)
 })
 
 /** Changes what this node says about itself. */
 export const describe = (state: Membership, changes: Partial<Description>, nowMs: number): Membership => {
-  const own = { ...state.own, ...changes, seq: (state.own.seq ?? 0) + 1 }
-  return announce({ ...state, own, members: Members.set(state.members, state.members.self, own) }, nowMs)
+  // It follows the clock, so that a process that was set back to a snapshot does not use a number twice.
+  const seq = Math.max((state.own.seq ?? 0) + 1, Math.floor(nowMs - state.joinedMs))
+  const own = { ...state.own, ...changes, seq }
+  return broadcastHeartbeat({ ...state, own, members: Members.set(state.members, state.members.self, own) }, nowMs)
 }
 
 const missesOf = ({ suspects }: Membership, name: NodeId): number | undefined =>
@@ -145,12 +147,18 @@ const suspect = (state: Membership, names: ReadonlyArray<NodeId>, rounds: number
   )
 })
 
-const peerNames = ({ members: { offRing, ring, self } }: Membership): ReadonlyArray<NodeId> =>
-  [...ring, ...offRing].filter((name) => name !== self)
+const ringPeers = ({ members: { ring, self } }: Membership): ReadonlyArray<NodeId> =>
+  ring.filter((name) => name !== self)
 
 /** Renews all that this node knows: every peer has to answer, and every node learns of this one. */
 const resync = (state: Membership, rounds: number, nowMs: number): Step => [
-  suspect({ ...state, resyncMs: nowMs }, peerNames(state), rounds, nowMs),
+  suspect(
+    // Peers before 0.4.0 do not take `who` for a heartbeat.
+    { ...(state.members.offRing.length > 0 ? broadcastHeartbeat(state, nowMs) : state), resyncMs: nowMs },
+    [...ringPeers(state), ...state.members.offRing],
+    rounds,
+    nowMs
+  ),
   [who(state, nowMs)]
 ]
 
@@ -158,7 +166,7 @@ const resync = (state: Membership, rounds: number, nowMs: number): Step => [
 export const onConnect = (state: Membership, nowMs: number): Step =>
   resync(
     { ...state, suspects: HashMap.empty(), epoch: state.epoch + 1, heartbeatDueMs: nowMs + heartbeatIntervalMs },
-    misses.suspected - reconnectRounds,
+    missesAfterConnect,
     nowMs
   )
 
@@ -185,10 +193,9 @@ const hear = (state: Membership, name: NodeId, heartbeat: Here, nowMs: number): 
   const { age: _age, type: _type, view, ...description } = heartbeat
   const known = Members.get(state.members, name)
   const isNewProcess = known?.process !== description.process
-  const isNewer =
-    isNewProcess ||
-    (description.seq === undefined ? description.current !== known.current : description.seq > (known.seq ?? 0))
-  const members = isNewer ? Members.set(state.members, name, description) : state.members
+  // NATS keeps the order of one sender's messages. So the latest counts, also if its `seq` is lower after a restore from a snapshot.
+  const hasChanged = isNewProcess || description.seq !== known.seq || description.current !== known.current
+  const members = hasChanged ? Members.set(state.members, name, description) : state.members
   const earlier = Option.getOrUndefined(HashMap.get(state.contacts, name))?.disagreements ?? 0
   const disagreements = view === undefined || view[1] === members.digest ? 0 : earlier + 1
   return updateIsolation({
@@ -197,11 +204,11 @@ const hear = (state: Membership, name: NodeId, heartbeat: Here, nowMs: number): 
     contacts: HashMap.set(state.contacts, name, { heardMs: nowMs, disagreements }),
     suspects: HashMap.remove(state.suspects, name),
     lost: isNewProcess ? state.lost.filter((other) => other !== name) : state.lost,
-    epoch: state.epoch + Number(isNewProcess || (isNewer && known.current !== description.current))
+    epoch: state.epoch + Number(isNewProcess || known.current !== description.current)
   })
 }
 
-/** Whether this node has missed a change. It then differs from all the nodes that it watches, while its own watchers differ only from it. */
+/** Whether this node has missed a change: most nodes that it watches have another digest. If only one has, that one has missed it. */
 const isOutOfDate = ({ contacts, members }: Membership): boolean => {
   const watched = Members.predecessors(members)
   const differing = watched.filter((name) =>
@@ -220,7 +227,7 @@ const onHere = (before: Membership, from: NodeId, heartbeat: Here, nowMs: number
 }
 
 const callRoll = (state: Membership, nowMs: number): Membership =>
-  announce(suspect({ ...state, rollCallMs: nowMs }, peerNames(state), misses.suspected, nowMs), nowMs)
+  broadcastHeartbeat(suspect({ ...state, rollCallMs: nowMs }, ringPeers(state), misses.suspected, nowMs), nowMs)
 
 const mayCallRoll = (state: Membership, nowMs: number): boolean => nowMs - state.rollCallMs >= minSpacingMs.rollCall
 
@@ -230,14 +237,14 @@ export const onMessage = (state: Membership, from: NodeId, message: Message, now
     case "here":
       return onHere(state, from, message, nowMs)
     case "who": {
-      if (message.from === undefined) return [message.starting === true ? state : announce(state, nowMs), []]
+      if (message.from === undefined) return [message.starting === true ? state : broadcastHeartbeat(state, nowMs), []]
       const next = hear(state, from, message.from, nowMs)
       return [next, [{ to: from, message: here(next, nowMs) }]]
     }
     case "probe":
       return [state, [{ to: from, message: here(state, nowMs) }]]
     case "suspect":
-      if (message.node === state.members.self) return [announce(state, nowMs), []]
+      if (message.node === state.members.self) return [broadcastHeartbeat(state, nowMs), []]
       return [
         Members.get(state.members, message.node) ? suspect(state, [message.node], misses.suspected, nowMs) : state,
         []
@@ -258,8 +265,8 @@ export const onMessage = (state: Membership, from: NodeId, message: Message, now
 const offRingIntervalMs = ({ members }: Membership): number => Math.max(heartbeatIntervalMs, 10 * Members.size(members))
 
 /** When the next call of {@link onTick} is due. */
-export const tickDueMs = ({ announcementDueMs, heartbeatDueMs }: Membership): number =>
-  Math.min(announcementDueMs, heartbeatDueMs)
+export const tickDueMs = ({ broadcastDueMs, heartbeatDueMs }: Membership): number =>
+  Math.min(broadcastDueMs, heartbeatDueMs)
 
 /** Sends the heartbeat that is due. */
 export const onTick = (before: Membership, nowMs: number): Step => {
@@ -270,15 +277,15 @@ export const onTick = (before: Membership, nowMs: number): Step => {
   if (isPeriodic && nowMs - state.resyncMs >= minSpacingMs.resync && isOutOfDate(state)) {
     return resync(state, misses.suspected, nowMs)
   }
-  const { announcedMs, announcementDueMs, members } = state
+  const { broadcastMs, broadcastDueMs, members } = state
   const goesToAll =
-    nowMs >= announcementDueMs ||
+    nowMs >= broadcastDueMs ||
     // The first node of the ring is a beacon, by which the sides of a partition find each other again.
     members.ring[0] === members.self ||
-    (members.offRing.length > 0 && nowMs + heartbeatIntervalMs > announcedMs + offRingIntervalMs(state))
+    (members.offRing.length > 0 && nowMs + heartbeatIntervalMs > broadcastMs + offRingIntervalMs(state))
   const message = here(state, nowMs)
   return goesToAll
-    ? [{ ...state, announcedMs: nowMs, announcementDueMs: Infinity }, [{ to: undefined, message }]]
+    ? [{ ...state, broadcastMs: nowMs, broadcastDueMs: Infinity }, [{ to: undefined, message }]]
     : [state, Members.successors(members).map((to) => ({ to, message }))]
 }
 
@@ -324,7 +331,7 @@ export const onRound = (before: Membership, beganMs: number, nowMs: number): Ste
       outgoing.push({ to: undefined, message: { type: "suspect", node: name } })
     }
   }
-  // The node before those that this one watches has no other watchers than they.
+  // If all nodes that this one watches are down, nobody is left to watch the node before them on the ring.
   const hasBlindSpot =
     state.members.ring.length > watched.length + 1 &&
     watched.every((name) => (missesOf(state, name) ?? 0) >= misses.suspected)
@@ -337,5 +344,5 @@ export const onRound = (before: Membership, beganMs: number, nowMs: number): Ste
 }
 
 /** How many members have given a sign of life since they were last suspected, this node included. */
-export const confirmedCount = ({ members, suspects }: Membership): number =>
+export const answeredCount = ({ members, suspects }: Membership): number =>
   Members.size(members) - HashMap.size(suspects)

@@ -7,9 +7,9 @@ import * as Schema from "effect/Schema"
 export const Description = Schema.Struct({
   /** Distinguishes this process from earlier and later ones of the same name. */
   process: Schema.String,
-  /** Grows whenever the rest changes. Nodes before 0.4.0 have none. */
+  /** Changes whenever the rest does. Nodes before 0.4.0 have none. */
   seq: Schema.optionalKey(Schema.Natural),
-  /** Whether it has caught up with its cluster. Nodes before 0.3.0 do not say. */
+  /** Whether it is ready: current, or isolated. Nodes before 0.3.0 do not say. */
   current: Schema.optionalKey(Schema.Boolean),
   /** Its replicated components. */
   components: Schema.optionalKey(Schema.Array(Schema.String)),

@@ -23,7 +23,7 @@ const timeoutMs = { withFailover: 2250, without: 4000 }
 const minBytesPerSecond = 64 * 1024
 
 /** The heartbeat of one session. */
-export interface Heartbeat {
+export interface Keepalive {
   /** To be called after each send. */
   readonly onSend: () => void
   /** Runs the heartbeat, and returns when the link is dead. */
@@ -34,7 +34,7 @@ export interface Heartbeat {
 export const make = (
   session: Pick<Session, "bytesReceived" | "bytesSent" | "ping">,
   canFailOver: () => boolean = () => false
-): Heartbeat => {
+): Keepalive => {
   /** For each unanswered ping, oldest first: the bytes between the ping before it and itself. */
   const bytesAhead: Array<number> = []
   let sentAtLastPing = 0
