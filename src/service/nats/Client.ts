@@ -60,7 +60,7 @@ const clientOptions = async (endpoint: Endpoint, { credentials, name, tls }: Opt
   noRandomize: endpoint.tlsNames[0] === "localhost",
   // The client's own reconnect loop stalls when the wall clock goes back, and has one login for all servers.
   reconnect: false,
-  // The client's own heartbeat mistakes a busy link for a dead one.
+  // The client's own keepalive mistakes a busy link for a dead one.
   maxPingOut: Infinity
 })
 

@@ -121,7 +121,7 @@ const withSession = <A>(
       return Effect.andThen(connected, withSession(state, timeout, request))
     }
     const reply = request(active.session)
-    active.heartbeat.onSend()
+    active.keepalive.onSend()
     // If the fiber is interrupted, the promise must not become an unhandled rejection.
     reply.catch(constVoid)
     return Effect.tryPromise({ try: () => reply, catch: requestError })
@@ -137,7 +137,7 @@ const fromState = (state: Reconnect.State): Connection => ({
     if (active === undefined) return false
     // A reply subject is untrusted input, and may be invalid.
     const sent = Result.try(() => active.session.publish(subject, payload, reply))
-    active.heartbeat.onSend()
+    active.keepalive.onSend()
     return Result.isSuccess(sent)
   },
   subscribe: (subject, onMessage, queue) => subscribe(state, subject, onMessage, queue),

@@ -1,5 +1,5 @@
 /**
- * The connection's heartbeat, which distinguishes a dead link from a slow one.
+ * The connection's keepalive, which distinguishes a dead link from a slow one.
  *
  * Any byte that arrives proves the link alive. In the other direction a ping queues behind all that was sent before it. So pings are
  * interleaved with the data, and the timeout grows with the bytes ahead of the oldest unanswered one.
@@ -22,15 +22,15 @@ const timeoutMs = { withFailover: 2250, without: 4000 }
 /** The slowest upload that counts as alive: about 0.5 Mbit/s. */
 const minBytesPerSecond = 64 * 1024
 
-/** The heartbeat of one session. */
+/** The keepalive of one session. */
 export interface Keepalive {
   /** To be called after each send. */
   readonly onSend: () => void
-  /** Runs the heartbeat, and returns when the link is dead. */
+  /** Runs the keepalive, and returns when the link is dead. */
   readonly untilDead: Effect.Effect<void>
 }
 
-/** Makes the heartbeat of a session. */
+/** Makes the keepalive of a session. */
 export const make = (
   session: Pick<Session, "bytesReceived" | "bytesSent" | "ping">,
   canFailOver: () => boolean = () => false

@@ -24,7 +24,7 @@ const minSessionSpacing = "250 millis"
 /** The current session. */
 export interface Active {
   readonly session: Session
-  readonly heartbeat: Keepalive.Keepalive
+  readonly keepalive: Keepalive.Keepalive
 }
 
 /** What the reconnect loop shares with the methods of a connection. */
@@ -66,13 +66,13 @@ export interface Failure {
 
 /** Makes a session the active one, until it ends or its link is dead. */
 const runSession = Effect.fnUntraced(function* (state: State, session: Session, canFailOver: () => boolean) {
-  const heartbeat = Keepalive.make(session, canFailOver)
+  const keepalive = Keepalive.make(session, canFailOver)
   const notify = PubSub.publish(state.changes, undefined)
   // Subscriptions go first on the wire, so that no reply to a publish can miss them.
   for (const subscription of state.subscriptions.keys()) {
     state.subscriptions.set(subscription, session.subscribe(subscription))
   }
-  state.active = { session, heartbeat }
+  state.active = { session, keepalive }
   state.maxBytes = session.info().maxBytes
   state.connects++
   yield* Effect.addFinalizer(() =>
@@ -83,7 +83,7 @@ const runSession = Effect.fnUntraced(function* (state: State, session: Session, 
   )
   yield* state.connected.open
   yield* Effect.forkScoped(Effect.andThen(Effect.promise(session.ping), notify))
-  yield* Effect.forkScoped(Effect.andThen(heartbeat.untilDead, Effect.promise(session.close)))
+  yield* Effect.forkScoped(Effect.andThen(keepalive.untilDead, Effect.promise(session.close)))
   let hasLoggedError = false
   yield* Stream.runForEach(Stream.orDie(Stream.fromAsyncIterable(session.events(), reasonOf)), (event) => {
     if (event._tag === "Info") {

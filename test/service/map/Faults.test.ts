@@ -93,14 +93,14 @@ describe("a node without room", () => {
 
   it("two nodes without room do not make each other current", () => {
     const cluster = new MapCluster({ a: {}, b: limit, c: limit })
-    cluster.put("a", "large", "x".repeat(100_000))
+    cluster.put("a", "large", "x".repeat(200_000))
     cluster.advance(100)
     cluster.advance(60_000, () => assert.notInclude([stateAt(cluster, "b"), stateAt(cluster, "c")], "current"))
   })
 
   it("a node without room that loses all its peers answers again, as isolated", () => {
     const cluster = new MapCluster({ a: {}, b: limit })
-    cluster.put("a", "large", "x".repeat(100_000))
+    cluster.put("a", "large", "x".repeat(200_000))
     cluster.advance(5000)
     cluster.filter = () => false
     cluster.tell("b", ["b"], { isIsolated: true, hasLostPeers: true })
