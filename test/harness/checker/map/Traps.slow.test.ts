@@ -37,7 +37,7 @@ const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: strin
   ["expiry by the meeting clock", Traps.meetingClockExpiry, "expired-early", { nemesis: ["clock"] }],
   ["expiry by the median clock", Traps.medianClockExpiry, "expired-early", { nemesis: ["clock"], node_count: 2 }],
   ["expiry by the median clock", Traps.medianClockExpiry, "expired-late", { nemesis: ["clock"], node_count: 2 }],
-  ["relaying announcements", Traps.relayedAnnouncements, "ghost", { nemesis: ["crash", "loss"] }],
+  ["relaying announcements", Traps.relayedAnnouncements, "ghost", { nemesis: ["crash", "loss"], publish: false }],
   [
     "one range for all old writers",
     Traps.mergedWriters,
