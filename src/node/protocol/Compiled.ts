@@ -8,11 +8,11 @@
 import { memoize } from "effect/Function"
 import * as Predicate from "effect/Predicate"
 import * as Schema from "effect/Schema"
-import * as SchemaAST from "effect/SchemaAST"
+import type * as SchemaAST from "effect/SchemaAST"
 import * as SchemaIssue from "effect/SchemaIssue"
 import * as SchemaParser from "effect/SchemaParser"
 import * as SchemaJITCompiler from "effect/schema/SchemaJITCompiler"
-import { type BodySchema, type Tagged, union, type WireBody } from "./Message.ts"
+import { type BodySchema, type Tagged, type WireBody } from "./Message.ts"
 
 const enable = <S extends Schema.Constraint>(schema: S): S => {
   SchemaJITCompiler.enable(schema.ast)
@@ -39,9 +39,8 @@ const toFailure = (thrown: unknown): DecodeFailure => {
   throw thrown
 }
 
-/** Makes a decoder for one body. It is compiled unless the schema has a transformation. */
-export const decode = <Body extends Tagged>(schema: BodySchema<Body>, options?: SchemaAST.ParseOptions) => {
-  const decodeBody = SchemaParser.decodeUnknownSync(enable(schema), options)
+const toDecoder = <Body>(schema: Schema.Decoder<Body>, options?: SchemaAST.ParseOptions) => {
+  const decodeBody = SchemaParser.decodeUnknownSync(schema, options)
   return (input: unknown): Body | DecodeFailure => {
     try {
       return decodeBody(input)
@@ -51,24 +50,12 @@ export const decode = <Body extends Tagged>(schema: BodySchema<Body>, options?: 
   }
 }
 
-/** Whether a schema has a transformation: its decoded type differs from its wire form. */
-const hasTransformation = ({ ast }: BodySchema): boolean => SchemaAST.toType(ast) !== ast
+/** Makes a decoder for one body. It is compiled unless the schema has a transformation. */
+export const decode = <Body extends Tagged>(schema: BodySchema<Body>, options?: SchemaAST.ParseOptions) =>
+  toDecoder(enable(schema), options)
 
-const makeDecoder = (members: ReadonlyArray<BodySchema>) => {
-  const transformed = union(...members.filter(hasTransformation))
-  const transformedTypes = new Set<unknown>(Object.keys(transformed.cases))
-  const decodeTransformed = SchemaParser.decodeUnknownSync(enable(transformed))
-  const decodePlain = SchemaParser.decodeUnknownSync(
-    enable(union(...members.filter((member) => !hasTransformation(member))))
-  )
-  return (body: { readonly type?: unknown }): Tagged | DecodeFailure => {
-    try {
-      return transformedTypes.has(body.type) ? decodeTransformed(body) : decodePlain(body)
-    } catch (thrown) {
-      return toFailure(thrown)
-    }
-  }
-}
+/** Each member is compiled when the first message of its type comes. Compiling the union would delay `init` by all of them. */
+const makeDecoder = (members: ReadonlyArray<BodySchema>) => toDecoder<Tagged>(Schema.Union(members.map(enable)))
 
 /** A trie node that memoizes decoders: a list of schemas, its decoder, and the lists that extend it by one schema. */
 class DecoderCache {
@@ -88,11 +75,7 @@ class DecoderCache {
 
 const rootCache = new DecoderCache([])
 
-/**
- * The decoder for the union of these schemas, memoized by the list.
- *
- * Effect compiles no part of a union if any member has a transformation, so those members form a separate union.
- */
+/** The decoder for the union of these schemas, memoized by the list. */
 export const decodeUnion = (members: ReadonlyArray<BodySchema>) =>
   members.reduce((found, member) => found.with(member), rootCache).decode
 
