@@ -10,7 +10,7 @@ import type { Bucket } from "./HashTrie.ts"
 import * as Iblt from "./Iblt.ts"
 
 /** The summaries of a shorter log are computed anew each time. Keeping them would take more memory than its values do. */
-const minSizeToKeep = 16_384
+const minSizeToKeep = 4096
 
 /** The digests of the buckets with this modulus are kept. Those of larger buckets are their unions, and smaller ones have few hashes. */
 const keptModulus = 16 ** 4

@@ -2,7 +2,7 @@
  * A set holds each value once, in the order learned, prints as its values would, and is unaffected by later merges into
  * it or its descendants.
  */
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
 import { asGSet, GSet } from "../../../../src/node/gossip/data/GSet.ts"
@@ -228,7 +228,26 @@ describe("membership in a set", () => {
     assert.deepStrictEqual(replica.slice(), ["a", "b", "c"])
   })
 
-  it.each([100, 20_000])(
+  it("a set computes no IBLT until it is asked for one, and then adds each value once", () => {
+    const imul = vi.spyOn(Math, "imul")
+    const multiplications = (work: () => unknown): number => {
+      imul.mockClear()
+      work()
+      return imul.mock.calls.length
+    }
+    const set = Sets.setOf(Array.from({ length: 5000 }, (_, value) => value))
+    const hashing = multiplications(() => Digest.hash(-1))
+    const first = multiplications(() => set.iblt(Iblt.smallCellCount))
+    let next = set
+    const merging = multiplications(() => (next = Sets.addTo(set, [-1])))
+    const second = multiplications(() => next.iblt(Iblt.largeCellCount))
+    imul.mockRestore()
+    assert.strictEqual(merging, hashing)
+    assert.isAbove(second, 0)
+    assert.strictEqual(first, 5000 * second)
+  })
+
+  it.each([100, 4095, 4096, 6000])(
     "the IBLT of a set of %d values is that of its hashes, whether cached or computed on demand",
     (count) => {
       const values = numbered(count)

@@ -47,7 +47,7 @@ describe("Summaries", () => {
     const index = new HashIndex()
     const summaries = new Summaries(index)
     const list: Array<number> = []
-    for (const size of [0, 100, 16_383, 16_384, 16_385, 40_000, 40_000]) {
+    for (const size of [0, 100, 4095, 4096, 4097, 40_000, 40_000]) {
       while (list.length < size) {
         index.append(Digest.hash(list.length))
         list.push(Digest.hash(list.length))

@@ -4,6 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
+import * as Iblt from "../../../../src/node/gossip/data/Iblt.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
 import { findFlaw } from "../../../../src/node/protocol/Literals.ts"
@@ -36,6 +37,8 @@ const repair = Effect.fnUntraced(function* (
   cluster.load("n1", ours)
   cluster.load("n2", theirs)
   for (const name of cluster.names) {
+    // A set adds a value to its IBLT at the first repair after it was learned. That is a cost of the value, and not of the repair.
+    if (transport === "stdio") cluster.state(name).store.iblt?.(Iblt.smallCellCount)
     if (transport === "link") cluster.announce(name)
     else cluster.deliver("c1", name, { type: "gossip_stats" })
   }
