@@ -4,12 +4,15 @@
  */
 import * as Effect from "effect/Effect"
 import { reproCommand } from "../../../src/cli/commands/Simulate.ts"
+import { executablePath } from "../../../src/cli/Process.ts"
 import type * as Parts from "../../../src/node/api/Parts.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import { brokerKinds } from "../../../src/harness/faults/Fault.ts"
 import { shuffle } from "../../../src/harness/faults/Sampling.ts"
 import * as Programs from "../../../src/harness/programs/Programs.ts"
+
+const executable = "dist/maelstrom-gossip.cjs"
 
 /** The run of a seed. */
 export const draw = Effect.fnUntraced(function* (seed: number) {
@@ -26,7 +29,8 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
     ...(publish && { publish }),
     seed,
     nemesis,
-    node_count: pick(1, 2, 2, 2, 3, 3, 3, 3, 4, 5),
+    // From five nodes on, not every node watches every other.
+    node_count: pick(1, 2, 2, 2, 3, 3, 3, 3, 4, 5, 7),
     rate: Math.ceil(pick(40, 100, 100, 200, 500) / seconds),
     time_limit: 1000 * seconds,
     nemesis_interval: pick(300, 1500, 4000, 8000),
@@ -51,5 +55,5 @@ export const failuresOf = Effect.fnUntraced(function* (seed: number) {
   const { verdict } = yield* Programs.simulate("map", scenario, node)
   return verdict.valid === true && verdict.complete
     ? []
-    : [...verdict.problems.slice(0, 3), reproCommand(scenario, node, "map")]
+    : [...verdict.problems.slice(0, 3), reproCommand(scenario, node, "map").replace(executablePath(), executable)]
 })
