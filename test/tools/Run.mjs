@@ -18,7 +18,8 @@ const lists = {
   bench: {
     node: { about: "speed and memory of the node and the simulator", files: "bench/Main.ts bench/Bare.ts bench/EchoNode.ts bench/Router.ts", builds: true },
     http: { about: "requests per second over HTTP, beside etcd", files: "http/Main.ts", builds: true },
-    map: { about: "the map's memory, journal, reads and expiry", files: "service/MapMain.ts" },
+    map: { about: "the map's memory, journal, reads, expiry and startup", files: "service/MapMain.ts", builds: true },
+    membership: { about: "idle traffic and failure detection, among up to 1,000 nodes", files: "service/MembershipMain.ts", builds: true },
     repair: { about: "what repair costs, on NATS", files: "service/RepairMain.ts" },
     service: { about: "throughput and latency, beside etcd and JetStream KV", files: "service/ServiceMain.ts service/Member.ts" },
     trials: { about: "recovery from kills, pauses and partitions, on NATS", files: "../nats/Main.ts", builds: true },

@@ -54,7 +54,7 @@ export const described = {
 }
 
 /** The values of these flags. */
-export interface Given {
+export interface ParsedFlags {
   readonly node_count: Option.Option<number>
   readonly nodes: Option.Option<string>
   readonly node: ReadonlyArray<string>
@@ -74,7 +74,7 @@ const readNames = Effect.fnUntraced(function* (path: string) {
 })
 
 /** Resolves the flags to the names of the nodes, and to the shortest flags that give the same names. */
-export const resolve = Effect.fnUntraced(function* ({ node, node_count, nodes, nodes_file }: Given) {
+export const resolve = Effect.fnUntraced(function* ({ node, node_count, nodes, nodes_file }: ParsedFlags) {
   if (Option.isSome(node_count)) {
     const flags: FlagValues = [["node_count", node_count.value]]
     return { names: NodeNames.numbered(node_count.value), flags }

@@ -37,13 +37,13 @@ const parseValue = (name: string, text: string): unknown => {
   return Array.isArray(kind) ? text.split(",") : text
 }
 
-const Given = Schema.Struct({
+const ParsedFlags = Schema.Struct({
   ...Scenario.Scenario.fields,
   profile: Schema.Literals(Settings.profileNames),
   peers: Schema.Literals(peerChoices),
   settings: Schema.Struct(Record.map(Settings.fields, Schema.optionalKey))
 })
-const decode = Schema.decodeUnknownEffect(Given)
+const decode = Schema.decodeUnknownEffect(ParsedFlags)
 
 /** The parsed flags: a scenario and the options of its nodes. */
 export interface Parsed {

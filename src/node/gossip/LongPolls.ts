@@ -1,5 +1,5 @@
 /**
- * What the long polls of the set and of the map share: how many may wait, for how long, and how many one step answers.
+ * What all long polls share: how many may wait, for how long, and how many one step answers.
  */
 import type { Env } from "../runtime/Component.ts"
 import type { Header } from "../protocol/Wire.ts"

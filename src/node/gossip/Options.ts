@@ -39,7 +39,7 @@ const requestedHeapBytes = ({ env, execArgv }: Host): number => {
 }
 
 /**
- * The default limit of a replica: a quarter of the heap, for the set and the map each. Peers' writes may add half as much again, and the rest is for messages,
+ * The default limit of a replica: a quarter of the heap, because a node may have two. Peers' writes may add half as much again, and the rest is for messages,
  * reads and the garbage collector. There is no limit in a browser.
  */
 const defaultMaxHeapBytes = (): number => {

@@ -236,7 +236,7 @@ export const Publish = Context.Reference<boolean>("maelstrom-gossip/gossip/Setti
 })
 
 /**
- * How many MB of the heap a node's set and map may take, each. Beyond that it refuses clients' writes. Default: a quarter of the heap.
+ * How many MB of the heap each replica of a node may take. Beyond that it refuses clients' writes. Default: a quarter of the heap.
  *
  * @category references
  * @since 0.3.0

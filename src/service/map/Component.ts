@@ -16,7 +16,7 @@ import type * as Component from "../../node/runtime/Component.ts"
 import type { Health } from "../../node/runtime/Link.ts"
 import * as OfPeers from "./announcements/OfPeers.ts"
 import * as Own from "./announcements/Own.ts"
-import { emptyTable, sliceSize, type Table } from "./data/Table.ts"
+import { emptyTable, batchSize, type Table } from "./data/Table.ts"
 import { drawWriter } from "./data/Version.ts"
 import { reply, Request, Sent } from "./Messages.ts"
 import { readinessOf } from "./Readiness.ts"
@@ -32,7 +32,7 @@ type Env = Component.Env
 /** A delta takes several times as long to merge as a value of the set. */
 const bound = (settings: SettingsShape): SettingsShape => ({
   ...settings,
-  message_values: Math.min(settings.message_values, sliceSize)
+  message_values: Math.min(settings.message_values, batchSize)
 })
 
 /** `configure`. At a node with the set, that answers it. */

@@ -206,7 +206,7 @@ const bytesOf = (json: unknown): number => {
 }
 
 /** The elements that are defined, in chunks between which the node goes on. */
-const sliced = <A>(elements: Iterable<A | undefined>): Stream.Stream<A> =>
+const inChunks = <A>(elements: Iterable<A | undefined>): Stream.Stream<A> =>
   Stream.paginate(elements[Symbol.iterator](), (iterator) =>
     Effect.suspend(() => {
       const found: Array<A> = []
@@ -228,7 +228,7 @@ const isRefused = Schema.is(Messages.Refused)
 /** A watcher hears that its node is no longer current before the changes that this brings, and that it is current again after them. */
 const eventsOf = ({ from, to }: Watchers.Advance, prefix: string): Stream.Stream<Change | Synced> => {
   const changes = Stream.map(
-    sliced(Views.changesBetween(from?.table ?? emptyTable, to.table, prefix, from === undefined)),
+    inChunks(Views.changesBetween(from?.table ?? emptyTable, to.table, prefix, from === undefined)),
     (change): Change => (change.type === "put" ? { ...fromWire(change), type: "put" } : change)
   )
   if (from?.current === to.current) return changes
@@ -320,7 +320,7 @@ const make = Effect.gen(function* () {
       Effect.map(entries(key), ([entry]) => (entry === undefined ? Option.none() : Option.some(entry.value))),
     entries,
     list: (prefix = "", { after } = {}) =>
-      Stream.unwrap(Effect.map(table, (now) => sliced(shownEntries(now, prefix, after)))),
+      Stream.unwrap(Effect.map(table, (now) => inChunks(shownEntries(now, prefix, after)))),
     watch: (prefix) => Stream.filter(mirror(prefix), (event) => event.type !== "synced"),
     mirror
   })

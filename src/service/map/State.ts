@@ -80,8 +80,8 @@ export interface State extends MapState {
   readonly lastStep: { readonly nowMs: number; readonly wallLeadMs: number }
   /** The uptime that was last written to the journal for its own sake. */
   readonly checkpointMs: number
-  /** No slice of background work begins earlier, so that other inputs get their turn. */
-  readonly nextSliceMs: number
+  /** No batch of background work begins earlier, so that other inputs get their turn. */
+  readonly nextBatchMs: number
   /** Expired versions are not removed earlier. */
   readonly nextReapMs: number
   readonly announcements: Announcements
@@ -99,7 +99,7 @@ export const initial = (gossip: Gossip.State): State => ({
   nextDot: undefined,
   lastStep: { nowMs: -Infinity, wallLeadMs: 0 },
   checkpointMs: 0,
-  nextSliceMs: -Infinity,
+  nextBatchMs: -Infinity,
   nextReapMs: -Infinity,
   announcements: {
     own: { revision: 0, versions: [] },

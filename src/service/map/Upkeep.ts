@@ -1,5 +1,5 @@
 /**
- * The map's background work: expiry, pending removals, and masks. Each tick does one bounded slice of it.
+ * The map's background work: expiry, pending removals, and masks. Each tick does one bounded batch of it.
  */
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Hosts from "../../node/gossip/Hosts.ts"
@@ -9,7 +9,7 @@ import * as Pull from "../../node/gossip/transitions/Pull.ts"
 import type { Env } from "../../node/runtime/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
 import { isExpired } from "./data/Keys.ts"
-import { sliceSize } from "./data/Table.ts"
+import { batchSize } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
 import { lift, type State, type Step, tableOf, timeOf, withTable } from "./State.ts"
 
@@ -38,7 +38,7 @@ const takeWhile = <A>(all: Iterable<A>, limit: number, holds: (element: A) => bo
 const removalsDueMs = (state: State): number =>
   tableOf(state).hasPendingRemovals && !Pull.isMergingRemovals(state.gossip) ? -Infinity : Infinity
 
-/** Applies a slice of the removals that a pull has brought, once they are all there. */
+/** Applies a batch of the removals that a pull has brought, once they are all there. */
 export const applyPendingRemovals = (state: State): State =>
   removalsDueMs(state) === Infinity ? state : withTable(state, tableOf(state).applyPendingRemovals())
 
@@ -53,7 +53,7 @@ const reap = (state: State, env: Env): Step => {
   // A node without a connection would take turns with peers that it does not reach.
   const isHost = gossip.link?.isConnected === false || Hosts.of(env.nodes, spanMs, 1)[0] === env.self
   if (!isHost || gossip.delivery.drain !== undefined) return [waiting, []]
-  const limit = Math.min(sliceSize, Math.floor(Batches.roomBytes(boundsOf(gossip)) / rangeBytes))
+  const limit = Math.min(batchSize, Math.floor(Batches.roomBytes(boundsOf(gossip)) / rangeBytes))
   const expired = takeWhile(table.keys.countdowns.keys(), limit, (version) => isExpired(version, table.uptimeMs))
   const delta: Deltas.Delta = { expired: Version.coalesce(expired).map(Deltas.encodeRange) }
   return lift(expired.length === limit ? state : waiting, Protocol.derive(gossip, [delta], env))
@@ -64,7 +64,7 @@ const masksDueMs = (state: State): number =>
 
 const liftMasks = (state: State): Step => {
   const table = tableOf(state)
-  const over = takeWhile(table.keys.masks.keys(), sliceSize, ({ sinceMs }) => sinceMs + maskMs <= table.uptimeMs)
+  const over = takeWhile(table.keys.masks.keys(), batchSize, ({ sinceMs }) => sinceMs + maskMs <= table.uptimeMs)
   return [withTable(state, table.liftMasks(over.map(({ key }) => key))), []]
 }
 
@@ -77,8 +77,8 @@ const checkpointDueMs = (state: State): number =>
 export const checkpoint = (state: State): State =>
   checkpointDueMs(state) === Infinity ? state : { ...state, checkpointMs: tableOf(state).uptimeMs }
 
-/** The kinds of slices, the most urgent first. */
-const slices: ReadonlyArray<readonly [dueMs: (state: State) => number, run: (state: State, env: Env) => Step]> = [
+/** The kinds of batches, the most urgent first. */
+const batches: ReadonlyArray<readonly [dueMs: (state: State) => number, run: (state: State, env: Env) => Step]> = [
   [removalsDueMs, (state) => [applyPendingRemovals(state), []]],
   [hideDueMs, (state) => [withTable(state, tableOf(state).hideExpired()), []]],
   [reapDueMs, reap],
@@ -87,13 +87,13 @@ const slices: ReadonlyArray<readonly [dueMs: (state: State) => number, run: (sta
 
 /** When the next tick is due, in ms of `Env.now`. */
 export const dueMs = (state: State): number => {
-  const sliceMs = slices.reduce((min, [dueOf]) => Math.min(min, dueOf(state)), Infinity)
-  return Math.min(checkpointDueMs(state), Math.max(sliceMs, state.nextSliceMs, timeOf(state, tableOf(state).uptimeMs)))
+  const batchMs = batches.reduce((min, [dueOf]) => Math.min(min, dueOf(state)), Infinity)
+  return Math.min(checkpointDueMs(state), Math.max(batchMs, state.nextBatchMs, timeOf(state, tableOf(state).uptimeMs)))
 }
 
-/** Does the most urgent slice that is due. */
+/** Does the most urgent batch that is due. */
 export const onTick = (before: State, env: Env): Step => {
   const state = checkpointDueMs(before) <= env.now ? checkpoint(before) : before
-  const due = env.now < state.nextSliceMs ? undefined : slices.find(([dueOf]) => dueOf(state) <= env.now)
-  return due === undefined ? [state, []] : due[1]({ ...state, nextSliceMs: env.now + 1 }, env)
+  const due = env.now < state.nextBatchMs ? undefined : batches.find(([dueOf]) => dueOf(state) <= env.now)
+  return due === undefined ? [state, []] : due[1]({ ...state, nextBatchMs: env.now + 1 }, env)
 }

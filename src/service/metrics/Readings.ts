@@ -35,7 +35,11 @@ const gauges: ReadonlyArray<Reading> = [
   ],
   ["gossip_nodes", "Nodes of the cluster, as far as this one knows", (_, { identity }) => identity?.nodes.length ?? 0],
   ["gossip_connected", "1 if the node has a connection to NATS", ({ link }) => Number(link?.isConnected === true)],
-  ["gossip_current", "1 if the node has caught up with its cluster", (_, node) => Number(isCurrent(readiness(node)))],
+  [
+    "gossip_current",
+    "1 if the node has caught up with its cluster and hears its peers",
+    (_, node) => Number(isCurrent(readiness(node)))
+  ],
   ["gossip_memory_bytes", "Heap that the values take", ({ store }) => store.heapBytes],
   ["gossip_memory_limit_bytes", "Beyond this, clients' values are refused", ({ options }) => options.maxHeapBytes]
 ]

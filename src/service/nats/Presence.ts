@@ -105,7 +105,7 @@ export const make = Effect.fnUntraced(function* (
     const othersServe = summary.hasCurrentPeer || summary.legacyPeers.size > 0
     onServing(membership.own.current === true || (knowsOthers && !othersServe))
   }
-  const apply = ([next, outgoing]: Membership.Step): void => {
+  const apply = ([next, outgoing]: Membership.Transition): void => {
     const before = membership
     membership = next
     outgoing.forEach(publish)

@@ -102,7 +102,7 @@ export class MembershipCluster {
     this.#run(node, () => this.apply(node, Membership.onMessage(node.state, from, message, this.time.now)))
   }
 
-  apply(node: Node, [state, outgoing]: Membership.Step): void {
+  apply(node: Node, [state, outgoing]: Membership.Transition): void {
     if (state.lost !== node.state.lost) {
       const before = new Set(node.state.lost)
       this.falseVerdicts += state.lost.filter((name) => !before.has(name) && !this.node(name).isDead).length

@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- map`: memory, journal, reads and expiry of the map at real size. Linux only.
+ * `npm run bench -- map`: memory, journal, reads, expiry and startup of the map at real size. Linux only.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -9,10 +9,11 @@ import * as Benchmark from "./Benchmark.ts"
 import { expiry } from "./map/Expiry.ts"
 import { overwrites } from "./map/Overwrites.ts"
 import { reads } from "./map/Reads.ts"
+import { start } from "./map/Start.ts"
 import { keyBytes, valueBytes } from "./Workloads.ts"
 
 const method =
-  "The benchmark steps the map's component itself, from the sources: without peers, a transport or the decoding of messages, and in " +
+  "Except for `start`, the benchmark steps the map's component itself, from the sources: without peers, a transport or the decoding of messages, and in " +
   "virtual time. Overwrites go to a real journal with `--durability process`. " +
   `A key has ${keyBytes} bytes and its value ${valueBytes}, and keys are written and read in random order. ` +
   "Processor time is that of the main thread, with its garbage collection."
@@ -20,8 +21,9 @@ const method =
 const command = Command.make(
   "npm run bench -- map",
   {
+    dist: Benchmark.flags.dist,
     runs: Benchmark.flags.runs,
-    scenarios: Benchmark.selection("only", [overwrites, reads, expiry]),
+    scenarios: Benchmark.selection("only", [overwrites, reads, expiry, start]),
     scale: Benchmark.positive(Flag.Finite("scale"), 1, "A factor for the numbers of keys"),
     rounds: Benchmark.positive(Flag.Int("rounds"), 50, "How often each key is overwritten")
   },

@@ -5,6 +5,7 @@ import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
 import { formatNumber, formatRuns } from "../Results.ts"
 import * as Markdown from "../tables/Markdown.ts"
 import * as Benchmark from "./Benchmark.ts"
@@ -68,20 +69,24 @@ const formatResults = (
   )
 }
 
-const describeMethod = (seconds: number): string =>
+const describeMethod = (seconds: number, warmUpWrites: number): string =>
   `A key has ${Workloads.keyBytes} bytes and its value ${Workloads.valueBytes}. Writes go to the nodes in turn for ${seconds} s, ` +
-  `after a warm-up of ${formatNumber(Workloads.warmUpShare * seconds)} s; for latency, ${Workloads.pacedWritesPerSecond} a second. ` +
+  `after a warm-up of ${formatNumber(warmUpWrites)} writes; for latency, ${Workloads.pacedWritesPerSecond} a second. ` +
   "Processor time and bytes count until all nodes have all writes. Bytes are the TCP payload between all processes, the client included."
 
 const command = Command.make(
   "npm run bench -- service",
   {
     ...Benchmark.flags,
+    warmUpWrites: Flag.Int("warm-up").pipe(
+      Flag.withDefault(20_000),
+      Flag.withDescription("Writes before the measurement; 0 measures fresh processes (20000)")
+    ),
     workloads: Benchmark.selection("only", allWorkloads),
     systems: Benchmark.selection("systems", allSystems)
   },
-  Effect.fnUntraced(function* ({ dist, runs, seconds, systems, workloads }) {
-    const options = { dist: yield* install(dist), seconds }
+  Effect.fnUntraced(function* ({ dist, runs, seconds, systems, warmUpWrites, workloads }) {
+    const options = { dist: yield* install(dist), seconds, warmUpWrites }
     const descriptions = yield* Effect.forEach(systems, ({ describe, name }) =>
       Effect.map(supervise(describe), (description) => `${name}: ${description}`)
     )
@@ -97,7 +102,7 @@ const command = Command.make(
         rounds.push({ workload, samples })
       }
     }
-    const notes = [Benchmark.describeSetup(runs), describeMethod(seconds), ...descriptions]
+    const notes = [Benchmark.describeSetup(runs), describeMethod(seconds, warmUpWrites), ...descriptions]
     yield* Console.log(`${formatResults(workloads, systems, rounds)}\n\n${notes.map((note) => `- ${note}`).join("\n")}`)
   })
 )

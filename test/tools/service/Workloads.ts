@@ -14,6 +14,8 @@ import * as Usage from "./Usage.ts"
 export interface Options {
   readonly dist: string
   readonly seconds: number
+  /** How many writes a cluster takes before it is measured. */
+  readonly warmUpWrites: number
 }
 
 export interface Workload {
@@ -27,8 +29,6 @@ export const keyBytes = 16
 export const valueBytes = 52
 const value = "v".repeat(valueBytes)
 
-/** The warm-up, as a share of the measured time. */
-export const warmUpShare = 0.2
 export const pacedWritesPerSecond = 20
 const deadlineSeconds = 120
 
@@ -62,7 +62,9 @@ const makeWriter = (cluster: Cluster, nodeCount: number) => {
       })
     })
   )
-  return { sentAtMs, write, untilReplicated, verify }
+  const warmUp = (count: number) =>
+    Effect.andThen(Effect.replicateEffect(write, count, { concurrency: inFlight, discard: true }), untilReplicated)
+  return { sentAtMs, write, warmUp, untilReplicated, verify }
 }
 
 const startCluster = (system: System, options: StartOptions) =>
@@ -77,11 +79,10 @@ export const throughput = (nodeCount: number): Workload => ({
     { id: "bytes", label: "bytes a write" },
     { id: "drainMs", label: "ms from the last acknowledgement until all nodes have all" }
   ],
-  run: Effect.fnUntraced(function* (system, { dist, seconds }) {
+  run: Effect.fnUntraced(function* (system, { dist, seconds, warmUpWrites }) {
     const cluster = yield* startCluster(system, { dist, nodeCount })
-    const { untilReplicated, verify, write } = makeWriter(cluster, nodeCount)
-    yield* saturate(warmUpShare * seconds, write)
-    yield* untilReplicated
+    const { untilReplicated, verify, warmUp, write } = makeWriter(cluster, nodeCount)
+    yield* warmUp(warmUpWrites)
 
     const traffic = yield* Usage.trackTraffic([process.pid, ...cluster.pids])
     const before = { serverMs: Usage.cpuMs(cluster.pids), clientMs: Usage.cpuMs([process.pid]) }
@@ -118,13 +119,13 @@ export const latency = (nodeCount: number): Workload => ({
     { id: "p50", label: `ms until all ${nodeCount} nodes show a write, p50` },
     { id: "p99", label: `ms until all ${nodeCount} nodes show a write, p99` }
   ],
-  run: Effect.fnUntraced(function* (system, { dist, seconds }) {
+  run: Effect.fnUntraced(function* (system, { dist, seconds, warmUpWrites }) {
     const seenAtMs = indices(nodeCount).map(() => new Map<string, number>())
     const watcher = (node: number, key: string, atMs: number) => {
       if (!seenAtMs[node]?.has(key)) seenAtMs[node]?.set(key, atMs)
     }
     const cluster = yield* startCluster(system, { dist, nodeCount, watcher })
-    const { sentAtMs, untilReplicated, verify, write } = makeWriter(cluster, nodeCount)
+    const { sentAtMs, untilReplicated, verify, warmUp, write } = makeWriter(cluster, nodeCount)
     /** Infinity while a node has not shown the key. */
     const latencyMs = (key: string) =>
       Math.max(...seenAtMs.map((seen) => seen.get(key) ?? Infinity)) - (sentAtMs.get(key) ?? NaN)
@@ -136,7 +137,9 @@ export const latency = (nodeCount: number): Workload => ({
         ).pipe(within(deadlineSeconds, "every node to show every acknowledged write"))
       )
 
-    yield* measure(Math.max(nodeCount, warmUpShare * seconds * pacedWritesPerSecond))
+    yield* warmUp(warmUpWrites)
+    // These wait until the watchers have worked off the warm-up.
+    yield* measure(nodeCount)
     const latencies = yield* measure(seconds * pacedWritesPerSecond)
     yield* untilReplicated
     yield* verify

@@ -49,7 +49,7 @@ export class Replica {
   readonly #context: Context
   readonly #held = new Map<Put, Held>()
   /** The puts that have gone here, each with the operation that shows it. */
-  readonly #gone = new Map<Put, MapOperation>()
+  readonly #removed = new Map<Put, MapOperation>()
   #previous: MapOperation | undefined
 
   constructor(context: Context) {
@@ -102,7 +102,7 @@ export class Replica {
     this.#previous = operation
     if (keptUntilMs === Infinity) return
     for (const [put, { first }] of this.#held) if (first.completed >= keptUntilMs) this.#held.delete(put)
-    for (const [put, { completed }] of this.#gone) if (completed >= keptUntilMs) this.#gone.delete(put)
+    for (const [put, { completed }] of this.#removed) if (completed >= keptUntilMs) this.#removed.delete(put)
   }
 
   #markHeld(put: Put, operation: MapOperation, leftMs: number | undefined): void {
@@ -112,7 +112,7 @@ export class Replica {
 
   #markGone(put: Put, operation: MapOperation): void {
     this.#held.delete(put)
-    if (!this.#gone.has(put)) this.#gone.set(put, operation)
+    if (!this.#removed.has(put)) this.#removed.set(put, operation)
   }
 
   #report(name: string, put: Put, what: string, evidence: ReadonlyArray<MapOperation>): void {
@@ -135,9 +135,9 @@ export class Replica {
 
   /** `read` shows that the node had the put at some time after `sinceMs`. */
   #checkReturn(put: Put, read: MapOperation, sinceMs: number): void {
-    const gone = this.#gone.get(put)
+    const gone = this.#removed.get(put)
     if (gone === undefined || gone.completed >= sinceMs) return
-    this.#gone.delete(put)
+    this.#removed.delete(put)
     const how = gone.isQuery ? "was gone" : gone.f === "map_put" ? "was replaced" : "was removed"
     this.#report("resurrected", put, `; it ${how} at ${read.node} by #2, and is back there at #3`, [gone, read])
   }

@@ -70,7 +70,7 @@ export const thresholdBytes = (basis: number): number => 1.5 * basis + 500_000
 
 /**
  * Backpressure: the size up to which the file may grow during a compaction that began at size `cut` and has done this share of its work.
- * Commits that outrun it wait for its next slice, which is short, and not for its end.
+ * Commits that outrun it wait for its next batch, which is short, and not for its end.
  */
 export const limitBytes = (basis: number, cut: number, progress: number): number => {
   const share = Math.min(1, progress)

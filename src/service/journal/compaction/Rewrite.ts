@@ -1,5 +1,5 @@
 /**
- * Writes the records of a compacted journal, in slices of one block with the node's other work between them.
+ * Writes the records of a compacted journal, in batches of one block with the node's other work between them.
  */
 import * as Effect from "effect/Effect"
 import { anew, type SnapshotSource } from "../../../node/runtime/Journal.ts"
@@ -11,7 +11,7 @@ import * as Records from "../Records.ts"
 /** The records that restore the state of one set. */
 export type Snapshot = ReturnType<SnapshotSource["snapshot"]>
 
-/** Takes the output of a slice, and how many bytes the slice has processed. */
+/** Takes the output of a batch, and how many bytes the batch has processed. */
 export type Sink = (bytes: Uint8Array, processedBytes: number) => Effect.Effect<void, IoError>
 
 /** The lines of a file one after the other, with their line feeds. */

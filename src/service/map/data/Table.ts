@@ -17,7 +17,7 @@ import * as SortedMap from "./SortedMap.ts"
 import { coalesce, compareDots, type DotRange, rangeOf, type Version } from "./Version.ts"
 
 /** How many versions one step removes, hides or unmasks at most: some tens of ms. */
-export const sliceSize = 1000
+export const batchSize = 1000
 
 /** What a removed range takes in the heap, and in the journal. */
 export const rangeBytes = { heap: 120, text: 45 }
@@ -216,14 +216,14 @@ export class Table implements Replica {
     return uptimeMs <= this.uptimeMs ? this : new Table(this.#parts, uptimeMs)
   }
 
-  #edit(change: (draft: Draft) => void, budget = sliceSize): Table {
+  #edit(change: (draft: Draft) => void, budget = batchSize): Table {
     const draft = new Draft(this.#parts, this.uptimeMs, budget)
     change(draft)
     return new Table(draft, this.uptimeMs, this.#history)
   }
 
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged<Table> {
-    const draft = new Draft(this.#parts, this.uptimeMs, sliceSize)
+    const draft = new Draft(this.#parts, this.uptimeMs, batchSize)
     const fresh: Array<Item> = []
     const known: Array<Item> = []
     const dropped: Array<Value> = []
@@ -269,15 +269,15 @@ export class Table implements Replica {
     return table
   }
 
-  /** Applies a slice of the pending removals. */
-  applyPendingRemovals(budget = sliceSize): Table {
+  /** Applies a batch of the pending removals. */
+  applyPendingRemovals(budget = batchSize): Table {
     return this.hasPendingRemovals ? this.#edit((draft) => draft.applyPendingRemovals(), budget) : this
   }
 
-  /** Hides a slice of the versions that have expired. */
+  /** Hides a batch of the versions that have expired. */
   hideExpired(): Table {
     if (this.keys.nextDeadlineMs > this.uptimeMs) return this
-    return this.#edit(({ keys }) => keys.hideExpired(this.uptimeMs, sliceSize))
+    return this.#edit(({ keys }) => keys.hideExpired(this.uptimeMs, batchSize))
   }
 
   /** Lifts the masks of these keys. */

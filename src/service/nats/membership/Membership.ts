@@ -9,6 +9,7 @@
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import type { Description, Here, Message } from "./Messages.ts"
 
@@ -84,7 +85,7 @@ export interface Outgoing {
 }
 
 /** The next state, and what is to be sent. */
-export type Step = readonly [Membership, ReadonlyArray<Outgoing>]
+export type Transition = readonly [Membership, ReadonlyArray<Outgoing>]
 
 /** A node that joins now. It sends nothing before {@link onConnect}. */
 export const join = (self: NodeId, description: Omit<Description, "seq">, nowMs: number): Membership => {
@@ -151,10 +152,10 @@ const ringPeers = ({ members: { ring, self } }: Membership): ReadonlyArray<NodeI
   ring.filter((name) => name !== self)
 
 /** Renews all that this node knows: every peer has to answer, and every node learns of this one. */
-const resync = (state: Membership, rounds: number, nowMs: number): Step => [
+const resync = (state: Membership, rounds: number, nowMs: number): Transition => [
   suspect(
     // Peers before 0.4.0 do not take `who` for a heartbeat.
-    { ...(state.members.offRing.length > 0 ? broadcastHeartbeat(state, nowMs) : state), resyncMs: nowMs },
+    { ...(Legacy.hasPeers(state.members) ? broadcastHeartbeat(state, nowMs) : state), resyncMs: nowMs },
     [...ringPeers(state), ...state.members.offRing],
     rounds,
     nowMs
@@ -163,7 +164,7 @@ const resync = (state: Membership, rounds: number, nowMs: number): Step => [
 ]
 
 /** This node has connected, or has been paused. It may have missed anything, and holds that against nobody. */
-export const onConnect = (state: Membership, nowMs: number): Step =>
+export const onConnect = (state: Membership, nowMs: number): Transition =>
   resync(
     { ...state, suspects: HashMap.empty(), epoch: state.epoch + 1, heartbeatDueMs: nowMs + heartbeatIntervalMs },
     missesAfterConnect,
@@ -217,7 +218,7 @@ const isOutOfDate = ({ contacts, members }: Membership): boolean => {
   return 2 * differing.length > watched.length
 }
 
-const onHere = (before: Membership, from: NodeId, heartbeat: Here, nowMs: number): Step => {
+const onHere = (before: Membership, from: NodeId, heartbeat: Here, nowMs: number): Transition => {
   const state = hear(before, from, heartbeat, nowMs)
   if (nowMs - state.resyncMs < minSpacingMs.resync) return [state, []]
   // A partition has healed. The smaller side introduces itself, so that one node's return does not make all the others do so.
@@ -232,7 +233,7 @@ const callRoll = (state: Membership, nowMs: number): Membership =>
 const mayCallRoll = (state: Membership, nowMs: number): boolean => nowMs - state.rollCallMs >= minSpacingMs.rollCall
 
 /** A message from another node. */
-export const onMessage = (state: Membership, from: NodeId, message: Message, nowMs: number): Step => {
+export const onMessage = (state: Membership, from: NodeId, message: Message, nowMs: number): Transition => {
   switch (message.type) {
     case "here":
       return onHere(state, from, message, nowMs)
@@ -261,15 +262,12 @@ export const onMessage = (state: Membership, from: NodeId, message: Message, now
   }
 }
 
-/** Nodes before 0.4.0 send a heartbeat to all at this interval, and expect one. They give up on a peer after four. */
-const offRingIntervalMs = ({ members }: Membership): number => Math.max(heartbeatIntervalMs, 10 * Members.size(members))
-
 /** When the next call of {@link onTick} is due. */
 export const tickDueMs = ({ broadcastDueMs, heartbeatDueMs }: Membership): number =>
   Math.min(broadcastDueMs, heartbeatDueMs)
 
 /** Sends the heartbeat that is due. */
-export const onTick = (before: Membership, nowMs: number): Step => {
+export const onTick = (before: Membership, nowMs: number): Transition => {
   if (nowMs < tickDueMs(before)) return [before, []]
   if (nowMs - before.heartbeatDueMs > pauseMs) return onConnect(before, nowMs)
   const isPeriodic = nowMs >= before.heartbeatDueMs
@@ -282,7 +280,7 @@ export const onTick = (before: Membership, nowMs: number): Step => {
     nowMs >= broadcastDueMs ||
     // The first node of the ring is a beacon, by which the sides of a partition find each other again.
     members.ring[0] === members.self ||
-    (members.offRing.length > 0 && nowMs + heartbeatIntervalMs > broadcastMs + offRingIntervalMs(state))
+    Legacy.needHeartbeat(members, nowMs + heartbeatIntervalMs - broadcastMs)
   const message = here(state, nowMs)
   return goesToAll
     ? [{ ...state, broadcastMs: nowMs, broadcastDueMs: Infinity }, [{ to: undefined, message }]]
@@ -295,7 +293,7 @@ const deadlines = (state: Membership): ReadonlyArray<readonly [name: NodeId, lat
     [name, (Option.getOrUndefined(HashMap.get(state.contacts, name))?.heardMs ?? 0) + silenceMs + roundMs] as const
   return [
     ...Members.predecessors(state.members).map(after(heartbeatIntervalMs)),
-    ...state.members.offRing.map(after(4 * offRingIntervalMs(state) - 3 * heartbeatIntervalMs))
+    ...state.members.offRing.map(after(Legacy.timeoutMs(state.members) - 3 * heartbeatIntervalMs))
   ]
 }
 
@@ -310,7 +308,7 @@ export const roundDueMs = (state: Membership): number => {
 }
 
 /** The server has answered a ping that was sent at `beganMs`, so all that it had for this node until then has arrived. */
-export const onRound = (before: Membership, beganMs: number, nowMs: number): Step => {
+export const onRound = (before: Membership, beganMs: number, nowMs: number): Transition => {
   const late = deadlines(before).flatMap(([name, lateMs]) =>
     lateMs <= beganMs && missesOf(before, name) === undefined ? [name] : []
   )

@@ -3,6 +3,7 @@
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Link } from "../../../node/runtime/Link.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import type { Membership } from "./Membership.ts"
 
@@ -14,14 +15,11 @@ export interface Summary extends Required<
   readonly nodes: ReadonlyArray<NodeId>
 }
 
-/** Nodes before 0.3.0 name no components, and replicate only the set. */
-const setOnly = ["gossip"]
-
 /** Sums up a membership. */
 export const summarize = ({ epoch, isIsolated, lost, members, own }: Membership): Summary => {
   const peers = Members.peers(members)
   const peersWithout = (own.components ?? []).flatMap((component) => {
-    const others = peers.filter(([, { components = setOnly }]) => !components.includes(component))
+    const others = peers.filter(([, peer]) => !Legacy.componentsOf(peer).includes(component))
     return others.length === 0 ? [] : [[component, new Set(others.map(([name]) => name))] as const]
   })
   return {
@@ -30,7 +28,7 @@ export const summarize = ({ epoch, isIsolated, lost, members, own }: Membership)
     isIsolated,
     hasLostPeers: lost.length > 0,
     hasCurrentPeer: peers.some(([, { current }]) => current === true),
-    legacyPeers: new Set(peers.flatMap(([name, { current }]) => (current === undefined ? [name] : []))),
+    legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
     peersWithout: new Map(peersWithout),
     peers: new Map(peers),
     sharedMaxBytes: peers.reduce((min, [, { max_bytes = min }]) => Math.min(min, max_bytes), own.max_bytes ?? Infinity)

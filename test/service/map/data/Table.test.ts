@@ -9,7 +9,7 @@ import * as Schema from "effect/Schema"
 import * as HashTrie from "../../../../src/node/gossip/data/HashTrie.ts"
 import * as Packed from "../../../../src/node/gossip/data/Packed.ts"
 import type { Delta } from "../../../../src/service/map/data/Deltas.ts"
-import { emptyTable, sliceSize, type Table } from "../../../../src/service/map/data/Table.ts"
+import { emptyTable, batchSize, type Table } from "../../../../src/service/map/data/Table.ts"
 import * as Views from "../../../../src/service/map/data/Views.ts"
 
 const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
@@ -142,13 +142,13 @@ describe("the table of the map", () => {
   })
 
   it("a range that covers many versions is applied in bounded slices", () => {
-    const count = 3.5 * sliceSize
+    const count = 3.5 * batchSize
     const full = merge(emptyTable, ...Arr.makeBy(count, (seq) => put("w", seq, `k${seq}`)))
     const sizes = [count]
     let table = merge(full, { gone: [["w", 0, count]] })
     for (; table.hasPendingRemovals; table = table.applyPendingRemovals()) sizes.push(table.size)
     assert.strictEqual(table.size, 0)
-    for (const [before, after] of Arr.zip(sizes, [...sizes.slice(1), 0])) assert.isAtMost(before - after, sliceSize)
+    for (const [before, after] of Arr.zip(sizes, [...sizes.slice(1), 0])) assert.isAtMost(before - after, batchSize)
   })
 
   it("a table at its limit drops a new key, and takes an overwrite and a removal", () => {

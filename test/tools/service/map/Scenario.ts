@@ -10,6 +10,8 @@ import { mainThreadCpuMs } from "../Usage.ts"
 import { keyBytes, valueBytes } from "../Workloads.ts"
 
 export interface Options {
+  /** The build whose executable is started. */
+  readonly dist: string
   /** The factor for the numbers of keys. */
   readonly scale: number
   /** How often each key is overwritten. */

@@ -30,18 +30,25 @@ const formatRecord = (record: object): string => {
   return `${crc32(json).toString(16).padStart(8, "0")} ${json}\n\n`
 }
 
+/** Writes the journal of a node into a folder for `--data`. */
+export const writeJournal = Effect.fnUntraced(function* (data: string, name: string, records: ReadonlyArray<object>) {
+  const fs = yield* FileSystem.FileSystem
+  yield* fs.makeDirectory(`${data}/${name}`, { mode: 0o700 })
+  const lines = [{ journal: "maelstrom-gossip", version: 1 }, ...records].map(formatRecord)
+  yield* fs.writeFileString(`${data}/${name}/journal`, lines.join(""), { mode: 0o600 })
+})
+
 /** Makes a folder for `--data` in which each of these nodes has the first objects of the blocklist, by their count. */
 export const dataFolder = Effect.fnUntraced(function* (counts: Readonly<Record<string, number>>) {
-  const fs = yield* FileSystem.FileSystem
   const data = yield* emptyFolder
   const at = Date.now() - ageMs
   for (const [name, count] of Object.entries(counts)) {
-    const records = Arr.chunksOf(indices(count), valuesPerRecord).map((chunk) =>
-      formatRecord({ set: "gossip", kind: "add", at, values: chunk.map(blocked) })
+    const chunks = Arr.chunksOf(indices(count), valuesPerRecord)
+    yield* writeJournal(
+      data,
+      name,
+      chunks.map((chunk) => ({ set: "gossip", kind: "add", at, values: chunk.map(blocked) }))
     )
-    yield* fs.makeDirectory(`${data}/${name}`, { mode: 0o700 })
-    const header = formatRecord({ journal: "maelstrom-gossip", version: 1 })
-    yield* fs.writeFileString(`${data}/${name}/journal`, header + records.join(""), { mode: 0o600 })
   }
   return data
 })
