@@ -4,6 +4,7 @@
  *
  * The first runs are small, and later ones may be larger: most bugs show in a small run, which is cheap to make and to shrink.
  */
+import * as Arr from "effect/Array"
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
@@ -69,11 +70,12 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
     // For consensus: the smallest cluster whose minority has a peer to talk to, and time for several elections.
     case "quorum":
       return {
-        time_limit: 25_000,
-        rate: pick(random, [4, 6, 10]),
+        time_limit: 30_000,
+        rate: pick(random, [6, 10]),
         node_count: 5,
         latency: pick(random, [0, 5, 20]),
-        nemesis_interval: pick(random, [1500, 5000, 5000, 5000])
+        // Most splits outlast an election by some seconds, in which both sides may serve clients.
+        nemesis_interval: pick(random, [2000, 10_000, 10_000, 10_000])
       }
   }
 }
@@ -103,8 +105,9 @@ const limitSize = (
 }
 
 /**
- * Splits the cluster into a bare majority and the rest, again and again. Each split begins after a calm in which a leader may be
- * elected, or straight after the previous one. Whoever leads will sooner or later be left with just too few followers.
+ * Splits the cluster into a bare majority and the rest, again and again, after a calm in which a leader may be elected. Whatever the
+ * protocol, the leader ends up in the majority. So each minority is taken from the majority before it, and most likely has the
+ * leader in it, with just too few followers.
  */
 const drawSplits = (
   random: Random.Random,
@@ -113,16 +116,35 @@ const drawSplits = (
 ): ReadonlyArray<Scenario.TimedFault> => {
   const drawMs = () => Math.ceil(meanMs * (0.5 + random.nextDoubleUnsafe()))
   const splits: Array<Scenario.TimedFault> = []
+  let groups = split(nodes, 0)
   for (let from = Math.ceil(time_limit / 5); from < time_limit;) {
     const to = Math.min(from + drawMs(), time_limit)
-    const groups = split(shuffle(random, nodes), Math.floor((nodes.length - 1) / 2))
+    const [minority, majority] = groups
+    groups = split([...shuffle(random, majority), ...minority], Math.floor((nodes.length - 1) / 2))
     splits.push({ from, to, fault: Faults.Fault.Partition({ groups }) })
     from = to + pick(random, [0, 0, Math.ceil(drawMs() / 2)])
   }
   return splits
 }
 
-const drawFaults = <Kind>(random: Random.Random, kinds: ReadonlyArray<Kind>, shape: Shape): ReadonlyArray<Kind> => {
+/** Faults that work alike, and together. Those of another family would often hide their effect: a lost message has no late copy. */
+const families: ReadonlyArray<ReadonlyArray<Faults.Kind>> = [
+  ["partition", "one-way", "loss"],
+  ["duplicate", "reorder"]
+]
+
+const drawFaults = <Kind extends Faults.Kind>(
+  random: Random.Random,
+  kinds: ReadonlyArray<Kind>,
+  shape: Shape
+): ReadonlyArray<Kind> => {
+  if (random.nextDoubleUnsafe() < 0.5) {
+    // The faults of processes, disks and clocks are the last family.
+    const present = Object.values(
+      Arr.groupBy(kinds, (kind) => `family ${families.findIndex((family) => family.includes(kind))}`)
+    )
+    return present[randomInt(random, present.length)] ?? []
+  }
   const half = Math.ceil(kinds.length / 2)
   // A busy run costs several others, so it is not spent on a single kind.
   const count =
@@ -132,14 +154,22 @@ const drawFaults = <Kind>(random: Random.Random, kinds: ReadonlyArray<Kind>, sha
   return shuffle(random, kinds).slice(0, count)
 }
 
+/** Requests can meet at a node only if it has several clients. With few, lin-kv keeps to one key for longer. */
+const clientsPerNodeOf: Readonly<Record<Shape, readonly [number, ...Array<number>]>> = {
+  light: [1, 2, 2, 4],
+  long: [1, 2, 2, 4],
+  burst: [2, 4, 8],
+  busy: [2, 2, 4, 8],
+  quorum: [1, 1, 2]
+}
+
 const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, index: number) => {
   const drawnCount = pick(random, index < runsPerDoubling ? [2, 3] : [1, 2, 2, 3, 3, 3, 3, 4, 5, 5])
   const sized = { node_count: drawnCount, ...limitSize(shape, drawShape(random, shape), index) }
   // Every node needs a client.
   const given = { ...sized, node_count: Math.min(sized.node_count, fixed.concurrency ?? Infinity), ...fixed }
   return {
-    // Requests can meet at a node only if it has several clients.
-    concurrency: given.node_count * pick(random, shape === "burst" || shape === "busy" ? [2, 4, 8] : [1, 2, 2, 4]),
+    concurrency: given.node_count * pick(random, clientsPerNodeOf[shape]),
     latency: pick(random, [0, 1, 5, 10, 20, 50, 100]),
     latency_dist: pick(random, Scenario.latencyDistributions),
     topology: pick(random, Scenario.topologies),

@@ -25,6 +25,16 @@ it("some runs split five nodes into two and three again and again, but only if p
   assert.isEmpty(draw(0, 40, { nemesis: ["loss"] }).flatMap(({ faults }) => faults))
 })
 
+it("each minority is taken from the majority before it, where the leader must be", () => {
+  const minorities = draw(15, 60).map(({ faults }) =>
+    faults.flatMap(({ fault }) => (fault._tag === "Partition" ? fault.groups.slice(0, 1) : []))
+  )
+  const overlaps = minorities.flatMap((all) =>
+    all.slice(1).map((one, index) => one.some((node) => all[index]?.includes(node)))
+  )
+  assert.deepStrictEqual(new Set(overlaps), new Set([false]))
+})
+
 it("every node has a client, whether the clients are fixed in all or for each node", () => {
   assert.isTrue(draw(0, 40, { clientsPerNode: 2 }).every((one) => one.concurrency === 2 * one.node_count))
   assert.isTrue(draw(0, 40, { fixed: { concurrency: 2 } }).every((one) => one.node_count <= 2))
