@@ -12,6 +12,7 @@ const cases = [
   ["broken-catch-up", "a pull that breaks half way makes no overwritten key vanish"],
   ["frozen-broker", "a broker that freezes ends no announcement"],
   ["expired-rival", "a lasting put shows when a concurrent one has expired"],
+  ["due-when-full", "a node without room waits before it repeats a pull that has timed out"],
   ["lost-peers", "a node that has lost all its peers does not say that it is current"]
 ] as const
 
