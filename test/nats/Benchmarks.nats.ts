@@ -80,7 +80,9 @@ describe("the benchmarks of the service", () => {
               keys: (node) => Effect.sync(() => (node === 1 ? keys.slice(1) : keys))
             })
         }
-        const error = yield* Effect.flip(supervise(throughput(2).run(lossy, { dist: "", seconds: 0.05 })))
+        const error = yield* Effect.flip(
+          supervise(throughput(2).run(lossy, { dist: "", seconds: 0.05, warmUpWrites: 100 }))
+        )
         assert.include(error.message, keys[0] ?? assert.fail("nothing was written"))
       })
     )
