@@ -168,11 +168,7 @@ const execute = Effect.fnUntraced(function* <E, R>(
 const explainRealTime = ({ advice, reason, subject }: Unsupported, { lockstep, nemesis }: Given): string =>
   [
     `${subject} ${reason}, so the search is in real time${nemesis.includes("clock") ? ", without the fault clock" : ""}.`,
-    ...(lockstep
-      ? [`Hint: ${Bin.adviseOnProtocol(true, [])}.`]
-      : advice === undefined
-        ? []
-        : [`For virtual time, ${advice}.`])
+    ...(lockstep ? [`Hint: ${Bin.lockstepAdvice}.`] : advice === undefined ? [] : [`For virtual time, ${advice}.`])
   ].join(" ")
 
 /** Searches a program: in virtual time for as long as that can run it, and otherwise in real time. */

@@ -172,11 +172,11 @@ const performUntilFailed = Effect.fnUntraced(function* (
 })
 
 /** Prints a hint if the nodes of a run never got a request, and the command line may be the reason. */
-const hintAtStart = Effect.fnUntraced(function* ({ args, bin, lockstep }: Given, { outline }: Job.Result) {
-  const { failures = [], logs = {}, ops } = outline
-  if (failures.length === 0 || ops > 0) return
-  const symptoms = [...failures.map(({ text }) => text), ...Object.values(logs).flat()]
-  const hint = (yield* Bin.adviseOnArguments(bin, args)) ?? Bin.adviseOnProtocol(lockstep, symptoms)
+const hintAtStart = Effect.fnUntraced(function* (
+  program: Program.Program,
+  { outline: { failures = [], ops } }: Job.Result
+) {
+  const hint = failures.length > 0 && ops === 0 ? yield* Bin.adviseOnStart(program) : undefined
   if (hint !== undefined) yield* Console.error(`hint: ${hint}`)
 })
 
@@ -223,7 +223,7 @@ const execute = Effect.fnUntraced(function* (given: Given, program: Program.Prog
     showsFirstFailure: true,
     time: program.launch === undefined ? "real" : "virtual"
   }).pipe(
-    Effect.tapErrorTag(["NotRun", "RunFailed"], () => (last === undefined ? Effect.void : hintAtStart(given, last)))
+    Effect.tapErrorTag(["NotRun", "RunFailed"], () => (last === undefined ? Effect.void : hintAtStart(program, last)))
   )
 })
 

@@ -54,7 +54,7 @@ export const adviseOnCommand = Effect.fnUntraced(function* (bin: string, args: R
 })
 
 /** A hint for nodes that did not run, if an argument is a relative path; otherwise undefined. */
-export const adviseOnArguments = Effect.fnUntraced(function* (bin: string, args: ReadonlyArray<string>) {
+const adviseOnArguments = Effect.fnUntraced(function* (bin: string, args: ReadonlyArray<string>) {
   const absolute = yield* Effect.forEach(args, toAbsolute)
   const relative = args.find((arg, index) => arg !== absolute[index])
   return relative === undefined
@@ -92,15 +92,28 @@ export const adviseOnWebAssembly = Effect.fnUntraced(function* (bin: string) {
     : undefined
 })
 
-/** The variable that every program of the lock-step protocol reads. */
-const lockstepVariable = "MAELSTROM_LOCKSTEP_SEED"
+/** What to do with a program that does not speak the protocol of `--lockstep`. */
+export const lockstepAdvice =
+  "--lockstep is only for programs that speak the protocol of docs/LOCKSTEP.md; for an ordinary node, leave it out"
 
-/** A hint for nodes that never began their workload, if `--lockstep` may be wrong for them or missing; otherwise undefined. */
-export const adviseOnProtocol = (speaksLockstep: boolean, symptoms: ReadonlyArray<string>): string | undefined => {
-  if (speaksLockstep) {
-    return "--lockstep is only for programs that speak the protocol of docs/LOCKSTEP.md; for an ordinary node, leave it out or use --virtual-time"
-  }
-  return symptoms.some((text) => text.includes(lockstepVariable) || text.includes("\\u001e"))
-    ? "the program seems to speak the lock-step protocol; use --lockstep, without --virtual-time"
-    : undefined
-}
+/** Whether a file names the variable from which every program of the lock-step protocol gets its seed. */
+const mentionsLockstep = (path: string) =>
+  FileSystem.FileSystem.use((fs) => fs.readFile(path)).pipe(
+    Effect.map((bytes) => Buffer.from(bytes).includes("MAELSTROM_LOCKSTEP_SEED")),
+    Effect.orElseSucceed(() => false)
+  )
+
+/** A hint for nodes that failed before their first request, if the command line may be the reason; otherwise undefined. */
+export const adviseOnStart = Effect.fnUntraced(function* (program: {
+  readonly bin: string
+  readonly args: ReadonlyArray<string>
+  readonly speaksLockstep: boolean
+}) {
+  const { args, bin, speaksLockstep } = program
+  const onArguments = yield* adviseOnArguments(bin, args)
+  if (onArguments !== undefined || !(yield* isFile(bin)) || speaksLockstep === (yield* mentionsLockstep(bin)))
+    return onArguments
+  return speaksLockstep
+    ? lockstepAdvice
+    : "the program seems to speak the lock-step protocol; if it speaks nothing else, use --lockstep"
+})

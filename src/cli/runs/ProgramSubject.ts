@@ -12,6 +12,7 @@ import { type Shrunk, simplifierOf } from "../../harness/search/Shrinker.ts"
 import { outcomeOf } from "../../harness/search/Trial.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import * as Bin from "../input/Bin.ts"
 import * as Folder from "../output/Folder.ts"
 import * as NodeLogs from "../output/NodeLogs.ts"
 import * as Job from "./Job.ts"
@@ -77,6 +78,7 @@ export const make = (
           }))
         : Effect.succeed({ trial: (script) => Effect.map(runInVirtualTime(script), outcomeOf), runTwice }),
     simplify: Workloads.workloads[workload]((makeOne) => simplifierOf(makeOne(options))),
+    adviseOnStart: Bin.adviseOnStart(program),
     writeRun: Effect.fnUntraced(
       function* (script, folder, command) {
         const logs = yield* NodeLogs.make(folder, script.nodes, false)

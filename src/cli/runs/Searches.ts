@@ -45,6 +45,8 @@ export interface Subject<E, R> {
   /** Prepares `count` parallel workers for the search. Shrinking in real time makes up to `jobs` runs at once. */
   readonly start: (count: number, jobs: number) => Effect.Effect<Workers<E, R>, never, R | Scope.Scope>
   readonly simplify: Shrinker.Simplify
+  /** A hint for nodes that do not start, if there is one. */
+  readonly adviseOnStart?: Effect.Effect<string | undefined, never, R>
   /** Writes the files of a script's run into a folder. */
   readonly writeRun: (script: Script.Script, folder: string, command: string) => Effect.Effect<unknown, E, R>
   /** The command that replays the script in this file, often enough for a failure that repeats so often. */
@@ -189,8 +191,12 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     if (first === undefined) return
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.
-    if (!failure.hasRun && (index === 0 || tally.requests === 0))
-      return yield* new Process.NoResult({ message: failure.evidence.join("\n") })
+    if (!failure.hasRun && (index === 0 || tally.requests === 0)) {
+      const hint = yield* subject.adviseOnStart ?? Effect.undefined
+      return yield* new Process.NoResult({
+        message: [...failure.evidence, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
+      })
+    }
     const shrunk: Shrinker.Shrunk =
       hasDiverged || !failure.hasRun
         ? { smallest: failure, runs: 0, ending: hasDiverged ? "not-deterministic" : "cannot-run" }

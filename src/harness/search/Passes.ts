@@ -131,6 +131,13 @@ const densestWindows = (requests: Requests, size: number, count: number): Readon
   return chosen.map((start) => requests.slice(start, start + size))
 }
 
+/** The requests from shortly before the first suspect to the last one. They made the values that the suspects saw. */
+const surroundingsOf = (suspects: Requests, requests: Requests): ReadonlyArray<Requests> => {
+  const [first, last] = [suspects.at(0), suspects.at(-1)]
+  if (first === undefined || last === undefined || first === last) return []
+  return [0, 300, 1500].map((leadMs) => requests.filter(({ at }) => first.at - leadMs <= at && at <= last.at))
+}
+
 /** How many windows of single nodes are tried for each size. */
 const maxWindows = 8
 
@@ -154,7 +161,13 @@ export const keepOneFault: Pass = firstOf(withOneFault)
  * Guesses at the few requests that matter, the boldest guess first. Delta debugging needs many steps one after the other, which
  * real time cannot afford. Guesses can all be tried at once.
  */
-export const guessRequests = (addsClients: boolean): Pass =>
+export const guessRequests = ({
+  addsClients,
+  pinsTiming
+}: {
+  readonly addsClients: boolean
+  readonly pinsTiming: boolean
+}): Pass =>
   firstOf((script, best) => {
     const isUpdate = ({ request }: Requests[number]) => !best.queries.includes(request?.type ?? "")
     const updates = script.requests.filter(isUpdate)
@@ -172,6 +185,9 @@ export const guessRequests = (addsClients: boolean): Pass =>
         excerpt(requests),
         only(requests)
       ]),
+      ...(pinsTiming ? surroundingsOf(named, related) : []).flatMap((requests) =>
+        [10, 4, 1].map((factor) => Timing.pinAndStretch(only(requests), best.timing, factor))
+      ),
       // A race that took many requests to occur by chance may need only a few that arrive together.
       ...[...windowsOf(fewRequests, 2), ...windowsOf(2 * fewRequests, 1)].map((requests) =>
         Edits.collide(excerpt(requests), addsClients)

@@ -58,13 +58,14 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
   const keepsNodes = fixed.node_count !== undefined || fixed.concurrency !== undefined
   const remove = sequence(Passes.removeFaults, Passes.removeRequests, ...(keepsNodes ? [] : [Passes.removeNodes]))
   // Removing a pinned delay reorders messages, which a constant latency never does.
-  const pinTiming = fixed.latency === undefined && fixed.latency_dist !== "constant" ? Passes.pinTiming : sequence()
+  const pinsTiming = fixed.latency === undefined && fixed.latency_dist !== "constant"
+  const pinTiming = pinsTiming ? Passes.pinTiming : sequence()
   const reseed = ifManyRequests(Passes.withMoreSeeds(remove))
   const simplifyRequests = Passes.simplifyRequests(simplify)
   // Real time allows a dozen accepted edits, so it goes for the requests first, and leaves out the polish.
   if (isRealTime) {
     return sequence(
-      repeat(Passes.guessRequests(fixed.concurrency === undefined)),
+      repeat(Passes.guessRequests({ addsClients: fixed.concurrency === undefined, pinsTiming })),
       Passes.keepOneFault,
       ifManyRequests(Passes.shortenWorkload),
       pinTiming,

@@ -9,7 +9,7 @@ import * as Struct from "effect/Struct"
 import { descriptorOf, type Kind } from "../faults/Fault.ts"
 import type { History, Transmission } from "../history/History.ts"
 import { type Cause, defaultId, keyOf, type MessageFate, type TimedFault } from "../history/Inputs.ts"
-import { durationOf } from "./Edits.ts"
+import { durationOf, excerpt } from "./Edits.ts"
 import type { Script } from "./Script.ts"
 
 /** When the messages of a run arrived. */
@@ -86,4 +86,28 @@ export const pin = (script: Script, { arrivals, fates }: Timing): Script => {
     faults: withoutNetworkFaults(script),
     fates
   }
+}
+
+/** In real time, every message takes about this long. */
+const noiseMs = 2
+
+/**
+ * Pins some requests of a run with their messages, and stretches the time from the first of them by a factor. Events that were a
+ * millisecond apart then keep their order in real time.
+ */
+export const pinAndStretch = (script: Script, timing: Timing, factor: number): Script => {
+  const { fates, requests, ...rest } = pin(script, timing)
+  const causes = new Set(requests.map(({ id }) => id))
+  const from = Math.min(...requests.map(({ at }) => at))
+  const stretched = requests.map((request) => ({ ...request, at: Math.round(from + factor * (request.at - from)) }))
+  return excerpt(
+    {
+      ...rest,
+      requests: stretched,
+      fates: fates
+        .filter(({ cause, delay = 0, fate }) => causes.has(cause) && (fate !== "late" || delay > noiseMs))
+        .map((fate) => (fate.delay === undefined ? fate : { ...fate, delay: Math.round(factor * fate.delay) }))
+    },
+    stretched.toSorted((a, b) => a.at - b.at)
+  )
 }

@@ -79,10 +79,10 @@ describe("shrinking in real time", () => {
   const runMs = 12_000
   const has = ({ requests }: Script, ...ids: ReadonlyArray<number>) =>
     ids.every((id) => requests.some((one) => one.id === id))
-  const shrink = (decide: (script: Script, chance: number) => Failure | undefined) =>
+  const shrink = (decide: (script: Script, chance: number) => Failure | undefined, start = failure) =>
     timed(
       Shrinker.shrink({
-        failure,
+        failure: start,
         trial: (candidate) =>
           Effect.delay(
             Effect.map(Random.next, (chance) => outcomeOf(decide(candidate, chance))),
@@ -101,6 +101,25 @@ describe("shrinking in real time", () => {
       assert.deepStrictEqual([smallest.script.requests.map(({ id }) => id), repeats], [[7, 23], { failed: 10, of: 10 }])
       assert.isBelow(elapsedMs, 300_000)
       assert.isAbove(runs * runMs, 2 * elapsedMs)
+    })
+  )
+
+  it.effect("stretches a failure that hangs on milliseconds, with the fates of its messages", () =>
+    Effect.gen(function* () {
+      const copy = { fate: "twice", cause: 20, src: "n0", dest: "n1", type: "pass", delay: 5 } as const
+      const start = {
+        ...failure,
+        suspects: [20, 22],
+        timing: { arrivals: new Map(), fates: [copy, { ...copy, cause: 3 }] }
+      }
+      const [{ smallest }] = yield* shrink(
+        (one) =>
+          has(one, 20, 21, 22) && one.fates.some(({ cause, delay = 0 }) => cause === 20 && delay >= 20)
+            ? failure
+            : undefined,
+        start
+      )
+      assert.deepStrictEqual([smallest.script.requests.length, smallest.script.fates.length], [3, 1])
     })
   )
 
