@@ -7,6 +7,7 @@ import * as Logger from "effect/Logger"
 import type * as LogLevel from "effect/LogLevel"
 import * as Schema from "effect/Schema"
 import * as SchemaTransformation from "effect/SchemaTransformation"
+import { printable } from "../harness/report/PlainText.ts"
 
 /** The values of `--log-format`. */
 export const formats = ["logfmt", "json"] as const
@@ -58,6 +59,8 @@ export const levelOf = (args: ReadonlyArray<string>): Effect.Effect<LogLevel.Log
     ? Effect.map(Config.withDefault(choice(levelNames, variables.level), "info"), (name) => levels[name])
     : Effect.succeed("Info")
 
-/** Writes the log in a format. */
+/** Writes the log in a format. It quotes peers' names, and both formats leave C1 and bidi controls as they are. */
 export const layer = (format: Format) =>
-  Logger.layer([Logger.withConsoleError(format === "json" ? Logger.formatJson : Logger.formatLogFmt)])
+  Logger.layer([
+    Logger.withConsoleError(Logger.map(format === "json" ? Logger.formatJson : Logger.formatLogFmt, printable))
+  ])
