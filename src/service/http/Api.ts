@@ -2,6 +2,7 @@
  * The HTTP API of a node: its endpoints, with their parameters, bodies and statuses. Requests are decoded by it, and the OpenAPI document is
  * generated from it.
  */
+import * as Record from "effect/Record"
 import * as Schema from "effect/Schema"
 import * as HttpApi from "effect/http-api/HttpApi"
 import * as HttpApiEndpoint from "effect/http-api/HttpApiEndpoint"
@@ -10,12 +11,23 @@ import * as HttpApiMiddleware from "effect/http-api/HttpApiMiddleware"
 import * as HttpApiSchema from "effect/http-api/HttpApiSchema"
 import * as OpenApi from "effect/http-api/OpenApi"
 import { GossipStatusOk } from "../../node/api/Status.ts"
+import * as Settings from "../../node/gossip/Settings.ts"
 import * as Messages from "../map/Messages.ts"
 import * as Ttl from "../map/Ttl.ts"
 import * as Problems from "./Problems.ts"
 
 const text = (description: string) => Schema.String.annotate({ description })
 const count = (description: string) => Schema.Int.annotate({ description })
+
+/** The node's own schemas of the settings hide their ranges in a filter, so the document would allow "NaN". */
+const Status = Schema.Struct({
+  ...GossipStatusOk.fields,
+  settings: Schema.Struct(
+    Record.map(Settings.descriptions, ({ range: { isInteger, maximum, minimum } }) =>
+      (isInteger ? Schema.Int : Schema.Finite).check(Schema.isBetween({ minimum, maximum }))
+    )
+  )
+})
 
 /** An integer in a query or a header. Document.ts shows it as the number that it stands for. */
 const digits = (description: string, range: { readonly minimum: number; readonly maximum?: number }) => {
@@ -219,7 +231,7 @@ const node = HttpApiGroup.make("node").add(
     success: Health,
     error: Health.pipe(HttpApiSchema.status(503))
   }).annotateMerge(about("Get the node's health", "200 if it is ready, and otherwise 503.")),
-  HttpApiEndpoint.get("status", "/v1/status", { success: GossipStatusOk }).annotateMerge(
+  HttpApiEndpoint.get("status", "/v1/status", { success: Status }).annotateMerge(
     about("Get the node's status", "Its counters, settings and memory, as the message `gossip_status_ok` has them.")
   ),
   HttpApiEndpoint.get("alive", "/healthz", { success: ok }).annotateMerge(

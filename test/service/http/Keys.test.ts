@@ -433,6 +433,7 @@ shared("the HTTP API of a standalone node", (it) => {
   it.effect("numbers in the OpenAPI document are numbers", () =>
     Effect.gen(function* () {
       const { paths } = (yield* Node).document
+      assert.notInclude(JSON.stringify((yield* Node).document), '"NaN"')
       for (const path of ["/v1/keys", "/v1/values"]) {
         const limit = paths[path]?.get?.parameters.find(({ name }) => name === "limit")
         assert.include(limit?.schema, { type: "integer", minimum: 1, maximum: 1000 })
