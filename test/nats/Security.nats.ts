@@ -106,6 +106,10 @@ describe("TLS and logins", () => {
         yield* assertFails(as(undefined, "client.key"), "client.key", "--tlscert")
         yield* assertFails(as("client.pem", "other.key"), "other.key", "client.pem")
         yield* assertFails(as("client.pem", "encrypted.key"), "encrypted.key", "passphrase")
+        const users = 'authorization { users: [{ user: "CN=client" }], timeout: 60 }'
+        const mapping = yield* configured(tlsBlock(path, `verify_and_map: true, ca_file: "${path("ca.pem")}"`) + users)
+        yield* assertConnects({ ...as("both.pem"), servers: mapping })
+        yield* assertFails({ ...as("server.pem", "server.key"), servers: mapping }, "no user", "server.pem")
       })
     )
   )

@@ -82,7 +82,9 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
   }
   if (/authorization violation|authentication (expired|revoked)|does not support/i.test(text)) {
     const isAnonymous = endpoint.login === undefined && options.credentials === undefined
-    const advice = "; no user was given (in the URL, NATS_USER and NATS_PASSWORD, or --creds)"
+    const certificate = options.tls?.certificate
+    const mapping = certificate === undefined ? "" : `, and the server maps none to the certificate in ${certificate}`
+    const advice = `; no user was given (in the URL, NATS_USER and NATS_PASSWORD, or --creds)${mapping}`
     return new Misconfiguration(text + (isAnonymous ? advice : ""))
   }
   // A server that refuses a certificate closes at once, and the reset often overtakes the alert that says why.
