@@ -85,11 +85,17 @@ const fixDashes = (arg: string): string => arg.replace(/^[–—]-?(?=[a-z]{2})/
 const splitShortFlag = (arg: string): string =>
   /^-(nemesis|network|no-ssh|nodes?|workload)\b/.test(arg) ? `-${arg}` : arg.replace(/^(-[wn])(?=[^=])/, "$1=")
 
+/** The commands whose command lines are copied from manuals. The arguments of the others are keys and values. */
+const normalizedCommands = new Set(["simulate", "play", "plan", "test", "search", "judge", "serve"])
+
 /**
  * Normalizes the arguments before `--`. Maelstrom's command lines put node flags after `--`: `simulate` accepts them
  * there too, and `test` passes them on to its nodes.
  */
-const normalizeArgs = (given: ReadonlyArray<string>): ReadonlyArray<string> => {
+const normalizeArgs = (given: ReadonlyArray<string>, { subcommands }: Command.Command.Any): ReadonlyArray<string> => {
+  const names = new Set(subcommands.flatMap(({ commands }) => commands.map((command) => command.name)))
+  const name = given.find((arg) => names.has(arg))
+  if (name !== undefined && !normalizedCommands.has(name)) return given
   const end = given.indexOf("--")
   const normalize = (arg: string) =>
     ["test", "simulate", "search"].includes(given[0] ?? "") ? splitShortFlag(fixDashes(arg)) : fixDashes(arg)
@@ -102,7 +108,7 @@ const normalizeArgs = (given: ReadonlyArray<string>): ReadonlyArray<string> => {
 export const run =
   <Name extends string, Input, E, R, ContextInput>(commands: Command.Command<Name, Input, ContextInput, E, R>) =>
   (args: ReadonlyArray<string>) =>
-    Command.runWith(commands, { version: manifest.version })(normalizeArgs(args)).pipe(
+    Command.runWith(commands, { version: manifest.version })(normalizeArgs(args, commands)).pipe(
       Effect.catchIf(isShowHelp, ({ errors: [error] }) =>
         // Only the first: what follows an unknown flag is mistaken for a subcommand.
         error === undefined

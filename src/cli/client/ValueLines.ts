@@ -57,11 +57,17 @@ const depthOf = (line: string): number => {
   return depth
 }
 
+const indentOf = (text: string): number => text.length - text.trimStart().length
+
 const expectsValue = ({ end }: Pending): boolean => end === "[" || end === "," || end === ":"
+
+/** Only a value that is printed over several lines begins with a bracket on a line of its own. */
+const isPrettyPrinted = ({ lines: [first = ""] }: Pending): boolean => /^\s*[[{]\s*$/.test(first)
 
 /** Whether a line is a value of its own, which shows that the pending one was cut off. */
 const standsAlone = (pending: Pending, line: string): boolean =>
   !expectsValue(pending) &&
+  !isPrettyPrinted(pending) &&
   !/^\s/.test(line) &&
   !(pending.end === "{" && line.startsWith('"')) &&
   Result.isSuccess(Result.try(() => JSON.parse(line)))
@@ -72,6 +78,8 @@ class Reader {
   #rest = Lines.start
   #lineCount = 0
   #pending: Pending | undefined
+  /** The least indentation of the values that were refused since the last good one. */
+  #refusedIndent = Infinity
 
   constructor(options: Options) {
     this.#options = options
@@ -94,6 +102,8 @@ class Reader {
     if (typeof line === "string" && line.trim() === "") return []
     const isCutOff = this.#pending !== undefined && typeof line === "string" && standsAlone(this.#pending, line)
     const before = isCutOff ? this.#finish() : []
+    // The brackets of an invalid value prove nothing about where it ends.
+    const mayBeFragment = typeof line === "string" && indentOf(line) > this.#refusedIndent
     const pending = (this.#pending ??= {
       first: number,
       last: number,
@@ -101,7 +111,7 @@ class Reader {
       length: 0,
       depth: 0,
       end: "",
-      flaw: undefined
+      flaw: mayBeFragment ? "is indented, so it may be a part of the invalid value above" : undefined
     })
     pending.last = number
     if (typeof line !== "string") {
@@ -125,9 +135,9 @@ class Reader {
     const { limit, respell } = this.#options
     const text = lines.join("\n")
     const reason = flaw ?? (Input.isTooLarge(text, limit) ? Input.tooLarge(limit) : undefined)
-    return [
-      { first, last, value: reason === undefined ? readValue(respell(text), "value", "not JSON") : Result.fail(reason) }
-    ]
+    const value = reason === undefined ? readValue(respell(text), "value", "not JSON") : Result.fail(reason)
+    this.#refusedIndent = Result.isFailure(value) ? Math.min(this.#refusedIndent, indentOf(text)) : Infinity
+    return [{ first, last, value }]
   }
 }
 

@@ -2,6 +2,8 @@
  * The client commands with `--url`, against a standalone node.
  */
 import { createServer, request } from "node:http"
+import { connect } from "node:net"
+import * as Tls from "node:tls"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
@@ -11,7 +13,7 @@ import * as Stream from "effect/Stream"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { assertMentions } from "../../Mentions.ts"
 import { freePort } from "../../nats/Servers.ts"
-import { dist, emptyFolder, live, start, text } from "../../process/Executable.ts"
+import { dist, emptyFolder, live, run as execute, start, text } from "../../process/Executable.ts"
 import { serve, standalone } from "../../service/http/Sidecar.ts"
 import { run } from "../CommandLine.ts"
 
@@ -77,6 +79,57 @@ describe("the commands at a node's HTTP port", () => {
         for (const args of [["get", "motd", "--raw"], ["read"]]) {
           assert.notMatch(yield* outputOf(url, args, { isTerminal: true }), /[^\P{Cc}\n]/u)
         }
+      })
+    )
+  )
+
+  it.live("a key or a text that looks like a flag from a web page, or like a command, stays as it is", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        yield* outputOf(url, ["put", "--text", "—hello", "–raw"])
+        yield* outputOf(url, ["put", "--text", "simulate", "--", "-x"])
+        assert.strictEqual(yield* outputOf(url, ["get", "--raw", "—hello"]), "–raw\n")
+        assert.strictEqual(yield* outputOf(url, ["get", "--raw", "simulate"]), "-x\n")
+      })
+    )
+  )
+
+  it.live("broadcast takes a large id for a float only with --floats, which restores what read prints", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone()
+        const input = '{"id":1234567890123456800}\n'
+        const refused = yield* ask(url, ["broadcast", "-"], { input })
+        assert.strictEqual(refused.exitCode, 1)
+        assertMentions(refused.stderr, "line 1", "--floats")
+        assert.strictEqual(yield* outputOf(url, ["read"]), "")
+        yield* outputOf(url, ["broadcast", "--floats", "-"], { input })
+        assert.strictEqual(yield* outputOf(url, ["read"]), input)
+      })
+    )
+  )
+
+  it.live("https reaches a node behind a proxy, and an unknown CA is named with its variable", () =>
+    live(
+      Effect.gen(function* () {
+        const [node, cwd, port] = [yield* standalone(), yield* emptyFolder, yield* freePort]
+        const command =
+          "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=proxy " +
+          "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem"
+        yield* (yield* ChildProcess.make("openssl", command.split(" "), { cwd })).exitCode
+        const read = (name: string) => FileSystem.FileSystem.use((fs) => fs.readFileString(`${cwd}/${name}`))
+        const proxy = Tls.createServer({ cert: yield* read("cert.pem"), key: yield* read("key.pem") }, (near) => {
+          const far = connect(node.port, "127.0.0.1").on("error", () => near.destroy())
+          near.on("error", () => far.destroy()).pipe(far)
+          far.pipe(near)
+        }).listen(port, "127.0.0.1")
+        yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close()))
+        const url = `https://127.0.0.1:${port}`
+        assertMentions((yield* ask(url, ["list"])).stderr, "not trusted", "NODE_EXTRA_CA_CERTS")
+        const env = { NODE_EXTRA_CA_CERTS: `${cwd}/cert.pem` }
+        const trusted = yield* execute("", { args: ["list", "--count", "--url", url], env })
+        assert.deepInclude(trusted, { exitCode: 0, stdout: "0\n" })
       })
     )
   )

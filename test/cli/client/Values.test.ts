@@ -68,6 +68,21 @@ describe("values as lines", () => {
     })
   )
 
+  it.effect.each(["[\n1\n2\n3\n]", '{\n  "a": [ // ]]\n    1\n  ]\n}', '"a": [\n  0\n],\n  [\n]]]\n  1\n]'])(
+    "no fragment is taken where commas are missing or brackets mislead: %j",
+    (damaged) =>
+      Effect.map(read(`${damaged}\n7`), (found) =>
+        assert.deepStrictEqual(
+          found.filter((one) => !String(one).startsWith("line")),
+          [7]
+        )
+      )
+  )
+
+  it.effect("a bad line among lines that are all indented spoils no other", () =>
+    Effect.map(read("  1\n  x\n  3"), (found) => assert.deepStrictEqual(found, [1, "line 2", 3]))
+  )
+
   it.effect("a line that is cut off, or not UTF-8, spoils no value after it", () =>
     Effect.gen(function* () {
       const input = Buffer.from('{"a": 1\n2\n{oops\n3\n"é"\n4\n[5,\n', "latin1")

@@ -61,6 +61,21 @@ const hasCode = (error: unknown, code: string): boolean =>
     ? error.errors.some((inner) => hasCode(inner, code))
     : Predicate.hasProperty(error, "code") && error.code === code
 
+/** Node's codes for a certificate that no known CA has signed. */
+const untrustedCodes = [
+  "DEPTH_ZERO_SELF_SIGNED_CERT",
+  "SELF_SIGNED_CERT_IN_CHAIN",
+  "UNABLE_TO_GET_ISSUER_CERT_LOCALLY",
+  "UNABLE_TO_VERIFY_LEAF_SIGNATURE"
+]
+
+const explain = (error: unknown): string => {
+  if (hasCode(error, "EPROTO")) return "it does not speak TLS; a node's own port is http://"
+  return untrustedCodes.some((code) => hasCode(error, code))
+    ? `its certificate is not trusted (${reasonOf(error)}); name its CA in NODE_EXTRA_CA_CERTS, since --tlsca is for NATS`
+    : reasonOf(error)
+}
+
 const targetOf = (base: string, { path, query = {} }: Request): string => {
   const pairs = Object.entries(query).flatMap(([name, value]) =>
     value === undefined ? [] : [`${name}=${encodeURIComponent(value)}`]
@@ -85,10 +100,11 @@ export const make = Effect.fnUntraced(function* (
   const name = url.origin + base
   const headers = token === undefined ? {} : { authorization: `Bearer ${Redacted.value(token)}` }
 
-  const noAnswer = (error: unknown): HttpError => {
-    const reason = hasCode(error, "EPROTO") ? "it does not speak TLS; a node's own port is http://" : reasonOf(error)
-    return new HttpError({ message: `${name} does not answer: ${reason}`, isTransient: hasCode(error, "ECONNREFUSED") })
-  }
+  const noAnswer = (error: unknown): HttpError =>
+    new HttpError({
+      message: `${name} does not answer: ${explain(error)}`,
+      isTransient: hasCode(error, "ECONNREFUSED")
+    })
 
   const textOf = (response: IncomingMessage): Stream.Stream<string, HttpError> =>
     Stream.fromAsyncIterable<string, HttpError>(
