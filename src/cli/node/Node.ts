@@ -5,10 +5,8 @@ import * as Config from "effect/Config"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
-import type * as LogLevel from "effect/LogLevel"
-import * as Queue from "effect/Queue"
+import * as LogLevel from "effect/LogLevel"
 import * as Stdio from "effect/Stdio"
-import * as Stream from "effect/Stream"
 import { type Options, parts, peerChoices } from "../../node/api/Parts.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Status from "../../node/api/Status.ts"
@@ -58,19 +56,16 @@ const reportInterval = "5 seconds"
  */
 const latestReply = "4 seconds"
 
-/** Emits once for each SIGUSR2. */
-const userSignals = Stream.callback<void>((queue) =>
-  Effect.acquireRelease(
-    Effect.sync(() => {
-      const listener = () => Queue.offerUnsafe(queue, undefined)
-      // oxlint-disable-next-line no-restricted-globals -- Effect has no service for signals
-      process.on("SIGUSR2", listener)
-      return listener
-    }),
-    // oxlint-disable-next-line no-restricted-globals -- see above
-    (listener) => Effect.sync(() => process.off("SIGUSR2", listener))
+/** Logs the counters on each SIGUSR2, until the scope closes. */
+const logCountersOnSignal = Effect.gen(function* () {
+  const context = yield* Effect.context<NodeState>()
+  const listener = () => Effect.runForkWith(context)(logCounters("Info"))
+  yield* Effect.acquireRelease(
+    // oxlint-disable-next-line no-restricted-globals -- Effect has no service for signals
+    Effect.sync(() => process.on("SIGUSR2", listener)),
+    (self) => Effect.sync(() => self.off("SIGUSR2", listener))
   )
-)
+})
 
 const explainIfInteractive = Effect.gen(function* () {
   const { stdinIsTerminal } = yield* Stdio.Stdio
@@ -86,12 +81,10 @@ const explainIfInteractive = Effect.gen(function* () {
 export const withReports = Effect.fnUntraced(
   function* <E, R>(options: Options, node: Effect.Effect<void, E, R>) {
     yield* logSettings(options)
-    // Start immediately: SIGUSR2 kills a process that has no listener yet.
-    yield* Effect.forkScoped(
-      Stream.runForEach(userSignals, () => logCounters("Info")),
-      { startImmediately: true }
-    )
-    yield* Effect.forkScoped(Effect.forever(Effect.delay(logCounters("Debug"), reportInterval)))
+    yield* logCountersOnSignal
+    if (yield* LogLevel.isEnabled("Debug")) {
+      yield* Effect.forkScoped(Effect.forever(Effect.delay(logCounters("Debug"), reportInterval)))
+    }
     yield* Effect.addFinalizer(() => logCounters("Info"))
     yield* node
   },

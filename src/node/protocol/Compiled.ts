@@ -12,7 +12,7 @@ import type * as SchemaAST from "effect/SchemaAST"
 import * as SchemaIssue from "effect/SchemaIssue"
 import * as SchemaParser from "effect/SchemaParser"
 import * as SchemaJITCompiler from "effect/schema/SchemaJITCompiler"
-import { type BodySchema, type Tagged, type WireBody } from "./Message.ts"
+import { type BodySchema, Init, type Tagged, type WireBody } from "./Message.ts"
 
 const enable = <S extends Schema.Constraint>(schema: S): S => {
   SchemaJITCompiler.enable(schema.ast)
@@ -54,8 +54,12 @@ const toDecoder = <Body>(schema: Schema.Decoder<Body>, options?: SchemaAST.Parse
 export const decode = <Body extends Tagged>(schema: BodySchema<Body>, options?: SchemaAST.ParseOptions) =>
   toDecoder(enable(schema), options)
 
-/** Each member is compiled when the first message of its type comes. Compiling the union would delay `init` by all of them. */
-const makeDecoder = (members: ReadonlyArray<BodySchema>) => toDecoder<Tagged>(Schema.Union(members.map(enable)))
+/**
+ * Each member is compiled when the first message of its type comes, so that none waits for the schemas of others. `init` comes only
+ * once, and is interpreted.
+ */
+const makeDecoder = (members: ReadonlyArray<BodySchema>) =>
+  toDecoder<Tagged>(Schema.Union(members.map((member) => (member === Init ? member : enable(member)))))
 
 /** A trie node that memoizes decoders: a list of schemas, its decoder, and the lists that extend it by one schema. */
 class DecoderCache {
@@ -79,7 +83,7 @@ const rootCache = new DecoderCache([])
 export const decodeUnion = (members: ReadonlyArray<BodySchema>) =>
   members.reduce((found, member) => found.with(member), rootCache).decode
 
-/** An encoder of a body, compiled. It throws if the body does not fit its schema. */
+/** The encoder of a body, compiled and memoized by its schema. It throws if the body does not fit its schema. */
 export const encode: (schema: BodySchema) => (body: unknown) => WireBody = memoize((schema) => {
   enable(Schema.flip(schema))
   return Schema.encodeUnknownSync(schema)

@@ -245,14 +245,14 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
  * @since 0.1.0
  */
 export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => WireBody) => {
-  const encoders = new Map(Object.entries(cases).map(([type, schema]) => [type, Compiled.encode(schema)]))
+  const schemas = new Map(Object.entries(cases))
   let last: Body | undefined
   let encoded: WireBody = { type: "" }
   return (body) => {
     if (body === last) return encoded
-    const encode = encoders.get(body.type)
-    if (encode === undefined) throw new Error(`a body of type "${body.type}" is not declared in \`sends\``)
-    encoded = encode(body)
+    const schema = schemas.get(body.type)
+    if (schema === undefined) throw new Error(`a body of type "${body.type}" is not declared in \`sends\``)
+    encoded = Compiled.encode(schema)(body)
     last = body
     return encoded
   }
