@@ -9,6 +9,8 @@ const count = 1_000_000
 
 const used = (): number => {
   if (globalThis.gc === undefined) throw new Error("run node with --expose-gc")
+  // Twice, because the buffers of dead typed arrays count as used until the next collection begins.
+  globalThis.gc()
   globalThis.gc()
   const { external, heapUsed } = process.memoryUsage()
   return (heapUsed + external) / 2 ** 20

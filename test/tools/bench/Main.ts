@@ -1,19 +1,25 @@
 /**
  * `npm run bench`: the node and the simulator, each figure beside its baseline. Exits with code 1 if one exceeds its limit.
+ *
+ * `--only process,heap` selects figures. `--against DIST` instead compares the simulator with that of another build.
  */
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { devNull, tmpdir } from "node:os"
+import { basename, join } from "node:path"
 import { fileURLToPath } from "node:url"
-import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
 import type * as Scope from "effect/Scope"
+import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
 import { printTable } from "../Results.ts"
+import * as Benchmark from "../service/Benchmark.ts"
 import * as Children from "./Children.ts"
 import * as Figure from "./Figure.ts"
 import * as Heap from "./Heap.ts"
 import * as Lines from "./Lines.ts"
 import * as Reads from "./Reads.ts"
+import * as Repairs from "./Repairs.ts"
 import * as Routing from "./Routing.ts"
 import * as Simulations from "./Simulations.ts"
 
@@ -37,43 +43,76 @@ const inputFile = Effect.acquireRelease(
   ({ directory }) => Effect.sync(() => rmSync(directory, { recursive: true }))
 )
 
-const main = Effect.gen(function* () {
-  const { path } = yield* inputFile
-  const init = `${Lines.init}\n`
-  yield* printTable<Error, Scope.Scope>(Figure.header, [
-    Figure.measure({
-      name: "200,000 broadcasts, whole process",
-      unit: "ms",
-      limit: 1.75,
-      runs: 21,
-      ours: Children.runToExit(node, path),
-      baseline: Children.runToExit(bare, path)
-    }),
-    Figure.measure({
-      name: "start to init_ok",
-      unit: "ms",
-      limit: 3,
-      runs: 21,
-      ours: Children.untilAnswer(node, init),
-      baseline: Children.untilExit(idle, init)
-    }),
-    Figure.measure({
-      name: "resident memory after init_ok",
-      unit: "MiB",
-      limit: 1.5,
-      runs: 5,
-      ours: Children.memoryAfterAnswer(node, init),
-      baseline: Children.memoryIdle(idle)
-    }),
-    Effect.flatMap(Reads.make, Figure.measure),
-    Figure.measure(Heap.figure),
-    ...(yield* Simulations.figures).map(Figure.measure),
-    Effect.flatMap(
-      Routing.make(executable, resolveFromBundle("Router.mjs"), resolveFromBundle("EchoNode.mjs")),
-      Figure.measure
-    )
-  ])
-  yield* Simulations.whereTimeGoes
-}).pipe(Effect.scoped)
+type Figures = Effect.Effect<ReadonlyArray<Figure.Figure<Error>>, Error, Scope.Scope>
 
-NodeRuntime.runMain(main)
+const init = `${Lines.init}\n`
+
+const wholeProcess: Figures = Effect.map(inputFile, ({ path }) => [
+  {
+    name: "200,000 broadcasts, whole process",
+    unit: "ms",
+    limit: 1.75,
+    runs: 21,
+    ours: Children.runToExit(node, path),
+    baseline: Children.runToExit(bare, path)
+  },
+  {
+    name: "start to init_ok",
+    unit: "ms",
+    limit: 3,
+    runs: 21,
+    ours: Children.untilAnswer(node, init),
+    baseline: Children.untilExit(idle, init)
+  },
+  {
+    name: "resident memory after init_ok",
+    unit: "MiB",
+    limit: 1.5,
+    runs: 5,
+    ours: Children.memoryAfterAnswer(node, init),
+    baseline: Children.memoryIdle(idle)
+  }
+])
+
+const routing = Routing.make(executable, resolveFromBundle("Router.mjs"), resolveFromBundle("EchoNode.mjs"))
+
+const groups: ReadonlyArray<{ readonly name: string; readonly figures: Figures }> = [
+  { name: "process", figures: wholeProcess },
+  { name: "read", figures: Effect.all([Reads.make]) },
+  { name: "heap", figures: Effect.succeed([Heap.figure]) },
+  { name: "repair", figures: Effect.succeed([Repairs.figure]) },
+  { name: "simulator", figures: Simulations.figures },
+  { name: "routing", figures: Effect.all([routing]) }
+]
+
+/** The standard run of `simulate`, from spawn to exit, beside that of the build in the folder `dist`. */
+const against = (dist: string): Figure.Figure<Error> => {
+  const simulate = "simulate --node-count 25 --rate 100 --time-limit 20 --latency 100".split(" ")
+  return {
+    name: `standard run, whole process, beside ${dist}`,
+    unit: "ms",
+    limit: 1.1,
+    runs: 11,
+    ours: Children.runToExit([executable, ...simulate], devNull),
+    baseline: Children.runToExit([join(dist, basename(executable)), ...simulate], devNull)
+  }
+}
+
+const command = Command.make(
+  "npm run bench --",
+  {
+    selected: Benchmark.selection("only", groups),
+    dist: Flag.String("against").pipe(
+      Flag.optional,
+      Flag.withDescription("Only compares the simulator with that in the dist folder of another build")
+    )
+  },
+  Effect.fnUntraced(function* ({ dist, selected }) {
+    if (Option.isSome(dist)) return yield* printTable(Figure.header, [Figure.measure(against(dist.value))])
+    const figures = yield* Effect.forEach(selected, (group) => group.figures)
+    yield* printTable(Figure.header, figures.flat().map(Figure.measure))
+    if (selected.some(({ name }) => name === "simulator")) yield* Simulations.whereTimeGoes
+  })
+)
+
+Benchmark.runMain(Command.run(command, { version: "" }))

@@ -2,27 +2,12 @@
  * One `read` of many integers, from the request line to the bytes of the reply, with a new value between any two reads.
  */
 import * as Effect from "effect/Effect"
-import * as Step from "../../../src/node/runtime/Step.ts"
-import { printer } from "../../../src/node/protocol/Wire.ts"
 import * as Core from "./Core.ts"
 import type { Figure } from "./Figure.ts"
 import * as Lines from "./Lines.ts"
 
 const count = 100_000
 const encoder = new TextEncoder()
-
-/** A node that handles lines and returns the bytes that it would write. */
-const makeNode = Effect.map(Core.make, ({ env, initial }) => {
-  let state = initial
-  return (lines: ReadonlyArray<string>): Uint8Array => {
-    const [next, turn] = Step.step(state, { _tag: "Lines", lines }, env(0))
-    state = next
-    const print = printer()
-    let text = ""
-    for (const message of turn.messages) text += `${print(message)}\n`
-    return encoder.encode(text)
-  }
-})
 
 const timed = (action: () => Uint8Array): number => {
   const start = performance.now()
@@ -34,7 +19,7 @@ const timed = (action: () => Uint8Array): number => {
 
 /** The figure, measured in this process. */
 export const make = Effect.gen(function* () {
-  const node = yield* makeNode
+  const node = yield* Core.makeNode
   const set = new Set<number>()
   let next = 0
   node([Lines.init])
