@@ -122,10 +122,10 @@ export const keepSuspects: Pass = firstOf((script, best) =>
 
 /** The runs of `size` consecutive requests that take the least time, without overlaps. Races happen there. */
 const densestWindows = (requests: Requests, size: number, count: number): ReadonlyArray<Requests> => {
-  const spanOf = (start: number) => (requests[start + size - 1]?.at ?? 0) - (requests[start]?.at ?? 0)
+  const spanFrom = (start: number) => (requests[start + size - 1]?.at ?? 0) - (requests[start]?.at ?? 0)
   const starts = Array.from({ length: Math.max(0, requests.length - size + 1) }, (_, start) => start)
   const chosen: Array<number> = []
-  for (const start of starts.toSorted((a, b) => spanOf(a) - spanOf(b))) {
+  for (const start of starts.toSorted((a, b) => spanFrom(a) - spanFrom(b))) {
     if (chosen.length < count && chosen.every((other) => Math.abs(other - start) >= size)) chosen.push(start)
   }
   return chosen.map((start) => requests.slice(start, start + size))
@@ -137,6 +137,11 @@ const surroundingsOf = (suspects: Requests, requests: Requests): ReadonlyArray<R
   if (first === undefined || last === undefined || first === last) return []
   return [0, 300, 1500].map((leadMs) => requests.filter(({ at }) => first.at - leadMs <= at && at <= last.at))
 }
+
+const spanOf = (requests: Requests): number => (requests.at(-1)?.at ?? 0) - (requests[0]?.at ?? 0)
+
+/** Stretching must not make the runs of all further candidates long. */
+const maxStretchedMs = 5000
 
 /** How many windows of single nodes are tried for each size. */
 const maxWindows = 8
@@ -186,7 +191,9 @@ export const guessRequests = ({
         only(requests)
       ]),
       ...(pinsTiming ? surroundingsOf(named, related) : []).flatMap((requests) =>
-        [10, 4, 1].map((factor) => Timing.pinAndStretch(only(requests), best.timing, factor))
+        [10, 4, 1]
+          .filter((factor) => factor === 1 || factor * spanOf(requests) <= maxStretchedMs)
+          .map((factor) => Timing.pinAndStretch(only(requests), best.timing, factor))
       ),
       // A race that took many requests to occur by chance may need only a few that arrive together.
       ...[...windowsOf(fewRequests, 2), ...windowsOf(2 * fewRequests, 1)].map((requests) =>
@@ -343,6 +350,13 @@ export const closeAllGaps = (limitsMs: ReadonlyArray<number>): Pass =>
       fates: script.fates.map((fate) => (fate.delay === undefined ? fate : { ...fate, delay: Math.round(fate.delay) }))
     }))
   )
+
+/** Shortens the idle time at the start, which every run in real time must sit through. Nodes may need some for an election. */
+export const shortenLead: Pass = firstOf((script) =>
+  [100, 5000]
+    .filter((leadMs) => leadMs + 1000 < (Edits.gapsOf(script)[0] ?? 0))
+    .map((leadMs) => Edits.resizeGaps(script, (gapMs, index) => (index === 0 ? leadMs : gapMs)))
+)
 
 /** Closes the gaps in time: all at once, and then one by one. */
 export const closeGaps: Pass = function* (start) {

@@ -65,7 +65,9 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
   // Real time allows a dozen accepted edits, so it goes for the requests first, and leaves out the polish.
   if (isRealTime) {
     return sequence(
-      repeat(Passes.guessRequests({ addsClients: fixed.concurrency === undefined, pinsTiming })),
+      repeat(
+        sequence(Passes.guessRequests({ addsClients: fixed.concurrency === undefined, pinsTiming }), Passes.shortenLead)
+      ),
       Passes.keepOneFault,
       ifManyRequests(Passes.shortenWorkload),
       pinTiming,
