@@ -29,6 +29,9 @@ export class UsageError extends Data.TaggedError("UsageError")<{ readonly messag
   override readonly [Runtime.errorReported] = false
 }
 
+/** A {@link UsageError} with this message. */
+export const usage = (message: string): UsageError => new UsageError({ message })
+
 /** The path of this executable, quoted for a shell in the current folder. It is for commands that users copy. */
 export const executablePath = (): string => {
   // oxlint-disable-next-line no-restricted-globals -- Effect's Stdio has only the arguments after this one

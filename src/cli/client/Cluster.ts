@@ -47,31 +47,30 @@ export interface Options extends NatsFlags.Options {
 const orVariable = (given: string | undefined, name: string): Effect.Effect<string | undefined> =>
   given === undefined ? Effect.orDie(NatsFlags.variable(name)) : Effect.succeed(given)
 
-const usage = (message: string) => new Process.UsageError({ message })
-
 /** Errors do not quote the URL, which might have a password. */
 const parseUrl = (text: string, name: string): Effect.Effect<URL, Process.UsageError> => {
   const url = URL.parse(text.includes("://") ? text : `http://${text}`)
   if (url === null || !/^https?:$/.test(url.protocol) || url.search + url.hash !== "") {
-    return Effect.fail(usage(`${name}: must be http://host:port or https://host:port; for a NATS server, use --nats`))
+    return Effect.fail(Process.usage(`${name}: must be http://host:port or https://host:port; for a NATS server, use --nats`))
   }
-  return url.username + url.password === ""
+  return url.username + url.password === "" && !url.pathname.includes("@")
     ? Effect.succeed(url)
-    : Effect.fail(usage(`${name}: takes no user or password; the token goes into a file, --http-token-file`))
+    : Effect.fail(Process.usage(`${name}: takes no user or password; the token goes into a file, --http-token-file`))
 }
 
+const natsOnlyFlags = ["nats", "node", "cluster", "creds", "tlsca", "tlscert", "tlskey", "tlsfirst"] as const
+
 const connect = Effect.fnUntraced(function* (options: Options) {
-  const { cluster, nats, node } = options
-  if (options.url !== undefined && (nats ?? node) !== undefined) {
-    return yield* usage(
-      `--url: names one node, without NATS; leave out either it or ${nats === undefined ? "--node" : "--nats"}`
-    )
+  const natsFlag = natsOnlyFlags.find((name) => options[name] !== undefined)
+  if (options.url !== undefined && natsFlag !== undefined) {
+    return yield* Process.usage(`--url: names one node, without NATS; leave out either it or --${natsFlag}`)
   }
   // A flag that points at NATS wins over the variable, which may be for another cluster.
-  const url = (nats ?? cluster ?? node) === undefined ? yield* orVariable(options.url, variables.url) : options.url
+  const url = natsFlag === undefined ? yield* orVariable(options.url, variables.url) : undefined
   if (url === undefined) {
+    if (options.tokenFile !== undefined) return yield* Process.usage("--http-token-file: needs --url")
     const connection = yield* NatsFlags.connection(options, "--url asks a node at its HTTP port")
-    return yield* NatsClient.connect(connection, (yield* orVariable(node, variables.node)) || undefined)
+    return yield* NatsClient.connect(connection, (yield* orVariable(options.node, variables.node)) || undefined)
   }
   const tokenFile = yield* orVariable(options.tokenFile, variables.tokenFile)
   return yield* HttpClient.connect({

@@ -19,8 +19,6 @@ import { fromUser } from "../../service/client/RequestJson.ts"
 import { Key, limits } from "../../service/map/Messages.ts"
 import * as Process from "../Process.ts"
 
-const usage = (message: string) => new Process.UsageError({ message })
-
 /**
  * Refuses arguments that are not UTF-8. Node has already replaced their bad bytes with U+FFFD, which would make two keys
  * one. Only Linux shows the original bytes; elsewhere, a U+FFFD that was typed is refused too.
@@ -30,7 +28,7 @@ export const checkEncoding = Effect.gen(function* () {
   if (suspect === -1) return
   const original = yield* Effect.result((yield* FileSystem.FileSystem).readFile("/proc/self/cmdline"))
   if (Result.isSuccess(original) && isUtf8(original.success)) return
-  return yield* usage(`argument ${suspect + 1} is not UTF-8; convert it, for instance with iconv`)
+  return yield* Process.usage(`argument ${suspect + 1} is not UTF-8; convert it, for instance with iconv`)
 })
 
 /** The argument KEY. */
@@ -42,7 +40,7 @@ const decodeKey = Schema.decodeEffect(Key)
 
 /** Refuses a key that nodes would refuse, before any is asked. */
 export const checkKey = (key: string): Effect.Effect<string, Process.UsageError> =>
-  Effect.mapError(decodeKey(key), ({ issue }) => usage(Issue.format(issue, ["KEY"])))
+  Effect.mapError(decodeKey(key), ({ issue }) => Process.usage(Issue.format(issue, ["KEY"])))
 
 /** Quotes a string as JSON, and that for the shell. */
 const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
@@ -65,7 +63,7 @@ export const bytesOf = (
   })
   return Stream.mapError(Stream.unwrap(bytes), (error) => {
     const message = `${nameOf(file)} cannot be read (${error.message})`
-    return file === "-" ? new Process.Failed({ message }) : usage(message)
+    return file === "-" ? new Process.Failed({ message }) : Process.usage(message)
   })
 }
 
@@ -78,11 +76,11 @@ export const readText = Effect.fnUntraced(function* (file: string) {
   const chunks = yield* Stream.runCollect(
     Stream.takeWhile(bytesOf(file), ({ length }) => (size += length) <= maxInputBytes)
   )
-  if (size > maxInputBytes) return yield* usage(`${nameOf(file)}: is longer than ${Words.number(maxInputBytes)} bytes`)
+  if (size > maxInputBytes) return yield* Process.usage(`${nameOf(file)}: is longer than ${Words.number(maxInputBytes)} bytes`)
   const bytes = Buffer.concat(chunks)
   if (isUtf8(bytes)) return bytes.toString()
   const isUtf16 = /^(fffe|feff)/.test(bytes.toString("hex", 0, 2))
-  return yield* usage(`${nameOf(file)}: is ${isUtf16 ? "UTF-16, " : ""}not UTF-8`)
+  return yield* Process.usage(`${nameOf(file)}: is ${isUtf16 ? "UTF-16, " : ""}not UTF-8`)
 })
 
 /** Indentation and escapes make a text longer than the JSON that is sent, but hardly by more than this factor. */
@@ -115,5 +113,5 @@ export const parseFile = (
   if (isTooLarge(json, limit))
     return Effect.fail(new Process.Failed({ message: `${nameOf(file)}: ${tooLarge(limit)}` }))
   const value = readValue(fromUser(json), "VALUE", "must be one JSON value; --text takes it as plain text")
-  return Effect.mapError(Effect.fromResult(value), (reason) => usage(`${nameOf(file)}: ${reason}`))
+  return Effect.mapError(Effect.fromResult(value), (reason) => Process.usage(`${nameOf(file)}: ${reason}`))
 }

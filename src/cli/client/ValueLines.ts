@@ -37,24 +37,23 @@ interface Pending {
   last: number
   readonly lines: Array<string>
   length: number
-  /** How many brackets are open. */
-  depth: number
+  /** The brackets that are open, the innermost last. */
+  readonly open: Array<string>
   /** The last character so far. */
   end: string
   flaw: string | undefined
 }
 
-/** How many more brackets a line opens than it closes. No string of JSON spans lines. */
-const depthOf = (line: string): number => {
-  let [depth, isInString] = [0, false]
+/** Adds the brackets that a line opens, and removes those that it closes. No string of JSON spans lines. */
+const trackBrackets = (open: Array<string>, line: string): void => {
+  let isInString = false
   for (let index = 0; index < line.length; index++) {
     const character = line[index]
     if (character === '"') isInString = !isInString
     else if (isInString) index += character === "\\" ? 1 : 0
-    else if (character === "[" || character === "{") depth++
-    else if (character === "]" || character === "}") depth--
+    else if (character === "[" || character === "{") open.push(character)
+    else if (character === "]" || character === "}") open.pop()
   }
-  return depth
 }
 
 const indentOf = (text: string): number => text.length - text.trimStart().length
@@ -64,12 +63,13 @@ const expectsValue = ({ end }: Pending): boolean => end === "[" || end === "," |
 /** Only a value that is printed over several lines begins with a bracket on a line of its own. */
 const isPrettyPrinted = ({ lines: [first = ""] }: Pending): boolean => /^\s*[[{]\s*$/.test(first)
 
+const expectsKey = ({ end, open }: Pending): boolean => end === "{" || (end === "," && open.at(-1) === "{")
+
 /** Whether a line is a value of its own, which shows that the pending one was cut off. */
 const standsAlone = (pending: Pending, line: string): boolean =>
-  !expectsValue(pending) &&
+  (expectsKey(pending) ? !line.startsWith('"') : !expectsValue(pending)) &&
   !isPrettyPrinted(pending) &&
   !/^\s/.test(line) &&
-  !(pending.end === "{" && line.startsWith('"')) &&
   Result.isSuccess(Result.try(() => JSON.parse(line)))
 
 /** Groups lines into values. Mutable. */
@@ -109,7 +109,7 @@ class Reader {
       last: number,
       lines: [],
       length: 0,
-      depth: 0,
+      open: [],
       end: "",
       flaw: mayBeFragment ? "is indented, so it may be a part of the invalid value above" : undefined
     })
@@ -117,15 +117,15 @@ class Reader {
     if (typeof line !== "string") {
       // Nobody knows how this line ends. Within brackets, assume that a value follows; otherwise the next line tells.
       pending.flaw ??= line.reason || "not UTF-8"
-      pending.end = pending.depth > 0 ? "," : ""
+      pending.end = pending.open.length > 0 ? "," : ""
       return before
     }
     pending.length += line.length
     if (pending.length > Input.maxTextLength(this.#options.limit)) pending.flaw ??= Input.tooLarge(this.#options.limit)
     else pending.lines.push(line)
-    pending.depth += depthOf(line)
+    trackBrackets(pending.open, line)
     pending.end = line.trimEnd().slice(-1)
-    return pending.depth > 0 || expectsValue(pending) ? before : [...before, ...this.#finish()]
+    return pending.open.length > 0 || expectsValue(pending) ? before : [...before, ...this.#finish()]
   }
 
   #finish(): ReadonlyArray<Item> {

@@ -39,27 +39,25 @@ const removePrefix = Effect.fnUntraced(function* (client: Client, prefix: string
   })
 })
 
-const usage = (message: string) => new Process.UsageError({ message })
-
 const named = <const Name extends string>(name: Name) =>
   Command.make(
     name,
     {
       ...Cluster.flags,
       prefix: Flag.withDescription(Flags.optionalText("prefix", "text"), "Removes all keys with this prefix"),
-      all: Cluster.toggle("all", "Allows an empty prefix, which removes every key"),
+      all: Cluster.toggle("all", "Removes every key; an empty prefix needs it"),
       key: Argument.withDefault(Input.keyArgument, undefined)
     },
     Effect.fnUntraced(function* ({ all, key, prefix, ...options }) {
       if (key !== undefined) {
         if (all || prefix !== undefined)
-          return yield* usage(`KEY: leave out either it or ${all ? "--all" : "--prefix"}`)
+          return yield* Process.usage(`KEY: leave out either it or ${all ? "--all" : "--prefix"}`)
         yield* Input.checkKey(key)
         return yield* Cluster.withClient(options, (client) => removeKey(client, key))
       }
-      if (prefix === undefined && !all) return yield* usage("KEY: is missing; give it, or --prefix")
+      if (prefix === undefined && !all) return yield* Process.usage("KEY: is missing; give it, or --prefix")
       // An unset shell variable expands to "".
-      if (prefix === "" && !all) return yield* usage("--prefix: is empty; to remove every key, add --all")
+      if (prefix === "" && !all) return yield* Process.usage("--prefix: is empty; to remove every key, add --all")
       yield* Cluster.withClient(options, (client) => removePrefix(client, prefix ?? ""))
     })
   ).pipe(

@@ -25,8 +25,6 @@ const disableInspectorSignal = Effect.sync(() => {
   process.on("SIGUSR1", constVoid)
 })
 
-const usage = (message: string) => new Process.UsageError({ message })
-
 /** Standalone is never the default: a node whose `--nats` was forgotten would look healthy and replicate nothing. */
 const natsOptionsOf = (
   flags: NatsFlags.Options & { readonly standalone: boolean | undefined }
@@ -35,7 +33,7 @@ const natsOptionsOf = (
   return flags.nats === undefined
     ? Effect.undefined
     : Effect.fail(
-        usage(`--standalone (${ServeFlags.variableOf("standalone")}): runs without NATS; leave out either it or --nats`)
+        Process.usage(`--standalone (${ServeFlags.variableOf("standalone")}): runs without NATS; leave out either it or --nats`)
       )
 }
 
@@ -67,7 +65,7 @@ const serve = Command.withHandler(
       Effect.catchTags({
         NatsError: ({ message }) => new Process.Failed({ message }),
         JournalError: (error) => Effect.fail(Storage.toProcessError(error)),
-        ListenError: ({ message, port, server }) => usage(`--${server}-port ${port}: ${message}`)
+        ListenError: ({ message, port, server }) => Process.usage(`--${server}-port ${port}: ${message}`)
       })
     )
   })

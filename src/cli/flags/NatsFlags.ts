@@ -67,19 +67,17 @@ export interface Options {
   readonly tlsfirst: boolean | undefined
 }
 
-const usage = (message: string) => new Process.UsageError({ message })
-
 /** The options of a connection, from flags and variables. `alternative` tells a user without NATS what to do. */
 export const connection = Effect.fnUntraced(function* (flags: Options, alternative: string) {
   const servers = flags.nats ?? (yield* Effect.orDie(variable(variables.servers)))
   if (servers === undefined)
-    return yield* usage(`Missing required flag: --nats, or ${variables.servers}; ${alternative}`)
+    return yield* Process.usage(`Missing required flag: --nats, or ${variables.servers}; ${alternative}`)
   const name = flags.cluster ?? (yield* Effect.orDie(variable(clusterVariable)))
-  if (name === undefined) return yield* usage(`Missing required flag: --cluster, or ${clusterVariable} (see --help)`)
+  if (name === undefined) return yield* Process.usage(`Missing required flag: --cluster, or ${clusterVariable} (see --help)`)
   const files = { ca: flags.tlsca, certificate: flags.tlscert, key: flags.tlskey }
   const tls = Object.values(files).some((file) => file !== undefined) ? files : undefined
   return yield* Effect.mapError(
     withEnvironment({ servers, cluster: name, credentials: flags.creds, tls, tlsFirst: flags.tlsfirst }),
-    ({ message }) => usage(message)
+    ({ message }) => Process.usage(message)
   )
 })

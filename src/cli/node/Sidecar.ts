@@ -16,15 +16,13 @@ export interface HttpFlags {
   readonly httpTokenFile: string | undefined
 }
 
-const usage = (message: string) => new Process.UsageError({ message })
-
 /** Printable ASCII, which an HTTP header carries unaltered in any language. */
 const tokenPattern = /^[!-~]{1,4096}$/
 
 /** Reads the token, trimming white space and a byte order mark. Errors never quote the file, because it is a secret. */
 export const readToken = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem
-  const refusal = (reason: string) => usage(`--http-token-file ${file}: ${reason}`)
+  const refusal = (reason: string) => Process.usage(`--http-token-file ${file}: ${reason}`)
   const text = yield* Effect.mapError(fs.readFileString(file), ({ message }) => refusal(`cannot be read (${message})`))
   const token = text.trim()
   if (tokenPattern.test(token)) return Redacted.make(token)
@@ -35,7 +33,7 @@ export const readToken = Effect.fnUntraced(function* (file: string) {
 /** The address to listen on. One of IPv6 may be in brackets. An unset shell variable expands to "", which Node takes for all addresses. */
 export const addressOf = (flag: string, given = defaultHost): Effect.Effect<string, Process.UsageError> => {
   const host = given.replace(/^\[(.*)\]$/, "$1")
-  return host === "" ? Effect.fail(usage(`${flag}: is empty; name an address, or leave it out`)) : Effect.succeed(host)
+  return host === "" ? Effect.fail(Process.usage(`${flag}: is empty; name an address, or leave it out`)) : Effect.succeed(host)
 }
 
 /** Validates the flags, and reads the token. Returns undefined if the HTTP API is off. */
@@ -47,10 +45,10 @@ export const configure = Effect.fnUntraced(function* ({
   if (port === undefined) {
     if (httpHost === undefined && httpTokenFile === undefined) return undefined
     const name = httpHost === undefined ? "http-token-file" : "http-host"
-    return yield* usage(`--${name} (${variableOf(name)}): needs --http-port`)
+    return yield* Process.usage(`--${name} (${variableOf(name)}): needs --http-port`)
   }
   const host = yield* addressOf("--http-host", httpHost)
   if (httpTokenFile !== undefined) return { host, port, token: yield* readToken(httpTokenFile) }
   if (isLoopback(host)) return { host, port, token: undefined }
-  return yield* usage(`--http-host ${host}: other machines could read and write, so it needs --http-token-file`)
+  return yield* Process.usage(`--http-host ${host}: other machines could read and write, so it needs --http-token-file`)
 })

@@ -115,6 +115,7 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
     onError: (error) => {
       if (hasFailed) return
       hasFailed = true
+      // `broken` answers the request whose body had the error, if any, and `before` the last request that was complete.
       const [before, broken] = last?.req.complete === false ? [previous, last] : [last, undefined]
       const refuse = () => {
         if (socket.writable && broken?.headersSent !== true) socket.write(responseTo(app, error))

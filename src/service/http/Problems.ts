@@ -52,8 +52,8 @@ export type WriteProblem = BadRequest | TooLarge | Unavailable | NoRoom
 
 const problems = { invalid: BadRequest, "too-large": TooLarge, "no-room": NoRoom, "shutting-down": Unavailable }
 
-/** A call that the node may refuse. */
-export const write = <A, R>(
+/** Turns the node's refusal of a call into a problem. */
+export const mapRefusal = <A, R>(
   call: Effect.Effect<A, { readonly kind?: RefusalKind; readonly message: string }, R>
 ): Effect.Effect<A, WriteProblem, R> =>
   Effect.mapError(call, ({ kind = "invalid", message }) => new problems[kind]({ detail: message }))

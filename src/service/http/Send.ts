@@ -31,7 +31,7 @@ const hasUnreadBody = ({ complete, headers }: IncomingMessage): boolean =>
 const canSkipBody = ({ headers }: IncomingMessage): boolean =>
   headers.expect === undefined && Number(headers["content-length"]) <= 64 * 1024
 
-/** The timeout also fires while the node is the slow one. A reset frees the kernel's buffers too. */
+/** The timeout also fires while the node has nothing to send, so only unsent bytes count. A reset frees the kernel's buffers too. */
 const resetIfStalled = (outgoing: ServerResponse): void =>
   void outgoing.setTimeout(limits.sendTimeoutMs, () => {
     if (outgoing.socket !== null && outgoing.socket.writableLength > 0) outgoing.socket.resetAndDestroy()

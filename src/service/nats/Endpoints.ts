@@ -51,7 +51,9 @@ const flawOf = (url: string): string | undefined => {
   if (!schemes.has(scheme)) {
     return `has the scheme ${scheme}://, which is not supported; write tls:// or nats://, with the server's port for clients (${defaultPort})`
   }
-  if (parseUrl(url) !== undefined) return undefined
+  // Without its slashes, a scheme would be taken for the user, and the login would go in the clear.
+  const lacksSlashes = /^(tls|wss?|https?):(?!\/\/)[^@]*:[^@]*@/i.test(url)
+  if (!lacksSlashes && parseUrl(url) !== undefined) return undefined
   return "is not valid; write nats://host:4222 or tls://user:password@host, and percent-encode , / ? # % in a password"
 }
 

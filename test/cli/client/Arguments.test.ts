@@ -24,6 +24,7 @@ describe("the commands on the map", () => {
     ["--prefix", ["del", "k", "--prefix", "p"]],
     ["--prefix", ["list", "a", "--prefix", "b"]],
     ["--url", ["get", "k", "--url", "http://127.0.0.1"]],
+    ["--http-token-file", ["get", "k", "--http-token-file", "token"]],
     ["--ttl", ["put", "k", "1", "--ttl", "30"]],
     ["--ttl", ["put", "k", "1", "--ttl", "0s"]]
   ])("a wrong argument is named before anything connects: %s", ([named, args]) =>
@@ -31,7 +32,7 @@ describe("the commands on the map", () => {
     live(Effect.map(run([...args, "--nats", "nats://", "--cluster", "shop"]), (result) => assertRefused(result, named)))
   )
 
-  it.live.each(["nats://127.0.0.1", "http://ann:secret@127.0.0.1", "http://"])(
+  it.live.each(["nats://127.0.0.1", "http://ann:secret@127.0.0.1", "http://127.0.0.1:1/secret@127.0.0.1", "http://"])(
     "--url %s is refused, and not quoted",
     (url) =>
       live(

@@ -110,6 +110,23 @@ describe("the commands at a node's HTTP port", () => {
     )
   )
 
+  it.live.each([503, 504])("a write that gets %i is sent once, and may have been carried out", (status) =>
+    live(
+      Effect.gen(function* () {
+        const port = yield* freePort
+        let puts = 0
+        const proxy = createServer(({ method }, response) => {
+          if (method === "GET") return void response.end('{"node":"n","members":["n"]}')
+          puts++
+          response.writeHead(status).end()
+        }).listen(port, "127.0.0.1")
+        yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close().closeAllConnections()))
+        assertMentions((yield* ask(`http://127.0.0.1:${port}`, ["put", "k", "1"])).stderr, "may have been")
+        assert.strictEqual(puts, 1)
+      })
+    )
+  )
+
   it.live("https reaches a node behind a proxy, and an unknown CA is named with its variable", () =>
     live(
       Effect.gen(function* () {

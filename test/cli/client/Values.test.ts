@@ -83,6 +83,10 @@ describe("values as lines", () => {
     Effect.map(read("  1\n  x\n  3"), (found) => assert.deepStrictEqual(found, [1, "line 2", 3]))
   )
 
+  it.effect("an object that is cut off after a comma spoils no value after it", () =>
+    Effect.map(read('{"cut":1,\n{"good":1}'), (found) => assert.deepStrictEqual(found, ["line 1", { good: 1 }]))
+  )
+
   it.effect("a line that is cut off, or not UTF-8, spoils no value after it", () =>
     Effect.gen(function* () {
       const input = Buffer.from('{"a": 1\n2\n{oops\n3\n"é"\n4\n[5,\n', "latin1")

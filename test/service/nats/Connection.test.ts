@@ -85,6 +85,13 @@ describe("a connection to NATS", () => {
       })
   )
 
+  it.live("a scheme without its slashes is not taken for a user", () =>
+    Effect.gen(function* () {
+      const { servers } = yield* listener
+      assertMentions((yield* Effect.flip(Connection.open({ servers: `tls:ann:secret@${servers}` }))).message, "tls://")
+    })
+  )
+
   it.live(
     "a credentials file gives the same login however it was saved, and a damaged one is named without its seed",
     () =>

@@ -56,10 +56,13 @@ const isRefusal = hasStatus(400, 413, 507)
 
 const keyPath = (key: string): string => `/v1/keys/${encodeURIComponent(key)}`
 
-/** Says of a write without an answer that it may have been carried out. */
+const isIndeterminate = ({ isTransient, status }: HttpError): boolean =>
+  status === undefined ? isTransient !== true : status >= 500 && status !== 507
+
+/** Says of a write without a definite answer that it may have been carried out. */
 const orIndeterminate = <A>(write: Effect.Effect<A, HttpError>): Effect.Effect<A, HttpError> =>
   Effect.mapError(write, (error) =>
-    error.status === undefined && error.isTransient !== true
+    isIndeterminate(error)
       ? new HttpError({ message: `${error.message}; the write may have been carried out` })
       : error
   )

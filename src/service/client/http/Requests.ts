@@ -22,7 +22,7 @@ export class HttpError extends Data.TaggedError("HttpError")<{
   readonly message: string
   /** The status of the response; undefined if there was none. */
   readonly status?: number
-  /** Whether the node is starting or stopping, so that the request had no effect and may succeed later. */
+  /** Whether the request had no effect, and may succeed later. */
   readonly isTransient?: boolean
 }> {}
 
@@ -112,7 +112,7 @@ export const make = Effect.fnUntraced(function* (
       noAnswer
     )
 
-  const refusal = (response: IncomingMessage, text: string): HttpError => {
+  const refusal = ({ method }: Request, response: IncomingMessage, text: string): HttpError => {
     const { statusCode: status = 0, statusMessage = "" } = response
     const detail = Option.match(decodeProblem(text), {
       onSome: (problem) => problem.detail,
@@ -120,7 +120,9 @@ export const make = Effect.fnUntraced(function* (
     })
     const reason =
       status === 401 ? `it ${token === undefined ? "wants a" : "refuses the"} token (--http-token-file)` : detail
-    return new HttpError({ message: `${name} answers ${status}: ${reason}`, status, isTransient: status === 503 })
+    // A 503 from a proxy, or from a node that stops midway, does not prove that a write had no effect.
+    const isTransient = status === 503 && method === "GET"
+    return new HttpError({ message: `${name} answers ${status}: ${reason}`, status, isTransient })
   }
 
   /** Sends a request, which is aborted with the scope unless its response has been read. */
@@ -151,7 +153,7 @@ export const make = Effect.fnUntraced(function* (
     Effect.gen(function* () {
       const response = yield* open(request)
       const [status, text] = [response.statusCode ?? 0, yield* Stream.mkString(textOf(response))]
-      return status < 300 || accepted.includes(status) ? text : yield* refusal(response, text)
+      return status < 300 || accepted.includes(status) ? text : yield* refusal(request, response, text)
     }).pipe(Effect.scoped, (attempt) => withTimeout(attempt, request))
 
   const send = (request: Request, accepted: ReadonlyArray<number> = []) =>
@@ -183,7 +185,7 @@ export const make = Effect.fnUntraced(function* (
             duration: idleTimeout,
             orElse: () => Stream.fail(timedOut())
           })
-          return response.statusCode === 200 ? text : yield* refusal(response, yield* Stream.mkString(text))
+          return response.statusCode === 200 ? text : yield* refusal(request, response, yield* Stream.mkString(text))
         })
       )
   }

@@ -43,7 +43,7 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
       const value = yield* Body.read(exchange, limits.bodyBytes)
       const ttl = query.ttl === undefined ? undefined : Ttl.parseMs(query.ttl)
       const replaces = query.replaces?.map(versionOf)
-      const version = yield* Problems.write(map.put(key, value, { ttl, replaces }))
+      const version = yield* Problems.mapRefusal(map.put(key, value, { ttl, replaces }))
       return json({ version }, { etag: etagOf(version) })
     }),
 
@@ -52,7 +52,7 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
     remove: Effect.fnUntraced(function* ({ params: { key }, query: { replaces = [] } }) {
       const entries = yield* map.entries(key)
       // Also if the key shows nothing, because it may have hidden versions.
-      yield* Problems.write(map.remove(key, { replaces: replaces.map(versionOf) }))
+      yield* Problems.mapRefusal(map.remove(key, { replaces: replaces.map(versionOf) }))
       if (replaces.length > 0 || entries.some(({ node }) => node === undefined)) return empty(204)
       const owner = entries[0]?.node
       if (owner === undefined) return noSuchKey
@@ -77,7 +77,7 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
           detail: "prefix: is empty, which would remove every key; add all=true to do that"
         })
       }
-      return json({ removed: yield* Problems.write(ReplicatedMap.removePrefix(map, prefix, { all: true })) })
+      return json({ removed: yield* Problems.mapRefusal(ReplicatedMap.removePrefix(map, prefix, { all: true })) })
     }),
 
     watch: ({ query: { prefix = "" } }) => {
@@ -90,7 +90,7 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
       const value = yield* Body.read(exchange, mapLimits.announcedBytes)
       const lost = yield* Deferred.make<void>()
       const onLost = () => void Deferred.doneUnsafe(lost, Effect.void)
-      const version = yield* Problems.write(map.announce(key, value, { onLost }))
+      const version = yield* Problems.mapRefusal(map.announce(key, value, { onLost }))
       const announced = Stream.succeed([{ type: "announced", key, version }])
       return EventStreams.respond(Stream.concat(announced, Stream.fromEffectDrain(Deferred.await(lost))))
     })

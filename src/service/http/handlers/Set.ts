@@ -43,7 +43,7 @@ export const make = Effect.gen(function* () {
   return {
     add: ({ exchange }) =>
       Effect.flatMap(Body.read(exchange, limits.bodyBytes), (value) =>
-        Effect.as(Problems.write(gossip.add(value)), empty(204))
+        Effect.as(Problems.mapRefusal(gossip.add(value)), empty(204))
       ),
     read: Effect.fnUntraced(function* ({ query: { after = "", limit = mapLimits.pageSize } }) {
       const from = after === "" ? 0 : yield* parseCursor(after, processId)
