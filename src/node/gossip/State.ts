@@ -128,6 +128,8 @@ export interface Repair {
   /** The host whose digest showed the difference. What it sends was listed to everybody else. */
   readonly host: NodeId | undefined
   readonly groups: ReadonlyArray<Group>
+  /** For at least this many items, the work of the replica's IBLT is done. */
+  readonly prepared: number
 }
 
 /** A bulk transfer to a node before 0.3.0. Such a node cannot pull, so the values are pushed, one page per tick. */
@@ -326,7 +328,7 @@ export const noMeetings: Meetings = {
 }
 
 /** A node before its first comparison. */
-export const noRepair: Repair = { backoff: undefined, busyUntilMs: -Infinity, host: undefined, groups: [] }
+export const noRepair: Repair = { backoff: undefined, busyUntilMs: -Infinity, host: undefined, groups: [], prepared: 0 }
 
 /** The retransmission timeout before a round trip was measured. */
 export const initialTimeoutMs = 1000

@@ -191,6 +191,10 @@ export class GSet implements Replica {
     return this.#ownLog().summaries.iblt(cellCount)
   }
 
+  prepareIblt(count: number): void {
+    this.#ownLog().summaries.updateIblt(Math.min(count, this.size))
+  }
+
   /** The invariant that is broken if this set follows another one, as a sentence: a set only grows. */
   violations(before: GSet): ReadonlyArray<string> {
     if (this.size < before.size) return [`the set shrank from ${before.size} to ${this.size} values`]

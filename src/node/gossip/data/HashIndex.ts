@@ -4,14 +4,7 @@
  * It grows by linear hashing (Litwin 1980): every append splits one chain, so none rehashes the table. A chain holds the hashes with the
  * same low bits, and so does a bucket of repair. So the table lists a bucket's hashes without a trie.
  */
-import { arity, type Bucket } from "./HashTrie.ts"
-
-/** The modulus of a bucket. */
-export const modulusOf = (bucket: Bucket): number => {
-  let modulus = 1
-  while (modulus * arity <= bucket) modulus *= arity
-  return modulus
-}
+import { type Bucket, modulusOf } from "./HashTrie.ts"
 
 /** No position. It ends a chain. */
 export const none = -1

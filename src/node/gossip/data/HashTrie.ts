@@ -19,7 +19,8 @@ export const root: Bucket = 1
 /** Into how many buckets a bucket is split. */
 export const arity = 16
 
-const modulusOf = (bucket: Bucket): number => {
+/** The modulus of a bucket. */
+export const modulusOf = (bucket: Bucket): number => {
   let modulus = 1
   while (modulus * arity <= bucket) modulus *= arity
   return modulus

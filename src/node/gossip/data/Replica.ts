@@ -63,7 +63,7 @@ export interface Replica {
   labelOf(item: Value): string
   /** Merges items, except those that would take it beyond `maxHeapBytes`. */
   merge(values: ReadonlyArray<Value>, maxHeapBytes: number): Merged
-  /** The digest of the items in a bucket, of those that make up the present state. O(log n). */
+  /** The digest of the items in a bucket, of those that make up the present state. It does not visit each item of a large bucket. */
   digestOf(bucket: Bucket): Digest
   /** The hashes of the items in a bucket. */
   hashesIn(bucket: Bucket): ReadonlyArray<number>
@@ -71,4 +71,6 @@ export interface Replica {
   select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed>
   /** An IBLT of all hashes. Only a replica that never drops an item has one; the others repair by pull alone. */
   iblt?(cellCount: number): Cells
+  /** Does the work of `iblt` for the first `count` items ahead of time. It changes no result. */
+  prepareIblt?(count: number): void
 }

@@ -5,8 +5,8 @@
  * computes one, and a node that repairs often adds only the hashes that are new.
  */
 import * as Digest from "./Digest.ts"
-import { type HashIndex, modulusOf } from "./HashIndex.ts"
-import type { Bucket } from "./HashTrie.ts"
+import type { HashIndex } from "./HashIndex.ts"
+import { type Bucket, modulusOf } from "./HashTrie.ts"
 import * as Iblt from "./Iblt.ts"
 
 /** The summaries of a shorter log are computed anew each time. Keeping them would take more memory than its values do. */

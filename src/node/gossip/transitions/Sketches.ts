@@ -42,19 +42,36 @@ const sideOf = (state: State): Reconciliation.Side => ({
   excluded: new Set(inFlight(state).map(({ hash }) => hash))
 })
 
+/** A step adds at most this many hashes to the replica's IBLT. That takes some tens of ms. */
+const maxHashesPerStep = 250_000
+
+/**
+ * Continues with `next` once the replica's IBLT is up to date. If more was learned since the last repair than a step may add, it adds a
+ * slice and drops this comparison, as if its message were lost. The next one goes on from there.
+ */
+const withIblt = (state: State, next: (state: State) => Step): Step => {
+  const { repair, store } = state
+  if (store.size <= maxHashesPerStep) return next(state)
+  const prepared = Math.min(store.size, repair.prepared + maxHashesPerStep)
+  store.prepareIblt?.(prepared)
+  const after = updateRepair(state, { prepared })
+  return prepared === store.size ? next(after) : [Ingest.resetBackoff(after), []]
+}
+
 const sendSummary = (peer: NodeId, summary: Reconciliation.Summary, confirmed?: Digest.AsOf): Output<Sent> =>
   send(peer, { type: "gossip_sketch", ...summary, confirmed, pulls: true })
 
 /** Begins a reconciliation. `ours` is this node's digest if it differs from that in a host's list. */
-export const begin = (before: State, peer: NodeId, minDifference: number, ours?: Digest.AsOf): Step => {
-  const summary = Reconciliation.begin(sideOf(before), minDifference, boundsOf(before).message_bytes)
-  const state = updateRepair(before, {
-    backoff: Backoff.start(before.clock.timeMs, Schedule.comparisonIntervalMs(before)),
-    busyUntilMs: before.clock.timeMs + answerTimeoutMs(before),
-    host: ours === undefined ? undefined : peer
+export const begin = (state: State, peer: NodeId, minDifference: number, ours?: Digest.AsOf): Step =>
+  withIblt(state, (before) => {
+    const summary = Reconciliation.begin(sideOf(before), minDifference, boundsOf(before).message_bytes)
+    const after = updateRepair(before, {
+      backoff: Backoff.start(before.clock.timeMs, Schedule.comparisonIntervalMs(before)),
+      busyUntilMs: before.clock.timeMs + answerTimeoutMs(before),
+      host: ours === undefined ? undefined : peer
+    })
+    return [after, [sendSummary(peer, summary, ours)]]
   })
-  return [state, [sendSummary(peer, summary, ours)]]
-}
 
 const sendRepair = (peer: NodeId, messages: ReadonlyArray<Value>, want: ReadonlyArray<number>): Output<Sent> =>
   send(peer, { type: "gossip_repair", messages, want })
@@ -121,14 +138,28 @@ const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeI
 
 /** `gossip_sketch`: the peer is sent what it lacks and asked for the rest, or it gets summaries that show more. */
 export const onSketch = (received: State, summary: typeof GossipSketch.Type, peer: NodeId, env: Env): Step => {
-  const { confirmed, pulls = false } = summary
+  const { pulls = false } = summary
   const isUnderWay = Pull.isTransferring(received) || Legacy.isPushingTo(received, peer)
   if (isUnderWay && isComplete(summary)) return [received, []]
   const side = sideOf(received)
   const [ours, theirs] = [Reconciliation.sizeOf(side), Reconciliation.hashCount(summary)]
   const prefersPull = pulls && isComplete(summary) && Math.max(ours, theirs) > maxValuesPerStep
-  let state = Ingest.resetBackoff(received)
+  const state = Ingest.resetBackoff(received)
   if (prefersPull && Math.abs(ours - theirs) > maxDecodable) return switchToPull(state, summary, peer, env)
+  const answer = (ready: State): Step => answerSummary(ready, side, summary, prefersPull, peer, env)
+  return summary.kind === "sketch" && isComplete(summary) ? withIblt(state, answer) : answer(state)
+}
+
+const answerSummary = (
+  before: State,
+  side: Reconciliation.Side,
+  summary: typeof GossipSketch.Type,
+  prefersPull: boolean,
+  peer: NodeId,
+  env: Env
+): Step => {
+  const { confirmed } = summary
+  let state = before
   if (confirmed !== undefined) {
     const group = liveGroups(state).find((other) => Digest.equals(other.confirmed, confirmed))
     if (group !== undefined && group.first !== peer) {
