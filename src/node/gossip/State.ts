@@ -379,37 +379,43 @@ export const initial = (
 })
 
 /**
- * A state with some fields replaced. Written out, because Node 20 takes 300 ns for a spread that replaces a field, and
- * 10 ns for this; a busy node does it several times a message.
+ * A state with some fields replaced. It is copied field by field, here and below, because Node 20 takes 300 ns for a spread that
+ * replaces a field, and gives the result a hidden class of its own. A busy node does this several times a message.
  */
-export const update = (state: State, changes: Partial<State>): State => ({
-  store: changes.store ?? state.store,
-  isFull: changes.isFull ?? state.isFull,
-  settings: changes.settings ?? state.settings,
-  options: changes.options ?? state.options,
-  statistics: changes.statistics ?? state.statistics,
-  selection: changes.selection ?? state.selection,
-  link: changes.link ?? state.link,
-  clock: changes.clock ?? state.clock,
-  unforwarded: changes.unforwarded ?? state.unforwarded,
-  publishing: changes.publishing ?? state.publishing,
-  unconfirmed: changes.unconfirmed ?? state.unconfirmed,
-  meetings: changes.meetings ?? state.meetings,
-  repair: changes.repair ?? state.repair,
-  pushes: changes.pushes ?? state.pushes,
-  pulls: changes.pulls ?? state.pulls,
-  snapshots: changes.snapshots ?? state.snapshots,
-  delivery: changes.delivery ?? state.delivery,
-  readers: changes.readers ?? state.readers
+export const update = (state: State, changes: Partial<State>): State => Object.assign(copy(state), changes)
+
+const copy = (state: State): State => ({
+  store: state.store,
+  isFull: state.isFull,
+  settings: state.settings,
+  options: state.options,
+  statistics: state.statistics,
+  selection: state.selection,
+  link: state.link,
+  clock: state.clock,
+  unforwarded: state.unforwarded,
+  publishing: state.publishing,
+  unconfirmed: state.unconfirmed,
+  meetings: state.meetings,
+  repair: state.repair,
+  pushes: state.pushes,
+  pulls: state.pulls,
+  snapshots: state.snapshots,
+  delivery: state.delivery,
+  readers: state.readers
 })
 
 /** The state with fields of its meetings replaced. */
-export const updateMeetings = (state: State, changes: Partial<Meetings>): State =>
-  update(state, { meetings: { ...state.meetings, ...changes } })
+export const updateMeetings = (state: State, changes: Partial<Meetings>): State => {
+  const { confirmed, dueMs, hasMissed, hosted, hosting, waitMs } = state.meetings
+  return update(state, { meetings: Object.assign({ dueMs, hasMissed, hosting, hosted, waitMs, confirmed }, changes) })
+}
 
 /** The state with fields of its repair replaced. */
-export const updateRepair = (state: State, changes: Partial<Repair>): State =>
-  update(state, { repair: { ...state.repair, ...changes } })
+export const updateRepair = (state: State, changes: Partial<Repair>): State => {
+  const { backoff, busyUntilMs, groups, host, prepared } = state.repair
+  return update(state, { repair: Object.assign({ backoff, busyUntilMs, host, groups, prepared }, changes) })
+}
 
 /** Counts messages that were sent to spread values. */
 export const countSent = (state: State, messages: number): State => {

@@ -68,7 +68,22 @@ export class Draft implements Turn {
   readonly actions: Array<Action>
 
   constructor(before: State, now: number) {
-    this.state = { ...before, time: now }
+    // Written out, because Node 20 gives each copy of a spread copy a new hidden class, which slows down all who read it.
+    const { alarm, awake, calls, complaints, health, identity, lines, nextCallId, nextId, resting, slices } = before
+    this.state = {
+      identity,
+      nextId,
+      nextCallId,
+      calls,
+      lines,
+      time: now,
+      awake,
+      alarm,
+      resting,
+      complaints,
+      slices,
+      health
+    }
     this.messages = []
     this.counts = []
     this.actions = []
