@@ -49,7 +49,8 @@ export class MessageNames {
     const key = `${frame.src} ${frame.dest} ${frame.type}`
     const nth = (counts.get(key) ?? 0) + 1
     this.#counts.set(cause, counts.set(key, nth))
-    return { ...frame, cause, nth }
+    // Not `{ ...frame, cause, nth }`: Node 20 takes microseconds to add fields to a spread copy.
+    return Object.assign({}, frame, { cause, nth })
   }
 
   /** Makes a function that gives the RNG of a message for one purpose. That is valid until the next call. */
