@@ -51,7 +51,9 @@ const orVariable = (given: string | undefined, name: string): Effect.Effect<stri
 const parseUrl = (text: string, name: string): Effect.Effect<URL, Process.UsageError> => {
   const url = URL.parse(text.includes("://") ? text : `http://${text}`)
   if (url === null || !/^https?:$/.test(url.protocol) || url.search + url.hash !== "") {
-    return Effect.fail(Process.usage(`${name}: must be http://host:port or https://host:port; for a NATS server, use --nats`))
+    return Effect.fail(
+      Process.usage(`${name}: must be http://host:port or https://host:port; for a NATS server, use --nats`)
+    )
   }
   return url.username + url.password === "" && !url.pathname.includes("@")
     ? Effect.succeed(url)

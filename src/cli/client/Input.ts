@@ -48,7 +48,7 @@ const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'"
 /** Parses an argument as a JSON value. `alternative` ends the advice for one that is not JSON. */
 export const parseArgument = (text: string, alternative = ""): Effect.Effect<Value, Process.UsageError> => {
   const hint = `VALUE: must be JSON, quoted for the shell; a text is written as ${quoted(text)}${alternative}`
-  return Effect.mapError(Effect.fromResult(readValue(fromUser(text), "VALUE", hint)), usage)
+  return Effect.mapError(Effect.fromResult(readValue(fromUser(text), "VALUE", hint)), Process.usage)
 }
 
 /** What messages call a file, or `-`. */
@@ -76,7 +76,8 @@ export const readText = Effect.fnUntraced(function* (file: string) {
   const chunks = yield* Stream.runCollect(
     Stream.takeWhile(bytesOf(file), ({ length }) => (size += length) <= maxInputBytes)
   )
-  if (size > maxInputBytes) return yield* Process.usage(`${nameOf(file)}: is longer than ${Words.number(maxInputBytes)} bytes`)
+  if (size > maxInputBytes)
+    return yield* Process.usage(`${nameOf(file)}: is longer than ${Words.number(maxInputBytes)} bytes`)
   const bytes = Buffer.concat(chunks)
   if (isUtf8(bytes)) return bytes.toString()
   const isUtf16 = /^(fffe|feff)/.test(bytes.toString("hex", 0, 2))

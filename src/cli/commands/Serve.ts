@@ -33,7 +33,9 @@ const natsOptionsOf = (
   return flags.nats === undefined
     ? Effect.undefined
     : Effect.fail(
-        Process.usage(`--standalone (${ServeFlags.variableOf("standalone")}): runs without NATS; leave out either it or --nats`)
+        Process.usage(
+          `--standalone (${ServeFlags.variableOf("standalone")}): runs without NATS; leave out either it or --nats`
+        )
       )
 }
 

@@ -73,7 +73,8 @@ export const connection = Effect.fnUntraced(function* (flags: Options, alternati
   if (servers === undefined)
     return yield* Process.usage(`Missing required flag: --nats, or ${variables.servers}; ${alternative}`)
   const name = flags.cluster ?? (yield* Effect.orDie(variable(clusterVariable)))
-  if (name === undefined) return yield* Process.usage(`Missing required flag: --cluster, or ${clusterVariable} (see --help)`)
+  if (name === undefined)
+    return yield* Process.usage(`Missing required flag: --cluster, or ${clusterVariable} (see --help)`)
   const files = { ca: flags.tlsca, certificate: flags.tlscert, key: flags.tlskey }
   const tls = Object.values(files).some((file) => file !== undefined) ? files : undefined
   return yield* Effect.mapError(

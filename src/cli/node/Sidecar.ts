@@ -33,7 +33,9 @@ export const readToken = Effect.fnUntraced(function* (file: string) {
 /** The address to listen on. One of IPv6 may be in brackets. An unset shell variable expands to "", which Node takes for all addresses. */
 export const addressOf = (flag: string, given = defaultHost): Effect.Effect<string, Process.UsageError> => {
   const host = given.replace(/^\[(.*)\]$/, "$1")
-  return host === "" ? Effect.fail(Process.usage(`${flag}: is empty; name an address, or leave it out`)) : Effect.succeed(host)
+  return host === ""
+    ? Effect.fail(Process.usage(`${flag}: is empty; name an address, or leave it out`))
+    : Effect.succeed(host)
 }
 
 /** Validates the flags, and reads the token. Returns undefined if the HTTP API is off. */

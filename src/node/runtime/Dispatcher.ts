@@ -52,7 +52,7 @@ export const make = Effect.fnUntraced(function* (
   const metrics = yield* Effect.context<never>()
   const components = parts.parts.flatMap(({ name, unasked }) => (unasked?.health === undefined ? [] : [name]))
   const dispatch = (input: Step.Input): Effect.Effect<void> =>
-    Effect.flatMap(step(input), input._tag === "Lines" ? applyLines : apply)
+    Effect.flatMap(step(input), input._tag === "Lines" && transport.batches === true ? applyLines : apply)
   const tasks = yield* Tasks.make(nowMs, latestReply, dispatch)
   /**
    * Takes a step, and applies its effects in a fiber of their own. The state counts the step's messages as sent, so they must be sent even if

@@ -52,7 +52,13 @@ const responseToCause = (cause: Cause.Cause<Problem>): Effect.Effect<Response> =
   const failure = Cause.findError(cause)
   if (Result.isSuccess(failure)) return Effect.succeed(problem(failure.success))
   if (Cause.hasInterruptsOnly(cause)) {
-    return Effect.succeed(problem(new Unavailable({ detail: "this node has stopped during the request, so a write may have been made: ask another one" })))
+    return Effect.succeed(
+      problem(
+        new Unavailable({
+          detail: "this node has stopped during the request, so a write may have been made: ask another one"
+        })
+      )
+    )
   }
   return Effect.as(logDefect(cause), problem({ status: 500, detail: "this is a bug; the node's log has the details" }))
 }

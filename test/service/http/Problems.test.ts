@@ -11,7 +11,7 @@ it.effect.each([
   ["no-room", Problems.NoRoom],
   ["shutting-down", Problems.Unavailable]
 ] as const)("the kind of a refusal decides its status, whatever the wording: %s", ([kind, problem]) =>
-  Effect.map(Effect.flip(Problems.write(Effect.fail({ kind, message: "reworded" }))), (found) =>
+  Effect.map(Effect.flip(Problems.mapRefusal(Effect.fail({ kind, message: "reworded" }))), (found) =>
     assert.isTrue(found instanceof problem)
   )
 )

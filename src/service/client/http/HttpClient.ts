@@ -62,9 +62,7 @@ const isIndeterminate = ({ isTransient, status }: HttpError): boolean =>
 /** Says of a write without a definite answer that it may have been carried out. */
 const orIndeterminate = <A>(write: Effect.Effect<A, HttpError>): Effect.Effect<A, HttpError> =>
   Effect.mapError(write, (error) =>
-    isIndeterminate(error)
-      ? new HttpError({ message: `${error.message}; the write may have been carried out` })
-      : error
+    isIndeterminate(error) ? new HttpError({ message: `${error.message}; the write may have been carried out` }) : error
   )
 
 const getStatus = (requests: Requests.Requests, nodes: ReadonlyArray<string>): Effect.Effect<Status, HttpError> =>
