@@ -46,8 +46,6 @@ const playground = bundle({
     "src/harness/playground/browser/Playground.css"
   ],
   plugins: [withoutSchemaJit],
-  // Simulated nodes run the membership of NATS, but never load its client.
-  external: ["./Client.ts"],
   format: "iife",
   target: "es2022",
   outdir: "build/page",

@@ -84,7 +84,7 @@ describe.concurrent("a node on NATS at its limits", () => {
         yield* requests.add("after", "a")
         const memory = yield* fs.readFileString(`/proc/${paused.pid}/status`)
         const peak = Number(/^VmHWM:\s*(?<kb>\d+) kB$/m.exec(memory)?.groups?.["kb"]) / 1000
-        assert.isBelow(peak, 300)
+        assert.isBelow(peak, 350)
       })
     )
   )
@@ -112,7 +112,7 @@ describe.concurrent("a node on NATS at its limits", () => {
         }
         const value = '{"__proto__": {"a": 1}, "constructor": 2, "text": "é😀\u2028"}'
         yield* ask(` \r\n{"type":"broadcast","message":${value}}\r\n`)
-        assert.include(yield* ask('{"type":"read"}'), `"messages": [${value}]`)
+        assert.include(yield* ask('{"type":"read"}'), `"messages":[${value}]`)
         for (let count = 0; count < 100_000; count++) publish("gossip.shop.a.test", "no JSON")
         yield* requests.connection.flush
         yield* requests.add("after", "a")

@@ -47,7 +47,7 @@ const flags = {
   )
 }
 
-type Given = Command.Command.Config.Infer<typeof flags>
+type ParsedFlags = Command.Command.Config.Infer<typeof flags>
 
 const refuse = (message: string) => new Process.UsageError({ message })
 
@@ -81,7 +81,7 @@ const programFlags = [
 ] as const
 
 /** Fails if flags contradict each other. */
-const checkFlags = Effect.fnUntraced(function* (given: Given) {
+const checkFlags = Effect.fnUntraced(function* (given: ParsedFlags) {
   const { args, bin, nemesis, node_count, publish } = given
   yield* checkFaults(nemesis, bin !== undefined)
   const [unsupported] = nemesis.flatMap((kind) => unsupportedReason(kind, { publish }) ?? [])
@@ -117,7 +117,7 @@ const numberFlags = [
 ] as const
 
 /** The scenarios that the flags leave to draw from. */
-const spaceOf = (given: Given): Swarm.Space<Faults.Kind> => {
+const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
   const { latency_dist, nemesis, publish, seed, service_faults, topology } = given
   const clients = given.concurrency === undefined ? undefined : TestFlags.parseConcurrency(given.concurrency)
   const fixed: Swarm.Settings = {
@@ -133,7 +133,7 @@ const spaceOf = (given: Given): Swarm.Space<Faults.Kind> => {
 
 /** Searches a subject in what is left of the budget, and prints the result. */
 const execute = Effect.fnUntraced(function* <E, R>(
-  given: Given,
+  given: ParsedFlags,
   subject: Searches.Subject<E, R>,
   {
     defaultJobs,
@@ -165,14 +165,14 @@ const execute = Effect.fnUntraced(function* <E, R>(
 })
 
 /** The line that says why a search is in real time, and what would get it virtual time. */
-const explainRealTime = ({ advice, reason, subject }: Unsupported, { lockstep, nemesis }: Given): string =>
+const explainRealTime = ({ advice, reason, subject }: Unsupported, { lockstep, nemesis }: ParsedFlags): string =>
   [
     `${subject} ${reason}, so the search is in real time${nemesis.includes("clock") ? ", without the fault clock" : ""}.`,
     ...(lockstep ? [`Hint: ${Bin.lockstepAdvice}.`] : advice === undefined ? [] : [`For virtual time, ${advice}.`])
   ].join(" ")
 
 /** Searches a program: in virtual time for as long as that can run it, and otherwise in real time. */
-const searchProgram = Effect.fnUntraced(function* (given: Given, bin: string, startedAt: number) {
+const searchProgram = Effect.fnUntraced(function* (given: ParsedFlags, bin: string, startedAt: number) {
   const workload = Workloads.names.find((known) => known === given.workload)
   if (workload === undefined) return yield* refuse(`--workload: ${given.workload} works only without --bin`)
   const located = yield* Program.locate(bin, given.args)

@@ -74,7 +74,7 @@ export const status = Command.make(
 ).pipe(
   Command.withDescription(
     "Shows the nodes of a cluster: each one's values and keys, its unconfirmed writes (not yet known to have spread) and " +
-      "the age of the oldest (lag), when a meeting last confirmed values, and its non-default settings. " +
+      "the age of the oldest (lag), when a meeting last listed values, and its non-default settings. " +
       "Below them it names each node that is not current, with the reason."
   )
 )

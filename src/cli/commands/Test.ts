@@ -39,7 +39,7 @@ const flags = {
   )
 }
 
-type Given = Command.Command.Config.Infer<typeof flags>
+type ParsedFlags = Command.Command.Config.Infer<typeof flags>
 
 /** The flags that are settings of a scenario as they are. */
 const scenarioFlags = [
@@ -80,7 +80,7 @@ interface Series {
 }
 
 /** The runs that the flags describe, with consecutive seeds. */
-const fromFlags = Effect.fnUntraced(function* (given: Given, program: Program.Program) {
+const fromFlags = Effect.fnUntraced(function* (given: ParsedFlags, program: Program.Program) {
   const { flags: nodeFlags, names: nodes } = yield* NodeNameFlags.resolve(given)
   const settings = yield* ScenarioFlags.changed(TestFlags.described, Struct.pick(given, settingFlags))
   const commandOf = (...more: ScenarioFlags.FlagValues) =>
@@ -108,7 +108,7 @@ const fromFlags = Effect.fnUntraced(function* (given: Given, program: Program.Pr
 })
 
 /** The run of a script. */
-const fromScript = Effect.fnUntraced(function* (given: Given, program: Program.Program, path: string) {
+const fromScript = Effect.fnUntraced(function* (given: ParsedFlags, program: Program.Program, path: string) {
   const read = yield* ScriptFile.readJson(path, Workloads.names)
   if (read === undefined) return yield* refuse(`--script: ${path} is not a file with a JSON object, as --out writes it`)
   const { script, workload } = read
@@ -137,7 +137,7 @@ interface ProgramJob extends Program.Run, Pick<Job.Spec, "command" | "folder"> {
 }
 
 const perform = Effect.fnUntraced(function* (
-  given: Given,
+  given: ParsedFlags,
   program: Program.Program,
   job: ProgramJob,
   progress: Job.OnProgress
@@ -158,7 +158,7 @@ const perform = Effect.fnUntraced(function* (
 
 /** Performs a job until it fails, at most `--tries` times. Only the last try is shown and kept. */
 const performUntilFailed = Effect.fnUntraced(function* (
-  given: Given,
+  given: ParsedFlags,
   program: Program.Program,
   job: ProgramJob,
   progress: Job.OnProgress
@@ -181,7 +181,7 @@ const hintAtStart = Effect.fnUntraced(function* (
 })
 
 /** Executes and prints the runs, or with `--shrink` the first that fails. */
-const execute = Effect.fnUntraced(function* (given: Given, program: Program.Program, { command, runAt }: Series) {
+const execute = Effect.fnUntraced(function* (given: ParsedFlags, program: Program.Program, { command, runAt }: Series) {
   const { json: isJson, runs } = given
   const folder = Option.getOrUndefined(given.out)
   if (folder !== undefined) yield* Folder.prepare(folder, given.force)

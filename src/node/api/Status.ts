@@ -28,7 +28,7 @@ const Meeting = Schema.Struct({
   wait: Schema.NullOr(Schema.Finite),
   /** When the next meeting that the node attends begins. */
   due: Schema.NullOr(Schema.Finite),
-  /** When the last meeting began that confirmed anything. A publish counts as a meeting. */
+  /** When the last meeting began that listed anything. A publish counts as a meeting. */
   confirmed: Schema.NullOr(Schema.Finite),
   /** The last meeting that this node hosted. */
   hosted: Schema.NullOr(
@@ -80,10 +80,10 @@ export const counters: Effect.Effect<Readonly<Record<string, number>>, never, No
   return { broadcasts_received: broadcasts, gossip_messages_sent: gossipSent, ...metrics }
 })
 
-const meetingOf = ({ confirmed, dueMs, hosted, waitMs }: Meetings): typeof Meeting.Type => ({
+const meetingOf = ({ dueMs, hosted, listed, waitMs }: Meetings): typeof Meeting.Type => ({
   wait: waitMs === undefined ? null : Math.round(waitMs),
   due: dueMs ?? null,
-  confirmed: confirmed.meetings.at(-1)?.beginMs ?? null,
+  confirmed: listed.meetings.at(-1)?.beginMs ?? null,
   hosted:
     hosted.beginMs === -Infinity
       ? null

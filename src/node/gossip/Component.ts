@@ -15,7 +15,7 @@ import * as Admission from "./Admission.ts"
 import * as Batches from "./data/Batches.ts"
 import { asGSet, GSet, heapBytesOf } from "./data/GSet.ts"
 import * as Packed from "./data/Packed.ts"
-import * as Unconfirmed from "./data/Unconfirmed.ts"
+import * as Unlisted from "./data/Unlisted.ts"
 import { type Configure, reply, Request, Sent } from "./Messages.ts"
 import type { Selection } from "./Peers.ts"
 import * as Reads from "./Reads.ts"
@@ -176,9 +176,9 @@ const violations = (before: State, after: State): ReadonlyArray<string> => {
   const set = asGSet(after.store)
   const broken = set === before.store ? [] : set.violations(asGSet(before.store))
   if (broken.length > 0) return broken
-  const unconfirmed = after.unconfirmed === before.unconfirmed ? [] : Unconfirmed.items(after.unconfirmed)
-  const unknown = unconfirmed.filter(({ hash }) => !set.hasHash(hash)).length
-  return unknown > 0 ? [`${unknown} unconfirmed values are not known`] : State.violations(before, after)
+  const unlisted = after.unlisted === before.unlisted ? [] : Unlisted.items(after.unlisted)
+  const unknown = unlisted.filter(({ hash }) => !set.hasHash(hash)).length
+  return unknown > 0 ? [`${unknown} unlisted values are not known`] : State.violations(before, after)
 }
 
 /** The component, with all its options. */

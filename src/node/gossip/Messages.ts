@@ -33,8 +33,8 @@ const Difference = Schema.Finite.check(
 /** A duration in ms. */
 const Millis = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 2 * MeetingClock.horizonMs }))
 
-/** The digest of the values that were confirmed at the sender up to a time. */
-const Confirmed = Schema.Struct({ up_to: Time, ...Digest.fields })
+/** The digest of the values that were listed at the sender up to a time. On the wire its field is `confirmed`. */
+const ListedDigest = Schema.Struct({ up_to: Time, ...Digest.fields })
 
 /** Asks one receiver for a `gossip_ack` once it has stored the values. */
 const AckRequest = Schema.Struct({ id: Schema.Int, by: Schema.String })
@@ -74,14 +74,14 @@ const List = Schema.Struct({
   /** How long it should have waited, in ms; undefined if it cannot tell. */
   needed: Schema.optional(Millis),
   /**
-   * What was confirmed at the host `ago` ms before the meeting began. Undefined where repair is off, and in all but the last
+   * What was listed at the host `ago` ms before the meeting began. Undefined where repair is off, and in all but the last
    * message of a meeting.
    */
   earlier: Schema.optional(Schema.Struct({ ago: Difference, ...Digest.fields }))
 })
 
 /** The sender's digest. An equal one is not answered. */
-const Compare = Schema.Struct({ type: Schema.tag("gossip"), kind: Schema.tag("compare"), confirmed: Confirmed })
+const Compare = Schema.Struct({ type: Schema.tag("gossip"), kind: Schema.tag("compare"), confirmed: ListedDigest })
 
 const GossipVariant = Schema.Union([Forward, Arrival, List, Compare]).pipe(Schema.toTaggedUnion("kind"))
 
@@ -93,7 +93,7 @@ const GossipBody = Message.body("gossip", {
   meeting: Schema.optionalKey(Time),
   wait: Schema.optionalKey(Millis),
   needed: Schema.optionalKey(Millis),
-  confirmed: Schema.optionalKey(Confirmed),
+  confirmed: Schema.optionalKey(ListedDigest),
   ack: Schema.optionalKey(AckRequest),
   /**
    * `ago`, `count` and `sum` are the `earlier` of a list. They are inlined to save bytes, because most messages have
@@ -184,7 +184,7 @@ const partFields = {
 
 const senderFields = {
   /** The sender's own digest, if the summary answers the digest in a host's list. */
-  confirmed: Schema.optional(Confirmed),
+  confirmed: Schema.optional(ListedDigest),
   /** Whether the sender speaks `gossip_pull`, as nodes do from 0.3.0 on. */
   pulls: Schema.optional(Schema.Boolean)
 }
@@ -219,7 +219,7 @@ const SummaryVariant = Schema.Union([Sketched, Listed]).pipe(Schema.toTaggedUnio
 
 const SummaryBody = Message.body("gossip_sketch", {
   ...partFields,
-  confirmed: Schema.optionalKey(Confirmed),
+  confirmed: Schema.optionalKey(ListedDigest),
   pulls: Schema.optionalKey(Schema.Boolean),
   cells: Schema.optionalKey(Cells),
   hashes: Schema.optionalKey(Hashes)
@@ -230,7 +230,7 @@ const SummaryBody = Message.body("gossip_sketch", {
   )
 )
 
-/** A summary of the sender's confirmed values in one part of the hash space: an IBLT or a list of hashes. */
+/** A summary of the sender's listed values in one part of the hash space: an IBLT or a list of hashes. */
 export const GossipSketch = SummaryBody.pipe(
   Schema.decodeTo(
     Schema.toType(SummaryVariant),
@@ -298,7 +298,7 @@ export const GossipPage = Message.body("gossip_page", {
   torn: Schema.optionalKey(Schema.Boolean),
   /** Whether the sender has caught up with its cluster. */
   current: Schema.Boolean,
-  confirmed: Schema.optionalKey(Confirmed)
+  confirmed: Schema.optionalKey(ListedDigest)
 })
 
 /** A page as it is sent. Its values are stored as text, and go out without being parsed. */

@@ -12,13 +12,13 @@ import type { NodeId } from "../protocol/Message.ts"
 import type { Header } from "../protocol/Wire.ts"
 import type { Backoff } from "./data/Backoff.ts"
 import type { Bounds } from "./data/Batches.ts"
-import * as Confirmed from "./data/Confirmed.ts"
+import * as Listed from "./data/Listed.ts"
 import * as Digest from "./data/Digest.ts"
 import type { Bucket } from "./data/HashTrie.ts"
 import * as MeetingClock from "./data/MeetingClock.ts"
 import type { Item, Replica } from "./data/Replica.ts"
 import * as Unacknowledged from "./data/Unacknowledged.ts"
-import * as Unconfirmed from "./data/Unconfirmed.ts"
+import * as Unlisted from "./data/Unlisted.ts"
 import type { Sent } from "./Messages.ts"
 import type { Selection } from "./Peers.ts"
 import type { SettingsShape } from "./Settings.ts"
@@ -69,7 +69,7 @@ export interface Hosting {
   /** Whether `waitMs` is a guess: the latencies are unknown, or they have changed. */
   readonly isGuess: boolean
   readonly guests: ReadonlyArray<Guest>
-  /** Confirmed items that guests have brought: no list that names them has reached these guests. */
+  /** Listed items that guests have brought: no list that names them has reached these guests. */
   readonly repeats: ReadonlyArray<Item>
   /** How long other hosts should have waited. They found that out too late, and report it as guests. */
   readonly reportedMs: ReadonlyArray<number>
@@ -101,7 +101,7 @@ export interface Meetings {
   readonly hosted: Hosted
   /** How long a host waits; undefined until a host has measured it. */
   readonly waitMs: number | undefined
-  readonly confirmed: Confirmed.Confirmed
+  readonly listed: Listed.Listed
 }
 
 /**
@@ -294,7 +294,7 @@ export interface State {
   readonly clock: MeetingClock.MeetingClock
   readonly unforwarded: ReadonlyArray<Unforwarded>
   readonly publishing: Publishing
-  readonly unconfirmed: Unconfirmed.Unconfirmed
+  readonly unlisted: Unlisted.Unlisted
   readonly meetings: Meetings
   readonly repair: Repair
   readonly pushes: ReadonlyArray<Push>
@@ -324,7 +324,7 @@ export const noMeetings: Meetings = {
   hosting: undefined,
   hosted: neverHosted,
   waitMs: undefined,
-  confirmed: Confirmed.none
+  listed: Listed.none
 }
 
 /** A node before its first comparison. */
@@ -333,7 +333,7 @@ export const noRepair: Repair = { backoff: undefined, busyUntilMs: -Infinity, ho
 /** The retransmission timeout before a round trip was measured. */
 export const initialTimeoutMs = 1000
 
-/** A node that starts with this replica. All its items count as confirmed: anti-entropy finds what peers lack. */
+/** A node that starts with this replica. All its items count as listed: anti-entropy finds what peers lack. */
 export const initial = (
   store: Replica,
   settings: SettingsShape,
@@ -350,7 +350,7 @@ export const initial = (
   clock: MeetingClock.unread,
   unforwarded: [],
   publishing: { items: Chunk.empty(), bytes: 0, notBeforeMs: -Infinity, jitter: 0 },
-  unconfirmed: Unconfirmed.none,
+  unlisted: Unlisted.none,
   meetings: noMeetings,
   repair: noRepair,
   pushes: [],
@@ -395,7 +395,7 @@ const copy = (state: State): State => ({
   clock: state.clock,
   unforwarded: state.unforwarded,
   publishing: state.publishing,
-  unconfirmed: state.unconfirmed,
+  unlisted: state.unlisted,
   meetings: state.meetings,
   repair: state.repair,
   pushes: state.pushes,
@@ -407,8 +407,8 @@ const copy = (state: State): State => ({
 
 /** The state with fields of its meetings replaced. */
 export const updateMeetings = (state: State, changes: Partial<Meetings>): State => {
-  const { confirmed, dueMs, hasMissed, hosted, hosting, waitMs } = state.meetings
-  return update(state, { meetings: Object.assign({ dueMs, hasMissed, hosting, hosted, waitMs, confirmed }, changes) })
+  const { dueMs, listed, hasMissed, hosted, hosting, waitMs } = state.meetings
+  return update(state, { meetings: Object.assign({ dueMs, hasMissed, hosting, hosted, waitMs, listed }, changes) })
 }
 
 /** The state with fields of its repair replaced. */
@@ -448,15 +448,15 @@ export const publishAddress = ({ link, options }: State): NodeId | undefined =>
   options.publishes ? link?.all : undefined
 
 /** The items that this node has, but that have not been sent to all nodes yet. Comparisons exclude them. */
-export const inFlight = ({ publishing, unconfirmed }: State): ReadonlyArray<Item> => [
-  ...Unconfirmed.items(unconfirmed),
+export const inFlight = ({ publishing, unlisted }: State): ReadonlyArray<Item> => [
+  ...Unlisted.items(unlisted),
   ...publishing.items
 ]
 
-/** The digest of what was confirmed at this node up to a time; undefined if that is not known any more. */
+/** The digest of what was listed at this node up to a time; undefined if that is not known any more. */
 export const digestAsOf = (state: State, up_to: number): Digest.AsOf | undefined => {
-  const confirmed = Digest.without(state.store.digest, Digest.unionAll(inFlight(state)))
-  const digest = Confirmed.asOf(state.meetings.confirmed, confirmed, up_to)
+  const all = Digest.without(state.store.digest, Digest.unionAll(inFlight(state)))
+  const digest = Listed.asOf(state.meetings.listed, all, up_to)
   return digest === undefined ? undefined : { up_to, count: digest.count, sum: digest.sum }
 }
 
@@ -465,19 +465,19 @@ export const recover = ({ options, settings, store }: State, selection: Selectio
   initial(store, settings, selection, options)
 
 /**
- * The invariants of docs/ALGORITHM.md that a step has broken at one node, one sentence each: every item is either confirmed or
- * unconfirmed (2), and unconfirmed items are brought to a meeting (3).
+ * The invariants of docs/ALGORITHM.md that a step has broken at one node, one sentence each: every item is either listed or
+ * unlisted (2), and unlisted items are brought to a meeting (3).
  */
 export const violations = (before: State, after: State): ReadonlyArray<string> => {
-  const { meetings, store, unconfirmed } = after
+  const { meetings, store, unlisted } = after
   const found: Array<string> = []
-  if (unconfirmed !== before.unconfirmed || meetings.confirmed !== before.meetings.confirmed) {
-    const items = Unconfirmed.items(unconfirmed)
-    if (new Set(items.map(({ hash }) => hash)).size < items.length) found.push("a value is unconfirmed twice")
-    found.push(...Confirmed.violations(before.meetings.confirmed, meetings.confirmed, items, store.digest.count))
+  if (unlisted !== before.unlisted || meetings.listed !== before.meetings.listed) {
+    const items = Unlisted.items(unlisted)
+    if (new Set(items.map(({ hash }) => hash)).size < items.length) found.push("a value is unlisted twice")
+    found.push(...Listed.violations(before.meetings.listed, meetings.listed, items, store.digest.count))
   }
-  if (unconfirmed.length > 0 && meetings.dueMs === undefined && meetings.hosting === undefined) {
-    found.push("values are unconfirmed, but no meeting is due")
+  if (unlisted.length > 0 && meetings.dueMs === undefined && meetings.hosting === undefined) {
+    found.push("values are unlisted, but no meeting is due")
   }
   return found
 }

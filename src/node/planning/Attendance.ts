@@ -28,7 +28,7 @@ export interface Attendance {
   readonly latency: Latency.Latency
   /** The share of nodes that get a broadcast between two meetings. */
   readonly freshShare: number
-  /** The share of nodes that attend: those with a new broadcast, and those that resend unconfirmed values. */
+  /** The share of nodes that attend: those with a new broadcast, and those that resend unlisted values. */
   readonly guestShare: number
   /** How long a host waits. */
   readonly waitMs: number
@@ -36,7 +36,7 @@ export interface Attendance {
    * The waits of a run's first meetings, in order, while they are still too short because the latencies are unknown.
    */
   readonly earlyWaitsMs: ReadonlyArray<number>
-  /** How long after a meeting a node resends its values if no list has confirmed them. */
+  /** How long after a meeting a node resends its values if no list has named them. */
   readonly resendMs: number
   /** The probability that a host sends a second list, given its wait. */
   readonly secondListProbability: (waitMs: number) => number

@@ -56,7 +56,7 @@ describe("gossip with a changing membership", () => {
     })
   )
 
-  it.effect("values that were unconfirmed when a node lost all its peers are left to anti-entropy", () =>
+  it.effect("values that were unlisted when a node lost all its peers are left to anti-entropy", () =>
     Effect.gen(function* () {
       const { after, initial, step } = yield* node
       const broadcast = lines(message({ type: "broadcast", message: 1, msg_id: 1 }))

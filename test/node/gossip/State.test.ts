@@ -1,13 +1,13 @@
 /** The invariant checks detect violations, and values and settings survive a crash. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Confirmed from "../../../src/node/gossip/data/Confirmed.ts"
+import * as Listed from "../../../src/node/gossip/data/Listed.ts"
 import * as Gossip from "../../../src/node/api/Gossip.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import { countSent, recover, type State, update } from "../../../src/node/gossip/State.ts"
 import { asGSet, GSet } from "../../../src/node/gossip/data/GSet.ts"
-import * as Unconfirmed from "../../../src/node/gossip/data/Unconfirmed.ts"
+import * as Unlisted from "../../../src/node/gossip/data/Unlisted.ts"
 import { initialState, snapshotState } from "./Steps.ts"
 import * as Sets from "./Sets.ts"
 
@@ -20,35 +20,32 @@ const values = (count: number) => Array.from({ length: count }, (_, index) => in
 
 const storeOf = (count: number) => Sets.setOf(values(count))
 
-/** Index ranges of unconfirmed values. */
+/** Index ranges of unlisted values. */
 type Ranges = ReadonlyArray<{ readonly from: number; readonly to: number }>
 
-const unconfirmedAt = (ranges: Ranges): Unconfirmed.Unconfirmed =>
-  ranges.reduce(
-    (all, { from, to }) => Unconfirmed.add(all, Sets.itemsOf(values(to).slice(from)), 0, 0),
-    Unconfirmed.none
-  )
+const unlistedAt = (ranges: Ranges): Unlisted.Unlisted =>
+  ranges.reduce((all, { from, to }) => Unlisted.add(all, Sets.itemsOf(values(to).slice(from)), 0, 0), Unlisted.none)
 
-/** The state with this store, in which the values in these ranges are unconfirmed. */
+/** The state with this store, in which the values in these ranges are unlisted. */
 const withStore = (state: State, store: GSet, ranges: Ranges, due: number | undefined = 100): State =>
   update(state, {
     store,
-    unconfirmed: unconfirmedAt(ranges),
+    unlisted: unlistedAt(ranges),
     meetings: { ...state.meetings, dueMs: ranges.length === 0 ? undefined : due }
   })
 
-/** The state after the meeting that began at `begin` has confirmed these values. */
-const confirming = (state: State, begin: number, fresh: ReadonlyArray<number>): State => {
-  const confirmed = Confirmed.add(state.meetings.confirmed, begin, Sets.itemsOf(fresh), new Set())
-  return update(state, { meetings: { ...state.meetings, confirmed } })
+/** The state after the meeting that began at `begin` has listed these values. */
+const listing = (state: State, begin: number, fresh: ReadonlyArray<number>): State => {
+  const listed = Listed.add(state.meetings.listed, begin, Sets.itemsOf(fresh), new Set())
+  return update(state, { meetings: { ...state.meetings, listed } })
 }
 
-/** A state of ten values, some of them unconfirmed. */
+/** A state of ten values, some of them unlisted. */
 const stateOf = (ranges: Ranges) => Effect.map(initialState(), (state) => withStore(state, storeOf(10), ranges))
 
 const range = (from: number, to: number) => ({ from, to })
 
-/** The violations if a state of ten confirmed values is changed by `change`. */
+/** The violations if a state of ten listed values is changed by `change`. */
 const violationsAfter = (change: (state: State) => State) =>
   Effect.map(stateOf([]), (state) => violations(state, change(state)))
 
@@ -65,7 +62,7 @@ describe("violations", () => {
     })
   )
 
-  it.effect("learning, confirming or bringing values to a meeting violates no invariant", () =>
+  it.effect("learning, listing or bringing values to a meeting violates no invariant", () =>
     Effect.gen(function* () {
       const state = yield* stateOf([range(2, 4), range(8, 10)])
       const store = Sets.addTo(asGSet(state.store), [10])
@@ -93,44 +90,44 @@ describe("violations", () => {
     })
   )
 
-  it.effect("an unconfirmed value that is not in the set is a violation", () =>
+  it.effect("an unlisted value that is not in the set is a violation", () =>
     Effect.gen(function* () {
-      const found = yield* violationsAfter((state) => update(state, { unconfirmed: unconfirmedAt([range(9, 11)]) }))
+      const found = yield* violationsAfter((state) => update(state, { unlisted: unlistedAt([range(9, 11)]) }))
       assert.lengthOf(found, 1)
       assert.match(found[0] ?? "", /not known/)
     })
   )
 
-  it.effect("a value that is both confirmed by a meeting and unconfirmed is a violation", () =>
+  it.effect("a value that is both confirmed by a meeting and unlisted is a violation", () =>
     Effect.gen(function* () {
       const both = yield* violationsAfter((state) =>
-        confirming(withStore(state, asGSet(state.store), [range(7, 10)]), 50, [6, 7, 8])
+        listing(withStore(state, asGSet(state.store), [range(7, 10)]), 50, [6, 7, 8])
       )
-      assertOne(both, /meeting.*50.* 2 .*unconfirmed/)
+      assertOne(both, /meeting.*50.* 2 .*unlisted/)
     })
   )
 
-  it.effect("more confirmed and unconfirmed values than the set has are a violation", () =>
+  it.effect("more confirmed and unlisted values than the set has are a violation", () =>
     Effect.gen(function* () {
       const many = yield* violationsAfter((state) =>
-        confirming(withStore(state, asGSet(state.store), [range(7, 10)]), 50, values(8))
+        listing(withStore(state, asGSet(state.store), [range(7, 10)]), 50, values(8))
       )
       assertOne(many, /10.* 8 .* 3 /)
     })
   )
 
-  it.effect("a meeting that confirmed only values that are no longer unconfirmed violates no invariant", () =>
+  it.effect("a meeting that confirmed only values that are no longer unlisted violates no invariant", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(
         yield* violationsAfter((state) =>
-          confirming(withStore(state, asGSet(state.store), [range(7, 10)]), 50, values(7))
+          listing(withStore(state, asGSet(state.store), [range(7, 10)]), 50, values(7))
         ),
         []
       )
     })
   )
 
-  it.effect("unconfirmed values are a violation if no meeting is due or being hosted", () =>
+  it.effect("unlisted values are a violation if no meeting is due or being hosted", () =>
     Effect.gen(function* () {
       const found = yield* violationsAfter((state) => {
         const next = withStore(state, asGSet(state.store), [range(8, 10)])

@@ -55,7 +55,7 @@ export const takeStep = (before: State, input: Input<Request>, env: Omit<Env, "r
 export const snapshotState = (state: State) => ({
   ...state,
   // A Chunk caches its array, so equal ones may differ inside.
-  unconfirmed: JSON.stringify(state.unconfirmed),
+  unlisted: JSON.stringify(state.unlisted),
   unforwarded: JSON.stringify(state.unforwarded),
   publishing: JSON.stringify(state.publishing),
   meetings: JSON.stringify(state.meetings),

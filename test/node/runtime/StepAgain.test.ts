@@ -78,7 +78,7 @@ const nodeOf = Effect.fnUntraced(function* ({ heedsTopology, profile }: typeof S
       read: print(asGSet(known.store).printed()),
       digest: known.store.digest,
       // A Chunk caches its array, so equal ones may differ inside.
-      unconfirmed: JSON.stringify(known.unconfirmed),
+      unlisted: JSON.stringify(known.unlisted),
       settings: known.settings,
       statistics: known.statistics,
       meetings: JSON.stringify(known.meetings),

@@ -13,7 +13,7 @@ export interface Digest {
   readonly sum: number
 }
 
-/** The digest of what was confirmed up to a time, in ms of the meeting clock. */
+/** The digest of what was listed up to a time, in ms of the meeting clock. */
 export interface AsOf extends Digest {
   readonly up_to: number
 }

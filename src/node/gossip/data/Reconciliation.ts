@@ -1,7 +1,7 @@
 /**
  * Set reconciliation by IBLTs: it finds a small difference in one round trip, and it is all that nodes before 0.3.0 speak.
  *
- * One node sends an IBLT of the hashes of its confirmed values. The other decodes the difference, sends what the first lacks and asks
+ * One node sends an IBLT of the hashes of its listed values. The other decodes the difference, sends what the first lacks and asks
  * for the rest by hash. If the IBLT is too small, the other answers with a larger one of its own. If that is too small as well, all
  * hashes are listed or, if they are very many, IBLTs of 32 parts follow. Every message stands alone, so a lost one only costs the
  * time until the next comparison.

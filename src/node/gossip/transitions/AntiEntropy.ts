@@ -1,7 +1,7 @@
 /**
  * Anti-entropy: finds what loss, partitions or crashes have kept from a node. Sketches and Pull repair it.
  *
- * Nodes compare digests of what was confirmed up to the same time, so a difference is a loss. A host's list carries one; so while values
+ * Nodes compare digests of what was listed up to the same time, so a difference is a loss. A host's list carries one; so while values
  * spread by meetings, a comparison costs no message. Otherwise a node now and then sends one: to a random peer, or to all if it publishes.
  * Equal digests are not answered.
  */
@@ -57,7 +57,7 @@ export const onListCompared = (state: State): State => {
 const counterpartOf = (state: State, { up_to }: Digest.AsOf): Digest.AsOf | undefined =>
   up_to > state.clock.timeMs ? undefined : digestAsOf(state, up_to)
 
-/** Two digests are equal: each node has what the other had confirmed. */
+/** Two digests are equal: each node has what the other had listed. */
 const markEqual = (state: State, ours: Digest.AsOf, peer: NodeId, env: Env): State =>
   Delivery.onEqualDigest(Pull.markVerified(state, ours), peer, env)
 

@@ -38,7 +38,7 @@ const spread = (before: State, rumor: Fanout.Rumor, { notBeforeMs, untilMs }: Ti
   const duplicates = sender === undefined ? [] : Ingest.countDuplicates(merged)
   if (merged.fresh.length === 0) return [stored, duplicates]
   const tracked = sender === undefined ? Delivery.track(stored, merged.fresh, env) : stored
-  const state = Ingest.markUnconfirmed(tracked, merged.fresh, notBeforeMs, env)
+  const state = Ingest.markUnlisted(tracked, merged.fresh, notBeforeMs, env)
   if (batch === undefined && sendTo.length === 0) return [state, duplicates]
 
   const next = { items: Chunk.fromIterable(merged.fresh), sender, sendTo, untilMs }

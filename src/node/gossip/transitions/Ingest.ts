@@ -1,8 +1,8 @@
 /**
  * Merges items into the replica, and records how far they have spread.
  *
- * Items that were sent to all nodes at once are confirmed. Others are unconfirmed, and the node brings them to
- * meetings. A node that takes no part in meetings tracks nothing as unconfirmed: it only forwards and compares.
+ * Items that were sent to all nodes at once are listed. Others are unlisted, and the node brings them to
+ * meetings. A node that takes no part in meetings tracks nothing as unlisted: it only forwards and compares.
  */
 import * as Metric from "effect/Metric"
 import type { Env } from "../../runtime/Component.ts"
@@ -10,9 +10,9 @@ import * as Output from "../../runtime/Output.ts"
 import type { Value } from "../../protocol/Value.ts"
 import { maxPeerHeapBytes } from "../Admission.ts"
 import * as Backoff from "../data/Backoff.ts"
-import * as Confirmed from "../data/Confirmed.ts"
+import * as Listed from "../data/Listed.ts"
 import type { Item, Merged } from "../data/Replica.ts"
-import * as Unconfirmed from "../data/Unconfirmed.ts"
+import * as Unlisted from "../data/Unlisted.ts"
 import { type State, update, updateMeetings, updateRepair } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
 
@@ -43,42 +43,37 @@ export const merge = (before: State, values: ReadonlyArray<Value>, sender: "clie
 }
 
 /** Brings new items to the first meeting that begins at `notBeforeMs` or later. */
-export const markUnconfirmed = (state: State, items: ReadonlyArray<Item>, notBeforeMs: number, env: Env): State => {
+export const markUnlisted = (state: State, items: ReadonlyArray<Item>, notBeforeMs: number, env: Env): State => {
   if (items.length === 0 || !Schedule.meets(state, env)) return state
   const dueMs = Schedule.nextMeetingMs(state, state.clock.timeMs, notBeforeMs)
-  const next = update(state, { unconfirmed: Unconfirmed.add(state.unconfirmed, items, notBeforeMs, env.now) })
+  const next = update(state, { unlisted: Unlisted.add(state.unlisted, items, notBeforeMs, env.now) })
   return dueMs < (state.meetings.dueMs ?? Infinity) ? updateMeetings(next, { dueMs, hasMissed: false }) : next
 }
 
 /** Stores a peer's items that, as far as this node knows, have not been sent to all nodes. */
-export const storeUnconfirmed = (
-  before: State,
-  values: ReadonlyArray<Value>,
-  notBeforeMs: number,
-  env: Env
-): Stored => {
+export const storeUnlisted = (before: State, values: ReadonlyArray<Value>, notBeforeMs: number, env: Env): Stored => {
   const [state, merged] = merge(before, values, "peer")
-  return [markUnconfirmed(state, merged.fresh, notBeforeMs, env), merged]
+  return [markUnlisted(state, merged.fresh, notBeforeMs, env), merged]
 }
 
 /**
  * Stores a peer's items that were sent to all nodes: in the meeting that began at `beginMs`, or long ago if that is
- * undefined. Also returns those that were not confirmed before.
+ * undefined. Also returns those that were not listed before.
  */
-export const storeConfirmed = (
+export const storeListed = (
   before: State,
   values: ReadonlyArray<Value>,
   beginMs: number | undefined
-): readonly [...Stored, newlyConfirmed: ReadonlyArray<Item>] => {
+): readonly [...Stored, newlyListed: ReadonlyArray<Item>] => {
   const [stored, merged] = merge(before, values, "peer")
   const known = new Set(merged.known.map(({ hash }) => hash))
-  const [listed, unconfirmed] = Unconfirmed.confirm(stored.unconfirmed, known)
-  const newly = listed.length === 0 ? merged.fresh : [...listed, ...merged.fresh]
-  const { confirmed, dueMs } = stored.meetings
-  const next = beginMs === undefined ? confirmed : Confirmed.add(confirmed, beginMs, newly, known)
-  if (newly.length === 0 && next === confirmed) return [stored, merged, newly]
-  const state = updateMeetings(stored, { confirmed: next, dueMs: unconfirmed.length === 0 ? undefined : dueMs })
-  return [resetBackoff(update(state, { unconfirmed })), merged, newly]
+  const [ours, unlisted] = Unlisted.takeListed(stored.unlisted, known)
+  const newly = ours.length === 0 ? merged.fresh : [...ours, ...merged.fresh]
+  const { listed, dueMs } = stored.meetings
+  const next = beginMs === undefined ? listed : Listed.add(listed, beginMs, newly, known)
+  if (newly.length === 0 && next === listed) return [stored, merged, newly]
+  const state = updateMeetings(stored, { listed: next, dueMs: unlisted.length === 0 ? undefined : dueMs })
+  return [resetBackoff(update(state, { unlisted })), merged, newly]
 }
 
 /** Values from peers that were known already. */

@@ -2,10 +2,10 @@
  * Meetings: rounds with a rotating coordinator. Every T ms all nodes turn to the same random host, which sends everybody what everybody
  * has brought.
  *
- * A node with unconfirmed values sends them to the host when the meeting begins: its arrival. The host waits until nearly all guests can
+ * A node with unlisted values sends them to the host when the meeting begins: its arrival. The host waits until nearly all guests can
  * have arrived, and then sends all values to all nodes: the list. So 2(n − 1) messages give everybody everything, and no protocol of
  * one-way messages needs fewer (Harary, Schwenk 1974). The next meeting has another host, so nobody is a single point of failure: values
- * that no list confirms are brought to further meetings.
+ * that no list names are brought to further meetings.
  *
  * A node that is sent an arrival acts as the host, whether or not it thinks that it is. If its list has gone already, it brings the values
  * to its own next meeting. So skewed clocks and differing memberships cost time and messages, but never a value.
@@ -13,10 +13,10 @@
 import type { Env } from "../../runtime/Component.ts"
 import * as Output from "../../runtime/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
-import * as Confirmed from "../data/Confirmed.ts"
+import * as Listed from "../data/Listed.ts"
 import * as MeetingClock from "../data/MeetingClock.ts"
 import type { Item } from "../data/Replica.ts"
-import * as Unconfirmed from "../data/Unconfirmed.ts"
+import * as Unlisted from "../data/Unlisted.ts"
 import * as Wait from "../data/Wait.ts"
 import type { Arrival, List } from "../Messages.ts"
 import {
@@ -43,15 +43,15 @@ export const observeClock = (state: State, sentMs: number): State => {
   return clock === state.clock ? state : update(state, { clock })
 }
 
-/** Plans the next meeting again after a change of settings or members. Without meetings, unconfirmed values are left to anti-entropy. */
+/** Plans the next meeting again after a change of settings or members. Without meetings, unlisted values are left to anti-entropy. */
 export const reschedule = (state: State, env: Env): State => {
   if (!Schedule.meets(state, env)) {
-    // Publishes go on, and what they have confirmed stays true.
-    const confirmed = state.options.publishes ? state.meetings.confirmed : Confirmed.none
-    const next = updateMeetings(state, { dueMs: undefined, hosting: undefined, confirmed })
-    return update(next, { unconfirmed: Unconfirmed.none })
+    // Publishes go on, and what they have listed stays true.
+    const listed = state.options.publishes ? state.meetings.listed : Listed.none
+    const next = updateMeetings(state, { dueMs: undefined, hosting: undefined, listed })
+    return update(next, { unlisted: Unlisted.none })
   }
-  const dueMs = state.unconfirmed.length === 0 ? undefined : Schedule.nextMeetingMs(state, state.clock.timeMs)
+  const dueMs = state.unlisted.length === 0 ? undefined : Schedule.nextMeetingMs(state, state.clock.timeMs)
   return updateMeetings(state, { dueMs })
 }
 
@@ -60,8 +60,8 @@ export const advanceClock = (state: State, env: Env): State => {
   const clock = MeetingClock.read(state.clock, env.now, env.wall)
   if (clock === state.clock) return state
   if (clock.leadMs >= state.clock.leadMs) return update(state, { clock })
-  const unconfirmed = Unconfirmed.resetAttempts(state.unconfirmed)
-  return reschedule(update(state, { clock, unconfirmed, meetings: noMeetings, repair: noRepair }), env)
+  const unlisted = Unlisted.resetAttempts(state.unlisted)
+  return reschedule(update(state, { clock, unlisted, meetings: noMeetings, repair: noRepair }), env)
 }
 
 /**
@@ -105,7 +105,7 @@ const sendArrival = (state: State, items: ReadonlyArray<Item>, beginMs: number, 
 const formatCount = (count: number): string => `${count} ${count === 1 ? "value" : "values"}`
 
 /** Logs which hosts have not answered, and what becomes of the values that were brought to them. */
-const noteUnanswered = ({ selection, settings }: State, brought: Unconfirmed.Brought, env: Env): Output.Note => {
+const noteUnanswered = ({ selection, settings }: State, brought: Unlisted.Brought, env: Env): Output.Note => {
   const { givenUp, retried, unanswered } = brought
   const hosts = new Set(unanswered.flatMap((beginMs) => selection.hosts?.(beginMs, settings.hosts, env) ?? []))
   hosts.delete(env.self)
@@ -116,17 +116,17 @@ const noteUnanswered = ({ selection, settings }: State, brought: Unconfirmed.Bro
   return Output.note(`no answer from ${[...hosts].join()}: ${outcomes.join(", ")}`)
 }
 
-/** Goes to a meeting with the unconfirmed items that are due. */
+/** Goes to a meeting with the unlisted items that are due. */
 const attend = (before: State, beginMs: number, env: Env): Step => {
-  const brought = Unconfirmed.bring(before.unconfirmed, {
+  const brought = Unlisted.bring(before.unlisted, {
     beginMs,
     maxAttempts: before.settings.rounds,
     retryMs: Schedule.listDeadlineMs(before, beginMs)
   })
-  const { items, unanswered, unconfirmed } = brought
+  const { items, unanswered, unlisted } = brought
   const dueMs =
-    unconfirmed.length === 0 ? undefined : Schedule.nextMeetingMs(before, beginMs, Unconfirmed.earliestMs(unconfirmed))
-  const state = update(updateMeetings(before, { dueMs, hasMissed: false }), { unconfirmed })
+    unlisted.length === 0 ? undefined : Schedule.nextMeetingMs(before, beginMs, Unlisted.earliestMs(unlisted))
+  const state = update(updateMeetings(before, { dueMs, hasMissed: false }), { unlisted })
   const notes = unanswered.length === 0 ? [] : [noteUnanswered(before, brought, env)]
   return items.length === 0 ? [state, notes] : andThen(sendArrival(state, items, beginMs, env), (next) => [next, notes])
 }
@@ -169,7 +169,7 @@ export const onArrival = (received: State, arrival: Arrival, guest: NodeId, env:
   const meeting = meetingFor(before, beginMs, latenessMs)
   // The values of a guest that joins no meeting go to this node's next one.
   const notBeforeMs = meeting === undefined ? -Infinity : Schedule.listDeadlineMs(before, beginMs)
-  const [stored, merged] = Ingest.storeUnconfirmed(before, values, notBeforeMs, env)
+  const [stored, merged] = Ingest.storeUnlisted(before, values, notBeforeMs, env)
   const state =
     meeting === undefined
       ? recordLateGuest(stored, beginMs, latenessMs)
@@ -206,9 +206,9 @@ const admitGuest = (
     }
   })
 
-/** Adds those of the known items that are confirmed at this node, each once. */
+/** Adds those of the known items that are listed at this node, each once. */
 const addRepeats = (state: State, repeats: ReadonlyArray<Item>, known: ReadonlyArray<Item>): ReadonlyArray<Item> => {
-  const listed = new Set([...repeats, ...Unconfirmed.items(state.unconfirmed)].map(({ hash }) => hash))
+  const listed = new Set([...repeats, ...Unlisted.items(state.unlisted)].map(({ hash }) => hash))
   return [...repeats, ...known.filter(({ hash }) => !listed.has(hash) && listed.add(hash))]
 }
 
@@ -225,14 +225,14 @@ const measureWait = (
   return Wait.combine(ownMs === undefined ? reportedMs : [...reportedMs, ownMs], attendance)
 }
 
-/** The host sends the list to everybody. If all of it was confirmed already, only to its guests. */
+/** The host sends the list to everybody. If all of it was listed already, only to its guests. */
 const sendList = (before: State, hosting: Hosting, env: Env): Step => {
   const { meetings, settings } = before
   const { beginMs, guests, isGuess, repeats } = hosting
-  const news = Unconfirmed.items(before.unconfirmed)
+  const news = Unlisted.items(before.unlisted)
   const needed = measureWait(hosting, before.clock.timeMs, settings.attendance)
   const reopened = beginMs === meetings.hosted.beginMs ? meetings.hosted : neverHosted
-  const state = updateMeetings(update(before, { unconfirmed: Unconfirmed.none }), {
+  const state = updateMeetings(update(before, { unlisted: Unlisted.none }), {
     dueMs: undefined,
     hosting: undefined,
     hosted: {
@@ -243,7 +243,7 @@ const sendList = (before: State, hosting: Hosting, env: Env): Step => {
       hasReport: false
     },
     waitMs: needed === undefined ? meetings.waitMs : Wait.adapt(isGuess ? undefined : meetings.waitMs, needed),
-    confirmed: Confirmed.add(meetings.confirmed, beginMs, news, new Set(repeats.map(({ hash }) => hash)))
+    listed: Listed.add(meetings.listed, beginMs, news, new Set(repeats.map(({ hash }) => hash)))
   })
   // At the end of input a host sends its list before the wait is over.
   const waitedMs = Math.min(hosting.waitMs, before.clock.timeMs - beginMs)
@@ -292,7 +292,7 @@ export const onTick = (state: State, env: Env): Step => {
 
 /** The end of input: a host sends its list, and a node that has sent its values nowhere yet brings them to the present hosts. */
 export const flush = (state: State, env: Env): Step => {
-  const hasUnsent = state.settings.fanout === 0 && Unconfirmed.hasUnsent(state.unconfirmed)
+  const hasUnsent = state.settings.fanout === 0 && Unlisted.hasUnsent(state.unlisted)
   const attended: Step =
     state.meetings.hosting === undefined && hasUnsent ? attend(state, Schedule.lastMeetingMs(state), env) : [state, []]
   // No tick will come when the wait is over.
@@ -301,12 +301,12 @@ export const flush = (state: State, env: Env): Step => {
   )
 }
 
-/** `gossip` of kind `list`: the values of a meeting or of a publish, and what was confirmed at the sender before. */
+/** `gossip` of kind `list`: the values of a meeting or of a publish, and what was listed at the sender before. */
 export const onList = (received: State, list: List, host: NodeId, env: Env): Step => {
   const { earlier, meeting, needed, values, wait } = list
   const before = observeClock(received, meeting + wait)
   // A meeting in the future comes from a broken clock, which no peer follows.
-  const [stored, merged] = Ingest.storeConfirmed(before, values, Math.min(meeting, before.clock.timeMs))
+  const [stored, merged] = Ingest.storeListed(before, values, Math.min(meeting, before.clock.timeMs))
   const state =
     needed === undefined ? stored : updateMeetings(stored, { waitMs: Wait.adapt(stored.meetings.waitMs, needed) })
   if (earlier === undefined) return [state, Ingest.countDuplicates(merged)]

@@ -7,7 +7,7 @@ import * as Readiness from "../../runtime/Readiness.ts"
 import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"
-import * as Unconfirmed from "../data/Unconfirmed.ts"
+import * as Unlisted from "../data/Unlisted.ts"
 import { type Configure, type Gossip, matchGossip, PeerMessage } from "../Messages.ts"
 import * as Settings from "../Settings.ts"
 import { andThen, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
@@ -164,8 +164,8 @@ export const health = (state: State, own = readiness(state), revisions?: Health[
 
 /** How many items may not have left this node: no host has listed them, or no peer has acknowledged them. */
 export const unconfirmedCount = (state: State): number =>
-  Math.max(Unconfirmed.size(state.unconfirmed), Delivery.pendingCount(state))
+  Math.max(Unlisted.size(state.unlisted), Delivery.pendingCount(state))
 
 /** For how long the oldest of them has been waiting, at a time in ms of `Env.now`. */
 export const lagMs = (state: State, nowMs: number): number =>
-  Math.max(0, nowMs - Math.min(Unconfirmed.oldestMs(state.unconfirmed), Delivery.pendingSinceMs(state)))
+  Math.max(0, nowMs - Math.min(Unlisted.oldestMs(state.unlisted), Delivery.pendingSinceMs(state)))

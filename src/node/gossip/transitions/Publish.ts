@@ -1,12 +1,12 @@
 /**
  * Publishing: where one message reaches all nodes, a node sends its clients' writes once, and anti-entropy repairs what is lost.
  *
- * On the wire a publish is the list of a meeting without guests. So every version stores its values as confirmed, and sends them nowhere.
+ * On the wire a publish is the list of a meeting without guests. So every version stores its values as listed, and sends them nowhere.
  */
 import * as Chunk from "effect/Chunk"
 import type { Env } from "../../runtime/Component.ts"
 import type { Value } from "../../protocol/Value.ts"
-import * as Confirmed from "../data/Confirmed.ts"
+import * as Listed from "../data/Listed.ts"
 import * as Packed from "../data/Packed.ts"
 import { type State, type Step, update, updateMeetings } from "../State.ts"
 import * as Delivery from "./Delivery.ts"
@@ -48,7 +48,7 @@ export const flush = (before: State, env: Env): Step => {
   const lingerMs = Math.min(maxLingerMs, lingerMsPerItem * items.length)
   const state = updateMeetings(
     update(before, { publishing: { ...publishing, items: Chunk.empty(), bytes: 0, notBeforeMs: env.now + lingerMs } }),
-    { confirmed: Confirmed.add(meetings.confirmed, Outbound.publishSlotMs(before), items, new Set()) }
+    { listed: Listed.add(meetings.listed, Outbound.publishSlotMs(before), items, new Set()) }
   )
   return Outbound.publish(state, link.all, items, env)
 }

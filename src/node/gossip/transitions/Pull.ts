@@ -15,7 +15,7 @@ import type { Link } from "../../runtime/Link.ts"
 import * as Output from "../../runtime/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
-import * as Confirmed from "../data/Confirmed.ts"
+import * as Listed from "../data/Listed.ts"
 import * as Digest from "../data/Digest.ts"
 import * as HashTrie from "../data/HashTrie.ts"
 import * as Pages from "../data/Pages.ts"
@@ -59,7 +59,7 @@ const updatePulls = (state: State, changes: Partial<Pulls>): State =>
 const raiseTimeoutToInitial = (state: State): State =>
   updatePulls(state, { timeoutMs: Math.max(state.pulls.timeoutMs, initialTimeoutMs) })
 
-/** This node has all that a peer had confirmed up to a time of the meeting clock. */
+/** This node has all that a peer had listed up to a time of the meeting clock. */
 export const markVerified = (state: State, { up_to }: Digest.AsOf): State =>
   updatePulls(state, { verifiedMs: Math.max(state.pulls.verifiedMs, up_to - state.clock.leadMs) })
 
@@ -236,14 +236,14 @@ export const onNothingMissing = (state: State, peer: NodeId, env: Env): Step => 
 }
 
 /**
- * Stores pulled items as confirmed long ago. Some may really be in flight, and other nodes will date those later. So digests as of the
+ * Stores pulled items as listed long ago. Some may really be in flight, and other nodes will date those later. So digests as of the
  * next moments would differ for no loss, and each pull would set off the next one.
  */
 const storePulled = (before: State, items: ReadonlyArray<Value>): Ingest.Stored => {
   const [state, merged] = Ingest.merge(before, items, "peer")
   if (merged.fresh.length === 0) return [state, merged]
   const untilMs = state.clock.timeMs + 2 * state.settings.meeting_ms
-  return [updateMeetings(state, { confirmed: Confirmed.invalidateBefore(state.meetings.confirmed, untilMs) }), merged]
+  return [updateMeetings(state, { listed: Listed.invalidateBefore(state.meetings.listed, untilMs) }), merged]
 }
 
 /**

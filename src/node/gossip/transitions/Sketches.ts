@@ -220,12 +220,12 @@ export const onRepair = (before: State, { messages, want }: typeof GossipRepair.
   if (!isCatchingUp && !Schedule.meets(before, env))
     return andThen(Forwarding.relay(before, messages, peer, env), sendWanted)
   const group = groupOf(before, peer)
-  const [state, merged, newlyConfirmed = []] =
+  const [state, merged, newlyListed = []] =
     isCatchingUp || group !== undefined || peer === before.repair.host
-      ? Ingest.storeConfirmed(before, messages, undefined)
-      : Ingest.storeUnconfirmed(before, messages, -Infinity, env)
+      ? Ingest.storeListed(before, messages, undefined)
+      : Ingest.storeUnlisted(before, messages, -Infinity, env)
   const listed = andThen(sendWanted(messages.length > 0 ? onRepaired(state, peer) : state), (next) =>
-    group === undefined ? [next, []] : listToOthers(next, group, newlyConfirmed, env)
+    group === undefined ? [next, []] : listToOthers(next, group, newlyListed, env)
   )
   return andThen(listed, (next) => [next, Ingest.countDuplicates(merged)])
 }

@@ -10,7 +10,7 @@ import * as Gossip from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"
 import { asGSet } from "../../../../src/node/gossip/data/GSet.ts"
-import * as Unconfirmed from "../../../../src/node/gossip/data/Unconfirmed.ts"
+import * as Unlisted from "../../../../src/node/gossip/data/Unlisted.ts"
 import type { State } from "../../../../src/node/gossip/State.ts"
 import * as Component from "../../../../src/node/runtime/Component.ts"
 import * as Handler from "../../../../src/node/runtime/Handler.ts"
@@ -296,9 +296,9 @@ describe("a violated invariant makes a run invalid and is reported once", () => 
       /^gossip: the set shrank from \d+ to \d+ values$/
     ],
     [
-      "an unconfirmed value that is not known",
-      () => ({ unconfirmed: Unconfirmed.add(Unconfirmed.none, Sets.itemsOf(["unknown"]), 0, 0) }),
-      /^gossip: 1 unconfirmed values are not known/
+      "an unlisted value that is not known",
+      () => ({ unlisted: Unlisted.add(Unlisted.none, Sets.itemsOf(["unknown"]), 0, 0) }),
+      /^gossip: 1 unlisted values are not known/
     ]
   ]
 

@@ -39,7 +39,7 @@ interface Options {
   readonly onlyFirst?: boolean
 }
 
-/** Two nodes, each with some confirmed values. Messages take no time. */
+/** Two nodes, each with some listed values. Messages take no time. */
 const pair = Effect.fnUntraced(function* (
   known: readonly [ReadonlyArray<Value>, ReadonlyArray<Value>],
   { lose, onlyFirst = false, settings }: Options = {}
@@ -51,7 +51,7 @@ const pair = Effect.fnUntraced(function* (
     delaysMs: () => (count++ === lose ? [] : [0])
   })
   if (onlyFirst) cluster.deliver("c1", "n2", { type: "configure", repair_interval_ms: 3_600_000 })
-  // Values from a list are confirmed, so they are neither forwarded nor brought to meetings.
+  // Values from a list are listed, so they are neither forwarded nor brought to meetings.
   for (const [index, name] of cluster.names.entries())
     cluster.deliver("n0", name, { type: "gossip", messages: known[index], meeting: -1_000_000, wait: 0 })
   const everything = known.reduce(Sets.addTo, GSet.empty).digest
@@ -368,7 +368,7 @@ describe("a different digest", () => {
     }).pipe(provide)
   )
 
-  it.effect("what is unconfirmed at a node is in neither of the digests that are compared", () =>
+  it.effect("what is unlisted at a node is in neither of the digests that are compared", () =>
     Effect.gen(function* () {
       const test = yield* started
       yield* test.lines(message({ type: "broadcast", message: 4 }), message({ type: "gossip", messages: [5] }, "n3"))

@@ -8,7 +8,7 @@ import { horizonMs } from "../../../../src/node/gossip/data/MeetingClock.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import type { SettingsShape } from "../../../../src/node/gossip/Settings.ts"
 import { digestAsOf } from "../../../../src/node/gossip/State.ts"
-import * as Unconfirmed from "../../../../src/node/gossip/data/Unconfirmed.ts"
+import * as Unlisted from "../../../../src/node/gossip/data/Unlisted.ts"
 import { type SentMessage, makeCluster, type StepCluster, hostOf, start } from "../StepCluster.ts"
 
 const second = 1000
@@ -38,11 +38,11 @@ const assertKnown = (cluster: StepCluster, nodes: ReadonlyArray<string>, ...valu
   for (const node of nodes) assert.deepStrictEqual(cluster.known(node), texts(...values), node)
 }
 
-/** Asserts that no node has unconfirmed values, and that the digest as of now is the same everywhere. */
-const assertConfirmed = (cluster: StepCluster, nodes: ReadonlyArray<string>) => {
+/** Asserts that no node has unlisted values, and that the digest as of now is the same everywhere. */
+const assertListed = (cluster: StepCluster, nodes: ReadonlyArray<string>) => {
   const digests = nodes.map((node) => {
     const state = cluster.state(node)
-    assert.deepStrictEqual(state.unconfirmed, Unconfirmed.none, node)
+    assert.deepStrictEqual(state.unlisted, Unlisted.none, node)
     return digestAsOf(state, cluster.now())
   })
   for (const digest of digests) assert.deepStrictEqual(digest, digests[0])
@@ -113,7 +113,7 @@ describe("a meeting", () => {
         cluster.advance(30)
       }
       cluster.advance(2 * second)
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
       const before = cluster.now()
       for (const name of five) cluster.broadcast(name, "v0", "v1", "v2", "v3", "v4")
       cluster.advance(minute)
@@ -144,7 +144,7 @@ describe("a meeting", () => {
       cluster.broadcast("n1", "v")
       cluster.advance(minute)
       assert.deepStrictEqual(cluster.sent, [])
-      assertConfirmed(cluster, ["n1"])
+      assertListed(cluster, ["n1"])
     })
   )
 
@@ -193,7 +193,7 @@ describe("a host that does not answer", () => {
       assert.strictEqual(arrivals[0]?.to, "n3")
       assert.isFalse(arrivals.slice(0, -1).some(({ to }) => living.includes(to)))
       assertKnown(cluster, living, "v")
-      assertConfirmed(cluster, living)
+      assertListed(cluster, living)
     })
   )
 
@@ -212,7 +212,7 @@ describe("a host that does not answer", () => {
         isCut = false
         cluster.advance(2 * minute)
         assertKnown(cluster, five, "v")
-        assertConfirmed(cluster, five)
+        assertListed(cluster, five)
       }
     })
   )
@@ -295,7 +295,7 @@ describe("late arrivals", () => {
       const lists = ofKind(cluster.since(begin + 349), "list")
       assert.deepStrictEqual(lists.map(sortedValues), [["n1"], ["n1"], ["n1"], ["n1"]])
       assertKnown(cluster, five, "n1", "n2", "n4", "n5")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -335,7 +335,7 @@ describe("late arrivals", () => {
       )
       cluster.advance(2 * second)
       assertKnown(cluster, five, "n1", "n2", "n4", "n5")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -355,7 +355,7 @@ describe("late arrivals", () => {
       for (const { from, meeting } of lists) assert.deepStrictEqual([from, meeting], ["n3", begin])
       cluster.advance(3 * second)
       assertKnown(cluster, five, "n1", "n2", "n4", "n5")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -412,7 +412,7 @@ describe("late arrivals", () => {
       cluster.advance(5 * second)
       for (const name of others(five, "n1")) assert.isBelow(cluster.state(name).meetings.waitMs ?? Infinity, 300)
       for (const name of five) assert.lengthOf(cluster.known(name), 100)
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -510,7 +510,7 @@ describe("a host whose guests bring confirmed values", () => {
       cluster.advanceTo(begin - 100)
       cluster.broadcast("n1", "v")
       cluster.advanceTo(begin + 900)
-      assertConfirmed(cluster, others(five, "n1"))
+      assertListed(cluster, others(five, "n1"))
       cluster.advance(minute)
       const later = withValues(cluster.since(begin + 900))
       const arrivals = ofKind(later, "arrival")
@@ -523,7 +523,7 @@ describe("a host whose guests bring confirmed values", () => {
           [[arrivals[0]?.to, "n1"]]
         )
       } else assert.lengthOf(lists, 4)
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -549,7 +549,7 @@ describe("a host whose guests bring confirmed values", () => {
       )
       cluster.advance(minute)
       assertKnown(cluster, five, "new", "old")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 })
@@ -588,7 +588,7 @@ describe("a node that receives an arrival", () => {
         others(five, "n5").map((to) => ["n5", to])
       )
       assertKnown(cluster, five, "v")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -626,7 +626,7 @@ describe("a node that receives an arrival", () => {
       cluster.deliver("n2", "n3", { type: "gossip", messages: ["old"], meeting: begin - second })
       cluster.advance(minute)
       assertKnown(cluster, five, "new", "old")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -641,7 +641,7 @@ describe("a node that receives an arrival", () => {
       assertKnown(cluster, five, "v")
       for (const name of five) assert.isAtLeast(cluster.state(name).clock.leadMs, 4900, name)
       cluster.advance(2 * second)
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -665,7 +665,7 @@ describe("a node that receives an arrival", () => {
       cluster.advance(minute)
       assert.deepStrictEqual(withValues(cluster.sent), [])
       assert.isAtMost(cluster.sent.length, 1)
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 })
@@ -720,7 +720,7 @@ describe("the largest numbers that messages may have", () => {
 })
 
 describe("an idle cluster", () => {
-  it.effect("while nothing is unconfirmed, no meeting is held, and comparisons are all that is sent", () =>
+  it.effect("while nothing is unlisted, no meeting is held, and comparisons are all that is sent", () =>
     Effect.gen(function* () {
       const cluster = yield* makeCluster()
       for (const name of five) cluster.broadcast(name, name)
@@ -796,7 +796,7 @@ describe("with forwarding at once", () => {
       cluster.advance(minute)
       // A host sends no arrival for its own values.
       for (const { from, values } of ofKind(cluster.sent, "arrival")) assert.deepStrictEqual(values, [from])
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -836,7 +836,7 @@ describe("without meetings", () => {
       )
       cluster.advance(5 * minute)
       assertKnown(cluster, five, "v")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
       const kinds = new Set(cluster.sent.map(({ kind }) => kind))
       assert.isFalse(kinds.has("arrival") || kinds.has("list"))
     })
@@ -980,7 +980,7 @@ describe("messages of a meeting", () => {
             [false, false, false, false, true]
           )
         }
-        assertConfirmed(cluster, five)
+        assertListed(cluster, five)
       })
   )
 
@@ -1082,19 +1082,19 @@ describe("configure", () => {
   const configure = (cluster: StepCluster, name: string, settings: Partial<SettingsShape>) =>
     cluster.deliver("c1", name, { type: "configure", ...settings })
 
-  it.effect("turning meetings off by configure leaves unconfirmed values to anti-entropy", () =>
+  it.effect("turning meetings off by configure leaves unlisted values to anti-entropy", () =>
     Effect.gen(function* () {
       const cluster = yield* makeCluster()
       cluster.broadcast("n1", "v")
       for (const name of five) configure(cluster, name, { meeting_ms: 0 })
-      assertConfirmed(cluster, ["n1"])
+      assertListed(cluster, ["n1"])
       cluster.advance(minute)
       assertKnown(cluster, five, "v")
       assert.deepStrictEqual(ofKind(cluster.sent, "arrival"), [])
     })
   )
 
-  it.effect("a new meeting interval from configure applies to values that are already unconfirmed", () =>
+  it.effect("a new meeting interval from configure applies to values that are already unlisted", () =>
     Effect.gen(function* () {
       const cluster = yield* makeCluster()
       cluster.advance(50)
@@ -1112,7 +1112,7 @@ describe("configure", () => {
       for (const name of five) cluster.broadcast(name, name)
       cluster.advance(minute)
       assertKnown(cluster, five, ...five)
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 })
@@ -1132,7 +1132,7 @@ describe("clock skew", () => {
         assert.isAtMost(settled.length, 20 * 2 * 4 * 1.1)
         cluster.advance(5 * second)
         for (const name of five) assert.lengthOf(cluster.known(name), 5 * turns)
-        assertConfirmed(cluster, five)
+        assertListed(cluster, five)
       })
     )
 
@@ -1163,7 +1163,7 @@ describe("clock skew", () => {
       cluster.broadcast("n3", "new")
       cluster.advanceTo(begin + second - 1)
       assertKnown(cluster, five, "new", "old")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 
@@ -1184,7 +1184,7 @@ describe("clock skew", () => {
       cluster.broadcast("n1", "b")
       cluster.advance(3 * second)
       assertKnown(cluster, five, "a", "b")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 })
@@ -1216,7 +1216,7 @@ describe("a clock that is wrong for a second, and then right again", () => {
         assert.isAtMost(settled.length, 20 * 2 * 4 * 1.1)
         cluster.advance(5 * second)
         for (const name of five) assert.lengthOf(cluster.known(name), 202)
-        assertConfirmed(cluster, five)
+        assertListed(cluster, five)
       })
     )
   }
@@ -1241,7 +1241,7 @@ describe("memberships that differ", () => {
         others(five, "n3")
       )
       assertKnown(cluster, five, "v", "w")
-      assertConfirmed(cluster, five)
+      assertListed(cluster, five)
     })
   )
 

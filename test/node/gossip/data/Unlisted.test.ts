@@ -1,15 +1,15 @@
 /**
- * Cohorts of unconfirmed values behave as if each value were tracked individually, with its attempts and the time of
+ * Cohorts of unlisted values behave as if each value were tracked individually, with its attempts and the time of
  * the next.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import { hash } from "../../../../src/node/gossip/data/Digest.ts"
 import { type Item, valuesOf } from "../../../../src/node/gossip/data/Replica.ts"
-import * as Unconfirmed from "../../../../src/node/gossip/data/Unconfirmed.ts"
+import * as Unlisted from "../../../../src/node/gossip/data/Unlisted.ts"
 import * as Sets from "../Sets.ts"
 
-/** The model: each unconfirmed value with its attempts and the time of the next. */
+/** The model: each unlisted value with its attempts and the time of the next. */
 type Model = Map<number, { readonly meetings: number; readonly next: number }>
 
 const integers = (from: number, to: number): ReadonlyArray<number> =>
@@ -22,8 +22,8 @@ const hashesOf = (values: ReadonlyArray<number>) => new Set(values.map(hash))
 const Small = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: 9 }))
 
 const Action = Schema.Union([
-  /** Values are learned of which some are confirmed already, then some that are not. */
-  Schema.Struct({ type: Schema.tag("learn"), confirmed: Small, count: Small, next: Small }),
+  /** Values are learned of which some are listed already, then some that are not. */
+  Schema.Struct({ type: Schema.tag("learn"), listed: Small, count: Small, next: Small }),
   Schema.Struct({ type: Schema.tag("bring"), begin: Small, most: Small, next: Small }),
   Schema.Struct({
     type: Schema.tag("confirm"),
@@ -31,33 +31,33 @@ const Action = Schema.Union([
   })
 ]).pipe(Schema.toTaggedUnion("type"))
 
-describe("unconfirmed values", () => {
+describe("unlisted values", () => {
   it.prop(
-    "unconfirmed values are brought, confirmed and given up as if each were tracked individually",
+    "unlisted values are brought, listed and given up as if each were tracked individually",
     { actions: Schema.Array(Action) },
     ({ actions }) => {
       const model: Model = new Map()
-      let unconfirmed = Unconfirmed.none
+      let unlisted = Unlisted.none
       let size = 0
       const assertSame = () => {
         const values = [...model.keys()].toSorted((a, b) => a - b)
-        assert.deepStrictEqual(numbers(Unconfirmed.items(unconfirmed)), values)
+        assert.deepStrictEqual(numbers(Unlisted.items(unlisted)), values)
         assert.strictEqual(
-          Unconfirmed.hasUnsent(unconfirmed),
+          Unlisted.hasUnsent(unlisted),
           values.some((value) => model.get(value)?.meetings === 0)
         )
-        assert.strictEqual(Unconfirmed.size(unconfirmed), model.size)
+        assert.strictEqual(Unlisted.size(unlisted), model.size)
         assert.strictEqual(
-          Unconfirmed.earliestMs(unconfirmed),
+          Unlisted.earliestMs(unlisted),
           Math.min(Infinity, ...[...model.values()].map(({ next }) => next))
         )
       }
       for (const action of actions)
         Action.match(action, {
-          learn: ({ confirmed, count, next }) => {
-            const from = size + confirmed
+          learn: ({ listed, count, next }) => {
+            const from = size + listed
             size = from + count
-            unconfirmed = Unconfirmed.add(unconfirmed, Sets.itemsOf(integers(from, size)), next, 0)
+            unlisted = Unlisted.add(unlisted, Sets.itemsOf(integers(from, size)), next, 0)
             for (const value of integers(from, size)) model.set(value, { meetings: 0, next })
             assertSame()
           },
@@ -76,22 +76,22 @@ describe("unconfirmed values", () => {
                 model.delete(value)
               }
             }
-            const what = Unconfirmed.bring(unconfirmed, { beginMs: begin, maxAttempts: most, retryMs: next })
+            const what = Unlisted.bring(unlisted, { beginMs: begin, maxAttempts: most, retryMs: next })
             assert.deepStrictEqual(
               numbers(what.items),
               brought.toSorted((a, b) => a - b)
             )
             assert.strictEqual(what.givenUp, givenUp.length)
             assert.strictEqual(what.retried, unanswered)
-            unconfirmed = what.unconfirmed
+            unlisted = what.unlisted
             assertSame()
           },
           confirm: ({ listed }) => {
             const expected = [...new Set(listed)].filter((value) => model.has(value)).toSorted((a, b) => a - b)
-            const [confirmed, rest] = Unconfirmed.confirm(unconfirmed, hashesOf(listed))
-            assert.deepStrictEqual(numbers(confirmed), expected)
+            const [taken, rest] = Unlisted.takeListed(unlisted, hashesOf(listed))
+            assert.deepStrictEqual(numbers(taken), expected)
             for (const value of expected) model.delete(value)
-            unconfirmed = rest
+            unlisted = rest
             assertSame()
           }
         })
@@ -99,10 +99,9 @@ describe("unconfirmed values", () => {
     { arbitrary: { runs: 500, seed: 1 } }
   )
 
-  it("unconfirmed values that are learned one right after the other form one cohort", () => {
-    let unconfirmed = Unconfirmed.none
-    for (const value of integers(0, 1000))
-      unconfirmed = Unconfirmed.add(unconfirmed, Sets.itemsOf([value]), -Infinity, value)
-    assert.lengthOf(unconfirmed, 1)
+  it("unlisted values that are learned one right after the other form one cohort", () => {
+    let unlisted = Unlisted.none
+    for (const value of integers(0, 1000)) unlisted = Unlisted.add(unlisted, Sets.itemsOf([value]), -Infinity, value)
+    assert.lengthOf(unlisted, 1)
   })
 })

@@ -1,7 +1,7 @@
 /**
  * The items that no host has listed yet.
  *
- * An item from a client is unconfirmed, and so is one from a peer that is no host. The node brings it to meetings until a host's list
+ * An item from a client is unlisted, and so is one from a peer that is no host. The node brings it to meetings until a host's list
  * names it.
  */
 import * as Chunk from "effect/Chunk"
@@ -21,33 +21,32 @@ interface Cohort {
 }
 
 /** Cohorts in the order in which they were learned. */
-export type Unconfirmed = ReadonlyArray<Cohort>
+export type Unlisted = ReadonlyArray<Cohort>
 
-/** Everything is confirmed. */
-export const none: Unconfirmed = []
+/** Everything is listed. */
+export const none: Unlisted = []
 
-/** The unconfirmed items, oldest first. */
-export const items = (unconfirmed: Unconfirmed): ReadonlyArray<Item> => {
+/** The unlisted items, oldest first. */
+export const items = (unlisted: Unlisted): ReadonlyArray<Item> => {
   // A loop, because nearly every step asks for them, and `flatMap` takes ten times as long.
   const all: Array<Item> = []
-  for (const cohort of unconfirmed) for (const item of Chunk.toReadonlyArray(cohort.items)) all.push(item)
+  for (const cohort of unlisted) for (const item of Chunk.toReadonlyArray(cohort.items)) all.push(item)
   return all
 }
 
-/** How many items are unconfirmed. */
-export const size = (unconfirmed: Unconfirmed): number =>
-  unconfirmed.reduce((sum, cohort) => sum + cohort.items.length, 0)
+/** How many items are unlisted. */
+export const size = (unlisted: Unlisted): number => unlisted.reduce((sum, cohort) => sum + cohort.items.length, 0)
 
 /** Whether some item was never brought to a meeting. */
-export const hasUnsent = (unconfirmed: Unconfirmed): boolean => unconfirmed.some(({ attempts }) => attempts === 0)
+export const hasUnsent = (unlisted: Unlisted): boolean => unlisted.some(({ attempts }) => attempts === 0)
 
-/** When the oldest unconfirmed item was learned, in ms of `Env.now`; infinite if there is none. */
-export const oldestMs = (unconfirmed: Unconfirmed): number =>
-  unconfirmed.reduce((min, { learnedMs }) => Math.min(min, learnedMs), Infinity)
+/** When the oldest unlisted item was learned, in ms of `Env.now`; infinite if there is none. */
+export const oldestMs = (unlisted: Unlisted): number =>
+  unlisted.reduce((min, { learnedMs }) => Math.min(min, learnedMs), Infinity)
 
 /** When an item may be brought to a meeting at the earliest; infinite if there is none. */
-export const earliestMs = (unconfirmed: Unconfirmed): number =>
-  unconfirmed.reduce((min, { notBeforeMs }) => Math.min(min, notBeforeMs), Infinity)
+export const earliestMs = (unlisted: Unlisted): number =>
+  unlisted.reduce((min, { notBeforeMs }) => Math.min(min, notBeforeMs), Infinity)
 
 /** A cohort with other items. Written out, because Node 20 takes thirty times as long for a spread that replaces a field. */
 const withItems = (cohort: Cohort, others: Chunk.Chunk<Item>): Cohort => {
@@ -55,23 +54,18 @@ const withItems = (cohort: Cohort, others: Chunk.Chunk<Item>): Cohort => {
   return { items: others, attempts, lastMeetingMs, notBeforeMs, learnedMs }
 }
 
-const append = (unconfirmed: Unconfirmed, cohort: Cohort): Unconfirmed => {
-  if (cohort.items.length === 0) return unconfirmed
-  const last = unconfirmed.at(-1)
+const append = (unlisted: Unlisted, cohort: Cohort): Unlisted => {
+  if (cohort.items.length === 0) return unlisted
+  const last = unlisted.at(-1)
   const { attempts, lastMeetingMs, notBeforeMs } = cohort
   return last?.attempts === attempts && last.lastMeetingMs === lastMeetingMs && last.notBeforeMs === notBeforeMs
-    ? unconfirmed.with(unconfirmed.length - 1, withItems(last, Chunk.appendAll(last.items, cohort.items)))
-    : [...unconfirmed, cohort]
+    ? unlisted.with(unlisted.length - 1, withItems(last, Chunk.appendAll(last.items, cohort.items)))
+    : [...unlisted, cohort]
 }
 
 /** Adds items that were just learned. */
-export const add = (
-  unconfirmed: Unconfirmed,
-  learned: Iterable<Item>,
-  notBeforeMs: number,
-  learnedMs: number
-): Unconfirmed =>
-  append(unconfirmed, {
+export const add = (unlisted: Unlisted, learned: Iterable<Item>, notBeforeMs: number, learnedMs: number): Unlisted =>
+  append(unlisted, {
     items: Chunk.fromIterable(learned),
     attempts: 0,
     lastMeetingMs: -Infinity,
@@ -80,8 +74,8 @@ export const add = (
   })
 
 /** The same items, as if they had never been brought to a meeting. */
-export const resetAttempts = (unconfirmed: Unconfirmed): Unconfirmed =>
-  unconfirmed.reduce((rest, cohort) => add(rest, cohort.items, -Infinity, cohort.learnedMs), none)
+export const resetAttempts = (unlisted: Unlisted): Unlisted =>
+  unlisted.reduce((rest, cohort) => add(rest, cohort.items, -Infinity, cohort.learnedMs), none)
 
 /** The result of going to a meeting. */
 export interface Brought {
@@ -93,22 +87,22 @@ export interface Brought {
   readonly givenUp: number
   /** When the meetings began whose hosts have not answered, each once. */
   readonly unanswered: ReadonlyArray<number>
-  readonly unconfirmed: Unconfirmed
+  readonly unlisted: Unlisted
 }
 
 /** A meeting that a node goes to. */
 export interface Attempt {
   readonly beginMs: number
-  /** Items that no host confirms are brought again at this time or later. */
+  /** Items that no host lists are brought again at this time or later. */
   readonly retryMs: number
   readonly maxAttempts: number
 }
 
 /** Takes the items that are due for a meeting. */
-export const bring = (unconfirmed: Unconfirmed, { beginMs, maxAttempts, retryMs }: Attempt): Brought => {
-  const due = unconfirmed.filter(({ notBeforeMs }) => notBeforeMs <= beginMs)
+export const bring = (unlisted: Unlisted, { beginMs, maxAttempts, retryMs }: Attempt): Brought => {
+  const due = unlisted.filter(({ notBeforeMs }) => notBeforeMs <= beginMs)
   const brought = due.filter(({ attempts }) => attempts < maxAttempts)
-  const after = unconfirmed.reduce((rest, cohort) => {
+  const after = unlisted.reduce((rest, cohort) => {
     if (cohort.notBeforeMs > beginMs) return append(rest, cohort)
     if (cohort.attempts >= maxAttempts) return rest
     return append(rest, { ...cohort, attempts: cohort.attempts + 1, lastMeetingMs: beginMs, notBeforeMs: retryMs })
@@ -118,22 +112,22 @@ export const bring = (unconfirmed: Unconfirmed, { beginMs, maxAttempts, retryMs 
     retried: size(brought.filter(({ attempts }) => attempts > 0)),
     givenUp: size(due) - size(brought),
     unanswered: [...new Set(due.flatMap(({ attempts, lastMeetingMs }) => (attempts === 0 ? [] : [lastMeetingMs])))],
-    unconfirmed: after
+    unlisted: after
   }
 }
 
-/** Confirms the items with these hashes; returns them, and what stays unconfirmed. */
-export const confirm = (
-  unconfirmed: Unconfirmed,
+/** Takes out the items that a list names; returns them, and what stays unlisted. */
+export const takeListed = (
+  unlisted: Unlisted,
   hashes: ReadonlySet<number>
-): readonly [confirmed: ReadonlyArray<Item>, unconfirmed: Unconfirmed] => {
-  if (hashes.size === 0) return [[], unconfirmed]
-  const confirmed: Array<Item> = []
+): readonly [listed: ReadonlyArray<Item>, unlisted: Unlisted] => {
+  if (hashes.size === 0) return [[], unlisted]
+  const listed: Array<Item> = []
   let rest = none
-  for (const cohort of unconfirmed) {
+  for (const cohort of unlisted) {
     const left: Array<Item> = []
-    for (const item of Chunk.toReadonlyArray(cohort.items)) (hashes.has(item.hash) ? confirmed : left).push(item)
+    for (const item of Chunk.toReadonlyArray(cohort.items)) (hashes.has(item.hash) ? listed : left).push(item)
     if (left.length > 0) rest = append(rest, withItems(cohort, Chunk.fromArrayUnsafe(left)))
   }
-  return [confirmed, confirmed.length === 0 ? unconfirmed : rest]
+  return [listed, listed.length === 0 ? unlisted : rest]
 }

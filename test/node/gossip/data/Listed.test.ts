@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
-import * as Confirmed from "../../../../src/node/gossip/data/Confirmed.ts"
+import * as Listed from "../../../../src/node/gossip/data/Listed.ts"
 import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
 import { seeded } from "../Seeded.ts"
 import * as Sets from "../Sets.ts"
@@ -16,14 +16,14 @@ interface Listed {
 /** The state of a node that has had the `old` values for long, and then receives these lists in this order. */
 const receive = (lists: ReadonlyArray<Listed>, old: ReadonlyArray<number> = []) => {
   const known = new Set(old)
-  let confirmed = Confirmed.none
+  let listed = Listed.none
   for (const { begin, values } of lists) {
     const fresh = values.filter((value) => !known.has(value))
     for (const value of fresh) known.add(value)
-    confirmed = Confirmed.add(confirmed, begin, Sets.itemsOf(fresh), new Set(values.map(Digest.hash)))
+    listed = Listed.add(listed, begin, Sets.itemsOf(fresh), new Set(values.map(Digest.hash)))
   }
   const now = Sets.digestOf([...known])
-  return { confirmed, asOf: (time: number) => Confirmed.asOf(confirmed, now, time) }
+  return { listed, asOf: (time: number) => Listed.asOf(listed, now, time) }
 }
 
 /** The digest of all values whose first meeting began by this time. */
@@ -39,9 +39,9 @@ const shuffled = <A>(elements: ReadonlyArray<A>, next: () => number) =>
 const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
 const List = Schema.Struct({ begin: below(12), values: Schema.UniqueArray(below(15)) })
 
-describe("Confirmed", () => {
+describe("Listed", () => {
   it.effect.prop(
-    "what is confirmed as of a time is what the meetings up to it have listed, in whatever order",
+    "what is listed as of a time is what the meetings up to it have listed, in whatever order",
     { lists: Schema.Array(List), old: Schema.UniqueArray(below(3)), seed: Schema.Int },
     Effect.fnUntraced(function* ({ lists, old, seed }) {
       const random = yield* seeded(seed)
@@ -59,7 +59,7 @@ describe("Confirmed", () => {
     { arbitrary: { runs: 500, seed: 1 } }
   )
 
-  it("what is confirmed belongs to the first meeting that has listed it, even if that list comes last", () => {
+  it("what is listed belongs to the first meeting that has listed it, even if that list comes last", () => {
     const first = { begin: 1, values: [7] }
     const second = { begin: 2, values: [7, 8] }
     for (const lists of [
@@ -75,17 +75,17 @@ describe("Confirmed", () => {
 
   it("the digest as of a time before the retained meetings is unknown", () => {
     const lists = Array.from({ length: 200 }, (_, index) => ({ begin: 150 * index, values: [index] }))
-    const { asOf, confirmed } = receive(lists)
+    const { asOf, listed } = receive(lists)
     assert.isUndefined(asOf(0))
     const known = lists.filter(({ begin }) => asOf(begin) !== undefined)
     assert.deepStrictEqual(known, lists.slice(-known.length))
     for (const { begin } of known) assert.deepStrictEqual(asOf(begin), model(lists, begin))
-    assert.isAtMost(confirmed.meetings.length, 100)
+    assert.isAtMost(listed.meetings.length, 100)
     assert.isAtLeast(known.length, 100)
     assert.deepStrictEqual(asOf(Infinity), model(lists, Infinity))
   })
 
-  it("the values of a meeting that is too old to be retained count as confirmed earlier", () => {
+  it("the values of a meeting that is too old to be retained count as listed earlier", () => {
     const lists = Array.from({ length: 40 }, (_, index) => ({ begin: index, values: [index] }))
     const late = { begin: 3, values: [3, 100] }
     const { asOf } = receive([...lists, late])
@@ -93,16 +93,16 @@ describe("Confirmed", () => {
     assert.deepStrictEqual(asOf(30), model([...lists, late], 30))
   })
 
-  it("values that no meeting has listed count as confirmed at every time", () => {
+  it("values that no meeting has listed count as listed at every time", () => {
     const { asOf } = receive([{ begin: 5, values: [1] }], [2, 3])
     assert.deepStrictEqual(asOf(-1_000_000), Sets.digestOf([2, 3]))
     assert.deepStrictEqual(asOf(5), Sets.digestOf([1, 2, 3]))
   })
 
-  it("Confirmed.add returns the same object if a meeting has listed nothing new", () => {
-    const { confirmed } = receive([{ begin: 5, values: [1] }])
-    assert.strictEqual(Confirmed.add(confirmed, 6, [], new Set()), confirmed)
-    assert.strictEqual(Confirmed.add(confirmed, 6, [], new Set([Digest.hash(1)])), confirmed)
-    assert.strictEqual(Confirmed.add(Confirmed.none, 6, [], new Set()), Confirmed.none)
+  it("Listed.add returns the same object if a meeting has listed nothing new", () => {
+    const { listed } = receive([{ begin: 5, values: [1] }])
+    assert.strictEqual(Listed.add(listed, 6, [], new Set()), listed)
+    assert.strictEqual(Listed.add(listed, 6, [], new Set([Digest.hash(1)])), listed)
+    assert.strictEqual(Listed.add(Listed.none, 6, [], new Set()), Listed.none)
   })
 })
