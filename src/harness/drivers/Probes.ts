@@ -25,8 +25,9 @@ export interface Probe<Op extends Operation> {
 const minDraws = 50
 
 /**
- * For each node: a request of each type, and the last request of each type that it left unanswered, in case only one key is
- * stuck. The generator is run past the size of the history, because a node may answer at once for a value that it knows.
+ * Chooses the probes. Each node gets a new request of each type. It also gets the last request of each type that it left
+ * unanswered, in case only one key is stuck. A node may answer at once for a value that it already knows, so the new requests
+ * are the last of more draws than the workload has made.
  */
 export const choose = <Op extends Operation>(
   workload: Workload<Op>,
@@ -57,6 +58,9 @@ interface Attempt<Op extends Operation> {
 const isAnswered = <Op extends Operation>({ operation, reply }: Attempt<Op>): boolean =>
   reply !== undefined && (reply["type"] !== "error" || ExpectedErrors.isExpected(operation, reply["code"]))
 
+const isRefused = <Op extends Operation>({ reply }: Attempt<Op>): boolean =>
+  reply?.["code"] === ErrorCode.temporarilyUnavailable
+
 /** The timeout of the first attempts. It doubles with each round that has a timeout, so that a slow node is not taken for a stuck one. */
 const firstTimeoutMs = 1000
 
@@ -71,6 +75,8 @@ export interface Options<Op extends Operation> {
   readonly timeoutMs: number
   /** When a node last answered a request that had timed out. It is then working off a backlog, which is progress too. */
   readonly lastLateReplyAt: () => number
+  /** The reply that the client of an attempt got after its timeout, if any. */
+  readonly lateReplyTo: (client: NodeId) => RawBody | undefined
 }
 
 /** The result of the probes. */
@@ -83,45 +89,73 @@ export interface Result {
 /** Repeats the probes until all are answered, or the nodes make no progress. */
 export const run = <Op extends Operation>(
   probes: ReadonlyArray<Probe<Op>>,
-  { ask, lastLateReplyAt, time, timeoutMs }: Options<Op>,
+  { ask, lastLateReplyAt, lateReplyTo, time, timeoutMs }: Options<Op>,
   done: (result: Result) => void
 ): void => {
-  const answered: Array<Probe<Op>> = []
+  const answered = new Set<Probe<Op>>()
+  /** The probes whose latest attempt was answered. A node that has ceased to lead drops out of these. */
+  const served = new Set<Probe<Op>>()
+  const expired: Array<Attempt<Op>> = []
   let progressAt = time.now
   const remainingMs = () => Math.max(progressAt, lastLateReplyAt()) + timeoutMs - time.now
 
-  /** Followers may refuse what only their leader serves. So a refusal is fine if exactly one node answers that type of request. */
-  const isLeftToLeader = ({ operation, reply }: Attempt<Op>): boolean =>
-    reply?.["code"] === ErrorCode.temporarilyUnavailable &&
-    Arr.dedupe(answered.flatMap(({ asked, node }) => (asked.body.type === operation.f ? [node] : []))).length === 1
+  const note = (attempt: Attempt<Op>): void => {
+    const { probe } = attempt
+    if (!isAnswered(attempt)) return void served.delete(probe)
+    if (!answered.has(probe)) progressAt = time.now
+    answered.add(probe)
+    served.add(probe)
+  }
 
-  const attemptAll = (open: ReadonlyArray<Probe<Op>>, attemptMs: number): void => {
+  /** Gives an attempt that has timed out the newest reply that came late for its probe. */
+  const withLateReply = (attempt: Attempt<Op>): Attempt<Op> => {
+    const { operation, probe } = attempt
+    if (attempt.reply !== undefined) return attempt
+    const replies = expired.map((one) => (one.probe === probe ? lateReplyTo(one.operation.client) : undefined))
+    const reply = replies.findLast((one) => one !== undefined)
+    if (reply === undefined) return attempt
+    const { client, completed, final, invoked, node } = operation
+    return { probe, reply, operation: probe.asked.conclude({ client, completed, final, invoked, node }, reply) }
+  }
+
+  /** Followers may refuse what only their leader serves. So a refusal is fine if exactly one node answers that type of request. */
+  const isLeftToLeader = (attempt: Attempt<Op>): boolean =>
+    isRefused(attempt) &&
+    Arr.dedupe([...served].flatMap(({ asked, node }) => (asked.body.type === attempt.operation.f ? [node] : [])))
+      .length === 1
+
+  const attemptAll = (open: ReadonlyArray<Probe<Op>>, refusedTypes: ReadonlyArray<string>, attemptMs: number): void => {
+    // The leader may have changed, so a type of request that was refused goes to all nodes again.
+    const round = probes.filter((probe) => open.includes(probe) || refusedTypes.includes(probe.asked.body.type))
     const startedAt = time.now
     const attempts: Array<Attempt<Op>> = []
     const endRound = () => {
-      const failed = attempts.filter((attempt) => !isAnswered(attempt) && !isLeftToLeader(attempt))
+      expired.push(...attempts.filter(({ reply }) => reply === undefined))
+      const settled = attempts.map(withLateReply)
+      settled.forEach(note)
+      const failed = settled.filter((one) => open.includes(one.probe) && !isAnswered(one) && !isLeftToLeader(one))
       if (failed.length === 0 || remainingMs() <= 0) {
-        return done({ answeredCount: answered.length, hanging: failed.map(({ operation }) => operation) })
+        return done({ answeredCount: answered.size, hanging: failed.map(({ operation }) => operation) })
       }
       const nextMs = failed.some(({ reply }) => reply === undefined) ? 2 * attemptMs : attemptMs
       const again = failed.map(({ probe }) => probe)
-      time.at(startedAt + roundMs, () => attemptAll(again, Math.max(firstTimeoutMs, Math.min(nextMs, remainingMs()))))
+      const refused = failed.filter(isRefused).map(({ probe }) => probe.asked.body.type)
+      time.at(startedAt + roundMs, () =>
+        attemptAll(again, refused, Math.max(firstTimeoutMs, Math.min(nextMs, remainingMs())))
+      )
     }
-    for (const probe of open) {
+    for (const probe of round) {
       const conclude: Asked<Op>["conclude"] = (circumstances, reply) => {
         const attempt = { probe, reply, operation: probe.asked.conclude(circumstances, reply) }
-        if (isAnswered(attempt)) {
-          answered.push(probe)
-          progressAt = time.now
-        }
-        if (attempts.push(attempt) === open.length) time.after(0, endRound)
+        note(attempt)
+        if (attempts.push(attempt) === round.length) time.after(0, endRound)
         return attempt.operation
       }
       ask(probe.node, { body: probe.asked.body, conclude, timeoutMs: attemptMs, acceptsLateReply: true })
     }
   }
   if (probes.length === 0) done({ answeredCount: 0, hanging: [] })
-  else attemptAll(probes, firstTimeoutMs)
+  else attemptAll(probes, [], firstTimeoutMs)
 }
 
 /**

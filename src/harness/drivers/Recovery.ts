@@ -7,8 +7,10 @@
  */
 import type * as Random from "effect/Random"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import type { RawBody } from "../../node/protocol/Wire.ts"
 import { lagOf } from "../checker/Lag.ts"
 import type { History, Operation, Recovery as Recovered } from "../history/History.ts"
+import { bodyOf } from "../history/Transmissions.ts"
 import { timedOut } from "../history/Unanswered.ts"
 import type { Session, Workload } from "../workload/Workload.ts"
 import type { Tap } from "../world/Network.ts"
@@ -53,6 +55,8 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
   /** The clients whose request during the workload has timed out, and has had no reply since. */
   const abandoned = new Set<NodeId>()
   let lastLateReplyAt = -Infinity
+  /** The clients whose probe has timed out, each with the reply that it has had since. */
+  const lateReplies = new Map<NodeId, RawBody | undefined>()
   /** The slots that have made their final request in this round. */
   const finished = new Set<number>()
   /** A generator with a state of its own makes its final requests only once. */
@@ -86,6 +90,7 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
           time,
           timeoutMs: livenessMs,
           lastLateReplyAt: () => lastLateReplyAt,
+          lateReplyTo: (client) => lateReplies.get(client),
           ask: (node, asked) => world.ask(node, "probe", asked)
         },
         (result) => {
@@ -126,7 +131,10 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
         return finalRead
       },
       learn: (operation) => {
-        if (isProbing) return void probed.add(operation)
+        if (isProbing) {
+          if (operation.reason === timedOut) lateReplies.set(operation.client, undefined)
+          return void probed.add(operation)
+        }
         if (operation.reason === timedOut && !operation.final) abandoned.add(operation.client)
         session.learn(operation)
       }
@@ -136,6 +144,8 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
       onDeliver: (message, at) => {
         tap?.onDeliver?.(message, at)
         if (abandoned.delete(message.dest)) lastLateReplyAt = at
+        const body = lateReplies.has(message.dest) ? bodyOf(message) : undefined
+        if (body?.["in_reply_to"] !== undefined) lateReplies.set(message.dest, body)
       }
     }
   }

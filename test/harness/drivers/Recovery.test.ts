@@ -108,6 +108,14 @@ describe("liveness", () => {
   it.effect.each([
     { name: "a cluster that answers with expected errors", node: laterOn((_self, answer) => answer()) },
     { name: "a node that takes 4 s", node: laterOn((_self, answer, _reply, time) => time.after(4000, answer)) },
+    { name: "a node that takes 9 s", node: laterOn((_self, answer, _reply, time) => time.after(9000, answer)) },
+    {
+      name: "a cluster whose leader changes while a follower is silent",
+      node: laterOn((self, answer, reply, time) => {
+        if (self === (time.now < 1900 ? "n0" : "n1")) answer()
+        else if (time.now >= 1900) reply(error(11))
+      })
+    },
     {
       name: "a cluster that needs 15 s to recover",
       node: laterOn((_self, answer, reply, time) => (time.now < 16_000 ? reply(error(11)) : answer()))
