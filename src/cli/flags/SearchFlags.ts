@@ -58,12 +58,17 @@ export const described = {
   nemesis: ScenarioFlags.nemesis([...Faults.kinds, "kill"]),
   budget: optionalNumber(
     "budget",
-    "How long to search, in seconds; shrinking may take as long again, and at least 120 s",
+    "How long to search, in seconds; shrinking gets as long again, at least 120 s, and up to half as much more if the search ends early",
     Range.number(0, 1e9),
     "120, or no limit with --runs"
   ),
   runs: optionalNumber("runs", "The most runs to try", Range.integer(1, 1e9), "no limit"),
-  jobs: optionalNumber("jobs", "The most runs at a time", Range.integer(1, 256), "one for each core; in real time 12"),
+  jobs: optionalNumber(
+    "jobs",
+    "The most runs at a time",
+    Range.integer(1, 256),
+    "one for each core; in real time 12 for each core, at most 48"
+  ),
   seed: ScenarioFlags.numeric("seed", "The seed of the first run"),
   node_count: drawn("node_count", "The number of nodes", Range.integer(1, 100)),
   concurrency: TestFlags.concurrency(undefined),

@@ -59,7 +59,7 @@ export interface Options {
   /** The settings that the shrinking of a script must keep. */
   readonly fixedOf: (script: Script.Script) => Settings
   readonly budget: Exploration.Budget
-  /** The limit on the time of shrinking. What the search has left of its budget is added, up to half as much. */
+  /** The limit on the time of shrinking. What the search has left of its budget is added, and what a recheck took beyond it is subtracted: up to half as much. */
   readonly shrinkMs: number
   /** The most runs at a time. */
   readonly jobs: number
@@ -149,7 +149,7 @@ const shrink = <E, R>(
 export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>, options: Options) {
   const { budget, fixedOf, folder, isJson, jobs, scriptOf, shrinkMs } = options
   const startedAt = yield* Clock.currentTimeMillis
-  const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => Math.max(0, startedAt + budget.timeMs - now))
+  const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => startedAt + budget.timeMs - now)
   let tally = Exploration.emptyTally
   let found: Found | undefined
   const current = (): Found | undefined => found
@@ -173,11 +173,13 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     const { found: first } = yield* Exploration.explore({
       // In real time a run takes as long as its script says, and others go on beside it.
       run: guard === undefined ? yield* Exploration.withoutHogs(run, budget) : run,
-      // A run that load has slowed down has made too few requests, so its recording would have too few again.
+      // A recheck replays the recorded requests. But if the failure is that too few succeeded, load may have kept the clients
+      // from making enough, and a replay would fail for the same reason. Such a run is drawn from its seed again.
       recheck:
         guard &&
         (({ failure, index }) =>
           guard.recheck(dependsOnSize(failure.kind) ? scriptOf(index) : failure.script, failure)),
+      overtimeMs: shrinkMs / 2,
       budget: { ...budget, timeMs: yield* remainingMs },
       concurrency,
       onProgress: (state) => {
@@ -187,7 +189,13 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
           shrunk: { smallest: state.found.failure, runs: 0, ending: "interrupted" }
         }
       }
-    })
+    }).pipe(
+      // A failure that was found stands, even if virtual time cannot make another run.
+      Effect.catchIf(
+        (error) => error instanceof Unsupported && found !== undefined,
+        () => Effect.sync(() => ({ found }))
+      )
+    )
     if (first === undefined) return
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.

@@ -21,7 +21,7 @@ export interface Effort {
   /** How many runs each gets. One failure among them accepts it. */
   readonly tries: number
   /** How many more runs an accepted candidate gets. */
-  readonly rechecks: number
+  readonly confirmations: number
 }
 
 /** Options for a descent. */
@@ -38,7 +38,10 @@ export interface Options<E, R> {
   readonly isSpent: () => boolean
 }
 
-/** The same for scripts that differ only in the order of their settings. A script may have megabytes, and a collision only skips it. */
+/**
+ * Identifies a script, whatever the order of its settings. It is a hash, because a script may have megabytes. A collision does
+ * little harm: one candidate is not tried.
+ */
 const cacheKey = (script: Script): number => Hash.string(format(script).split(/,?\n/).toSorted().join())
 
 /** The passes, and what they have last yielded. */
@@ -80,29 +83,32 @@ export const descend = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
     return candidates
   }
 
-  const repeat = (script: Script, count: number) =>
+  const failuresIn = (script: Script, count: number) =>
     Effect.map(Effect.replicateEffect(attempt(script), count, { concurrency: count }), (all) =>
       all.filter((one) => one !== undefined)
     )
 
   /** Fewer requests are worth a failure that repeats less often. Any other edit must keep it reliable. */
-  const holds = (latest: Failure) => {
+  const failsReliably = (latest: Failure) => {
     const { requests } = (accepted.at(-2) ?? start).script
     const isProgress = requests.length > Math.max(fewRequests, latest.script.requests.length)
     return Effect.map(
-      repeat(latest.script, effort.rechecks),
-      ({ length }) => length >= (isProgress ? 1 : effort.rechecks)
+      failuresIn(latest.script, effort.confirmations),
+      ({ length }) => length >= (isProgress ? 1 : effort.confirmations)
     )
   }
 
   /** Answers candidates up to the first that is accepted. The runs of the others end with the scope. */
   const round = Effect.gen(function* () {
-    const latest = effort.rechecks > 0 ? answers.at(-1) : undefined
-    const recheck = latest && (yield* Effect.forkScoped(holds(latest)))
+    const latest = effort.confirmations > 0 ? answers.at(-1) : undefined
+    const confirm = latest && (yield* Effect.forkScoped(failsReliably(latest)))
     const started = yield* Effect.forEach(upcoming(), ({ key, script }) =>
-      Effect.map(Effect.forkScoped(repeat(script, key === undefined ? 0 : effort.tries)), (fiber) => ({ key, fiber }))
+      Effect.map(Effect.forkScoped(failuresIn(script, key === undefined ? 0 : effort.tries)), (fiber) => ({
+        key,
+        fiber
+      }))
     )
-    if (recheck !== undefined && !(yield* Fiber.join(recheck))) {
+    if (confirm !== undefined && !(yield* Fiber.join(confirm))) {
       answers[answers.length - 1] = undefined
       accepted.pop()
       cursor = replay()

@@ -28,7 +28,13 @@ const editedSettings = [
 export const restoreSettings = (script: Script, fixed: Settings): Script => {
   const scenario = toScenario(script)
   const changed = editedSettings.filter((name) => fixed[name] !== undefined && fixed[name] !== scenario[name])
-  return { ...script, ...Struct.pick(fixed, changed) }
+  const limitShare = (fault: Fault): Fault => {
+    if (fault._tag !== "Loss" && fault._tag !== "Duplicate") return fault
+    const { [fault._tag === "Loss" ? "loss_rate" : "duplicate_rate"]: share = 1 } = fixed
+    return { ...fault, share: Math.min(fault.share, share) }
+  }
+  const faults = script.faults.map((timed) => ({ ...timed, fault: limitShare(timed.fault) }))
+  return { ...script, ...Struct.pick(fixed, changed), faults }
 }
 
 /** Ends the workload at this time. */
@@ -48,7 +54,7 @@ export const excerpt = (script: Script, requests: Script["requests"]): Script =>
 
 /**
  * Makes faults last for the whole workload, and `loss` and `duplicate` hit every message. It then no longer matters just when a
- * message is sent.
+ * message is sent. If the script demands availability, `loss` stays as it is: correct nodes may need some messages for that.
  */
 export const saturate = (script: Script, faults: Script["faults"]): Script => {
   const time_limit = Math.max(durationOf(script), Math.ceil(script.requests.at(-1)?.at ?? 0) + excerptTailMs)
@@ -58,7 +64,10 @@ export const saturate = (script: Script, faults: Script["faults"]): Script => {
     faults: faults.map(({ fault }) => ({
       from: 0,
       to: time_limit,
-      fault: fault._tag === "Loss" || fault._tag === "Duplicate" ? { ...fault, share: 1 } : fault
+      fault:
+        (fault._tag === "Loss" && (script.availability ?? 0) === 0) || fault._tag === "Duplicate"
+          ? { ...fault, share: 1 }
+          : fault
     }))
   }
 }

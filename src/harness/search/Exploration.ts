@@ -96,6 +96,8 @@ export interface Options<E, R> {
    * progress. Without it they finish and the lowest index counts, so that the result does not depend on the concurrency.
    */
   readonly recheck?: ((found: Found) => Effect.Effect<Outcome, E, R>) | undefined
+  /** How long a recheck may go on after the time of the budget is over. Default: 0. */
+  readonly overtimeMs?: number
   readonly budget: Budget
   readonly concurrency: number
   readonly onProgress?: (state: State) => void
@@ -105,7 +107,7 @@ export interface Options<E, R> {
 const maxBudgetShare = 1 / 8
 
 /** A run may always take this many times as long as the first, which tells how slow the nodes and the machine are. */
-const maxFirstRuns = 4
+const firstRunFactor = 4
 
 /** Abandons the runs that take too much of a budget of time. Some nodes compute for minutes on a long log. */
 export const withoutHogs = Effect.fnUntraced(function* <E, R>(run: Options<E, R>["run"], { timeMs }: Budget) {
@@ -115,7 +117,7 @@ export const withoutHogs = Effect.fnUntraced(function* <E, R>(run: Options<E, R>
     const elapsedMs = Effect.map(Clock.currentTimeMillis, (now) => now - startedAt)
     if (index === 0) return yield* Effect.tap(run(index), Deferred.complete(firstMs, elapsedMs))
     const expiry = Effect.gen(function* () {
-      const limitMs = Math.max(maxBudgetShare * timeMs, maxFirstRuns * (yield* Deferred.await(firstMs)))
+      const limitMs = Math.max(maxBudgetShare * timeMs, firstRunFactor * (yield* Deferred.await(firstMs)))
       yield* Effect.sleep(limitMs - (yield* elapsedMs))
       return undefined
     })
@@ -126,7 +128,7 @@ export const withoutHogs = Effect.fnUntraced(function* <E, R>(run: Options<E, R>
 
 /** Makes the run of each index, from 0. */
 export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
-  const { budget, concurrency, onProgress, recheck, run } = options
+  const { budget, concurrency, onProgress, overtimeMs = 0, recheck, run } = options
   let state: State = { tally: emptyTally, found: undefined }
   // Other workers change the state while a trial runs.
   const current = (): State => state
@@ -166,13 +168,15 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
     return (yield* Deferred.isDone(stopped)) ? yield* Deferred.await(stopped) : undefined
   })
 
-  const runAll = Effect.gen(function* () {
-    while (state.found === undefined) {
-      const stop = yield* runBatch
-      if (stop === undefined || recheck === undefined) return
-      if (stop.failure.isDoubtful === true) note(stop.index, yield* recheck(stop), stop.before)
-    }
-  })
-  yield* within(budget.timeMs, runAll)
+  const startedAt = yield* Clock.currentTimeMillis
+  const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => budget.timeMs - (now - startedAt))
+  while (current().found === undefined) {
+    const stop = yield* within(yield* remainingMs, runBatch)
+    if (stop === undefined || recheck === undefined) break
+    if (stop.failure.isDoubtful !== true) continue
+    const outcome = yield* within((yield* remainingMs) + overtimeMs, recheck(stop))
+    if (outcome === undefined) break
+    note(stop.index, outcome, stop.before)
+  }
   return state
 })

@@ -3,7 +3,8 @@
  *
  * A run is admitted only while the machine has room for it. That is an estimate, so a failure is doubtful if it is one of
  * timeouts or resources, or if the harness was held up during its run. Such a run is made again alone, with timeouts that are
- * stretched by as much as other programs slow the machine down. A false alarm halves the number of runs at a time.
+ * stretched by as much as other programs slow the machine down. Timeouts that do not repeat halve the number of runs at a time.
+ * Any other failure may be a race, so it gets several replays.
  */
 import { availableParallelism } from "node:os"
 import * as Effect from "effect/Effect"
@@ -21,6 +22,15 @@ const starvedKind =
   /^(?:stuck$|unavailable|never-succeeded|final-read-failed|unknown|node-failed: (?:did not|was killed|was restarted))/
 
 const mayBeStarved = ({ hasRun, kind }: Failure): boolean => !hasRun || starvedKind.test(kind)
+
+/** The kinds of finding that a crowded machine may cause too: updates that spread too slowly, and nodes that give up waiting. */
+const slowKind = /^(?:lost$|missing|wrong-sum|diverged|unseen|node-failed)/
+
+/** A race that repeats in 4 runs of 10 is confirmed by this many replays 9 times in 10. */
+const maxReplays = 5
+
+/** Other programs may keep the machine crowded for good. This many runs and nodes for each core go on all the same. */
+const floorPerCore = { runs: 6, nodes: 30 }
 
 /** A stall of this length may have fired a timeout within a node. */
 const suspiciousStallMs = 250
@@ -45,6 +55,8 @@ export interface Options<E, R> {
   readonly timeoutMsOf: (script: Script) => number
   /** The most runs at a time. */
   readonly jobs: number
+  /** Tells how busy the machine is. Default: this machine is watched. */
+  readonly machine?: Machine.Machine
 }
 
 /** Runs that share the machine. */
@@ -57,31 +69,42 @@ export interface Guard<E, R> {
   readonly candidate: Trial<E, R>
 }
 
+/** Stands for one run while it is in progress. */
+interface Ticket {
+  readonly nodeCount: number
+}
+
 const withDoubt = (outcome: Outcome, isDoubtful: (failure: Failure) => boolean): Outcome =>
   outcome.failure !== undefined && isDoubtful(outcome.failure)
     ? { ...outcome, failure: { ...outcome.failure, isDoubtful: true } }
     : outcome
 
+const isConfirmed = ({ failure }: Outcome): boolean => failure !== undefined && failure.isDoubtful !== true
+
 /** Makes a guard, which watches the machine until the scope closes. */
-export const make = Effect.fnUntraced(function* <E, R>({ jobs, run, timeoutMsOf }: Options<E, R>) {
+export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
+  const { jobs, run, timeoutMsOf } = options
   const cores = availableParallelism()
-  const machine = yield* Machine.watch
+  const machine = options.machine ?? (yield* Machine.watch)
   const queue = yield* Semaphore.make(1)
-  const [running, starting] = [new Set<object>(), new Set<object>()]
+  const [running, starting] = [new Set<Ticket>(), new Set<Ticket>()]
   // Starting a process costs more than anything that it does later.
   let [maxRunning, maxStarting] = [jobs, cores]
+
+  const isBelowFloor = (): boolean =>
+    running.size < floorPerCore.runs * cores &&
+    [...running].reduce((sum, { nodeCount }) => sum + nodeCount, 0) < floorPerCore.nodes * cores
 
   const hasRoom = (): boolean =>
     running.size === 0 ||
     (running.size < maxRunning &&
       starting.size < maxStarting &&
       !machine.isFull() &&
-      // Other programs may keep the machine crowded for good. A few runs go on all the same.
-      (running.size < 6 * cores || !machine.isCrowded()))
+      (isBelowFloor() || !machine.isCrowded()))
 
   const admitAndRun = (script: Script) =>
     Effect.suspend(() => {
-      const ticket = {}
+      const ticket: Ticket = { nodeCount: script.nodes.length }
       const admit = Effect.gen(function* () {
         while (!hasRoom()) yield* Effect.sleep(pollMs)
         running.add(ticket)
@@ -101,7 +124,9 @@ export const make = Effect.fnUntraced(function* <E, R>({ jobs, run, timeoutMsOf 
       Effect.map(admitAndRun(script), ([outcome, { stallMs, wasCrowded }]) =>
         withDoubt(
           outcome,
-          (failure) => stallMs > suspiciousStallMs || (mayBeStarved(failure) && (wasCrowded || failure.kind !== stuck))
+          (failure) =>
+            stallMs > suspiciousStallMs ||
+            (mayBeStarved(failure) ? wasCrowded || failure.kind !== stuck : wasCrowded && slowKind.test(failure.kind))
         )
       ),
     candidate: (script) =>
@@ -114,17 +139,23 @@ export const make = Effect.fnUntraced(function* <E, R>({ jobs, run, timeoutMsOf 
       yield* Effect.sleep(2 * pollMs)
       const timeoutMs = first.kind.startsWith("node-failed") ? initTimeoutMs : timeoutMsOf(script)
       const stretches = mayBeStarved(first) && slowdown >= minSlowdown
-      const [outcome, { stallMs }] = yield* admitAndRun(
-        stretches ? { ...script, request_timeout: Math.ceil(slowdown * timeoutMs) } : script
+      const stretched = stretches ? { ...script, request_timeout: Math.ceil(slowdown * timeoutMs) } : script
+      const replay = Effect.map(admitAndRun(stretched), ([outcome, { stallMs }]) =>
+        withDoubt(outcome, (failure) =>
+          mayBeStarved(failure)
+            ? !mayBeStarved(first) || stallMs > slowdown * suspiciousStallMs
+            : stallMs > voidingStallMs
+        )
       )
-      const checked = withDoubt(outcome, (failure) =>
-        mayBeStarved(failure)
-          ? !mayBeStarved(first) || stallMs > slowdown * suspiciousStallMs
-          : stallMs > voidingStallMs
-      )
-      if (checked.failure !== undefined && checked.failure.isDoubtful !== true) return checked
-      maxRunning = Math.ceil(maxRunning / 2)
-      maxStarting = Math.ceil(maxStarting / 2)
+      let outcome = yield* replay
+      for (let left = mayBeStarved(first) ? 0 : maxReplays - 1; left > 0 && !isConfirmed(outcome); left--) {
+        outcome = yield* replay
+      }
+      if (isConfirmed(outcome)) return outcome
+      if (mayBeStarved(first)) {
+        maxRunning = Math.ceil(maxRunning / 2)
+        maxStarting = Math.ceil(maxStarting / 2)
+      }
       return { ...outcome, failure: { ...first, isDoubtful: true } }
     })
   }

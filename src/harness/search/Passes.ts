@@ -27,7 +27,7 @@ export const sequence = (...passes: ReadonlyArray<Pass>): Pass =>
   }
 
 /** Repeats a pass until it changes nothing. */
-export const repeat = (pass: Pass): Pass =>
+export const untilUnchanged = (pass: Pass): Pass =>
   function* (start) {
     for (let best = start; ;) {
       const next = yield* pass(best)
@@ -62,7 +62,7 @@ export const withMoreSeeds = (pass: Pass): Pass =>
   }
 
 /** Runs a pass, and gives up after this many candidates. Returns its result only if it has finished. */
-const within = function* (
+const withMaxCandidates = function* (
   maxCandidates: number,
   steps: Steps
 ): Generator<Script, Failure | undefined, Failure | undefined> {
@@ -97,7 +97,7 @@ export const shortenWorkload: Pass = sequence(
       .filter((endMs) => endMs < Edits.durationOf(script))
       .map((endMs) => Edits.truncate(script, endMs))
   ),
-  repeat(
+  untilUnchanged(
     firstOf((script) =>
       script.requests.length + script.faults.length > 10 && Edits.durationOf(script) > 1
         ? [Edits.truncate(script, Math.ceil(Edits.durationOf(script) / 2))]
@@ -191,7 +191,8 @@ export const guessRequests = ({
         only(requests)
       ]),
       ...(pinsTiming ? surroundingsOf(named, related) : []).flatMap((requests) =>
-        [10, 4, 1]
+        // Longer delays may make requests time out, which a script that demands availability does not allow.
+        ((script.availability ?? 0) > 0 ? [1] : [10, 4, 1])
           .filter((factor) => factor === 1 || factor * spanOf(requests) <= maxStretchedMs)
           .map((factor) => Timing.pinAndStretch(only(requests), best.timing, factor))
       ),
@@ -215,7 +216,7 @@ export const simplifyTiming: Pass = sequence(
 )
 
 /** Removes all nodes without requests, or else one node: with its requests, or after moving them to another node. */
-export const removeNodes: Pass = repeat(
+export const removeNodes: Pass = untilUnchanged(
   firstOf(function* (script) {
     const { nodes, requests } = script
     const asked = new Set(requests.map(({ node }) => node))
@@ -250,7 +251,7 @@ export const isolateMessages: Pass = function* (best) {
   const converted = yield { ...script, faults, fates: [...distinct.values()] }
   if (converted === undefined) return best
   // Give up as soon as it is clear that many are needed: each costs several runs.
-  const isolated = yield* within(2 * maxFates * Math.log2(2 + distinct.size), deltaDebug("fates")(converted))
+  const isolated = yield* withMaxCandidates(2 * maxFates * Math.log2(2 + distinct.size), deltaDebug("fates")(converted))
   const allowed = Math.max(maxFates, script.faults.length - faults.length + script.fates.length)
   return isolated !== undefined && isolated.script.fates.length <= allowed ? isolated : best
 }
@@ -287,7 +288,7 @@ export const pinTiming: Pass = function* (best) {
     removeUnusedFates,
     deltaDebug("fates")
   )
-  const smaller = yield* within(maxPinnedCandidates, remove(pinned))
+  const smaller = yield* withMaxCandidates(maxPinnedCandidates, remove(pinned))
   const isReadable = smaller !== undefined && smaller.script.fates.length <= maxFates + script.fates.length
   return isReadable && smaller.script.requests.length < script.requests.length ? smaller : best
 }
@@ -297,7 +298,7 @@ export const simplifyRequests = (simplify: (request: WireBody) => ReadonlyArray<
   function* (start) {
     let best = start
     for (let index = 0; index < best.script.requests.length; index++) {
-      best = yield* repeat(
+      best = yield* untilUnchanged(
         firstOf((script) => {
           const original = script.requests[index]
           return original?.request === undefined
@@ -316,7 +317,7 @@ export const simplifyRequests = (simplify: (request: WireBody) => ReadonlyArray<
 const targetsOf = (fault: Fault) => ("nodes" in fault || fault._tag === "Clock" ? descriptorOf(fault).nodes : [])
 
 /** Takes nodes out of the faults that hit several. */
-export const narrowFaults: Pass = repeat(
+export const narrowFaults: Pass = untilUnchanged(
   firstOf((script) =>
     script.faults.flatMap((timed, index) =>
       targetsOf(timed.fault)

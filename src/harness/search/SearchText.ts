@@ -114,7 +114,7 @@ export const formatTally = (tally: Tally, nemesis: ReadonlyArray<string>): Reado
     ...(unconfirmed === 0
       ? []
       : Terminal.paragraph(
-          `${plural(unconfirmed, "run", "runs")} went wrong in a way that the load of this machine may explain, and a second run did not confirm it.`
+          `${plural(unconfirmed, "run", "runs")} went wrong in a way that the load of this machine may explain, and no further run confirmed it.`
         ))
   ]
 }

@@ -51,7 +51,7 @@ export interface Shrunk extends State {
 /** The default limit on the runs of a shrink. */
 export const defaultRuns = 1000
 
-const { fewRequests, ifManyRequests, repeat, sequence } = Passes
+const { fewRequests, ifManyRequests, sequence, untilUnchanged } = Passes
 
 const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Passes.Pass => {
   // A fixed number of clients has no room for the requests of a removed node.
@@ -65,13 +65,13 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
   // Real time allows a dozen accepted edits, so it goes for the requests first, and leaves out the polish.
   if (isRealTime) {
     return sequence(
-      repeat(
+      untilUnchanged(
         sequence(Passes.guessRequests({ addsClients: fixed.concurrency === undefined, pinsTiming }), Passes.shortenLead)
       ),
       Passes.keepOneFault,
       ifManyRequests(Passes.shortenWorkload),
       pinTiming,
-      repeat(sequence(remove, simplifyRequests, pinTiming, reseed)),
+      untilUnchanged(sequence(remove, simplifyRequests, pinTiming, reseed)),
       Passes.simplifyTiming,
       Passes.closeAllGaps([500])
     )
@@ -81,9 +81,9 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
     Passes.keepSuspects,
     Passes.simplifyTiming,
     pinTiming,
-    repeat(
+    untilUnchanged(
       sequence(
-        repeat(sequence(remove, Passes.isolateMessages, simplifyRequests, Passes.simplifyTiming)),
+        untilUnchanged(sequence(remove, Passes.isolateMessages, simplifyRequests, Passes.simplifyTiming)),
         Passes.narrowFaults,
         pinTiming,
         reseed
@@ -144,7 +144,7 @@ export interface Options<E, R> {
   readonly simplify: Simplify
   /** Settings that the nodes may depend on. All are kept, except for the load: `rate` and `time_limit`. */
   readonly fixed: Settings
-  /** It does not include the runs that confirm the result. */
+  /** It does not include the runs that confirm the result. In real time, those may take as long again. */
   readonly budget: Budget
   /** For runs in real time: how many are made at once. Default: runs are in virtual time, and are made one by one. */
   readonly realTimeJobs?: number | undefined
@@ -189,7 +189,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
     // The additions to the script may explain a difference. Only another run of the same script tells.
     if (start === undefined || (start.digest !== failure.digest && !(yield* repeats(start)))) return unshrunk()
     accepted.push(start)
-    const effort = { width: 1, tries: 1, rechecks: 0 }
+    const effort = { width: 1, tries: 1, confirmations: 0 }
     const done = yield* within(budget.timeMs, descend({ ...common, start, attempt, effort }))
     // Nodes that are not deterministic may have failed by luck.
     const result = done ?? smallest()
@@ -197,9 +197,9 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   }
 
   const descendFrom = (start: Failure, tries: number) => {
-    const rechecks = 2 + tries
-    const width = Math.max(1, Math.floor((realTimeJobs - rechecks) / tries))
-    return descend({ ...common, start, attempt: attemptAs(shortenWaits), effort: { width, tries, rechecks } })
+    const confirmations = 2 + tries
+    const width = Math.max(1, Math.floor((realTimeJobs - confirmations) / tries))
+    return descend({ ...common, start, attempt: attemptAs(shortenWaits), effort: { width, tries, confirmations } })
   }
   // Real time has no use for simulated noise.
   const start = { ...failure, script: { ...roundTimes(prepared), scatter: 0, timer_lateness: 0 } }
@@ -212,20 +212,19 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   })
   const done = yield* within(budget.timeMs, descents)
   const finalists = finalistsOf(done ?? smallest(), accepted)
-  const [first, second] = yield* Effect.forEach(
-    finalists,
-    ({ script }) =>
-      Effect.map(Effect.replicateEffect(attempt(script), confirmingRuns, { concurrency: confirmingRuns }), (all) =>
-        all.filter((one) => one !== undefined)
-      ),
-    { concurrency: 2 }
-  )
-  const failures = second !== undefined && isMoreUseful(second, first ?? []) ? second : (first ?? [])
+  const confirm = Effect.fnUntraced(function* ({ script }: Failure) {
+    const answers: Array<Failure | undefined> = []
+    const once = Effect.map(attempt(script), (answer) => answers.push(answer))
+    yield* within(budget.timeMs, Effect.replicateEffect(once, confirmingRuns, { concurrency: confirmingRuns }))
+    return { failures: answers.filter((one) => one !== undefined), finished: answers.length }
+  })
+  const [first = { failures: [], finished: 0 }, second] = yield* Effect.forEach(finalists, confirm, { concurrency: 2 })
+  const { failures, finished } = second !== undefined && isMoreUseful(second.failures, first.failures) ? second : first
   const [result] = failures
-  if (result === undefined) return unshrunk()
+  if (result === undefined) return first.finished < confirmingRuns ? end(failure, false) : unshrunk()
   const confirmed: Shrunk = {
     ...end(result, done !== undefined),
-    repeats: { failed: failures.length, of: confirmingRuns }
+    repeats: { failed: failures.length, of: finished }
   }
   return confirmed
 })

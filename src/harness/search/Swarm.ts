@@ -104,6 +104,15 @@ const limitSize = (
   }
 }
 
+/** Lowers the rate of a run whose duration is fixed, so that it has about as many requests as were drawn for it. */
+const spreadOver = (
+  settings: ReturnType<typeof drawShape>,
+  fixedMs = settings.time_limit
+): ReturnType<typeof drawShape> => ({
+  ...settings,
+  rate: Math.min(settings.rate, Math.ceil((settings.rate * settings.time_limit) / fixedMs))
+})
+
 /**
  * Splits the cluster into a bare majority and the rest, again and again, after a calm in which a leader may be elected. Whatever the
  * protocol, the leader ends up in the majority. So each minority is taken from the majority before it, and most likely has the
@@ -165,7 +174,10 @@ const clientsPerNodeOf: Readonly<Record<Shape, readonly [number, ...Array<number
 
 const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, index: number) => {
   const drawnCount = pick(random, index < runsPerDoubling ? [2, 3] : [1, 2, 2, 3, 3, 3, 3, 4, 5, 5])
-  const sized = { node_count: drawnCount, ...limitSize(shape, drawShape(random, shape), index) }
+  const sized = {
+    node_count: drawnCount,
+    ...spreadOver(limitSize(shape, drawShape(random, shape), index), fixed.time_limit)
+  }
   // Every node needs a client.
   const given = { ...sized, node_count: Math.min(sized.node_count, fixed.concurrency ?? Infinity), ...fixed }
   return {

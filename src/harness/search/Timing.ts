@@ -91,6 +91,12 @@ export const pin = (script: Script, { arrivals, fates }: Timing): Script => {
 /** In real time, every message takes about this long. */
 const noiseMs = 2
 
+/** No delay is stretched beyond this, so that correct nodes still finish within the timeouts and the quiet period. */
+const maxStretchedDelayMs = 1000
+
+const stretchDelay = (delayMs: number, factor: number): number =>
+  Math.round(Math.max(delayMs, Math.min(factor * delayMs, maxStretchedDelayMs)))
+
 /**
  * Pins some requests of a run with their messages, and stretches the time from the first of them by a factor. Events that were a
  * millisecond apart then keep their order in real time.
@@ -106,7 +112,7 @@ export const pinAndStretch = (script: Script, timing: Timing, factor: number): S
       requests: stretched,
       fates: fates
         .filter(({ cause, delay = 0, fate }) => causes.has(cause) && (fate !== "late" || delay > noiseMs))
-        .map((fate) => (fate.delay === undefined ? fate : { ...fate, delay: Math.round(factor * fate.delay) }))
+        .map((fate) => (fate.delay === undefined ? fate : { ...fate, delay: stretchDelay(fate.delay, factor) }))
     },
     stretched.toSorted((a, b) => a.at - b.at)
   )

@@ -46,6 +46,24 @@ describe("an exploration", () => {
     })
   )
 
+  it.effect.each([
+    [10_000, 0],
+    [1000, undefined]
+  ] as const)("lets a recheck go on for %i ms after the budget; the run found is %s", ([overtimeMs, index]) =>
+    Effect.gen(function* () {
+      const [{ found }] = yield* timed(
+        Exploration.explore({
+          run: () => Effect.delay(Effect.succeed(outcomeOf({ ...failure, isDoubtful: true })), 4000),
+          recheck: () => Effect.delay(Effect.succeed(outcomeOf(failure)), 4000),
+          overtimeMs,
+          budget: { runs: Infinity, timeMs: 5000 },
+          concurrency: 1
+        })
+      )
+      assert.strictEqual(found?.index, index)
+    })
+  )
+
   it.effect.each([true, false])("rechecks a doubtful failure while nothing else runs; confirmed: %s", (isConfirmed) =>
     Effect.gen(function* () {
       const doubtful = outcomeOf({ ...failure, isDoubtful: true })
@@ -120,6 +138,23 @@ describe("shrinking in real time", () => {
         start
       )
       assert.deepStrictEqual([smallest.script.requests.length, smallest.script.fates.length], [3, 1])
+    })
+  )
+
+  it.effect("limits the time of the confirming runs, and counts those that finished", () =>
+    Effect.gen(function* () {
+      let count = 0
+      const [{ repeats }, elapsedMs] = yield* timed(
+        Shrinker.shrink({
+          failure,
+          trial: () => Effect.suspend(() => Effect.delay(Effect.succeed(outcomeOf(failure)), ++count * runMs)),
+          simplify: () => [],
+          fixed: {},
+          budget: { runs: 0, timeMs: 3.5 * runMs },
+          realTimeJobs: 1
+        })
+      )
+      assert.deepStrictEqual([repeats, elapsedMs], [{ failed: 3, of: 3 }, 3.5 * runMs])
     })
   )
 

@@ -45,3 +45,9 @@ it("a run waits for slow nodes unless both its load and its latency were chosen"
   const load = { rate: 100, time_limit: 20_000 }
   assert.deepStrictEqual([waits(load), waits({ latency: 100 }), waits({ ...load, latency: 100 })], [true, true, false])
 })
+
+it("a fixed duration lowers the rate, so that runs stay as small as they were drawn", () => {
+  const requests = draw(1, 80, { fixed: { time_limit: 20_000 } }).map(requestsOf)
+  assert.isAtMost(Math.max(...requests.slice(0, 3)), 60)
+  assert.isAtMost(Math.max(...requests), 1020)
+})
