@@ -49,8 +49,8 @@ export const mapClient = Effect.fnUntraced(function* (url: string) {
     /** Waits until each of these nodes is current, and knows them all and no others. */
     ready: (...names: ReadonlyArray<string>) =>
       Effect.forEach(names, (name) =>
-        eventually(status(name), ({ current, nodes }) =>
-          assert.deepStrictEqual({ current, nodes }, { current: true, nodes: names.toSorted() }, name)
+        eventually(status(name), ({ nodes, ready }) =>
+          assert.deepStrictEqual({ ready, nodes }, { ready: true, nodes: names.toSorted() }, name)
         )
       )
   }

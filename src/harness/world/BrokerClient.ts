@@ -68,6 +68,8 @@ export class BrokerClient {
     request: () => noRequests,
     requestAll: () => noRequests,
     flush: Effect.callback<void>((resume) => this.#ping(() => resume(Effect.void))),
+    // Uploads take no time here.
+    expectHeartbeats: () => undefined,
     refused: Effect.never
   }
 

@@ -172,6 +172,7 @@ export interface Pull extends PullTarget {
   readonly missing: Chunk.Chunk<string>
   /** How many items the peer has left out, because no message can carry them. */
   readonly omitted: number
+  readonly omittedLabels: ReadonlyArray<string>
   /** Whether this node has dropped items for lack of memory. */
   readonly hasDropped: boolean
   /** Whether the peer had caught up at every page. */
@@ -209,6 +210,8 @@ export interface Pulls {
    * shown.
    */
   readonly verifiedMs: number
+  /** The labels of the items that the last pull could not bring, because no message can carry them. */
+  readonly tooLarge: ReadonlyArray<string>
   /** When a node that has dropped items tries again, in ms of `Env.now`. */
   readonly retryMs: number
 }
@@ -361,6 +364,7 @@ export const initial = (
     timeoutMs: initialTimeoutMs,
     catchUp: undefined,
     verifiedMs: -Infinity,
+    tooLarge: [],
     retryMs: -Infinity
   },
   snapshots: [],

@@ -62,6 +62,8 @@ export interface Link {
 export interface Peer {
   /** Distinguishes its process from earlier and later ones of the same name. */
   readonly process: string
+  /** The size limit of a message to it. Nodes before 0.4.0 do not say. */
+  readonly maxBytes?: number | undefined
   /** The `revisions` of its health. Nodes before 0.4.0 have none. */
   readonly revisions?: Readonly<Record<string, string>>
 }

@@ -45,6 +45,16 @@ class Page<A extends { readonly key: string }> {
     return true
   }
 
+  /** Names the keys that exist, but whose values cannot reach this node, as far as there is room. */
+  addUnreachable(matches: (key: string) => boolean): void {
+    const table = tableOf(this.#state)
+    for (const key of this.#state.gossip.pulls.tooLarge) {
+      if (!matches(key) || Views.lookup(table, key).length > 0) continue
+      this.#leftBytes -= byteLength(JSON.stringify(key)) + 2
+      if (this.#leftBytes >= 0) this.#tooLarge.push(key)
+    }
+  }
+
   /** The fields that all replies have. */
   get fields(): { readonly current: boolean; readonly too_large?: ReadonlyArray<string> } {
     return { current: isCurrent(this.#state), ...(this.#tooLarge.length === 0 ? {} : { too_large: this.#tooLarge }) }
@@ -66,6 +76,7 @@ export const onGet = (state: State, { key }: typeof Get.Type): Step => {
   const page = new Page<Views.Entry>(state, print(versions).length)
   const [shown, ...others] = Views.lookup(table, key)
   if (shown !== undefined) page.add(shown)
+  else page.addUnreachable((other) => other === key)
   const { fields } = page
   const entry = page.elements[0] ?? null
   for (const other of entry === null ? [] : others) if (!page.add(other)) break
@@ -86,6 +97,7 @@ export const onList = (state: State, { after, limit = limits.pageSize, prefix = 
     entries: page.elements,
     cursor: cursorOf(state, table.keys.changes.next)
   } as const
+  if (after === undefined) page.addUnreachable((key) => key.startsWith(prefix))
   let [next, scanned] = ["", 0]
   for (const [key, entry] of Views.scan(table, prefix, after)) {
     // Only a key with an entry is sure to have room as the page's `next`.

@@ -49,6 +49,8 @@ export interface Connection {
   ) => Effect.Effect<ReadonlyArray<Uint8Array>, NatsError>
   /** Waits until the server has read everything sent so far, or the session ends. */
   readonly flush: Effect.Effect<void>
+  /** Sets whether peers send something every second in this session. If so, a silent link is given up even during an upload. */
+  readonly expectHeartbeats: (areExpected: boolean) => void
   /** Fails when the server denies a subscription. */
   readonly refused: Effect.Effect<never, NatsError>
 }
@@ -158,6 +160,7 @@ const fromState = (state: Reconnect.State): Connection => ({
       )
     ),
   flush: Effect.suspend(() => (state.active === undefined ? Effect.void : Effect.promise(state.active.session.ping))),
+  expectHeartbeats: (areExpected) => state.active?.keepalive.expectHeartbeats(areExpected),
   refused: Deferred.await(state.refusal)
 })
 

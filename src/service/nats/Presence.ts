@@ -110,6 +110,7 @@ export const make = Effect.fnUntraced(function* (
     const before = membership
     membership = next
     outgoing.forEach(publish)
+    if (next.contacts !== before.contacts) connection.expectHeartbeats(Members.size(next.members) > 1)
     if (next.epoch !== before.epoch || next.members !== before.members) {
       // A node that takes itself for alone closes without handing over its writes, so its first peer is not debounced.
       const isFirstPeer = isDiscovered && Members.size(before.members) === 1 && Members.size(next.members) > 1

@@ -77,6 +77,18 @@ describe("a pull", () => {
   })
 })
 
+it("a node names a key whose value cannot reach it, until that is removed", () => {
+  const cluster = afterMissing((changed) => changed.put("a", "ban", "x".repeat(20_000)))
+  cluster.node("b").link = { ...cluster.node("b").link, maxBytes: 8000 }
+  reconnect(cluster)
+  cluster.advance(2000)
+  assert.deepInclude(cluster.ask("b", { type: "map_get", key: "ban" }), { too_large: ["ban"] })
+  assert.deepInclude(cluster.ask("b", { type: "map_list", prefix: "b" }), { too_large: ["ban"] })
+  cluster.ask("a", { type: "map_remove", key: "ban" })
+  cluster.advance(10_000)
+  assert.notProperty(cluster.ask("b", { type: "map_get", key: "ban" }), "too_large")
+})
+
 describe("a node without room", () => {
   const limit = { maxHeapBytes: 75_000 }
 
@@ -260,19 +272,24 @@ describe("announcements", () => {
     assert.isEmpty(cluster.shown("b"))
   })
 
-  it("an announcement that no longer fits stays at the peers that have it, and reaches the others once it fits again", () => {
+  it("an announcement that no longer fits every link holds up no other, and reaches each peer whose link can carry it", () => {
     const cluster = announced()
     cluster.ask("a", { type: "map_announce", key: "web/large", value: "x".repeat(10_000) })
     cluster.advance(100)
-    cluster.add("c")
-    cluster.tell("c", ["a", "b", "c"])
-    cluster.tell("a", ["a", "b", "c"], { sharedMaxBytes: 8000 })
+    const names = ["a", "b", "c", "d"]
+    for (const name of ["c", "d"]) cluster.add(name)
+    cluster.tell("c", names, { maxBytes: 8000 })
+    cluster.tell("d", names)
+    cluster.tell("a", names, { sharedMaxBytes: 8000 })
     cluster.ask("a", { type: "map_withdraw", key: "web/a" })
+    cluster.ask("a", { type: "map_announce", key: "web/small", value: 1 })
     cluster.advance(100)
-    assert.deepStrictEqual([Object.keys(cluster.shown("b")), cluster.shown("c")], [["web/large"], {}])
-    cluster.tell("a", ["a", "b", "c"], { sharedMaxBytes: 1 << 20 })
+    for (const name of ["b", "d"]) assert.hasAllKeys(cluster.shown(name), ["web/large", "web/small"])
+    assert.hasAllKeys(cluster.shown("c"), ["web/small"])
+    cluster.tell("c", names, { maxBytes: 1 << 20 })
+    cluster.tell("a", names, { sharedMaxBytes: 1 << 20 })
     cluster.advance(100)
-    assert.hasAllKeys(cluster.shown("c"), ["web/large"])
+    assert.hasAllKeys(cluster.shown("c"), ["web/large", "web/small"])
   })
 
   it("peers follow an owner that is set back to a snapshot, and its versions keep new ids", () => {

@@ -93,7 +93,14 @@ export class MapCluster {
       const process = this.node(other).state.process?.id ?? ""
       return other === name
         ? []
-        : [[other, revisions === undefined || this.withoutRevisions.has(other) ? { process } : { process, revisions }]]
+        : [
+            [
+              other,
+              revisions === undefined || this.withoutRevisions.has(other)
+                ? { process }
+                : { process, revisions, maxBytes: this.node(other).link.maxBytes }
+            ]
+          ]
     })
     const node = this.node(name)
     node.nodes = nodes

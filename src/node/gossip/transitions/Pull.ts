@@ -61,7 +61,7 @@ const raiseTimeoutToInitial = (state: State): State =>
 
 /** This node has all that a peer had listed up to a time of the meeting clock. */
 export const markVerified = (state: State, { up_to }: Digest.AsOf): State =>
-  updatePulls(state, { verifiedMs: Math.max(state.pulls.verifiedMs, up_to - state.clock.leadMs) })
+  updatePulls(state, { verifiedMs: Math.max(state.pulls.verifiedMs, up_to - state.clock.leadMs), tooLarge: [] })
 
 /** Whether a peer is sending pages. Until they end, every digest of this node is about to change. */
 export const isTransferring = ({ pulls }: State): boolean => (pulls.active?.pages ?? 0) > 0
@@ -119,6 +119,7 @@ const begin = (state: State, target: PullTarget, env: Env): Step => {
       removals: Chunk.empty(),
       missing: Chunk.empty(),
       omitted: 0,
+      omittedLabels: [],
       hasDropped: false,
       isPeerCaughtUp: true
     },
@@ -198,6 +199,7 @@ const complete = (before: State, pull: Pull, env: Env): Step => {
   const state = updatePulls(update(before, { isFull: false }), {
     active: undefined,
     verifiedMs: Math.max(before.pulls.verifiedMs, pull.beganMs),
+    tooLarge: pull.omittedLabels,
     catchUp: catchUp === undefined || isPeerCaughtUp ? undefined : { ...catchUp, pulled: [...catchUp.pulled, peer] }
   })
   const differs = snapshot !== undefined && !Digest.equals(state.store.digest, snapshot)
@@ -289,6 +291,7 @@ export const onPage = (before: State, page: typeof GossipPage.Type, peer: NodeId
     removals: Chunk.appendAll(active.removals, Chunk.fromIterable(page.messages.filter(isRemoval))),
     missing: Chunk.appendAll(active.missing, Chunk.fromIterable(relevant)),
     omitted: active.omitted + (page.omitted ?? 0),
+    omittedLabels: active.omittedLabels.concat(page.omitted_labels ?? []),
     hasDropped: active.hasDropped || merged.dropped.length > 0,
     isPeerCaughtUp: active.isPeerCaughtUp && page.current
   }

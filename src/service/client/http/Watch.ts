@@ -42,11 +42,10 @@ export const changes = (
           if (shown.apply(change, nowMs)) found.push(change)
           continue
         }
-        yield* warnIfStale(
-          requests.name,
-          Option.getOrElse(decodeNotice(data), () => ({}))
-        )
-        if (event !== "synced" || listed === undefined) continue
+        const notice = Option.getOrUndefined(decodeNotice(data))
+        yield* warnIfStale(requests.name, notice ?? {})
+        // A node that is not current may lack keys that exist.
+        if (event !== "synced" || listed === undefined || notice?.current === false) continue
         found = found.concat(shown.retain({ after: undefined, last: undefined }, listed, nowMs))
         listed = undefined
       }

@@ -3,7 +3,10 @@
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
+import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
+import { mapIn } from "../../../node/api/Replicas.ts"
+import { NodeState } from "../../../node/runtime/State.ts"
 import { type Entry, limits as mapLimits } from "../../map/Messages.ts"
 import * as ReplicatedMap from "../../map/ReplicatedMap.ts"
 import * as Ttl from "../../map/Ttl.ts"
@@ -35,6 +38,17 @@ const valueOf = (entries: ReadonlyArray<ReplicatedMap.Entry>): Response => {
 /** Makes the handlers. */
 export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
   const map = yield* ReplicatedMap.ReplicatedMap
+  const state = yield* NodeState
+  /** A key that the node knows of must not be denied. */
+  const lookUp = (key: string): Effect.Effect<ReadonlyArray<ReplicatedMap.Entry>, Problems.Unavailable> =>
+    Effect.filterOrFail(
+      map.entries(key),
+      (found) => found.length > 0 || mapIn(Ref.getUnsafe(state))?.pulls.tooLarge.includes(key) !== true,
+      () =>
+        new Problems.Unavailable({
+          detail: "the key's value is too large to reach this node: raise max_payload of the NATS servers"
+        })
+    )
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
   const takeAnnouncementSlot = EventStreams.makeSlots(limits.announcements, "announcements")
 
@@ -47,7 +61,7 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
       return json({ version }, { etag: etagOf(version) })
     }),
 
-    get: ({ params: { key } }) => Effect.map(map.entries(key), valueOf),
+    get: ({ params: { key } }) => Effect.map(lookUp(key), valueOf),
 
     remove: Effect.fnUntraced(function* ({ params: { key }, query: { replaces = [] } }) {
       const entries = yield* map.entries(key)
@@ -62,7 +76,7 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
     }),
 
     entries: ({ params: { key } }) =>
-      Effect.map(map.entries(key), (found) => (found.length === 0 ? noSuchKey : json({ entries: found.map(toWire) }))),
+      Effect.map(lookUp(key), (found) => (found.length === 0 ? noSuchKey : json({ entries: found.map(toWire) }))),
 
     list: Effect.fnUntraced(function* ({ query: { after, limit = mapLimits.pageSize, prefix = "" } }) {
       const all = Stream.map(map.list(prefix, { after }), toWire)

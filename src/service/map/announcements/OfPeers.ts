@@ -69,14 +69,16 @@ const versionsOf = (
 
 /** `gossip_announced`: takes a peer's entries, or asks for them. It renews the lease, if there is one. */
 export const onAnnounced = (state: State, message: typeof Announced.Type, owner: NodeId, env: Env): Step => {
-  const { entries, process, revision } = message
+  const { entries, omitted = [], process, revision } = message
   const { checkedMs, ofPeers } = state.announcements
   const before = ofPeers.get(process)
   if (before !== undefined && (before.owner !== owner || revision < before.revision)) return [state, []]
   const isBehind = revision !== before?.revision
-  const outputs = isBehind && entries === undefined ? ask([owner]) : []
   const held = before?.versions ?? []
-  const next = isBehind && entries !== undefined ? { revision, versions: versionsOf(message, owner, held) } : before
+  // A message to this node alone may have room for what one to all has omitted.
+  const isIncomplete = entries === undefined || omitted.some((seq) => !held.some((version) => version.seq === seq))
+  const outputs = isBehind && isIncomplete ? ask([owner]) : []
+  const next = entries === undefined ? before : { revision, versions: versionsOf(message, owner, held) }
   if (next === undefined) return [state, outputs]
   const table = next === before ? tableOf(state) : tableOf(state).replaceAnnounced(held, next.versions)
   if (table.heapBytes > Math.max(tableOf(state).heapBytes, Admission.maxPeerHeapBytes(state.gossip))) {

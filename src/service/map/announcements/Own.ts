@@ -8,7 +8,7 @@ import { mapName } from "../../../node/api/Replicas.ts"
 import * as Admission from "../../../node/gossip/Admission.ts"
 import * as Batches from "../../../node/gossip/data/Batches.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
-import { maxSharedBytes, update } from "../../../node/gossip/State.ts"
+import { maxMessageBytes, maxSharedBytes, update } from "../../../node/gossip/State.ts"
 import * as Outbound from "../../../node/gossip/transitions/Outbound.ts"
 import { byteLength } from "../../../node/protocol/JsonText.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -39,21 +39,28 @@ const totalBytes = (state: State, versions: ReadonlyArray<Version.Version>): num
 /** What it takes to name an entry that is left out. */
 const omittedBytes = 16
 
-/** All entries go into one message. If its limit has been lowered since, those that no longer fit are named, and the others still go. */
-const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>): Step[1] => {
-  const { revision, versions } = state.announcements.own
-  const entries: Array<Entry> = []
+/** The versions that do not fit into a message, because its limit has been lowered since they were announced. */
+const omittedFrom = (
+  state: State,
+  versions: ReadonlyArray<Version.Version>,
+  maxBytes: number
+): ReadonlyArray<Version.Version> => {
+  if (totalBytes(state, versions) <= maxBytes) return []
   const omitted: Array<Version.Version> = []
-  let leftBytes = roomBytes(state)
-  if (totalBytes(state, versions) > leftBytes) leftBytes -= omittedBytes * versions.length
+  let leftBytes = maxBytes - omittedBytes * versions.length
   for (const version of versions) {
     const bytes = bytesOf(state, version)
     if (bytes > leftBytes) omitted.push(version)
-    else {
-      entries.push(entryOf(version))
-      leftBytes -= bytes
-    }
+    else leftBytes -= bytes
   }
+  return omitted
+}
+
+/** All entries go into one message. Those that do not fit are named, and the others still go. */
+const sendEntries = (state: State, receivers: ReadonlyArray<NodeId>, maxBytes = roomBytes(state)): Step[1] => {
+  const { revision, versions } = state.announcements.own
+  const omitted = omittedFrom(state, versions, maxBytes)
+  const entries = versions.filter((version) => !omitted.includes(version)).map(entryOf)
   const named = omitted.length === 0 ? {} : { omitted: omitted.map(({ seq }) => seq) }
   const body: Sent = { type: "gossip_announced", process: state.process?.id ?? "", revision, entries, ...named }
   const notes = omitted.map(({ key }): Note => {
@@ -83,8 +90,11 @@ export const onAnnounce = (state: State, { key, value }: typeof Announce.Type, e
   const [writer, seq] = [process?.id ?? "", nextRevision(state, env)]
   const version = { writer, seq, at: nextStamp(state, key), key, packed, deadlineMs: undefined, owner: env.self }
   const versions = [...announcements.own.versions.filter((other) => other.key !== key), version]
-  const maxBytes = Math.min(limits.announcedBytes, roomBytes(state))
-  if (totalBytes(state, versions) > maxBytes) {
+  if (
+    totalBytes(state, versions) > limits.announcedBytes ||
+    omittedFrom(state, versions, roomBytes(state)).includes(version)
+  ) {
+    const maxBytes = Math.min(limits.announcedBytes, roomBytes(state))
     const text = `value: all that one node announces may take ${maxBytes} bytes; withdraw something, or put it instead`
     return refuse(state, Admission.refusal("no-room", text))
   }
@@ -129,10 +139,12 @@ export const withdrawAll = (state: State, env: Env): Step => {
 }
 
 /** `gossip_announced_ask`. */
-export const onAsk = (state: State, peer: NodeId): Step => [
-  state,
-  state.announcements.own.revision === 0 ? [] : sendEntries(state, [peer])
-]
+export const onAsk = (state: State, peer: NodeId): Step => {
+  const { gossip } = state
+  const peerBytes = gossip.link?.peers?.get(peer)?.maxBytes ?? maxSharedBytes(gossip)
+  const maxBytes = Batches.roomBytes({ message_bytes: Math.min(maxMessageBytes(gossip), peerBytes) })
+  return [state, state.announcements.own.revision === 0 ? [] : sendEntries(state, [peer], maxBytes)]
+}
 
 /** The members have changed: a new one may need heartbeats, and entries that were left out may fit again. */
 export const onMembers = (state: State, env: Env): State => {

@@ -30,7 +30,7 @@ export const summarize = ({ epoch, isIsolated, lost, members, own }: Membership)
     hasCurrentPeer: peers.some(([, { current }]) => current === true),
     legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
     peersWithout: new Map(peersWithout),
-    peers: new Map(peers),
+    peers: new Map(peers.map(([name, peer]) => [name, { ...peer, maxBytes: peer.max_bytes }])),
     sharedMaxBytes: peers.reduce((min, [, { max_bytes = min }]) => Math.min(min, max_bytes), own.max_bytes ?? Infinity)
   }
 }

@@ -12,11 +12,10 @@ describe("a run in lock-step", () => {
 
   waysOfWaiting(
     `${nodeFolder}/waits.cjs`,
-    "gzip brotli streams webStreams digest pbkdf2 files lookup import wasm ports signal server notify " +
+    "gzip brotli streams webStreams digest pbkdf2 files lookup import wasm ports signal server notify childSync " +
       "wait100 waitAsync100 abort100 context100",
     {
       child: "child process",
-      childSync: "child process",
       worker: "worker",
       connection: "TCP",
       watch: "files",

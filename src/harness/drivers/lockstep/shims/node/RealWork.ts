@@ -7,7 +7,6 @@
  * - A handle waits for another thread, process or machine, which does not follow virtual time. It is refused.
  */
 import { AsyncResource, createHook } from "node:async_hooks"
-import childProcess from "node:child_process"
 import fs from "node:fs"
 import type { Channel } from "./Channel.ts"
 
@@ -34,7 +33,6 @@ const workInProgress = /Req|^Immediate$|^Timeout$/
 const startsChild = "starts a child process"
 
 const refusals = new Map([
-  ["PROCESSWRAP", startsChild],
   ["WORKER", "starts a worker thread"],
   ["TCPWRAP", "uses a TCP connection"],
   ["UDPWRAP", "uses a UDP socket"],
@@ -90,13 +88,11 @@ export class RealWork {
   #callbacks = 0
   /** Node references this worker while an import waits for it. */
   #loader: Handle | undefined
+  #isStartingChild = false
 
   constructor(channel: Channel) {
     this.#channel = channel
     createHook({ init: (_id, type, _trigger, resource) => this.#classify(type, resource) }).enable()
-    // These wait without a resource.
-    const refuseChild = () => channel.refuse(startsChild)
-    Object.assign(childProcess, { execFileSync: refuseChild, execSync: refuseChild, spawnSync: refuseChild })
     compileSynchronously()
   }
 
@@ -119,11 +115,22 @@ export class RealWork {
     return this.#loader?.hasRef() === true || process.getActiveResourcesInfo().some((name) => workInProgress.test(name))
   }
 
+  /** A child without pipes that is unreferenced at once is left alone, because the program does not wait for it. */
+  #onChild(child: Handle): void {
+    this.#isStartingChild = true
+    process.nextTick(() => {
+      this.#isStartingChild = false
+      if (child.hasRef()) this.#channel.refuse(startsChild)
+    })
+  }
+
   #classify(type: string, resource: object): void {
     if (listedWork.test(type) || resource instanceof AsyncResource) return
     if (type === "WORKER" && isHandle(resource) && isStartingLoader()) this.#loader = resource
+    else if (type === "PROCESSWRAP" && isHandle(resource)) this.#onChild(resource)
     else if (refusals.has(type) || (isHandle(resource) && !passiveHandles.has(type))) {
-      this.#channel.refuse(refusals.get(type) ?? `waits for a handle of the type ${type}`)
+      const reason = refusals.get(type) ?? `waits for a handle of the type ${type}`
+      this.#channel.refuse(this.#isStartingChild ? startsChild : reason)
     }
     if (!this.#hasUnlistedWork) createHook({ before: () => this.#callbacks++ }).enable()
     this.#hasUnlistedWork = true
