@@ -8,7 +8,7 @@
 import { constVoid } from "effect/Function"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import type { Message } from "../../service/nats/Connection.ts"
+import type { Message } from "../../service/nats/ConnectionShape.ts"
 import type { BrokerControl, Conditions, Cut, Undo } from "../faults/Injector.ts"
 import type { Transmission } from "../history/History.ts"
 import { BrokerLink, type Session } from "./BrokerLink.ts"

@@ -10,6 +10,7 @@ import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import type { Connection } from "./ConnectionShape.ts"
 import * as Endpoints from "./Endpoints.ts"
 import { NatsError, NoResponders, reasonOf } from "./NatsError.ts"
 import type { Options } from "./Options.ts"
@@ -18,42 +19,7 @@ import type { Message, Session, Subscription } from "./Session.ts"
 
 export { NatsError, reasonOf } from "./NatsError.ts"
 export type { Options } from "./Options.ts"
-export type { Message } from "./Session.ts"
-
-/** A connection, which may be without a server at any time. */
-export interface Connection {
-  /** The `max_payload` of the current server. While disconnected: that of the last one, or NATS's default. */
-  readonly maxBytes: () => number
-  readonly isConnected: () => boolean
-  /** How many times a session was established. It shows a reconnect that was too quick for `isConnected`. */
-  readonly connects: () => number
-  /**
-   * Emits after every connect (once the server has the subscriptions), disconnect and change of `maxBytes`. Each reader gets its own
-   * events, beginning with the latest earlier one. Events that a reader has not taken yet merge into one.
-   */
-  readonly changes: Stream.Stream<void>
-  /** Sends a message. Returns false, and buffers nothing, if there is no server, a subject is invalid or the payload too large. */
-  readonly publish: (subject: string, payload: string, reply?: string) => boolean
-  /**
-   * Calls `onMessage` with each message on a subject, in this session and all later ones, until the returned function
-   * is called. Within a queue group (`queue`), only one subscriber gets each message.
-   */
-  readonly subscribe: (subject: string, onMessage: (message: Message) => void, queue?: string) => () => void
-  /** Sends a request and waits for one reply. Without a server, it first waits up to `timeout` for one. */
-  readonly request: (subject: string, payload: string, timeout: Duration.Input) => Effect.Effect<Uint8Array, NatsError>
-  /** Scatter-gather: sends one request, and collects replies until `areEnough` accepts them, or for three seconds. */
-  readonly requestAll: (
-    subject: string,
-    payload: string,
-    areEnough: (replies: ReadonlyArray<Uint8Array>) => boolean
-  ) => Effect.Effect<ReadonlyArray<Uint8Array>, NatsError>
-  /** Waits until the server has read everything sent so far, or the session ends. */
-  readonly flush: Effect.Effect<void>
-  /** Sets whether peers send something every second in this session. If so, a silent link is given up even during an upload. */
-  readonly expectHeartbeats: (areExpected: boolean) => void
-  /** Fails when the server denies a subscription. */
-  readonly refused: Effect.Effect<never, NatsError>
-}
+export type { Connection, Message } from "./ConnectionShape.ts"
 
 /** Loads NATS's client. */
 export const client = Effect.tryPromise({
