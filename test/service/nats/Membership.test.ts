@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Discovery from "../../../src/service/nats/membership/Discovery.ts"
+import * as Members from "../../../src/service/nats/membership/Members.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import { summarize } from "../../../src/service/nats/membership/Summary.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
@@ -39,17 +40,53 @@ describe("membership", () => {
     assert.deepStrictEqual([cluster.falseVerdicts, summaryAt(cluster).hasLostPeers], [0, true])
   })
 
-  it.effect("no live node is dropped in ten minutes with 1 % loss and a pause of two seconds every three", () =>
-    Effect.map(seeded(1), (random) => {
-      const cluster = running(20)
-      cluster.drops = () => random.nextDoubleUnsafe() < 0.01
-      for (let count = 0; count < 200; count++) {
-        cluster.pause(cluster.names[Math.floor(random.nextDoubleUnsafe() * 20)] ?? first, 2000)
-        cluster.advance(2500 + 1000 * random.nextDoubleUnsafe())
-      }
-      assert.strictEqual(cluster.falseVerdicts, 0)
-    })
+  it.effect.each([3, 8])(
+    "none of %i live nodes is dropped in an hour with 1 % loss and a pause of two seconds every three",
+    (count) =>
+      Effect.map(seeded(1), (random) => {
+        const cluster = running(count)
+        cluster.disturb(3_600_000, random)
+        assert.strictEqual(cluster.falseVerdicts, 0)
+      })
   )
+
+  describe("a node that pauses twice for two seconds, half a second apart, stays a member", () => {
+    /** Whatever the phase of its heartbeats. `loses` picks the messages between it and one node that does not watch it. */
+    const assertStays = (loses: (message: Membership.Outgoing, earlierRefutations: number) => boolean) => {
+      for (let phaseMs = 0; phaseMs < 1000; phaseMs += 50) {
+        const cluster = running(8)
+        const paused = "node-0003"
+        const [bystander] = Members.predecessors(cluster.node(paused).state.members)
+        let refutations = 0
+        cluster.drops = (from, to, outgoing) =>
+          from === paused && to === bystander && loses(outgoing, outgoing.to === undefined ? refutations++ : 0)
+        cluster.advance(phaseMs)
+        for (const restMs of [500, 5000]) {
+          cluster.pause(paused, 2000)
+          cluster.advance(2000 + restMs)
+        }
+        assert.strictEqual(cluster.falseVerdicts, 0, `at ${phaseMs} ms`)
+      }
+    }
+
+    it("at a node that misses all its refutations", () => assertStays(({ to }) => to === undefined))
+
+    it("at a node that misses its first refutation, and all its answers to probes", () =>
+      assertStays(({ to }, earlierRefutations) => to !== undefined || earlierRefutations === 0))
+  })
+
+  it("a node whose answer to a roll call is lost stays a member, whenever it then pauses for two seconds", () => {
+    for (let delayMs = 10; delayMs < 2500; delayMs += 100) {
+      const cluster = running(8)
+      const paused = "node-0003"
+      cluster.drops = (from, _, { to }) => from === paused && to === undefined
+      cluster.send(first, { to: undefined, message: { type: "roll_call" } })
+      cluster.advance(delayMs)
+      cluster.pause(paused, 2000)
+      cluster.advance(5000)
+      assert.strictEqual(cluster.falseVerdicts, 0, `after ${delayMs} ms`)
+    }
+  })
 
   it("all agree again after a node is set back to a snapshot from before a change", () => {
     const cluster = running(8)

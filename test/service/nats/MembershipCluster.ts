@@ -1,6 +1,7 @@
 /**
  * The membership protocol of many nodes in virtual time, by its pure transitions alone. Tests and the benchmark control every message.
  */
+import type * as Random from "effect/Random"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
 import * as Members from "../../../src/service/nats/membership/Members.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
@@ -27,7 +28,7 @@ export class MembershipCluster {
   /** How many times a node has dropped a peer that was alive. */
   falseVerdicts = 0
   /** Whether a message is lost. */
-  drops: (from: string, to: string) => boolean = () => false
+  drops: (from: string, to: string, outgoing: Membership.Outgoing) => boolean = () => false
   /** While the server hangs, no message and no answer to a ping gets through. */
   #held: Array<() => void> | undefined
 
@@ -86,11 +87,12 @@ export class MembershipCluster {
     this.time.after(latencyMs, () => (this.#held === undefined ? action() : void this.#held.push(action)))
   }
 
-  send(from: string, { message, to }: Membership.Outgoing): void {
+  send(from: string, outgoing: Membership.Outgoing): void {
+    const { message, to } = outgoing
     const bytes = JSON.stringify(message).length
     this.#throughServer(() => {
       for (const node of to === undefined ? this.nodes.values() : [this.node(to)]) {
-        if (node.name !== from && !node.isDead && !this.drops(from, node.name))
+        if (node.name !== from && !node.isDead && !this.drops(from, node.name, outgoing))
           this.#deliver(node, from, message, bytes)
       }
     })
@@ -174,6 +176,16 @@ export class MembershipCluster {
     const endMs = this.time.now + durationMs
     this.time.at(endMs, () => undefined)
     while (this.time.next <= endMs) this.time.step()
+  }
+
+  /** Advances while 1 % of the messages are lost, and some node pauses for 2 s every 2.5 to 3.5 s. */
+  disturb(durationMs: number, random: Random.Random): void {
+    const [endMs, names] = [this.time.now + durationMs, this.names]
+    this.drops = () => random.nextDoubleUnsafe() < 0.01
+    while (this.time.now < endMs) {
+      this.advance(2500 + 1000 * random.nextDoubleUnsafe())
+      this.pause(names[Math.floor(random.nextDoubleUnsafe() * names.length)] ?? "", 2000)
+    }
   }
 
   /** Whether every live node knows exactly the live nodes, and the same about them. */

@@ -3,24 +3,33 @@
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
 import * as Schema from "effect/Schema"
+import * as Scope from "effect/Scope"
 import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
 import { seeded } from "../../node/gossip/Seeded.ts"
 import { emptyFolder } from "../../process/Executable.ts"
 import { MembershipCluster } from "../../service/nats/MembershipCluster.ts"
 import * as Benchmark from "./Benchmark.ts"
 import * as Nodes from "./Nodes.ts"
-import { httpGet, natsServer, poll, within } from "./Processes.ts"
+import { httpGet, natsServer, poll, type Run, within } from "./Processes.ts"
 import * as Usage from "./Usage.ts"
 
 interface Options {
   readonly dist: string
   readonly seconds: number
+  readonly hours: number
 }
 
 const idleRows = [
   { id: "messages", label: "messages that an idle node receives in a second" },
   { id: "bytes", label: "bytes of their payloads" }
+]
+
+const changeRows = [
+  { id: "join", label: "further messages for each node when one joins" },
+  { id: "leave", label: "the same when one leaves" }
 ]
 
 /** By then the comparisons of digests have backed off. */
@@ -32,27 +41,40 @@ const decodeCounters = Schema.decodeUnknownEffect(
 
 const real = (count: number): Benchmark.Scenario<Options> => ({
   name: `real-${count}`,
-  rows: () => [...idleRows, { id: "cpuMs", label: "processor ms that it takes in a second" }],
+  rows: () => [...idleRows, { id: "cpuMs", label: "processor ms that it takes in a second" }, ...changeRows],
   run: Effect.fnUntraced(function* ({ dist, seconds }) {
     const { monitorUrl, url } = yield* natsServer()
     const [data, client, names] = [yield* emptyFolder, yield* Nodes.client(url), Nodes.nodeNames(count)]
     const announce = client.requester(Schema.Struct({ type: Schema.Literal("map_announce_ok") }))
-    const pids = yield* Effect.forEach(names, (name) =>
+    const start = (name: string) =>
       Effect.tap(Nodes.serve({ dist, url, name, data }), () =>
         poll(announce(Nodes.subjectOf(name), JSON.stringify({ type: "map_announce", key: `web/${name}`, value: 80 })))
       )
-    ).pipe(within(10 * count, "the nodes to start"))
+    const pids = yield* Effect.forEach(names, start).pipe(within(10 * count, "the nodes to start"))
     yield* client.untilReady(names).pipe(within(60, "the nodes to find each other"))
     yield* Effect.sleep(1000 * settleSeconds)
     const counters = Effect.flatMap(httpGet(`${monitorUrl}/varz`), decodeCounters)
-    const [before, beforeMs] = [yield* counters, Usage.cpuMs(pids)]
-    yield* Effect.sleep(1000 * seconds)
-    const after = yield* counters
-    return {
-      messages: (after.out_msgs - before.out_msgs) / count / seconds,
-      bytes: (after.out_bytes - before.out_bytes) / count / seconds,
-      cpuMs: (Usage.cpuMs(pids) - beforeMs) / count / seconds
-    }
+    /** What the server delivers for each node, during an event and for some seconds after it. */
+    const measure = Effect.fnUntraced(function* (event: Run<unknown>, afterSeconds: number) {
+      const [before, beganMs] = [yield* counters, performance.now()]
+      yield* Effect.andThen(event, Effect.sleep(1000 * afterSeconds))
+      const after = yield* counters
+      return {
+        messages: (after.out_msgs - before.out_msgs) / count,
+        bytes: (after.out_bytes - before.out_bytes) / count,
+        seconds: (performance.now() - beganMs) / 1000
+      }
+    })
+    const beforeMs = Usage.cpuMs(pids)
+    const idle = yield* measure(Effect.void, seconds)
+    const cpuMs = (Usage.cpuMs(pids) - beforeMs) / count / idle.seconds
+    const messages = idle.messages / idle.seconds
+    const costOf = (event: Run<unknown>) =>
+      Effect.map(measure(event, settleSeconds), (during) => during.messages - messages * during.seconds)
+    const joiner = yield* Scope.fork(yield* Effect.scope)
+    const join = yield* costOf(Scope.provide(start("new"), joiner).pipe(within(60, "a node to join")))
+    const leave = yield* costOf(Scope.close(joiner, Exit.void))
+    return { messages, bytes: idle.bytes / idle.seconds, cpuMs, join, leave }
   })
 })
 
@@ -60,8 +82,7 @@ const simulated = (count: number): Benchmark.Scenario<Options> => ({
   name: `simulated-${count}`,
   rows: () => [
     ...idleRows,
-    { id: "join", label: "further messages for each node when one joins" },
-    { id: "leave", label: "the same when one leaves" },
+    ...changeRows,
     { id: "killMs", label: "ms until all have dropped a killed node" },
     { id: "thirdMs", label: "the same when a third are killed at once" }
   ],
@@ -92,20 +113,21 @@ const simulated = (count: number): Benchmark.Scenario<Options> => ({
     })
 })
 
-const faults: Benchmark.Scenario<Options> = {
-  name: "faults",
-  rows: () => [{ id: "dropped", label: "live nodes dropped in an hour: 50 nodes, 1 % loss, a pause of 2 s every 3 s" }],
-  run: () =>
-    Effect.map(seeded(1), (random) => {
-      const cluster = new MembershipCluster(50)
-      cluster.drops = () => random.nextDoubleUnsafe() < 0.01
-      while (cluster.time.now < 3_600_000) {
-        cluster.advance(2500 + 1000 * random.nextDoubleUnsafe())
-        cluster.pause(cluster.names[Math.floor(random.nextDoubleUnsafe() * 50)] ?? "", 2000)
-      }
-      return { dropped: cluster.falseVerdicts }
-    })
-}
+const faults = (count: number): Benchmark.Scenario<Options> => ({
+  name: `faults-${count}`,
+  rows: ({ hours }) => [
+    { id: "dropped", label: `live nodes dropped in ${hours} h with 1 % loss, and a pause of 2 s every 3 s` }
+  ],
+  run: Effect.fnUntraced(function* ({ hours }) {
+    let dropped = 0
+    for (let seed = 1; seed <= hours; seed++) {
+      const cluster = new MembershipCluster(count)
+      cluster.disturb(3_600_000, yield* seeded(seed))
+      dropped += cluster.falseVerdicts
+    }
+    return { dropped }
+  })
+})
 
 const method =
   "Real nodes are processes of `serve` that announce one key each; the server counts all that it delivers to them. " +
@@ -115,10 +137,11 @@ const command = Command.make(
   "npm run bench -- membership",
   {
     ...Benchmark.flags,
-    scenarios: Benchmark.selection("only", [real(5), real(60), simulated(5), simulated(1000), faults])
+    hours: Benchmark.positive(Flag.Int("hours"), 10, "Simulated hours with faults, each with another seed"),
+    scenarios: Benchmark.selection("only", [real(5), real(60), simulated(5), simulated(1000), faults(5), faults(50)])
   },
-  Effect.fnUntraced(function* ({ dist, runs, scenarios, seconds }) {
-    const table = yield* Benchmark.measureScenarios(scenarios, { dist: yield* Nodes.install(dist), seconds }, runs)
+  Effect.fnUntraced(function* ({ dist, runs, scenarios, ...options }) {
+    const table = yield* Benchmark.measureScenarios(scenarios, { ...options, dist: yield* Nodes.install(dist) }, runs)
     yield* Console.log(`${table}\n\n- ${Benchmark.describeSetup(runs)}\n- ${method}`)
   })
 )

@@ -20,18 +20,16 @@ export const heartbeatIntervalMs = 1000
 const roundMs = 250
 
 /**
- * What happens after a peer has missed so many rounds. From the last heartbeat, the suspicion takes 2 s and the verdict 4.5 s. The time
- * between them lets a suspect outlast a pause of 2 s.
+ * What happens after a peer has missed so many rounds. From the last heartbeat, the suspicion takes 2 s and the verdict 4.5 s. Every node
+ * probes a suspect for all the time between them, so that a pause of 2 s cannot cover all its probes, whenever that begins.
  */
 const misses = {
-  /** Its watchers tell all nodes. */
+  /** Its watchers tell all nodes. From the next round on, those probe it too, because they may have missed its refutation. */
   suspected: 4,
   /** They repeat that, for nodes that have missed it. */
   repeated: 6,
   /** If all peers get this far, the node is isolated. That is before the first of them is lost. */
   unreachable: 9,
-  /** All nodes probe it, because they may have missed its refutation. */
-  probedByAll: 10,
   lost: 14
 }
 
@@ -245,7 +243,8 @@ export const onMessage = (state: Membership, from: NodeId, message: Message, now
     case "probe":
       return [state, [{ to: from, message: here(state, nowMs) }]]
     case "suspect":
-      if (message.node === state.members.self) return [broadcastHeartbeat(state, nowMs), []]
+      // Each accusation gets its own refutation, so that a node is as unlikely to miss all of these as all of those.
+      if (message.node === state.members.self) return [state, [{ to: undefined, message: here(state, nowMs) }]]
       return [
         Members.get(state.members, message.node) ? suspect(state, [message.node], misses.suspected, nowMs) : state,
         []
@@ -321,7 +320,7 @@ export const onRound = (before: Membership, beganMs: number, nowMs: number): Tra
   for (const [name, rounds] of suspects) {
     const isWatched = watched.includes(name)
     if (rounds >= misses.lost) failed.push(name)
-    else if ((isWatched || rounds >= misses.probedByAll) && Members.get(state.members, name)?.seq !== undefined) {
+    else if ((isWatched || rounds > misses.suspected) && Members.get(state.members, name)?.seq !== undefined) {
       outgoing.push({ to: name, message: { type: "probe" } })
     }
     if (isWatched && (rounds === misses.suspected || rounds === misses.repeated)) {
