@@ -9,6 +9,7 @@ import * as Terminal from "../../harness/report/Terminal.ts"
 import type { Client, Failure } from "../../service/client/Client.ts"
 import * as HttpClient from "../../service/client/http/HttpClient.ts"
 import * as NatsClient from "../../service/client/nats/NatsClient.ts"
+import { givenOrVariable } from "../../service/nats/Options.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
 import { readToken } from "../node/Sidecar.ts"
@@ -44,9 +45,6 @@ export interface Options extends NatsFlags.Options {
   readonly tokenFile: string | undefined
 }
 
-const orVariable = (given: string | undefined, name: string): Effect.Effect<string | undefined> =>
-  given === undefined ? Effect.orDie(NatsFlags.variable(name)) : Effect.succeed(given)
-
 /** Errors do not quote the URL, which might have a password. */
 const parseUrl = (text: string, name: string): Effect.Effect<URL, Process.UsageError> => {
   const url = URL.parse(text.includes("://") ? text : `http://${text}`)
@@ -68,13 +66,13 @@ const connect = Effect.fnUntraced(function* (options: Options) {
     return yield* Process.usage(`--url: names one node, without NATS; leave out either it or --${natsFlag}`)
   }
   // A flag that points at NATS wins over the variable, which may be for another cluster.
-  const url = natsFlag === undefined ? yield* orVariable(options.url, variables.url) : undefined
+  const url = natsFlag === undefined ? yield* givenOrVariable(options.url, variables.url) : undefined
   if (url === undefined) {
     if (options.tokenFile !== undefined) return yield* Process.usage("--http-token-file: needs --url")
     const connection = yield* NatsFlags.connection(options, "--url asks a node at its HTTP port")
-    return yield* NatsClient.connect(connection, (yield* orVariable(options.node, variables.node)) || undefined)
+    return yield* NatsClient.connect(connection, (yield* givenOrVariable(options.node, variables.node)) || undefined)
   }
-  const tokenFile = yield* orVariable(options.tokenFile, variables.tokenFile)
+  const tokenFile = yield* givenOrVariable(options.tokenFile, variables.tokenFile)
   return yield* HttpClient.connect({
     url: yield* parseUrl(url, options.url === undefined ? variables.url : "--url"),
     token: tokenFile === undefined ? undefined : yield* readToken(tokenFile)

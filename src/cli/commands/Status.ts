@@ -7,7 +7,7 @@ import * as Command from "effect/cli/Command"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Words from "../../node/text/Words.ts"
-import { type Client, isReady, type Status } from "../../service/client/Client.ts"
+import { type Client, reportsReady, type Status } from "../../service/client/Client.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as Output from "../client/Output.ts"
 import * as Flags from "../flags/Flags.ts"
@@ -29,7 +29,7 @@ const describeSettings = ({ settings }: Status): string =>
 /** The line about a node that is not current. */
 const describeTrouble = (status: Status): string => {
   const reason = status.reason === undefined ? "" : `: ${status.reason}`
-  return Terminal.line(`${status.node} ${isReady(status) ? "is not current" : "has not caught up"}${reason}`)
+  return Terminal.line(`${status.node} ${reportsReady(status) ? "is not current" : "has not caught up"}${reason}`)
 }
 
 /** Formats rows as lines with aligned columns. */

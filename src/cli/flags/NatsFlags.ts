@@ -1,19 +1,15 @@
 /**
  * The flags that locate a cluster on NATS. Flags and variables have the same names as in NATS's own tools.
  */
-import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import * as Flag from "effect/cli/Flag"
-import { variables, withEnvironment } from "../../service/nats/Options.ts"
+import * as Endpoints from "../../service/nats/Endpoints.ts"
+import { givenOrVariable, variables, withEnvironment } from "../../service/nats/Options.ts"
 import * as Process from "../Process.ts"
 import * as Flags from "./Flags.ts"
 
 /** The variable of `--cluster`. */
 export const clusterVariable = "MAELSTROM_GOSSIP_CLUSTER"
-
-/** The value of an environment variable. An empty one counts as unset. */
-export const variable = (name: string): Config.Config<string | undefined> =>
-  Config.withDefault(Config.String(name), undefined)
 
 /** An optional flag whose help names its variable. The variable is read later, and only if it is needed. */
 export const text = (name: string, metavar: string, description: string, variableName: string) =>
@@ -41,9 +37,7 @@ export const described = {
   ),
   cluster: {
     ...cluster,
-    parser: Flag.mapEffect(cluster.parser, (name) =>
-      name === undefined ? Effect.orDie(variable(clusterVariable)) : Effect.succeed(name)
-    )
+    parser: Flag.mapEffect(cluster.parser, (name) => givenOrVariable(name, clusterVariable))
   },
   creds: text("creds", "file", "A NATS credentials file (.creds), or a user's NKey seed", variables.credentials),
   tlsca: text("tlsca", "file", "The CA certificate that verifies the servers", variables.ca),
@@ -69,16 +63,23 @@ export interface Options {
 
 /** The options of a connection, from flags and variables. `alternative` tells a user without NATS what to do. */
 export const connection = Effect.fnUntraced(function* (flags: Options, alternative: string) {
-  const servers = flags.nats ?? (yield* Effect.orDie(variable(variables.servers)))
+  const servers = yield* givenOrVariable(flags.nats, variables.servers)
   if (servers === undefined)
     return yield* Process.usage(`Missing required flag: --nats, or ${variables.servers}; ${alternative}`)
-  const name = flags.cluster ?? (yield* Effect.orDie(variable(clusterVariable)))
+  const name = yield* givenOrVariable(flags.cluster, clusterVariable)
   if (name === undefined)
     return yield* Process.usage(`Missing required flag: --cluster, or ${clusterVariable} (see --help)`)
   const files = { ca: flags.tlsca, certificate: flags.tlscert, key: flags.tlskey }
   const tls = Object.values(files).some((file) => file !== undefined) ? files : undefined
-  return yield* Effect.mapError(
-    withEnvironment({ servers, cluster: name, credentials: flags.creds, tls, tlsFirst: flags.tlsfirst }),
-    ({ message }) => Process.usage(message)
+  return yield* withEnvironment({
+    servers,
+    cluster: name,
+    credentials: flags.creds,
+    tls,
+    tlsFirst: flags.tlsfirst
+  }).pipe(
+    // A URL that can never work is a mistake of the user, not a server that is down.
+    Effect.tap((options) => Effect.fromResult(Endpoints.parse(options))),
+    Effect.mapError(({ message }) => Process.usage(message))
   )
 })

@@ -30,8 +30,8 @@ export interface Status
   readonly map?: { readonly keys: number }
 }
 
-/** Whether a node has caught up, and so may be asked. It stays ready, but not current, when it loses all its peers. */
-export const isReady = ({ current, ready }: Pick<Status, "current" | "ready">): boolean => ready ?? current ?? true
+/** Reads a node's own verdict on its readiness. A node of 0.3.0 calls it `current`, and earlier ones are always ready. */
+export const reportsReady = ({ current, ready }: Pick<Status, "current" | "ready">): boolean => ready ?? current ?? true
 
 /** The statuses of the nodes that were asked. */
 export interface Survey {
@@ -102,7 +102,8 @@ export interface Client {
   readonly removePrefix: (prefix: string) => Effect.Effect<number, Failure>
 }
 
-const written: Outcome = { _tag: "Written" }
+/** The outcome of a write that the node has acknowledged. */
+export const written: Outcome = { _tag: "Written" }
 
 /** Sends writes, `concurrency` at a time, and no more once one has failed without being refused. */
 export const writeAll = <A, E extends Failure>(

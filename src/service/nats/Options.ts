@@ -64,7 +64,8 @@ export interface Given extends Omit<Options, "servers"> {
   readonly servers?: Options["servers"] | undefined
 }
 
-const orVariable = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined> =>
+/** The given value, or else that of an environment variable. An empty variable counts as unset. */
+export const givenOrVariable = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined> =>
   given === undefined ? Effect.orDie(Config.withDefault(Config.String(name), undefined)) : Effect.succeed(given)
 
 const tlsFirstVariable = Effect.mapError(
@@ -72,22 +73,22 @@ const tlsFirstVariable = Effect.mapError(
   () => new NatsError({ message: `${variables.tlsFirst}: must be true or false` })
 )
 
-/** Fills each option that is not given from its variable; an empty variable counts as unset. Other fields stay as they are. */
+/** Fills each option that is not given from its variable. Other fields stay as they are. */
 export const withEnvironment = Effect.fnUntraced(function* <A extends Given>(given: A) {
-  const servers = yield* orVariable(given.servers, variables.servers)
+  const servers = yield* givenOrVariable(given.servers, variables.servers)
   if (servers === undefined) {
     return yield* new NatsError({ message: `servers: no NATS server is named; give one, or set ${variables.servers}` })
   }
   const files = {
-    ca: yield* orVariable(given.tls?.ca, variables.ca),
-    certificate: yield* orVariable(given.tls?.certificate, variables.certificate),
-    key: yield* orVariable(given.tls?.key, variables.key)
+    ca: yield* givenOrVariable(given.tls?.ca, variables.ca),
+    certificate: yield* givenOrVariable(given.tls?.certificate, variables.certificate),
+    key: yield* givenOrVariable(given.tls?.key, variables.key)
   }
   const filled: Omit<Options, "name"> = {
     servers,
-    user: yield* orVariable(given.user, variables.user),
-    password: yield* orVariable(given.password, variables.password),
-    credentials: yield* orVariable(given.credentials, variables.credentials),
+    user: yield* givenOrVariable(given.user, variables.user),
+    password: yield* givenOrVariable(given.password, variables.password),
+    credentials: yield* givenOrVariable(given.credentials, variables.credentials),
     // Even an empty `tls` object requires TLS.
     tls: Object.values(files).some((file) => file !== undefined) ? files : given.tls,
     tlsFirst: given.tlsFirst ?? (yield* tlsFirstVariable)

@@ -43,6 +43,16 @@ describe("the commands on the map", () => {
       )
   )
 
+  it.live.each([["get", "k"], ["list"], ["serve"]])(
+    "a NATS URL with an unsupported scheme is a usage error: %s",
+    (args) =>
+      live(
+        Effect.map(run([...args, "--nats", "wss://127.0.0.1:1", "--cluster", "shop"]), (result) =>
+          assertRefused(result, "wss://")
+        )
+      )
+  )
+
   it.live("a flag that points at NATS wins over MAELSTROM_GOSSIP_URL", () =>
     live(
       Effect.gen(function* () {

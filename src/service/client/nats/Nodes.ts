@@ -11,7 +11,7 @@ import * as Words from "../../../node/text/Words.ts"
 import { GetOk, ListOk, WatchOk } from "../../map/Messages.ts"
 import type { NatsError } from "../../nats/NatsError.ts"
 import type { Answers, Requests } from "../../nats/Requests.ts"
-import { ClientError, isReady, makeStaleWarning, type StatusOk } from "../Client.ts"
+import { ClientError, reportsReady, makeStaleWarning, type StatusOk } from "../Client.ts"
 
 /** Why a request over NATS fails. */
 export type Failure = CallError | NatsError | ClientError
@@ -74,7 +74,7 @@ export const explain =
   (error: Failure): Failure =>
     error._tag === "NotSupported" ? new ClientError({ message: `the node ${node} has no map: ${advice}` }) : error
 
-const hasReadyMap = (status: StatusOk): boolean => status.map !== undefined && isReady(status)
+const hasReadyMap = (status: StatusOk): boolean => status.map !== undefined && reportsReady(status)
 
 const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<StatusOk>) {
   const namesOf = (matches: (status: StatusOk) => boolean) => replies.filter(matches).map(({ node }) => node)
@@ -86,7 +86,7 @@ const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<Statu
     ...namesOf((status) => hasReadyMap(status) && status.current === false),
     ...unknown
   ]
-  const unready = namesOf((status) => status.map !== undefined && !isReady(status))
+  const unready = namesOf((status) => status.map !== undefined && !reportsReady(status))
   if (ready.length + unready.length > 0) return { ready, unready, silent } satisfies MapNodes
   const asked = Words.shortList(namesOf(() => true).toSorted())
   const rest = silent.length === 0 ? "" : `; no answer from ${Words.shortList(silent)}`

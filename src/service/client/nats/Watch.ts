@@ -11,7 +11,7 @@ import * as Stream from "effect/Stream"
 import type { Change } from "../../map/Messages.ts"
 import { parseCursor } from "../../map/Reads.ts"
 import type { Requests } from "../../nats/Requests.ts"
-import { ClientError, isReady, makeStaleWarning } from "../Client.ts"
+import { ClientError, reportsReady, makeStaleWarning } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
 import { monotonicMs, Shown } from "../Shown.ts"
 import * as Nodes from "./Nodes.ts"
@@ -134,7 +134,7 @@ const follow = (session: Session): Stream.Stream<ReadonlyArray<Change>, Nodes.Fa
 /** Whether a node is ready. One without the set has no status, and is taken to be. */
 const isNodeReady = ({ ask }: Requests, node: string) =>
   ask(node, { ...Nodes.getStatus, isFollowUp: true }).pipe(
-    Effect.map(isReady),
+    Effect.map(reportsReady),
     Effect.catchTag("NotSupported", () => Effect.succeed(true))
   )
 

@@ -5,11 +5,11 @@
 import { mapName } from "../../../node/api/Replicas.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Env } from "../../../node/runtime/Component.ts"
+import * as Heartbeats from "../../Heartbeats.ts"
 import { type PeerAnnouncement, type State, updateAnnouncements } from "../State.ts"
 
-/** A heartbeat is sent every second, or less often in a large cluster. A lease runs out when four in a row are missing. */
-export const heartbeatIntervalMs = ({ nodes }: Env): number => Math.max(1000, 10 * nodes.length)
-const missedHeartbeats = 4
+/** The time between two heartbeats of an owner. */
+export const heartbeatIntervalMs = ({ nodes }: Env): number => Heartbeats.intervalMs(nodes.length)
 
 /** By then the membership would have given up on a silent owner. So the name now belongs to another process. */
 const maxUnansweredAsks = 30
@@ -25,7 +25,7 @@ export const isNeededFor = (node: NodeId, { link }: Env): boolean =>
 export const areNeeded = (env: Env): boolean => env.nodes.some((node) => node !== env.self && isNeededFor(node, env))
 
 /** When a lease that is renewed now runs out. */
-export const expiryMs = (env: Env): number => env.now + missedHeartbeats * heartbeatIntervalMs(env)
+export const expiryMs = (env: Env): number => env.now + Heartbeats.timeoutMs(env.nodes.length)
 
 /** When the next check is due, in ms of `Env.now`. */
 export const dueMs = ({ announcements }: State): number => announcements.checkedMs + checkIntervalMs
