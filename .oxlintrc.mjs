@@ -22,7 +22,7 @@ const layers = {
   "service/map": ["api", "gossip", "runtime", "protocol"],
   "service/http": ["map", "api", "gossip", "runtime", "protocol"],
   "service/metrics": ["map", "api", "gossip", "runtime", "protocol"],
-  "service/client": ["nats", "map", "api", "gossip", "runtime", "protocol", "text"],
+  "service/client": ["http", "nats", "map", "api", "gossip", "runtime", "protocol", "text"],
   "service/promises": ["nats", "journal", "map", "api", "gossip", "runtime", "protocol", "text"],
   "harness/faults": ["protocol", "text"],
   "harness/history": ["faults", "protocol"],

@@ -1,6 +1,7 @@
 /**
  * `import`: sets the keys that `list` has printed. It reads and checks all of its input before it writes anything.
  */
+import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
@@ -29,6 +30,11 @@ const Entry = Schema.Struct({
 })
 type Entry = typeof Entry.Type
 
+/** An entry, and the lines of the input that it has come from. */
+interface Placed extends Entry {
+  readonly place: string
+}
+
 // Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
 const decodeEntry = Schema.decodeUnknownResult(Entry, { onExcessProperty: "error" })
 
@@ -45,14 +51,15 @@ const noteAll = (problems: ReadonlyArray<string>) =>
 
 /** The entries of a file by their keys. Of two for one key, the later wins, as with `put`. */
 const readEntries = Effect.fnUntraced(function* (file: string, limit: Client["limit"]) {
-  const entries = new Map<string, Entry>()
+  const entries = new Map<string, Placed>()
   const problems: Array<string> = []
   yield* Stream.runForEach(ValueLines.split(Input.bytesOf(file), { limit, respell: fromUser }), (items) =>
     Effect.sync(() => {
       for (const item of items) {
         const entry = Result.flatMap(item.value, toEntry)
-        if (Result.isSuccess(entry)) entries.set(entry.success.key, entry.success)
-        else problems.push(`${ValueLines.placeOf(item)}: ${entry.failure}`)
+        const place = ValueLines.placeOf(item)
+        if (Result.isSuccess(entry)) entries.set(entry.success.key, { place, ...entry.success })
+        else problems.push(`${place}: ${entry.failure}`)
       }
     })
   )
@@ -82,14 +89,14 @@ const importFile = Effect.fnUntraced(function* (client: Client, file: string, ke
     const pages = Stream.map(client.list(""), (page) => [...page.entries.map(({ key }) => key), ...page.tooLarge])
     yield* skip((yield* Stream.runCollect(pages)).flat(), "already there")
   }
-  const writes = [...entries.values()].map(({ key, ttl_ms, value }) => ({ key, value, ttlMs: ttl_ms }))
+  const writes = [...entries.values()].map(({ key, place, ttl_ms, value }) => ({ key, value, ttlMs: ttl_ms, place }))
   const outcomes = yield* client.putAll(writes)
   const count = outcomes.filter(({ _tag }) => _tag === "Written").length
   yield* Console.log(`imported ${keys(count)}`)
   if (count === writes.length) return
   yield* noteAll(
-    outcomes.flatMap((outcome, index) =>
-      outcome._tag === "Refused" ? [`${Output.json(writes[index]?.key)}: ${outcome.message}`] : []
+    Arr.zip(writes, outcomes).flatMap(([{ key, place }, outcome]) =>
+      outcome._tag === "Refused" ? [`${place}: ${Output.json(key)}: ${outcome.message}`] : []
     )
   )
   const [reason] = outcomes.flatMap((outcome) => (outcome._tag === "Unanswered" ? [outcome.message] : []))

@@ -44,6 +44,9 @@ const digits = (description: string, range: { readonly minimum: number; readonly
 const about = (summary: string, description: string) => OpenApi.annotations({ summary, description })
 
 const Value = Schema.Unknown.annotate({ description: "Any JSON" })
+const Key = text(`1 to ${Messages.limits.keyBytes} bytes of UTF-8; it may have slashes`).pipe(
+  Schema.decodeTo(Messages.Key)
+)
 const Version = text("Identifies a write, the same at every node")
 
 const entryFields = {
@@ -54,6 +57,30 @@ const entryFields = {
   node: Schema.optionalKey(text("The node that announces the key, if it is announced"))
 }
 const Entry = Schema.Struct(entryFields).annotate({ identifier: "Entry" })
+
+/** The body that sets many keys. */
+export const Batch = Schema.Struct({
+  entries: Schema.Array(
+    Schema.Struct({
+      key: Key,
+      value: Value,
+      ttl_ms: Schema.optionalKey(
+        count("After how long the key expires").check(Schema.isBetween({ minimum: 1, maximum: Messages.limits.ttlMs }))
+      )
+    })
+  ).check(
+    Schema.isMaxLength(Messages.limits.pageSize),
+    Schema.makeFilter(
+      (entries) => new Set(entries.map(({ key }) => key)).size === entries.length || "must not have a key twice"
+    )
+  )
+})
+
+const Refusal = Schema.Struct({
+  index: count("The place of the entry in the request, from 0"),
+  status: count("The status that a PUT of it would get"),
+  detail: Schema.String
+})
 
 /** A server-sent event. Its name is also the `type` of its data. */
 const event = <const Type extends string, Fields extends Schema.Struct.Fields>(
@@ -89,9 +116,7 @@ const Health = Schema.Struct({
   lag_ms: count("For how long the oldest of these has been waiting")
 })
 
-const params = {
-  key: text(`1 to ${Messages.limits.keyBytes} bytes of UTF-8; it may have slashes`).pipe(Schema.decodeTo(Messages.Key))
-}
+const params = { key: Key }
 
 const prefix = Schema.optionalKey(text("Only the keys that begin with this"))
 const all = Schema.optionalKey(
@@ -179,6 +204,16 @@ const map = HttpApiGroup.make("map").add(
     query: { prefix, after, limit },
     success: Schema.Struct({ entries: Schema.Array(Entry), next })
   }).annotateMerge(about("List keys", "One page, in the order of UTF-16 code units.")),
+  HttpApiEndpoint.post("putAll", "/v1/keys", {
+    payload: Batch,
+    success: Schema.Struct({ written: count("How many keys were set"), refused: Schema.Array(Refusal) }),
+    error: [Problems.TooLarge, Problems.UnsupportedEncoding]
+  }).annotateMerge(
+    about(
+      "Set many keys",
+      "Each entry is a write of its own, and they share their fsyncs. Those that the node refuses are in `refused`, and the others are written. After 503, some may have been written; after any other error, none."
+    )
+  ),
   HttpApiEndpoint.delete("removePrefix", "/v1/keys", {
     query: { prefix, all },
     success: Schema.Struct({ removed: count("How many keys went") }),

@@ -20,6 +20,8 @@ export interface Exchange {
   readonly isSurplus: boolean
   /** Done when the client has closed its side, or the server shuts down. Event streams then end. */
   readonly ending: Deferred.Deferred<void>
+  /** The responses of its connection that are event streams, and have not ended. No later response leaves before they do. */
+  readonly openStreams: Set<ServerResponse>
   /** Lets the next request of the connection begin. Call it once this one has taken effect, unless the connection is to close. */
   readonly startNext: () => void
 }
@@ -70,6 +72,7 @@ type Fork = (effect: Effect.Effect<void>) => Fiber.Fiber<void>
 const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork): Connection => {
   const ending = Deferred.makeUnsafe<void>()
   const endStreams = () => void Deferred.doneUnsafe(ending, Effect.void)
+  const openStreams = new Set<ServerResponse>()
   const fibers = new Set<Fiber.Fiber<void>>()
   const waiting: Array<Exchange> = []
   let isBusy = false
@@ -104,7 +107,7 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
     endStreams,
     onRequest: (incoming, outgoing) => {
       ;[previous, last] = [last, outgoing]
-      const exchange = { incoming, outgoing, isSurplus, ending, startNext }
+      const exchange = { incoming, outgoing, isSurplus, ending, openStreams, startNext }
       if (isBusy) {
         waiting.push(exchange)
         return throttle()

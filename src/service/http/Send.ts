@@ -37,14 +37,19 @@ const resetIfStalled = (outgoing: ServerResponse): void =>
     if (outgoing.socket !== null && outgoing.socket.writableLength > 0) outgoing.socket.resetAndDestroy()
   })
 
-const sendStream = ({ ending, outgoing }: Exchange, body: Stream.Stream<string>): Effect.Effect<void> => {
+const sendStream = ({ ending, openStreams, outgoing }: Exchange, body: Stream.Stream<string>): Effect.Effect<void> => {
+  openStreams.add(outgoing)
   outgoing.flushHeaders()
   resetIfStalled(outgoing)
   const drained = Effect.callback<void>((resume) => void outgoing.once("drain", () => resume(Effect.void)))
   return Stream.runForEach(body, (text) => (outgoing.write(text) ? Effect.void : drained)).pipe(
     Effect.raceFirst(Deferred.await(ending)),
     Effect.onExit((exit) =>
-      Effect.sync(() => (exit._tag === "Failure" && Cause.hasDies(exit.cause) ? outgoing.destroy() : outgoing.end()))
+      Effect.sync(() => {
+        openStreams.delete(outgoing)
+        if (exit._tag === "Failure" && Cause.hasDies(exit.cause)) outgoing.destroy()
+        else outgoing.end()
+      })
     )
   )
 }

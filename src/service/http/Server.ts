@@ -25,7 +25,7 @@ import * as NodeHandlers from "./handlers/Node.ts"
 import * as SetHandlers from "./handlers/Set.ts"
 import { limits } from "./Limits.ts"
 import * as Metrics from "./Metrics.ts"
-import { type Problem, Unavailable } from "./Problems.ts"
+import { BadRequest, type Problem, Unavailable } from "./Problems.ts"
 import { type Headers, problem, type Response } from "./Responses.ts"
 import * as Router from "./Router.ts"
 import { headersOf, send } from "./Send.ts"
@@ -42,6 +42,12 @@ export interface Options {
 const checkLoad = ({ isSurplus }: Connections.Exchange, route: Router.Route | undefined): Unavailable | undefined =>
   isSurplus && route?.name !== "alive"
     ? new Unavailable({ detail: `this node has ${limits.connections} connections, its limit` })
+    : undefined
+
+/** Its answer would wait for as long as the stream lasts. An announcement needs none, because it ends with the connection. */
+const checkPipelinedWrite = ({ openStreams }: Connections.Exchange, { name }: Router.Route): BadRequest | undefined =>
+  openStreams.size > 0 && name !== "announce"
+    ? new BadRequest({ detail: "a write cannot follow an event stream on its connection; nothing was written" })
     : undefined
 
 const logDefect = (cause: Cause.Cause<unknown>): Effect.Effect<void> =>
@@ -97,7 +103,9 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
       if (denial !== undefined) return Effect.fail(denial)
       if (Result.isFailure(found)) return Effect.fail(found.failure)
       const { group, name, prepare, takesBody } = found.success
-      const flaw = Body.check(incoming, takesBody) ?? (isRead ? undefined : Conditions.checkWrite(incoming.headers))
+      const flaw =
+        Body.check(incoming, takesBody) ??
+        (isRead ? undefined : (Conditions.checkWrite(incoming.headers) ?? checkPipelinedWrite(exchange, found.success)))
       const call = flaw === undefined ? prepare(target, exchange) : Result.fail(flaw)
       if (Result.isFailure(call)) return Effect.fail(call.failure)
       // A watch is answered at once, and holds its events instead.

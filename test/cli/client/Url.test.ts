@@ -2,7 +2,7 @@
  * The client commands with `--url`, against a standalone node.
  */
 import { createServer, request } from "node:http"
-import { connect } from "node:net"
+import { connect, createServer as createTcpServer } from "node:net"
 import * as Tls from "node:tls"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -49,7 +49,7 @@ const asReleased = Effect.fnUntraced(function* (port: number) {
   const proxy = createServer((incoming, response) => {
     const { headers, method, url: path = "" } = incoming
     if (path === "/v1/status") return void response.writeHead(404).end()
-    if (method === "DELETE" && path.startsWith("/v1/keys?")) return void response.writeHead(405).end()
+    if (method !== "GET" && /^\/v1\/keys(\?|$)/.test(path)) return void response.writeHead(405).end()
     const forwarded = request({ host: "127.0.0.1", port, method, path, headers }, (answer) =>
       answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers))
     )
@@ -58,6 +58,23 @@ const asReleased = Effect.fnUntraced(function* (port: number) {
   yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close().closeAllConnections()))
   return `http://127.0.0.1:${own}`
 })
+
+/** A relay to a port that counts its connections, and breaks one after it has carried `maxBytes` from the client. */
+const relay = Effect.fnUntraced(function* (port: number, maxBytes = Infinity) {
+  const own = yield* freePort
+  let connections = 0
+  const server = createTcpServer((near) => {
+    connections++
+    const far = connect(port, "127.0.0.1").on("error", () => near.destroy())
+    near.on("error", () => undefined).on("close", () => far.destroy())
+    near.on("data", (chunk) => (near.bytesRead > maxBytes ? near.destroy() : far.write(chunk)))
+    far.pipe(near)
+  }).listen(own, "127.0.0.1")
+  yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
+  return { url: `http://127.0.0.1:${own}`, connections: () => connections }
+})
+
+const numbered = (count: number) => Array.from({ length: count }, (_, index) => ({ key: `k/${index}`, value: index }))
 
 describe("the commands at a node's HTTP port", () => {
   it.live("any key and any text come back unaltered, and only a terminal gets escapes", () =>
@@ -175,15 +192,60 @@ describe("the commands at a node's HTTP port", () => {
     )
   )
 
+  it.live(
+    "import uses one connection for more keys and bytes than a request takes, and the later of two entries wins",
+    () =>
+      live(
+        Effect.gen(function* () {
+          const node = yield* standalone()
+          const { connections, url } = yield* relay(node.port)
+          const large = ["a", "b", "c"].map((key) => ({ key, value: "é".repeat(200_000) }))
+          const input = `${jsonLines(...numbered(2500), ...large)}{"key":"k/7","value":1e20}\n`
+          assertMentions(yield* outputOf(url, ["import", "-"], { input }), "2503")
+          assert.strictEqual(connections(), 1)
+          assert.strictEqual(yield* outputOf(node.url, ["list", "--count"]), "2503\n")
+          assert.strictEqual(Number((yield* node.get("/v1/keys/k/7")).text), 1e20)
+        })
+      )
+  )
+
+  it.live("import names the lines that the node refuses, and sets the other keys", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* standalone("--max-memory-mb", "1")
+        const large = ["a", "b", "c"].map((key) => ({ key, value: "x".repeat(400_000) }))
+        const tooLarge = { key: "d", value: "é".repeat(600_000) }
+        const input = jsonLines(...numbered(2), tooLarge, ...large)
+        const { exitCode, stderr, stdout } = yield* ask(url, ["import", "-"], { input })
+        assert.strictEqual(exitCode, 1)
+        assertMentions(stderr, "line 3", '"d"', "413", "line 6", '"c"', "--max-memory-mb")
+        assertMentions(stdout, `${(yield* outputOf(url, ["list", "--count"])).trim()} keys`)
+        assert.strictEqual(yield* outputOf(url, ["get", "k/1"]), "1\n")
+      })
+    )
+  )
+
+  it.live("import stops when its connection breaks, and counts the keys that may be missing", () =>
+    live(
+      Effect.gen(function* () {
+        const node = yield* standalone()
+        const { connections, url } = yield* relay(node.port, 40_000)
+        const { exitCode, stderr, stdout } = yield* ask(url, ["import", "-"], { input: jsonLines(...numbered(2500)) })
+        assert.deepStrictEqual([exitCode, connections()], [1, 1])
+        assertMentions(stdout, "1000 keys")
+        assertMentions(stderr, "1500 keys", "may be missing")
+      })
+    )
+  )
+
   it.live.each(["today", "0.3.0"])(
-    "remove counts its keys and names what stays, and status shows the node: %s",
+    "import sets keys, remove counts them and names what stays, and status shows the node: %s",
     (version) =>
       live(
         Effect.gen(function* () {
           const node = yield* standalone()
           const url = version === "today" ? node.url : yield* asReleased(node.port)
-          const entries = Array.from({ length: 50 }, (_, index) => ({ key: `k/${index}`, value: index }))
-          yield* outputOf(node.url, ["import", "-"], { input: jsonLines(...entries, { key: "l", value: 1 }) })
+          yield* outputOf(url, ["import", "-"], { input: jsonLines(...numbered(50), { key: "l", value: 1 }) })
           assert.deepInclude(yield* ask(url, ["rm", "k/0"]), { exitCode: 0, stderr: "" })
           const again = yield* ask(url, ["delete", "k/0"])
           assert.strictEqual(again.exitCode, 0)
@@ -211,6 +273,7 @@ describe("the commands at a node's HTTP port", () => {
         assert.strictEqual(denied.exitCode, 3)
         assertMentions(denied.stderr, "401", "--http-token-file")
         assert.strictEqual((yield* ask(url, ["get", "k", "--http-token-file", file])).exitCode, 1)
+        yield* outputOf(url, ["import", "-", "--http-token-file", file], { input: jsonLines(...numbered(1)) })
         assert.strictEqual((yield* ask(`${url}/wrong`, ["get", "k", "--http-token-file", file])).exitCode, 3)
       })
     )

@@ -214,6 +214,55 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
+  it.effect("a write that is pipelined behind an event stream, where no answer gets past, has no effect", () =>
+    Effect.gen(function* () {
+      const { get, port } = yield* Node
+      const { read, socket, write } = yield* bare(port)
+      const put = (path: string) => `${head(`PUT ${path}`, "Content-Length: 1")}1`
+      yield* write(head("GET /v1/watch?prefix=none") + put("/v1/keys/behind") + put("/v1/announcements/last"))
+      yield* until(200, get("/v1/keys/last"))
+      socket.end()
+      assert.match(yield* read(/"status":400/), /^HTTP\/1.1 200 .*HTTP\/1.1 400 /s)
+      assertProblem(yield* get("/v1/keys/behind"), 404)
+    })
+  )
+
+  it.effect("a batch sets its keys with their times to live, and names the entries that the node refuses", () =>
+    Effect.gen(function* () {
+      const { get, send } = yield* Node
+      const tooDeep = JSON.parse("[".repeat(600) + "]".repeat(600))
+      const entries = [
+        { key: "batch/a", value: null, ttl_ms: 3_600_000 },
+        { key: "batch/b", value: tooDeep },
+        { key: "batch/c", value: JSON.parse('{"__proto__":1}') }
+      ]
+      const { refused, written } = JSON.parse(
+        (yield* send("POST", "/v1/keys", { body: JSON.stringify({ entries }) })).text
+      )
+      assert.deepStrictEqual([written, refused.length], [2, 1])
+      assert.deepInclude(refused[0], { index: 1, status: 400 })
+      assert.closeTo(Number((yield* get("/v1/keys/batch/a")).headers["gossip-ttl-ms"]), 3_300_000, 300_000)
+      assertProblem(yield* get("/v1/keys/batch/b"), 404)
+      assert.strictEqual((yield* get("/v1/keys/batch/c")).text, '{"__proto__":1}')
+    })
+  )
+
+  it.effect.each([
+    ["a misspelt field", '{"key":"x","value":1,"ttl":5}', "ttl"],
+    ["no value", '{"key":"x"}', "value"],
+    ["an empty key", '{"key":"","value":1}', "key"],
+    ["a key twice", '{"key":"unwritten","value":2}', "twice"],
+    ["an integer that would be rounded", '{"key":"x","value":9007199254740993}', "2^53"],
+    ["too many entries", Array.from({ length: 1000 }, (_, index) => `{"key":"${index}","value":1}`).join(), "1000"]
+  ] as const)("a batch with %s is refused whole", ([, rest, mention]) =>
+    Effect.gen(function* () {
+      const { get, send } = yield* Node
+      const body = `{"entries":[{"key":"unwritten","value":1},${rest}]}`
+      assertProblem(yield* send("POST", "/v1/keys", { body }), 400, "entries", mention)
+      assertProblem(yield* get("/v1/keys/unwritten"), 404)
+    })
+  )
+
   it.effect("pipelined requests wait while their client does not receive the responses before them", () =>
     Effect.gen(function* () {
       const { get, port, put } = yield* Node

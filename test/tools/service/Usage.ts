@@ -23,6 +23,14 @@ export const cpuMs = (pids: ReadonlyArray<number>): number =>
 /** The processor time of the main thread so far: without what V8 collects and compiles in the background. */
 export const mainThreadCpuMs = (pid: number): number => schedstat(pid, pid).runningMs
 
+/** The processor time of this process's children that have ended, in steps of 10 ms: `cutime` and `cstime` in proc(5). */
+export const childrenCpuMs = (): number => {
+  const fieldsAfterName = readFileSync("/proc/self/stat", "utf8")
+    .replace(/^.*\) /s, "")
+    .split(" ")
+  return 10 * sumAll(fieldsAfterName.slice(13, 15).map(Number))
+}
+
 const idleShare = 0.25
 
 /** Waits for a window in which each of these processes is mostly idle. One that waits for a core is not idle. */

@@ -9,6 +9,7 @@ import * as Stream from "effect/Stream"
 import * as Struct from "effect/Struct"
 import { GossipStatusOk } from "../../../node/api/Status.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
+import { limits } from "../../http/Limits.ts"
 import { Entry } from "../../map/Messages.ts"
 import {
   type Client,
@@ -21,8 +22,9 @@ import {
   writeAll
 } from "../Client.ts"
 import { print } from "../RequestJson.ts"
+import * as Batches from "./Batches.ts"
 import * as Requests from "./Requests.ts"
-import { HttpError } from "./Requests.ts"
+import { hasStatus, HttpError, isRefusal } from "./Requests.ts"
 import * as Watch from "./Watch.ts"
 
 const json = <Fields extends Schema.Struct.Fields>(fields: Fields) => Schema.fromJsonString(Schema.Struct(fields))
@@ -41,18 +43,8 @@ const Health = json({
   lag_ms: Schema.Int
 })
 
-/** The largest body that a node takes. */
-const maxBodyBytes = 1024 * 1024
-
-/** A connection carries one request at a time, and a node syncs the writes of all connections to its disk together. */
+/** For a node of 0.3.0, which takes one key a request. It syncs the writes of all connections to its disk together. */
 const maxConnections = 32
-
-const hasStatus =
-  (...statuses: ReadonlyArray<number>) =>
-  ({ status = 0 }: HttpError): boolean =>
-    statuses.includes(status)
-
-const isRefusal = hasStatus(400, 413, 507)
 
 const keyPath = (key: string): string => `/v1/keys/${encodeURIComponent(key)}`
 
@@ -148,7 +140,7 @@ export const connect = Effect.fnUntraced(function* (
     return Effect.asVoid(requests.send({ method: "PUT", path: keyPath(key), query: { ttl }, body: print(value) }))
   }
   return {
-    limit: { bytes: maxBodyBytes, source: "the limit of the HTTP port" },
+    limit: { bytes: limits.bodyBytes, source: "the limit of the HTTP port" },
     survey: Effect.map(getStatus(requests, members), (status) => ({ statuses: [status], silent: [], errors: [] })),
     add,
     // On several connections, values would overtake each other.
@@ -161,7 +153,10 @@ export const connect = Effect.fnUntraced(function* (
     list: (prefix) => list(requests, prefix),
     watch: (prefix) => Watch.changes(requests, warnIfStale, prefix),
     put: (write) => orIndeterminate(put(write)),
-    putAll: (writes) => writeAll(writes, withWindow(put), { concurrency: maxConnections, isRefusal }),
+    putAll: (writes) =>
+      Effect.catchIf(Batches.putAll(requests, writes), hasStatus(405), () =>
+        writeAll(writes, withWindow(put), { concurrency: maxConnections, isRefusal })
+      ),
     remove: (key) => remove(requests, key),
     removePrefix: (prefix) => removePrefix(requests, prefix)
   }

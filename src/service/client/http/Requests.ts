@@ -26,6 +26,15 @@ export class HttpError extends Data.TaggedError("HttpError")<{
   readonly isTransient?: boolean
 }> {}
 
+/** Whether a request has failed with one of these statuses. */
+export const hasStatus =
+  (...statuses: ReadonlyArray<number>) =>
+  ({ status = 0 }: HttpError): boolean =>
+    statuses.includes(status)
+
+/** Whether a write was refused for what it is, so that others may still succeed. */
+export const isRefusal = hasStatus(400, 413, 507)
+
 /** Where a node is. */
 export interface Options {
   /** `http:` or `https:`. A path is put before those of the API. */

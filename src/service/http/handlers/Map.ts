@@ -4,12 +4,16 @@
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
+import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import { mapIn } from "../../../node/api/Replicas.ts"
+import * as Issue from "../../../node/protocol/Issue.ts"
+import type { Value } from "../../../node/protocol/Value.ts"
 import { NodeState } from "../../../node/runtime/State.ts"
 import { type Entry, limits as mapLimits } from "../../map/Messages.ts"
 import * as ReplicatedMap from "../../map/ReplicatedMap.ts"
 import * as Ttl from "../../map/Ttl.ts"
+import { Batch } from "../Api.ts"
 import * as Body from "../Body.ts"
 import type { CatchUp } from "../CatchUp.ts"
 import { etagOf, versionOf } from "../Conditions.ts"
@@ -35,6 +39,17 @@ const valueOf = (entries: ReadonlyArray<ReplicatedMap.Entry>): Response => {
   return json(shown.value, shown.ttlMs === undefined ? headers : { ...headers, "gossip-ttl-ms": String(shown.ttlMs) })
 }
 
+type BatchEntry = (typeof Batch.Type)["entries"][number]
+
+// Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
+const decodeStrictly = Schema.decodeUnknownEffect(Batch, { onExcessProperty: "error" })
+
+const decodeBatch = (body: Value) =>
+  Effect.mapError(decodeStrictly(body), ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) }))
+
+/** Concurrent puts share their fsync. More than these would keep other clients waiting for too long. */
+const maxPutsInFlight = 256
+
 /** Makes the handlers. */
 export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
   const map = yield* ReplicatedMap.ReplicatedMap
@@ -49,6 +64,16 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
           detail: "the key's value is too large to reach this node: raise max_payload of the NATS servers"
         })
     )
+  /** Returns the refusal of an entry, if any. A node that shuts down takes no further entry either, so that ends the request. */
+  const putEntry = ({ key, ttl_ms, value }: BatchEntry, index: number) =>
+    // The body was JSON, which the API's schema leaves unchecked.
+    Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl: ttl_ms })), {
+      onSuccess: () => Effect.succeed([]),
+      onFailure: (refusal) =>
+        refusal._tag === "Unavailable"
+          ? Effect.fail(refusal)
+          : Effect.succeed([{ index, status: refusal.status, detail: refusal.detail ?? "" }])
+    })
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
   const takeAnnouncementSlot = EventStreams.makeSlots(limits.announcements, "announcements")
 
@@ -59,6 +84,12 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
       const replaces = query.replaces?.map(versionOf)
       const version = yield* Problems.mapRefusal(map.put(key, value, { ttl, replaces }))
       return json({ version }, { etag: etagOf(version) })
+    }),
+
+    putAll: Effect.fnUntraced(function* ({ exchange }) {
+      const { entries } = yield* Effect.flatMap(Body.read(exchange, limits.bodyBytes), decodeBatch)
+      const refused = (yield* Effect.forEach(entries, putEntry, { concurrency: maxPutsInFlight })).flat()
+      return json({ written: entries.length - refused.length, refused })
     }),
 
     get: ({ params: { key } }) => Effect.map(lookUp(key), valueOf),
