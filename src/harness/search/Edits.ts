@@ -5,12 +5,16 @@ import * as Struct from "effect/Struct"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import type { Fault } from "../faults/Fault.ts"
+import { type Cause, defaultId } from "../history/Inputs.ts"
 import { nodeSeed } from "../world/MessageNames.ts"
 import { type Script, toScenario } from "./Script.ts"
 import type { Settings } from "./Swarm.ts"
 
 /** The duration of the workload. */
 export const durationOf = ({ time_limit = Scenario.defaults.time_limit }: Script): number => time_limit
+
+/** The id of a request, which is the cause of the messages that follow from it. */
+export const idOf = ({ at, node, id = defaultId(node, at) }: Script["requests"][number]): Cause => id
 
 /** The settings that edits change, apart from the nodes and the load. */
 const editedSettings = [
@@ -37,11 +41,20 @@ export const restoreSettings = (script: Script, fixed: Settings): Script => {
   return { ...script, ...Struct.pick(fixed, changed), faults }
 }
 
+/** Replaces the requests by some of them. The fates of the messages that the others have caused go with those. */
+export const keepRequests = (script: Script, requests: Script["requests"]): Script => {
+  const removed = new Set(script.requests.map(idOf))
+  for (const request of requests) removed.delete(idOf(request))
+  return { ...script, requests, fates: script.fates.filter(({ cause }) => !removed.has(cause)) }
+}
+
 /** Ends the workload at this time. */
 export const truncate = (script: Script, endMs: number): Script => ({
-  ...script,
+  ...keepRequests(
+    script,
+    script.requests.filter(({ at }) => at < endMs)
+  ),
   time_limit: endMs,
-  requests: script.requests.filter(({ at }) => at < endMs),
   faults: script.faults.filter(({ from }) => from < endMs).map((timed) => ({ ...timed, to: Math.min(timed.to, endMs) }))
 })
 
@@ -50,7 +63,7 @@ const excerptTailMs = 500
 
 /** Keeps only these requests, and ends the workload soon after them. */
 export const excerpt = (script: Script, requests: Script["requests"]): Script =>
-  truncate({ ...script, requests }, Math.ceil(requests.at(-1)?.at ?? 0) + excerptTailMs)
+  truncate(keepRequests(script, requests), Math.ceil(requests.at(-1)?.at ?? 0) + excerptTailMs)
 
 /**
  * Makes faults last for the whole workload, and `loss` and `duplicate` hit every message. It then no longer matters just when a

@@ -6,7 +6,7 @@ import * as Arr from "effect/Array"
 import * as Struct from "effect/Struct"
 import type { WireBody } from "../../node/protocol/Message.ts"
 import { descriptorOf, type Fault } from "../faults/Fault.ts"
-import { defaultId, keyOf } from "../history/Inputs.ts"
+import { keyOf } from "../history/Inputs.ts"
 import * as Edits from "./Edits.ts"
 import type { Script } from "./Script.ts"
 import * as Timing from "./Timing.ts"
@@ -71,14 +71,20 @@ const withMaxCandidates = function* (
   return step.done === true ? step.value : undefined
 }
 
+type List = "requests" | "faults" | "fates"
+
+const without = (script: Script, list: List, from: number, end: number): Script =>
+  list === "requests"
+    ? Edits.keepRequests(script, script.requests.toSpliced(from, end - from))
+    : { ...script, [list]: script[list].toSpliced(from, end - from) }
+
 /** Delta debugging: removes the whole list, then halves, quarters and so on, from the end. */
-const deltaDebug = (list: "requests" | "faults" | "fates"): Pass =>
+const deltaDebug = (list: List): Pass =>
   function* (start) {
     let best = start
     for (let size = best.script[list].length; size > 0; size = size === 1 ? 0 : Math.ceil(size / 2)) {
       for (let end = best.script[list].length; end > 0; end -= size) {
-        const from = Math.max(0, end - size)
-        best = (yield { ...best.script, [list]: best.script[list].toSpliced(from, end - from) }) ?? best
+        best = (yield without(best.script, list, Math.max(0, end - size), end)) ?? best
       }
     }
     return best
@@ -110,14 +116,14 @@ type Requests = Script["requests"]
 
 /** The requests that the finding names, and then all with the same `key`; nothing if it names none. */
 const suspectsOf = ({ script, suspects }: Failure): ReadonlyArray<Requests> => {
-  const named = script.requests.filter(({ at, node, id = defaultId(node, at) }) => suspects.includes(id))
+  const named = script.requests.filter((request) => suspects.includes(Edits.idOf(request)))
   const keys = new Set(named.map(({ request }) => request?.["key"]))
   return named.length === 0 ? [] : [named, script.requests.filter(({ request }) => keys.has(request?.["key"]))]
 }
 
 /** Keeps only the requests that the finding names, or else those with the same `key`. */
 export const keepSuspects: Pass = firstOf((script, best) =>
-  suspectsOf(best).map((requests) => ({ ...script, requests }))
+  suspectsOf(best).map((requests) => Edits.keepRequests(script, requests))
 )
 
 /** The runs of `size` consecutive requests that take the least time, without overlaps. Races happen there. */
@@ -138,10 +144,18 @@ const surroundingsOf = (suspects: Requests, requests: Requests): ReadonlyArray<R
   return [0, 300, 1500].map((leadMs) => requests.filter(({ at }) => first.at - leadMs <= at && at <= last.at))
 }
 
-const spanOf = (requests: Requests): number => (requests.at(-1)?.at ?? 0) - (requests[0]?.at ?? 0)
-
 /** Stretching must not make the runs of all further candidates long. */
-const maxStretchedMs = 5000
+const maxAddedMs = 5000
+
+/** A script with its timing pinned for real time, with the widest margin first. */
+const stretchings = (script: Script, timing: Timing.Timing): ReadonlyArray<Script> => {
+  const plain = Timing.pinAndStretch(script, timing, 0)
+  // Longer delays may make requests time out, which a script that demands availability does not allow.
+  const stretched = ((script.availability ?? 0) > 0 ? [] : [30, 10])
+    .map((marginMs) => Timing.pinAndStretch(script, timing, marginMs))
+    .filter((one) => Edits.durationOf(one) <= Edits.durationOf(plain) + maxAddedMs)
+  return [...stretched, plain]
+}
 
 /** How many windows of single nodes are tried for each size. */
 const maxWindows = 8
@@ -178,24 +192,21 @@ export const guessRequests = ({
     const updates = script.requests.filter(isUpdate)
     const byNode = script.nodes.map((node) => updates.filter((request) => request.node === node))
     const [named = [], related = []] = suspectsOf(best)
-    const only = (requests: Requests): Script => ({ ...script, requests })
+    const boldest = [named.filter(isUpdate), named]
+    const isRelevant = (request: Requests[number]) => isUpdate(request) || named.includes(request)
+    const only = (requests: Requests): Script => Edits.keepRequests(script, requests)
     const excerpt = (requests: Requests): Script => Edits.excerpt(script, requests)
     const windowsOf = (size: number, count: number) => [
       ...byNode.flatMap((own) => densestWindows(own, size, count)).slice(0, maxWindows),
       ...densestWindows(updates, size, count)
     ]
     return [
-      ...[named.filter(isUpdate), named].flatMap((requests) => [
-        ...withOneFault(excerpt(requests)),
-        excerpt(requests),
-        only(requests)
-      ]),
-      ...(pinsTiming ? surroundingsOf(named, related) : []).flatMap((requests) =>
-        // Longer delays may make requests time out, which a script that demands availability does not allow.
-        ((script.availability ?? 0) > 0 ? [1] : [10, 4, 1])
-          .filter((factor) => factor === 1 || factor * spanOf(requests) <= maxStretchedMs)
-          .map((factor) => Timing.pinAndStretch(only(requests), best.timing, factor))
+      ...boldest.flatMap((requests) => [...withOneFault(excerpt(requests)), excerpt(requests)]),
+      ...(pinsTiming ? surroundingsOf(named, related.filter(isRelevant)) : []).flatMap((requests) =>
+        stretchings(only(requests), best.timing)
       ),
+      // These runs are as long as the failing one, and no later guess counts before they have ended.
+      ...boldest.map(only),
       // A race that took many requests to occur by chance may need only a few that arrive together.
       ...[...windowsOf(fewRequests, 2), ...windowsOf(2 * fewRequests, 1)].map((requests) =>
         Edits.collide(excerpt(requests), addsClients)
@@ -271,27 +282,35 @@ export const ifManyRequests = (pass: Pass): Pass =>
     return best.script.requests.length > fewRequests ? yield* pass(best) : best
   }
 
-/** The limit on the candidates of {@link pinTiming}. */
+/** The limit on the candidates of a pass that pins the timing. */
 const maxPinnedCandidates = 100
 
-/** Removes requests from a run whose failure depends on its latencies, with the timing pinned. Gives up if many fates are needed. */
-export const pinTiming: Pass = function* (best) {
-  const { script, timing } = best
-  if ((script.latency ?? 0) === 0 || script.requests.length <= fewRequests) return best
-  const pinned = yield Timing.pin(script, timing)
-  if (pinned === undefined) return best
-  const remove = sequence(
-    keepSuspects,
-    removeUnusedFates,
-    deltaDebug("faults"),
-    removeRequests,
-    removeUnusedFates,
-    deltaDebug("fates")
-  )
-  const smaller = yield* withMaxCandidates(maxPinnedCandidates, remove(pinned))
-  const isReadable = smaller !== undefined && smaller.script.fates.length <= maxFates + script.fates.length
-  return isReadable && smaller.script.requests.length < script.requests.length ? smaller : best
-}
+/** A late reply may be all that makes a request necessary, so requests and fates are removed in turn. */
+const removePinned: Pass = sequence(
+  keepSuspects,
+  removeUnusedFates,
+  deltaDebug("faults"),
+  untilUnchanged(sequence(removeRequests, removeUnusedFates, deltaDebug("fates")))
+)
+
+/** Removes requests from a run whose failure depends on its timing, with that pinned. Gives up if many fates are needed. */
+const withPinned = (pin: Pass): Pass =>
+  ifManyRequests(function* (best) {
+    const { script } = best
+    const pinned = yield* pin(best)
+    if (pinned === best) return best
+    const smaller = yield* withMaxCandidates(maxPinnedCandidates, removePinned(pinned))
+    const isReadable = smaller !== undefined && smaller.script.fates.length <= maxFates + script.fates.length
+    return isReadable && smaller.script.requests.length < script.requests.length ? smaller : best
+  })
+
+/** Pins the latencies of a run, to remove requests that only delay others. */
+export const pinTiming: Pass = withPinned(
+  firstOf((script, { timing }) => ((script.latency ?? 0) === 0 ? [] : [Timing.pin(script, timing)]))
+)
+
+/** Pins and stretches the timing of a run in real time, to remove requests that only shift others by some milliseconds. */
+export const stretchTiming: Pass = withPinned(firstOf((script, { timing }) => stretchings(script, timing)))
 
 /** Replaces requests by the simpler ones that their workload offers. */
 export const simplifyRequests = (simplify: (request: WireBody) => ReadonlyArray<WireBody>): Pass =>

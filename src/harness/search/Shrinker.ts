@@ -59,11 +59,14 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
   const remove = sequence(Passes.removeFaults, Passes.removeRequests, ...(keepsNodes ? [] : [Passes.removeNodes]))
   // Removing a pinned delay reorders messages, which a constant latency never does.
   const pinsTiming = fixed.latency === undefined && fixed.latency_dist !== "constant"
-  const pinTiming = pinsTiming ? Passes.pinTiming : sequence()
+  const pinTiming = pinsTiming ? (isRealTime ? Passes.stretchTiming : Passes.pinTiming) : sequence()
   const reseed = ifManyRequests(Passes.withMoreSeeds(remove))
   const simplifyRequests = Passes.simplifyRequests(simplify)
   // Real time allows a dozen accepted edits, so it goes for the requests first, and leaves out the polish.
   if (isRealTime) {
+    const removeManyRequests = untilUnchanged(
+      sequence(ifManyRequests(Passes.removeRequests), ifManyRequests(simplifyRequests))
+    )
     return sequence(
       untilUnchanged(
         sequence(Passes.guessRequests({ addsClients: fixed.concurrency === undefined, pinsTiming }), Passes.shortenLead)
@@ -71,7 +74,7 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
       Passes.keepOneFault,
       ifManyRequests(Passes.shortenWorkload),
       pinTiming,
-      untilUnchanged(sequence(remove, simplifyRequests, pinTiming, reseed)),
+      untilUnchanged(sequence(removeManyRequests, remove, simplifyRequests, pinTiming, reseed)),
       Passes.simplifyTiming,
       Passes.closeAllGaps([500])
     )
@@ -99,12 +102,11 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
 const needsDisks = ({ faults }: Script): boolean =>
   faults.some(({ fault: { _tag } }) => _tag === "Crash" || _tag === "Restore" || _tag === "Leave")
 
-const sizeOf = ({ script: { fates, faults, nodes, requests } }: Failure): number =>
-  requests.length + faults.length + fates.length + nodes.length
+const restOf = ({ script: { fates, faults, nodes } }: Failure): number => faults.length + fates.length + nodes.length
 
-/** The smallest first; among equals, the latest. */
+/** The fewest requests first, and then the fewest other parts; among equals, the latest. */
 const bySize = (failures: ReadonlyArray<Failure>): ReadonlyArray<Failure> =>
-  failures.toReversed().toSorted((a, b) => sizeOf(a) - sizeOf(b))
+  failures.toReversed().toSorted((a, b) => a.script.requests.length - b.script.requests.length || restOf(a) - restOf(b))
 
 /** In real time, candidates wait no longer for their nodes than Maelstrom does. The result is confirmed with the full waits. */
 const shortenWaits = (script: Script): Script => {

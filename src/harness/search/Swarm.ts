@@ -136,11 +136,14 @@ const drawSplits = (
   return splits
 }
 
+/** Faults that drop nothing, so that nodes make progress under them. */
+const lossless: ReadonlyArray<Faults.Kind> = ["duplicate", "reorder"]
+
+/** The share of the runs in which those last for the whole workload. A copy does harm only if it is late, which takes both at once. */
+const steadyShare = 0.75
+
 /** Faults that work alike, and together. Those of another family would often hide their effect: a lost message has no late copy. */
-const families: ReadonlyArray<ReadonlyArray<Faults.Kind>> = [
-  ["partition", "one-way", "loss"],
-  ["duplicate", "reorder"]
-]
+const families: ReadonlyArray<ReadonlyArray<Faults.Kind>> = [["partition", "one-way", "loss"], lossless]
 
 const drawFaults = <Kind extends Faults.Kind>(
   random: Random.Random,
@@ -188,8 +191,8 @@ const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, inde
     scatter: pick(random, [0, Scenario.defaults.scatter]),
     nemesis_interval: Math.max(1, given.time_limit / pick(random, [2, 4, 8, 16])),
     loss_rate: pick(random, [0.05, 0.3, 0.7]),
-    duplicate_rate: pick(random, [0.1, 0.5, 1]),
-    reorder_jitter: pick(random, [10, 100, 1000]),
+    duplicate_rate: pick(random, [0.1, 0.5, 1, 1]),
+    reorder_jitter: pick(random, [10, 100, 300, 1000]),
     clock_offset: pick(random, [10_000, Scenario.defaults.clock_offset]),
     sync_time: pick(random, [Scenario.defaults.sync_time, 40]),
     allow_inconclusive: true,
@@ -241,17 +244,25 @@ export const draw = <Kind extends Faults.Kind>(
   }
   const kinds = index === 0 ? [] : [...new Set(allowed)]
   const hasSplits = shape === "quorum" && settings.node_count > 2 && kinds.some((kind) => kind === "partition")
+  // The splits get at most one other kind of fault beside them.
+  const drawn = hasSplits
+    ? shuffle(random, kinds)
+        .filter((kind) => kind !== "partition")
+        .slice(0, pick(random, [0, 1]))
+    : drawFaults(random, kinds, shape)
+  const nodes = Scenario.nodeIds(settings.node_count)
+  const splits = hasSplits ? drawSplits(random, nodes, settings) : []
+  const isSteady = fixed.nemesis_interval === undefined && random.nextDoubleUnsafe() < steadyShare
+  const steady = drawn.filter((kind) => isSteady && lossless.includes(kind))
   const scenario = {
     ...patience(settings.time_limit, fixed),
     ...settings,
     ...(clientsPerNode !== undefined && { concurrency: clientsPerNode * settings.node_count }),
-    // The splits get at most one other kind of fault beside them.
-    nemesis: hasSplits
-      ? shuffle(random, kinds)
-          .filter((kind) => kind !== "partition")
-          .slice(0, pick(random, [0, 1]))
-      : drawFaults(random, kinds, shape),
-    faults: hasSplits ? drawSplits(random, Scenario.nodeIds(settings.node_count), settings) : [],
+    nemesis: drawn.filter((kind) => !steady.includes(kind)),
+    faults: [
+      ...splits,
+      ...steady.map((kind) => ({ from: 0, to: settings.time_limit, fault: Faults.draw(kind, random, nodes, settings) }))
+    ],
     seed
   }
   return { max_messages: messageLimit(scenario), ...scenario }

@@ -9,7 +9,7 @@ import * as Struct from "effect/Struct"
 import { descriptorOf, type Kind } from "../faults/Fault.ts"
 import type { History, Transmission } from "../history/History.ts"
 import { type Cause, defaultId, keyOf, type MessageFate, type TimedFault } from "../history/Inputs.ts"
-import { durationOf, excerpt } from "./Edits.ts"
+import { durationOf, excerpt, idOf } from "./Edits.ts"
 import type { Script } from "./Script.ts"
 
 /** When the messages of a run arrived. */
@@ -18,6 +18,8 @@ export interface Timing {
   readonly arrivals: ReadonlyMap<Cause, number>
   /** The fates that give each message between servers its whole transit time, or lose it. */
   readonly fates: ReadonlyArray<MessageFate>
+  /** For each of those messages by its key, when it was sent, in ms since the start of the workload. */
+  readonly departures: ReadonlyMap<string, number>
 }
 
 const networkFaults: ReadonlySet<string> = new Set<Kind>(["partition", "one-way", "loss", "duplicate", "reorder"])
@@ -46,7 +48,8 @@ const arrivalsOf = ({ inputs, transmissions }: History): Timing["arrivals"] => {
   )
 }
 
-const fatesOf = ({ inputs, lastRequestsAt, operations, transmissions }: History): Timing["fates"] => {
+const messagesOf = ({ inputs, lastRequestsAt, operations, transmissions }: History): Omit<Timing, "arrivals"> => {
+  const { begunAt = 0 } = inputs ?? {}
   const endMs = operations.reduce((latest, { completed }) => Math.max(latest, completed), lastRequestsAt)
   // A message that the run has not waited for is late, not lost: the nodes may not promise to survive a loss.
   const transitOf = (message: Transmission): number =>
@@ -54,10 +57,10 @@ const fatesOf = ({ inputs, lastRequestsAt, operations, transmissions }: History)
     message.sent
   const copies = transmissions.flatMap((message) => {
     const { cause, dest, nth = 1, sent, src, type } = message
-    const isScripted = cause !== undefined && sent >= (inputs?.begunAt ?? 0) && sent < lastRequestsAt
-    return isScripted ? [{ name: { cause, src, dest, type, nth }, delay: transitOf(message) }] : []
+    const isScripted = cause !== undefined && sent >= begunAt && sent < lastRequestsAt
+    return isScripted ? [{ name: { cause, src, dest, type, nth }, at: sent - begunAt, delay: transitOf(message) }] : []
   })
-  return Object.values(Arr.groupBy(copies, ({ name }) => keyOf(name))).flatMap((same): Timing["fates"] => {
+  const fates = Object.values(Arr.groupBy(copies, ({ name }) => keyOf(name))).flatMap((same): Timing["fates"] => {
     const [{ name }] = same
     const [first, ...others] = same.flatMap(({ delay }) => (delay < Infinity ? [delay] : [])).toSorted((a, b) => a - b)
     if (first === undefined) return [{ fate: "lost", ...name }]
@@ -66,10 +69,11 @@ const fatesOf = ({ inputs, lastRequestsAt, operations, transmissions }: History)
       ...others.map((delay) => ({ fate: "twice" as const, ...name, delay }))
     ]
   })
+  return { fates, departures: new Map(copies.map(({ at, name }) => [keyOf(name), at])) }
 }
 
 /** The timing of a run. */
-export const fromHistory = (history: History): Timing => ({ arrivals: arrivalsOf(history), fates: fatesOf(history) })
+export const fromHistory = (history: History): Timing => ({ arrivals: arrivalsOf(history), ...messagesOf(history) })
 
 /** Replaces the latency and the network faults of a script by the timing that its run had. */
 export const pin = (script: Script, { arrivals, fates }: Timing): Script => {
@@ -94,26 +98,53 @@ const noiseMs = 2
 /** No delay is stretched beyond this, so that correct nodes still finish within the timeouts and the quiet period. */
 const maxStretchedDelayMs = 1000
 
-const stretchDelay = (delayMs: number, factor: number): number =>
-  Math.round(Math.max(delayMs, Math.min(factor * delayMs, maxStretchedDelayMs)))
+/** Moves moments apart, so that there is at least a margin between any two. The first stays where it is. */
+const spreadOut = (moments: ReadonlyArray<number>, marginMs: number): ((moment: number) => number) => {
+  const moved = new Map<number, number>()
+  let [last, now] = [-Infinity, 0]
+  for (const moment of [...new Set(moments)].toSorted((a, b) => a - b)) {
+    now = Math.round(last === -Infinity ? moment : now + Math.max(marginMs, moment - last))
+    moved.set(moment, now)
+    last = moment
+  }
+  return (moment) => moved.get(moment) ?? moment
+}
 
 /**
- * Pins some requests of a run with their messages, and stretches the time from the first of them by a factor. Events that were a
- * millisecond apart then keep their order in real time.
+ * Pins the requests of a script with the messages that they caused, and leaves a margin between any two arrivals. These then keep
+ * their order in real time, even if they were only a millisecond apart.
  */
-export const pinAndStretch = (script: Script, timing: Timing, factor: number): Script => {
-  const { fates, requests, ...rest } = pin(script, timing)
-  const causes = new Set(requests.map(({ id }) => id))
-  const from = Math.min(...requests.map(({ at }) => at))
-  const stretched = requests.map((request) => ({ ...request, at: Math.round(from + factor * (request.at - from)) }))
+export const pinAndStretch = (script: Script, timing: Timing, marginMs: number): Script => {
+  const pinned = pin(script, timing)
+  const requestedAt = new Map(pinned.requests.map((request) => [idOf(request), request.at]))
+  const messages = pinned.fates
+    .filter(({ cause, delay = 0, fate }) => requestedAt.has(cause) && (fate !== "late" || delay > noiseMs))
+    .map((fate) => {
+      const sentAt = timing.departures.get(keyOf(fate)) ?? 0
+      return { fate, sentAt, arrivedAt: sentAt + (fate.delay ?? 0) }
+    })
+  const delivered = messages.filter(({ fate }) => fate.delay !== undefined)
+  const move = spreadOut(
+    [
+      ...requestedAt.values(),
+      ...delivered.map(({ arrivedAt }) => arrivedAt),
+      ...pinned.faults.flatMap(({ from, to }) => [from, to])
+    ],
+    marginMs
+  )
+  const byCause = Arr.groupBy(delivered, ({ fate }) => `cause ${fate.cause}`)
+  const fates = messages.map(({ arrivedAt, fate, sentAt }) => {
+    if (fate.delay === undefined) return fate
+    // A message leaves when the one that it reacts to has arrived, and so moves with that one.
+    const earlier = (byCause[`cause ${fate.cause}`] ?? []).filter((one) => one.arrivedAt < sentAt)
+    const triggeredAt = Math.max(requestedAt.get(fate.cause) ?? 0, ...earlier.map((one) => one.arrivedAt))
+    const stretchedMs = move(arrivedAt) - move(triggeredAt) - (sentAt - triggeredAt)
+    return { ...fate, delay: Math.round(Math.max(fate.delay, Math.min(stretchedMs, maxStretchedDelayMs))) }
+  })
+  const requests = pinned.requests.map((request) => ({ ...request, at: move(request.at) }))
+  const faults = pinned.faults.map((timed) => ({ ...timed, from: move(timed.from), to: move(timed.to) }))
   return excerpt(
-    {
-      ...rest,
-      requests: stretched,
-      fates: fates
-        .filter(({ cause, delay = 0, fate }) => causes.has(cause) && (fate !== "late" || delay > noiseMs))
-        .map((fate) => (fate.delay === undefined ? fate : { ...fate, delay: stretchDelay(fate.delay, factor) }))
-    },
-    stretched.toSorted((a, b) => a.at - b.at)
+    { ...pinned, requests, faults, fates },
+    requests.toSorted((a, b) => a.at - b.at)
   )
 }

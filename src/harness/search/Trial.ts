@@ -37,7 +37,7 @@ export interface Failure {
   readonly begunAt: number
   /** False if the nodes could not be run at all. */
   readonly hasRun: boolean
-  /** The ids of the requests that the finding names. */
+  /** The ids of the requests that the finding and its evidence name. */
   readonly suspects: ReadonlyArray<Cause>
   /** The types of request that change nothing. */
   readonly queries: ReadonlyArray<string>
@@ -97,11 +97,11 @@ const scriptOf = (report: Report<Told>, { event, kind }: Finding): Script.Script
 const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   const { history } = report
   const { begunAt = 0, requests = [] } = history.inputs ?? {}
-  const named = finding.operations.filter(
-    ({ invoked }) => invoked < (history.recovery?.since ?? history.lastRequestsAt)
-  )
-  const times = [...named.map(({ completed }) => completed), ...(finding.event ? [finding.event.at] : [])]
   const evidence = Evidence.collect(history, [finding]).map((all) => ({ ...all, steps: [], omitted: 0 }))
+  const named = evidence
+    .flatMap(({ operations }) => operations)
+    .filter(({ invoked }) => invoked < (history.recovery?.since ?? history.lastRequestsAt))
+  const times = [...named.map(({ completed }) => completed), ...(finding.event ? [finding.event.at] : [])]
   const stderr = Crashes.stderrOf(history, finding)
   const exception = Crashes.findException(stderr)
   const shown = exception ?? stderr.at(-1)
