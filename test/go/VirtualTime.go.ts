@@ -2,7 +2,7 @@
  * Nodes in Go, in virtual time.
  */
 import { execFileSync } from "node:child_process"
-import { mkdtempSync, rmSync } from "node:fs"
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { afterAll, beforeAll, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -11,22 +11,40 @@ import { assertMentions } from "../Mentions.ts"
 
 describe("Go in lock-step", () => {
   let folder = ""
+  const build = (name: string, source: string) => {
+    execFileSync("go", ["build", "-o", `${name}.wasm`, source], {
+      cwd: folder,
+      env: { ...process.env, GOOS: "js", GOARCH: "wasm" }
+    })
+    return `${folder}/${name}.wasm`
+  }
+  /** Builds a program that imports a package, and runs one statement. */
+  const buildStatement = (imported: string, statement: string) => {
+    writeFileSync(`${folder}/main.go`, `package main\nimport "${imported}"\nfunc main() { ${statement} }\n`)
+    return build("main", "main.go")
+  }
   beforeAll(() => {
     folder = mkdtempSync(`${tmpdir()}/probe-`)
-    for (const name of ["probe", "child"]) {
-      execFileSync("go", ["build", "-o", `${name}.wasm`, `${nodeFolder}/${name}.go`], {
-        cwd: folder,
-        env: { ...process.env, GOOS: "js", GOARCH: "wasm" }
-      })
-    }
+    build("probe", `${nodeFolder}/probe.go`)
   })
   afterAll(() => rmSync(folder, { recursive: true }))
 
   conformance("WebAssembly", () => `${folder}/probe.wasm`)
 
-  it.live("a program that starts a child process is refused before it fails to", () =>
-    Effect.map(Effect.flip(runEcho(`${folder}/child.wasm`)), ({ message }) =>
-      assertMentions(message, "os.StartProcess")
+  it.live.each([
+    ["os.StartProcess", "os/exec", `exec.Command("true").Run()`],
+    ["os.Pipe", "os", "os.Pipe()"],
+    ["net.Dial", "net", `net.Dial("tcp", "127.0.0.1:0")`],
+    ["net.DialTimeout", "net", `net.DialTimeout("tcp", "127.0.0.1:0", 1)`]
+  ] as const)("a program that calls %s is refused before it starts", ([name, imported, statement]) =>
+    Effect.map(Effect.flip(runEcho(buildStatement(imported, statement))), ({ message }) =>
+      assertMentions(message, name)
+    )
+  )
+
+  it.live("an HTTP request is named, although the program ignores its error", () =>
+    Effect.map(runEcho(buildStatement("net/http", `http.Get("http://127.0.0.1:0")`)), ({ unsupported }) =>
+      assertMentions(unsupported?.reason, "HTTP")
     )
   )
 })

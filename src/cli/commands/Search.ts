@@ -17,7 +17,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import { unsupportedReason } from "../../harness/drivers/Validation.ts"
 import * as Faults from "../../harness/faults/Fault.ts"
 import { flagOf } from "../../harness/playground/Flags.ts"
-import type { Tally } from "../../harness/search/Exploration.ts"
+import type { State, Tally } from "../../harness/search/Exploration.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
@@ -131,16 +131,16 @@ const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
   return { fixed, nemesis, seed, clientsPerNode: clients?.isPerNode === true ? clients.count : undefined }
 }
 
+/** What one search of a subject needs beside the flags. */
+interface Stage extends Pick<Searches.Options, "from" | "onProgress"> {
+  readonly space: Swarm.Space<Faults.Kind>
+  readonly defaultJobs: number
+  readonly startedAt: number
+}
+
 /** Searches a subject in what is left of the budget, and prints the result. */
-const execute = Effect.fnUntraced(function* <E, R>(
-  given: ParsedFlags,
-  subject: Searches.Subject<E, R>,
-  {
-    defaultJobs,
-    space,
-    startedAt
-  }: { readonly space: Swarm.Space<Faults.Kind>; readonly defaultJobs: number; readonly startedAt: number }
-) {
+const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: Searches.Subject<E, R>, stage: Stage) {
+  const { defaultJobs, space, startedAt, ...progress } = stage
   const { budget, json, runs, workload } = given
   const { clientsPerNode, fixed } = space
   const printTally = (tally: Tally) =>
@@ -149,6 +149,7 @@ const execute = Effect.fnUntraced(function* <E, R>(
     )
   const budgetMs = budget === undefined ? (runs === undefined ? Searches.defaultBudgetMs : Infinity) : 1000 * budget
   const tally = yield* Searches.execute(subject, {
+    ...progress,
     scriptOf: (index) => Script.fromScenario(workload, Swarm.draw(space, index)),
     fixedOf: ({ nodes }) =>
       clientsPerNode === undefined ? fixed : { ...fixed, concurrency: clientsPerNode * nodes.length },
@@ -183,20 +184,24 @@ const searchProgram = Effect.fnUntraced(function* (given: ParsedFlags, bin: stri
     ...drawn,
     fixed: { ...drawn.fixed, quiet: Program.quietMs(workload), sync_time: Scenario.defaults.sync_time }
   }
-  const inRealTime = execute(given, subjectOf(located), {
-    space: { ...space, nemesis: space.nemesis.filter((kind) => kind !== "clock") },
-    defaultJobs: LoadGuard.defaultJobs(),
-    startedAt
-  })
-  if (given.real_time) return yield* Effect.andThen(Program.checkForRealTime(located), inRealTime)
+  const inRealTime = (from?: State) =>
+    execute(given, subjectOf(located), {
+      from,
+      space: { ...space, nemesis: space.nemesis.filter((kind) => kind !== "clock") },
+      defaultJobs: LoadGuard.defaultJobs(),
+      startedAt
+    })
+  if (given.real_time) return yield* Effect.andThen(Program.checkForRealTime(located), inRealTime())
+  let reached: State | undefined
+  const onProgress = (state: State) => (reached = state)
   const fallBack = Effect.fnUntraced(function* (unsupported: Unsupported) {
     if (given.virtual_time || (yield* Bin.adviseOnWebAssembly(bin)) !== undefined) return yield* unsupported
     yield* Console.error(explainRealTime(unsupported, given))
-    yield* inRealTime
+    yield* inRealTime(reached)
   })
   yield* Program.inVirtualTime(located, given.lockstep).pipe(
     Effect.flatMap((program) =>
-      execute(given, subjectOf(program), { space, defaultJobs: availableParallelism(), startedAt })
+      execute(given, subjectOf(program), { space, defaultJobs: availableParallelism(), startedAt, onProgress })
     ),
     Effect.scoped,
     Effect.catchTag("Unsupported", fallBack)
@@ -222,7 +227,7 @@ export const search = Command.make(
 ).pipe(
   Command.withDescription(
     "Tries runs of varied size, load and faults until one fails, and shrinks it to a small script. It takes any executable, and uses virtual time where it can. " +
-      "Exit code 1 if it found one, 0 if not, 3 if no run was completed or files cannot be written."
+      "Exit code 1 if it found one, 0 if not, 3 if it cannot tell or files cannot be written."
   ),
   Command.withExamples([
     {

@@ -68,6 +68,10 @@ export interface Options {
   /** The output folder, which must have been prepared. Default: a new temporary one, for the script alone. */
   readonly folder: string | undefined
   readonly isJson: boolean
+  /** The state of an earlier search of the same runs, to continue it. Default: none. */
+  readonly from?: Exploration.State | undefined
+  /** Called whenever a run of the search has ended. */
+  readonly onProgress?: (state: Exploration.State) => void
   /** Prints what was tried, if the search is interrupted before it finds a failure. Default: nothing. */
   readonly onInterrupt?: (tally: Exploration.Tally) => Effect.Effect<void>
 }
@@ -122,6 +126,13 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
   ].join("\n")
 }
 
+const formatUndecided = ({ failure, index }: Exploration.Found): string =>
+  [
+    `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that the load of this machine may explain, and the time ` +
+      "was over before further runs could tell. Raise --budget, or search on an idle machine.",
+    ...SearchText.formatFailure(failure)
+  ].join("\n")
+
 const formatProgress = (runs: number, shrinking: Found | undefined, elapsedMs: number): string =>
   shrinking === undefined
     ? `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, no failure`
@@ -147,10 +158,10 @@ const shrink = <E, R>(
 
 /** Searches. Fails after printing the failing run if there is one, and otherwise returns what was tried. */
 export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>, options: Options) {
-  const { budget, fixedOf, folder, isJson, jobs, scriptOf, shrinkMs } = options
+  const { budget, fixedOf, folder, from = Exploration.initial, isJson, jobs, scriptOf, shrinkMs } = options
   const startedAt = yield* Clock.currentTimeMillis
   const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => startedAt + budget.timeMs - now)
-  let tally = Exploration.emptyTally
+  let { tally } = from
   let found: Found | undefined
   const current = (): Found | undefined => found
 
@@ -170,7 +181,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       return yield* Patience.settle(trial, script, outcome)
     })
     const run = (index: number) => (index === 0 ? runFirst(scriptOf(index)) : Patience.attempt(trial, scriptOf(index)))
-    const { found: first } = yield* Exploration.explore({
+    const { found: first, undecided } = yield* Exploration.explore({
       // In real time a run takes as long as its script says, and others go on beside it.
       run: guard === undefined ? yield* Exploration.withoutHogs(run, budget) : run,
       // A recheck replays the recorded requests. But if the failure is that too few succeeded, load may have kept the clients
@@ -182,7 +193,9 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       overtimeMs: shrinkMs / 2,
       budget: { ...budget, timeMs: yield* remainingMs },
       concurrency,
+      from,
       onProgress: (state) => {
+        options.onProgress?.(state)
         tally = state.tally
         found = state.found && {
           ...state.found,
@@ -193,9 +206,10 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       // A failure that was found stands, even if virtual time cannot make another run.
       Effect.catchIf(
         (error) => error instanceof Unsupported && found !== undefined,
-        () => Effect.sync(() => ({ found }))
+        () => Effect.sync(() => ({ found, undecided: undefined }))
       )
     )
+    if (undecided !== undefined) return yield* new Process.NoResult({ message: formatUndecided(undecided) })
     if (first === undefined) return
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.

@@ -97,7 +97,7 @@ export const reportByKind = <A>(
 export const asWarning = (finding: Finding): Finding => ({ ...finding, fails: false })
 
 /** The name of a kind, without the detail that follows its colon. */
-export const nameOf = ({ kind }: Finding): string => kind.split(":", 1)[0] ?? kind
+export const nameOf = ({ kind }: Pick<Finding, "kind">): string => kind.split(":", 1)[0] ?? kind
 
 /** How much of a sentence determines its kind. */
 const maxPatternChars = 200

@@ -238,6 +238,13 @@ export interface Failure {
   /** Whether the node ran at all: its process started, and did not exit before the workload began. */
   readonly hasRun: boolean
   /**
+   * How its process failed: it could not be spawned, did not answer a setup request in time, exited, was ended by a signal, or broke
+   * the protocol. Absent if the harness gave up on the node for another reason.
+   *
+   * @since 0.4.0
+   */
+  readonly cause?: "spawn" | "timeout" | "exit" | "signal" | "protocol"
+  /**
    * Whether virtual time cannot run the node, which may well be correct. Default: false.
    *
    * @since 0.4.0

@@ -56,6 +56,7 @@ const decodeResults = Schema.decodeUnknownResult(
             at: Schema.Finite,
             text: Schema.String,
             hasRun: Schema.Boolean,
+            cause: Schema.optionalKey(Schema.Literals(["spawn", "timeout", "exit", "signal", "protocol"])),
             isUnsupported: Schema.optionalKey(Schema.Boolean)
           })
         )

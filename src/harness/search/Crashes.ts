@@ -1,8 +1,6 @@
 /**
  * Finds the exception that ended a node in its stderr. Crashes have the same exit code, so only this tells them apart.
  */
-import type { Finding } from "../checker/Finding.ts"
-import type { History } from "../history/History.ts"
 
 /** The first line of an error of Node.js or Java, of a panic of Go, or of an exception of Ruby. */
 const errorLine =
@@ -49,7 +47,3 @@ export const findException = (stderr: ReadonlyArray<string>): string | undefined
   findRustPanic(stderr) ??
   findAggregated(stderr) ??
   stderr.findLast((line) => errorLine.test(line))
-
-/** The last lines of the stderr of the node whose exit is this finding; none for other findings. */
-export const stderrOf = ({ logs }: History, { event, kind }: Finding): ReadonlyArray<string> =>
-  /^node-failed: (?:exited|was killed)/.test(kind) && event?.node !== undefined ? (logs?.[event.node] ?? []) : []

@@ -49,8 +49,7 @@ export interface Tally {
   readonly faults: Readonly<Record<string, number>>
 }
 
-/** The tally before the first run. */
-export const emptyTally: Tally = {
+const emptyTally: Tally = {
   runs: 0,
   inconclusive: 0,
   unconfirmed: 0,
@@ -85,7 +84,16 @@ export interface Found {
 export interface State {
   readonly tally: Tally
   readonly found: Found | undefined
+  /** How many runs have begun. */
+  readonly begun: number
+  /** Those of them that have no outcome yet, by index. */
+  readonly unfinished: ReadonlyArray<number>
+  /** A doubtful failure whose recheck was still going on when the time was over. */
+  readonly undecided?: Found
 }
+
+/** The state before the first run. */
+export const initial: State = { tally: emptyTally, found: undefined, begun: 0, unfinished: [] }
 
 /** Options for an exploration. */
 export interface Options<E, R> {
@@ -100,6 +108,8 @@ export interface Options<E, R> {
   readonly overtimeMs?: number
   readonly budget: Budget
   readonly concurrency: number
+  /** The state of an earlier exploration to continue. Its unfinished runs begin again. Default: none. */
+  readonly from?: State | undefined
   readonly onProgress?: (state: State) => void
 }
 
@@ -128,19 +138,24 @@ export const withoutHogs = Effect.fnUntraced(function* <E, R>(run: Options<E, R>
 
 /** Makes the run of each index, from 0. */
 export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
-  const { budget, concurrency, onProgress, overtimeMs = 0, recheck, run } = options
-  let state: State = { tally: emptyTally, found: undefined }
+  const { budget, concurrency, from = initial, onProgress, overtimeMs = 0, recheck, run } = options
+  let state = from
+  let nextIndex = from.begun
+  /** Those that were ended for a recheck begin again after it. */
+  const unfinished = new Set(from.unfinished)
   // Other workers change the state while a trial runs.
   const current = (): State => state
   const note = (index: number, outcome: Outcome | undefined, { found, tally }: State) => {
     const failure = outcome?.failure
     const isFirst = failure !== undefined && failure.isDoubtful !== true && index < (found?.index ?? Infinity)
-    state = { tally: count(tally, outcome), found: isFirst ? { index, failure } : found }
+    state = {
+      tally: count(tally, outcome),
+      found: isFirst ? { index, failure } : found,
+      begun: nextIndex,
+      unfinished: [...unfinished]
+    }
     onProgress?.(state)
   }
-  let nextIndex = 0
-  /** The runs that have begun and have no outcome yet. Those that were ended for a recheck begin again after it. */
-  const unfinished = new Set<number>()
 
   /** Runs until one fails or none is left. In real time, it returns that failure with the state before it. */
   const runBatch = Effect.gen(function* () {
@@ -175,7 +190,10 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
     if (stop === undefined || recheck === undefined) break
     if (stop.failure.isDoubtful !== true) continue
     const outcome = yield* within((yield* remainingMs) + overtimeMs, recheck(stop))
-    if (outcome === undefined) break
+    if (outcome === undefined) {
+      state = { ...state, undecided: stop }
+      break
+    }
     note(stop.index, outcome, stop.before)
   }
   return state

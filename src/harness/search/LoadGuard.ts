@@ -10,6 +10,7 @@ import { availableParallelism } from "node:os"
 import * as Effect from "effect/Effect"
 import * as Semaphore from "effect/Semaphore"
 import { stuck } from "../checker/Failures.ts"
+import { nameOf } from "../checker/Finding.ts"
 import * as Machine from "../drivers/process/Machine.ts"
 import type { Script } from "./Script.ts"
 import type { Failure, Outcome, Trial } from "./Trial.ts"
@@ -17,14 +18,17 @@ import type { Failure, Outcome, Trial } from "./Trial.ts"
 /** Nodes mostly wait, so a core bears many runs. */
 export const defaultJobs = (): number => Math.min(48, 12 * availableParallelism())
 
-/** The kinds of finding that correct nodes get if they lack processor time, memory or descriptors. */
-const starvedKind =
-  /^(?:stuck$|unavailable|never-succeeded|final-read-failed|unknown|node-failed: (?:did not|was killed|was restarted))/
+/** The kinds of finding that correct nodes get if they lack processor time. */
+const starvedKinds = new Set([stuck, "unavailable", "never-succeeded", "final-read-failed", "unknown"])
 
-const mayBeStarved = ({ hasRun, kind }: Failure): boolean => !hasRun || starvedKind.test(kind)
+/** How a correct process fails if it lacks processor time, memory or descriptors. */
+const starvedCauses = new Set<Failure["cause"]>(["spawn", "timeout", "signal"])
+
+const mayBeStarved = (failure: Failure): boolean =>
+  !failure.hasRun || starvedCauses.has(failure.cause) || starvedKinds.has(nameOf(failure))
 
 /** The kinds of finding that a crowded machine may cause too: updates that spread too slowly, and nodes that give up waiting. */
-const slowKind = /^(?:lost$|missing|wrong-sum|diverged|unseen|node-failed)/
+const slowKinds = new Set(["lost", "missing", "wrong-sum", "diverged", "unseen", "node-failed"])
 
 /** A race that repeats in 4 runs of 10 is confirmed by this many replays 9 times in 10. */
 const maxReplays = 5
@@ -126,7 +130,9 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
           outcome,
           (failure) =>
             stallMs > suspiciousStallMs ||
-            (mayBeStarved(failure) ? wasCrowded || failure.kind !== stuck : wasCrowded && slowKind.test(failure.kind))
+            (mayBeStarved(failure)
+              ? wasCrowded || failure.kind !== stuck
+              : wasCrowded && slowKinds.has(nameOf(failure)))
         )
       ),
     candidate: (script) =>
@@ -137,7 +143,7 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
       const slowdown = Math.min(maxSlowdown, yield* Machine.measureSlowdown)
       // The measurement is a stall itself.
       yield* Effect.sleep(2 * pollMs)
-      const timeoutMs = first.kind.startsWith("node-failed") ? initTimeoutMs : timeoutMsOf(script)
+      const timeoutMs = first.cause === undefined ? timeoutMsOf(script) : initTimeoutMs
       const stretches = mayBeStarved(first) && slowdown >= minSlowdown
       const stretched = stretches ? { ...script, request_timeout: Math.ceil(slowdown * timeoutMs) } : script
       const replay = Effect.map(admitAndRun(stretched), ([outcome, { stallMs }]) =>

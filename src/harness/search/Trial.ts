@@ -11,7 +11,7 @@ import type { Report } from "../checker/Report.ts"
 import * as MessageLimit from "../drivers/MessageLimit.ts"
 import type { Told } from "../drivers/Scenario.ts"
 import { descriptorOf } from "../faults/Fault.ts"
-import type { History } from "../history/History.ts"
+import type { Failure as NodeFailure, History } from "../history/History.ts"
 import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
@@ -24,6 +24,8 @@ import * as Timing from "./Timing.ts"
 export interface Failure {
   /** The kind of its first finding. */
   readonly kind: string
+  /** If that is the failure of a process: how it failed. */
+  readonly cause?: NodeFailure["cause"] | undefined
   /** The exception that ended a node, or the error that made it unavailable, with numbers, node names and values masked. */
   readonly exception: string | undefined
   /** How often the run has that kind of finding. */
@@ -96,18 +98,21 @@ const scriptOf = (report: Report<Told>, { event, kind }: Finding): Script.Script
 
 const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   const { history } = report
+  const { event } = finding
   const { begunAt = 0, requests = [] } = history.inputs ?? {}
   const evidence = Evidence.collect(history, [finding]).map((all) => ({ ...all, steps: [], omitted: 0 }))
   const named = evidence
     .flatMap(({ operations }) => operations)
     .filter(({ invoked }) => invoked < (history.recovery?.since ?? history.lastRequestsAt))
-  const times = [...named.map(({ completed }) => completed), ...(finding.event ? [finding.event.at] : [])]
-  const stderr = Crashes.stderrOf(history, finding)
+  const times = [...named.map(({ completed }) => completed), ...(event ? [event.at] : [])]
+  const failed = history.failures?.find(({ at, node }) => at === event?.at && node === event.node)
+  const stderr = failed?.cause === "exit" || failed?.cause === "signal" ? (history.logs?.[failed.node] ?? []) : []
   const exception = Crashes.findException(stderr)
   const shown = exception ?? stderr.at(-1)
   const error = finding.kind === "unavailable: error" ? finding.text : exception
   return {
     kind: finding.kind,
+    cause: failed?.cause,
     exception: error && patternFor(history.nodes)(error),
     evidence: [
       ...EvidenceText.format(evidence).slice(1),

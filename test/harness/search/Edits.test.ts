@@ -1,5 +1,6 @@
 import { assert, it } from "@effect/vitest"
 import { Fault } from "../../../src/harness/faults/Fault.ts"
+import { type Cause, keyOf, type MessageFate } from "../../../src/harness/history/Inputs.ts"
 import * as Edits from "../../../src/harness/search/Edits.ts"
 import type { Script } from "../../../src/harness/search/Script.ts"
 import * as Timing from "../../../src/harness/search/Timing.ts"
@@ -17,13 +18,44 @@ it("loss is saturated unless its rate is fixed or availability is demanded", () 
   assert.deepStrictEqual(edited.flatMap(sharesOf), [1, 0.3, 0.3])
 })
 
+const fateOf = (fate: MessageFate["fate"], cause: Cause, delay: number, type = "pass"): MessageFate => ({
+  fate,
+  cause,
+  src: "n0",
+  dest: "n1",
+  type,
+  delay
+})
+
+it("the fates of a request's messages are removed with it, and those of timers stay", () => {
+  const fates = [0, 1, "timer"].map((cause) => fateOf("late", cause, 5))
+  const kept = Edits.keepRequests({ ...script, fates }, script.requests.slice(1))
+  assert.deepStrictEqual(kept.fates, fates.slice(1))
+})
+
+/** Stretches requests at these times, whose messages were sent at those. */
+const stretch = (times: ReadonlyArray<number>, sent: ReadonlyArray<readonly [MessageFate, number]>) => {
+  const requests = script.requests.slice(0, times.length).map((one, index) => ({ ...one, at: times[index] ?? 0 }))
+  const departures = new Map(sent.map(([fate, at]) => [keyOf(fate), at]))
+  const timing = { arrivals: new Map(), fates: sent.map(([fate]) => fate), departures }
+  const result = Timing.pinAndStretch({ ...script, requests }, timing, 30)
+  return [result.requests.map(({ at }) => at), result.fates.map(({ delay }) => delay)]
+}
+
+it("stretching keeps the order of all arrivals, leaves a margin between them, and keeps longer gaps", () => {
+  // Request 0 is passed on, arrives after request 1, and is answered after request 2. Its copy comes long after that.
+  const sent = [
+    [fateOf("late", 0, 3), 100],
+    [fateOf("twice", 0, 200), 100],
+    [fateOf("late", 0, 4, "pass_ok"), 104]
+  ] as const
+  assert.deepStrictEqual(stretch([100, 101, 106, 301], sent), [
+    [100, 130, 190, 442],
+    [60, 312, 59]
+  ])
+})
+
 it("stretching makes no delay longer than a second, and none shorter", () => {
-  const fates = [20, 900, 1500].map(
-    (delay, cause) => ({ fate: "late", cause, src: "n0", dest: "n1", type: "tell", delay }) as const
-  )
-  const stretched = Timing.pinAndStretch(script, { arrivals: new Map(), fates }, 10)
-  assert.deepStrictEqual(
-    stretched.fates.map(({ delay }) => delay),
-    [200, 1000, 1500]
-  )
+  const sent = [990, 1500].map((delay, cause) => [fateOf("late", cause, delay), cause] as const)
+  assert.deepStrictEqual(stretch([0, 1, 2, 3], sent)[1], [1000, 1500])
 })

@@ -55,6 +55,20 @@ it.effect.each([
   })
 )
 
+it.effect.each([
+  ["spawn", true],
+  ["timeout", true],
+  ["signal", true],
+  ["exit", false],
+  ["protocol", false]
+] as const)("on an idle machine, a process that fails by %s is doubted: %s", ([cause, isDoubted]) =>
+  Effect.gen(function* () {
+    const run = () => Effect.succeed(outcomeOf({ ...failure, kind: "node-failed: in any words", cause }))
+    const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine: machineOf(false) })
+    assert.strictEqual((yield* guard.trial(script)).failure?.isDoubtful === true, isDoubted)
+  })
+)
+
 /** A guard whose runs all pass, and the most that it runs at once when it is given this many. */
 const passingGuard = Effect.fnUntraced(function* (jobs: number, isCrowded: boolean) {
   let [running, most] = [0, 0]

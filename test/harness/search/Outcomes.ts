@@ -31,7 +31,7 @@ export const failure: Failure = {
   queries: ["read"],
   provenAt: undefined,
   fates: [],
-  timing: { arrivals: new Map(), fates: [] },
+  timing: { arrivals: new Map(), fates: [], departures: new Map() },
   messageCount: 0,
   digest: 0
 }

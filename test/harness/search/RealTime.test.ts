@@ -7,6 +7,8 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Random from "effect/Random"
 import * as TestClock from "effect/testing/TestClock"
+import { Fault } from "../../../src/harness/faults/Fault.ts"
+import { keyOf } from "../../../src/harness/history/Inputs.ts"
 import * as Exploration from "../../../src/harness/search/Exploration.ts"
 import type { Script } from "../../../src/harness/search/Script.ts"
 import * as Shrinker from "../../../src/harness/search/Shrinker.ts"
@@ -34,6 +36,26 @@ describe("an exploration", () => {
     })
   )
 
+  it.effect("can be continued: it makes the unfinished runs again, and counts each run once", () =>
+    Effect.gen(function* () {
+      const [from] = yield* timed(
+        Exploration.explore({
+          run: (index) => Effect.delay(Effect.succeed(outcomeOf()), index === 0 || index > 2 ? 60_000 : 1000),
+          budget: { runs: 3, timeMs: 5000 },
+          concurrency: 2
+        })
+      )
+      const made: Array<number> = []
+      const { tally } = yield* Exploration.explore({
+        from,
+        run: (index) => Effect.sync(() => (made.push(index), outcomeOf())),
+        budget: { runs: 5, timeMs: Infinity },
+        concurrency: 1
+      })
+      assert.deepStrictEqual([made, tally.runs], [[0, 3, 4], 5])
+    })
+  )
+
   it.effect("abandons a run that takes much of the budget, and counts it as inconclusive", () =>
     Effect.gen(function* () {
       const budget = { runs: 3, timeMs: 80_000 }
@@ -47,11 +69,11 @@ describe("an exploration", () => {
   )
 
   it.effect.each([
-    [10_000, 0],
-    [1000, undefined]
-  ] as const)("lets a recheck go on for %i ms after the budget; the run found is %s", ([overtimeMs, index]) =>
+    [10_000, 0, undefined],
+    [1000, undefined, 0]
+  ] as const)("lets a recheck go on for %i ms after the budget; found: %s, undecided: %s", ([overtimeMs, ...indices]) =>
     Effect.gen(function* () {
-      const [{ found }] = yield* timed(
+      const [{ found, undecided }] = yield* timed(
         Exploration.explore({
           run: () => Effect.delay(Effect.succeed(outcomeOf({ ...failure, isDoubtful: true })), 4000),
           recheck: () => Effect.delay(Effect.succeed(outcomeOf(failure)), 4000),
@@ -60,7 +82,7 @@ describe("an exploration", () => {
           concurrency: 1
         })
       )
-      assert.strictEqual(found?.index, index)
+      assert.deepStrictEqual([found?.index, undecided?.index], indices)
     })
   )
 
@@ -128,7 +150,11 @@ describe("shrinking in real time", () => {
       const start = {
         ...failure,
         suspects: [20, 22],
-        timing: { arrivals: new Map(), fates: [copy, { ...copy, cause: 3 }] }
+        timing: {
+          arrivals: new Map(),
+          fates: [copy, { ...copy, cause: 3 }],
+          departures: new Map([[keyOf(copy), 2000]])
+        }
       }
       const [{ smallest }] = yield* shrink(
         (one) =>
@@ -137,6 +163,23 @@ describe("shrinking in real time", () => {
             : undefined,
         start
       )
+      assert.deepStrictEqual([smallest.script.requests.length, smallest.script.fates.length], [3, 1])
+    })
+  )
+
+  it.effect("removes a request that only a late reply makes necessary", () =>
+    Effect.gen(function* () {
+      const late = { fate: "late", cause: 0, src: "n0", dest: "n1", type: "pass_ok", delay: 50 } as const
+      const faults = [{ from: 0, to: 400, fault: Fault.Reorder({ jitter: 100 }) }]
+      const start = {
+        ...failure,
+        script: { ...failure.script, time_limit: 400, requests: failure.script.requests.slice(0, 4), faults },
+        timing: { ...failure.timing, fates: [late, { ...late, fate: "twice", type: "pass" } as const] }
+      }
+      const [{ smallest }] = yield* shrink((one) => {
+        const suffers = (kind: string) => one.faults.length > 0 || one.fates.some(({ fate }) => fate === kind)
+        return suffers("twice") && has(one, 0, 2, 3) && (has(one, 1) || !suffers("late")) ? start : undefined
+      }, start)
       assert.deepStrictEqual([smallest.script.requests.length, smallest.script.fates.length], [3, 1])
     })
   )

@@ -51,3 +51,12 @@ it("a fixed duration lowers the rate, so that runs stay as small as they were dr
   assert.isAtMost(Math.max(...requests.slice(0, 3)), 60)
   assert.isAtMost(Math.max(...requests), 1020)
 })
+
+it("duplication and reordering last for the whole workload in some runs, unless the interval of the nemesis is fixed", () => {
+  const steadyCounts = (fixed: Swarm.Settings) =>
+    Array.from({ length: 30 }, (_, index) => {
+      const { faults, time_limit } = Swarm.draw({ fixed, nemesis: ["duplicate", "reorder", "loss"], seed: 1 }, index)
+      return faults.filter(({ from, to }) => from === 0 && to === time_limit).length
+    })
+  assert.deepStrictEqual([Math.max(...steadyCounts({})), Math.max(...steadyCounts({ nemesis_interval: 500 }))], [2, 0])
+})

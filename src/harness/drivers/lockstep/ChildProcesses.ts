@@ -25,7 +25,7 @@ export interface Command {
 const ticksPerTimeout = 20
 
 const neverStarted = (reason: string): SteppedProcess => ({
-  step: () => Effect.succeed({ _tag: "Exited", reason }),
+  step: () => Effect.succeed({ _tag: "Exited", reason, cause: "spawn" }),
   kill: constVoid,
   ended: Effect.void
 })
@@ -65,12 +65,12 @@ const attach = (child: Children.Child, hasShim: boolean, options: Options): Step
     else stdout.pause()
   })
   stderr.on("data", options.onLog)
-  const exited = child.ended.then(({ hasStarted, reason }) => {
+  const exited = child.ended.then(({ cause, reason }) => {
     clearInterval(watchdog)
     exit =
-      awaitsShim && hasStarted
+      awaitsShim && cause !== "spawn"
         ? { _tag: "Refused", reason: `${reason} before it loaded the shim` }
-        : { _tag: "Exited", reason }
+        : { _tag: "Exited", reason, cause }
     return endStep(exit)
   })
 

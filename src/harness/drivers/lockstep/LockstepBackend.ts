@@ -74,7 +74,7 @@ export const make = Effect.fnUntraced(function* (
       if (!hasFailed) report()
       hasFailed = true
     }
-    const output = new Output(budget, send, (reason) => reportOnce(() => diagnostics.fail(node, reason, false)))
+    const output = new Output(budget, send, (reason) => reportOnce(() => diagnostics.fail(node, reason, "protocol")))
     outputs.set(node, output)
     const process = launch({
       folder,
@@ -95,9 +95,9 @@ export const make = Effect.fnUntraced(function* (
       startupMs: startupMsOf(machine),
       sentCount: () => output.lineCount,
       formatLine: ({ src, text }) => Input.formatLine(written++, src, node, text),
-      onExit: (reason) => {
+      onExit: ({ cause, reason }) => {
         output.end()
-        reportOnce(() => diagnostics.fail(node, reason, true))
+        reportOnce(() => diagnostics.fail(node, reason, cause))
       },
       onUnsupported: (why) => {
         const unsupported = new Unsupported({ subject: node, ...why })

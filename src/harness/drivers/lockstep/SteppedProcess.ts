@@ -2,13 +2,14 @@
  * A process that runs only during its steps.
  */
 import type * as Effect from "effect/Effect"
+import type { End } from "../process/Children.ts"
 import type { Marker, StepInput } from "./Protocol.ts"
 
 /** How a step ended. */
 export type Outcome =
   | Marker
   /** The process has ended. `reason` is phrased to follow the node's name. */
-  | { readonly _tag: "Exited"; readonly reason: string }
+  | { readonly _tag: "Exited"; readonly reason: string; readonly cause: End["cause"] }
   /** The step did not end within its limit of real time. */
   | { readonly _tag: "Stalled" }
 

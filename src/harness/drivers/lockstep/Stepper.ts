@@ -41,8 +41,8 @@ export interface Options {
   readonly formatLine: (message: Transmission) => string
   /** The number of messages that the process has sent so far. */
   readonly sentCount: () => number
-  /** Called when the process has ended by itself. `reason` is phrased to follow the node's name. */
-  readonly onExit: (reason: string) => void
+  /** Called when the process has ended by itself. */
+  readonly onExit: (exit: Extract<Outcome, { readonly _tag: "Exited" }>) => void
   /** Called when the process cannot go on in virtual time. It has been killed by then. */
   readonly onUnsupported: (why: Pick<Unsupported, "reason" | "advice">) => void
 }
@@ -107,7 +107,7 @@ export class Stepper {
     const { onExit, stepTimeoutMs, time } = this.#options
     if (outcome._tag === "Exited") {
       this.#state = "ended"
-      return onExit(outcome.reason)
+      return onExit(outcome)
     }
     if (outcome._tag === "Refused") return this.#giveUp(outcome.reason, undefined)
     if (outcome._tag === "Stalled") {

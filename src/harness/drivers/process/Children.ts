@@ -28,7 +28,7 @@ export interface Child extends Omit<Pipes.Spawned, "child"> {
 export interface End {
   /** Phrased to follow the node's name. */
   readonly reason: string
-  readonly hasStarted: boolean
+  readonly cause: "spawn" | "exit" | "signal"
   readonly wasKilled: boolean
 }
 
@@ -90,7 +90,8 @@ const watch = (spawned: Pipes.Spawned, program: Inspected): Child => {
     },
     ended: awaitExit(spawned, program).then((reason) => {
       for (const stream of Object.values(streams)) stream.destroy()
-      return { reason, hasStarted: child.pid !== undefined, wasKilled }
+      const cause = child.pid === undefined ? "spawn" : child.signalCode === null ? "exit" : "signal"
+      return { reason, cause, wasKilled }
     })
   }
 }

@@ -31,10 +31,13 @@ const explainUnready = ({ node, reply, request }: Unready, isFirst: boolean, his
   return `did not answer ${request}; ${instead === undefined ? remedy : `it ${instead}`}`
 }
 
+/** How a process failed. */
+export type Cause = NonNullable<Failure["cause"]>
+
 /** Collects the failures and logs of nodes. The first failure aborts the run. */
 export interface Diagnostics {
   /** Records a fatal failure. `text` is phrased to follow the node's name. */
-  readonly fail: (node: NodeId, text: string, hasExited: boolean) => void
+  readonly fail: (node: NodeId, text: string, cause: Cause) => void
   /** Records that a node cannot be run by this backend, which says nothing about whether it is right. */
   readonly cannotRun: (node: NodeId, text: string) => void
   readonly onUnready: (unready: ReadonlyArray<Unready>, history: History) => void
@@ -46,9 +49,15 @@ export interface Diagnostics {
 export const make = (nodes: ReadonlyArray<NodeId>, { abort, hasBegun, time }: Control): Diagnostics => {
   const failures: Array<Failure> = []
   const tails = LogTail.make(nodes)
-  const fail: Diagnostics["fail"] = (node, text, hasExited) => {
+  const fail: Diagnostics["fail"] = (node, text, cause) => {
     if (failures.length === 0) time.after(gracePeriodMs, abort)
-    failures.push({ node, at: time.now, text, hasRun: hasBegun() || !hasExited })
+    failures.push({
+      node,
+      at: time.now,
+      text,
+      cause,
+      hasRun: hasBegun() || cause === "timeout" || cause === "protocol"
+    })
   }
   return {
     fail,
@@ -56,7 +65,11 @@ export const make = (nodes: ReadonlyArray<NodeId>, { abort, hasBegun, time }: Co
     onUnready: (unready, history) =>
       unready.forEach((one, index) => {
         const text = explainUnready(one, index === 0, history)
-        fail(one.node, one.isRestart ? `was restarted, and ${text}` : text, false)
+        fail(
+          one.node,
+          one.isRestart ? `was restarted, and ${text}` : text,
+          one.reply === undefined ? "timeout" : "protocol"
+        )
       }),
     log: tails.add,
     collected: () => ({ failures, logs: tails.all() })

@@ -8,6 +8,7 @@ import * as Result from "effect/Result"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Process, Start } from "../../world/Process.ts"
 import * as Children from "./Children.ts"
+import type { Cause } from "./Diagnostics.ts"
 import * as Input from "./Input.ts"
 import { OutputBudget, Output, unendedLines } from "./Output.ts"
 
@@ -20,7 +21,7 @@ export interface Options {
   /** Called with each chunk of a node's stderr. */
   readonly log: (node: NodeId, bytes: Uint8Array) => void
   /** Called on a fatal failure, with a reason phrased to follow the node's name. Its further output is ignored. */
-  readonly fail: (node: NodeId, reason: string, hasExited: boolean) => void
+  readonly fail: (node: NodeId, reason: string, cause: Cause) => void
   /** The limit on the total output of all nodes, in bytes. */
   readonly maxOutputBytes?: number | undefined
 }
@@ -37,18 +38,18 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
   const attach = (node: NodeId, child: Children.Child, send: Parameters<Start>[1]["send"]): Process => {
     let hasFailed = false
     /** Reports only the first failure of a process: the others follow from it. */
-    const reportOnce = (reason: string, hasExited: boolean) => {
-      if (!hasFailed) fail(node, reason, hasExited)
+    const reportOnce = (reason: string, cause: Cause) => {
+      if (!hasFailed) fail(node, reason, cause)
       hasFailed = true
     }
-    const output = new Output(budget, send, (reason) => reportOnce(reason, false))
+    const output = new Output(budget, send, (reason) => reportOnce(reason, "protocol"))
     outputs.set(node, output)
     child.stdout.on("data", (bytes: Uint8Array) => output.push(bytes))
     child.stderr.on("data", (bytes: Uint8Array) => log(node, bytes))
-    void child.ended.then(({ reason, wasKilled }) => {
+    void child.ended.then(({ cause, reason, wasKilled }) => {
       if (wasKilled) return
       output.end()
-      return reportOnce(reason, true)
+      return reportOnce(reason, cause)
     })
     return {
       write: ({ src, text }) => void child.stdin.write(`${Input.formatLine(written++, src, node, text)}\n`),
@@ -65,7 +66,7 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
     Result.match(spawn(folder), {
       onSuccess: (child) => attach(node, child, send),
       onFailure: (reason) => {
-        fail(node, reason, true)
+        fail(node, reason, "spawn")
         return { write: constVoid, kill: constVoid }
       }
     })

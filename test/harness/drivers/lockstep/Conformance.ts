@@ -130,6 +130,7 @@ export const conformance = (name: string, file: () => string) => {
     Effect.gen(function* () {
       const { failures = [], logs } = yield* runEcho(file(), { args: ["crashes"] })
       assert.match(failures[0]?.text ?? "", /exited with code [12]$/)
+      assert.strictEqual(failures[0]?.cause, "exit")
       assert.include(JSON.stringify(logs), "out of luck")
     })
   )

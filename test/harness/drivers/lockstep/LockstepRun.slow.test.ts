@@ -18,6 +18,7 @@ describe("a run in lock-step", () => {
       child: "child process",
       worker: "worker",
       connection: "TCP",
+      datagram: "UDP",
       watch: "files",
       stdinHandle: "standard input"
     }

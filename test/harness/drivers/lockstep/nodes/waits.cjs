@@ -61,6 +61,7 @@ const ways = {
   childSync: () => childProcess.execSync("true"),
   worker: () => once(new Worker("", { eval: true }), "exit"),
   connection: async () => once(net.connect((await listen()).address().port, "127.0.0.1"), "connect"),
+  datagram: () => require("node:dgram").createSocket("udp4").bind(0, "127.0.0.1"),
   watch: () => fs.watch("."),
   stdinHandle: () => fs.promises.open("/dev/stdin")
 }

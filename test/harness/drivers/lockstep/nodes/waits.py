@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Answers each echo after waiting in every way that its arguments name, with the virtual ms that each has taken."""
 import asyncio, concurrent.futures, ctypes, functools, json, multiprocessing.pool, os, pathlib, platform, queue, sched
-import selectors, signal, socket, subprocess, sys, threading, time
+import _thread, selectors, signal, socket, subprocess, sys, threading, time
 
 DATA = bytes(1_000_000)
 
@@ -114,8 +114,34 @@ def spawn():
     multiprocessing.get_context("spawn").Process().start()
 
 
+def system():
+    os.system("true")
+
+
+def replace():
+    os.execv(sys.executable, [sys.executable, "-c", ""])
+
+
 def alarm():
+    signal.alarm(1)
+
+
+def interval_timer():
     signal.setitimer(signal.ITIMER_REAL, 0.1)
+
+
+def signal_wait():
+    signal.sigtimedwait([signal.SIGUSR1], 0.1)
+
+
+def thread_kill():
+    signal.signal(signal.SIGUSR1, lambda *_: None)
+    signal.pthread_kill(threading.get_ident(), signal.SIGUSR1)
+
+
+def interrupt():
+    later(_thread.interrupt_main)
+    time.sleep(1)
 
 
 def thread_signal():
@@ -127,6 +153,12 @@ def thread_signal():
 def connection():
     with socket.create_server(("127.0.0.1", 0)) as server:
         socket.create_connection(server.getsockname())
+
+
+def datagram():
+    with socket.socket(type=socket.SOCK_DGRAM) as own:
+        own.bind(("127.0.0.1", 0))
+        own.sendto(b"", own.getsockname())
 
 
 def native_sleep():
