@@ -61,6 +61,16 @@ describe("the benchmarks of the service", () => {
     )
   )
 
+  it.live("the benchmark import has a figure in every row", () =>
+    live(
+      Effect.gen(function* () {
+        const rows = yield* tableOf("import", "--runs 1 --keys 200")
+        assert.isNotEmpty(rows)
+        for (const [, label, measured] of rows) assert.isAbove(numberOf(measured), 0, label)
+      })
+    )
+  )
+
   it.live("a benchmark run fails if one node lacks an acknowledged write", () =>
     live(
       Effect.gen(function* () {

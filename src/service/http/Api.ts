@@ -211,7 +211,7 @@ const map = HttpApiGroup.make("map").add(
   }).annotateMerge(
     about(
       "Set many keys",
-      "Each entry is a write of its own, and they share their fsyncs. Those that the node refuses are in `refused`, and the others are written. After 503, some may have been written; after any other error, none."
+      "Each entry is a write of its own, and they share their fsyncs. Those that the node refuses are in `refused`, and the others are written. After a status of 4xx nothing is written; after one of 5xx, some may be."
     )
   ),
   HttpApiEndpoint.delete("removePrefix", "/v1/keys", {

@@ -88,6 +88,16 @@ describe("membership", () => {
     }
   })
 
+  it("a node that misses a roll call still drops five dead neighbours on the ring within about five seconds", () => {
+    const cluster = running(20)
+    const { ring } = cluster.node(first).state.members
+    for (const name of ring.slice(5, 10)) cluster.kill(name)
+    let rollCalls = 0
+    cluster.drops = (_, to, { message }) => to === ring[15] && message.type === "roll_call" && rollCalls++ === 0
+    assert.isBelow(cluster.settle(), 5500)
+    assert.isAbove(rollCalls, 0)
+  })
+
   it("all agree again after a node is set back to a snapshot from before a change", () => {
     const cluster = running(8)
     const node = cluster.node(first)

@@ -69,11 +69,15 @@ const real = (count: number): Benchmark.Scenario<Options> => ({
     const idle = yield* measure(Effect.void, seconds)
     const cpuMs = (Usage.cpuMs(pids) - beforeMs) / count / idle.seconds
     const messages = idle.messages / idle.seconds
-    const costOf = (event: Run<unknown>) =>
-      Effect.map(measure(event, settleSeconds), (during) => during.messages - messages * during.seconds)
+    /** Beyond the idle traffic of as many nodes as there are after the event. */
+    const costOf = (event: Run<unknown>, countAfter: number) =>
+      Effect.map(
+        measure(event, settleSeconds),
+        (during) => during.messages - (messages * during.seconds * countAfter) / count
+      )
     const joiner = yield* Scope.fork(yield* Effect.scope)
-    const join = yield* costOf(Scope.provide(start("new"), joiner).pipe(within(60, "a node to join")))
-    const leave = yield* costOf(Scope.close(joiner, Exit.void))
+    const join = yield* costOf(Scope.provide(start("new"), joiner).pipe(within(60, "a node to join")), count + 1)
+    const leave = yield* costOf(Scope.close(joiner, Exit.void), count)
     return { messages, bytes: idle.bytes / idle.seconds, cpuMs, join, leave }
   })
 })
@@ -101,7 +105,8 @@ const simulated = (count: number): Benchmark.Scenario<Options> => ({
       }
       cluster.advance(windowMs)
       const idle = measure(() => undefined)
-      const costOf = (event: () => void) => (measure(event).messages - idle.messages) / count
+      const costOf = (event: () => void) =>
+        (measure(event).messages - (idle.messages * cluster.names.length) / count) / count
       return {
         messages: (1000 * idle.messages) / count / windowMs,
         bytes: (1000 * idle.bytes) / count / windowMs,

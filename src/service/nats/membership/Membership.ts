@@ -226,9 +226,9 @@ const onHere = (before: Membership, from: NodeId, heartbeat: Here, nowMs: number
 }
 
 const callRoll = (state: Membership, nowMs: number): Membership =>
-  broadcastHeartbeat(suspect({ ...state, rollCallMs: nowMs }, ringPeers(state), misses.suspected, nowMs), nowMs)
-
-const mayCallRoll = (state: Membership, nowMs: number): boolean => nowMs - state.rollCallMs >= minSpacingMs.rollCall
+  nowMs - state.rollCallMs < minSpacingMs.rollCall
+    ? state
+    : broadcastHeartbeat(suspect({ ...state, rollCallMs: nowMs }, ringPeers(state), misses.suspected, nowMs), nowMs)
 
 /** A message from another node. */
 export const onMessage = (state: Membership, from: NodeId, message: Message, nowMs: number): Transition => {
@@ -250,7 +250,7 @@ export const onMessage = (state: Membership, from: NodeId, message: Message, now
         []
       ]
     case "roll_call":
-      return [mayCallRoll(state, nowMs) ? callRoll(state, nowMs) : state, []]
+      return [callRoll(state, nowMs), []]
     case "gone":
       return [
         Members.get(state.members, from)?.process === message.process ? updateIsolation(drop(state, from)) : state,
@@ -332,7 +332,8 @@ export const onRound = (before: Membership, beganMs: number, nowMs: number): Tra
   const hasBlindSpot =
     state.members.ring.length > watched.length + 1 &&
     watched.every((name) => (missesOf(state, name) ?? 0) >= misses.suspected)
-  if (accuses && hasBlindSpot && mayCallRoll(state, nowMs)) {
+  // The call is repeated with the accusations. A node that has heard it before ignores it.
+  if (accuses && hasBlindSpot) {
     state = callRoll(state, nowMs)
     outgoing.push({ to: undefined, message: { type: "roll_call" } })
   }
