@@ -34,7 +34,7 @@ const logUniform = (random: Random.Random, minimum: number, maximum: number): nu
   Math.round(minimum * (maximum / minimum) ** random.nextDoubleUnsafe())
 
 /** The kinds of run, each as often as it is drawn. */
-const shapes = ["light", "light", "light", "burst", "burst", "long", "busy", "busy", "quorum", "quorum"] as const
+const shapes = ["light", "light", "overlap", "burst", "burst", "long", "busy", "busy", "quorum", "quorum"] as const
 type Shape = (typeof shapes)[number]
 
 /** What a kind of run prescribes. The other settings are drawn alike for all. */
@@ -44,6 +44,16 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
       const seconds = logUniform(random, 1, 30)
       return { time_limit: 1000 * seconds, rate: Math.ceil(logUniform(random, 10, 300) / seconds) }
     }
+    // For a late message, or a late copy, that lands between other requests. Its delay spans several of them, but no timeout.
+    case "overlap":
+      return {
+        time_limit: 4000,
+        rate: 50,
+        node_count: pick(random, [2, 3]),
+        latency: pick(random, [0, 5]),
+        duplicate_rate: pick(random, [0.5, 1]),
+        reorder_jitter: pick(random, [100, 300])
+      }
     // For requests that must meet within a millisecond.
     case "burst":
       return {
@@ -136,16 +146,13 @@ const drawSplits = (
   return splits
 }
 
-/** Faults that drop nothing, so that nodes make progress under them. */
+/** Faults that drop nothing, so that nodes make progress even if they never end. */
 const lossless: ReadonlyArray<Faults.Kind> = ["duplicate", "reorder"]
-
-/** The share of the runs in which those last for the whole workload. A copy does harm only if it is late, which takes both at once. */
-const steadyShare = 0.75
 
 /** Faults that work alike, and together. Those of another family would often hide their effect: a lost message has no late copy. */
 const families: ReadonlyArray<ReadonlyArray<Faults.Kind>> = [["partition", "one-way", "loss"], lossless]
 
-const drawFaults = <Kind extends Faults.Kind>(
+const drawKinds = <Kind extends Faults.Kind>(
   random: Random.Random,
   kinds: ReadonlyArray<Kind>,
   shape: Shape
@@ -166,10 +173,31 @@ const drawFaults = <Kind extends Faults.Kind>(
   return shuffle(random, kinds).slice(0, count)
 }
 
+/** The kinds of fault for the nemesis, and the faults that the shape of a run prescribes if they are allowed. */
+const drawFaults = <Kind extends Faults.Kind>(
+  random: Random.Random,
+  kinds: ReadonlyArray<Kind>,
+  shape: Shape,
+  settings: Omit<Scenario.Scenario, "nemesis">
+): { readonly nemesis: ReadonlyArray<Kind>; readonly faults: ReadonlyArray<Scenario.TimedFault> } => {
+  const nodes = Scenario.nodeIds(settings.node_count)
+  if (shape === "quorum" && nodes.length > 2 && kinds.some((kind) => kind === "partition")) {
+    // The splits get at most one other kind of fault beside them.
+    const others = shuffle(random, kinds).filter((kind) => kind !== "partition")
+    return { nemesis: others.slice(0, pick(random, [0, 1])), faults: drawSplits(random, nodes, settings) }
+  }
+  // A copy does harm only if it is late. The nemesis would have both faults active for only a quarter of the time.
+  const steady = kinds
+    .filter((kind) => shape === "overlap" && lossless.includes(kind))
+    .map((kind) => ({ from: 0, to: settings.time_limit, fault: Faults.draw(kind, random, nodes, settings) }))
+  return { nemesis: steady.length === 0 ? drawKinds(random, kinds, shape) : [], faults: steady }
+}
+
 /** Requests can meet at a node only if it has several clients. With few, lin-kv keeps to one key for longer. */
 const clientsPerNodeOf: Readonly<Record<Shape, readonly [number, ...Array<number>]>> = {
   light: [1, 2, 2, 4],
   long: [1, 2, 2, 4],
+  overlap: [2, 4],
   burst: [2, 4, 8],
   busy: [2, 2, 4, 8],
   quorum: [1, 1, 2]
@@ -191,8 +219,8 @@ const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, inde
     scatter: pick(random, [0, Scenario.defaults.scatter]),
     nemesis_interval: Math.max(1, given.time_limit / pick(random, [2, 4, 8, 16])),
     loss_rate: pick(random, [0.05, 0.3, 0.7]),
-    duplicate_rate: pick(random, [0.1, 0.5, 1, 1]),
-    reorder_jitter: pick(random, [10, 100, 300, 1000]),
+    duplicate_rate: pick(random, [0.1, 0.5, 1]),
+    reorder_jitter: pick(random, [10, 100, 1000]),
     clock_offset: pick(random, [10_000, Scenario.defaults.clock_offset]),
     sync_time: pick(random, [Scenario.defaults.sync_time, 40]),
     allow_inconclusive: true,
@@ -242,27 +270,11 @@ export const draw = <Kind extends Faults.Kind>(
     allow_late_replies: true,
     ...(index === 0 ? baselineSettings(fixed) : drawSettings(random, shape, fixed, index))
   }
-  const kinds = index === 0 ? [] : [...new Set(allowed)]
-  const hasSplits = shape === "quorum" && settings.node_count > 2 && kinds.some((kind) => kind === "partition")
-  // The splits get at most one other kind of fault beside them.
-  const drawn = hasSplits
-    ? shuffle(random, kinds)
-        .filter((kind) => kind !== "partition")
-        .slice(0, pick(random, [0, 1]))
-    : drawFaults(random, kinds, shape)
-  const nodes = Scenario.nodeIds(settings.node_count)
-  const splits = hasSplits ? drawSplits(random, nodes, settings) : []
-  const isSteady = fixed.nemesis_interval === undefined && random.nextDoubleUnsafe() < steadyShare
-  const steady = drawn.filter((kind) => isSteady && lossless.includes(kind))
   const scenario = {
     ...patience(settings.time_limit, fixed),
     ...settings,
     ...(clientsPerNode !== undefined && { concurrency: clientsPerNode * settings.node_count }),
-    nemesis: drawn.filter((kind) => !steady.includes(kind)),
-    faults: [
-      ...splits,
-      ...steady.map((kind) => ({ from: 0, to: settings.time_limit, fault: Faults.draw(kind, random, nodes, settings) }))
-    ],
+    ...drawFaults(random, index === 0 ? [] : [...new Set(allowed)], shape, settings),
     seed
   }
   return { max_messages: messageLimit(scenario), ...scenario }

@@ -52,11 +52,16 @@ it("a fixed duration lowers the rate, so that runs stay as small as they were dr
   assert.isAtMost(Math.max(...requests), 1020)
 })
 
-it("duplication and reordering last for the whole workload in some runs, unless the interval of the nemesis is fixed", () => {
-  const steadyCounts = (fixed: Swarm.Settings) =>
-    Array.from({ length: 30 }, (_, index) => {
-      const { faults, time_limit } = Swarm.draw({ fixed, nemesis: ["duplicate", "reorder", "loss"], seed: 1 }, index)
-      return faults.filter(({ from, to }) => from === 0 && to === time_limit).length
-    })
-  assert.deepStrictEqual([Math.max(...steadyCounts({})), Math.max(...steadyCounts({ nemesis_interval: 500 }))], [2, 0])
+it("in some runs, duplication and reordering both last for the whole workload, and no other fault hides them", () => {
+  const steady = Array.from({ length: 40 }, (_, index) =>
+    Swarm.draw({ fixed: {}, nemesis: ["duplicate", "reorder", "loss"], seed: 1 }, index)
+  ).filter(({ faults }) => faults.length > 0)
+  assert.isNotEmpty(steady)
+  for (const { faults, nemesis, time_limit } of steady) {
+    assert.isEmpty(nemesis)
+    assert.deepStrictEqual(
+      faults.map(({ fault, from, to }) => [fault._tag, from, to]),
+      ["Duplicate", "Reorder"].map((tag) => [tag, 0, time_limit])
+    )
+  }
 })
