@@ -222,7 +222,7 @@ describe("late is not lost", () => {
       const fates = [{ fate: "late", cause: "timer", src: "n0", dest: "n2", type: "tell", delay }] as const
       const { convergence_timeout: _, ...plain } = scriptOf("g-set", elements.slice(7, 8), { fates, time_limit: 400 })
       const evidence = (yield* failureOf(gSet, replica(1), plain))?.evidence.join(" ").replaceAll(/\s+/g, " ") ?? ""
-      assert.include(evidence, "on its way")
+      assert.include(evidence, "was late")
       assert.notMatch(evidence, /never sent again|n2 received/)
     })
   )

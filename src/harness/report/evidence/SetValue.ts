@@ -77,7 +77,7 @@ const carrying = (value: Value, otherFields: ReadonlySet<string>) => {
 interface Flow {
   /** The first message that brought it to each server. */
   readonly deliveries: ReadonlyMap<NodeId, Transmission>
-  /** The messages with it that were dropped on the way to a server that lacked it, or were still on that way at its last read. */
+  /** The messages with it that were dropped on the way to a server that lacked it, or had not reached it by its last read. */
   readonly drops: ReadonlyArray<Transmission>
 }
 
@@ -152,7 +152,7 @@ const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, { 
     found.notes.push(
       pending === undefined
         ? `${first.dest} never learned ${id}: ${describe(first)} was ${formatDrop(first)}, ${again}`
-        : `${id} was late, and may not be lost: ${describe(pending)} was still on its way when ${first.dest} was last read`
+        : `${id} was late, and may not be lost: ${describe(pending)} had not reached ${first.dest} by its last read`
     )
   }
   if (attempts.length > maxNodes) found.notes.push(`likewise ${number(attempts.length - maxNodes)} more nodes`)
