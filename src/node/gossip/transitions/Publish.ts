@@ -14,11 +14,11 @@ import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 
 /**
- * An idle node publishes at once. After a publish it lingers, as Nagle's algorithm does, and longer after a larger one. So up to 250 writes a
- * second are delayed by a few ms at most, and beyond that batches grow until there are 50 a second.
+ * An idle node publishes at once. After a publish it lingers, as Nagle's algorithm does, and longer after a larger one. A message costs
+ * its receivers as much as ten more values in it, so the busier a node is, the fewer it sends: up to 250 writes a second are delayed by
+ * 4 ms at most, 500 by about 30 ms, and no write by more than 80 ms.
  */
-const lingerMsPerItem = 4
-const maxLingerMs = 20
+const lingerMsAfter = (itemCount: number): number => Math.min(4 * itemCount, 8 * Math.sqrt(itemCount), 80)
 /** A batch of this size is sent at once. */
 const maxBatchBytes = 64 * 1024
 
@@ -45,7 +45,7 @@ export const flush = (before: State, env: Env): Step => {
   const { link, meetings, publishing } = before
   if (publishing.items.length === 0 || link?.all === undefined) return [before, []]
   const items = Chunk.toReadonlyArray(publishing.items)
-  const lingerMs = Math.min(maxLingerMs, lingerMsPerItem * items.length)
+  const lingerMs = lingerMsAfter(items.length)
   const state = updateMeetings(
     update(before, { publishing: { ...publishing, items: Chunk.empty(), bytes: 0, notBeforeMs: env.now + lingerMs } }),
     { listed: Listed.add(meetings.listed, Outbound.publishSlotMs(before), items, new Set()) }
