@@ -1,6 +1,6 @@
 /**
  * A Merkle trie over 52-bit hashes: every node has the digest of all hashes below it. So the digest of a bucket costs
- * O(log n), and no insertion ever rehashes or copies more than one leaf.
+ * O(log n), and no insertion ever rehashes more than one leaf.
  *
  * The trie is persistent, with transients as Clojure has them: an update copies the nodes on its path, except those that the same
  * {@link Owner} has created, which it changes in place. To keep a version, never use its owner again.
@@ -47,7 +47,7 @@ export interface HashTrie<A> {
   sum: number
   /** Undefined in a leaf. */
   children: Array<HashTrie<A>> | undefined
-  /** Only a leaf has hashes, and an item for each. */
+  /** Only a leaf has hashes, and an item for each. Its later versions append to the same arrays, so only the first `count` are its own. */
   hashes: Array<number>
   items: Array<A>
 }
@@ -64,11 +64,19 @@ const digitOf = (hash: number, modulus: number): number => (hash / modulus) & (a
 const editable = <A>(node: HashTrie<A>, owner: Owner): HashTrie<A> => {
   if (node.owner === owner) return node
   const { children, count, hashes, items, sum } = node
-  return { owner, count, sum, children: children?.slice(), hashes: hashes.slice(), items: items.slice() }
+  return { owner, count, sum, children: children?.slice(), hashes, items }
 }
+
+const hashesOf = <A>({ count, hashes }: HashTrie<A>): Array<number> => hashes.slice(0, count)
+const itemsOf = <A>({ count, items }: HashTrie<A>): Array<A> => items.slice(0, count)
 
 const insertAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, item: A, owner: Owner): HashTrie<A> => {
   const node = editable(trie, owner)
+  // The arrays of `empty` stay empty, and those that another version has appended to are copied.
+  if (node.children === undefined && (node.count === 0 || node.count < node.hashes.length)) {
+    node.hashes = hashesOf(node)
+    node.items = itemsOf(node)
+  }
   node.count++
   node.sum = Digest.plus(node.sum, hash)
   if (node.children !== undefined) {
@@ -79,7 +87,8 @@ const insertAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, item: A, 
   node.hashes.push(hash)
   node.items.push(item)
   if (node.count <= maxLeafSize || modulus === Digest.modulus) return node
-  const branch: HashTrie<A> = { ...editable<A>(empty, owner), children: Array.from({ length: arity }, () => empty) }
+  const branch = editable<A>(empty, owner)
+  branch.children = Array.from({ length: arity }, () => empty)
   node.items.forEach((moved, index) => insertAt(branch, modulus, node.hashes[index] ?? 0, moved, owner))
   return branch
 }
@@ -99,29 +108,32 @@ const descend = <A>(trie: HashTrie<A>, remainder: number, modulus: number): Hash
 
 /** The items with this hash: none or one, unless hashes collide. */
 export const get = <A>(trie: HashTrie<A>, hash: number): ReadonlyArray<A> => {
-  const { hashes, items } = descend(trie, hash, Digest.modulus)
-  return hashes.includes(hash) ? items.filter((_, index) => hashes[index] === hash) : []
+  const { count, hashes, items } = descend(trie, hash, Digest.modulus)
+  return hashes.includes(hash) ? items.filter((_, index) => hashes[index] === hash && index < count) : []
 }
 
 const removeAt = <A>(trie: HashTrie<A>, modulus: number, hash: number, index: number, owner: Owner): HashTrie<A> => {
   if (trie.count === 1) return empty
   const node = editable(trie, owner)
-  node.count--
-  node.sum = Digest.minus(node.sum, hash)
   if (node.children === undefined) {
+    node.hashes = hashesOf(node)
+    node.items = itemsOf(node)
     node.hashes.splice(index, 1)
     node.items.splice(index, 1)
   } else {
     const digit = digitOf(hash, modulus)
     node.children[digit] = removeAt(node.children[digit] ?? empty, modulus * arity, hash, index, owner)
   }
+  node.count--
+  node.sum = Digest.minus(node.sum, hash)
   return node
 }
 
 /** Removes an item by identity, if it is present. */
 export const remove = <A>(trie: HashTrie<A>, hash: number, item: A, owner: Owner): HashTrie<A> => {
-  const index = descend(trie, hash, Digest.modulus).items.indexOf(item)
-  return index === -1 ? trie : removeAt(trie, 1, hash, index, owner)
+  const { count, items } = descend(trie, hash, Digest.modulus)
+  const index = items.indexOf(item)
+  return index === -1 || index >= count ? trie : removeAt(trie, 1, hash, index, owner)
 }
 
 /** Visits the leaves of a trie, in no useful order. */
@@ -135,7 +147,7 @@ function* leaves<A>(trie: HashTrie<A>): Iterable<HashTrie<A>> {
 
 /** All items, in no useful order. */
 export function* values<A>(trie: HashTrie<A>): Iterable<A> {
-  for (const leaf of leaves(trie)) yield* leaf.items
+  for (const leaf of leaves(trie)) yield* itemsOf(leaf)
 }
 
 /** The hashes in a bucket. */
@@ -143,9 +155,9 @@ export const hashesIn = <A>(trie: HashTrie<A>, bucket: Bucket): ReadonlyArray<nu
   const modulus = modulusOf(bucket)
   const node = descend(trie, bucket - modulus, modulus)
   // A leaf may hold more than the bucket.
-  if (node.children === undefined) return node.hashes.filter((hash) => hash % modulus === bucket - modulus)
+  if (node.children === undefined) return hashesOf(node).filter((hash) => hash % modulus === bucket - modulus)
   const hashes: Array<number> = []
-  for (const leaf of leaves(node)) for (const hash of leaf.hashes) hashes.push(hash)
+  for (const leaf of leaves(node)) for (const hash of hashesOf(leaf)) hashes.push(hash)
   return hashes
 }
 

@@ -20,6 +20,7 @@ const isIn = (bucket: HashTrie.Bucket) => {
 
 const assertMatches = (trie: HashTrie.HashTrie<number>, items: ReadonlySet<number>) => {
   assert.sameMembers([...HashTrie.values(trie)], [...items])
+  for (const item of Arr.range(0, 1000)) assert.lengthOf(HashTrie.get(trie, Digest.hash(item)), Number(items.has(item)))
   const hashes = [...items].map(Digest.hash)
   for (const bucket of bucketsAround(hashes[0] ?? 0)) {
     const inside = hashes.filter(isIn(bucket))
@@ -33,17 +34,18 @@ const assertMatches = (trie: HashTrie.HashTrie<number>, items: ReadonlySet<numbe
 
 describe("HashTrie", () => {
   it.prop(
-    "every version of a trie keeps its items and the digests of its buckets, whatever later owners insert and remove",
+    "every version of a trie keeps its items and the digests of its buckets, whatever later owners insert into it and remove from it",
     {
-      batches: Schema.Array(Schema.Struct({ from: below(600), count: below(400), removes: Schema.Boolean })).check(
-        Schema.isMaxLength(6)
-      )
+      batches: Schema.Array(
+        Schema.Struct({ from: below(600), count: below(400), removes: Schema.Boolean, back: below(3) })
+      ).check(Schema.isMaxLength(6))
     },
     ({ batches }) => {
       const versions: Array<readonly [HashTrie.HashTrie<number>, ReadonlySet<number>]> = []
-      let trie: HashTrie.HashTrie<number> = HashTrie.empty
-      const items = new Set<number>()
-      for (const { count, from, removes } of batches) {
+      for (const { back, count, from, removes } of batches) {
+        const [base, had] = versions.at(-1 - back) ?? [HashTrie.empty, []]
+        let trie: HashTrie.HashTrie<number> = base
+        const items = new Set<number>(had)
         const owner = {}
         for (const item of Arr.range(from, from + count)) {
           if (removes) trie = HashTrie.remove(trie, Digest.hash(item), item, owner)
@@ -55,7 +57,7 @@ describe("HashTrie", () => {
       }
       for (const [version, expected] of versions) assertMatches(version, expected)
     },
-    { arbitrary: { runs: 30, seed: 1 } }
+    { arbitrary: { runs: 100, seed: 1 } }
   )
 
   it("items whose hashes collide are all kept, however many they are", () => {
