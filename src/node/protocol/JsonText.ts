@@ -54,10 +54,13 @@ export const printOpen = (object: { readonly [name: string]: unknown }): string 
   return text
 }
 
+/** The digits are written out because V8 then skips most of a text; with `{16}` it looks at every character. */
+const longInteger = new RegExp("\\d".repeat(16))
+
 /** A value as JSON without white space. Only one with an integer that needs an exponent is printed piece by piece. */
 export const printCompact = (value: unknown): string => {
   const text = JSON.stringify(value)
-  return /\d{16}/.test(text) ? printNested(value, Infinity) : text
+  return typeof value !== "string" && longInteger.test(text) ? printNested(value, Infinity) : text
 }
 
 /** As {@link printCompact}, for a value that may have {@link Printed} parts in its first `depth` levels of objects. */
@@ -68,7 +71,8 @@ export const printNested = (value: unknown, depth: number): string => {
     return depth === Infinity ? `[${value.map((one) => printNested(one, depth)).join()}]` : printCompact(value)
   if (depth === 0) return printCompact(value)
   let text = ""
-  for (const [name, member] of Object.entries(value)) {
+  for (const name of Object.keys(value)) {
+    const member = value[name]
     if (member !== undefined) text += `,${JSON.stringify(name)}:${printNested(member, depth - 1)}`
   }
   return `{${text.slice(1)}}`

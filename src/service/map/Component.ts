@@ -22,7 +22,7 @@ import { reply, Request, Sent } from "./Messages.ts"
 import { readinessOf } from "./Readiness.ts"
 import * as Reads from "./Reads.ts"
 import * as Records from "./Records.ts"
-import { andThen, initial, lift, type State, type Step, tableOf, timeOf } from "./State.ts"
+import { andThen, initial, lift, type State, type Step, tableOf, timeOf, update } from "./State.ts"
 import * as Upkeep from "./Upkeep.ts"
 import * as Writer from "./Writer.ts"
 import * as Writes from "./Writes.ts"
@@ -41,7 +41,7 @@ const onConfigure = (state: State, message: typeof Configure.Type, env: Env): St
     return [state, [reply({ type: "error", ...Protocol.configureRefusal, kind: "invalid" })]]
   const gossip = Protocol.reconfigure(state.gossip, message, env)
   return [
-    { ...state, gossip: Gossip.update(gossip, { settings: bound(gossip.settings) }) },
+    update(state, { gossip: Gossip.update(gossip, { settings: bound(gossip.settings) }) }),
     [reply({ type: "configure_ok" })]
   ]
 }
@@ -103,7 +103,7 @@ const advanceClocks = (before: State, env: Env): State => {
   const store = tableOf(state).at(Math.floor(env.now) - timeOf(state, 0))
   const gossip = Protocol.advanceClock(state.gossip, env)
   if (store === gossip.store && gossip === state.gossip) return state
-  return { ...state, gossip: Gossip.update(gossip, { store }) }
+  return update(state, { gossip: Gossip.update(gossip, { store }) })
 }
 
 /** Takes a transition among the nodes that have a map, and then sends what need not wait any longer. */

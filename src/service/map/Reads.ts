@@ -12,7 +12,7 @@ import * as Version from "./data/Version.ts"
 import * as Views from "./data/Views.ts"
 import { type Get, limits, type List, reply, type Watch } from "./Messages.ts"
 import { isCurrent } from "./Readiness.ts"
-import { type State, type Step, tableOf, timeOf, type Watcher } from "./State.ts"
+import { type State, type Step, tableOf, timeOf, type Watcher, update } from "./State.ts"
 
 /** A page ends after this many keys, even if none of them shows anything. */
 export const maxScannedKeys = 20_000
@@ -176,5 +176,5 @@ export const answerDue = (state: State, nowMs: number): Step => {
       bytes: byteLength(print(changes))
     }
   })
-  return [{ ...state, watchers }, outputs]
+  return [update(state, { watchers }), outputs]
 }

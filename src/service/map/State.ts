@@ -115,18 +115,26 @@ export const initial = (gossip: Gossip.State): State => ({
   watchers: []
 })
 
+/** A state with some fields replaced. It is copied field by field, for the reason that `Gossip.update` gives. */
+export const update = (state: State, changes: Partial<State>): State => {
+  const { announcements, checkpointMs, gossip, lastStep, nextBatchMs, nextDot, nextReapMs, nodes, process, watchers } =
+    state
+  return Object.assign(
+    { gossip, process, nodes, nextDot, lastStep, checkpointMs, nextBatchMs, nextReapMs, announcements, watchers },
+    changes
+  )
+}
+
 /** The replica. */
 export const tableOf = ({ gossip }: State): Table => asTable(gossip.store)
 
 /** The state with a table that has changed otherwise than by new deltas. */
 export const withTable = (state: State, table: Table): State =>
-  table === state.gossip.store ? state : { ...state, gossip: Gossip.update(state.gossip, { store: table }) }
+  table === state.gossip.store ? state : update(state, { gossip: Gossip.update(state.gossip, { store: table }) })
 
 /** The state with fields of its announcements replaced. */
-export const updateAnnouncements = (state: State, changes: Partial<Announcements>): State => ({
-  ...state,
-  announcements: { ...state.announcements, ...changes }
-})
+export const updateAnnouncements = (state: State, changes: Partial<Announcements>): State =>
+  update(state, { announcements: { ...state.announcements, ...changes } })
 
 /** The time at which the node has this uptime. */
 export const timeOf = ({ process }: State, uptimeMs: number): number => (process?.originMs ?? 0) + uptimeMs
@@ -139,6 +147,8 @@ export const andThen = ([state, outputs]: Step, next: (state: State) => Step): S
 
 /** A step of the protocol as one of the map: its messages go into the map's envelope. */
 export const lift = (state: State, [gossip, outputs]: Gossip.Step): Step => {
+  const next = gossip === state.gossip ? state : update(state, { gossip })
+  if (outputs.length === 0) return [next, []]
   // A body that goes to many nodes stays one object, so that it is encoded and printed once.
   let body: Extract<Sent, { type: "gossip_map" }> | undefined
   const wrapped = outputs.flatMap((output): ReadonlyArray<Output<Sent>> => {
@@ -148,5 +158,5 @@ export const lift = (state: State, [gossip, outputs]: Gossip.Step): Step => {
     if (body?.message !== output.body) body = { type: "gossip_map", message: output.body }
     return [send(output.to, body)]
   })
-  return [gossip === state.gossip ? state : { ...state, gossip }, wrapped]
+  return [next, wrapped]
 }

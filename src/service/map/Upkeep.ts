@@ -11,7 +11,7 @@ import * as Deltas from "./data/Deltas.ts"
 import { isExpired } from "./data/Keys.ts"
 import { batchSize } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
-import { lift, type State, type Step, tableOf, timeOf, withTable } from "./State.ts"
+import { lift, type State, type Step, tableOf, timeOf, withTable, update } from "./State.ts"
 
 /** While there are countdowns, the uptime goes into the journal at this interval. A restart renews them by no more than that. */
 const checkpointIntervalMs = 1000
@@ -49,7 +49,7 @@ const reap = (state: State, env: Env): Step => {
   const { gossip } = state
   const table = tableOf(state)
   const spanMs = Math.floor(gossip.clock.timeMs / reapIntervalMs) * reapIntervalMs
-  const waiting = { ...state, nextReapMs: env.now + spanMs + reapIntervalMs - gossip.clock.timeMs }
+  const waiting = update(state, { nextReapMs: env.now + spanMs + reapIntervalMs - gossip.clock.timeMs })
   // A node without a connection would take turns with peers that it does not reach.
   const isHost = gossip.link?.isConnected === false || Hosts.of(env.nodes, spanMs, 1)[0] === env.self
   if (!isHost || gossip.delivery.drain !== undefined) return [waiting, []]
@@ -75,7 +75,7 @@ const checkpointDueMs = (state: State): number =>
 
 /** Has the uptime written to the journal, if a countdown depends on it. */
 export const checkpoint = (state: State): State =>
-  checkpointDueMs(state) === Infinity ? state : { ...state, checkpointMs: tableOf(state).uptimeMs }
+  checkpointDueMs(state) === Infinity ? state : update(state, { checkpointMs: tableOf(state).uptimeMs })
 
 /** The kinds of batches, the most urgent first. */
 const batches: ReadonlyArray<readonly [dueMs: (state: State) => number, run: (state: State, env: Env) => Step]> = [
@@ -95,5 +95,5 @@ export const dueMs = (state: State): number => {
 export const onTick = (before: State, env: Env): Step => {
   const state = checkpointDueMs(before) <= env.now ? checkpoint(before) : before
   const due = env.now < state.nextBatchMs ? undefined : batches.find(([dueOf]) => dueOf(state) <= env.now)
-  return due === undefined ? [state, []] : due[1]({ ...state, nextBatchMs: env.now + 1 }, env)
+  return due === undefined ? [state, []] : due[1](update(state, { nextBatchMs: env.now + 1 }), env)
 }

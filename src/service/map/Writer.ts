@@ -7,7 +7,7 @@
 import type * as Random from "effect/Random"
 import type { Env } from "../../node/runtime/Component.ts"
 import { compareDots, type Dot, drawWriter } from "./data/Version.ts"
-import { type State, tableOf } from "./State.ts"
+import { type State, tableOf, update } from "./State.ts"
 
 /** A writer takes a step at this interval at least, so that it can tell a gap from being idle. */
 const tickIntervalMs = 500
@@ -25,7 +25,10 @@ export const checkForGap = (state: State, { link, now, wall = now }: Env): State
     link.isConnected !== gossip.link?.isConnected ||
     link.connects !== gossip.link.connects
   if (!hasGap && now === lastStep.nowMs) return state
-  return { ...state, lastStep: { nowMs: now, wallLeadMs: wall - now }, nextDot: hasGap ? undefined : state.nextDot }
+  return update(state, {
+    lastStep: { nowMs: now, wallLeadMs: wall - now },
+    nextDot: hasGap ? undefined : state.nextDot
+  })
 }
 
 /** When the next tick is due, in ms of `Env.now`. */

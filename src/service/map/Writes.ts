@@ -15,7 +15,7 @@ import { rangeBytes } from "./data/Table.ts"
 import * as Version from "./data/Version.ts"
 import { heldVersions } from "./data/Views.ts"
 import { type Put, type Remove, reply, type Sent } from "./Messages.ts"
-import { andThen, lift, type State, type Step, tableOf } from "./State.ts"
+import { andThen, lift, type State, type Step, tableOf, update } from "./State.ts"
 import { takeDot } from "./Writer.ts"
 
 /** Answers with an error, and changes nothing. */
@@ -96,7 +96,7 @@ export const onPut = (
   const version = Version.format({ writer, seq, key, owner: undefined })
   return commit(
     state,
-    { ...state, nextDot: { writer, seq: seq + 1 } },
+    update(state, { nextDot: { writer, seq: seq + 1 } }),
     delta,
     addedBytes,
     { type: "map_put_ok", version },

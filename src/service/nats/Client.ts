@@ -91,7 +91,9 @@ const toSession = (connection: NatsConnection, socket: Socket | undefined): Sess
         if (status.type === "error") yield { _tag: "Error", error: status.error }
       }
     },
-    publish: (subject, payload, reply) => connection.publish(subject, payload, reply === undefined ? {} : { reply }),
+    // Buffer takes small payloads from a pool, where the client's TextEncoder would allocate each outside the heap.
+    publish: (subject, payload, reply) =>
+      connection.publish(subject, Buffer.from(payload), reply === undefined ? {} : { reply }),
     subscribe: ({ onDenied, onMessage, queue, subject }) => {
       if (connection.isClosed()) return () => undefined
       const subscription = connection.subscribe(subject, {

@@ -6,6 +6,8 @@
 import { byteLength, print } from "../../protocol/JsonText.ts"
 import type { Value } from "../../protocol/Value.ts"
 
+import { type Packed, unpack } from "./Packed.ts"
+
 /** How large a message may be. */
 export interface Bounds {
   /** At least 1. */
@@ -70,6 +72,16 @@ export const chunk = <A extends Value>(values: ReadonlyArray<A>, bounds: Bounds)
   const fitsAtOnce =
     values.length < 2 || (values.length <= bounds.message_values && sum(values, maxBytesOf) <= roomBytes(bounds))
   return fitsAtOnce ? [values] : [...chunkLazily(values, bounds)]
+}
+
+/** As {@link chunk}. A character of a packed value takes at most three bytes in a message, so most values need not be printed again. */
+export const chunkPacked = (all: ReadonlyArray<Packed>, bounds: Bounds): ReadonlyArray<ReadonlyArray<Value>> => {
+  const maxBytes = sum(
+    all,
+    (packed) => (typeof packed === "string" ? 3 * packed.length : maxNumberBytes) + separatorBytes
+  )
+  const values = all.map(unpack)
+  return values.length <= bounds.message_values && maxBytes <= roomBytes(bounds) ? [values] : chunk(values, bounds)
 }
 
 /** Whether both batches exist and fit into one message together. */

@@ -49,23 +49,21 @@ const headerBytes = 24
 /** About what V8 takes for an array or an object, however small. */
 const bytesPerContainer = 64
 
-const [openBracket, openBrace] = [0x5b, 0x7b]
+const countOf = (text: string, character: string): number => {
+  let count = 0
+  for (let at = text.indexOf(character); at !== -1; at = text.indexOf(character, at + 1)) count++
+  return count
+}
+
+/** How much of V8's heap a text takes: one byte a character if all are Latin-1, else two. */
+export const textHeapBytes = (text: string): number => headerBytes + (/[^\0-\xff]/.test(text) ? 2 : 1) * text.length
 
 /**
- * How much of V8's heap a value counts for. Its text takes one byte a character if all are Latin-1, else two. But a megabyte of `{},` is twenty
- * when it is parsed, as it is to be sent or read. Such a value counts for that much.
+ * How much of V8's heap a value counts for. Usually that is its text. But a megabyte of `{},` is twenty when it is parsed, as it is to be
+ * sent or read. Such a value counts for that much.
  */
 export const heapBytes = (packed: Packed): number => {
   if (typeof packed !== "string") return headerBytes
-  let bytesPerCharacter = 1
-  let containers = 0
-  for (let index = 0; index < packed.length; index++) {
-    const unit = packed.charCodeAt(index)
-    if (unit > 0xff) bytesPerCharacter = 2
-    else if (unit === openBracket || unit === openBrace) containers++
-  }
-  return (
-    headerBytes +
-    Math.max(bytesPerCharacter * packed.length, packed.startsWith('"') ? 0 : bytesPerContainer * containers)
-  )
+  const containers = packed[0] === '"' ? 0 : countOf(packed, "[") + countOf(packed, "{")
+  return Math.max(textHeapBytes(packed), headerBytes + bytesPerContainer * containers)
 }

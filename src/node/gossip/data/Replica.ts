@@ -9,7 +9,7 @@ import type { Value } from "../../protocol/Value.ts"
 import type { Digest } from "./Digest.ts"
 import type { Bucket } from "./HashTrie.ts"
 import type { Cells } from "./Iblt.ts"
-import { type Packed, unpack } from "./Packed.ts"
+import type { Packed } from "./Packed.ts"
 
 /** An item that a replica has merged. As a digest, it is what the item has added to the replica's. */
 export interface Item extends Digest {
@@ -17,9 +17,6 @@ export interface Item extends Digest {
   readonly hash: number
   readonly packed: Packed
 }
-
-/** Items as messages carry them. */
-export const valuesOf = (items: ReadonlyArray<Item>): ReadonlyArray<Value> => items.map(({ packed }) => unpack(packed))
 
 /** The result of a merge. */
 export interface Merged<Next extends Replica = Replica> {

@@ -6,7 +6,7 @@ import type { Output } from "../../runtime/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Batches from "../data/Batches.ts"
-import { type Item, valuesOf } from "../data/Replica.ts"
+import { type Item } from "../data/Replica.ts"
 import * as Unacknowledged from "../data/Unacknowledged.ts"
 import { type Arrival, type Forward, type List, send, type Sent } from "../Messages.ts"
 import { boundsOf, countSent, type State, type Step, update } from "../State.ts"
@@ -50,7 +50,10 @@ export const sendItems = (
   let state = before
   const outputs: Array<Output<Sent>> = []
   let from = 0
-  for (const values of Batches.chunk(valuesOf(items), boundsOf(state))) {
+  for (const values of Batches.chunkPacked(
+    items.map(({ packed }) => packed),
+    boundsOf(state)
+  )) {
     const to = from + values.length
     const [next, body] = requestAck(state, bodyOf(values, to === items.length), items.slice(from, to), receivers, env)
     // Batch by batch, because a body that goes to many nodes in a row is encoded and printed once.

@@ -19,11 +19,11 @@ const Seq = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxSeq }))
 /** `[writer, from, to]`, without `to`. */
 const Range = Schema.Tuple([Writer, Seq, Seq])
 
-/** A delta. Its values were checked as JSON with the message or record that it came in. */
+/** A delta. Its values were checked as JSON with the message or record that it came in. Effect would not compile a `declare`. */
 const Delta = Schema.Struct({
   /** `[writer, seq, at, key]`. */
   put: Schema.optionalKey(Schema.Tuple([Writer, Seq, Schema.Int, Schema.String])),
-  value: Schema.optionalKey(Schema.declare((value): value is Value => value !== undefined)),
+  value: Schema.optionalKey(Schema.Unknown.pipe(Schema.refine((value): value is Value => value !== undefined))),
   /** How many ms the version had left when the delta was sent. */
   ttl: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxTtlMs + 1 }))),
   /** The versions that a write replaces or removes. */

@@ -104,7 +104,8 @@ export class Dots {
     if (lower !== undefined && endOf(lower) > version.seq) return undefined
     // A million versions must not keep a million copies of their writer's id.
     const writer = (lower ?? this.#before(version.writer, Infinity))?.writer ?? version.writer
-    const stored = { ...version, writer }
+    const { at, deadlineMs, key, owner, packed, seq } = version
+    const stored = { writer, seq, at, key, packed, deadlineMs, owner }
     this.#add(stored)
     return stored
   }

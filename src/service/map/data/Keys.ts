@@ -31,20 +31,20 @@ export interface Slot {
 export const isExpired = ({ deadlineMs }: Version, nowMs: number): boolean =>
   deadlineMs !== undefined && deadlineMs <= nowMs
 
+const isVisible = (version: Version, mask: Mask | undefined, nowMs: number): boolean =>
+  version.owner !== undefined ||
+  (!isExpired(version, nowMs) && (mask === undefined || compareStamps(version, mask) > 0))
+
 /** The versions that readers may see: the one that is shown, and then its conflicts. */
 export const visible = ({ mask, versions }: Pick<Slot, "mask" | "versions">, nowMs: number): ReadonlyArray<Version> =>
-  versions.filter(
-    (version) =>
-      version.owner !== undefined ||
-      (!isExpired(version, nowMs) && (mask === undefined || compareStamps(version, mask) > 0))
-  )
+  versions.filter((version) => isVisible(version, mask, nowMs))
 
 /** What a version takes in the heap besides its key and value: itself, its slot, and its share of the trees and of the trie. */
 const overheadBytes = 280
 
 /** How much of the heap a version takes. */
 export const heapBytesOf = ({ key, packed }: Pick<Version, "key" | "packed">): number =>
-  overheadBytes + Packed.heapBytes(key) + Packed.heapBytes(packed)
+  overheadBytes + Packed.textHeapBytes(key) + Packed.heapBytes(packed)
 
 /** What a mask takes in the heap besides its key: itself, and the slot that it keeps alive. */
 const maskOverheadBytes = 200
@@ -99,7 +99,8 @@ export class Keys {
     this.#lastHidden = from && from.#lastHidden
     this.masks = from?.masks.clone() ?? SortedMap.make(compareMasks)
     this.changes = new ChangeLog(from?.changes)
-    this.counts = { ...(from?.counts ?? { shown: 0, conflicts: 0, expiries: 0, heapBytes: 0, textBytes: 0 }) }
+    const { conflicts = 0, expiries = 0, heapBytes = 0, shown = 0, textBytes = 0 } = from?.counts ?? {}
+    this.counts = { shown, conflicts, expiries, heapBytes, textBytes }
   }
 
   /** Adds and removes versions of a key, and logs what that changes for readers. */
@@ -114,7 +115,7 @@ export class Keys {
           ? [added]
           : [added, ...rest].toSorted((a, b) => compareStamps(b, a))
     const mask = nextMask(liftsMask ? undefined : before?.mask, cause === "removal" ? removed : [], versions, nowMs)
-    const [shown] = visible({ mask, versions }, nowMs)
+    const shown = versions.find((version) => isVisible(version, mask, nowMs))
     if (versions.length === 0 && mask === undefined) this.slots.delete(key)
     else this.slots.set(key, { key, versions, mask, shown })
 
@@ -137,7 +138,7 @@ export class Keys {
 
   #accountMask(mask: Mask | undefined, sign: 1 | -1): void {
     if (mask === undefined) return
-    this.counts.heapBytes += sign * (maskOverheadBytes + Packed.heapBytes(mask.key))
+    this.counts.heapBytes += sign * (maskOverheadBytes + Packed.textHeapBytes(mask.key))
     if (sign === 1) this.masks.set(mask, true)
     else this.masks.delete(mask)
   }

@@ -7,6 +7,7 @@
 import * as Predicate from "effect/Predicate"
 import * as Digest from "../../../node/gossip/data/Digest.ts"
 import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
+import { printCompact } from "../../../node/protocol/JsonText.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import type { Item, Merged, Removals, Replica } from "../../../node/gossip/data/Replica.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
@@ -45,8 +46,28 @@ interface History {
   readonly earlier: History | undefined
 }
 
-const removedBy = ({ expired = [], gone = [] }: Deltas.Delta): ReadonlyArray<DotRange> =>
-  [...gone, ...expired].map(Deltas.decodeRange)
+const removedBy = ({ expired, gone }: Deltas.Delta): ReadonlyArray<DotRange> =>
+  gone === undefined && expired === undefined ? [] : [...(gone ?? []), ...(expired ?? [])].map(Deltas.decodeRange)
+
+/** A delta that was merged. It is printed only if somebody asks: most come from a peer, and go nowhere else. */
+class MergedDelta implements Item {
+  readonly hash: number
+  readonly count: number
+  readonly sum: number
+  #content: Deltas.Delta | string
+
+  constructor(delta: Deltas.Delta, hash: number, { count, sum }: Digest.Digest) {
+    this.hash = hash
+    this.count = count
+    this.sum = sum
+    this.#content = delta
+  }
+
+  get packed(): string {
+    if (typeof this.#content !== "string") this.#content = printCompact(this.#content)
+    return this.#content
+  }
+}
 
 /** A table in the making. */
 class Draft implements Parts {
@@ -77,8 +98,16 @@ class Draft implements Parts {
     return pending.flatMap((version) => this.dots.remove(rangeOf(version), Infinity).versions)
   }
 
+  /** Adds a version in the place of some of its key, unless its dot is known. Returns whether it has. */
+  #add(version: Version, removed: ReadonlyArray<Version> = []): boolean {
+    const added = this.dots.addVersion(version)
+    if (added !== undefined) this.keys.update(added.key, { added, removed }, this.uptimeMs)
+    return added !== undefined
+  }
+
   /** Removes ranges and adds a version, as one change of each key. */
   write(ranges: ReadonlyArray<DotRange>, added: Version | undefined, cause: Update["cause"]): void {
+    if (ranges.length === 0) return void (added && this.#add(added))
     const removedByKey = new Map<string, ReadonlyArray<Version>>()
     for (const range of ranges) {
       const { rest, versions, work } = this.dots.remove(range, this.budget)
@@ -87,11 +116,7 @@ class Draft implements Parts {
       if (rest !== undefined) this.pendingRemovals.set(rest, true)
       for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
     }
-    const stored = added && this.dots.addVersion(added)
-    if (stored !== undefined) {
-      this.keys.update(stored.key, { added: stored, removed: removedByKey.get(stored.key) ?? [] }, this.uptimeMs)
-      removedByKey.delete(stored.key)
-    }
+    if (added !== undefined && this.#add(added, removedByKey.get(added.key))) removedByKey.delete(added.key)
     for (const [key, removed] of removedByKey) {
       this.keys.update(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause }, this.uptimeMs)
     }
@@ -241,10 +266,10 @@ export class Table implements Replica {
       const [digest, pendingCount] = [draft.dots.digest, draft.pendingRemovals.size]
       if (range !== undefined) draft.takeRange(range)
       draft.write(ranges, version, causeOf(value))
-      const { count, sum } = Digest.without(draft.dots.digest, digest)
+      const added = Digest.without(draft.dots.digest, digest)
       const hash = version ? hashOfDot(version) : (range ? [range] : ranges).map(hashOfRange).reduce(Digest.plus, 0)
-      const isFresh = count > 0 || draft.pendingRemovals.size > pendingCount
-      ;(isFresh ? fresh : known).push({ hash, count, sum, packed: Packed.pack(value) })
+      const isFresh = added.count > 0 || draft.pendingRemovals.size > pendingCount
+      ;(isFresh ? fresh : known).push(new MergedDelta(value, hash, added))
       if (isFresh) deltas.push(value)
     }
     const replica = deltas.length === 0 ? this : new Table(draft, this.uptimeMs, { deltas, earlier: this.#history })
@@ -316,7 +341,7 @@ export class Table implements Replica {
     for (let next = this.#history; next !== undefined && next !== before.#history; next = next.earlier) {
       merges.push(next.deltas)
     }
-    return merges.toReversed().flat()
+    return merges.length === 1 ? (merges[0] ?? []) : merges.toReversed().flat()
   }
 
   digestOf(bucket: HashTrie.Bucket): Digest.Digest {

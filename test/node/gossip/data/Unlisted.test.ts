@@ -5,7 +5,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import { hash } from "../../../../src/node/gossip/data/Digest.ts"
-import { type Item, valuesOf } from "../../../../src/node/gossip/data/Replica.ts"
+import type { Item } from "../../../../src/node/gossip/data/Replica.ts"
 import * as Unlisted from "../../../../src/node/gossip/data/Unlisted.ts"
 import * as Sets from "../Sets.ts"
 
@@ -15,7 +15,7 @@ type Model = Map<number, { readonly meetings: number; readonly next: number }>
 const integers = (from: number, to: number): ReadonlyArray<number> =>
   Array.from({ length: to - from }, (_, index) => from + index)
 
-const numbers = (items: ReadonlyArray<Item>): ReadonlyArray<number> => valuesOf(items).map(Number)
+const numbers = (items: ReadonlyArray<Item>): ReadonlyArray<number> => items.map(({ packed }) => Number(packed))
 
 const hashesOf = (values: ReadonlyArray<number>) => new Set(values.map(hash))
 
