@@ -37,14 +37,9 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
     return message
   }
 
-  let wasBacklogged = false
-  const pull: Effect.Effect<readonly [A, ...ReadonlyArray<A>]> = Effect.suspend(() => {
-    if (wasBacklogged) {
-      wasBacklogged = false
-      return Effect.andThen(Effect.yieldNow, pull)
-    }
+  const takeChunk: Effect.Effect<readonly [A, ...ReadonlyArray<A>]> = Effect.suspend(() => {
     const first = take()
-    if (first === undefined) return Effect.andThen(Queue.take(wakeUp), pull)
+    if (first === undefined) return Effect.andThen(Queue.take(wakeUp), takeChunk)
     const chunk: [A, ...Array<A>] = [first]
     for (let bytes = first.payload.length; bytes < maxChunk.bytes && chunk.length < maxChunk.messages;) {
       const next = take()
@@ -52,9 +47,10 @@ export const make = Effect.fnUntraced(function* <A extends { readonly payload: U
       bytes += next.payload.length
       chunk.push(next)
     }
-    wasBacklogged = waiting.length > 0
     return Effect.succeed(chunk)
   })
+  /** Between two steps, the replies of the first leave, and timers fire. */
+  const pull = Effect.suspend(() => (waiting.length > 0 ? Effect.andThen(Effect.yieldNow, takeChunk) : takeChunk))
 
   return {
     offer: (message) => {
