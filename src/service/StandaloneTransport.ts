@@ -46,5 +46,6 @@ export const layer = (node: string): Layer.Layer<Transport> =>
     incoming: Stream.never,
     send: () => Effect.void,
     maxBytes,
+    batches: true,
     farewell: "450 millis"
   })

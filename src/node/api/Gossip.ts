@@ -11,13 +11,14 @@ import * as Layer from "effect/Layer"
 import * as Stream from "effect/Stream"
 import type { RefusalKind } from "../gossip/Admission.ts"
 import { make } from "../gossip/Component.ts"
-import { asGSet, type GSet } from "../gossip/data/GSet.ts"
+import { asGSet } from "../gossip/data/GSet.ts"
 import * as Packed from "../gossip/data/Packed.ts"
 import * as Options from "../gossip/Options.ts"
 import { Peers } from "../gossip/Peers.ts"
 import * as Settings from "../gossip/Settings.ts"
 import { ErrorCode } from "../protocol/Message.ts"
 import { areValues, maxDepth, type Value } from "../protocol/Value.ts"
+import * as Chunked from "../runtime/Chunked.ts"
 import * as Component from "../runtime/Component.ts"
 import type { Registry } from "../runtime/Registry.ts"
 import type { Self } from "../runtime/Self.ts"
@@ -136,14 +137,15 @@ export class Gossip extends Context.Service<
             kind: kindOf(refusalCode)
           })
         }),
-        known: Effect.flatMap(state, ({ store }) => Stream.runCollect(copies(asGSet(store), 0))),
-        learned: changes.pipe(
-          Stream.mapAccum(
-            () => 0,
-            (from, { store }) => [store.size, from < store.size ? [copies(asGSet(store), from)] : []]
-          ),
-          Stream.flatten()
-        )
+        known: Stream.runCollect(Chunked.flatMap(Stream.fromEffect(state), ({ store }) => asGSet(store).valuesFrom(0))),
+        learned: Stream.suspend(() => {
+          let seen = 0
+          return Chunked.flatMap(changes, ({ store }) => {
+            const values = asGSet(store).valuesFrom(seen)
+            seen = store.size
+            return values
+          })
+        })
       })
       return Layer.mergeAll(Layer.succeed(Gossip, gossip), LocalNode.layer(state), Layer.fresh(Status.layer))
     })
@@ -161,14 +163,3 @@ export class Gossip extends Context.Service<
 /** `add` has validated its value, so error 12 can only be about the size. */
 const kindOf = (code: number): RefusalKind =>
   code === ErrorCode.abort ? "no-room" : code === ErrorCode.temporarilyUnavailable ? "shutting-down" : "too-large"
-
-/** How many values are copied before other fibers get their turn. */
-const copiesPerChunk = 8192
-
-/** Copies of the values of a set from an index on. */
-const copies = (set: GSet, from: number): Stream.Stream<Value> => {
-  const chunk = Stream.suspend(() => Stream.fromArray(set.slice(from, from + copiesPerChunk)))
-  const next = from + copiesPerChunk
-  if (next >= set.size) return chunk
-  return Stream.concat(chunk, Stream.unwrap(Effect.map(Effect.yieldNow, () => copies(set, next))))
-}

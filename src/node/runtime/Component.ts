@@ -16,7 +16,7 @@ import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
-import type { Bodies, NodeId, Tagged } from "../protocol/Message.ts"
+import type { Bodies, NodeId, Tagged, WireBody } from "../protocol/Message.ts"
 import { encoder, type RawBody, type Received } from "../protocol/Wire.ts"
 import * as CallError from "./CallError.ts"
 import { Journal, none } from "./Journal.ts"
@@ -35,6 +35,7 @@ import {
 import * as Rpc from "./Rpc.ts"
 import { changesOf, running, Self } from "./Self.ts"
 import * as Slices from "./Slices.ts"
+import type { Own } from "./Step.ts"
 import { NodeState, update } from "./State.ts"
 
 export type { Received } from "../protocol/Wire.ts"
@@ -264,6 +265,12 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   }
 }
 
+/** The body of a step's reply to its own input. */
+const replyIn = ({ outputs }: Stepped): WireBody | undefined => {
+  for (const output of outputs) if (output._tag === "Reply" && output.received === undefined) return output.body
+  return undefined
+}
+
 /**
  * Adds a component to a node. With `override`, it replaces the components and handlers that otherwise handle its
  * messages.
@@ -347,29 +354,44 @@ export const register = Effect.fnUntraced(function* <
   const state = Effect.flatMap(Ref.get(ref), ({ slices }) => Effect.as(journal.synced, Slices.get(slices, component)))
   // A change is announced before the loop applies the effects of its step, so yield to the loop first.
   const latest = Effect.andThen(Effect.yieldNow, state)
-  const changes = changesOf(self).pipe(
-    Stream.mapEffect(() => latest),
-    Stream.changesWith((before, after) => before === after)
-  )
-  const ask = Effect.fnUntraced(function* (request: Request) {
-    const what = `${component.name}, ${request.type}`
-    const { step } = yield* running(self, what)
-    let outputs: Stepped["outputs"] = []
-    const { carriedOut, turn } = yield* step({
-      _tag: "Own",
-      what,
-      step: (slices, env) => {
-        const header = { from: env.self, to: env.self, id: undefined, isReply: false }
-        const stepped = part.receive(slices, { _tag: "Received", ...header, message: request }, env)
-        outputs = stepped.outputs
-        return stepped
-      }
+  const changes = Stream.transformPull(changesOf(self), (notice) =>
+    Effect.sync(() => {
+      let last: readonly [State] | undefined
+      const next: Effect.Effect<readonly [State], Effect.Error<typeof notice>> = Effect.flatMap(
+        Effect.andThen(notice, latest),
+        (found) => (last !== undefined && last[0] === found ? next : Effect.succeed((last = [found])))
+      )
+      return next
     })
-    for (const action of turn.actions) if (action._tag === "Defect") return yield* Effect.die(action.thrown)
-    yield* carriedOut
-    for (const output of outputs) if (output._tag === "Reply" && output.received === undefined) return output.body
-    return undefined
-  })
+  )
+  const ask = (request: Request): Effect.Effect<WireBody | undefined> =>
+    Effect.suspend(() => {
+      const what = `${component.name}, ${request.type}`
+      let answer: Effect.Effect<WireBody | undefined> = Effect.undefined
+      const event: Own = {
+        _tag: "Own",
+        what,
+        step: (slices, env) => {
+          const { self: from, self: to } = env
+          try {
+            const stepped = part.receive(
+              slices,
+              { _tag: "Received", from, to, id: undefined, isReply: false, message: request },
+              env
+            )
+            answer = Effect.succeed(replyIn(stepped))
+            return stepped
+          } catch (thrown) {
+            answer = Effect.die(thrown)
+            throw thrown
+          }
+        }
+      }
+      const handled = Effect.flatMap(running(self, what), ({ step, submit }) =>
+        submit === undefined ? Effect.flatMap(step(event), ({ carriedOut }) => carriedOut) : submit(event)
+      )
+      return Effect.flatMap(handled, () => answer)
+    })
   const tell = (request: Request): Effect.Effect<void> => Effect.asVoid(ask(request))
   return { state, changes, tell, ask }
 })

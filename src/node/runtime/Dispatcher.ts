@@ -10,6 +10,7 @@ import * as Fiber from "effect/Fiber"
 import * as PubSub from "effect/PubSub"
 import * as Ref from "effect/Ref"
 import type * as Scope from "effect/Scope"
+import * as Batcher from "./Batcher.ts"
 import { Defect } from "./Defect.ts"
 import * as Journal from "./Journal.ts"
 import { Observer } from "./Observer.ts"
@@ -136,7 +137,11 @@ export const make = Effect.fnUntraced(function* (
     return isNotified ? durable : Effect.andThen(PubSub.publish(self.changed, undefined), durable)
   }
 
-  const running: Running = { nowMs, step: forkStep }
+  const running: Running = {
+    nowMs,
+    step: forkStep,
+    ...(transport.batches === true && { submit: Batcher.make(tasks, dispatch) })
+  }
   if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* Deferred.succeed(self.awake, running)
 
   return {

@@ -9,6 +9,7 @@
  * @module
  * @since 0.1.0
  */
+import * as Arr from "effect/Array"
 import * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -17,7 +18,7 @@ import * as PubSub from "effect/PubSub"
 import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import { type Identity, NodeState } from "./State.ts"
-import type { Input } from "./Step.ts"
+import type { Input, Own } from "./Step.ts"
 import type { Turn } from "./Turn.ts"
 
 /**
@@ -32,6 +33,13 @@ export interface Running {
    * `carriedOut` waits until all its messages are sent.
    */
   readonly step: (input: Input) => Effect.Effect<{ readonly turn: Turn; readonly carriedOut: Effect.Effect<void> }>
+  /**
+   * Has a local event handled, perhaps in one step with others, and waits until that step's effects are applied. Events are handled in the
+   * order of the calls, even if their callers are interrupted.
+   *
+   * @since 0.4.0
+   */
+  readonly submit?: (event: Own) => Effect.Effect<void>
   /**
    * The node's monotonic time, as `Env.now` has it.
    *
@@ -70,9 +78,15 @@ export class Self extends Context.Service<
  */
 export const changesOf = ({ changed }: Self["Service"]): Stream.Stream<void> =>
   Stream.unwrap(
-    Effect.map(PubSub.subscribe(changed), (notices) =>
-      Stream.concat(Stream.succeed(undefined), Stream.fromSubscription(notices))
-    )
+    Effect.map(PubSub.subscribe(changed), (notices) => {
+      let isFirst = true
+      const pull = Effect.suspend(() => {
+        if (!isFirst) return PubSub.takeAll(notices)
+        isFirst = false
+        return Effect.succeed(Arr.of<void>(undefined))
+      })
+      return Stream.fromPull(Effect.succeed(pull))
+    })
   )
 
 /** How long a caller waits for the node to wake before a warning is logged. */

@@ -76,8 +76,14 @@ export interface Own {
   readonly step: (slices: Slices, env: Env) => Stepped
 }
 
+/** Local events that came in one turn of the event loop. They share a step, as the lines of a chunk do. */
+export interface Batch {
+  readonly _tag: "Batch"
+  readonly events: ReadonlyArray<Own>
+}
+
 /** The input of a step. A `Defect` input reports an exception thrown outside any step. */
-export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | Own | Defect
+export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | Own | Batch | Defect
 
 /** The environment of a node's step: everything it may read besides its state and its input. */
 export interface StepEnv extends Omit<Env, "self" | "nodes"> {
@@ -304,12 +310,15 @@ const onLocalEvent = (next: Draft, { step, what }: Own, env: StepEnv): void => {
   if (defect !== undefined) next.actions.push(defect)
 }
 
+/** The environment for an input that others follow in the same step. */
+const withMore = (env: StepEnv): StepEnv => (env.batches === true ? { ...env, more: true } : env)
+
 const handle = (next: Draft, input: Input, env: StepEnv): void => {
   const { state } = next
   switch (input._tag) {
     case "Lines": {
       let remaining = input.lines.length
-      const envWithMore = env.batches === true ? { ...env, more: true } : env
+      const envWithMore = withMore(env)
       for (const line of input.lines) onLine(next, line, ++state.lines, --remaining > 0 ? envWithMore : env)
       return
     }
@@ -330,6 +339,12 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
       return next.removeCall(input.id)
     case "Own":
       return onLocalEvent(next, input, env)
+    case "Batch": {
+      let remaining = input.events.length
+      const envWithMore = withMore(env)
+      for (const event of input.events) onLocalEvent(next, event, --remaining > 0 ? envWithMore : env)
+      return
+    }
     case "Defect":
       next.actions.push(input)
       return

@@ -12,7 +12,6 @@ import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
 import * as Ref from "effect/Ref"
-import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
@@ -21,6 +20,7 @@ import * as Packed from "../../node/gossip/data/Packed.ts"
 import * as Options from "../../node/gossip/Options.ts"
 import { Peers } from "../../node/gossip/Peers.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
+import * as Chunked from "../../node/runtime/Chunked.ts"
 import * as Component from "../../node/runtime/Component.ts"
 import { Journal } from "../../node/runtime/Journal.ts"
 import { isCurrent } from "../../node/runtime/Readiness.ts"
@@ -28,9 +28,10 @@ import type { Registry } from "../../node/runtime/Registry.ts"
 import { changesOf, running, Self } from "../../node/runtime/Self.ts"
 import * as Slices from "../../node/runtime/Slices.ts"
 import { NodeState, readiness } from "../../node/runtime/State.ts"
+import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
-import type { Value } from "../../node/protocol/Value.ts"
+import { isComposite, type Value } from "../../node/protocol/Value.ts"
 import * as Announcer from "./Announcer.ts"
 import { component } from "./Component.ts"
 import { emptyTable, type Table } from "./data/Table.ts"
@@ -193,60 +194,39 @@ const invalid = (message: string): MapError =>
 const fromWire = <A extends Views.Entry>({ ttl_ms, ...entry }: A) =>
   ttl_ms === undefined ? entry : { ...entry, ttlMs: ttl_ms }
 
-/** How many keys a reader looks at before other fibers get their turn. */
-const keysPerChunk = 1024
-
-/** A chunk also ends after about this much, because every reader has its own copy of it. */
-const bytesPerChunk = 256 * 1024
-
-/** Roughly the heap that parsed JSON takes. */
-const bytesOf = (json: unknown): number => {
-  if (typeof json !== "object" || json === null) return typeof json === "string" ? json.length : 8
-  return Object.values(json).reduce<number>((sum, member) => sum + bytesOf(member), 32)
-}
-
-/** The elements that are defined, in chunks between which the node goes on. */
-const inChunks = <A>(elements: Iterable<A | undefined>): Stream.Stream<A> =>
-  Stream.paginate(elements[Symbol.iterator](), (iterator) =>
-    Effect.suspend(() => {
-      const found: Array<A> = []
-      for (let count = 0, bytes = 0; count < keysPerChunk && bytes < bytesPerChunk; count++) {
-        const { done, value } = iterator.next()
-        if (done === true) return Effect.succeed([found, Option.none()] as const)
-        if (value !== undefined) found.push(value)
-        bytes += bytesOf(value)
-      }
-      return Effect.as(Effect.yieldNow, [found, Option.some(iterator)] as const)
-    })
-  )
-
 function* shownEntries(table: Table, prefix: string, after: string | undefined): Iterable<Entry | undefined> {
   for (const [, entry] of Views.scan(table, prefix, after)) yield entry && fromWire(entry)
 }
 
 const isRefused = Schema.is(Messages.Refused)
-/** A watcher hears that its node is no longer current before the changes that this brings, and that it is current again after them. */
-const eventsOf = ({ from, to }: Watchers.Advance, prefix: string): Stream.Stream<Change | Synced> => {
-  const changes = Stream.map(
-    inChunks(Views.changesBetween(from?.table ?? emptyTable, to.table, prefix, from === undefined)),
-    (change): Change => (change.type === "put" ? { ...fromWire(change), type: "put" } : change)
-  )
-  if (from?.current === to.current) return changes
-  const synced = Stream.succeed<Synced>({ type: "synced", current: to.current })
-  return from === undefined || to.current ? Stream.concat(changes, synced) : Stream.concat(synced, changes)
+function* changesIn({ from, to }: Watchers.Advance, prefix: string): Iterable<Change | undefined> {
+  for (const change of Views.changesBetween(from?.table ?? emptyTable, to.table, prefix, from === undefined)) {
+    yield change?.type === "put" && change.ttl_ms !== undefined ? { ...fromWire(change), type: "put" } : change
+  }
 }
 
-const decodeRequest = Schema.decodeUnknownResult(Messages.Request)
+/** A watcher hears that its node is no longer current before the changes that this brings, and that it is current again after them. */
+function* eventsOf(advance: Watchers.Advance, prefix: string): Iterable<Change | Synced | undefined> {
+  const { from, to } = advance
+  const synced: Synced | undefined = from?.current === to.current ? undefined : { type: "synced", current: to.current }
+  const isSyncedLast = from === undefined || to.current
+  if (!isSyncedLast) yield synced
+  yield* changesIn(advance, prefix)
+  if (isSyncedLast) yield synced
+}
+
+const decodeRequest = Compiled.decode(Messages.Request)
 
 type Body = { readonly type: string; readonly [field: string]: unknown }
 
 /** Validates a request, and copies its value: the caller may change what it has handed over. */
-const requestOf = Effect.fnUntraced(function* (body: Body): Effect.fn.Return<Messages.Request, MapError> {
-  const decoded = decodeRequest(body)
-  if (Result.isFailure(decoded)) return yield* invalid(Issue.format(decoded.failure.issue))
-  const request = decoded.success
-  return "value" in request ? { ...request, value: Packed.unpack(Packed.pack(request.value)) } : request
-})
+const requestOf = (body: Body): Effect.Effect<Messages.Request, MapError> =>
+  Effect.suspend(() => {
+    const request = decodeRequest(body)
+    if (request instanceof Compiled.DecodeFailure) return Effect.fail(invalid(Issue.format(request.issue)))
+    const isMutable = "value" in request && isComposite(request.value)
+    return Effect.succeed(isMutable ? { ...request, value: Packed.unpack(Packed.pack(request.value)) } : request)
+  })
 
 /** A node that shuts down withdraws all its keys anyway. */
 const warnLost = (key: string, { code, message }: MapError): Effect.Effect<void> =>
@@ -280,27 +260,22 @@ const make = Effect.gen(function* () {
     return { table: tableOf(state).at(uptimeMs), current: isCurrent(readiness(all)) }
   }
   const table = Effect.flatMap(started, () => Effect.as(journal.synced, getView().table))
-  const follow = yield* Watchers.make(getView, changesOf(self))
+  const follow = yield* Watchers.make(getView, changesOf(self), journal.synced)
 
   /** Hands a request to the component as a client's would be, and returns the `version` of the answer. */
-  const submit = Effect.fnUntraced(function* (request: Messages.Request) {
-    const answer = yield* ask(request)
-    if (answer?.type === "error" && isRefused(answer)) {
-      return yield* new MapError({ code: answer.code, kind: answer.kind, message: answer.text ?? "" })
-    }
-    return String(answer?.["version"])
-  })
+  const submit = (request: Messages.Request): Effect.Effect<string, MapError> =>
+    Effect.flatMap(ask(request), (answer) =>
+      answer?.type === "error" && isRefused(answer)
+        ? Effect.fail(new MapError({ code: answer.code, kind: answer.kind, message: answer.text ?? "" }))
+        : Effect.succeed(String(answer?.["version"]))
+    )
   const write = (body: Body) => Effect.flatMap(requestOf(body), submit)
 
   const hold = Announcer.make((key, version) => write({ type: "map_withdraw", key, version }))
 
   const entries = (key: string) => Effect.map(table, (now) => Views.lookup(now, key).map(fromWire))
 
-  const mirror = (prefix = ""): Stream.Stream<Change | Synced> =>
-    Stream.unwrap(Effect.map(started, () => follow(prefix))).pipe(
-      Stream.tap(() => journal.synced),
-      Stream.flatMap((advance) => eventsOf(advance, prefix))
-    )
+  const advances = (prefix: string) => Stream.unwrap(Effect.map(started, () => follow(prefix)))
 
   const remove: Api<Value>["remove"] = (key, { replaces = [] } = {}) =>
     Effect.asVoid(write({ type: "map_remove", key, replaces }))
@@ -320,9 +295,9 @@ const make = Effect.gen(function* () {
       Effect.map(entries(key), ([entry]) => (entry === undefined ? Option.none() : Option.some(entry.value))),
     entries,
     list: (prefix = "", { after } = {}) =>
-      Stream.unwrap(Effect.map(table, (now) => inChunks(shownEntries(now, prefix, after)))),
-    watch: (prefix) => Stream.filter(mirror(prefix), (event) => event.type !== "synced"),
-    mirror
+      Chunked.flatMap(Stream.fromEffect(table), (now) => shownEntries(now, prefix, after)),
+    watch: (prefix = "") => Chunked.flatMap(advances(prefix), (advance) => changesIn(advance, prefix)),
+    mirror: (prefix = "") => Chunked.flatMap(advances(prefix), (advance) => eventsOf(advance, prefix))
   })
 })
 

@@ -27,10 +27,12 @@ interface Watcher {
   readonly wakeUp: Latch.Latch
 }
 
-/** Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have changed. */
+/** Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have changed. A view is
+ * emitted once it is `synced` to the disk. */
 export const make = Effect.fnUntraced(function* (
   getView: () => View,
-  changes: Stream.Stream<unknown>
+  changes: Stream.Stream<unknown>,
+  synced: Effect.Effect<void>
 ): Effect.fn.Return<(prefix: string) => Stream.Stream<Advance>, never, Scope.Scope> {
   const byPrefix = new Map<string, Set<Watcher>>()
   let prefixLengths: ReadonlyArray<number> = []
@@ -62,7 +64,7 @@ export const make = Effect.fnUntraced(function* (
     if (byPrefix.size > 0) {
       return FiberHandle.run(
         follower,
-        Stream.runForEach(changes, () => Effect.sync(refresh)),
+        Stream.runForEachArray(changes, () => Effect.sync(refresh)),
         { onlyIfMissing: true }
       )
     }
@@ -74,7 +76,8 @@ export const make = Effect.fnUntraced(function* (
     Stream.unwrap(
       Effect.gen(function* () {
         const watcher: Watcher = { behindSince: undefined, wakeUp: Latch.makeUnsafe() }
-        const first = yield* Effect.acquireRelease(
+        // The first view, until it is emitted.
+        let unseen: View | undefined = yield* Effect.acquireRelease(
           Effect.suspend(() => {
             const view = refresh()
             byPrefix.set(prefix, (byPrefix.get(prefix) ?? new Set<Watcher>()).add(watcher))
@@ -86,14 +89,20 @@ export const make = Effect.fnUntraced(function* (
             return reindex
           }
         )
-        const next = Effect.map(watcher.wakeUp.await, (): Advance => {
+        const emit = (advance: Advance) => Effect.as(synced, [advance] as const)
+        const next = Effect.flatMap(watcher.wakeUp.await, () => {
           const to = refresh()
           const from = watcher.behindSince ?? to
           watcher.behindSince = undefined
           watcher.wakeUp.closeUnsafe()
-          return { from, to }
+          return emit({ from, to })
         })
-        return Stream.concat(Stream.succeed<Advance>({ from: undefined, to: first }), Stream.fromEffectRepeat(next))
+        const pull = Effect.suspend(() => {
+          const to = unseen
+          unseen = undefined
+          return to === undefined ? next : emit({ from: undefined, to })
+        })
+        return Stream.fromPull(Effect.succeed(pull))
       })
     )
 })
