@@ -34,9 +34,9 @@ describe("publishing", () => {
         cluster.broadcast("n1", ...blocklist(10 * ms, 10 * ms + 10))
         cluster.advance(1)
       }
-      cluster.advance(20)
+      cluster.advance(90)
       assert.lengthOf(cluster.known("n2"), 1000)
-      assert.isAtMost(cluster.sent.filter(({ kind }) => kind === "list").length, 25)
+      assert.isAtMost(cluster.sent.filter(({ kind }) => kind === "list").length, 5)
     })
   )
 
