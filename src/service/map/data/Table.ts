@@ -7,32 +7,19 @@
 import * as Predicate from "effect/Predicate"
 import * as Digest from "../../../node/gossip/data/Digest.ts"
 import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
-import { printCompact } from "../../../node/protocol/JsonText.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import type { Item, Merged, Removals, Replica } from "../../../node/gossip/data/Replica.ts"
+import { printCompact } from "../../../node/protocol/JsonText.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import { Dots, hashOfDot, hashOfRange, isRange, type Segment } from "./Dots.ts"
 import * as Deltas from "./Deltas.ts"
-import { heapBytesOf, Keys, type Update } from "./Keys.ts"
+import { Draft, heapBytes, type Parts, rangeBytes, ReplayDraft } from "./Draft.ts"
+import { Keys, type Update } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
-import { coalesce, compareDots, type DotRange, rangeOf, type Version } from "./Version.ts"
+import { coalesce, compareDots, type DotRange, type Version } from "./Version.ts"
 
 /** How many versions one step removes, hides or unmasks at most: some tens of ms. */
 export const batchSize = 1000
-
-/** What a removed range takes in the heap, and in the journal. */
-export const rangeBytes = { heap: 120, text: 45 }
-
-/** What a table is made of. Mutable until it is handed to a table. */
-interface Parts {
-  readonly dots: Dots
-  readonly keys: Keys
-  /** Removed ranges that are known, but not applied yet. */
-  readonly pendingRemovals: SortedMap.SortedSet<DotRange>
-}
-
-const heapBytes = ({ pendingRemovals, dots, keys }: Parts): number =>
-  keys.counts.heapBytes + rangeBytes.heap * (dots.rangeCount + pendingRemovals.size)
 
 const causeOf = ({ expired, put }: Deltas.Delta): Update["cause"] =>
   expired !== undefined ? "expiry" : put === undefined ? "removal" : undefined
@@ -69,117 +56,23 @@ class MergedDelta implements Item {
   }
 }
 
-/** A table in the making. */
-class Draft implements Parts {
-  readonly dots: Dots
-  readonly keys: Keys
-  readonly pendingRemovals: SortedMap.SortedSet<DotRange>
-  uptimeMs: number
-  /** How many more segments this draft may touch. */
-  budget: number
-
-  constructor({ pendingRemovals, dots, keys }: Parts, uptimeMs: number, budget: number) {
-    this.dots = new Dots(dots)
-    this.keys = new Keys(keys)
-    this.pendingRemovals = pendingRemovals.clone()
-    this.uptimeMs = uptimeMs
-    this.budget = budget
-  }
-
-  #isPending({ seq, writer }: Version): boolean {
-    const range = this.pendingRemovals.nextLowerKey({ writer, seq: seq + 1, end: 0 })
-    return range?.writer === writer && range.end > seq
-  }
-
-  /** Removes the other versions of a key whose removal is pending. Otherwise the key would show one of them in between. */
-  #removePendingSiblings(key: string): ReadonlyArray<Version> {
-    const versions = this.pendingRemovals.size === 0 ? [] : (this.keys.slots.get(key)?.versions ?? [])
-    const pending = versions.length < 2 ? [] : versions.filter((one) => one.owner === undefined && this.#isPending(one))
-    return pending.flatMap((version) => this.dots.remove(rangeOf(version), Infinity).versions)
-  }
-
-  /** Adds a version in the place of some of its key, unless its dot is known. Returns whether it has. */
-  #add(version: Version, removed: ReadonlyArray<Version> = []): boolean {
-    const added = this.dots.addVersion(version)
-    if (added !== undefined) this.keys.update(added.key, { added, removed }, this.uptimeMs)
-    return added !== undefined
-  }
-
-  /** Removes ranges and adds a version, as one change of each key. */
-  write(ranges: ReadonlyArray<DotRange>, added: Version | undefined, cause: Update["cause"]): void {
-    if (ranges.length === 0) return void (added && this.#add(added))
-    const removedByKey = new Map<string, ReadonlyArray<Version>>()
-    for (const range of ranges) {
-      const { rest, versions, work } = this.dots.remove(range, this.budget)
-      // A range of one dot is the work that its message has paid for.
-      if (range.end - range.seq > 1) this.budget -= work
-      if (rest !== undefined) this.pendingRemovals.set(rest, true)
-      for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
-    }
-    if (added !== undefined && this.#add(added, removedByKey.get(added.key))) removedByKey.delete(added.key)
-    for (const [key, removed] of removedByKey) {
-      this.keys.update(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause }, this.uptimeMs)
-    }
-  }
-
-  /** Takes a range that repair has brought. If it removes anything, it waits for the others, which may remove more versions of its keys. */
-  takeRange(range: DotRange): void {
-    if (this.dots.hasVersionIn(range)) this.pendingRemovals.set(range, true)
-    else this.write([range], undefined, undefined)
-  }
-
-  /** Applies the pending removals, as far as the budget goes. */
-  applyPendingRemovals(): void {
-    for (
-      let range = this.pendingRemovals.minKey();
-      range !== undefined && this.budget > 0;
-      range = this.pendingRemovals.minKey()
-    ) {
-      this.pendingRemovals.delete(range)
-      this.budget--
-      this.write([range], undefined, undefined)
-    }
-  }
-
-  /**
-   * How many bytes of the heap a version would add, less those of the versions that it replaces. A pulled version does not name those. If
-   * its key has a single older version, the pull's removals will most likely free that.
-   */
-  #growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
-    if (this.dots.find(version) !== undefined) return 0
-    const held = ranges.length === 0 ? (this.keys.slots.get(version.key)?.versions ?? []) : []
-    const replaced =
-      held.length === 1
-        ? held.filter(({ at, owner }) => owner === undefined && at < version.at)
-        : ranges.map((range) => this.dots.find(range))
-    return replaced.reduce(
-      (bytes, found) => (found === undefined || isRange(found) ? bytes : bytes - heapBytesOf(found)),
-      heapBytesOf(version)
-    )
-  }
-
-  /** Whether a delta leaves the table within a limit, or at least does not make it grow. */
-  hasRoomFor(version: Version | undefined, ranges: ReadonlyArray<DotRange>, maxHeapBytes: number): boolean {
-    const roomBytes = Math.max(0, maxHeapBytes - heapBytes(this))
-    if (version === undefined) return growthByRanges(this, ranges) <= roomBytes
-    return heapBytesOf(version) <= roomBytes || this.#growthBy(version, ranges) <= roomBytes
-  }
-}
-
 /** An immutable replica of the map. */
 export class Table implements Replica {
-  readonly #parts: Parts
+  readonly #stored: Parts
   /** For how long this node and its earlier processes have run. Countdowns go by it, so no wall clock has a say in them. */
   readonly uptimeMs: number
   /** What was merged at this uptime. A step has one uptime, so that covers what it must write to the journal. */
   readonly #history: History | undefined
-  /** The same as `#parts`, if `replay` has made this table. */
-  #replayDraft: Draft | undefined
 
   constructor(parts: Parts, uptimeMs: number, history?: History) {
-    this.#parts = parts
+    this.#stored = parts
     this.uptimeMs = uptimeMs
     this.#history = history
+  }
+
+  get #parts(): Parts {
+    if (this.#stored instanceof ReplayDraft) this.#stored.flush()
+    return this.#stored
   }
 
   /** For reading only. */
@@ -281,7 +174,8 @@ export class Table implements Replica {
    * must not be used again: to copy its nodes for every record would take longer than all the rest.
    */
   replay(values: ReadonlyArray<unknown>, uptimeMs: number): Table {
-    const draft = this.#replayDraft ?? new Draft(this.#parts, this.uptimeMs, Infinity)
+    const draft =
+      this.#stored instanceof ReplayDraft ? this.#stored : new ReplayDraft(this.#stored, this.uptimeMs, Infinity)
     draft.uptimeMs = Math.max(this.uptimeMs, uptimeMs)
     for (const value of values) {
       if (!Deltas.isDelta(value)) continue
@@ -289,9 +183,7 @@ export class Table implements Replica {
         value.range === undefined ? removedBy(value) : [Deltas.decodeRange(value.range), ...removedBy(value)]
       draft.write(ranges, Deltas.decodeVersion(value, draft.uptimeMs), undefined)
     }
-    const table = new Table(draft, draft.uptimeMs)
-    table.#replayDraft = draft
-    return table
+    return new Table(draft, draft.uptimeMs)
   }
 
   /** Applies a batch of the pending removals. */
@@ -368,12 +260,6 @@ export const emptyTable: Table = new Table(
   },
   0
 )
-
-/** A removal frees more than its range takes, unless this replica has never heard of what it removes. */
-const growthByRanges = ({ dots }: Parts, ranges: ReadonlyArray<DotRange>): number =>
-  ranges.some((range) => dots.hasVersionIn(range))
-    ? 0
-    : rangeBytes.heap * ranges.filter((range) => !dots.covers(range)).length
 
 /** The table that the map's component has put into the state of the protocol, which knows it as a replica only. */
 export const asTable = (replica: Replica): Table => {

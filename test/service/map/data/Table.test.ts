@@ -87,7 +87,8 @@ describe("the table of the map", () => {
       const later = stretches.reduce((table, stretch) => merge(table, ...deltasOf(stretch)), earlier)
       assert.deepStrictEqual([...earlier.deltas()], before)
       const replayed = emptyTable.replay(before, 0).replay(later.deltasSince(earlier), 0)
-      assert.deepStrictEqual([...replayed.deltas()], [...later.applyPendingRemovals(Infinity).deltas()])
+      const applied = later.applyPendingRemovals(Infinity)
+      assert.deepStrictEqual([held(replayed), ...replayed.deltas()], [held(applied), ...applied.deltas()])
     }
   )
 

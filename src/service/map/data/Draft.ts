@@ -1,0 +1,150 @@
+/** The mutable side of a table: how a delta changes its dots and its keys. */
+import { Dots, isRange } from "./Dots.ts"
+import { heapBytesOf, Keys, type Update } from "./Keys.ts"
+import * as SortedMap from "./SortedMap.ts"
+import { type DotRange, rangeOf, type Version } from "./Version.ts"
+
+/** What a removed range takes in the heap, and in the journal. */
+export const rangeBytes = { heap: 120, text: 45 }
+
+/** What a table is made of. Mutable until it is handed to a table. */
+export interface Parts {
+  readonly dots: Dots
+  readonly keys: Keys
+  /** Removed ranges that are known, but not applied yet. */
+  readonly pendingRemovals: SortedMap.SortedSet<DotRange>
+}
+
+/** How much of the heap they take. */
+export const heapBytes = ({ pendingRemovals, dots, keys }: Parts): number =>
+  keys.counts.heapBytes + rangeBytes.heap * (dots.rangeCount + pendingRemovals.size)
+
+/** A removal frees more than its range takes, unless this replica has never heard of what it removes. */
+const growthByRanges = ({ dots }: Parts, ranges: ReadonlyArray<DotRange>): number =>
+  ranges.some((range) => dots.hasVersionIn(range))
+    ? 0
+    : rangeBytes.heap * ranges.filter((range) => !dots.covers(range)).length
+
+/** A table in the making. */
+export class Draft implements Parts {
+  readonly dots: Dots
+  readonly keys: Keys
+  readonly pendingRemovals: SortedMap.SortedSet<DotRange>
+  uptimeMs: number
+  /** How many more segments this draft may touch. */
+  budget: number
+
+  constructor({ pendingRemovals, dots, keys }: Parts, uptimeMs: number, budget: number) {
+    this.dots = new Dots(dots)
+    this.keys = new Keys(keys)
+    this.pendingRemovals = pendingRemovals.clone()
+    this.uptimeMs = uptimeMs
+    this.budget = budget
+  }
+
+  protected updateKey(key: string, update: Update): void {
+    this.keys.update(key, update, this.uptimeMs)
+  }
+
+  #isPending({ seq, writer }: Version): boolean {
+    const range = this.pendingRemovals.nextLowerKey({ writer, seq: seq + 1, end: 0 })
+    return range?.writer === writer && range.end > seq
+  }
+
+  /** Removes the other versions of a key whose removal is pending. Otherwise the key would show one of them in between. */
+  #removePendingSiblings(key: string): ReadonlyArray<Version> {
+    const versions = this.pendingRemovals.size === 0 ? [] : (this.keys.slots.get(key)?.versions ?? [])
+    const pending = versions.length < 2 ? [] : versions.filter((one) => one.owner === undefined && this.#isPending(one))
+    return pending.flatMap((version) => this.dots.remove(rangeOf(version), Infinity).versions)
+  }
+
+  /** Adds a version in the place of some of its key, unless its dot is known. Returns whether it has. */
+  #add(version: Version, removed: ReadonlyArray<Version> = []): boolean {
+    const added = this.dots.addVersion(version)
+    if (added !== undefined) this.updateKey(added.key, { added, removed })
+    return added !== undefined
+  }
+
+  /** Removes ranges and adds a version, as one change of each key. */
+  write(ranges: ReadonlyArray<DotRange>, added: Version | undefined, cause: Update["cause"]): void {
+    if (ranges.length === 0) return void (added && this.#add(added))
+    const removedByKey = new Map<string, ReadonlyArray<Version>>()
+    for (const range of ranges) {
+      const { rest, versions, work } = this.dots.remove(range, this.budget)
+      // A range of one dot is the work that its message has paid for.
+      if (range.end - range.seq > 1) this.budget -= work
+      if (rest !== undefined) this.pendingRemovals.set(rest, true)
+      for (const version of versions) removedByKey.set(version.key, [...(removedByKey.get(version.key) ?? []), version])
+    }
+    if (added !== undefined && this.#add(added, removedByKey.get(added.key))) removedByKey.delete(added.key)
+    for (const [key, removed] of removedByKey) {
+      this.updateKey(key, { removed: [...removed, ...this.#removePendingSiblings(key)], cause })
+    }
+  }
+
+  /** Takes a range that repair has brought. If it removes anything, it waits for the others, which may remove more versions of its keys. */
+  takeRange(range: DotRange): void {
+    if (this.dots.hasVersionIn(range)) this.pendingRemovals.set(range, true)
+    else this.write([range], undefined, undefined)
+  }
+
+  /** Applies the pending removals, as far as the budget goes. */
+  applyPendingRemovals(): void {
+    for (
+      let range = this.pendingRemovals.minKey();
+      range !== undefined && this.budget > 0;
+      range = this.pendingRemovals.minKey()
+    ) {
+      this.pendingRemovals.delete(range)
+      this.budget--
+      this.write([range], undefined, undefined)
+    }
+  }
+
+  /**
+   * How many bytes of the heap a version would add, less those of the versions that it replaces. A pulled version does not name those. If
+   * its key has a single older version, the pull's removals will most likely free that.
+   */
+  #growthBy(version: Version, ranges: ReadonlyArray<DotRange>): number {
+    if (this.dots.find(version) !== undefined) return 0
+    const held = ranges.length === 0 ? (this.keys.slots.get(version.key)?.versions ?? []) : []
+    const replaced =
+      held.length === 1
+        ? held.filter(({ at, owner }) => owner === undefined && at < version.at)
+        : ranges.map((range) => this.dots.find(range))
+    return replaced.reduce(
+      (bytes, found) => (found === undefined || isRange(found) ? bytes : bytes - heapBytesOf(found)),
+      heapBytesOf(version)
+    )
+  }
+
+  /** Whether a delta leaves the table within a limit, or at least does not make it grow. */
+  hasRoomFor(version: Version | undefined, ranges: ReadonlyArray<DotRange>, maxHeapBytes: number): boolean {
+    const roomBytes = Math.max(0, maxHeapBytes - heapBytes(this))
+    if (version === undefined) return growthByRanges(this, ranges) <= roomBytes
+    return heapBytesOf(version) <= roomBytes || this.#growthBy(version, ranges) <= roomBytes
+  }
+}
+
+/** How many updates a replay sorts at once. They take about a fifth of a second. */
+const maxDeferred = 50_000
+
+/**
+ * A draft for a journal, which has its keys in no order. Their updates are applied in sorted runs, because most of a replay's time would
+ * otherwise go to cache misses in the tree of keys.
+ */
+export class ReplayDraft extends Draft {
+  #deferred: Array<{ readonly key: string; readonly update: Update }> = []
+
+  protected override updateKey(key: string, update: Update): void {
+    if (this.#deferred.push({ key, update }) === maxDeferred) this.flush()
+  }
+
+  /** Brings the keys up to date. The sort is stable, so the updates of one key keep their order. */
+  flush(): void {
+    if (this.#deferred.length === 0) return
+    const sorted = this.#deferred.toSorted((a, b) => SortedMap.ascending(a.key, b.key))
+    this.#deferred = []
+    for (const { key, update } of sorted) super.updateKey(key, update)
+  }
+}
