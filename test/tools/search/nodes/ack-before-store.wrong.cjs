@@ -3,7 +3,8 @@
 const fs = require("fs")
 let me,
   all,
-  nextId = 0
+  // From the clock, so that a reply to the process before a kill answers no request of this one.
+  nextId = Date.now() * 1000
 const waiting = new Map(),
   on = {}
 const send = (dest, body) => console.log(JSON.stringify({ src: me, dest, body }))
