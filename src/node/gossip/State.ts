@@ -266,8 +266,8 @@ export interface Publishing {
   /** The next batch. */
   readonly items: Chunk.Chunk<Item>
   readonly bytes: number
-  /** The batch is not sent before this time, unless it is full. */
-  readonly notBeforeMs: number
+  /** When the last batch was sent. */
+  readonly sentMs: number
   /** Lengthens this node's comparison interval by this share, so that one node compares first and the others need not. */
   readonly jitter: number
 }
@@ -352,7 +352,7 @@ export const initial = (
   link: undefined,
   clock: MeetingClock.unread,
   unforwarded: [],
-  publishing: { items: Chunk.empty(), bytes: 0, notBeforeMs: -Infinity, jitter: 0 },
+  publishing: { items: Chunk.empty(), bytes: 0, sentMs: -Infinity, jitter: 0 },
   unlisted: Unlisted.none,
   meetings: noMeetings,
   repair: noRepair,

@@ -14,11 +14,11 @@ import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 
 /**
- * An idle node publishes at once. After a publish it lingers, as Nagle's algorithm does, and longer after a larger one. A message costs
- * its receivers as much as ten more values in it, so the busier a node is, the fewer it sends: up to 250 writes a second are delayed by
- * 4 ms at most, 500 by about 30 ms, and no write by more than 80 ms.
+ * The least time between the last publish and one of this many items. Every message costs each receiver a step, so a node lingers, as
+ * Nagle's algorithm does, and longer the more is being written. An idle node publishes at once, and a lone write waits 4 ms at most. At
+ * 500 writes a second a node publishes about every 30 ms.
  */
-const lingerMsAfter = (itemCount: number): number => Math.min(4 * itemCount, 8 * Math.sqrt(itemCount), 80)
+const lingerMs = (itemCount: number): number => Math.min(4 * itemCount, 8 * Math.sqrt(itemCount), 80)
 /** A batch of this size is sent at once. */
 const maxBatchBytes = 64 * 1024
 
@@ -26,12 +26,12 @@ const maxBatchBytes = 64 * 1024
 export const enqueue = (before: State, values: ReadonlyArray<Value>, env: Env): State => {
   const [stored, { fresh }] = Ingest.merge(before, values, "client")
   if (fresh.length === 0) return stored
-  const { bytes, items, jitter, notBeforeMs } = stored.publishing
+  const { bytes, items, jitter, sentMs } = stored.publishing
   return update(Delivery.track(stored, fresh, env), {
     publishing: {
       items: Chunk.appendAll(items, Chunk.fromIterable(fresh)),
       bytes: fresh.reduce((sum, { packed }) => sum + Packed.heapBytes(packed), bytes),
-      notBeforeMs,
+      sentMs,
       jitter
     }
   })
@@ -45,17 +45,16 @@ export const flush = (before: State, env: Env): Step => {
   const { link, meetings, publishing } = before
   if (publishing.items.length === 0 || link?.all === undefined) return [before, []]
   const items = Chunk.toReadonlyArray(publishing.items)
-  const lingerMs = lingerMsAfter(items.length)
   const state = updateMeetings(
-    update(before, { publishing: { ...publishing, items: Chunk.empty(), bytes: 0, notBeforeMs: env.now + lingerMs } }),
+    update(before, { publishing: { ...publishing, items: Chunk.empty(), bytes: 0, sentMs: env.now } }),
     { listed: Listed.add(meetings.listed, Outbound.publishSlotMs(before), items, new Set()) }
   )
   return Outbound.publish(state, link.all, items, env)
 }
 
 /** When the batch is due, in ms of `Env.now`; infinite if it is empty. */
-export const dueMs = ({ publishing: { bytes, items, notBeforeMs } }: State): number =>
-  items.length === 0 ? Infinity : bytes >= maxBatchBytes ? -Infinity : notBeforeMs
+export const dueMs = ({ publishing: { bytes, items, sentMs } }: State): number =>
+  items.length === 0 ? Infinity : bytes >= maxBatchBytes ? -Infinity : sentMs + lingerMs(items.length)
 
 /** Publishes the batch if it is due. */
 export const flushIfDue = (state: State, env: Env): Step => {

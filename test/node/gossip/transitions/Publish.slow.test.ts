@@ -36,7 +36,18 @@ describe("publishing", () => {
       }
       cluster.advance(90)
       assert.lengthOf(cluster.known("n2"), 1000)
-      assert.isAtMost(cluster.sent.filter(({ kind }) => kind === "list").length, 5)
+      assert.isAtMost(cluster.sent.filter(({ kind }) => kind === "list").length, 10)
+    })
+  )
+
+  it.effect("a lone write after a burst waits for no further ones", () =>
+    Effect.gen(function* () {
+      const cluster = yield* connected({ count: 2, delaysMs: () => [1] })
+      cluster.broadcast("n1", ...blocklist(0, 100))
+      while (cluster.known("n2").length < 100) cluster.advance(1)
+      cluster.broadcast("n1", "lone")
+      cluster.advance(5)
+      assert.lengthOf(cluster.known("n2"), 101)
     })
   )
 
