@@ -3,7 +3,8 @@
  * O(log n), and no insertion ever rehashes more than one leaf.
  *
  * The trie is persistent, with transients as Clojure has them: an update copies the nodes on its path, except those that the same
- * {@link Owner} has created, which it changes in place. To keep a version, never use its owner again.
+ * {@link Owner} has created, which it changes in place. To keep a version, never use its owner again. The versions of a leaf share its arrays
+ * for as long as they only append.
  */
 import * as Digest from "./Digest.ts"
 

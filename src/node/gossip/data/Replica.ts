@@ -15,8 +15,12 @@ import type { Packed } from "./Packed.ts"
 export interface Item extends Digest {
   /** Identifies the item at every node. */
   readonly hash: number
+  /** It may be printed only when it is read, from a parsed value that takes much more memory. */
   readonly packed: Packed
 }
+
+/** The item in a form that may be kept for long: with its text, and nothing else. */
+export const toRetained = ({ count, hash, packed, sum }: Item): Item => ({ hash, packed, count, sum })
 
 /** The result of a merge. */
 export interface Merged<Next extends Replica = Replica> {

@@ -5,7 +5,7 @@
  * overflow, which a peer acknowledges by pulling all that it lacks. Times are in ms of `Env.now`.
  */
 import * as HashTrie from "./HashTrie.ts"
-import type { Item } from "./Replica.ts"
+import { type Item, toRetained } from "./Replica.ts"
 
 interface Write {
   readonly item: Item
@@ -96,7 +96,12 @@ export const add = (before: Unacknowledged, items: ReadonlyArray<Item>, nowMs: n
   const owner = {}
   let { tracked, written } = before
   for (const item of items) {
-    tracked = HashTrie.insert(tracked, item.hash, { item, writtenMs: nowMs, sequence: written++ }, owner)
+    tracked = HashTrie.insert(
+      tracked,
+      item.hash,
+      { item: toRetained(item), writtenMs: nowMs, sequence: written++ },
+      owner
+    )
   }
   const after = { ...before, tracked, written }
   return tracked.count > maxTracked ? untrack(after) : after

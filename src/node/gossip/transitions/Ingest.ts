@@ -11,7 +11,7 @@ import type { Value } from "../../protocol/Value.ts"
 import { maxPeerHeapBytes } from "../Admission.ts"
 import * as Backoff from "../data/Backoff.ts"
 import * as Listed from "../data/Listed.ts"
-import type { Item, Merged } from "../data/Replica.ts"
+import { type Item, type Merged, toRetained } from "../data/Replica.ts"
 import * as Unlisted from "../data/Unlisted.ts"
 import { type State, update, updateMeetings, updateRepair } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
@@ -46,7 +46,7 @@ export const merge = (before: State, values: ReadonlyArray<Value>, sender: "clie
 export const markUnlisted = (state: State, items: ReadonlyArray<Item>, notBeforeMs: number, env: Env): State => {
   if (items.length === 0 || !Schedule.meets(state, env)) return state
   const dueMs = Schedule.nextMeetingMs(state, state.clock.timeMs, notBeforeMs)
-  const next = update(state, { unlisted: Unlisted.add(state.unlisted, items, notBeforeMs, env.now) })
+  const next = update(state, { unlisted: Unlisted.add(state.unlisted, items.map(toRetained), notBeforeMs, env.now) })
   return dueMs < (state.meetings.dueMs ?? Infinity) ? updateMeetings(next, { dueMs, hasMissed: false }) : next
 }
 
