@@ -8,11 +8,12 @@ import { boundsOf, maxMessageBytes } from "../../node/gossip/State.ts"
 import type { Env } from "../../node/runtime/Component.ts"
 import { byteLength, print, printCompact } from "../../node/protocol/JsonText.ts"
 import type { Header } from "../../node/protocol/Wire.ts"
+import * as IdlePolls from "./data/IdlePolls.ts"
 import * as Version from "./data/Version.ts"
 import * as Views from "./data/Views.ts"
 import { type Get, limits, type List, reply, type Watch } from "./Messages.ts"
 import { isCurrent } from "./Readiness.ts"
-import { type State, type Step, tableOf, timeOf, type Watcher, update } from "./State.ts"
+import { type State, type Step, tableOf, timeOf, update } from "./State.ts"
 
 /** A page ends after this many keys, even if none of them shows anything. */
 export const maxScannedKeys = 20_000
@@ -112,7 +113,7 @@ export const onList = (state: State, { after, limit = limits.pageSize, prefix = 
 /** The changes for a watcher, and the number of the next one; undefined if it has fallen behind the log. */
 const poll = (
   state: State,
-  { next, prefix }: Watcher
+  { next, prefix }: IdlePolls.Watcher
 ): { readonly page: Page<Views.Change>; readonly next: number | undefined } => {
   const table = tableOf(state)
   const page = new Page<Views.Change>(state)
@@ -139,32 +140,37 @@ export const onWatch = (
   const from = parseCursor(cursor)
   if (from === undefined || from.process !== state.process?.id)
     return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null, current: isCurrent(state) })]]
-  const waitMs = state.watchers.length < LongPolls.maxWaiting ? wait_ms : 0
+  const waitMs = state.watchers.length + state.idlePolls.polls.length < LongPolls.maxWaiting ? wait_ms : 0
   const deadlineMs = LongPolls.deadlineOf(request, waitMs, env)
-  return [
-    {
-      ...state,
-      watchers: [...state.watchers, { request, prefix, next: from.next, current, deadlineMs, notBeforeMs: -Infinity }]
-    },
-    []
-  ]
+  const watcher = { request, prefix, next: from.next, current, deadlineMs, notBeforeMs: -Infinity }
+  return [update(state, { watchers: [...state.watchers, watcher] }), []]
 }
 
-const dueOf = (state: State, { current, deadlineMs, next, notBeforeMs }: Watcher): number => {
-  const table = tableOf(state)
-  const waits =
-    next === table.keys.changes.next && current === isCurrent(state) && state.gossip.delivery.drain === undefined
-  return Math.max(notBeforeMs, waits ? deadlineMs : timeOf(state, table.uptimeMs))
-}
+/** Whether every poll that takes the node for `current` is to be answered, whatever its prefix. */
+const endsAll = (state: State, current: boolean): boolean =>
+  current !== isCurrent(state) || state.gossip.delivery.drain !== undefined
+
+/** Whether polls have been checked against the node as it is. */
+const isChecked = (state: State, next: number, current: boolean): boolean =>
+  next === tableOf(state).keys.changes.next && !endsAll(state, current)
 
 /** When a long poll is to be looked at next, in ms of `Env.now`. */
-export const dueMs = (state: State): number =>
-  state.watchers.reduce((min, watcher) => Math.min(min, dueOf(state, watcher)), Infinity)
+export const dueMs = (state: State): number => {
+  const { deadlineMs, next, polls } = state.idlePolls
+  const nowMs = timeOf(state, tableOf(state).uptimeMs)
+  // The idle polls all agree on whether the node is current.
+  const idleMs = polls[0] === undefined || isChecked(state, next, polls[0].current) ? deadlineMs : nowMs
+  return state.watchers.reduce((min, { notBeforeMs }) => Math.min(min, Math.max(notBeforeMs, nowMs)), idleMs)
+}
 
 /** Answers the long polls that have news, or whose time is up at `nowMs`, until the step's budget is spent. */
 export const answerDue = (state: State, nowMs: number): Step => {
   if (dueMs(state) > nowMs) return [state, []]
-  const [watchers, outputs] = LongPolls.answerWithinBudget(state.watchers, nowMs, (watcher) => {
+  const log = tableOf(state).keys.changes
+  const [first] = state.idlePolls.polls
+  const wakesAll = first !== undefined && endsAll(state, first.current)
+  const [idle, woken] = IdlePolls.wake(state.idlePolls, log, wakesAll ? Infinity : nowMs)
+  const [waiting, outputs] = LongPolls.answerWithinBudget([...state.watchers, ...woken], nowMs, (watcher) => {
     const { next, page } = poll(state, watcher)
     const { elements: changes, fields } = page
     const hasNews = changes.length > 0 || fields.too_large !== undefined || fields.current !== watcher.current
@@ -176,5 +182,8 @@ export const answerDue = (state: State, nowMs: number): Step => {
       bytes: byteLength(print(changes))
     }
   })
-  return [update(state, { watchers }), outputs]
+  const isIdle = ({ current, deadlineMs, next }: IdlePolls.Watcher) =>
+    deadlineMs > nowMs && isChecked(state, next, current)
+  const idlePolls = waiting.some(isIdle) ? IdlePolls.make([...idle.polls, ...waiting.filter(isIdle)], log.next) : idle
+  return [update(state, { watchers: waiting.filter((watcher) => !isIdle(watcher)), idlePolls }), outputs]
 }

@@ -7,7 +7,7 @@ import * as Gossip from "../../node/gossip/State.ts"
 import type * as Component from "../../node/runtime/Component.ts"
 import type { Output } from "../../node/runtime/Output.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
-import type { Header } from "../../node/protocol/Wire.ts"
+import * as IdlePolls from "./data/IdlePolls.ts"
 import { asTable, type Table } from "./data/Table.ts"
 import type { Dot, Version } from "./data/Version.ts"
 import { send, type Sent } from "./Messages.ts"
@@ -56,18 +56,6 @@ export interface Announcements {
   readonly checkedMs: number
 }
 
-/** A client's long poll. */
-export interface Watcher {
-  readonly request: Header
-  readonly prefix: string
-  /** The number of the next change that it has not been checked against. */
-  readonly next: number
-  /** Whether its client takes this node for current. */
-  readonly current: boolean
-  readonly deadlineMs: number
-  readonly notBeforeMs: number
-}
-
 /** All that the map's component knows. */
 export interface State extends MapState {
   /** Undefined before the first step. */
@@ -85,7 +73,9 @@ export interface State extends MapState {
   /** Expired versions are not removed earlier. */
   readonly nextReapMs: number
   readonly announcements: Announcements
-  readonly watchers: ReadonlyArray<Watcher>
+  /** The long polls that may have news. */
+  readonly watchers: ReadonlyArray<IdlePolls.Watcher>
+  readonly idlePolls: IdlePolls.IdlePolls
 }
 
 /** The next state, and what is to be sent. */
@@ -112,15 +102,39 @@ export const initial = (gossip: Gossip.State): State => ({
     isFull: false,
     checkedMs: Infinity
   },
-  watchers: []
+  watchers: [],
+  idlePolls: IdlePolls.make([], 0)
 })
 
 /** A state with some fields replaced. It is copied field by field, for the reason that `Gossip.update` gives. */
 export const update = (state: State, changes: Partial<State>): State => {
-  const { announcements, checkpointMs, gossip, lastStep, nextBatchMs, nextDot, nextReapMs, nodes, process, watchers } =
-    state
+  const {
+    announcements,
+    checkpointMs,
+    gossip,
+    idlePolls,
+    lastStep,
+    nextBatchMs,
+    nextDot,
+    nextReapMs,
+    nodes,
+    process,
+    watchers
+  } = state
   return Object.assign(
-    { gossip, process, nodes, nextDot, lastStep, checkpointMs, nextBatchMs, nextReapMs, announcements, watchers },
+    {
+      gossip,
+      process,
+      nodes,
+      nextDot,
+      lastStep,
+      checkpointMs,
+      nextBatchMs,
+      nextReapMs,
+      announcements,
+      watchers,
+      idlePolls
+    },
     changes
   )
 }

@@ -22,10 +22,14 @@ export class LoneMap {
 
   /** Takes a step, and returns the reply if there is one. */
   step(input: Input<Request>): Sent | undefined {
+    return this.replies(input)[0]
+  }
+
+  replies(input: Input<Request>): ReadonlyArray<Sent> {
     const env = { self: "n0", nodes: ["n0"], now: this.nowMs, random: this.#random }
     const [state, outputs] = this.component.step(this.state, input, env)
     this.state = state
-    return outputs.flatMap((output) => (output._tag === "Reply" ? [output.body] : []))[0]
+    return outputs.flatMap((output) => (output._tag === "Reply" ? [output.body] : []))
   }
 
   ask(message: Request): Sent | undefined {

@@ -6,7 +6,17 @@ import * as Effect from "effect/Effect"
 import { emptyFolder } from "../../process/Executable.ts"
 import { bare, head } from "../../service/http/Sidecar.ts"
 import * as Nodes from "../service/Nodes.ts"
-import { freePorts, httpGet, loopback, natsServer, poll, type Run, start, within } from "../service/Processes.ts"
+import {
+  indices,
+  freePorts,
+  httpGet,
+  loopback,
+  natsServer,
+  poll,
+  type Run,
+  start,
+  within
+} from "../service/Processes.ts"
 import { etcd as etcdSystem } from "../service/systems/Etcd.ts"
 
 /** A kind of request: its text for a key, and what its response must have. */
@@ -89,10 +99,15 @@ export const standalone = Effect.fnUntraced(function* (
     `${port}`,
     ...flags
   ])
-  const watch = Effect.tap(bare(server.ports[0] ?? 0), ({ read, write }) =>
-    Effect.andThen(write(head("GET /v1/watch?prefix=other/")), read(/synced/))
-  )
-  yield* Effect.replicateEffect(watch, watchers)
+  // Each has a prefix of its own, and these have ten different lengths.
+  const watch = (index: number) =>
+    Effect.tap(bare(server.ports[0] ?? 0), ({ read, write }) =>
+      Effect.andThen(
+        write(head(`GET /v1/watch?prefix=${`other/${index}/`.padEnd(10 + (index % 10), "_")}`)),
+        read(/synced/)
+      )
+    )
+  yield* Effect.forEach(indices(watchers), watch)
   return server
 })
 

@@ -1,0 +1,58 @@
+/**
+ * The long polls that have heard all that there is. They share one position in the change log, and an index of their prefixes. So a write
+ * costs the polls of other prefixes nothing.
+ */
+import type { Header } from "../../../node/protocol/Wire.ts"
+import type { ChangeLog } from "./ChangeLog.ts"
+
+/** A client's long poll. */
+export interface Watcher {
+  readonly request: Header
+  readonly prefix: string
+  /** The number of the next change that it has not been checked against. */
+  readonly next: number
+  /** Whether its client takes this node for current. */
+  readonly current: boolean
+  readonly deadlineMs: number
+  readonly notBeforeMs: number
+}
+
+/** Immutable. */
+export interface IdlePolls {
+  /** Their own `next` is out of date. */
+  readonly polls: ReadonlyArray<Watcher>
+  /** The number of the next change that they have not been checked against. */
+  readonly next: number
+  /** The earliest of their deadlines. */
+  readonly deadlineMs: number
+  readonly prefixes: ReadonlySet<string>
+  readonly prefixLengths: ReadonlyArray<number>
+}
+
+/** Polls that have been checked up to a change. */
+export const make = (polls: ReadonlyArray<Watcher>, next: number): IdlePolls => ({
+  polls,
+  next,
+  deadlineMs: polls.reduce((min, { deadlineMs }) => Math.min(min, deadlineMs), Infinity),
+  prefixes: new Set(polls.map(({ prefix }) => prefix)),
+  prefixLengths: [...new Set(polls.map(({ prefix }) => prefix.length))]
+})
+
+/** Takes out the polls that the new changes of a log concern, and those whose time is up at `nowMs`. */
+export const wake = (
+  idle: IdlePolls,
+  log: ChangeLog,
+  nowMs: number
+): readonly [stillIdle: IdlePolls, woken: ReadonlyArray<Watcher>] => {
+  const { deadlineMs, next, polls, prefixes, prefixLengths } = idle
+  const changes = polls.length === 0 ? [] : log.since(next)
+  const concerned = new Set(changes === undefined ? prefixes : [])
+  for (const { key } of changes ?? []) {
+    for (const length of prefixLengths) if (prefixes.has(key.slice(0, length))) concerned.add(key.slice(0, length))
+  }
+  if (concerned.size === 0 && deadlineMs > nowMs)
+    return [{ polls, next: log.next, deadlineMs, prefixes, prefixLengths }, []]
+  const isWoken = (poll: Watcher): boolean => concerned.has(poll.prefix) || poll.deadlineMs <= nowMs
+  const rest = polls.filter((poll) => !isWoken(poll))
+  return [make(rest, log.next), polls.filter(isWoken).map((poll) => ({ ...poll, next }))]
+}
