@@ -11,6 +11,7 @@ import * as Stdio from "effect/Stdio"
 import * as Stream from "effect/Stream"
 import * as Argument from "effect/cli/Argument"
 import * as Issue from "../../node/protocol/Issue.ts"
+import { printCompact } from "../../node/protocol/JsonText.ts"
 import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -99,7 +100,7 @@ export const isTooLarge = (text: string, limit: Client["limit"]): boolean => {
   if (text.length <= limit.bytes) return false
   if (text.length > maxTextLength(limit)) return true
   return Result.getOrElse(
-    Result.try(() => JSON.stringify(JSON.parse(text)).length > limit.bytes),
+    Result.try(() => printCompact(JSON.parse(text)).length > limit.bytes),
     () => false
   )
 }
