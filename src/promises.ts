@@ -17,6 +17,7 @@ import * as Ref from "effect/Ref"
 import * as References from "effect/References"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
 import * as GossipNode from "./node/api/Gossip.ts"
 import * as Issue from "./node/protocol/Issue.ts"
 import { Value } from "./node/protocol/Value.ts"
@@ -24,7 +25,6 @@ import { isReady } from "./node/runtime/Readiness.ts"
 import * as State from "./node/runtime/State.ts"
 import { ReplicatedMap } from "./service/map/ReplicatedMap.ts"
 import { NatsError } from "./service/nats/NatsError.ts"
-import { iterateUntil } from "./service/promises/Iterate.ts"
 import * as SharedMap from "./service/promises/Map.ts"
 import { check, type JoinOptions, type StandaloneOptions, toService } from "./service/promises/Options.ts"
 import * as Service from "./service/Service.ts"
@@ -154,7 +154,8 @@ export const join = async (
       (working) => Effect.raceFirst(ended, working),
       Effect.runPromise
     )
-  const iterate = iterateUntil(node, closed)
+  const iterate = <A, E>(stream: Stream.Stream<A, E>): AsyncIterable<A> =>
+    Stream.toAsyncIterable(Stream.interruptWhen(stream, closed))
   const close = Effect.andThen(Fiber.interrupt(node), Effect.provide(Service.checkDelivered(service), context))
   const [{ add, known, learned }, local, map] = await run(Deferred.await(started)).catch(async (error: unknown) => {
     await Effect.runPromise(Fiber.interrupt(node))

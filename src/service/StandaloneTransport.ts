@@ -46,6 +46,5 @@ export const layer = (node: string): Layer.Layer<Transport> =>
     incoming: Stream.never,
     send: () => Effect.void,
     maxBytes,
-    batches: true,
     farewell: "450 millis"
   })

@@ -71,6 +71,17 @@ describe("the benchmarks of the service", () => {
     )
   )
 
+  it.live("the benchmark membership counts the messages of real and of simulated nodes", () =>
+    live(
+      Effect.gen(function* () {
+        const rows = yield* tableOf("membership", "--runs 1 --seconds 2 --only real-5,simulated-5")
+        const count = rows.find((row) => row.some((cell) => cell.includes("messages")))
+        assert.isAbove(numberOf(count?.at(-1)), 0)
+        for (const row of rows) assert.isFinite(numberOf(row.at(-1)), row.join())
+      })
+    )
+  )
+
   it.live("a benchmark run fails if one node lacks an acknowledged write", () =>
     live(
       Effect.gen(function* () {

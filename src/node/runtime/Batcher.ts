@@ -1,16 +1,25 @@
 /**
- * Batches the local events of a service, such as the writes of its HTTP clients. Those that come in one turn of the event loop share a
- * step, a journal record and a fiber. None waits for a later turn.
+ * Batches concurrent local events, such as the writes of HTTP clients. Those that come in one turn of the event loop share a step, a journal
+ * record and a fiber, at the end of that turn. No event waits for others to come.
  */
+import * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import type { Batch, Own } from "./Step.ts"
+import type { Own, OwnBatch } from "./Step.ts"
 import type { Tasks } from "./Tasks.ts"
 
-/** Bounds the time of a step, and the size of its record. */
+/**
+ * Whether a fiber's requests to components are batched. Otherwise each is handled in the call, so that a read sees a write that its program
+ * has begun but not awaited.
+ */
+export const SharesSteps = Context.Reference<boolean>("maelstrom-gossip/node/SharesSteps", {
+  defaultValue: () => false
+})
+
+/** Bounds the time of a step. */
 const maxEvents = 64
 
-interface OpenBatch {
+interface Waiting {
   readonly events: Array<Own>
   readonly applied: Deferred.Deferred<void>
 }
@@ -18,26 +27,35 @@ interface OpenBatch {
 /** Makes the function that adds an event to the next batch, and waits until `dispatch` is done with that. */
 export const make = (
   { fork }: Tasks,
-  dispatch: (batch: Batch) => Effect.Effect<void>
+  dispatch: (batch: OwnBatch) => Effect.Effect<void>
 ): ((event: Own) => Effect.Effect<void>) => {
-  let open: OpenBatch | undefined
+  /** The oldest first. There is one fiber for each, but fibers may start in another order, so each takes the oldest. */
+  const batches: Array<Waiting> = []
 
-  const start = (batch: OpenBatch): Effect.Effect<unknown> => {
+  const forkDispatch = Effect.suspend(() => {
+    let taken: Waiting | undefined
     const run = Effect.flatMap(Effect.yieldNow, () => {
-      if (open === batch) open = undefined
-      return dispatch({ _tag: "Batch", events: batch.events })
+      taken = batches.shift()
+      return dispatch({ _tag: "OwnBatch", events: taken?.events ?? [] })
     })
     // An observer, because the fiber does not even start if the node has ended.
-    return Effect.map(fork(run), (fiber) => fiber.addObserver((exit) => Deferred.doneUnsafe(batch.applied, exit)))
-  }
+    return Effect.map(fork(run), (fiber) =>
+      fiber.addObserver((exit) => {
+        const batch = taken ?? batches.shift()
+        if (batch !== undefined) Deferred.doneUnsafe(batch.applied, exit)
+      })
+    )
+  })
 
   return (event) =>
     Effect.uninterruptibleMask((restore) => {
-      if (open !== undefined && open.events.length < maxEvents) {
-        open.events.push(event)
-        return restore(Deferred.await(open.applied))
+      const last = batches.at(-1)
+      if (last !== undefined && last.events.length < maxEvents) {
+        last.events.push(event)
+        return restore(Deferred.await(last.applied))
       }
-      open = { events: [event], applied: Deferred.makeUnsafe() }
-      return Effect.andThen(start(open), restore(Deferred.await(open.applied)))
+      const applied = Deferred.makeUnsafe<void>()
+      batches.push({ events: [event], applied })
+      return Effect.andThen(forkDispatch, restore(Deferred.await(applied)))
     })
 }

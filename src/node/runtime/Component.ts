@@ -18,6 +18,7 @@ import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import type { Bodies, NodeId, Tagged, WireBody } from "../protocol/Message.ts"
 import { encoder, type RawBody, type Received } from "../protocol/Wire.ts"
+import { SharesSteps } from "./Batcher.ts"
 import * as CallError from "./CallError.ts"
 import { Journal, none } from "./Journal.ts"
 import type { Health } from "./Link.ts"
@@ -365,7 +366,7 @@ export const register = Effect.fnUntraced(function* <
     })
   )
   const ask = (request: Request): Effect.Effect<WireBody | undefined> =>
-    Effect.suspend(() => {
+    Effect.withFiber((fiber) => {
       const what = `${component.name}, ${request.type}`
       let answer: Effect.Effect<WireBody | undefined> = Effect.undefined
       const event: Own = {
@@ -387,8 +388,10 @@ export const register = Effect.fnUntraced(function* <
           }
         }
       }
-      const handled = Effect.flatMap(running(self, what), ({ step, submit }) =>
-        submit === undefined ? Effect.flatMap(step(event), ({ carriedOut }) => carriedOut) : submit(event)
+      const handled = Effect.flatMap(running(self, what), ({ step, stepInBatch }) =>
+        stepInBatch !== undefined && fiber.getRef(SharesSteps)
+          ? stepInBatch(event)
+          : Effect.flatMap(step(event), ({ carriedOut }) => carriedOut)
       )
       return Effect.flatMap(handled, () => answer)
     })

@@ -140,7 +140,7 @@ export const make = Effect.fnUntraced(function* (
   const running: Running = {
     nowMs,
     step: forkStep,
-    ...(transport.batches === true && { submit: Batcher.make(tasks, dispatch) })
+    stepInBatch: Batcher.make(tasks, dispatch)
   }
   if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* Deferred.succeed(self.awake, running)
 

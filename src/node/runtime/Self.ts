@@ -39,7 +39,7 @@ export interface Running {
    *
    * @since 0.4.0
    */
-  readonly submit?: (event: Own) => Effect.Effect<void>
+  readonly stepInBatch?: (event: Own) => Effect.Effect<void>
   /**
    * The node's monotonic time, as `Env.now` has it.
    *

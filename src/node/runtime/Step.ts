@@ -77,20 +77,20 @@ export interface Own {
 }
 
 /** Local events that came in one turn of the event loop. They share a step, as the lines of a chunk do. */
-export interface Batch {
-  readonly _tag: "Batch"
+export interface OwnBatch {
+  readonly _tag: "OwnBatch"
   readonly events: ReadonlyArray<Own>
 }
 
 /** The input of a step. A `Defect` input reports an exception thrown outside any step. */
-export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | Own | Batch | Defect
+export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | Own | OwnBatch | Defect
 
 /** The environment of a node's step: everything it may read besides its state and its input. */
 export interface StepEnv extends Omit<Env, "self" | "nodes"> {
   readonly parts: Resolved
   /** The reply deadline, counted from when a request is read. Default: none. */
   readonly latestReplyMs?: number
-  /** Whether parts get `env.more` when more lines of the chunk follow. */
+  /** Whether parts get `env.more` when more lines or events follow in the same step. */
   readonly batches?: boolean
 }
 
@@ -310,18 +310,18 @@ const onLocalEvent = (next: Draft, { step, what }: Own, env: StepEnv): void => {
   if (defect !== undefined) next.actions.push(defect)
 }
 
-/** The environment for an input that others follow in the same step. */
-const withMore = (env: StepEnv): StepEnv => (env.batches === true ? { ...env, more: true } : env)
+/** Handles the lines or events of one step. All but the last are told that more follow. */
+const forEachInStep = <A>(inputs: ReadonlyArray<A>, env: StepEnv, onInput: (input: A, env: StepEnv) => void): void => {
+  let remaining = inputs.length
+  const envWithMore = env.batches === true ? { ...env, more: true } : env
+  for (const input of inputs) onInput(input, --remaining > 0 ? envWithMore : env)
+}
 
 const handle = (next: Draft, input: Input, env: StepEnv): void => {
   const { state } = next
   switch (input._tag) {
-    case "Lines": {
-      let remaining = input.lines.length
-      const envWithMore = withMore(env)
-      for (const line of input.lines) onLine(next, line, ++state.lines, --remaining > 0 ? envWithMore : env)
-      return
-    }
+    case "Lines":
+      return forEachInStep(input.lines, env, (line, lineEnv) => onLine(next, line, ++state.lines, lineEnv))
     case "Members":
       next.log("Debug", `nodes: ${input.identity.nodes.join()}`)
       state.awake = awakeSince(state) ?? env.now
@@ -339,12 +339,8 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
       return next.removeCall(input.id)
     case "Own":
       return onLocalEvent(next, input, env)
-    case "Batch": {
-      let remaining = input.events.length
-      const envWithMore = withMore(env)
-      for (const event of input.events) onLocalEvent(next, event, --remaining > 0 ? envWithMore : env)
-      return
-    }
+    case "OwnBatch":
+      return forEachInStep(input.events, env, (event, eventEnv) => onLocalEvent(next, event, eventEnv))
     case "Defect":
       next.actions.push(input)
       return

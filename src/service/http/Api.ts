@@ -59,7 +59,7 @@ const entryFields = {
 const Entry = Schema.Struct(entryFields).annotate({ identifier: "Entry" })
 
 /** The body that sets many keys. */
-export const Batch = Schema.Struct({
+export const PutAllBody = Schema.Struct({
   entries: Schema.Array(
     Schema.Struct({
       key: Key,
@@ -205,7 +205,7 @@ const map = HttpApiGroup.make("map").add(
     success: Schema.Struct({ entries: Schema.Array(Entry), next })
   }).annotateMerge(about("List keys", "One page, in the order of UTF-16 code units.")),
   HttpApiEndpoint.post("putAll", "/v1/keys", {
-    payload: Batch,
+    payload: PutAllBody,
     success: Schema.Struct({ written: count("How many keys were set"), refused: Schema.Array(Refusal) }),
     error: [Problems.TooLarge, Problems.UnsupportedEncoding]
   }).annotateMerge(

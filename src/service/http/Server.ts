@@ -11,6 +11,7 @@ import * as Redacted from "effect/Redacted"
 import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import manifest from "../../../package.json" with { type: "json" }
+import { SharesSteps } from "../../node/runtime/Batcher.ts"
 import * as Readiness from "../../node/runtime/Readiness.ts"
 import { NodeState, readiness } from "../../node/runtime/State.ts"
 import * as Access from "./Access.ts"
@@ -44,7 +45,7 @@ const checkLoad = ({ isSurplus }: Connections.Exchange, route: Router.Route | un
     ? new Unavailable({ detail: `this node has ${limits.connections} connections, its limit` })
     : undefined
 
-/** Its answer would wait for as long as the stream lasts. An announcement needs none, because it ends with the connection. */
+/** A write behind an event stream would not be answered for as long as the stream lasts. An announcement needs no answer, because it ends with the connection. */
 const checkPipelinedWrite = ({ openStreams }: Connections.Exchange, { name }: Router.Route): BadRequest | undefined =>
   openStreams.size > 0 && name !== "announce"
     ? new BadRequest({ detail: "a write cannot follow an event stream on its connection; nothing was written" })
@@ -144,7 +145,7 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
 
 /** Serves the node that this is a part of, until the scope closes. */
 export const serve = Effect.fnUntraced(function* (options: Options) {
-  yield* Connections.listen(options, yield* makeApp(options))
+  yield* Effect.provideService(Connections.listen(options, yield* makeApp(options)), SharesSteps, true)
   const { host, port } = options
   yield* Effect.logInfo(`serving HTTP at http://${host.includes(":") ? `[${host}]` : host}:${port}`)
 })

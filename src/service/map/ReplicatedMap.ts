@@ -20,6 +20,7 @@ import * as Packed from "../../node/gossip/data/Packed.ts"
 import * as Options from "../../node/gossip/Options.ts"
 import { Peers } from "../../node/gossip/Peers.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
+import { SharesSteps } from "../../node/runtime/Batcher.ts"
 import * as Chunked from "../../node/runtime/Chunked.ts"
 import * as Component from "../../node/runtime/Component.ts"
 import { Journal } from "../../node/runtime/Journal.ts"
@@ -379,8 +380,9 @@ export const removePrefix = Effect.fnUntraced(function* <A, E>(
     yield* map.remove(entry.key)
     return Number(entries.some(({ node }) => node === undefined))
   })
-  // Concurrent removals share their fsync.
-  return yield* Stream.runSum(Stream.mapEffect(map.list(prefix), removeKey, { concurrency: 256, unordered: true }))
+  // Concurrent removals share their steps and their fsync.
+  const removals = Stream.mapEffect(map.list(prefix), removeKey, { concurrency: 256, unordered: true })
+  return yield* Effect.provideService(Stream.runSum(removals), SharesSteps, true)
 })
 
 /**

@@ -28,11 +28,11 @@ interface Watcher {
 }
 
 /** Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have changed. A view is
- * emitted once it is `synced` to the disk. */
+ * emitted once `fsynced` is done. */
 export const make = Effect.fnUntraced(function* (
   getView: () => View,
   changes: Stream.Stream<unknown>,
-  synced: Effect.Effect<void>
+  fsynced: Effect.Effect<void>
 ): Effect.fn.Return<(prefix: string) => Stream.Stream<Advance>, never, Scope.Scope> {
   const byPrefix = new Map<string, Set<Watcher>>()
   let prefixLengths: ReadonlyArray<number> = []
@@ -89,7 +89,7 @@ export const make = Effect.fnUntraced(function* (
             return reindex
           }
         )
-        const emit = (advance: Advance) => Effect.as(synced, [advance] as const)
+        const emit = (advance: Advance) => Effect.as(fsynced, [advance] as const)
         const next = Effect.flatMap(watcher.wakeUp.await, () => {
           const to = refresh()
           const from = watcher.behindSince ?? to

@@ -32,6 +32,13 @@ const logOf = async (options: object): Promise<string> => {
   }
 }
 
+it("a read sees a write that its program has begun but not awaited", () =>
+  withNode({}, async ({ add, has, map }) => {
+    const writes = [map.put("k", 1), add(7)]
+    assert.deepStrictEqual(await Promise.all([map.get("k"), has(7)]), [1, true])
+    await Promise.all(writes)
+  }))
+
 describe("the options of a node", () => {
   it("an unknown option is warned of by name, and the node starts", async () => {
     const log = await logOf({ dataDir: "unused", settings: { fanOut: 1 }, tls: { cert: "unused" } })

@@ -13,7 +13,7 @@ import { NodeState } from "../../../node/runtime/State.ts"
 import { type Entry, limits as mapLimits } from "../../map/Messages.ts"
 import * as ReplicatedMap from "../../map/ReplicatedMap.ts"
 import * as Ttl from "../../map/Ttl.ts"
-import { Batch } from "../Api.ts"
+import { PutAllBody } from "../Api.ts"
 import * as Body from "../Body.ts"
 import type { CatchUp } from "../CatchUp.ts"
 import { etagOf, versionOf } from "../Conditions.ts"
@@ -39,10 +39,10 @@ const valueOf = (entries: ReadonlyArray<ReplicatedMap.Entry>): Response => {
   return json(shown.value, shown.ttlMs === undefined ? headers : { ...headers, "gossip-ttl-ms": String(shown.ttlMs) })
 }
 
-type BatchEntry = (typeof Batch.Type)["entries"][number]
+type BatchEntry = (typeof PutAllBody.Type)["entries"][number]
 
 // Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
-const decodeStrictly = Schema.decodeUnknownEffect(Batch, { onExcessProperty: "error" })
+const decodeStrictly = Schema.decodeUnknownEffect(PutAllBody, { onExcessProperty: "error" })
 
 const decodeBatch = (body: Value) =>
   Effect.mapError(decodeStrictly(body), ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) }))

@@ -19,7 +19,7 @@ const Seq = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxSeq }))
 /** `[writer, from, to]`, without `to`. */
 const Range = Schema.Tuple([Writer, Seq, Seq])
 
-/** A delta. Its values were checked as JSON with the message or record that it came in. Effect would not compile a `declare`. */
+/** A delta. Its values were checked as JSON with the message or record that it came in. A `Schema.declare` would keep it from being JIT-compiled. */
 const Delta = Schema.Struct({
   /** `[writer, seq, at, key]`. */
   put: Schema.optionalKey(Schema.Tuple([Writer, Seq, Schema.Int, Schema.String])),

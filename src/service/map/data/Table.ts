@@ -170,7 +170,7 @@ export class Table implements Replica {
   }
 
   /**
-   * Applies the deltas of a journal record, which was written at this uptime. If a replay has made this table, it is changed in place and
+   * Applies the deltas of a journal record, which was written at this uptime. If this table comes from a replay, it is changed in place and
    * must not be used again: to copy its nodes for every record would take longer than all the rest.
    */
   replay(values: ReadonlyArray<unknown>, uptimeMs: number): Table {

@@ -243,7 +243,7 @@ export const onMessage = (state: Membership, from: NodeId, message: Message, now
     case "probe":
       return [state, [{ to: from, message: here(state, nowMs) }]]
     case "suspect":
-      // Each accusation gets its own refutation, so that a node is as unlikely to miss all of these as all of those.
+      // Each accusation gets its own refutation, so that a peer who hears of the suspicion again can also hear again that it is wrong.
       if (message.node === state.members.self) return [state, [{ to: undefined, message: here(state, nowMs) }]]
       return [
         Members.get(state.members, message.node) ? suspect(state, [message.node], misses.suspected, nowMs) : state,

@@ -92,6 +92,17 @@ describe("the table of the map", () => {
     }
   )
 
+  it("a replay of more overwrites than it sorts at once shows the last value of each key", () => {
+    const writes = Arr.makeBy(60_000, (seq) => ({
+      put: ["a", seq, seq, `k${(7 * seq) % 50}`],
+      value: seq,
+      ...(seq < 50 ? {} : { gone: [["a", seq - 50, seq - 49]] })
+    }))
+    const table = Arr.chunksOf(writes, 1000).reduce((before, record) => before.replay(record, 0), emptyTable)
+    for (const write of writes.slice(-50)) assert.deepStrictEqual(shown(table, String(write.put[3])), [write.value])
+    assert.lengthOf(held(table), 50)
+  })
+
   it.prop(
     "the deltas that repair selects by their hashes make an equal table",
     { stretches: Stretches },
