@@ -266,8 +266,9 @@ export interface Publishing {
   /** The next batch. */
   readonly items: Chunk.Chunk<Item>
   readonly bytes: number
-  /** When the last batch was sent. */
+  /** When the last batch was sent, and how many items it had. */
   readonly sentMs: number
+  readonly sentCount: number
   /** Lengthens this node's comparison interval by this share, so that one node compares first and the others need not. */
   readonly jitter: number
 }
@@ -352,7 +353,7 @@ export const initial = (
   link: undefined,
   clock: MeetingClock.unread,
   unforwarded: [],
-  publishing: { items: Chunk.empty(), bytes: 0, sentMs: -Infinity, jitter: 0 },
+  publishing: { items: Chunk.empty(), bytes: 0, sentMs: -Infinity, sentCount: 0, jitter: 0 },
   unlisted: Unlisted.none,
   meetings: noMeetings,
   repair: noRepair,

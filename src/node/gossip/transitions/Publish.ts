@@ -14,9 +14,9 @@ import * as Ingest from "./Ingest.ts"
 import * as Outbound from "./Outbound.ts"
 
 /**
- * The least time between the last publish and one of this many items. Every message costs each receiver a step, so a node lingers, as
- * Nagle's algorithm does, and longer the more is being written. An idle node publishes at once, and a lone write waits 4 ms at most. At
- * 500 writes a second a node publishes about every 30 ms.
+ * The least time between two publishes, of which the smaller has this many items. Every message costs each receiver a step, so a node
+ * lingers, as Nagle's algorithm does, and longer while the load lasts: at 500 writes a second, for about 30 ms. An idle node publishes at
+ * once. A burst after a pause, and a lone write after a burst, wait 4 ms at most.
  */
 const lingerMs = (itemCount: number): number => Math.min(4 * itemCount, 8 * Math.sqrt(itemCount), 80)
 /** A batch of this size is sent at once. */
@@ -26,12 +26,13 @@ const maxBatchBytes = 64 * 1024
 export const enqueue = (before: State, values: ReadonlyArray<Value>, env: Env): State => {
   const [stored, { fresh }] = Ingest.merge(before, values, "client")
   if (fresh.length === 0) return stored
-  const { bytes, items, jitter, sentMs } = stored.publishing
+  const { bytes, items, jitter, sentCount, sentMs } = stored.publishing
   return update(Delivery.track(stored, fresh, env), {
     publishing: {
       items: Chunk.appendAll(items, Chunk.fromIterable(fresh)),
       bytes: fresh.reduce((sum, { packed }) => sum + Packed.heapBytes(packed), bytes),
       sentMs,
+      sentCount,
       jitter
     }
   })
@@ -46,15 +47,21 @@ export const flush = (before: State, env: Env): Step => {
   if (publishing.items.length === 0 || link?.all === undefined) return [before, []]
   const items = Chunk.toReadonlyArray(publishing.items)
   const state = updateMeetings(
-    update(before, { publishing: { ...publishing, items: Chunk.empty(), bytes: 0, sentMs: env.now } }),
+    update(before, {
+      publishing: { ...publishing, items: Chunk.empty(), bytes: 0, sentMs: env.now, sentCount: items.length }
+    }),
     { listed: Listed.add(meetings.listed, Outbound.publishSlotMs(before), items, new Set()) }
   )
   return Outbound.publish(state, link.all, items, env)
 }
 
 /** When the batch is due, in ms of `Env.now`; infinite if it is empty. */
-export const dueMs = ({ publishing: { bytes, items, sentMs } }: State): number =>
-  items.length === 0 ? Infinity : bytes >= maxBatchBytes ? -Infinity : sentMs + lingerMs(items.length)
+export const dueMs = ({ publishing: { bytes, items, sentCount, sentMs } }: State): number =>
+  items.length === 0
+    ? Infinity
+    : bytes >= maxBatchBytes
+      ? -Infinity
+      : sentMs + lingerMs(Math.min(items.length, sentCount))
 
 /** Publishes the batch if it is due. */
 export const flushIfDue = (state: State, env: Env): Step => {

@@ -40,11 +40,12 @@ describe("publishing", () => {
     })
   )
 
-  it.effect("a lone write after a burst waits for no further ones", () =>
+  it.effect("neither a burst after a pause nor a lone write after a burst waits for further writes", () =>
     Effect.gen(function* () {
       const cluster = yield* connected({ count: 2, delaysMs: () => [1] })
       cluster.broadcast("n1", ...blocklist(0, 100))
-      while (cluster.known("n2").length < 100) cluster.advance(1)
+      cluster.advance(5)
+      assert.lengthOf(cluster.known("n2"), 100)
       cluster.broadcast("n1", "lone")
       cluster.advance(5)
       assert.lengthOf(cluster.known("n2"), 101)
