@@ -113,7 +113,7 @@ export const onList = (state: State, { after, limit = limits.pageSize, prefix = 
 /** The changes for a watcher, and the number of the next one; undefined if it has fallen behind the log. */
 const poll = (
   state: State,
-  { next, prefix }: IdlePolls.Watcher
+  { next, prefix }: IdlePolls.LongPoll
 ): { readonly page: Page<Views.Change>; readonly next: number | undefined } => {
   const table = tableOf(state)
   const page = new Page<Views.Change>(state)
@@ -140,13 +140,13 @@ export const onWatch = (
   const from = parseCursor(cursor)
   if (from === undefined || from.process !== state.process?.id)
     return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null, current: isCurrent(state) })]]
-  const waitMs = state.watchers.length + state.idlePolls.polls.length < LongPolls.maxWaiting ? wait_ms : 0
+  const waitMs = state.pendingPolls.length + state.idlePolls.polls.length < LongPolls.maxWaiting ? wait_ms : 0
   const deadlineMs = LongPolls.deadlineOf(request, waitMs, env)
   const watcher = { request, prefix, next: from.next, current, deadlineMs, notBeforeMs: -Infinity }
-  return [update(state, { watchers: [...state.watchers, watcher] }), []]
+  return [update(state, { pendingPolls: [...state.pendingPolls, watcher] }), []]
 }
 
-/** Whether every poll that takes the node for `current` is to be answered, whatever its prefix. */
+/** Whether a poll ends whatever its prefix: the node is shutting down, or `current`, which its client has last heard, is no longer true. */
 const endsAll = (state: State, current: boolean): boolean =>
   current !== isCurrent(state) || state.gossip.delivery.drain !== undefined
 
@@ -160,7 +160,7 @@ export const dueMs = (state: State): number => {
   const nowMs = timeOf(state, tableOf(state).uptimeMs)
   // The idle polls all agree on whether the node is current.
   const idleMs = polls[0] === undefined || isChecked(state, next, polls[0].current) ? deadlineMs : nowMs
-  return state.watchers.reduce((min, { notBeforeMs }) => Math.min(min, Math.max(notBeforeMs, nowMs)), idleMs)
+  return state.pendingPolls.reduce((min, { notBeforeMs }) => Math.min(min, Math.max(notBeforeMs, nowMs)), idleMs)
 }
 
 /** Answers the long polls that have news, or whose time is up at `nowMs`, until the step's budget is spent. */
@@ -170,7 +170,7 @@ export const answerDue = (state: State, nowMs: number): Step => {
   const [first] = state.idlePolls.polls
   const wakesAll = first !== undefined && endsAll(state, first.current)
   const [idle, woken] = IdlePolls.wake(state.idlePolls, log, wakesAll ? Infinity : nowMs)
-  const [waiting, outputs] = LongPolls.answerWithinBudget([...state.watchers, ...woken], nowMs, (watcher) => {
+  const [waiting, outputs] = LongPolls.answerWithinBudget([...state.pendingPolls, ...woken], nowMs, (watcher) => {
     const { next, page } = poll(state, watcher)
     const { elements: changes, fields } = page
     const hasNews = changes.length > 0 || fields.too_large !== undefined || fields.current !== watcher.current
@@ -182,8 +182,8 @@ export const answerDue = (state: State, nowMs: number): Step => {
       bytes: byteLength(print(changes))
     }
   })
-  const isIdle = ({ current, deadlineMs, next }: IdlePolls.Watcher) =>
+  const isIdle = ({ current, deadlineMs, next }: IdlePolls.LongPoll) =>
     deadlineMs > nowMs && isChecked(state, next, current)
   const idlePolls = waiting.some(isIdle) ? IdlePolls.make([...idle.polls, ...waiting.filter(isIdle)], log.next) : idle
-  return [update(state, { watchers: waiting.filter((watcher) => !isIdle(watcher)), idlePolls }), outputs]
+  return [update(state, { pendingPolls: waiting.filter((watcher) => !isIdle(watcher)), idlePolls }), outputs]
 }

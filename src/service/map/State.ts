@@ -74,7 +74,7 @@ export interface State extends MapState {
   readonly nextReapMs: number
   readonly announcements: Announcements
   /** The long polls that may have news. */
-  readonly watchers: ReadonlyArray<IdlePolls.Watcher>
+  readonly pendingPolls: ReadonlyArray<IdlePolls.LongPoll>
   readonly idlePolls: IdlePolls.IdlePolls
 }
 
@@ -102,7 +102,7 @@ export const initial = (gossip: Gossip.State): State => ({
     isFull: false,
     checkedMs: Infinity
   },
-  watchers: [],
+  pendingPolls: [],
   idlePolls: IdlePolls.make([], 0)
 })
 
@@ -119,7 +119,7 @@ export const update = (state: State, changes: Partial<State>): State => {
     nextReapMs,
     nodes,
     process,
-    watchers
+    pendingPolls
   } = state
   return Object.assign(
     {
@@ -132,7 +132,7 @@ export const update = (state: State, changes: Partial<State>): State => {
       nextBatchMs,
       nextReapMs,
       announcements,
-      watchers,
+      pendingPolls,
       idlePolls
     },
     changes

@@ -9,12 +9,12 @@ it("one step answers only some of many watches of a large value, and the next st
   assert.lengthOf(map.state.idlePolls.polls, 200)
   map.ask({ type: "map_put", key: "k", value: "x".repeat(50_000) })
   map.step({ _tag: "Tick" })
-  assert.isAbove(map.state.watchers.length, 100)
+  assert.isAbove(map.state.pendingPolls.length, 100)
   for (let ms = 0; ms < 10; ms++) {
     map.nowMs++
     map.step({ _tag: "Tick" })
   }
-  assert.isEmpty([...map.state.watchers, ...map.state.idlePolls.polls])
+  assert.isEmpty([...map.state.pendingPolls, ...map.state.idlePolls.polls])
 })
 
 it("a write leaves the long polls of other prefixes untouched, and they still end with their own news or at their time", () => {

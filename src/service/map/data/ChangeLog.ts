@@ -13,7 +13,7 @@ const capacity = { changes: 8192, bytes: 4 * 1024 * 1024 }
 
 /** A replaced value stays in memory for as long as the log names it. */
 const bytesOf = (change: Change): number =>
-  change.key.length + (change.type === "put" ? Packed.heapBytes(change.version.packed) : 0)
+  change.key.length + (change.type === "put" ? Packed.textHeapBytes(Packed.textOf(change.version.packed)) : 0)
 
 /** Mutable. To keep a version, change only its forks. */
 export class ChangeLog {

@@ -1,12 +1,12 @@
 /**
  * The long polls that have heard all that there is. They share one position in the change log, and an index of their prefixes. So a write
- * costs the polls of other prefixes nothing.
+ * that concerns none of them costs the same, however many they are.
  */
 import type { Header } from "../../../node/protocol/Wire.ts"
 import type { ChangeLog } from "./ChangeLog.ts"
 
 /** A client's long poll. */
-export interface Watcher {
+export interface LongPoll {
   readonly request: Header
   readonly prefix: string
   /** The number of the next change that it has not been checked against. */
@@ -20,7 +20,7 @@ export interface Watcher {
 /** Immutable. */
 export interface IdlePolls {
   /** Their own `next` is out of date. */
-  readonly polls: ReadonlyArray<Watcher>
+  readonly polls: ReadonlyArray<LongPoll>
   /** The number of the next change that they have not been checked against. */
   readonly next: number
   /** The earliest of their deadlines. */
@@ -30,7 +30,7 @@ export interface IdlePolls {
 }
 
 /** Polls that have been checked up to a change. */
-export const make = (polls: ReadonlyArray<Watcher>, next: number): IdlePolls => ({
+export const make = (polls: ReadonlyArray<LongPoll>, next: number): IdlePolls => ({
   polls,
   next,
   deadlineMs: polls.reduce((min, { deadlineMs }) => Math.min(min, deadlineMs), Infinity),
@@ -43,7 +43,7 @@ export const wake = (
   idle: IdlePolls,
   log: ChangeLog,
   nowMs: number
-): readonly [stillIdle: IdlePolls, woken: ReadonlyArray<Watcher>] => {
+): readonly [stillIdle: IdlePolls, woken: ReadonlyArray<LongPoll>] => {
   const { deadlineMs, next, polls, prefixes, prefixLengths } = idle
   const changes = polls.length === 0 ? [] : log.since(next)
   const concerned = new Set(changes === undefined ? prefixes : [])
@@ -52,7 +52,7 @@ export const wake = (
   }
   if (concerned.size === 0 && deadlineMs > nowMs)
     return [{ polls, next: log.next, deadlineMs, prefixes, prefixLengths }, []]
-  const isWoken = (poll: Watcher): boolean => concerned.has(poll.prefix) || poll.deadlineMs <= nowMs
+  const isWoken = (poll: LongPoll): boolean => concerned.has(poll.prefix) || poll.deadlineMs <= nowMs
   const rest = polls.filter((poll) => !isWoken(poll))
   return [make(rest, log.next), polls.filter(isWoken).map((poll) => ({ ...poll, next }))]
 }
