@@ -26,7 +26,8 @@ describe("Python in lock-step", () => {
       datagram: "datagram",
       thread_signal: "signal",
       connection: "socket",
-      native_sleep: "usleep"
+      native_sleep: "usleep",
+      shared_database: "SQLite"
     }
   )
 })

@@ -165,6 +165,15 @@ def native_sleep():
     ctypes.CDLL(None).usleep(1000)
 
 
+def shared_database():
+    import sqlite3
+
+    sqlite3.connect("node.db")
+    opener = threading.Thread(target=sqlite3.connect, args=("node.db",))
+    opener.start()
+    opener.join()
+
+
 def measure(name):
     before = time.monotonic()
     try:

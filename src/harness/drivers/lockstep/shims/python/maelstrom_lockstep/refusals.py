@@ -51,6 +51,7 @@ def _interrupts_main_thread(signal: int) -> bool:
 
 def install(channel: Channel) -> None:
     real_pid = os.getpid()
+    database_threads: dict[str, int] = {}
 
     def audit(event: str, args: tuple) -> None:
         if event in EVENTS:
@@ -61,6 +62,10 @@ def install(channel: Channel) -> None:
             channel.refuse("sends a signal to a thread")
         elif event == "ctypes.dlsym" and str(args[1]).endswith("sleep"):
             channel.refuse(f"calls {args[1]} through ctypes")
+        elif event == "sqlite3.connect" and str(args[0]) not in ("", ":memory:"):
+            # SQLite sleeps in native code while it waits for a lock, so the thread that has the lock would never get its turn.
+            if database_threads.setdefault(str(args[0]), threading.get_ident()) != threading.get_ident():
+                channel.refuse("opens one SQLite database in several threads")
 
     def refusing(reason: str) -> Callable[..., None]:
         return lambda *_, **__: channel.refuse(reason)
