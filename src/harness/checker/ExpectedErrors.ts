@@ -3,6 +3,7 @@
  * Maelstrom counts their requests as failed.
  */
 import * as Arr from "effect/Array"
+import * as Predicate from "effect/Predicate"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import type { History, Operation } from "../history/History.ts"
 import { bodyOf } from "../history/Transmissions.ts"
@@ -17,9 +18,16 @@ const expectedCodes: ReadonlySet<unknown> = new Set([
 /** Maelstrom leaves the codes from this one on to applications. */
 const firstCustomCode = 1000
 
-/** Whether the workload expects an error with this code. A counter's `add`, for one, expects none: any error leaves it in doubt. */
-export const isExpected = ({ ending }: Operation, code: unknown): boolean =>
-  (ending === "fail" && expectedCodes.has(code)) || (typeof code === "number" && code >= firstCustomCode)
+const unconditionalTypes: ReadonlySet<string> = new Set(["echo", "generate", "broadcast", "add", "read"])
+
+/** Whether a request has no precondition and needs no leader: those of echo, ids, sets and counters. Only lin-kv's `read` has a key. */
+export const mustSucceed = ({ f, request }: Operation): boolean =>
+  unconditionalTypes.has(f) && !Predicate.hasProperty(request, "key")
+
+/** Whether the workload expects an error with this code. */
+export const isExpected = (operation: Operation, code: unknown): boolean =>
+  !mustSucceed(operation) &&
+  ((operation.ending === "fail" && expectedCodes.has(code)) || (typeof code === "number" && code >= firstCustomCode))
 
 /** The operations that ended with an expected error. */
 export const find = ({

@@ -18,7 +18,9 @@ import type { Time } from "../world/Time.ts"
 /** A request that a node must answer. */
 export interface Probe<Op extends Operation> {
   readonly node: NodeId
-  readonly asked: Asked<Op>
+  readonly type: string
+  /** The request of the next attempt. */
+  readonly draw: () => Asked<Op>
 }
 
 /** Enough for every common type of request to occur. */
@@ -26,8 +28,8 @@ const minDraws = 50
 
 /**
  * Chooses the probes. Each node gets a new request of each type. It also gets the last request of each type that it left
- * unanswered, in case only one key is stuck. A node may answer at once for a value that it already knows, so the new requests
- * are the last of more draws than the workload has made.
+ * unanswered, in case only one key is stuck. A node may answer at once for a value that it already knows, so each attempt
+ * has another new request, from beyond the draws that the workload has made.
  */
 export const choose = <Op extends Operation>(
   workload: Workload<Op>,
@@ -36,21 +38,30 @@ export const choose = <Op extends Operation>(
 ): ReadonlyArray<Probe<Op>> => {
   const source = workload.requests(random)
   const drawn = Array.from({ length: minDraws + 2 * operations.length }, () => source.next().value)
-  const fresh = new Map(drawn.map((asked) => [asked.body.type, asked]))
+  const lastOfType = new Map(drawn.filter(({ leaves }) => leaves !== true).map((asked) => [asked.body.type, asked]))
+  const drawLike = (last: Asked<Op>): Asked<Op> => {
+    for (let left = minDraws; left > 0; left--) {
+      const asked = source.next().value
+      if (asked.body.type === last.body.type && asked.leaves !== true) return asked
+    }
+    return last
+  }
   const unanswered = new Map(
     operations.filter(({ reason }) => reason === timedOut).map((one) => [`${one.f} ${one.node}`, one])
   )
   return [
-    ...nodes.flatMap((node) => [...fresh.values()].map((asked) => ({ node, asked }))),
-    ...[...unanswered.values()].flatMap(({ node, request }) =>
-      workload.ask ? [{ node, asked: workload.ask(request) }] : []
-    )
-  ].filter(({ asked }) => asked.leaves !== true)
+    ...nodes.flatMap((node) => [...lastOfType].map(([type, last]) => ({ node, type, draw: () => drawLike(last) }))),
+    ...[...unanswered.values()].flatMap(({ node, request }) => {
+      const asked = workload.ask?.(request)
+      return asked === undefined || asked.leaves === true ? [] : [{ node, type: asked.body.type, draw: () => asked }]
+    })
+  ]
 }
 
 /** One attempt at a probe, and its reply. */
 interface Attempt<Op extends Operation> {
   readonly probe: Probe<Op>
+  readonly asked: Asked<Op>
   readonly operation: Op
   readonly reply: RawBody | undefined
 }
@@ -109,24 +120,24 @@ export const run = <Op extends Operation>(
 
   /** Gives an attempt that has timed out the newest reply that came late for its probe. */
   const withLateReply = (attempt: Attempt<Op>): Attempt<Op> => {
-    const { operation, probe } = attempt
+    const { asked, operation, probe } = attempt
     if (attempt.reply !== undefined) return attempt
     const replies = expired.map((one) => (one.probe === probe ? lateReplyTo(one.operation.client) : undefined))
     const reply = replies.findLast((one) => one !== undefined)
     if (reply === undefined) return attempt
     const { client, completed, final, invoked, node } = operation
-    return { probe, reply, operation: probe.asked.conclude({ client, completed, final, invoked, node }, reply) }
+    return { probe, asked, reply, operation: asked.conclude({ client, completed, final, invoked, node }, reply) }
   }
 
   /** Followers may refuse what only their leader serves. So a refusal is fine if exactly one node answers that type of request. */
   const isLeftToLeader = (attempt: Attempt<Op>): boolean =>
     isRefused(attempt) &&
-    Arr.dedupe([...served].flatMap(({ asked, node }) => (asked.body.type === attempt.operation.f ? [node] : [])))
-      .length === 1
+    !ExpectedErrors.mustSucceed(attempt.operation) &&
+    Arr.dedupe([...served].flatMap(({ node, type }) => (type === attempt.operation.f ? [node] : []))).length === 1
 
   const attemptAll = (open: ReadonlyArray<Probe<Op>>, refusedTypes: ReadonlyArray<string>, attemptMs: number): void => {
     // The leader may have changed, so a type of request that was refused goes to all nodes again.
-    const round = probes.filter((probe) => open.includes(probe) || refusedTypes.includes(probe.asked.body.type))
+    const round = probes.filter((probe) => open.includes(probe) || refusedTypes.includes(probe.type))
     const startedAt = time.now
     const attempts: Array<Attempt<Op>> = []
     const endRound = () => {
@@ -139,19 +150,20 @@ export const run = <Op extends Operation>(
       }
       const nextMs = failed.some(({ reply }) => reply === undefined) ? 2 * attemptMs : attemptMs
       const again = failed.map(({ probe }) => probe)
-      const refused = failed.filter(isRefused).map(({ probe }) => probe.asked.body.type)
+      const refused = failed.filter(isRefused).map(({ probe }) => probe.type)
       time.at(startedAt + roundMs, () =>
         attemptAll(again, refused, Math.max(firstTimeoutMs, Math.min(nextMs, remainingMs())))
       )
     }
     for (const probe of round) {
+      const asked = probe.draw()
       const conclude: Asked<Op>["conclude"] = (circumstances, reply) => {
-        const attempt = { probe, reply, operation: probe.asked.conclude(circumstances, reply) }
+        const attempt = { probe, asked, reply, operation: asked.conclude(circumstances, reply) }
         note(attempt)
         if (attempts.push(attempt) === round.length) time.after(0, endRound)
         return attempt.operation
       }
-      ask(probe.node, { body: probe.asked.body, conclude, timeoutMs: attemptMs, acceptsLateReply: true })
+      ask(probe.node, { body: asked.body, conclude, timeoutMs: attemptMs, acceptsLateReply: true })
     }
   }
   if (probes.length === 0) done({ answeredCount: 0, hanging: [] })

@@ -139,6 +139,32 @@ describe("liveness", () => {
     })
   )
 
+  const adds = scriptOf("g-set", [{ type: "read" }])
+
+  it.effect("a node that acknowledges only the values that it knows already is stuck", () =>
+    Effect.gen(function* () {
+      const deduplicating: Node = () => {
+        const seen = new Set<unknown>()
+        return ({ element, type }, reply) => {
+          if (type === "read") reply({ type: "read_ok", value: [] })
+          else if (seen.has(element)) reply({ type: "add_ok" })
+          seen.add(element)
+        }
+      }
+      assert.strictEqual((yield* failureOf(gSet, deduplicating, adds))?.kind, "stuck")
+    })
+  )
+
+  it.effect.each([11, 22, 1000])("a set whose nodes but one refuse every value with error %d is stuck", (code) =>
+    Effect.gen(function* () {
+      const refusing: Node =
+        ({ self }) =>
+        ({ type }, reply) =>
+          reply(type === "read" ? { type: "read_ok", value: [] } : self === "n0" ? { type: "add_ok" } : error(code))
+      assert.strictEqual((yield* failureOf(gSet, refusing, adds))?.kind, "stuck")
+    })
+  )
+
   it.effect("an availability that only expected errors spoil says so", () =>
     Effect.gen(function* () {
       const { liveness_timeout: _, ...plain } = { ...script, availability: 1 }
