@@ -2,9 +2,9 @@
  * Finds the exception that ended a node in its stderr. Crashes have the same exit code, so only this tells them apart.
  */
 
-/** The first line of an error of Node.js or Java, of a panic of Go, or of an exception of Ruby. */
+/** The first line of an error of Node.js, Java or .NET, of a panic of Go, or of an exception of Ruby. */
 const errorLine =
-  /^(?:Exception in thread "|\[?[\w.]*(?:Error|Exception)(?: \[\w+\])?(?::|$)|panic: |fatal error: |\S+:\d+:in .*\)$)/
+  /^(?:Exception in thread "|Unhandled exception\. |\[?[\w.]*(?:Error|Exception)(?: \[\w+\])?(?::|$)|panic: |fatal error: |\S+:\d+:in .*\)$)/
 
 /** Rust gives the message of a panic on this line, or since version 1.73 on the next. */
 const rustPanic = /^thread '.*' .*panicked at /
@@ -41,9 +41,12 @@ const findAggregated = (stderr: ReadonlyArray<string>): string | undefined => {
   return stderr.findLast((line) => line.startsWith("    ") && errorLine.test(line.trim()))?.trim()
 }
 
+/** JavaScript prints an error above its frames, and the error may have any name. Deno and Bun begin with `error: `. */
+const isAboveFrames = (line: string, next = ""): boolean => /^[\w.]+: /.test(line) && /^\s+at /.test(next)
+
 /** The line that names the last exception. For a group of exceptions, it is that of the last member. */
 export const findException = (stderr: ReadonlyArray<string>): string | undefined =>
   findPythonException(stderr) ??
   findRustPanic(stderr) ??
   findAggregated(stderr) ??
-  stderr.findLast((line) => errorLine.test(line))
+  stderr.findLast((line, index) => errorLine.test(line) || isAboveFrames(line, stderr[index + 1]))

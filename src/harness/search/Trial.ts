@@ -108,7 +108,8 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   const failed = history.failures?.find(({ at, node }) => at === event?.at && node === event.node)
   const stderr = failed?.cause === "exit" || failed?.cause === "signal" ? (history.logs?.[failed.node] ?? []) : []
   const exception = Crashes.findException(stderr)
-  const shown = exception ?? stderr.at(-1)
+  // Node.js ends every crash with its version.
+  const shown = exception ?? stderr.findLast((line) => !/^(Node\.js v.*)?$/.test(line))
   const error = finding.kind === "unavailable: error" ? finding.text : exception
   return {
     kind: finding.kind,

@@ -8,6 +8,8 @@ it.each([
     ["Error: logged", 'throw new TypeError("no")', "TypeError: no", "    at f (a.js:1:1)", "Node.js v20"]
   ],
   ["Stale: 3", ["Traceback (most recent call last):", '  File "a.py", line 1', "    raise Stale(3)", "Stale: 3"]],
+  ["Timeout: n1", ["Error: logged", "Timeout: n1", "    at f (a.js:1:1)", "", "Node.js v20"]],
+  ["error: Uncaught (in promise) Error: x", ["error: Uncaught (in promise) Error: x", "    at file:///a.ts:1:7"]],
   ["panic: no", ["panic: no", "goroutine 1 [running]:", "main.main()"]],
   [
     "ValueError: inner",

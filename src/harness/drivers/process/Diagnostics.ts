@@ -32,12 +32,12 @@ const explainUnready = ({ node, reply, request }: Unready, isFirst: boolean, his
 }
 
 /** How a process failed. */
-export type Cause = NonNullable<Failure["cause"]>
+export type FailureMode = NonNullable<Failure["cause"]>
 
 /** Collects the failures and logs of nodes. The first failure aborts the run. */
 export interface Diagnostics {
   /** Records a fatal failure. `text` is phrased to follow the node's name. */
-  readonly fail: (node: NodeId, text: string, cause: Cause) => void
+  readonly fail: (node: NodeId, text: string, cause: FailureMode) => void
   /** Records that a node cannot be run by this backend, which says nothing about whether it is right. */
   readonly cannotRun: (node: NodeId, text: string) => void
   readonly onUnready: (unready: ReadonlyArray<Unready>, history: History) => void
