@@ -161,8 +161,11 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
     onInterrupt: printTally
   })
   yield* printTally(tally)
-  if (tally.runs === 0)
-    return yield* new Process.NoResult({ message: "the budget was spent before the first run ended" })
+  // What made a search switch to real time has not been judged until a run ends there.
+  if (tally.runs === (stage.from?.tally.runs ?? 0)) {
+    const time = stage.from === undefined ? "" : " in real time"
+    return yield* new Process.NoResult({ message: `the budget was spent before the first run${time} ended` })
+  }
 })
 
 /** The line that says why a search is in real time, and what would get it virtual time. */

@@ -59,7 +59,7 @@ export interface Options {
   /** The settings that the shrinking of a script must keep. */
   readonly fixedOf: (script: Script.Script) => Settings
   readonly budget: Exploration.Budget
-  /** The limit on the time of shrinking. What the search has left of its budget is added, and what a recheck took beyond it is subtracted: up to half as much. */
+  /** The limit on the time of shrinking. What the search has left of its budget is added: up to half as much. */
   readonly shrinkMs: number
   /** The most runs at a time. */
   readonly jobs: number
@@ -78,6 +78,9 @@ export interface Options {
 
 /** The default limit on the time of a search, and on that of a shrink. */
 export const defaultBudgetMs = 120_000
+
+/** How long the repeat of a doubted failure may go on after the budget. */
+const overtimeMs = 5000
 
 const writeScript = Effect.fnUntraced(
   function* (script: Script.Script, out: string | undefined) {
@@ -126,11 +129,13 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
   ].join("\n")
 }
 
-const formatUndecided = ({ failure, index }: Exploration.Found): string =>
+const formatUndecided = ({ failure, index }: Exploration.Found, command: string): string =>
   [
     `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that the load of this machine may explain, and the time ` +
       "was over before further runs could tell. Raise --budget, or search on an idle machine.",
-    ...SearchText.formatFailure(failure)
+    ...SearchText.formatFailure(failure),
+    "This tries it again:",
+    `  ${command}`
   ].join("\n")
 
 const formatProgress = (runs: number, shrinking: Found | undefined, elapsedMs: number): string =>
@@ -190,7 +195,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
         guard &&
         (({ failure, index }) =>
           guard.recheck(dependsOnSize(failure.kind) ? scriptOf(index) : failure.script, failure)),
-      overtimeMs: shrinkMs / 2,
+      overtimeMs,
       budget: { ...budget, timeMs: yield* remainingMs },
       concurrency,
       from,
@@ -209,7 +214,10 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
         () => Effect.sync(() => ({ found, undecided: undefined }))
       )
     )
-    if (undecided !== undefined) return yield* new Process.NoResult({ message: formatUndecided(undecided) })
+    if (undecided !== undefined) {
+      const command = subject.replayCommand(yield* writeScript(undecided.failure.script, folder), undefined)
+      return yield* new Process.NoResult({ message: formatUndecided(undecided, command) })
+    }
     if (first === undefined) return
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.

@@ -41,7 +41,7 @@ export const restoreSettings = (script: Script, fixed: Settings): Script => {
   return { ...script, ...Struct.pick(fixed, changed), faults }
 }
 
-/** Replaces the requests by some of them. The fates of the messages that the others have caused go with those. */
+/** Replaces the requests by some of them. A removed request takes the fates of its messages with it. */
 export const keepRequests = (script: Script, requests: Script["requests"]): Script => {
   const removed = new Set(script.requests.map(idOf))
   for (const request of requests) removed.delete(idOf(request))

@@ -61,14 +61,19 @@ export const withMoreSeeds = (pass: Pass): Pass =>
     return step.value
   }
 
-/** Runs a pass, and gives up after this many candidates. Returns its result only if it has finished. */
+/** Runs a pass, and gives up after this many candidates. Returns the last one that was accepted. */
 const withMaxCandidates = function* (
   maxCandidates: number,
   steps: Steps
 ): Generator<Script, Failure | undefined, Failure | undefined> {
   let step = steps.next()
-  for (let left = maxCandidates; step.done !== true && left > 0; left--) step = steps.next(yield step.value)
-  return step.done === true ? step.value : undefined
+  let accepted: Failure | undefined
+  for (let left = maxCandidates; step.done !== true && left > 0; left--) {
+    const answer = yield step.value
+    accepted = answer ?? accepted
+    step = steps.next(answer)
+  }
+  return step.done === true ? step.value : accepted
 }
 
 type List = "requests" | "faults" | "fates"
@@ -205,7 +210,7 @@ export const guessRequests = ({
       ...(pinsTiming ? surroundingsOf(named, related.filter(isRelevant)) : []).flatMap((requests) =>
         stretchings(only(requests), best.timing)
       ),
-      // These runs are as long as the failing one, and no later guess counts before they have ended.
+      // These runs are as long as the failing one. Answers are taken in order, so the guesses after them wait for them.
       ...boldest.map(only),
       // A race that took many requests to occur by chance may need only a few that arrive together.
       ...[...windowsOf(fewRequests, 2), ...windowsOf(2 * fewRequests, 1)].map((requests) =>
@@ -251,7 +256,7 @@ export const removeNodes: Pass = untilUnchanged(
 )
 
 /** More fates than this are harder to read than the fault that caused them. */
-const maxFates = 3
+export const maxFates = 3
 
 /** Replaces the network faults by the fates that they gave to single messages, if a few of those suffice. */
 export const isolateMessages: Pass = function* (best) {
@@ -304,13 +309,19 @@ const withPinned = (pin: Pass): Pass =>
     return isReadable && smaller.script.requests.length < script.requests.length ? smaller : best
   })
 
-/** Pins the latencies of a run, to remove requests that only delay others. */
-export const pinTiming: Pass = withPinned(
-  firstOf((script, { timing }) => ((script.latency ?? 0) === 0 ? [] : [Timing.pin(script, timing)]))
-)
+const pinnings = (script: Script, timing: Timing.Timing): ReadonlyArray<Script> =>
+  (script.latency ?? 0) === 0 ? [] : [Timing.pin(script, timing)]
 
-/** Pins and stretches the timing of a run in real time, to remove requests that only shift others by some milliseconds. */
-export const stretchTiming: Pass = withPinned(firstOf((script, { timing }) => stretchings(script, timing)))
+/** Pins the latencies of a run, to remove requests that only delay others. */
+export const pinTiming: Pass = withPinned(firstOf((script, { timing }) => pinnings(script, timing)))
+
+/**
+ * Pins and stretches the timing of a run in real time, to remove requests that only shift others by some milliseconds. Only the
+ * last candidate keeps the delays of messages that timers have caused.
+ */
+export const stretchTiming: Pass = withPinned(
+  firstOf((script, { timing }) => [...stretchings(script, timing), ...pinnings(script, timing)])
+)
 
 /** Replaces requests by the simpler ones that their workload offers. */
 export const simplifyRequests = (simplify: (request: WireBody) => ReadonlyArray<WireBody>): Pass =>

@@ -104,9 +104,13 @@ const needsDisks = ({ faults }: Script): boolean =>
 
 const restOf = ({ script: { fates, faults, nodes } }: Failure): number => faults.length + fates.length + nodes.length
 
-/** The fewest requests first, and then the fewest other parts; among equals, the latest. */
+/** Beyond a few, a fate is as hard to read as a request. */
+const lengthOf = ({ script: { fates, requests } }: Failure): number =>
+  requests.length + Math.max(0, fates.length - Passes.maxFates)
+
+/** The shortest first, and then the one with the fewest other parts; among equals, the latest. */
 const bySize = (failures: ReadonlyArray<Failure>): ReadonlyArray<Failure> =>
-  failures.toReversed().toSorted((a, b) => a.script.requests.length - b.script.requests.length || restOf(a) - restOf(b))
+  failures.toReversed().toSorted((a, b) => lengthOf(a) - lengthOf(b) || restOf(a) - restOf(b))
 
 /** In real time, candidates wait no longer for their nodes than Maelstrom does. The result is confirmed with the full waits. */
 const shortenWaits = (script: Script): Script => {

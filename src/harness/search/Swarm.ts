@@ -146,7 +146,7 @@ const drawSplits = (
   return splits
 }
 
-/** Faults that drop nothing, so that nodes make progress even if they never end. */
+/** Faults that drop nothing, so that they may last for a whole run without keeping the nodes from making progress. */
 const lossless: ReadonlyArray<Faults.Kind> = ["duplicate", "reorder"]
 
 /** Faults that work alike, and together. Those of another family would often hide their effect: a lost message has no late copy. */
@@ -242,10 +242,11 @@ const baselineSettings = (fixed: Settings) => {
 const minPatienceMs = 20_000
 
 /** How long a run waits for its nodes. A backoff that has doubled throughout the workload may take as long again. */
-const patience = (time_limit: number, { latency, rate, time_limit: fixedLimit }: Settings): Settings => {
+const patience = (time_limit: number, fixed: Settings): Settings => {
   const patienceMs = Math.max(minPatienceMs, time_limit)
-  // Whoever chooses both the load and the latency expects the nodes to keep up with them.
-  const isChosen = latency !== undefined && rate !== undefined && fixedLimit !== undefined
+  // Whoever chooses the load and all that makes up the latency expects the nodes to keep up with them.
+  const { latency, latency_dist, rate, topology } = fixed
+  const isChosen = [rate, fixed.time_limit, latency, latency_dist, topology].every((setting) => setting !== undefined)
   return { liveness_timeout: patienceMs, ...(!isChosen && { convergence_timeout: patienceMs }) }
 }
 

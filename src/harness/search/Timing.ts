@@ -103,8 +103,8 @@ const spreadOut = (moments: ReadonlyArray<number>, marginMs: number): ((moment: 
   const moved = new Map<number, number>()
   let [last, now] = [-Infinity, 0]
   for (const moment of [...new Set(moments)].toSorted((a, b) => a - b)) {
-    now = Math.round(last === -Infinity ? moment : now + Math.max(marginMs, moment - last))
-    moved.set(moment, now)
+    now = last === -Infinity ? moment : now + Math.max(marginMs, moment - last)
+    moved.set(moment, Math.round(now))
     last = moment
   }
   return (moment) => moved.get(moment) ?? moment

@@ -40,10 +40,12 @@ it("every node has a client, whether the clients are fixed in all or for each no
   assert.isTrue(draw(0, 40, { fixed: { concurrency: 2 } }).every((one) => one.node_count <= 2))
 })
 
-it("a run waits for slow nodes unless both its load and its latency were chosen", () => {
+it("a run waits for slow nodes unless its load, its latency and its topology were chosen", () => {
   const waits = (fixed: Swarm.Settings) => draw(1, 2, { fixed })[0]?.convergence_timeout !== undefined
   const load = { rate: 100, time_limit: 20_000 }
-  assert.deepStrictEqual([waits(load), waits({ latency: 100 }), waits({ ...load, latency: 100 })], [true, true, false])
+  const network = { latency: 100, latency_dist: "constant", topology: "grid" } as const
+  assert.deepStrictEqual([waits(load), waits(network), waits({ ...load, latency: 100 })], [true, true, true])
+  assert.isFalse(waits({ ...load, ...network }))
 })
 
 it("a fixed duration lowers the rate, so that runs stay as small as they were drawn", () => {
