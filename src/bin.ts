@@ -7,8 +7,6 @@
  */
 import * as Module from "node:module"
 import { join } from "node:path"
-import type { Worker } from "node:worker_threads"
-import { startWorker } from "./cli/runs/StartWorker.ts"
 
 // From version 22.1 on, Node can cache compiled code for the next start.
 Module.enableCompileCache?.()
@@ -25,9 +23,7 @@ const isServe =
     .slice(0, args.indexOf("serve"))
     .every((arg, index) => isFlag(arg) || (isFlag(args[index - 1]) && !args[index - 1]?.includes("=")))
 const bundle = join(__dirname, "cli", isPlain ? "Node.cjs" : isServe ? "Serve.cjs" : "Main.cjs")
-// The simulator's worker takes nearly as long to load as the commands do, so both load at the same time.
-const worker = args[0] === "simulate" ? startWorker(join(__dirname, "cli")) : undefined
-const { main }: { readonly main: (worker?: Worker) => void } = Module.createRequire(bundle)(bundle)
-main(worker)
+const { main }: { readonly main: () => void } = Module.createRequire(bundle)(bundle)
+main()
 // Node writes that cache only on exit, and Maelstrom stops its nodes with SIGKILL.
 Module.flushCompileCache?.()

@@ -1,7 +1,6 @@
 /**
  * The commands, grouped by their readers as the help lists them.
  */
-import type { Worker } from "node:worker_threads"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
 import * as CommandLine from "./CommandLine.ts"
@@ -64,6 +63,5 @@ const commands = Command.withSubcommands(CommandLine.root, [
 /** Runs the command that the arguments name. */
 export const command = CommandLine.run(commands)
 
-/** Runs the command line as this process. `worker` is one for the simulator that is loading already. */
-export const main = (worker?: Worker): void =>
-  CommandLine.runAsProcess((args) => Effect.provide(command(args), Threads.layer(worker)))
+/** Runs the command line as this process. */
+export const main = (): void => CommandLine.runAsProcess((args) => Effect.provide(command(args), Threads.layer))

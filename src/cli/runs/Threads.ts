@@ -1,7 +1,7 @@
 /**
  * The main thread's side of the workers: a pool in which each worker executes one job at a time.
  */
-import type { Worker } from "node:worker_threads"
+import { Worker } from "node:worker_threads"
 import * as Cause from "effect/Cause"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -10,22 +10,18 @@ import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import * as Folder from "../output/Folder.ts"
 import * as Job from "./Job.ts"
-import { startWorker } from "./StartWorker.ts"
 import type { Finished, Message, Progressed, Request, Tried } from "./Thread.ts"
 
-/** Acquires workers. The first is the one that was started early, unless that has ended. */
-const acquireWorker = (early: Worker | undefined) => {
-  let spare = early
-  return Effect.acquireRelease(
-    Effect.sync(() => {
-      const worker = spare === undefined || spare.threadId === -1 ? startWorker(__dirname) : spare
-      spare = undefined
-      worker.ref()
-      return worker
-    }),
-    (worker) => Effect.promise(() => worker.terminate())
-  )
-}
+/** The path of the bundle of `Thread.ts`, which lies beside this module's bundle. */
+const program = () => `${__dirname}/Thread.cjs`
+
+// Simulations allocate many short-lived objects. With a larger young generation, the GC copies fewer of them.
+const resourceLimits = { maxYoungGenerationSizeMb: 96 }
+
+const thread = Effect.acquireRelease(
+  Effect.sync(() => new Worker(program(), { resourceLimits })),
+  (worker) => Effect.promise(() => worker.terminate())
+)
 
 /**
  * Sends a job to a worker, and emits its messages. An interruption leaves the worker busy, so it must not get
@@ -56,35 +52,34 @@ const assign = (worker: Worker, request: Request) =>
     )
   )
 
-/** Executes each job on the first idle worker. `early` is a worker that is loading already. */
-export const layer = (early?: Worker): Layer.Layer<Job.Simulator> =>
-  Layer.succeed(Job.Simulator, {
-    start: Effect.fnUntraced(function* (count: number) {
-      const pool = yield* Pool.make({ acquire: acquireWorker(early), size: count })
-      return (job: Job.Job, onProgress: Job.OnProgress) =>
-        Pool.get(pool).pipe(
-          Effect.flatMap((worker) =>
-            assign(worker, { job, isTrial: false }).pipe(
-              Stream.tap((report) => (report._tag === "Progressed" ? onProgress(report.progress) : Effect.void)),
-              Stream.filter((report) => report._tag === "Finished"),
-              Stream.runHead
-            )
-          ),
-          Effect.flatMap((finished) => Effect.orDie(Effect.fromOption(finished))),
-          Effect.map(({ done }) => done),
-          Effect.scoped
-        )
-    }),
-    startTrials: Effect.fnUntraced(function* (count: number) {
-      const pool = yield* Pool.make({ acquire: acquireWorker(early), size: count })
-      return Effect.fnUntraced(function* (job: Job.Job) {
-        const worker = yield* Pool.get(pool)
-        const tried = yield* assign(worker, { job, isTrial: true }).pipe(
-          Stream.filter((report) => report._tag === "Tried"),
-          Stream.runHead,
-          Effect.onInterrupt(() => Pool.invalidate(pool, worker))
-        )
-        return (yield* Effect.orDie(Effect.fromOption(tried))).outcome
-      }, Effect.scoped)
-    })
+/** Executes each job on the first idle worker. */
+export const layer = Layer.succeed(Job.Simulator, {
+  start: Effect.fnUntraced(function* (count: number) {
+    const pool = yield* Pool.make({ acquire: thread, size: count })
+    return (job: Job.Job, onProgress: Job.OnProgress) =>
+      Pool.get(pool).pipe(
+        Effect.flatMap((worker) =>
+          assign(worker, { job, isTrial: false }).pipe(
+            Stream.tap((report) => (report._tag === "Progressed" ? onProgress(report.progress) : Effect.void)),
+            Stream.filter((report) => report._tag === "Finished"),
+            Stream.runHead
+          )
+        ),
+        Effect.flatMap((finished) => Effect.orDie(Effect.fromOption(finished))),
+        Effect.map(({ done }) => done),
+        Effect.scoped
+      )
+  }),
+  startTrials: Effect.fnUntraced(function* (count: number) {
+    const pool = yield* Pool.make({ acquire: thread, size: count })
+    return Effect.fnUntraced(function* (job: Job.Job) {
+      const worker = yield* Pool.get(pool)
+      const tried = yield* assign(worker, { job, isTrial: true }).pipe(
+        Stream.filter((report) => report._tag === "Tried"),
+        Stream.runHead,
+        Effect.onInterrupt(() => Pool.invalidate(pool, worker))
+      )
+      return (yield* Effect.orDie(Effect.fromOption(tried))).outcome
+    }, Effect.scoped)
   })
+})
