@@ -27,8 +27,10 @@ interface Watcher {
   readonly wakeUp: Latch.Latch
 }
 
-/** Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have changed. A view is
- * emitted once `fsynced` is done. */
+/**
+ * Makes the function that follows a prefix. `getView` reads the node, and `changes` emits whenever that may have changed. A view is
+ * emitted once `fsynced` is done.
+ */
 export const make = Effect.fnUntraced(function* (
   getView: () => View,
   changes: Stream.Stream<unknown>,

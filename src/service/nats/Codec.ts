@@ -33,9 +33,7 @@ const notUtf8 = new Unreadable("not UTF-8")
  * last duplicate key.
  */
 const withDefaultId = (body: string): string =>
-  body.startsWith('{"')
-    ? `{"msg_id":0,${body.slice(1)}`
-    : body.replace(/^\s*\{(?<end>\s*\})?/, (_, end: string | undefined) => `{"msg_id":0${end ?? ","}`)
+  body.replace(/^\s*\{(?<end>\s*\})?/, (_, end: string | undefined) => `{"msg_id":0${end ?? ","}`)
 
 /**
  * Wraps a payload in an envelope line. `src` and `dest` come last, because `JSON.parse` keeps the last duplicate key: a

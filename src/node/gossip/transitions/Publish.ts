@@ -56,12 +56,10 @@ export const flush = (before: State, env: Env): Step => {
 }
 
 /** When the batch is due, in ms of `Env.now`; infinite if it is empty. */
-export const dueMs = ({ publishing: { bytes, items, sentCount, sentMs } }: State): number =>
-  items.length === 0
-    ? Infinity
-    : bytes >= maxBatchBytes
-      ? -Infinity
-      : sentMs + lingerMs(Math.min(items.length, sentCount))
+export const dueMs = ({ publishing: { bytes, items, sentCount, sentMs } }: State): number => {
+  if (items.length === 0) return Infinity
+  return bytes >= maxBatchBytes ? -Infinity : sentMs + lingerMs(Math.min(items.length, sentCount))
+}
 
 /** Publishes the batch if it is due. */
 export const flushIfDue = (state: State, env: Env): Step => {

@@ -233,7 +233,7 @@ export class Table implements Replica {
     for (let next = this.#history; next !== undefined && next !== before.#history; next = next.earlier) {
       merges.push(next.deltas)
     }
-    return merges.length === 1 ? (merges[0] ?? []) : merges.toReversed().flat()
+    return merges.toReversed().flat()
   }
 
   digestOf(bucket: HashTrie.Bucket): Digest.Digest {
