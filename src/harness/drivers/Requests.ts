@@ -6,6 +6,7 @@
  */
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
+import * as Struct from "effect/Struct"
 import type { NodeId, WireBody } from "../../node/protocol/Message.ts"
 import type { Operation } from "../history/History.ts"
 import { type Cause, type ClientRequest, defaultId } from "../history/Inputs.ts"
@@ -100,7 +101,8 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(
         ? stateful?.generate(id, turn)
         : (stateful?.replay?.(turn, decoded) ?? workload.ask?.(decoded))
     if (asked === undefined) throw new Error(`the workload ${workload.name} cannot make request ${id}`)
-    return asked
+    // Decoding drops the fields that the workload does not know, but the node may. The client chooses `msg_id`.
+    return request === undefined ? asked : { ...asked, body: { ...Struct.omit(request, ["msg_id"]), ...asked.body } }
   }
   const requests: Requests<Op> = {
     session: Workload.begin(source, { ...size, rate, random: yield* deriveRng(seed, "workload") }),
