@@ -12,7 +12,8 @@ import * as Semaphore from "effect/Semaphore"
 import { stuck } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
 import * as Machine from "../drivers/process/Machine.ts"
-import type { Script } from "./Script.ts"
+import * as Scenario from "../drivers/Scenario.ts"
+import { type Script, toScenario } from "./Script.ts"
 import type { Failure, Outcome, Trial } from "./Trial.ts"
 
 /** Nodes mostly wait, so a core bears many runs. */
@@ -83,6 +84,12 @@ const withDoubt = (outcome: Outcome, isDoubtful: (failure: Failure) => boolean):
     ? { ...outcome, failure: { ...outcome.failure, isDoubtful: true } }
     : outcome
 
+/** The quiet period for a slow machine. Only Maelstrom's part of it grows: any more was time in which the nodes made no progress. */
+const stretchQuiet = (script: Script, slowdown: number): number => {
+  const { quiet } = toScenario(script)
+  return Math.max(quiet, Math.ceil(slowdown * Math.min(quiet, Scenario.defaults.quiet)))
+}
+
 const isConfirmed = ({ failure }: Outcome): boolean => failure !== undefined && failure.isDoubtful !== true
 
 /** Makes a guard, which watches the machine until the scope closes. */
@@ -140,12 +147,18 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
         stallMs > voidingStallMs ? { ...outcome, failure: undefined } : outcome
       ),
     recheck: Effect.fnUntraced(function* (script, first) {
-      const slowdown = Math.min(maxSlowdown, yield* Machine.measureSlowdown)
+      const slowdown = Math.min(maxSlowdown, yield* machine.measureSlowdown)
       // The measurement is a stall itself.
       yield* Effect.sleep(2 * pollMs)
       const timeoutMs = first.cause === undefined ? timeoutMsOf(script) : initTimeoutMs
-      const stretches = mayBeStarved(first) && slowdown >= minSlowdown
-      const stretched = stretches ? { ...script, request_timeout: Math.ceil(slowdown * timeoutMs) } : script
+      const stretched =
+        slowdown < minSlowdown
+          ? script
+          : {
+              ...script,
+              quiet: stretchQuiet(script, slowdown),
+              ...(mayBeStarved(first) && { request_timeout: Math.ceil(slowdown * timeoutMs) })
+            }
       const replay = Effect.map(admitAndRun(stretched), ([outcome, { stallMs }]) =>
         withDoubt(outcome, (failure) =>
           mayBeStarved(failure)

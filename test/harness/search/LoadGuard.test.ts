@@ -36,7 +36,8 @@ it.live("any failure is doubted if the harness was held up during its run", () =
   })
 )
 
-const machineOf = (isCrowded: boolean): Machine => ({
+const machineOf = (isCrowded: boolean, slowdown = 1): Machine => ({
+  measureSlowdown: Effect.succeed(slowdown),
   isFull: () => false,
   isCrowded: () => isCrowded,
   measure: Effect.map((result) => [result, { stallMs: 0, wasCrowded: isCrowded }] as const)
@@ -109,4 +110,17 @@ it.live("a race that no replay repeats does not lower the number of runs", () =>
     assert.isTrue((yield* guard.recheck(script, failure)).failure?.isDoubtful)
     assert.strictEqual(yield* mostAtOnce(script), 2)
   })
+)
+
+it.live.each([
+  [1, true],
+  [3, false]
+] as const)(
+  "with a slowdown of %i, a recheck confirms the loss of a value that needs 25 s to spread: %s",
+  ([slowdown, isConfirmed]) =>
+    Effect.gen(function* () {
+      const run = ({ quiet = 10_000 }: typeof script) => Effect.succeed(outcomeOf(quiet < 25_000 ? failure : undefined))
+      const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine: machineOf(true, slowdown) })
+      assert.strictEqual((yield* guard.recheck(script, failure)).failure?.isDoubtful !== true, isConfirmed)
+    })
 )

@@ -48,7 +48,19 @@ export interface Machine {
   readonly isCrowded: () => boolean
   /** Runs an effect, and also returns how busy the machine was meanwhile. */
   readonly measure: <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<readonly [A, Load], E, R>
+  /** By what factor a computation is slowed down by other work right now. It blocks the thread for a moment. */
+  readonly measureSlowdown: Effect.Effect<number>
 }
+
+/** Long enough to outlast the head start that a scheduler gives to a process that has slept. */
+const spinMs = 200
+
+const measureSlowdown: Effect.Effect<number> = Effect.sync(() => {
+  const [startedAt, before] = [performance.now(), cpuUsage()]
+  while (performance.now() - startedAt < spinMs);
+  const { system, user } = cpuUsage(before)
+  return Math.max(1, (performance.now() - startedAt) / Math.max(1, (system + user) / 1000))
+})
 
 /** Watches the machine until the scope closes. */
 export const watch = Effect.gen(function* () {
@@ -73,6 +85,7 @@ export const watch = Effect.gen(function* () {
   const machine: Machine = {
     isFull: () => lagMs > maxLagMs || utilization > maxUtilization || lacksMemory(),
     isCrowded,
+    measureSlowdown,
     measure: (effect) =>
       Effect.suspend(() => {
         const watcher = { stallMs: 0, samples: 0, crowded: 0 }
@@ -87,15 +100,4 @@ export const watch = Effect.gen(function* () {
       })
   }
   return machine
-})
-
-/** Long enough to outlast the head start that a scheduler gives to a process that has slept. */
-const spinMs = 200
-
-/** By what factor a computation is slowed down by other work right now. It blocks the thread for a moment. */
-export const measureSlowdown: Effect.Effect<number> = Effect.sync(() => {
-  const [startedAt, before] = [performance.now(), cpuUsage()]
-  while (performance.now() - startedAt < spinMs);
-  const { system, user } = cpuUsage(before)
-  return Math.max(1, (performance.now() - startedAt) / Math.max(1, (system + user) / 1000))
 })
