@@ -1,6 +1,7 @@
 /**
  * Executes a search for `search` and `--shrink`: finds a failing run, shrinks it, writes its files, and prints it.
  */
+import * as Arr from "effect/Array"
 import * as Clock from "effect/Clock"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -12,11 +13,12 @@ import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Exploration from "../../harness/search/Exploration.ts"
 import type { Guard } from "../../harness/search/LoadGuard.ts"
 import * as Patience from "../../harness/search/Patience.ts"
+import * as Preference from "../../harness/search/Preference.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Shrinker from "../../harness/search/Shrinker.ts"
 import type { Settings } from "../../harness/search/Swarm.ts"
-import { dependsOnSize, type Failure, type Outcome, type Trial } from "../../harness/search/Trial.ts"
+import { dependsOnSize, isSame, type Outcome, type Trial } from "../../harness/search/Trial.ts"
 import { number, plural } from "../../node/text/Words.ts"
 import * as Folder from "../output/Folder.ts"
 import * as RunFiles from "../output/RunFiles.ts"
@@ -94,9 +96,7 @@ const writeScript = Effect.fnUntraced(
 )
 
 /** A failing run, before and after shrinking. */
-interface Found {
-  readonly index: number
-  readonly failure: Failure
+interface Found extends Preference.Found {
   readonly shrunk: Shrinker.Shrunk
 }
 
@@ -129,13 +129,20 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
   ].join("\n")
 }
 
-const formatUndecided = ({ failure, index }: Exploration.Found, command: string): string =>
+const formatUndecided = ({ failure, index }: Preference.Found, command: string): string =>
   [
     `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that the load of this machine may explain, and the time ` +
       "was over before further runs could tell. Raise --budget, or search on an idle machine.",
     ...SearchText.formatFailure(failure),
     "This tries it again:",
     `  ${command}`
+  ].join("\n")
+
+const formatOther = ({ failure, index }: Preference.Found): string =>
+  [
+    `Run ${number(index + 1)} (seed ${failure.script.seed}) shows a further failure, which is not shrunk:`,
+    ...failure.evidence,
+    ""
   ].join("\n")
 
 const formatProgress = (runs: number, shrinking: Found | undefined, elapsedMs: number): string =>
@@ -186,9 +193,10 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       return yield* Patience.settle(trial, script, outcome)
     })
     const run = (index: number) => (index === 0 ? runFirst(scriptOf(index)) : Patience.attempt(trial, scriptOf(index)))
-    const { found: first, undecided } = yield* Exploration.explore({
+    const { failures, undecided } = yield* Exploration.explore({
       // In real time a run takes as long as its script says, and others go on beside it.
       run: guard === undefined ? yield* Exploration.withoutHogs(run, budget) : run,
+      preference: guard === undefined ? Preference.earliest : Preference.mostFrequent,
       // A recheck replays the recorded requests. But if the failure is that too few succeeded, load may have kept the clients
       // from making enough, and a replay would fail for the same reason. Such a run is drawn from its seed again.
       recheck:
@@ -202,22 +210,21 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       onProgress: (state) => {
         options.onProgress?.(state)
         tally = state.tally
-        found = state.found && {
-          ...state.found,
-          shrunk: { smallest: state.found.failure, runs: 0, ending: "interrupted" }
-        }
+        const [best] = state.failures
+        found = best && { ...best, shrunk: { smallest: best.failure, runs: 0, ending: "interrupted" } }
       }
     }).pipe(
       // A failure that was found stands, even if virtual time cannot make another run.
       Effect.catchIf(
         (error) => error instanceof Unsupported && found !== undefined,
-        () => Effect.sync(() => ({ found, undecided: undefined }))
+        () => Effect.sync(() => ({ failures: Arr.fromNullishOr(found), undecided: undefined }))
       )
     )
     if (undecided !== undefined) {
       const command = subject.replayCommand(yield* writeScript(undecided.failure.script, folder), undefined)
       return yield* new Process.NoResult({ message: formatUndecided(undecided, command) })
     }
+    const [first, ...others] = Arr.dedupeWith(failures, (a, b) => isSame(a.failure, b.failure))
     if (first === undefined) return
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.
@@ -227,6 +234,9 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
         message: [...failure.evidence, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
       })
     }
+    // In virtual time the next search finds the other failures again. In real time a race may not come back.
+    for (const other of guard === undefined ? [] : others)
+      yield* Effect.andThen(line.clear, Console.error(formatOther(other)))
     const shrunk: Shrinker.Shrunk =
       hasDiverged || !failure.hasRun
         ? { smallest: failure, runs: 0, ending: hasDiverged ? "not-deterministic" : "cannot-run" }

@@ -4,7 +4,8 @@
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import type { Failure, Outcome } from "./Trial.ts"
+import { earliest, type Found, type Preference } from "./Preference.ts"
+import type { Outcome } from "./Trial.ts"
 
 /** No run begins after this many. When the time is over, the runs in progress are abandoned. */
 export interface Budget {
@@ -74,16 +75,11 @@ const count = (tally: Tally, outcome: Outcome | undefined): Tally => {
   }
 }
 
-/** The run with an index, which has failed. */
-export interface Found {
-  readonly index: number
-  readonly failure: Failure
-}
-
 /** The state of an exploration. */
 export interface State {
   readonly tally: Tally
-  readonly found: Found | undefined
+  /** The confirmed failures, the preferred one first. */
+  readonly failures: ReadonlyArray<Found>
   /** How many runs have begun. */
   readonly begun: number
   /** Those of them that have no outcome yet, by index. */
@@ -93,16 +89,15 @@ export interface State {
 }
 
 /** The state before the first run. */
-export const initial: State = { tally: emptyTally, found: undefined, begun: 0, unfinished: [] }
+export const initial: State = { tally: emptyTally, failures: [], begun: 0, unfinished: [] }
 
 /** Options for an exploration. */
 export interface Options<E, R> {
   /** Makes a run; undefined if it was abandoned. */
   readonly run: (index: number) => Effect.Effect<Outcome | undefined, E, R>
-  /**
-   * For real time: makes a run whose failure is doubtful again, while no other runs. With this, the first failure ends the runs in
-   * progress. Without it they finish and the lowest index counts, so that the result does not depend on the concurrency.
-   */
+  /** Chooses among the failures of concurrent runs. Default: the earliest run. */
+  readonly preference?: Preference | undefined
+  /** For real time: makes a run whose failure is doubtful again, while no other runs. */
   readonly recheck?: ((found: Found) => Effect.Effect<Outcome, E, R>) | undefined
   /** How long a recheck may go on after the time of the budget is over. Default: 0. */
   readonly overtimeMs?: number
@@ -136,65 +131,75 @@ export const withoutHogs = Effect.fnUntraced(function* <E, R>(run: Options<E, R>
   return timeMs === Infinity ? run : limited
 })
 
+const isConfirmed = ({ failure }: Found): boolean => failure.isDoubtful !== true
+
 /** Makes the run of each index, from 0. */
 export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
-  const { budget, concurrency, from = initial, onProgress, overtimeMs = 0, recheck, run } = options
+  const {
+    budget,
+    concurrency,
+    from = initial,
+    onProgress,
+    overtimeMs = 0,
+    preference = earliest,
+    recheck,
+    run
+  } = options
   let state = from
   let nextIndex = from.begun
-  /** Those that were ended for a recheck begin again after it. */
+  /** Runs that were ended for a recheck begin again after it. So do doubtful ones, apart from the one that was rechecked. */
   const unfinished = new Set(from.unfinished)
-  // Other workers change the state while a trial runs.
-  const current = (): State => state
-  const note = (index: number, outcome: Outcome | undefined, { found, tally }: State) => {
-    const failure = outcome?.failure
-    const isFirst = failure !== undefined && failure.isDoubtful !== true && index < (found?.index ?? Infinity)
+  /** The outcomes of the runs that have failed since the last recheck, by index. */
+  const failed = new Map<number, Outcome>()
+  const ranked = (): ReadonlyArray<Found> =>
+    preference.rank([...failed].flatMap(([index, { failure }]) => (failure === undefined ? [] : [{ index, failure }])))
+  const note = (index: number, outcome: Outcome | undefined): void => {
+    unfinished.delete(index)
     state = {
-      tally: count(tally, outcome),
-      found: isFirst ? { index, failure } : found,
+      tally: count(state.tally, outcome),
+      failures: ranked().filter(isConfirmed),
       begun: nextIndex,
       unfinished: [...unfinished]
     }
     onProgress?.(state)
   }
 
-  /** Runs until one fails or none is left. In real time, it returns that failure with the state before it. */
+  /** Begins runs until one fails or none is left, and then lets those finish that the preference waits for. */
   const runBatch = Effect.gen(function* () {
-    const stopped = yield* Deferred.make<Found & { readonly before: State }>()
-    const resumed = [...unfinished]
+    const isOver = yield* Deferred.make<void>()
+    const [resumed, running] = [[...unfinished], new Set<number>()]
     const worker = Effect.gen(function* () {
-      while (state.found === undefined && (resumed.length > 0 || nextIndex < budget.runs)) {
+      while (failed.size === 0 && (resumed.length > 0 || nextIndex < budget.runs)) {
         const index = resumed.shift() ?? nextIndex++
         unfinished.add(index)
+        running.add(index)
         const outcome = yield* run(index)
-        if (yield* Deferred.isDone(stopped)) return
-        const [failure, before] = [outcome?.failure, current()]
-        unfinished.delete(index)
-        note(index, outcome, before)
-        if (failure !== undefined && recheck !== undefined) {
-          yield* Deferred.succeed(stopped, { index, failure, before })
-          return
-        }
+        running.delete(index)
+        if (outcome?.failure !== undefined) failed.set(index, outcome)
+        if (outcome?.failure?.isDoubtful !== true) note(index, outcome)
+      }
+      const failures = ranked()
+      if (failures.length > 0 && ![...running].some((index) => preference.isAwaited(index, failures))) {
+        yield* Deferred.succeed(isOver, undefined)
       }
     })
     yield* Effect.raceFirst(
-      Deferred.await(stopped),
+      Deferred.await(isOver),
       Effect.replicateEffect(worker, concurrency, { concurrency, discard: true })
     )
-    return (yield* Deferred.isDone(stopped)) ? yield* Deferred.await(stopped) : undefined
   })
 
   const startedAt = yield* Clock.currentTimeMillis
   const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => budget.timeMs - (now - startedAt))
-  while (current().found === undefined) {
-    const stop = yield* within(yield* remainingMs, runBatch)
-    if (stop === undefined || recheck === undefined) break
-    if (stop.failure.isDoubtful !== true) continue
-    const outcome = yield* within((yield* remainingMs) + overtimeMs, recheck(stop))
-    if (outcome === undefined) {
-      state = { ...state, undecided: stop }
-      break
-    }
-    note(stop.index, outcome, stop.before)
+  while (state.failures.length === 0) {
+    failed.clear()
+    yield* within(yield* remainingMs, runBatch)
+    const [best] = ranked()
+    if (best === undefined || isConfirmed(best) || recheck === undefined) break
+    const outcome = yield* within((yield* remainingMs) + overtimeMs, recheck(best))
+    if (outcome !== undefined) failed.set(best.index, outcome)
+    note(best.index, failed.get(best.index))
+    if (outcome === undefined && state.failures.length === 0) return { ...state, undecided: best }
   }
   return state
 })

@@ -113,7 +113,10 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
     return yield* new InvalidOptions({ message: `runs: is ${runs}; it must be an integer, at least 1` })
   }
   const trial = trialOf(options)
-  const { found, tally } = yield* Exploration.explore({
+  const {
+    failures: [found],
+    tally
+  } = yield* Exploration.explore({
     run: (index) =>
       Patience.attempt(trial, Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index))),
     budget: { runs, timeMs: Infinity },

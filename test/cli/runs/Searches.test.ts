@@ -3,13 +3,14 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as TestClock from "effect/testing/TestClock"
+import * as TestConsole from "effect/testing/TestConsole"
 import * as Searches from "../../../src/cli/runs/Searches.ts"
 import { Unsupported } from "../../../src/harness/drivers/lockstep/Unsupported.ts"
-import type { Script } from "../../../src/harness/search/Script.ts"
+import { parse, type Script } from "../../../src/harness/search/Script.ts"
 import { failure, outcomeOf, script } from "../../harness/search/Outcomes.ts"
 
-/** The error with which a search of two runs ends. */
-const errorOf = Effect.fnUntraced(
+/** The error with which a search of two runs ends, and the script that it has saved. */
+const search = Effect.fnUntraced(
   function* (workers: Searches.Workers<never, never>, timeMs: number) {
     const subject: Searches.Subject<never, never> = {
       start: () => Effect.succeed(workers),
@@ -17,17 +18,20 @@ const errorOf = Effect.fnUntraced(
       writeRun: () => Effect.void,
       replayCommand: (file) => file
     }
-    return yield* Effect.flip(
+    const fs = yield* FileSystem.FileSystem
+    const folder = yield* fs.makeTempDirectoryScoped()
+    const error = yield* Effect.flip(
       Searches.execute(subject, {
         scriptOf: (seed) => ({ ...script, seed }),
         fixedOf: () => ({}),
         budget: { runs: 2, timeMs },
         shrinkMs: 200,
         jobs: 2,
-        folder: yield* (yield* FileSystem.FileSystem).makeTempDirectoryScoped(),
+        folder,
         isJson: true
       })
     )
+    return { error, saved: yield* parse(yield* fs.readFileString(`${folder}/script.json`)) }
   },
   Effect.provide(NodeServices.layer),
   TestClock.withLive
@@ -38,15 +42,30 @@ it.effect("a failure that was found is reported although virtual time cannot mak
     const unsupported = new Unsupported({ subject: "n0", reason: "starts a child process", advice: undefined })
     const trial = ({ seed }: Script) =>
       seed === 1 ? Effect.delay(Effect.succeed(outcomeOf(failure)), 10) : Effect.delay(Effect.fail(unsupported), 50)
-    assert.strictEqual((yield* errorOf({ trial }, Infinity))._tag, "RunFailed")
+    assert.strictEqual((yield* search({ trial }, Infinity)).error._tag, "RunFailed")
   })
 )
 
-it.effect("a search whose time is over during a recheck has no result, and shows what it saw", () =>
+it.effect("a search whose time is over during a recheck has no result, and shows and saves what it saw", () =>
   Effect.gen(function* () {
     const trial = () => Effect.succeed(outcomeOf({ ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }))
-    const error = yield* errorOf({ trial, guard: { trial, candidate: trial, recheck: () => Effect.never } }, 1000)
+    const { error, saved } = yield* search(
+      { trial, guard: { trial, candidate: trial, recheck: () => Effect.never } },
+      1000
+    )
     assert.strictEqual(error._tag, "NoResult")
     assert.include(error.message, "value 7 is lost")
+    assert.deepStrictEqual(saved, script)
+  })
+)
+
+it.effect("in real time, a failure that is not the one to be shrunk is shown too", () =>
+  Effect.gen(function* () {
+    const crash = { ...failure, kind: "node-failed", evidence: ["concurrent map writes"] }
+    const trial = ({ seed }: Script) =>
+      seed === 1 ? Effect.succeed(outcomeOf(crash)) : Effect.delay(Effect.succeed(outcomeOf(failure)), 20)
+    yield* search({ trial, guard: { trial, candidate: trial, recheck: () => Effect.never } }, Infinity)
+    assert.include(JSON.parse(String((yield* TestConsole.logLines)[0])), { run: 1, kind: "lost" })
+    assert.include((yield* TestConsole.errorLines).join(), "concurrent map writes")
   })
 )

@@ -10,8 +10,10 @@ import * as TestClock from "effect/testing/TestClock"
 import { Fault } from "../../../src/harness/faults/Fault.ts"
 import { keyOf } from "../../../src/harness/history/Inputs.ts"
 import * as Exploration from "../../../src/harness/search/Exploration.ts"
+import * as Preference from "../../../src/harness/search/Preference.ts"
 import type { Script } from "../../../src/harness/search/Script.ts"
 import * as Shrinker from "../../../src/harness/search/Shrinker.ts"
+import { smallRuns } from "../../../src/harness/search/Swarm.ts"
 import type { Failure } from "../../../src/harness/search/Trial.ts"
 import { failure, outcomeOf } from "./Outcomes.ts"
 
@@ -73,7 +75,7 @@ describe("an exploration", () => {
     [1000, undefined, 0]
   ] as const)("lets a recheck go on for %i ms after the budget; found: %s, undecided: %s", ([overtimeMs, ...indices]) =>
     Effect.gen(function* () {
-      const [{ found, undecided }] = yield* timed(
+      const [{ failures, undecided }] = yield* timed(
         Exploration.explore({
           run: () => Effect.delay(Effect.succeed(outcomeOf({ ...failure, isDoubtful: true })), 4000),
           recheck: () => Effect.delay(Effect.succeed(outcomeOf(failure)), 4000),
@@ -82,7 +84,113 @@ describe("an exploration", () => {
           concurrency: 1
         })
       )
-      assert.deepStrictEqual([found?.index, undecided?.index], indices)
+      assert.deepStrictEqual([failures[0]?.index, undecided?.index], indices)
+    })
+  )
+
+  describe("in real time", () => {
+    const withSize = (kind: string, size: number, isDoubtful = false): Failure => ({
+      ...failure,
+      kind,
+      isDoubtful,
+      script: { ...failure.script, requests: failure.script.requests.slice(0, size) }
+    })
+    /** Explores twelve runs at once. Those that are not listed pass, the small ones after 20 s and the others after 90 s. */
+    const explore = (
+      runs: Record<number, readonly [ms: number, Failure]>,
+      recheck: Exploration.Options<never, never>["recheck"] = () => Effect.never
+    ) =>
+      Effect.map(
+        timed(
+          Exploration.explore({
+            run: (index) => {
+              const [ms, found] = runs[index] ?? [index < smallRuns ? 20_000 : 90_000]
+              return Effect.delay(Effect.succeed(outcomeOf(found)), ms)
+            },
+            preference: Preference.mostFrequent,
+            recheck,
+            budget: { runs: Infinity, timeMs: 120_000 },
+            concurrency: 12
+          })
+        ),
+        ([{ failures, undecided }, elapsedMs]) => ({
+          indices: failures.map(({ index }) => index),
+          elapsedMs,
+          undecided
+        })
+      )
+
+    it.effect("waits for the small runs after a crash, and prefers the smallest run of the most frequent failure", () =>
+      Effect.gen(function* () {
+        const result = yield* explore({
+          0: [1000, withSize("node-failed", 10)],
+          2: [30_000, withSize("lost", 30)],
+          5: [35_000, withSize("lost", 20)]
+        })
+        assert.deepInclude(result, { indices: [5, 2, 0], elapsedMs: 35_000 })
+      })
+    )
+
+    it.effect("does not wait after a failure that has hardly any requests", () =>
+      Effect.gen(function* () {
+        assert.deepInclude(yield* explore({ 1: [1000, withSize("node-failed", 0)] }), { indices: [1], elapsedMs: 1000 })
+      })
+    )
+
+    const doubtedTwice = {
+      1: [30_000, withSize("lost", 20, true)],
+      2: [30_000, withSize("lost", 30, true)],
+      9: [1000, withSize("node-failed", 10)]
+    } as const
+
+    it.effect.each([
+      [true, [1, 9]],
+      [false, [9]]
+    ] as const)(
+      "prefers a frequent but doubtful failure only if its recheck confirms it: %s",
+      ([isConfirmed, indices]) =>
+        Effect.gen(function* () {
+          const recheck = () => Effect.succeed(outcomeOf(withSize("lost", 20, !isConfirmed)))
+          assert.deepStrictEqual((yield* explore(doubtedTwice, recheck)).indices, [...indices])
+        })
+    )
+
+    it.effect("keeps a confirmed failure when the time is over during the recheck of another", () =>
+      Effect.gen(function* () {
+        assert.deepStrictEqual(yield* explore(doubtedTwice), { indices: [9], elapsedMs: 120_000, undecided: undefined })
+      })
+    )
+  })
+
+  it.effect("reports the earliest run that fails, however late it ends, and does not wait for later ones", () =>
+    Effect.gen(function* () {
+      const [{ failures }, elapsedMs] = yield* timed(
+        Exploration.explore({
+          run: (index) => Effect.delay(Effect.succeed(outcomeOf(failure)), [9000, 1000][index] ?? 60_000),
+          budget: { runs: Infinity, timeMs: Infinity },
+          concurrency: 3
+        })
+      )
+      assert.deepStrictEqual([failures[0]?.index, elapsedMs], [0, 9000])
+    })
+  )
+
+  it.effect("rechecks only the earliest of several doubtful failures, and makes the other runs anew", () =>
+    Effect.gen(function* () {
+      const doubtful = outcomeOf({ ...failure, isDoubtful: true })
+      const rechecked: Array<number> = []
+      const [{ tally }] = yield* timed(
+        Exploration.explore({
+          run: (index) =>
+            Effect.suspend(() =>
+              Effect.delay(Effect.succeed(rechecked.length === 0 ? doubtful : outcomeOf()), 3000 - 1000 * index)
+            ),
+          recheck: ({ index }) => Effect.sync(() => (rechecked.push(index), doubtful)),
+          budget: { runs: 3, timeMs: Infinity },
+          concurrency: 3
+        })
+      )
+      assert.deepStrictEqual([rechecked, tally.runs, tally.unconfirmed], [[0], 3, 1])
     })
   )
 
@@ -91,7 +199,7 @@ describe("an exploration", () => {
       const doubtful = outcomeOf({ ...failure, isDoubtful: true })
       let running = 0
       const alongside: Array<number> = []
-      const [{ found, tally }] = yield* timed(
+      const [{ failures, tally }] = yield* timed(
         Exploration.explore({
           run: (index) =>
             Effect.acquireUseRelease(
@@ -108,8 +216,8 @@ describe("an exploration", () => {
         })
       )
       assert.deepStrictEqual(
-        [alongside, found?.index, tally.runs, tally.unconfirmed],
-        isConfirmed ? [[0], 1, 1, 0] : [[0], undefined, 6, 1]
+        [alongside, failures[0]?.index, tally.runs, tally.unconfirmed],
+        isConfirmed ? [[0], 1, 2, 0] : [[0], undefined, 6, 1]
       )
     })
   )
@@ -181,6 +289,52 @@ describe("shrinking in real time", () => {
         return suffers("twice") && has(one, 0, 2, 3) && (has(one, 1) || !suffers("late")) ? start : undefined
       }, start)
       assert.deepStrictEqual([smallest.script.requests.length, smallest.script.fates.length], [3, 1])
+    })
+  )
+
+  it.effect("pins the delays of messages from timers, if the failure needs one of them", () =>
+    Effect.gen(function* () {
+      const late = { fate: "late", cause: "timer", src: "n0", dest: "n1", type: "gossip", delay: 80 } as const
+      const start = {
+        ...failure,
+        script: { ...failure.script, latency: 20 },
+        timing: { ...failure.timing, fates: [late] }
+      }
+      // With latency, all the other requests are what delays that message.
+      const [{ smallest }] = yield* shrink(
+        (one) =>
+          has(one, 7) && (one.fates.length > 0 || (one.latency === 20 && one.requests.length === 40))
+            ? start
+            : undefined,
+        start
+      )
+      assert.deepStrictEqual([smallest.script.requests.length, smallest.script.fates], [1, [late]])
+    })
+  )
+
+  it.effect("does not end with a script of many fates when its time is over in the middle of pinning", () =>
+    Effect.gen(function* () {
+      const fates = failure.script.requests.flatMap((_, id) =>
+        ["a", "b", "c"].map((type) => ({ fate: "late", cause: id, src: "n0", dest: "n1", type, delay: 50 }) as const)
+      )
+      const start = { ...failure, fates, timing: { ...failure.timing, fates } }
+      let isPinned = false
+      const [{ smallest }] = yield* timed(
+        Shrinker.shrink({
+          failure: start,
+          trial: (one) =>
+            Effect.suspend(() => {
+              const isFailing = one.requests.length === 40 || (one.fates.length > 50 && one.requests.length >= 20)
+              isPinned ||= isFailing && one.requests.length < 40
+              return Effect.delay(Effect.succeed(outcomeOf(isFailing ? start : undefined)), runMs)
+            }),
+          simplify: () => [],
+          fixed: {},
+          budget: { runs: 1000, timeMs: 5.5 * runMs },
+          realTimeJobs: 24
+        })
+      )
+      assert.deepStrictEqual([isPinned, smallest.script.fates.length], [true, 0])
     })
   )
 
