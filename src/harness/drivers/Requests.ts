@@ -5,8 +5,8 @@
  * a run that the workload could have produced.
  */
 import * as Effect from "effect/Effect"
+import * as Record from "effect/Record"
 import * as Result from "effect/Result"
-import * as Struct from "effect/Struct"
 import type { NodeId, WireBody } from "../../node/protocol/Message.ts"
 import type { Operation } from "../history/History.ts"
 import { type Cause, type ClientRequest, defaultId } from "../history/Inputs.ts"
@@ -46,6 +46,15 @@ export const decode = <Op extends Operation>(
     onFailure: (reason) =>
       reason.startsWith("request") ? reason : `request.type: the workload ${name} has no request ${body.type}`
   })
+}
+
+/** The fields of a valid request that its workload does not know. `msg_id` is not among them, because the client chooses it. */
+export const unknownFields = <Op extends Operation>(
+  workload: Workload.Workload<Op>,
+  body: WireBody
+): Readonly<Record<string, unknown>> => {
+  const known = workload.ask?.(Result.getOrThrow(decode(workload, body))).body ?? body
+  return Record.filter(body, (_, name) => name !== "msg_id" && !Object.hasOwn(known, name))
 }
 
 /** The requests of one run. */
@@ -101,8 +110,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(
         ? stateful?.generate(id, turn)
         : (stateful?.replay?.(turn, decoded) ?? workload.ask?.(decoded))
     if (asked === undefined) throw new Error(`the workload ${workload.name} cannot make request ${id}`)
-    // Decoding drops the fields that the workload does not know, but the node may. The client chooses `msg_id`.
-    return request === undefined ? asked : { ...asked, body: { ...Struct.omit(request, ["msg_id"]), ...asked.body } }
+    return request === undefined ? asked : { ...asked, body: { ...asked.body, ...unknownFields(workload, request) } }
   }
   const requests: Requests<Op> = {
     session: Workload.begin(source, { ...size, rate, random: yield* deriveRng(seed, "workload") }),

@@ -2,8 +2,6 @@
  * Validates a script before it runs, so that errors name its own fields.
  */
 import * as Effect from "effect/Effect"
-import * as Result from "effect/Result"
-import type { WireBody } from "../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../node/kv/Services.ts"
 import * as Requests from "../drivers/Requests.ts"
 import * as Validation from "../drivers/Validation.ts"
@@ -13,13 +11,6 @@ import type { Workload } from "../workload/Workload.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import * as NodeNames from "../world/NodeNames.ts"
 import { type Script, toScenario } from "./Script.ts"
-
-/** A field of a request that the workload would not send. The client chooses `msg_id` in any case. */
-const findUnknownField = <Op extends Operation>(workload: Workload<Op>, request: WireBody): string | undefined => {
-  const decoded = Result.getOrUndefined(Requests.decode(workload, request))
-  const { body = request } = (decoded && workload.ask?.(decoded)) ?? {}
-  return Object.keys(request).find((name) => name !== "msg_id" && !Object.hasOwn(body, name))
-}
 
 /** Fails if the script is of another workload, or has an invalid node name, request, fault or fate. */
 export const validate = Effect.fnUntraced(function* <Op extends Operation>(script: Script, workload: Workload<Op>) {
@@ -41,7 +32,7 @@ export const validate = Effect.fnUntraced(function* <Op extends Operation>(scrip
     if (id !== undefined && id !== defaultId(node, at) && causes.has(String(id))) {
       return yield* needsClient("a fate names this request by its id")
     }
-    const unknown = findUnknownField(workload, body)
+    const [unknown] = Object.keys(Requests.unknownFields(workload, body))
     if (unknown !== undefined) {
       return yield* needsClient(
         `a temporary client cannot send the field ${JSON.stringify(unknown)}, which the workload does not know`

@@ -79,6 +79,21 @@ describe("a script", () => {
     })
   )
 
+  it.live("a put of the map does not name versions from the script that its client has not seen", () =>
+    Effect.gen(function* () {
+      const request = { type: "map_put", key: "a", value: 1, replaces: ["stale"] }
+      const { history } = yield* replay("map", {
+        workload: "map",
+        nodes: ["n0"],
+        time_limit: 100,
+        requests: [{ at: 10, node: "n0", client: 0, request }],
+        faults: [],
+        fates: []
+      })
+      assert.notInclude(history.transmissions.find(({ type }) => type === "map_put")?.text, "stale")
+    })
+  )
+
   it.effect.each([
     ["gossip", []],
     ["typo", ["fates"]]
