@@ -18,7 +18,7 @@ import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Shrinker from "../../harness/search/Shrinker.ts"
 import type { Settings } from "../../harness/search/Swarm.ts"
-import { dependsOnSize, isSame, type Outcome, type Trial } from "../../harness/search/Trial.ts"
+import { dependsOnSize, type Outcome, type Trial } from "../../harness/search/Trial.ts"
 import { number, plural } from "../../node/text/Words.ts"
 import * as Folder from "../output/Folder.ts"
 import * as RunFiles from "../output/RunFiles.ts"
@@ -96,7 +96,7 @@ const writeScript = Effect.fnUntraced(
 )
 
 /** A failing run, before and after shrinking. */
-interface Found extends Preference.Found {
+interface Found extends Preference.FailedRun {
   readonly shrunk: Shrinker.Shrunk
 }
 
@@ -129,7 +129,7 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
   ].join("\n")
 }
 
-const formatUndecided = ({ failure, index }: Preference.Found, command: string): string =>
+const formatUndecided = ({ failure, index }: Preference.FailedRun, command: string): string =>
   [
     `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that the load of this machine may explain, and the time ` +
       "was over before further runs could tell. Raise --budget, or search on an idle machine.",
@@ -138,17 +138,18 @@ const formatUndecided = ({ failure, index }: Preference.Found, command: string):
     `  ${command}`
   ].join("\n")
 
-const formatOther = ({ failure, index }: Preference.Found): string =>
+const formatOther = ({ failure, index }: Preference.FailedRun): string =>
   [
     `Run ${number(index + 1)} (seed ${failure.script.seed}) shows a further failure, which is not shrunk:`,
     ...failure.evidence,
     ""
   ].join("\n")
 
-const formatProgress = (runs: number, shrinking: Found | undefined, elapsedMs: number): string =>
-  shrinking === undefined
-    ? `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, no failure`
-    : `shrinking, run ${number(shrinking.shrunk.runs)}: ${SearchText.formatSize(shrinking.shrunk.smallest.script)}`
+const formatProgress = (runs: number, found: Found | undefined, isShrinking: boolean, elapsedMs: number): string =>
+  found !== undefined && isShrinking
+    ? `shrinking, run ${number(found.shrunk.runs)}: ${SearchText.formatSize(found.shrunk.smallest.script)}`
+    : `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, ` +
+      (found === undefined ? "no failure" : `run ${number(found.index + 1)} fails; waiting for others`)
 
 /** Shrinks a failure. A candidate that virtual time cannot run is rejected. */
 const shrink = <E, R>(
@@ -175,14 +176,16 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => startedAt + budget.timeMs - now)
   let { tally } = from
   let found: Found | undefined
+  let others: ReadonlyArray<Preference.FailedRun> = []
   const current = (): Found | undefined => found
 
   const findAndShrink = Effect.gen(function* () {
     const concurrency = Math.min(options.searchJobs ?? jobs, budget.runs)
     const workers = yield* subject.start(concurrency, jobs)
     const { guard, runTwice, trial } = workers
+    let isShrinking = false
     const line = yield* Progress.showLine(
-      Effect.map(Clock.currentTimeMillis, (now) => formatProgress(tally.runs, found, now - startedAt))
+      Effect.map(Clock.currentTimeMillis, (now) => formatProgress(tally.runs, found, isShrinking, now - startedAt))
     )
     let hasDiverged = false
     const runFirst = Effect.fnUntraced(function* (script: Script.Script) {
@@ -210,7 +213,9 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       onProgress: (state) => {
         options.onProgress?.(state)
         tally = state.tally
-        const [best] = state.failures
+        const [best, ...rest] = Preference.distinct(state.failures)
+        // In virtual time the next search finds the other failures again. In real time a race may not come back.
+        others = guard === undefined ? [] : rest
         found = best && { ...best, shrunk: { smallest: best.failure, runs: 0, ending: "interrupted" } }
       }
     }).pipe(
@@ -224,7 +229,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       const command = subject.replayCommand(yield* writeScript(undecided.failure.script, folder), undefined)
       return yield* new Process.NoResult({ message: formatUndecided(undecided, command) })
     }
-    const [first, ...others] = Arr.dedupeWith(failures, (a, b) => isSame(a.failure, b.failure))
+    const [first] = failures
     if (first === undefined) return
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.
@@ -234,9 +239,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
         message: [...failure.evidence, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
       })
     }
-    // In virtual time the next search finds the other failures again. In real time a race may not come back.
-    for (const other of guard === undefined ? [] : others)
-      yield* Effect.andThen(line.clear, Console.error(formatOther(other)))
+    isShrinking = true
     const shrunk: Shrinker.Shrunk =
       hasDiverged || !failure.hasRun
         ? { smallest: failure, runs: 0, ending: hasDiverged ? "not-deterministic" : "cannot-run" }
@@ -257,6 +260,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   const print = Effect.fnUntraced(function* (result: Found) {
     const { repeats, smallest } = result.shrunk
     const command = subject.replayCommand(yield* writeScript(smallest.script, folder), repeats)
+    for (const other of others) yield* Console.error(formatOther(other))
     yield* Console.log(formatFound(result, command, isJson))
     return command
   })

@@ -4,8 +4,8 @@
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import { earliest, type Found, type Preference } from "./Preference.ts"
-import type { Outcome } from "./Trial.ts"
+import { distinct, earliest, type FailedRun, type Preference } from "./Preference.ts"
+import { type Failure, isConfirmed, type Outcome } from "./Trial.ts"
 
 /** No run begins after this many. When the time is over, the runs in progress are abandoned. */
 export interface Budget {
@@ -79,13 +79,13 @@ const count = (tally: Tally, outcome: Outcome | undefined): Tally => {
 export interface State {
   readonly tally: Tally
   /** The confirmed failures, the preferred one first. */
-  readonly failures: ReadonlyArray<Found>
+  readonly failures: ReadonlyArray<FailedRun>
   /** How many runs have begun. */
   readonly begun: number
   /** Those of them that have no outcome yet, by index. */
   readonly unfinished: ReadonlyArray<number>
   /** A doubtful failure whose recheck was still going on when the time was over. */
-  readonly undecided?: Found
+  readonly undecided?: FailedRun
 }
 
 /** The state before the first run. */
@@ -98,7 +98,7 @@ export interface Options<E, R> {
   /** Chooses among the failures of concurrent runs. Default: the earliest run. */
   readonly preference?: Preference | undefined
   /** For real time: makes a run whose failure is doubtful again, while no other runs. */
-  readonly recheck?: ((found: Found) => Effect.Effect<Outcome, E, R>) | undefined
+  readonly recheck?: ((doubted: FailedRun) => Effect.Effect<Outcome, E, R>) | undefined
   /** How long a recheck may go on after the time of the budget is over. Default: 0. */
   readonly overtimeMs?: number
   readonly budget: Budget
@@ -131,8 +131,6 @@ export const withoutHogs = Effect.fnUntraced(function* <E, R>(run: Options<E, R>
   return timeMs === Infinity ? run : limited
 })
 
-const isConfirmed = ({ failure }: Found): boolean => failure.isDoubtful !== true
-
 /** Makes the run of each index, from 0. */
 export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
   const {
@@ -145,28 +143,25 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
     recheck,
     run
   } = options
+  const startedAt = yield* Clock.currentTimeMillis
+  const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => budget.timeMs - (now - startedAt))
   let state = from
   let nextIndex = from.begun
-  /** Runs that were ended for a recheck begin again after it. So do doubtful ones, apart from the one that was rechecked. */
+  /** The runs that have begun but have no outcome. Those that were ended for a recheck begin again after it. */
   const unfinished = new Set(from.unfinished)
-  /** The outcomes of the runs that have failed since the last recheck, by index. */
-  const failed = new Map<number, Outcome>()
-  const ranked = (): ReadonlyArray<Found> =>
-    preference.rank([...failed].flatMap(([index, { failure }]) => (failure === undefined ? [] : [{ index, failure }])))
-  const note = (index: number, outcome: Outcome | undefined): void => {
-    unfinished.delete(index)
-    state = {
-      tally: count(state.tally, outcome),
-      failures: ranked().filter(isConfirmed),
-      begun: nextIndex,
-      unfinished: [...unfinished]
-    }
+  /** The failures of the current batch, by the index of their run. */
+  const failed = new Map<number, Failure>()
+  const ranked = (): ReadonlyArray<FailedRun> =>
+    preference.rank([...failed].map(([index, failure]) => ({ index, failure })))
+  const update = (tally: Tally): void => {
+    const failures = ranked().filter(({ failure }) => isConfirmed(failure))
+    state = { tally, failures, begun: nextIndex, unfinished: [...unfinished] }
     onProgress?.(state)
   }
 
   /** Begins runs until one fails or none is left, and then lets those finish that the preference waits for. */
   const runBatch = Effect.gen(function* () {
-    const isOver = yield* Deferred.make<void>()
+    const [hasFailed, isOver] = [yield* Deferred.make<void>(), yield* Deferred.make<void>()]
     const [resumed, running] = [[...unfinished], new Set<number>()]
     const worker = Effect.gen(function* () {
       while (failed.size === 0 && (resumed.length > 0 || nextIndex < budget.runs)) {
@@ -175,31 +170,42 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
         running.add(index)
         const outcome = yield* run(index)
         running.delete(index)
-        if (outcome?.failure !== undefined) failed.set(index, outcome)
-        if (outcome?.failure?.isDoubtful !== true) note(index, outcome)
+        unfinished.delete(index)
+        if (outcome?.failure !== undefined) failed.set(index, outcome.failure)
+        update(count(state.tally, outcome))
       }
+      if (failed.size === 0) return
       const failures = ranked()
-      if (failures.length > 0 && ![...running].some((index) => preference.isAwaited(index, failures))) {
-        yield* Deferred.succeed(isOver, undefined)
-      }
+      const isWaiting = [...running].some((index) => preference.isAwaited(index, failures))
+      yield* Deferred.succeed(hasFailed, undefined)
+      if (!isWaiting) yield* Deferred.succeed(isOver, undefined)
     })
-    yield* Effect.raceFirst(
-      Deferred.await(isOver),
-      Effect.replicateEffect(worker, concurrency, { concurrency, discard: true })
-    )
+    const wait = Effect.gen(function* () {
+      yield* Deferred.await(hasFailed)
+      yield* within(preference.waitShare * (yield* remainingMs), Deferred.await(isOver))
+    })
+    yield* Effect.raceFirst(wait, Effect.replicateEffect(worker, concurrency, { concurrency, discard: true }))
   })
 
-  const startedAt = yield* Clock.currentTimeMillis
-  const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => budget.timeMs - (now - startedAt))
-  while (state.failures.length === 0) {
+  /** Rechecks one run of each doubtful failure, until one is confirmed. Returns the run whose recheck the time has cut off, if any. */
+  const recheckAll = Effect.gen(function* () {
+    for (const doubted of distinct(ranked())) {
+      if (isConfirmed(doubted.failure) || recheck === undefined) break
+      const outcome = yield* within((yield* remainingMs) + overtimeMs, recheck(doubted))
+      if (outcome === undefined) return doubted
+      if (outcome.failure === undefined || !isConfirmed(outcome.failure)) continue
+      failed.set(doubted.index, outcome.failure)
+      update({ ...state.tally, unconfirmed: state.tally.unconfirmed - 1 })
+      break
+    }
+    return undefined
+  })
+
+  do {
     failed.clear()
     yield* within(yield* remainingMs, runBatch)
-    const [best] = ranked()
-    if (best === undefined || isConfirmed(best) || recheck === undefined) break
-    const outcome = yield* within((yield* remainingMs) + overtimeMs, recheck(best))
-    if (outcome !== undefined) failed.set(best.index, outcome)
-    note(best.index, failed.get(best.index))
-    if (outcome === undefined && state.failures.length === 0) return { ...state, undecided: best }
-  }
+    const undecided = yield* recheckAll
+    if (undecided !== undefined && state.failures.length === 0) return { ...state, undecided }
+  } while (failed.size > 0 && state.failures.length === 0)
   return state
 })

@@ -13,8 +13,9 @@ import { stuck } from "../checker/Failures.ts"
 import { nameOf } from "../checker/Finding.ts"
 import * as Machine from "../drivers/process/Machine.ts"
 import * as Scenario from "../drivers/Scenario.ts"
+import { withQuiet } from "./Patience.ts"
 import { type Script, toScenario } from "./Script.ts"
-import type { Failure, Outcome, Trial } from "./Trial.ts"
+import { type Failure, isConfirmed, type Outcome, type Trial } from "./Trial.ts"
 
 /** Nodes mostly wait, so a core bears many runs. */
 export const defaultJobs = (): number => Math.min(48, 12 * availableParallelism())
@@ -28,8 +29,11 @@ const starvedCauses = new Set<Failure["cause"]>(["spawn", "timeout", "signal"])
 const mayBeStarved = (failure: Failure): boolean =>
   !failure.hasRun || starvedCauses.has(failure.cause) || starvedKinds.has(nameOf(failure))
 
-/** The kinds of finding that a crowded machine may cause too: updates that spread too slowly, and nodes that give up waiting. */
-const slowKinds = new Set(["lost", "missing", "wrong-sum", "diverged", "unseen", "node-failed"])
+/** The kinds of finding that correct nodes get if updates spread too slowly. */
+const lateKinds = new Set(["lost", "missing", "wrong-sum", "diverged", "unseen"])
+
+/** The kinds of finding that a crowded machine may cause too. A node may give up waiting, and exit. */
+const slowKinds = new Set([...lateKinds, "node-failed"])
 
 /** A race that repeats in 4 runs of 10 is confirmed by this many replays 9 times in 10. */
 const maxReplays = 5
@@ -84,13 +88,17 @@ const withDoubt = (outcome: Outcome, isDoubtful: (failure: Failure) => boolean):
     ? { ...outcome, failure: { ...outcome.failure, isDoubtful: true } }
     : outcome
 
-/** The quiet period for a slow machine. Only Maelstrom's part of it grows: any more was time in which the nodes made no progress. */
-const stretchQuiet = (script: Script, slowdown: number): number => {
+/** Stretches the time that the nodes of a failed run may have lacked, because other programs slow them down by a factor. */
+const stretch = (script: Script, failure: Failure, slowdown: number, timeoutMs: number): Script => {
+  if (slowdown < minSlowdown) return script
+  if (mayBeStarved(failure)) return { ...script, request_timeout: Math.ceil(slowdown * timeoutMs) }
+  if (!lateKinds.has(nameOf(failure))) return script
+  // Only Maelstrom's quiet period is stretched. Any more is time in which the nodes were seen to make no progress.
   const { quiet } = toScenario(script)
-  return Math.max(quiet, Math.ceil(slowdown * Math.min(quiet, Scenario.defaults.quiet)))
+  return withQuiet(script, quiet + (slowdown - 1) * Math.min(quiet, Scenario.defaults.quiet))
 }
 
-const isConfirmed = ({ failure }: Outcome): boolean => failure !== undefined && failure.isDoubtful !== true
+const hasConfirmed = ({ failure }: Outcome): boolean => failure !== undefined && isConfirmed(failure)
 
 /** Makes a guard, which watches the machine until the scope closes. */
 export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
@@ -151,14 +159,7 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
       // The measurement is a stall itself.
       yield* Effect.sleep(2 * pollMs)
       const timeoutMs = first.cause === undefined ? timeoutMsOf(script) : initTimeoutMs
-      const stretched =
-        slowdown < minSlowdown
-          ? script
-          : {
-              ...script,
-              quiet: stretchQuiet(script, slowdown),
-              ...(mayBeStarved(first) && { request_timeout: Math.ceil(slowdown * timeoutMs) })
-            }
+      const stretched = stretch(script, first, slowdown, timeoutMs)
       const replay = Effect.map(admitAndRun(stretched), ([outcome, { stallMs }]) =>
         withDoubt(outcome, (failure) =>
           mayBeStarved(failure)
@@ -167,10 +168,10 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
         )
       )
       let outcome = yield* replay
-      for (let left = mayBeStarved(first) ? 0 : maxReplays - 1; left > 0 && !isConfirmed(outcome); left--) {
+      for (let left = mayBeStarved(first) ? 0 : maxReplays - 1; left > 0 && !hasConfirmed(outcome); left--) {
         outcome = yield* replay
       }
-      if (isConfirmed(outcome)) return outcome
+      if (hasConfirmed(outcome)) return outcome
       if (mayBeStarved(first)) {
         maxRunning = Math.ceil(maxRunning / 2)
         maxStarting = Math.ceil(maxStarting / 2)

@@ -14,11 +14,12 @@ import type { Outcome, Trial } from "./Trial.ts"
 const unseenCount = ({ failure }: Outcome): number | undefined =>
   failure?.kind === "unseen" ? failure.count : undefined
 
-const withQuiet = (script: Script, quietMs: number): Script => {
+/** Gives a script a longer quiet period, in which its nodes may send more messages. */
+export const withQuiet = (script: Script, quietMs: number): Script => {
   const { max_messages, quiet, time_limit } = toScenario(script)
   const growth = (time_limit + quietMs) / (time_limit + quiet)
   return {
-    ...Struct.omit(script, ["convergence_timeout"]),
+    ...script,
     quiet: Math.ceil(quietMs),
     ...(max_messages !== undefined && { max_messages: Math.min(1e9, Math.ceil(max_messages * growth)) })
   }
@@ -31,7 +32,7 @@ export const settle = Effect.fnUntraced(function* <E, R>(trial: Trial<E, R>, scr
   if (timeoutMs === undefined || !isLate) return first
   let before = first
   for (let quietMs = 2 * (quiet + (first.lateMs ?? 0)) + timeoutMs; ; quietMs *= 2) {
-    const outcome = yield* trial(withQuiet(script, quietMs))
+    const outcome = yield* trial(withQuiet(Struct.omit(script, ["convergence_timeout"]), quietMs))
     if ((unseenCount(outcome) ?? Infinity) >= (unseenCount(before) ?? 0)) return outcome
     before = outcome
   }

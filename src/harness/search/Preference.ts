@@ -1,12 +1,14 @@
 /**
  * Decides which failure a search shrinks, if several of its concurrent runs fail.
  */
+import * as Arr from "effect/Array"
+import * as Order from "effect/Order"
 import { fewRequests } from "./Passes.ts"
 import { smallRuns } from "./Swarm.ts"
-import { type Failure, isSame } from "./Trial.ts"
+import { type Failure, isConfirmed, isSame } from "./Trial.ts"
 
-/** The run with an index, which has failed. */
-export interface Found {
+/** A run that has failed. */
+export interface FailedRun {
   readonly index: number
   readonly failure: Failure
 }
@@ -14,30 +16,44 @@ export interface Found {
 /** A way to choose among failures. */
 export interface Preference {
   /** Whether a run in progress may still fail in a better way than these have, and so is waited for. */
-  readonly isAwaited: (index: number, failures: ReadonlyArray<Found>) => boolean
+  readonly isAwaited: (index: number, failures: ReadonlyArray<FailedRun>) => boolean
+  /** The share of the remaining budget that may be spent on waiting. */
+  readonly waitShare: number
   /** Sorts failures, the best first. */
-  readonly rank: (failures: ReadonlyArray<Found>) => ReadonlyArray<Found>
+  readonly rank: (failures: ReadonlyArray<FailedRun>) => ReadonlyArray<FailedRun>
 }
 
 /** For virtual time: the lowest index, so that the result does not depend on the concurrency. */
 export const earliest: Preference = {
-  isAwaited: (index, failures) => failures.every((found) => index < found.index),
+  isAwaited: (index, failures) => failures.every((failed) => index < failed.index),
+  waitShare: 1,
   rank: (failures) => failures.toSorted((a, b) => a.index - b.index)
 }
 
-const sizeOf = ({ failure }: Found): number => failure.script.requests.length
+const ascending = (keyOf: (failed: FailedRun) => number): Order.Order<FailedRun> => Order.mapInput(Order.Number, keyOf)
+
+const sizeOf = ({ failure }: FailedRun): number => failure.script.requests.length
 
 /**
- * For real time: the failure that the most runs show, in the smallest of them. The first one to show is often a rare race, which
- * hardly shrinks: a crash ends its run at once, while a lost value takes half a minute. So the small runs are waited for.
+ * For real time: prefers the most frequent failure, then a confirmed run, then the one with the fewest requests. Nodes that did
+ * not start come last, because that cannot be shrunk.
+ *
+ * The first failure to show is often a rare race, which hardly shrinks: a crash ends its run at once, while a lost value takes half
+ * a minute. So the small runs are waited for, unless there is nothing to shrink. Half of the time is kept for rechecks.
  */
 export const mostFrequent: Preference = {
-  isAwaited: (index, failures) => index < smallRuns && failures.every((found) => sizeOf(found) > fewRequests),
-  rank: (failures) => {
-    const countOf = ({ failure }: Found): number => failures.filter((other) => isSame(other.failure, failure)).length
-    const doubtOf = ({ failure }: Found): number => Number(failure.isDoubtful === true)
-    return failures.toSorted(
-      (a, b) => countOf(b) - countOf(a) || doubtOf(a) - doubtOf(b) || sizeOf(a) - sizeOf(b) || a.index - b.index
-    )
-  }
+  isAwaited: (index, failures) => index < smallRuns && failures.some((failed) => sizeOf(failed) > fewRequests),
+  waitShare: 1 / 2,
+  rank: (failures) =>
+    Arr.sortBy<ReadonlyArray<FailedRun>>(
+      ascending(({ failure }) => Number(!failure.hasRun)),
+      ascending(({ failure }) => -failures.filter((other) => isSame(other.failure, failure)).length),
+      ascending(({ failure }) => Number(!isConfirmed(failure))),
+      ascending(sizeOf),
+      ascending(({ index }) => index)
+    )(failures)
 }
+
+/** The first run of each distinct failure. */
+export const distinct = (failures: ReadonlyArray<FailedRun>): ReadonlyArray<FailedRun> =>
+  Arr.dedupeWith(failures, (a, b) => isSame(a.failure, b.failure))

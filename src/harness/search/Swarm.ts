@@ -93,7 +93,7 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
 /** The limits on the size of a run double with every so many runs. */
 const runsPerDoubling = 4
 
-/** The workloads of the first so many runs last about 10 s at most. */
+/** The workloads of the first so many runs last about 10 s at most, unless the duration is fixed. */
 export const smallRuns = 2 * runsPerDoubling
 
 /** Cuts a shape down to the size that the run with this index may have. */

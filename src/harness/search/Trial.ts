@@ -141,6 +141,9 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
 export const dependsOnSize = (kind: string, availability = 0): boolean =>
   isInconclusive(kind) || (kind.startsWith("unavailable") && availability < 1)
 
+/** Whether a failure stands, whatever the load of the machine was. */
+export const isConfirmed = ({ isDoubtful = false }: Failure): boolean => !isDoubtful
+
 /** Whether two runs fail for the same reason. */
 export const isSame = (a: Failure, b: Failure): boolean => a.kind === b.kind && a.exception === b.exception
 

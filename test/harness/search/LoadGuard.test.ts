@@ -113,14 +113,19 @@ it.live("a race that no replay repeats does not lower the number of runs", () =>
 )
 
 it.live.each([
-  [1, true],
-  [3, false]
-] as const)(
-  "with a slowdown of %i, a recheck confirms the loss of a value that needs 25 s to spread: %s",
-  ([slowdown, isConfirmed]) =>
+  { slowdown: 1, quiet: 10_000, stretched: 10_000 },
+  { slowdown: 3, quiet: 10_000, stretched: 30_000 },
+  { slowdown: 2, quiet: 30_000, stretched: 40_000 }
+])(
+  "the recheck of a lost value gives slowed nodes more time, and more messages: %j",
+  ({ quiet, slowdown, stretched }) =>
     Effect.gen(function* () {
-      const run = ({ quiet = 10_000 }: typeof script) => Effect.succeed(outcomeOf(quiet < 25_000 ? failure : undefined))
+      const made: Array<typeof script> = []
+      const run = (one: typeof script) => Effect.sync(() => (made.push(one), outcomeOf(failure)))
       const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine: machineOf(true, slowdown) })
-      assert.strictEqual((yield* guard.recheck(script, failure)).failure?.isDoubtful !== true, isConfirmed)
+      // One message for each ms.
+      yield* guard.recheck({ ...script, quiet, max_messages: 5000 + quiet }, failure)
+      assert.strictEqual(made[0]?.quiet, stretched)
+      assert.approximately(made[0]?.max_messages ?? 0, 5000 + stretched, 1)
     })
 )

@@ -113,7 +113,15 @@ describe("an exploration", () => {
             concurrency: 12
           })
         ),
-        ([{ failures, undecided }, elapsedMs]) => ({
+        ([
+          {
+            failures,
+            tally: { unconfirmed },
+            undecided
+          },
+          elapsedMs
+        ]) => ({
+          unconfirmed,
           indices: failures.map(({ index }) => index),
           elapsedMs,
           undecided
@@ -155,9 +163,46 @@ describe("an exploration", () => {
         })
     )
 
+    it.effect("needs no recheck if another run has confirmed the same failure", () =>
+      Effect.gen(function* () {
+        const result = yield* explore({ 1: [1000, withSize("lost", 10, true)], 2: [2000, withSize("lost", 30)] })
+        assert.deepInclude(result, { indices: [2], elapsedMs: 20_000 })
+      })
+    )
+
+    it.effect("neither prefers nodes that did not start to a bug, nor stops waiting because of them", () =>
+      Effect.gen(function* () {
+        const unstarted = { ...withSize("node-failed", 0), hasRun: false }
+        const result = yield* explore({ 1: [1000, withSize("lost", 30)], 2: [2000, unstarted], 3: [2000, unstarted] })
+        assert.deepInclude(result, { indices: [1, 2, 3], elapsedMs: 20_000 })
+      })
+    )
+
+    it.effect("keeps half of the remaining time for a recheck, however long the small runs take", () =>
+      Effect.gen(function* () {
+        const result = yield* explore({ 1: [10_000, withSize("lost", 30, true)], 2: [200_000, failure] }, () =>
+          Effect.delay(Effect.succeed(outcomeOf(failure)), 40_000)
+        )
+        assert.deepInclude(result, { indices: [1], elapsedMs: 105_000 })
+      })
+    )
+
+    it.effect("rechecks one run of each doubtful failure, and is undecided if the time does not suffice for all", () =>
+      Effect.gen(function* () {
+        const rechecked: Array<number> = []
+        const timedOut = withSize("unavailable: timeout", 10, true)
+        const { undecided, unconfirmed } = yield* explore(
+          { 1: [1000, timedOut], 2: [2000, timedOut], 3: [3000, withSize("lost", 30, true)] },
+          ({ index }) => (rechecked.push(index), Effect.delay(Effect.succeed(outcomeOf(timedOut)), 60_000))
+        )
+        assert.deepStrictEqual([rechecked, undecided?.index, unconfirmed], [[1, 3], 3, 3])
+      })
+    )
+
     it.effect("keeps a confirmed failure when the time is over during the recheck of another", () =>
       Effect.gen(function* () {
-        assert.deepStrictEqual(yield* explore(doubtedTwice), { indices: [9], elapsedMs: 120_000, undecided: undefined })
+        const { elapsedMs, indices, undecided } = yield* explore(doubtedTwice)
+        assert.deepStrictEqual([indices, elapsedMs, undecided], [[9], 120_000, undefined])
       })
     )
   })
@@ -172,25 +217,6 @@ describe("an exploration", () => {
         })
       )
       assert.deepStrictEqual([failures[0]?.index, elapsedMs], [0, 9000])
-    })
-  )
-
-  it.effect("rechecks only the earliest of several doubtful failures, and makes the other runs anew", () =>
-    Effect.gen(function* () {
-      const doubtful = outcomeOf({ ...failure, isDoubtful: true })
-      const rechecked: Array<number> = []
-      const [{ tally }] = yield* timed(
-        Exploration.explore({
-          run: (index) =>
-            Effect.suspend(() =>
-              Effect.delay(Effect.succeed(rechecked.length === 0 ? doubtful : outcomeOf()), 3000 - 1000 * index)
-            ),
-          recheck: ({ index }) => Effect.sync(() => (rechecked.push(index), doubtful)),
-          budget: { runs: 3, timeMs: Infinity },
-          concurrency: 3
-        })
-      )
-      assert.deepStrictEqual([rechecked, tally.runs, tally.unconfirmed], [[0], 3, 1])
     })
   )
 
