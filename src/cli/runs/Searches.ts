@@ -18,7 +18,7 @@ import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Shrinker from "../../harness/search/Shrinker.ts"
 import type { Settings } from "../../harness/search/Swarm.ts"
-import { dependsOnSize, type Outcome, type Trial } from "../../harness/search/Trial.ts"
+import { dependsOnSize, isConfirmed, isSame, type Outcome, type Trial } from "../../harness/search/Trial.ts"
 import { number, plural } from "../../node/text/Words.ts"
 import * as Folder from "../output/Folder.ts"
 import * as RunFiles from "../output/RunFiles.ts"
@@ -131,8 +131,8 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
 
 const formatUndecided = ({ failure, index }: Preference.FailedRun, command: string): string =>
   [
-    `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that the load of this machine may explain, and the time ` +
-      "was over before further runs could tell. Raise --budget, or search on an idle machine.",
+    `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that the load of this machine may explain, and the search ` +
+      "ended before further runs could tell. Raise --budget, or search on an idle machine.",
     ...SearchText.formatFailure(failure),
     "This tries it again:",
     `  ${command}`
@@ -140,16 +140,20 @@ const formatUndecided = ({ failure, index }: Preference.FailedRun, command: stri
 
 const formatOther = ({ failure, index }: Preference.FailedRun): string =>
   [
-    `Run ${number(index + 1)} (seed ${failure.script.seed}) shows a further failure, which is not shrunk:`,
+    `Run ${number(index + 1)} (seed ${failure.script.seed}) shows a further failure, ` +
+      (isConfirmed(failure)
+        ? "which is not shrunk:"
+        : "which the load of this machine may explain; there was no time to check that:"),
     ...failure.evidence,
     ""
   ].join("\n")
 
-const formatProgress = (runs: number, found: Found | undefined, isShrinking: boolean, elapsedMs: number): string =>
-  found !== undefined && isShrinking
-    ? `shrinking, run ${number(found.shrunk.runs)}: ${SearchText.formatSize(found.shrunk.smallest.script)}`
-    : `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, ` +
-      (found === undefined ? "no failure" : `run ${number(found.index + 1)} fails; waiting for others`)
+const formatSearching = (runs: number, failed: Preference.FailedRun | undefined, elapsedMs: number): string =>
+  `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, ` +
+  (failed === undefined ? "no failure" : `run ${number(failed.index + 1)} went wrong; checking`)
+
+const formatShrinking = ({ shrunk: { runs, smallest } }: Found): string =>
+  `shrinking, run ${number(runs)}: ${SearchText.formatSize(smallest.script)}`
 
 /** Shrinks a failure. A candidate that virtual time cannot run is rejected. */
 const shrink = <E, R>(
@@ -174,10 +178,17 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   const { budget, fixedOf, folder, from = Exploration.initial, isJson, jobs, scriptOf, shrinkMs } = options
   const startedAt = yield* Clock.currentTimeMillis
   const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => startedAt + budget.timeMs - now)
-  let { tally } = from
+  let { tally, undecided } = from
   let found: Found | undefined
   let others: ReadonlyArray<Preference.FailedRun> = []
   const current = (): Found | undefined => found
+
+  const failIfUndecided = Effect.gen(function* () {
+    const doubted = undecided
+    if (doubted === undefined) return
+    const command = subject.replayCommand(yield* writeScript(doubted.failure.script, folder), undefined)
+    return yield* new Process.NoResult({ message: formatUndecided(doubted, command) })
+  })
 
   const findAndShrink = Effect.gen(function* () {
     const concurrency = Math.min(options.searchJobs ?? jobs, budget.runs)
@@ -185,7 +196,11 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     const { guard, runTwice, trial } = workers
     let isShrinking = false
     const line = yield* Progress.showLine(
-      Effect.map(Clock.currentTimeMillis, (now) => formatProgress(tally.runs, found, isShrinking, now - startedAt))
+      Effect.map(Clock.currentTimeMillis, (now) =>
+        isShrinking && found !== undefined
+          ? formatShrinking(found)
+          : formatSearching(tally.runs, undecided ?? found, now - startedAt)
+      )
     )
     let hasDiverged = false
     const runFirst = Effect.fnUntraced(function* (script: Script.Script) {
@@ -196,7 +211,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       return yield* Patience.settle(trial, script, outcome)
     })
     const run = (index: number) => (index === 0 ? runFirst(scriptOf(index)) : Patience.attempt(trial, scriptOf(index)))
-    const { failures, undecided } = yield* Exploration.explore({
+    yield* Exploration.explore({
       // In real time a run takes as long as its script says, and others go on beside it.
       run: guard === undefined ? yield* Exploration.withoutHogs(run, budget) : run,
       preference: guard === undefined ? Preference.earliest : Preference.mostFrequent,
@@ -213,24 +228,21 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       onProgress: (state) => {
         options.onProgress?.(state)
         tally = state.tally
-        const [best, ...rest] = Preference.distinct(state.failures)
+        undecided = state.undecided
+        const [best, ...rest] = Arr.dedupeWith(state.failures, (a, b) => isSame(a.failure, b.failure))
         // In virtual time the next search finds the other failures again. In real time a race may not come back.
-        others = guard === undefined ? [] : rest
+        others = guard === undefined ? [] : [...rest, ...Arr.fromNullishOr(undecided)]
         found = best && { ...best, shrunk: { smallest: best.failure, runs: 0, ending: "interrupted" } }
       }
     }).pipe(
       // A failure that was found stands, even if virtual time cannot make another run.
       Effect.catchIf(
         (error) => error instanceof Unsupported && found !== undefined,
-        () => Effect.sync(() => ({ failures: Arr.fromNullishOr(found), undecided: undefined }))
+        () => Effect.void
       )
     )
-    if (undecided !== undefined) {
-      const command = subject.replayCommand(yield* writeScript(undecided.failure.script, folder), undefined)
-      return yield* new Process.NoResult({ message: formatUndecided(undecided, command) })
-    }
-    const [first] = failures
-    if (first === undefined) return
+    const first = current()
+    if (first === undefined) return yield* failIfUndecided
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.
     if (!failure.hasRun && (index === 0 || tally.requests === 0)) {
@@ -266,11 +278,11 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   })
   yield* Effect.onInterrupt(findAndShrink, () => {
     const soFar = current()
-    if (soFar === undefined) return options.onInterrupt?.(tally) ?? Effect.void
-    return Effect.andThen(
-      Process.markFailed,
-      Effect.catch(print(soFar), ({ message }) => Console.error(message))
-    )
+    const printError = ({ message }: Error) => Console.error(message)
+    if (soFar === undefined) {
+      return Effect.andThen(Effect.catch(failIfUndecided, printError), options.onInterrupt?.(tally) ?? Effect.void)
+    }
+    return Effect.andThen(Process.markFailed, Effect.catch(print(soFar), printError))
   })
 
   const result = current()

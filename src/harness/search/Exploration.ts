@@ -4,8 +4,8 @@
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import { distinct, earliest, type FailedRun, type Preference } from "./Preference.ts"
-import { type Failure, isConfirmed, type Outcome } from "./Trial.ts"
+import { earliest, type FailedRun, type Preference } from "./Preference.ts"
+import { type Failure, isConfirmed, isSame, type Outcome } from "./Trial.ts"
 
 /** No run begins after this many. When the time is over, the runs in progress are abandoned. */
 export interface Budget {
@@ -84,12 +84,12 @@ export interface State {
   readonly begun: number
   /** Those of them that have no outcome yet, by index. */
   readonly unfinished: ReadonlyArray<number>
-  /** A doubtful failure whose recheck was still going on when the time was over. */
-  readonly undecided?: FailedRun
+  /** The preferred failure, while it is doubtful and its recheck has not ended. */
+  readonly undecided: FailedRun | undefined
 }
 
 /** The state before the first run. */
-export const initial: State = { tally: emptyTally, failures: [], begun: 0, unfinished: [] }
+export const initial: State = { tally: emptyTally, failures: [], undecided: undefined, begun: 0, unfinished: [] }
 
 /** Options for an exploration. */
 export interface Options<E, R> {
@@ -149,13 +149,15 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
   let nextIndex = from.begun
   /** The runs that have begun but have no outcome. Those that were ended for a recheck begin again after it. */
   const unfinished = new Set(from.unfinished)
-  /** The failures of the current batch, by the index of their run. */
+  /** The failures that no recheck has cleared, by the index of their run. */
   const failed = new Map<number, Failure>()
   const ranked = (): ReadonlyArray<FailedRun> =>
     preference.rank([...failed].map(([index, failure]) => ({ index, failure })))
   const update = (tally: Tally): void => {
-    const failures = ranked().filter(({ failure }) => isConfirmed(failure))
-    state = { tally, failures, begun: nextIndex, unfinished: [...unfinished] }
+    const all = ranked()
+    const failures = all.filter(({ failure }) => isConfirmed(failure))
+    const undecided = all[0] === failures[0] ? undefined : all[0]
+    state = { tally, failures, undecided, begun: nextIndex, unfinished: [...unfinished] }
     onProgress?.(state)
   }
 
@@ -187,25 +189,26 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
     yield* Effect.raceFirst(wait, Effect.replicateEffect(worker, concurrency, { concurrency, discard: true }))
   })
 
-  /** Rechecks one run of each doubtful failure, until one is confirmed. Returns the run whose recheck the time has cut off, if any. */
+  /** Rechecks doubtful failures until the preferred one is confirmed, none is left, or the time is over. */
   const recheckAll = Effect.gen(function* () {
-    for (const doubted of distinct(ranked())) {
-      if (isConfirmed(doubted.failure) || recheck === undefined) break
+    if (recheck === undefined) return
+    for (let doubted = state.undecided; doubted !== undefined; doubted = state.undecided) {
       const outcome = yield* within((yield* remainingMs) + overtimeMs, recheck(doubted))
-      if (outcome === undefined) return doubted
-      if (outcome.failure === undefined || !isConfirmed(outcome.failure)) continue
-      failed.set(doubted.index, outcome.failure)
-      update({ ...state.tally, unconfirmed: state.tally.unconfirmed - 1 })
-      break
+      if (outcome === undefined) return
+      const confirmed = outcome.failure !== undefined && isConfirmed(outcome.failure) ? outcome.failure : undefined
+      // One run stands for all that have failed in the same way.
+      if (confirmed === undefined || !isSame(confirmed, doubted.failure)) {
+        for (const [index, failure] of failed) if (isSame(failure, doubted.failure)) failed.delete(index)
+      }
+      if (confirmed !== undefined) failed.set(doubted.index, confirmed)
+      update({ ...state.tally, unconfirmed: state.tally.unconfirmed - Number(confirmed !== undefined) })
     }
-    return undefined
   })
 
-  do {
-    failed.clear()
+  while (failed.size === 0) {
     yield* within(yield* remainingMs, runBatch)
-    const undecided = yield* recheckAll
-    if (undecided !== undefined && state.failures.length === 0) return { ...state, undecided }
-  } while (failed.size > 0 && state.failures.length === 0)
+    if (failed.size === 0) break
+    yield* recheckAll
+  }
   return state
 })

@@ -53,7 +53,3 @@ export const mostFrequent: Preference = {
       ascending(({ index }) => index)
     )(failures)
 }
-
-/** The first run of each distinct failure. */
-export const distinct = (failures: ReadonlyArray<FailedRun>): ReadonlyArray<FailedRun> =>
-  Arr.dedupeWith(failures, (a, b) => isSame(a.failure, b.failure))

@@ -126,7 +126,7 @@ const shortenWaits = (script: Script): Script => {
 }
 
 /** How many runs measure how often a result repeats in real time. */
-const confirmingRuns = 10
+const maxConfirmingRuns = 10
 
 /** The result of the descent, and a larger script in case that proves unreliable: one that still has few requests, or else the next. */
 const finalistsOf = (result: Failure, accepted: ReadonlyArray<Failure>): ReadonlyArray<Failure> => {
@@ -216,7 +216,10 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
     const isLarge = best !== undefined && best.script.requests.length > fewRequests && !isSizeDependent
     return isLarge ? yield* descendFrom(best, 3) : best
   })
-  const done = yield* within(budget.timeMs, descents)
+  // Nodes that fail before the first request or fault leave nothing to remove, and each run may have to wait for a timeout of `init`.
+  const isEmpty = [start.script.requests, start.script.faults].every(({ length }) => length === 0)
+  const done = isEmpty ? start : yield* within(budget.timeMs, descents)
+  const confirmingRuns = isEmpty ? 2 : maxConfirmingRuns
   const finalists = finalistsOf(done ?? smallest(), accepted)
   const confirm = Effect.fnUntraced(function* ({ script }: Failure) {
     const answers: Array<Failure | undefined> = []

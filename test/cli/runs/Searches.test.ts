@@ -1,5 +1,6 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, it } from "@effect/vitest"
+import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as TestClock from "effect/testing/TestClock"
@@ -9,9 +10,13 @@ import { Unsupported } from "../../../src/harness/drivers/lockstep/Unsupported.t
 import { parse, type Script } from "../../../src/harness/search/Script.ts"
 import { failure, outcomeOf, script } from "../../harness/search/Outcomes.ts"
 
-/** The error with which a search of two runs ends, and the script that it has saved. */
+/** The error with which a search of three runs ends, and the script that it has saved. */
 const search = Effect.fnUntraced(
-  function* (workers: Searches.Workers<never, never>, timeMs: number) {
+  function* (
+    workers: Searches.Workers<never, never>,
+    timeMs: number,
+    interruption: Effect.Effect<void> = Effect.never
+  ) {
     const subject: Searches.Subject<never, never> = {
       start: () => Effect.succeed(workers),
       simplify: () => [],
@@ -20,17 +25,18 @@ const search = Effect.fnUntraced(
     }
     const fs = yield* FileSystem.FileSystem
     const folder = yield* fs.makeTempDirectoryScoped()
-    const error = yield* Effect.flip(
+    const failed = Effect.flip(
       Searches.execute(subject, {
         scriptOf: (seed) => ({ ...script, seed }),
         fixedOf: () => ({}),
-        budget: { runs: 2, timeMs },
+        budget: { runs: 3, timeMs },
         shrinkMs: 200,
-        jobs: 2,
+        jobs: 3,
         folder,
         isJson: true
       })
     )
+    const error = yield* Effect.raceFirst(failed, Effect.as(interruption, undefined))
     return { error, saved: yield* parse(yield* fs.readFileString(`${folder}/script.json`)) }
   },
   Effect.provide(NodeServices.layer),
@@ -42,7 +48,7 @@ it.effect("a failure that was found is reported although virtual time cannot mak
     const unsupported = new Unsupported({ subject: "n0", reason: "starts a child process", advice: undefined })
     const trial = ({ seed }: Script) =>
       seed === 1 ? Effect.delay(Effect.succeed(outcomeOf(failure)), 10) : Effect.delay(Effect.fail(unsupported), 50)
-    assert.strictEqual((yield* search({ trial }, Infinity)).error._tag, "RunFailed")
+    assert.strictEqual((yield* search({ trial }, Infinity)).error?._tag, "RunFailed")
   })
 )
 
@@ -53,8 +59,8 @@ it.effect("a search whose time is over during a recheck has no result, and shows
       { trial, guard: { trial, candidate: trial, recheck: () => Effect.never } },
       1000
     )
-    assert.strictEqual(error._tag, "NoResult")
-    assert.include(error.message, "value 7 is lost")
+    assert.strictEqual(error?._tag, "NoResult")
+    assert.include(error?.message, "value 7 is lost")
     assert.deepStrictEqual(saved, script)
   })
 )
@@ -68,4 +74,22 @@ it.effect("in real time, a failure that is not the one to be shrunk is shown too
     assert.include(JSON.parse(String((yield* TestConsole.logLines)[0])), { run: 1, kind: "lost" })
     assert.include((yield* TestConsole.errorLines).join(), "concurrent map writes")
   })
+)
+
+it.effect.each([1, 2])(
+  "a search that is interrupted during a recheck shows the doubtful failure, with %i failing runs in doubt",
+  (count) =>
+    Effect.gen(function* () {
+      const isRechecking = yield* Deferred.make<void>()
+      const doubtful = { ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }
+      const crash = { ...failure, kind: "node-failed", script: { ...script, seed: 9 } }
+      // With two runs in doubt, a third has a confirmed crash.
+      const trial = ({ seed = 0 }: Script) =>
+        Effect.delay(Effect.succeed(outcomeOf(seed < count ? doubtful : count === 2 ? crash : undefined)), 10)
+      const recheck = () => Effect.andThen(Deferred.succeed(isRechecking, undefined), Effect.never)
+      const workers = { trial, guard: { trial, candidate: trial, recheck } }
+      const { saved } = yield* search(workers, Infinity, Deferred.await(isRechecking))
+      assert.include((yield* TestConsole.errorLines).join(), "value 7 is lost")
+      assert.deepStrictEqual(saved, count === 2 ? crash.script : script)
+    })
 )

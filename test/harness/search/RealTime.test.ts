@@ -202,7 +202,7 @@ describe("an exploration", () => {
     it.effect("keeps a confirmed failure when the time is over during the recheck of another", () =>
       Effect.gen(function* () {
         const { elapsedMs, indices, undecided } = yield* explore(doubtedTwice)
-        assert.deepStrictEqual([indices, elapsedMs, undecided], [[9], 120_000, undefined])
+        assert.deepStrictEqual([indices, elapsedMs, undecided?.index], [[9], 120_000, 1])
       })
     )
   })
@@ -361,6 +361,14 @@ describe("shrinking in real time", () => {
         })
       )
       assert.deepStrictEqual([isPinned, smallest.script.fates.length], [true, 0])
+    })
+  )
+
+  it.effect("only confirms a failure that has neither requests nor faults", () =>
+    Effect.gen(function* () {
+      const start = { ...failure, script: { ...failure.script, nodes: ["n0", "n1"], requests: [] } }
+      const [{ repeats, runs }] = yield* shrink(() => start, start)
+      assert.deepStrictEqual([runs, repeats], [2, { failed: 2, of: 2 }])
     })
   )
 
