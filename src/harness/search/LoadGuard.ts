@@ -29,11 +29,8 @@ const starvedCauses = new Set<Failure["cause"]>(["spawn", "timeout", "signal"])
 const mayBeStarved = (failure: Failure): boolean =>
   !failure.hasRun || starvedCauses.has(failure.cause) || starvedKinds.has(nameOf(failure))
 
-/** The kinds of finding that correct nodes get if updates spread too slowly. */
-const lateKinds = new Set(["lost", "missing", "wrong-sum", "diverged", "unseen"])
-
-/** The kinds of finding that a crowded machine may cause too. A node may give up waiting, and exit. */
-const slowKinds = new Set([...lateKinds, "node-failed"])
+/** The kinds of finding that a crowded machine may cause too: updates that spread too slowly, and nodes that give up waiting. */
+const slowKinds = new Set(["lost", "missing", "wrong-sum", "diverged", "unseen", "node-failed"])
 
 /** A race that repeats in 4 runs of 10 is confirmed by this many replays 9 times in 10. */
 const maxReplays = 5
@@ -91,11 +88,13 @@ const withDoubt = (outcome: Outcome, isDoubtful: (failure: Failure) => boolean):
 /** Stretches the time that the nodes of a failed run may have lacked, because other programs slow them down by a factor. */
 const stretch = (script: Script, failure: Failure, slowdown: number, timeoutMs: number): Script => {
   if (slowdown < minSlowdown) return script
-  if (mayBeStarved(failure)) return { ...script, request_timeout: Math.ceil(slowdown * timeoutMs) }
-  if (!lateKinds.has(nameOf(failure))) return script
-  // Only Maelstrom's quiet period is stretched. Any more is time in which the nodes were seen to make no progress.
+  // Whatever failed, the replay may end with a value that is only late. Just Maelstrom's part of the quiet period is stretched: any
+  // more is time in which the nodes were seen to make no progress.
   const { quiet } = toScenario(script)
-  return withQuiet(script, quiet + (slowdown - 1) * Math.min(quiet, Scenario.defaults.quiet))
+  return {
+    ...withQuiet(script, quiet + (slowdown - 1) * Math.min(quiet, Scenario.defaults.quiet)),
+    ...(mayBeStarved(failure) && { request_timeout: Math.ceil(slowdown * timeoutMs) })
+  }
 }
 
 const hasConfirmed = ({ failure }: Outcome): boolean => failure !== undefined && isConfirmed(failure)

@@ -129,3 +129,11 @@ it.live.each([
       assert.approximately(made[0]?.max_messages ?? 0, 5000 + stretched, 1)
     })
 )
+
+it.live("the recheck of timeouts on a slow machine does not blame the nodes for a value that is only late", () =>
+  Effect.gen(function* () {
+    const run = ({ quiet = 10_000 }: typeof script) => Effect.succeed(outcomeOf(quiet < 25_000 ? failure : undefined))
+    const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine: machineOf(true, 3) })
+    assert.isTrue((yield* guard.recheck(script, timedOut)).failure?.isDoubtful)
+  })
+)
