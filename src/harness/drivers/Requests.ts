@@ -48,14 +48,9 @@ export const decode = <Op extends Operation>(
   })
 }
 
-/** The fields of a valid request that its workload does not know. `msg_id` is not among them, because the client chooses it. */
-export const unknownFields = <Op extends Operation>(
-  workload: Workload.Workload<Op>,
-  body: WireBody
-): Readonly<Record<string, unknown>> => {
-  const known = workload.ask?.(Result.getOrThrow(decode(workload, body))).body ?? body
-  return Record.filter(body, (_, name) => name !== "msg_id" && !Object.hasOwn(known, name))
-}
+/** The fields of a request that are missing from the body that its workload makes of it. The client chooses `msg_id` in any case. */
+export const unknownFields = (request: WireBody, made: WireBody = request): Readonly<Record<string, unknown>> =>
+  Record.filter(request, (_, name) => name !== "msg_id" && !Object.hasOwn(made, name))
 
 /** The requests of one run. */
 export interface Requests<Op extends Operation> {
@@ -105,12 +100,13 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(
 
   const prepare = (id: Cause, request: ClientRequest["request"], turn: Workload.Turn): Workload.Asked<Op> => {
     const decoded = request && Result.getOrThrow(decode(workload, request))
-    const asked =
-      decoded === undefined
-        ? stateful?.generate(id, turn)
-        : (stateful?.replay?.(turn, decoded) ?? workload.ask?.(decoded))
+    // A replay may leave out fields on purpose, so only the request as it was written tells which are unknown.
+    const written = decoded && workload.ask?.(decoded)
+    const asked = decoded === undefined ? stateful?.generate(id, turn) : (stateful?.replay?.(turn, decoded) ?? written)
     if (asked === undefined) throw new Error(`the workload ${workload.name} cannot make request ${id}`)
-    return request === undefined ? asked : { ...asked, body: { ...asked.body, ...unknownFields(workload, request) } }
+    return request === undefined
+      ? asked
+      : { ...asked, body: { ...asked.body, ...unknownFields(request, written?.body) } }
   }
   const requests: Requests<Op> = {
     session: Workload.begin(source, { ...size, rate, random: yield* deriveRng(seed, "workload") }),

@@ -2,6 +2,7 @@
  * Validates a script before it runs, so that errors name its own fields.
  */
 import * as Effect from "effect/Effect"
+import * as Result from "effect/Result"
 import { names as serviceNames } from "../../node/kv/Services.ts"
 import * as Requests from "../drivers/Requests.ts"
 import * as Validation from "../drivers/Validation.ts"
@@ -32,7 +33,8 @@ export const validate = Effect.fnUntraced(function* <Op extends Operation>(scrip
     if (id !== undefined && id !== defaultId(node, at) && causes.has(String(id))) {
       return yield* needsClient("a fate names this request by its id")
     }
-    const [unknown] = Object.keys(Requests.unknownFields(workload, body))
+    const asked = workload.ask?.(Result.getOrThrow(Requests.decode(workload, body)))
+    const [unknown] = Object.keys(Requests.unknownFields(body, asked?.body))
     if (unknown !== undefined) {
       return yield* needsClient(
         `a temporary client cannot send the field ${JSON.stringify(unknown)}, which the workload does not know`
