@@ -19,7 +19,7 @@ import { deriveRng } from "./Rng.ts"
 export interface Services {
   /** Maps each service to its colocated node, whose network faults it shares; undefined if it is exempt from faults. */
   readonly colocations: ReadonlyMap<NodeId, NodeId | undefined>
-  /** Hands a message to a service, which replies if the message has a `msg_id`. */
+  /** Hands a message to a service, which replies to every request that it knows. */
   readonly receive: (transmission: Transmission) => void
 }
 
@@ -53,15 +53,14 @@ export const make = Effect.fnUntraced(function* (options: {
     receive: (transmission) => {
       const { dest: src, src: dest, text } = transmission
       const service = byName.get(src)
-      // Nodes may store nanosecond timestamps, which are too large for a JavaScript number.
+      // Nodes may store nanosecond timestamps, which are too large for a JavaScript number, and 1.0, which is not 1.
       const request = Wire.envelope(sealNumbers(text))
       if (service === undefined || Result.isFailure(request)) return
-      const { in_reply_to: replied, msg_id: id } = request.success.body
-      // Never answer a reply.
-      if (replied !== undefined) return
       current = rngOf(transmission)
       const body = service.answer(dest, request.success.body)
-      if (body === undefined || id === undefined) return
+      if (body === undefined) return
+      // As in Maelstrom, ids are never checked. Many libraries print `in_reply_to` in a request too, as null or 0.
+      const id = request.success.body["msg_id"] ?? null
       send({ src, dest, type: body.type, text: unseal(print({ src, dest, body: { ...body, in_reply_to: id } })) })
     }
   } satisfies Services

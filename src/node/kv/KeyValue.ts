@@ -8,8 +8,9 @@ import * as Effect from "effect/Effect"
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
+import { unseal } from "../protocol/Literals.ts"
 import { body, ErrorCode, ErrorReply, union } from "../protocol/Message.ts"
-import { key as textOf, Value } from "../protocol/Value.ts"
+import { isComposite, key as textOf, Value } from "../protocol/Value.ts"
 
 /** A key or a value in a request. As in Maelstrom, a missing one counts as null. */
 const Field = Value.pipe(Schema.withDecodingDefaultKey(Effect.succeed(null)))
@@ -59,20 +60,27 @@ const refuse = (code: number, text: string): Outcome => ({
   written: undefined
 })
 
-const missing = (key: Value): Outcome => refuse(ErrorCode.keyDoesNotExist, `there is no key ${textOf(key)}`)
+const printEdn = (value: Value): string => {
+  if (!isComposite(value)) return value === null ? "nil" : unseal(JSON.stringify(value))
+  if (Array.isArray(value)) return `[${value.map(printEdn).join(" ")}]`
+  const members = Object.entries(value).map(([name, member]) => `${JSON.stringify(name)} ${printEdn(member)}`)
+  return `{${members.join(", ")}}`
+}
+
+// Both texts are Maelstrom's, because nodes compare them, and take the current value from the second.
+const missing = refuse(ErrorCode.keyDoesNotExist, "key does not exist")
+const differs = (current: Value, from: Value): Outcome =>
+  refuse(ErrorCode.preconditionFailed, `current value ${printEdn(current)} is not ${printEdn(from)}`)
 
 /** Evaluates a request against the current value of its key, which is undefined if the key does not exist. */
 export const respond = (current: Value | undefined, request: Request): Outcome =>
   Requests.match(request, {
-    read: ({ key }): Outcome =>
-      current === undefined ? missing(key) : { reply: { type: "read_ok", value: current }, written: undefined },
+    read: (): Outcome =>
+      current === undefined ? missing : { reply: { type: "read_ok", value: current }, written: undefined },
     write: ({ value }): Outcome => ({ reply: { type: "write_ok" }, written: value }),
-    cas: ({ create_if_not_exists, from, key, to }): Outcome => {
-      if (current === undefined && (create_if_not_exists ?? false) === false) return missing(key)
-      if (current !== undefined && !equal(current, from)) {
-        const text = `${textOf(key)} has the value ${textOf(current)}, not ${textOf(from)}`
-        return refuse(ErrorCode.preconditionFailed, text)
-      }
+    cas: ({ create_if_not_exists, from, to }): Outcome => {
+      if (current === undefined && (create_if_not_exists ?? false) === false) return missing
+      if (current !== undefined && !equal(current, from)) return differs(current, from)
       return { reply: { type: "cas_ok" }, written: to }
     }
   })

@@ -86,37 +86,41 @@ const findImpreciseNumber = (text: string): string | undefined => {
 /** Prefilter: matches every text with an integer written as a float, such as 1.0 or 1e0, and some others. */
 const mayHaveIntegralFloat = /\.0|\d[eE]/
 
+const isIntegralFloat = (literal: string): boolean => /[.eE]/.test(literal) && /^-?\d+$/.test(String(Number(literal)))
+
 /**
  * Like {@link precisionProblem}, but also objects to 1.0, which Clojure (Maelstrom) and many other languages
  * distinguish from 1.
  */
 const identityProblem = (literal: string): string | undefined =>
-  /[.eE]/.test(literal) && /^-?\d+$/.test(String(Number(literal)))
-    ? "the integer is a float"
-    : precisionProblem(literal)
+  isIntegralFloat(literal) ? "the integer is a float" : precisionProblem(literal)
+
+/** Replaces the number literals that JavaScript would confuse with others. */
+const replaceAmbiguous = (text: string, replace: (literal: string, reason: string, at: number) => string): string =>
+  mayBeImprecise.test(text) || mayHaveIntegralFloat.test(text) ? replaceNumbers(text, replace, identityProblem) : text
 
 /**
  * Quotes the number literals that JavaScript would confuse with others: imprecise ones, and 1.0 for 1. So distinct
  * numbers stay distinct after parsing. An integer `msg_id` stays a number, because it is never compared.
  */
 export const keepDigits = (text: string): string =>
-  mayBeImprecise.test(text) || mayHaveIntegralFloat.test(text)
-    ? replaceNumbers(
-        text,
-        (literal, _, at) =>
-          /"msg_id"\s*:\s*$/.test(text.slice(Math.max(0, at - 20), at)) && !/[.eE]/.test(literal)
-            ? literal
-            : JSON.stringify(literal),
-        identityProblem
-      )
-    : text
+  replaceAmbiguous(text, (literal, _, at) =>
+    /"msg_id"\s*:\s*$/.test(text.slice(Math.max(0, at - 20), at)) && !/[.eE]/.test(literal)
+      ? literal
+      : JSON.stringify(literal)
+  )
 
 /** Marks a number that is carried as a string. Its digits follow. */
 const seal = "\u0000number: "
 
-/** Like {@link keepDigits}, but reversible: {@link unseal} restores the numbers, in whichever message they end up. */
+/**
+ * Like {@link keepDigits}, but reversible: {@link unseal} restores the numbers, in whichever message they end up. 1.00 and 1e0
+ * become 1.0, because they are the same float.
+ */
 export const sealNumbers = (text: string): string =>
-  mayBeImprecise.test(text) ? replaceNumbers(text, (literal) => JSON.stringify(seal + literal)) : text
+  replaceAmbiguous(text, (literal) =>
+    JSON.stringify(seal + (isIntegralFloat(literal) ? `${Number(literal)}.0` : literal))
+  )
 
 /** Restores the numbers that {@link sealNumbers} turned into strings. */
 export const unseal = (text: string): string => text.replaceAll(/"\\u0000number: ([^"]*)"/g, "$1")

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
-import { cas, read, write } from "../../node/kv/Client.ts"
+import { read, write } from "../../node/kv/Client.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 import type { WireBody } from "../../../src/node/protocol/Message.ts"
 import * as Wire from "../../../src/node/protocol/Wire.ts"
@@ -52,6 +52,16 @@ const make = Effect.fnUntraced(function* (given: Partial<Scenario.Scenario>) {
   }
 })
 
+/** The bodies with which lin-kv answers requests that have these members, all as text. */
+const answersTo = Effect.fnUntraced(function* (...requests: ReadonlyArray<string>) {
+  const { network, run } = yield* make({})
+  for (const members of requests) {
+    network.send({ src: "n0", dest: "lin-kv", type: "", text: `{"src": "n0", "dest": "lin-kv", "body": {${members}}}` })
+  }
+  run()
+  return network.transmissions.slice(requests.length).map(({ text }) => text.slice(text.indexOf("{", 1), -1))
+})
+
 const dropped = ({ transmissions }: Network) => transmissions.filter(({ fate }) => fate._tag === "Dropped").length
 
 describe("a service in the simulated world", () => {
@@ -95,17 +105,38 @@ describe("a service in the simulated world", () => {
     })
   )
 
-  it.effect("a simulated service applies a request without msg_id but does not reply to it, nor to a reply", () =>
+  it.effect.each([
+    ["serde, Jackson, .NET and Python print no value", '"msg_id": 1, "in_reply_to": null', "1"],
+    ["Go, Java and C# print an unset integer", '"msg_id": 1, "in_reply_to": 0', "1"],
+    ["a copy of a reply has it", '"msg_id": 1, "in_reply_to": 9', "1"],
+    ["Go omits an id of 0", '"other": 0', "null"],
+    ["serde prints no id", '"msg_id": null', "null"],
+    ["Gson prints a number of a map", '"msg_id": 7.0', "7.0"],
+    ["a UUID is printed", '"msg_id": "6f1c"', '"6f1c"']
+  ])("a simulated service answers a request with ids as %s", ([, ids, replied]) =>
     Effect.gen(function* () {
-      const { received, run, send } = yield* make({})
-      send(0, "n0", "lin-kv", write("x", 1))
-      send(0, "n0", "lin-kv", { type: "error", code: 10, text: "", msg_id: 1, in_reply_to: 1 })
-      send(500, "n0", "lin-kv", { ...cas("x", 1, 2), msg_id: 2 })
-      run()
-      assert.deepStrictEqual(
-        received.map(({ body }) => body),
-        [{ type: "cas_ok", in_reply_to: 2 }]
+      const answers = yield* answersTo(`"type": "write", "key": 1, "value": 2, ${ids}`)
+      assert.deepStrictEqual(answers, [`{"type": "write_ok", "in_reply_to": ${replied}}`])
+    })
+  )
+
+  it.effect("a simulated service does not answer a reply", () =>
+    Effect.gen(function* () {
+      assert.isEmpty(yield* answersTo('"type": "error", "code": 10, "msg_id": 1, "in_reply_to": 1'))
+    })
+  )
+
+  it.effect("a simulated service keeps a float a float, and tells it from the integer, as Maelstrom does", () =>
+    Effect.gen(function* () {
+      const answers = yield* answersTo(
+        '"type": "write", "key": "k", "value": [1.0, {"a": null}]',
+        '"type": "read", "key": "k", "value": null, "from": null, "to": null, "create_if_not_exists": null',
+        '"type": "cas", "key": "k", "from": [1, {"a": null}], "to": 2',
+        '"type": "cas", "key": "k", "from": [1.00E0, {"a": null}], "to": 2'
       )
+      assert.include(answers[1], '"value": [1.0, {"a": null}]')
+      assert.strictEqual(JSON.parse(answers[2] ?? "").text, 'current value [1.0 {"a" nil}] is not [1 {"a" nil}]')
+      assert.include(answers[3], "cas_ok")
     })
   )
 

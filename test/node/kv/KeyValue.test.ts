@@ -108,12 +108,12 @@ describe("lin-kv", () => {
   it.effect("lin-kv names the key in its errors, and after a failed cas also its value and the one expected", () =>
     Effect.gen(function* () {
       const ask = yield* start(LinKv.service, 1)
-      assert.deepStrictEqual(ask("n1", cas("x", 1, 2)), { type: "error", code: 20, text: `there is no key "x"` })
+      assert.deepStrictEqual(ask("n1", cas("x", 1, 2)), { type: "error", code: 20, text: "key does not exist" })
       ask("n1", { ...cas("x", 1, 2), create_if_not_exists: true })
       assert.deepStrictEqual(ask("n1", cas("x", 1, 3)), {
         type: "error",
         code: 22,
-        text: `"x" has the value 2, not 1`
+        text: "current value 2 is not 1"
       })
     })
   )

@@ -55,7 +55,7 @@ describe("a client of a key-value service", () => {
       assert.deepStrictEqual(yield* kv.readOption("x"), Option.none())
       const error = yield* Effect.flip(kv.read("x"))
       assert.instanceOf(error, CallError.KeyDoesNotExist)
-      assert.strictEqual(error.message, `read to lin-kv failed: there is no key "x" (code 20)`)
+      assert.strictEqual(error.message, "read to lin-kv failed: key does not exist (code 20)")
       yield* kv.write("x", { a: [null] })
       assert.deepStrictEqual(yield* kv.read("x"), { a: [null] })
       assert.deepStrictEqual(yield* kv.readOption("x"), Option.some({ a: [null] }))
