@@ -1,15 +1,16 @@
 /** The ways in which NATS servers are set up for TLS and logins: each works, or the error names the cause. */
-import { connect, type Socket } from "node:net"
-import { createServer } from "node:tls"
+import { connect, createServer as createTcpServer, type Socket } from "node:net"
+import { createServer, TLSSocket } from "node:tls"
 import { nkeys } from "@nats-io/transport-node"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
+import * as Logger from "effect/Logger"
 import * as ChildProcess from "effect/process/ChildProcess"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
 import { emptyFolder, live, run } from "../process/Executable.ts"
-import { freePort, node, server } from "./Servers.ts"
+import { freePort, node, pollSchedule, server } from "./Servers.ts"
 
 const script = String.raw`
 new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
@@ -19,6 +20,8 @@ for name in server client; do
   $new -subj /CN=$name -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE \
     -CA ca.pem -CAkey ca.key -keyout $name.key -out $name.pem
 done
+$new -subj /CN=second -addext subjectAltName=IP:127.0.0.2 -addext basicConstraints=CA:FALSE \
+  -CA ca.pem -CAkey ca.key -keyout second.key -out second.pem
 openssl x509 -in ca.pem -outform DER -out ca.der
 openssl pkey -in client.key -aes256 -passout pass:secret -out encrypted.key
 cat client.key client.pem > both.pem
@@ -138,7 +141,8 @@ describe("TLS and logins", () => {
         const servers = yield* configured(`authorization { users: [{ nkey: ${user.getPublicKey()} }], timeout: 60 }`)
         yield* assertConnects({ servers, credentials })
         yield* assertFails({ servers }, "Authorization Violation", "NATS_USER")
-        yield* assertFails({ servers, password: "secret" }, "NATS_PASSWORD", "NATS_USER")
+        yield* assertFails({ servers, password: "secret" }, "NATS_PASSWORD", "but no user")
+        yield* assertConnects({ servers: yield* configured(""), password: "meant for another program" })
       })
     )
   )
@@ -154,6 +158,139 @@ describe("TLS and logins", () => {
           Effect.repeat(run("", { args: ["status"], env }), { while: ({ stderr }) => stderr.includes("no node") })
         )
         assert.match(stdout, /^a /m)
+      })
+    )
+  )
+})
+
+const eventually = (holds: () => boolean) => Effect.retry(Effect.filterOrFail(Effect.void, holds), pollSchedule)
+
+const infoLine = (fields: object) =>
+  `INFO ${JSON.stringify({ version: "2.9.10", proto: 1, max_payload: 1 << 20, tls_required: true, ...fields })}\r\n`
+
+/** A mock of a server, which takes logins over TLS. It sends `clear` before the handshake, and `encrypted` after a login. */
+const mock = Effect.fnUntraced(function* (
+  host: string,
+  certificate: string,
+  { clear = infoLine({}), encrypted = "" }: { readonly clear?: string; readonly encrypted?: string } = {}
+) {
+  const fs = yield* FileSystem.FileSystem
+  const [cert, key] = [yield* fs.readFileString(`${certificate}.pem`), yield* fs.readFileString(`${certificate}.key`)]
+  const port = yield* freePort
+  const sockets: Array<Socket> = []
+  const seen = { logins: 0 }
+  const listener = createTcpServer((plain) => {
+    plain.write(clear)
+    const socket = new TLSSocket(plain, { isServer: true, cert, key })
+    sockets.push(socket.on("error", () => socket.destroy()))
+    socket.on("data", (data) => {
+      if (data.includes("secret")) {
+        seen.logins++
+        socket.write(encrypted)
+      }
+      if (data.includes("PING")) socket.write("PONG\r\n")
+    })
+  }).listen(port, host)
+  const hangUp = Effect.sync(() => sockets.forEach((socket) => socket.destroy()))
+  const stop = Effect.andThen(
+    Effect.sync(() => listener.close()),
+    hangUp
+  )
+  yield* Effect.addFinalizer(() => stop)
+  return { address: `${host}:${port}`, seen, hangUp, stop }
+})
+
+describe("servers that a NATS cluster advertises", () => {
+  const listing = (address: string) => infoLine({ connect_urls: [address] })
+
+  /** Connects to a mock at 127.0.0.1, and stops it. Returns the connection's log. */
+  const loseFirst = Effect.fnUntraced(function* (path: (name: string) => string, says: Parameters<typeof mock>[2]) {
+    const first = yield* mock("127.0.0.1", path("server"), says)
+    const log: Array<string> = []
+    yield* Effect.provide(
+      Connection.open({ servers: `tls://ann:secret@${first.address}`, tls: { ca: path("ca.pem") } }),
+      Logger.layer([Logger.make(({ message }) => log.push(String(message)))])
+    )
+    yield* first.stop
+    return log
+  })
+
+  it.live("over TLS and from one URL, a connection fails over to the other server of a cluster", () =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const file = `${yield* emptyFolder}/nats.conf`
+        yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, tlsBlock(path)))
+        const routes = [`nats://127.0.0.1:${yield* freePort}`, `nats://127.0.0.1:${yield* freePort}`] as const
+        const member = (own: string, other: string) =>
+          server("-c", file, "--cluster_name", "test", "--cluster", own, "--routes", other)
+        const [first, second] = [yield* member(routes[0], routes[1]), yield* member(routes[1], routes[0])]
+        const open = (url: string) => Connection.open({ servers: url, tls: { ca: path("ca.pem") } })
+        const other = yield* open(second.url)
+        other.subscribe("echo", ({ reply = "" }) => other.publish(reply, ""))
+        const echo = (from: Connection.Connection) => Effect.retry(from.request("echo", "", "1 second"), pollSchedule)
+        // Once the cluster has formed, a server lists the others in its greeting alone.
+        yield* echo(yield* open(first.url))
+        const connection = yield* open(first.url)
+        yield* first.kill
+        yield* eventually(() => connection.connects() === 2)
+        yield* echo(connection)
+      })
+    )
+  )
+
+  it.live.each([
+    ["in the greeting", listing],
+    [
+      "in a second line in the clear",
+      (address: string) => listing(address) + infoLine({ connect_urls: [address], x: 1 })
+    ]
+  ] as const)("a server that is named %s gets no login with a certificate for its own name", ([, clear]) =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const second = yield* mock("127.0.0.2", path("second"))
+        const first = yield* mock("127.0.0.1", path("server"), { clear: clear(second.address) })
+        const url = `tls://ann:secret@${first.address}`
+        const connection = yield* Connection.open({ servers: url, tls: { ca: path("ca.pem") } })
+        // The server that was lost is dialled last.
+        yield* first.hangUp
+        yield* eventually(() => connection.connects() === 2)
+        assert.deepStrictEqual([first.seen.logins, second.seen.logins], [2, 0])
+      })
+    )
+  )
+
+  it.live("the log says how to admit a server that was refused for its certificate", () =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const second = yield* mock("127.0.0.2", path("second"))
+        const log = yield* loseFirst(path, { clear: listing(second.address) })
+        yield* eventually(() => log.some((line) => line.includes(second.address)))
+        assertMentions(log.join("\n"), "certificate", "advertised", "NATS_URL")
+      })
+    )
+  )
+
+  it.live("a server that is named in the greeting gets the login with a certificate for the configured name", () =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const second = yield* mock("127.0.0.2", path("server"))
+        yield* loseFirst(path, { clear: listing(second.address) })
+        yield* eventually(() => second.seen.logins === 1)
+      })
+    )
+  )
+
+  it.live("a server that is named through TLS gets the login with its own certificate", () =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const second = yield* mock("127.0.0.2", path("second"))
+        yield* loseFirst(path, { encrypted: listing(second.address) })
+        yield* eventually(() => second.seen.logins === 1)
       })
     )
   )

@@ -17,6 +17,7 @@ import {
 import { readCredentials, readTlsFiles } from "./Credentials.ts"
 import * as Diagnosis from "./Diagnosis.ts"
 import type { Endpoint, Login } from "./Endpoints.ts"
+import * as Greeting from "./Greeting.ts"
 import type { Options } from "./Options.ts"
 import type { Session } from "./Session.ts"
 import * as Sockets from "./Sockets.ts"
@@ -73,7 +74,7 @@ const isNoResponders = (message: Msg): boolean => {
   }
 }
 
-const toSession = (connection: NatsConnection, socket: Socket | undefined): Session => {
+const toSession = (connection: NatsConnection, socket: Socket | undefined, began: Greeting.Handshake): Session => {
   // The client leaves a flush pending for ever when the connection ends.
   const pendingPings = new Set<() => void>()
   void connection.closed().then(() => pendingPings.forEach((resolve) => resolve()))
@@ -82,7 +83,7 @@ const toSession = (connection: NatsConnection, socket: Socket | undefined): Sess
   return {
     info: () => {
       info = connection.info ?? info
-      return { maxBytes: info?.max_payload ?? Infinity, advertised: info?.connect_urls ?? [] }
+      return { maxBytes: info?.max_payload ?? Infinity, advertised: Greeting.advertised(began, info) }
     },
     async *events() {
       if (connection.isClosed()) return
@@ -151,21 +152,29 @@ const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSign
   const settings = await clientOptions(endpoint, options)
   let socket: Socket | undefined
   let isAccepted = false
+  let greeting: Greeting.Greeting | undefined
+  const isTlsFirst = options.tlsFirst === true
   const abort = () => socket?.destroy()
   signal.addEventListener("abort", abort)
   try {
     // The client tries the addresses of a name one after the other.
     const connection = await Sockets.observe(
-      () => (options.tlsFirst === true ? connectTlsFirst(endpoint, settings) : connect(settings)),
+      () => (isTlsFirst ? connectTlsFirst(endpoint, settings) : connect(settings)),
       (next) => {
         abort()
         isAccepted = false
-        socket = next.once("connect", () => (isAccepted = true))
+        greeting = undefined
+        socket = next.once("connect", () => {
+          isAccepted = true
+          if (!isTlsFirst) Greeting.listen(next, (read) => (greeting = read))
+        })
         if (signal.aborted) abort()
       }
     )
     if (signal.aborted) await connection.close()
-    return toSession(connection, socket)
+    const { tls_available, tls_required } = greeting ?? connection.info ?? {}
+    const isEncrypted = endpoint.requiresTls || Boolean(tls_required) || tls_available === true
+    return toSession(connection, socket, { greeting, isEncrypted, isTlsFirst })
   } catch (error) {
     const bytesRead = isAccepted ? socket?.bytesRead : undefined
     abort()

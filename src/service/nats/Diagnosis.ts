@@ -38,9 +38,14 @@ const clientCertificateProblem = (tls: Options["tls"]): string =>
     ? "wants a client certificate (--tlscert and --tlskey, NATS_CERT and NATS_KEY)"
     : `refuses the client certificate in ${tls.certificate}`
 
-const explainTls = (code: string, text: string, { options: { tls } }: Attempt): Error => {
-  if (code === "ERR_TLS_CERT_ALTNAME_INVALID")
-    return new WrongName(`the server's certificate is for another name: ${text}`)
+const explainTls = (code: string, text: string, { endpoint, options: { tls } }: Attempt): Error => {
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") {
+    const host = endpoint.address.replaceAll(/[[\]]|:\d+$/g, "")
+    const advice = endpoint.tlsNames.includes(host)
+      ? ""
+      : "; it was advertised only before the TLS handshake, so if it is one of yours, add it to --nats or NATS_URL"
+    return new WrongName(`the server's certificate is for another name: ${text}${advice}`)
+  }
   if (/SELF_SIGNED|^UNABLE_TO_|^CERT_SIGNATURE/.test(code)) {
     const advice =
       tls?.ca === undefined
@@ -84,7 +89,10 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
     const isAnonymous = endpoint.login === undefined && options.credentials === undefined
     const certificate = options.tls?.certificate
     const mapping = certificate === undefined ? "" : `, and the server maps none to the certificate in ${certificate}`
-    const advice = `; no user was given (in the URL, NATS_USER and NATS_PASSWORD, or --creds)${mapping}`
+    const missing = options.password
+      ? "there is a password (NATS_PASSWORD), but no user (NATS_USER)"
+      : "no user was given (in the URL, NATS_USER and NATS_PASSWORD, or --creds)"
+    const advice = `; ${missing}${mapping}`
     return new Misconfiguration(text + (isAnonymous ? advice : ""))
   }
   // A server that refuses a certificate closes at once, and the reset often overtakes the alert that says why.

@@ -3,7 +3,8 @@
  */
 import * as Result from "effect/Result"
 import { NatsError } from "./NatsError.ts"
-import { type Options, variables } from "./Options.ts"
+import type { Options } from "./Options.ts"
+import type { Advertised } from "./Session.ts"
 
 /** The part of a URL before the `@`. Without a password, the user is a token. */
 export interface Login {
@@ -73,9 +74,6 @@ export const parse = (options: Options): Result.Result<ReadonlyArray<Endpoint>, 
   const requiresTls = tls !== undefined || tlsFirst || endpoints.some((endpoint) => endpoint.requiresTls)
   const fallback =
     endpoints.findLast(({ login }) => login !== undefined)?.login ?? (user === "" ? undefined : { user, password })
-  if (fallback === undefined && password !== "" && options.credentials === undefined) {
-    return refuse(`there is a password (${variables.password}), but no user (${variables.user})`)
-  }
   return Result.succeed(endpoints.map((endpoint) => ({ ...endpoint, requiresTls, login: endpoint.login ?? fallback })))
 }
 
@@ -86,22 +84,31 @@ export const describe = (servers: Options["servers"]): string =>
     .join(", ")
 
 /**
- * The configured servers, and the others that the server `source` has advertised. These get its login. Servers
- * advertise IP addresses while certificates mostly have names, so a certificate for a configured server is accepted for
- * them too.
+ * The configured servers, and the others that the server `source` has advertised, which get its login.
+ *
+ * If `source` spoke TLS, they must prove that they belong to its cluster: by a certificate for a configured name, or by
+ * one for their own name if a verified server has listed it. That may have been in an earlier session, whose endpoints
+ * are `known`.
  */
 export const withAdvertised = (
   configured: ReadonlyArray<Endpoint>,
   source: Endpoint,
-  advertised: ReadonlyArray<string>
-): ReadonlyArray<Endpoint> => [
-  ...configured,
-  ...advertised
+  { addresses, channel }: Advertised,
+  known: ReadonlyArray<Endpoint>
+): ReadonlyArray<Endpoint> => {
+  const configuredNames = configured.flatMap(({ tlsNames }) => tlsNames)
+  const namesOf = ({ address, tlsNames }: Endpoint): ReadonlyArray<string> =>
+    channel === "before-tls"
+      ? (known.find((endpoint) => endpoint.requiresTls && endpoint.address === address)?.tlsNames ?? configuredNames)
+      : [...tlsNames, ...configuredNames]
+  const others = addresses
     .flatMap((url) => parseUrl(url) ?? [])
     .filter(({ address }) => !configured.some((endpoint) => endpoint.address === address))
-    .map(({ address, tlsNames }) => ({
-      ...source,
-      address,
-      tlsNames: [...tlsNames, ...configured.flatMap((endpoint) => endpoint.tlsNames)]
+    .map((endpoint) => ({
+      address: endpoint.address,
+      tlsNames: namesOf(endpoint),
+      requiresTls: channel !== "plain",
+      login: source.login
     }))
-]
+  return [...configured, ...others]
+}

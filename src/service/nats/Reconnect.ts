@@ -120,7 +120,7 @@ export const run = Effect.fnUntraced(function* (
     const spacing = yield* Effect.forkChild(Effect.sleep(minSessionSpacing))
     if (state.hasLoggedOutage) yield* Effect.logInfo(`connected to NATS at ${endpoint.address}`)
     logged.clear()
-    const known = () => Endpoints.withAdvertised(configured, endpoint, session.info().advertised)
+    const known = () => Endpoints.withAdvertised(configured, endpoint, session.info().advertised, endpoints)
     yield* runSession(state, session, () => known().length > 1)
     const next = yield* Random.shuffle(known())
     // The server that was just lost is the least likely to answer.

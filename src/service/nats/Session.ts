@@ -24,11 +24,18 @@ export interface Subscription {
   readonly onDenied: (error: Error) => void
 }
 
+/** The servers of its cluster that a server has listed. */
+export interface Advertised {
+  /** Each as `host:port`. */
+  readonly addresses: ReadonlyArray<string>
+  /** How the list came: in a session without TLS, in the clear before the handshake, or from the verified server. */
+  readonly channel: "plain" | "before-tls" | "tls"
+}
+
 /** The server's latest `INFO`. */
 export interface ServerInfo {
   readonly maxBytes: number
-  /** `host:port` of the servers of its cluster. */
-  readonly advertised: ReadonlyArray<string>
+  readonly advertised: Advertised
 }
 
 /** A notification from the server other than a message. */

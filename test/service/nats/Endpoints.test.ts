@@ -1,0 +1,21 @@
+/** What an advertised server must prove before it gets a login. */
+import { assert, describe, it } from "@effect/vitest"
+import { type Endpoint, withAdvertised } from "../../../src/service/nats/Endpoints.ts"
+import type { Advertised } from "../../../src/service/nats/Session.ts"
+
+const a: Endpoint = { address: "a:4222", tlsNames: ["a"], requiresTls: false, login: { user: "ann", password: "x" } }
+
+const learn = (channel: Advertised["channel"], known: ReadonlyArray<Endpoint> = [a]) =>
+  withAdvertised([a], a, { addresses: ["a:4222", "b:4222"], channel }, known)
+
+describe("advertised servers", () => {
+  it("need TLS if the server that listed them spoke it, even for a nats:// URL", () => {
+    assert.deepStrictEqual(learn("before-tls"), [a, { ...a, address: "b:4222", requiresTls: true }])
+    assert.isFalse(learn("plain")[1]?.requiresTls)
+  })
+
+  it("keep their own name from an earlier session only if it was listed through TLS", () => {
+    assert.deepStrictEqual(learn("before-tls", learn("tls"))[1]?.tlsNames, ["b", "a"])
+    assert.deepStrictEqual(learn("before-tls", learn("plain"))[1]?.tlsNames, ["a"])
+  })
+})
