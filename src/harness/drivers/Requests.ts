@@ -7,7 +7,7 @@
 import * as Effect from "effect/Effect"
 import * as Record from "effect/Record"
 import * as Result from "effect/Result"
-import type { NodeId, WireBody } from "../../node/protocol/Message.ts"
+import type { NodeId, Tagged, WireBody } from "../../node/protocol/Message.ts"
 import type { Operation } from "../history/History.ts"
 import { type Cause, type ClientRequest, defaultId } from "../history/Inputs.ts"
 import * as Workload from "../workload/Workload.ts"
@@ -48,9 +48,21 @@ export const decode = <Op extends Operation>(
   })
 }
 
-/** The fields of a request that are missing from the body that its workload makes of it. The client chooses `msg_id` in any case. */
-export const unknownFields = (request: WireBody, made: WireBody = request): Readonly<Record<string, unknown>> =>
-  Record.filter(request, (_, name) => name !== "msg_id" && !Object.hasOwn(made, name))
+/**
+ * Adds the fields of a scripted request that its workload does not know: those that are missing from `known`, the body that the
+ * workload makes of it. The client chooses `msg_id` in any case.
+ */
+export const withUnknownFields = <Op extends Operation>(
+  asked: Workload.Asked<Op>,
+  request: Tagged,
+  known: Tagged = asked.body
+): Workload.Asked<Op> => ({
+  ...asked,
+  body: {
+    ...asked.body,
+    ...Record.filter<string, unknown>({ ...request }, (_, name) => name !== "msg_id" && !Object.hasOwn(known, name))
+  }
+})
 
 /** The requests of one run. */
 export interface Requests<Op extends Operation> {
@@ -104,9 +116,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(
     const written = decoded && workload.ask?.(decoded)
     const asked = decoded === undefined ? stateful?.generate(id, turn) : (stateful?.replay?.(turn, decoded) ?? written)
     if (asked === undefined) throw new Error(`the workload ${workload.name} cannot make request ${id}`)
-    return request === undefined
-      ? asked
-      : { ...asked, body: { ...asked.body, ...unknownFields(request, written?.body) } }
+    return request === undefined ? asked : withUnknownFields(asked, request, written?.body ?? request)
   }
   const requests: Requests<Op> = {
     session: Workload.begin(source, { ...size, rate, random: yield* deriveRng(seed, "workload") }),

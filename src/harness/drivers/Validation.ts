@@ -61,7 +61,9 @@ export const toAsked = <Op extends Operation>(
   if (!nodes.includes(node)) return Effect.fail(refuse(unknownNode(node, nodes)))
   if (ask === undefined)
     return Effect.fail(refuse(`the workload ${name} takes no requests by hand; make it by Workload.make`))
-  return Effect.try({ try: () => ask(request), catch: (thrown) => refuse(textOf(thrown)) })
+  return Effect.try({ try: () => ask(request), catch: (thrown) => refuse(textOf(thrown)) }).pipe(
+    Effect.map((asked) => Requests.withUnknownFields(asked, request))
+  )
 }
 
 /**

@@ -2,9 +2,7 @@
  * Validates a script before it runs, so that errors name its own fields.
  */
 import * as Effect from "effect/Effect"
-import * as Result from "effect/Result"
 import { names as serviceNames } from "../../node/kv/Services.ts"
-import * as Requests from "../drivers/Requests.ts"
 import * as Validation from "../drivers/Validation.ts"
 import type { Operation } from "../history/History.ts"
 import { defaultId } from "../history/Inputs.ts"
@@ -26,19 +24,12 @@ export const validate = Effect.fnUntraced(function* <Op extends Operation>(scrip
     const reason = Validation.invalidRequestReason({ client: 0, ...request }, workload, nodes, scenario)
     if (reason !== undefined) return yield* new InvalidOptions({ message: `requests.${index}.${reason}` })
     const { at, client, id, node, request: body } = request
-    if (client !== undefined || body === undefined) continue
-    const needsClient = (why: string) =>
-      new InvalidOptions({ message: `requests.${index}.client: is missing, but ${why}; add "client": 0` })
     // The messages that a temporary client causes always have the default id.
-    if (id !== undefined && id !== defaultId(node, at) && causes.has(String(id))) {
-      return yield* needsClient("a fate names this request by its id")
-    }
-    const asked = workload.ask?.(Result.getOrThrow(Requests.decode(workload, body)))
-    const [unknown] = Object.keys(Requests.unknownFields(body, asked?.body))
-    if (unknown !== undefined) {
-      return yield* needsClient(
-        `a temporary client cannot send the field ${JSON.stringify(unknown)}, which the workload does not know`
-      )
+    const isNamed = id !== undefined && id !== defaultId(node, at) && causes.has(String(id))
+    if (client === undefined && body !== undefined && isNamed) {
+      return yield* new InvalidOptions({
+        message: `requests.${index}.client: is missing, but a fate names this request by its id; add "client": 0`
+      })
     }
   }
   yield* Validation.validate(scenario, nodes)

@@ -63,20 +63,24 @@ describe("a script", () => {
     })
   )
 
-  it.effect("a request reaches its node with the fields that the workload does not know", () =>
-    Effect.gen(function* () {
-      const report = yield* replay("broadcast", {
-        workload: "broadcast",
-        nodes: ["n0"],
-        time_limit: 100,
-        requests: [{ at: 10, node: "n0", client: 0, request: { type: "broadcast", message: 0, ttl: 3, msg_id: 9 } }],
-        faults: [],
-        fates: []
+  it.effect.each([{ client: 0 }, {}])(
+    "a request of %j reaches its node with the fields that the workload does not know",
+    (client) =>
+      Effect.gen(function* () {
+        const script = {
+          workload: "broadcast",
+          nodes: ["n0"],
+          time_limit: 100,
+          requests: [{ at: 10, node: "n0", ...client, request: { type: "broadcast", message: 0, ttl: 3, msg_id: 9 } }],
+          faults: [],
+          fates: []
+        }
+        yield* validate(script, broadcast)
+        const report = yield* replay("broadcast", script)
+        const sent = report.history.transmissions.find(({ type }) => type === "broadcast")
+        assert.deepInclude(JSON.parse(sent?.text ?? "").body, { message: 0, ttl: 3 })
+        assert.notMatch(sent?.text ?? "", /"msg_id": ?9/)
       })
-      const sent = report.history.transmissions.find(({ type }) => type === "broadcast")
-      assert.deepInclude(JSON.parse(sent?.text ?? "").body, { message: 0, ttl: 3 })
-      assert.notMatch(sent?.text ?? "", /"msg_id": ?9/)
-    })
   )
 
   it.live("a put of the map does not name versions from the script that its client has not seen", () =>
@@ -127,7 +131,6 @@ describe("a script", () => {
       },
       "requests.0.client"
     ],
-    [{ requests: [{ at: 0, node: "n0", request: { type: "read", ttl: 3 } }] }, "ttl"],
     [{ faults: [{ from: 5, to: 1, fault: { _tag: "Pause", nodes: ["n0"] } }] }, "faults.0"],
     [{ faults: [{ from: 1, to: 5, fault: { _tag: "Kill", nodes: ["n0"] } }] }, "a Crash"],
     [{ fates: [{ fate: "late", cause: 1, src: "n0", dest: "n1", type: "gossip" }] }, "fates.0.delay"]
