@@ -27,6 +27,12 @@ export interface Anomaly {
    * @since 0.3.0
    */
   readonly value?: Value
+  /**
+   * The category of its finding. Default: none.
+   *
+   * @since 0.5.0
+   */
+  readonly category?: Finding.Category
 }
 
 /** How many operations of an anomaly are printed. */
@@ -80,23 +86,31 @@ const formatAnomaly = (anomaly: Anomaly): string =>
   `${anomaly.name}: ${anomaly.text}; ${formatOperations(anomaly.requests).join("; ")}`
 
 /** Reports the first anomalies of each name as findings of that kind. */
-export const toFindings = (all: ReadonlyArray<Anomaly>): ReadonlyArray<Finding.Finding> =>
+export const toFindings = (
+  all: ReadonlyArray<Anomaly>,
+  defaultCategory?: Finding.Category
+): ReadonlyArray<Finding.Finding> =>
   Finding.reportByKind(
     all,
     ({ name }) => name,
-    ({ requests, text, value }) => ({ text, operations: requests, ...(value === undefined ? {} : { value }) })
+    ({ category = defaultCategory, requests, text, value }) => ({
+      text,
+      operations: requests,
+      ...(category && { category }),
+      ...(value === undefined ? {} : { value })
+    })
   )
 
 /**
  * Keeps the first anomalies of each name, and reports them as findings and as a verdict's problems with a count of the
  * rest.
  */
-export const summarize = (all: ReadonlyArray<Anomaly>) => {
+export const summarize = (all: ReadonlyArray<Anomaly>, defaultCategory?: Finding.Category) => {
   const { maxPerKind } = Finding
   const groups = Object.values(Arr.groupBy(all, ({ name }) => name))
   return {
     anomalies: groups.flatMap((same) => same.slice(0, maxPerKind)),
-    findings: toFindings(all),
+    findings: toFindings(all, defaultCategory),
     problems: groups.flatMap((same) => [
       ...same.slice(0, maxPerKind).map(formatAnomaly),
       ...(same.length > maxPerKind ? [`${same[0].name}: ${Words.number(same.length - maxPerKind)} more`] : [])

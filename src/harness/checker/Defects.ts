@@ -29,6 +29,7 @@ export const find = ({ defects, nodes }: History): ReadonlyArray<Finding.Finding
     defects,
     (defect) => `defect: ${defect.where}: ${patternOf(firstLine(defect))}`,
     (defect) => ({
+      category: "safety",
       text: `the program has a defect ${formatDefect(defect)}`,
       event: { node: defect.node, at: defect.at }
     }),

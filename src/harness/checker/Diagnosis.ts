@@ -23,9 +23,12 @@ const maxSentenceFindings = 30
 /** Turns the sentences of a checker without findings into findings, one kind for each pattern. */
 const fromSentences = ({ nodes }: History, { complete, problems, valid }: Result): ReadonlyArray<Finding.Finding> => {
   const patternOf = Finding.patternFor(nodes)
-  const kindOf = (problem: string) =>
-    `${valid === "unknown" && complete ? "unknown" : "problem"}: ${patternOf(problem)}`
-  return Finding.reportByKind(problems, kindOf, (text) => ({ text })).slice(0, maxSentenceFindings)
+  const isUnknown = valid === "unknown" && complete
+  const kindOf = (problem: string) => `${isUnknown ? "unknown" : "problem"}: ${patternOf(problem)}`
+  return Finding.reportByKind(problems, kindOf, (text) => ({
+    text,
+    ...(isUnknown && { category: "inconclusive" })
+  })).slice(0, maxSentenceFindings)
 }
 
 /** The finding of a checker that rejects a history without saying why. */
@@ -36,7 +39,7 @@ const unexplained = ({ valid }: Result): ReadonlyArray<Finding.Finding> => {
       : valid === "unknown"
         ? ["unknown", "too few requests succeeded to decide whether the run is valid"]
         : ["incomplete", "the checker finds the run incomplete"]
-  return Finding.report(kind, [text], () => ({ text }))
+  return Finding.report(kind, [text], () => ({ text, ...(valid === "unknown" && { category: "inconclusive" }) }))
 }
 
 const isFailing = ({ fails }: Finding.Finding): boolean => fails

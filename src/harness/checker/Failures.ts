@@ -66,7 +66,12 @@ export const findNeverSucceeded = (history: Exchanges): ReadonlyArray<Finding.Fi
     Finding.report(
       `never-succeeded: ${same[0].f}, ${causeOf(same[0])}`,
       same,
-      (one) => ({ text: `no ${one.f} succeeded: ${describe(one)}${mistakeClause(history, one)}`, operations: [one] }),
+      (one) => ({
+        // No fault explains a malformed reply.
+        category: causeOf(one) === "malformed-reply" ? "safety" : "inconclusive",
+        text: `no ${one.f} succeeded: ${describe(one)}${mistakeClause(history, one)}`,
+        operations: [one]
+      }),
       1
     )
   )
@@ -89,7 +94,7 @@ export const findUnavailable = (history: Exchanges, demanded: number): ReadonlyA
   return Finding.reportByKind(
     unsuccessful(history.operations).filter((one) => expected.has(one) === (clause !== "")),
     (one) => `unavailable: ${causeOf(one)}`,
-    (one) => ({ text: `${describe(one)}${clause}`, operations: [one] })
+    (one) => ({ category: "availability", text: `${describe(one)}${clause}`, operations: [one] })
   )
 }
 
@@ -107,6 +112,7 @@ export const findStuck = (history: History): ReadonlyArray<Finding.Finding> => {
   const first = same[same.findLastIndex((one) => one.ending === "ok" || expected.has(one)) + 1]
   const since = first === undefined ? "" : `; ${probe.node} has answered no ${probe.f} since #2`
   return Finding.report(stuck, [probe], () => ({
+    category: "liveness",
     text: `${nodes} did not answer again in ${Words.number((probe.completed - recovery.since) / 1000)} s of retries, without any fault: ${describe(probe)}${since}`,
     operations: first === undefined ? [probe] : [probe, first]
   }))
@@ -190,7 +196,11 @@ export const findFailedFinalReads = (
     ({ node, read }) =>
       read === undefined
         ? { text: `the last read of ${node} was never made` }
-        : { text: `the last read of ${node} did not succeed: ${describe(read)}`, operations: [read] }
+        : {
+            category: "liveness",
+            text: `the last read of ${node} did not succeed: ${describe(read)}`,
+            operations: [read]
+          }
   )
 }
 

@@ -16,6 +16,29 @@ import type { Operation } from "../history/History.ts"
 export type OperationRef = Pick<Operation, "client" | "node" | "f" | "invoked" | "completed">
 
 /**
+ * What a finding says about the nodes, and so whether more time could have prevented it.
+ *
+ * - `safety`: something happened that never may, such as a duplicate id, or a sum above all additions. No delay explains it.
+ * - `convergence`: the final reads lack an update.
+ * - `liveness`: a node does not answer at the end of the run, although the faults are over.
+ * - `availability`: too many requests failed, or a process did not start in time or was killed.
+ * - `crash`: a process exited.
+ * - `message-limit`: the nodes exceeded the scenario's `max_messages`.
+ * - `inconclusive`: too few requests succeeded for the run to be judged.
+ *
+ * @category models
+ * @since 0.5.0
+ */
+export type Category =
+  | "safety"
+  | "convergence"
+  | "liveness"
+  | "availability"
+  | "crash"
+  | "message-limit"
+  | "inconclusive"
+
+/**
  * One occurrence of something that went wrong.
  *
  * @category models
@@ -27,6 +50,12 @@ export interface Finding {
    * so two runs that fail for the same reason have the same kind.
    */
   readonly kind: string
+  /**
+   * Absent if the checker does not say. A search then allows that more time might have helped.
+   *
+   * @since 0.5.0
+   */
+  readonly category?: Category
   /** One sentence that refers to the operations as #1, #2 and so on. */
   readonly text: string
   /** The operations that prove it. */
@@ -42,7 +71,7 @@ export interface Finding {
 }
 
 /** What a checker says about one occurrence. */
-export interface Occurrence extends Pick<Finding, "text" | "value" | "event"> {
+export interface Occurrence extends Pick<Finding, "category" | "text" | "value" | "event"> {
   /** Default: none. */
   readonly operations?: ReadonlyArray<Operation>
 }

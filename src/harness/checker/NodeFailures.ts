@@ -8,6 +8,13 @@ import * as Finding from "./Finding.ts"
 /** Formats a node failure that aborted the run. */
 export const formatFailure = ({ at, node, text }: Failure): string => `${node} ${text} (at ${number(at)} ms)`
 
+/** A busy machine can keep a process from starting, or have it killed. It cannot make it print nonsense. */
+const categoryOf = ({ cause, hasRun }: Failure): Finding.Category => {
+  if (!hasRun || cause === "timeout" || cause === "signal") return "availability"
+  if (cause === undefined) return "message-limit"
+  return cause === "protocol" ? "safety" : "crash"
+}
+
 /** Reports the first node failure of each kind. */
 export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<Finding.Finding> => {
   const patternOf = Finding.patternFor(nodes)
@@ -15,7 +22,11 @@ export const findFailures = ({ failures = [], nodes }: History): ReadonlyArray<F
     failures,
     // Only the first clause counts: what follows it quotes the node, or gives advice to the first node alone.
     ({ text }) => `node-failed: ${patternOf(text.split(/[,:;(]/, 1)[0] ?? "").trim()}`,
-    (failure) => ({ text: formatFailure(failure), event: { node: failure.node, at: failure.at } }),
+    (failure) => ({
+      category: categoryOf(failure),
+      text: formatFailure(failure),
+      event: { node: failure.node, at: failure.at }
+    }),
     1
   )
 }

@@ -26,7 +26,7 @@ import {
 import { timedOut } from "../history/Unanswered.ts"
 import { number, percent } from "../../node/text/Words.ts"
 
-export type { Finding, OperationRef } from "./Finding.ts"
+export type { Category, Finding, OperationRef } from "./Finding.ts"
 export type { IneffectiveFault } from "./IneffectiveFaults.ts"
 
 /**

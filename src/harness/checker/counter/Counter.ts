@@ -58,18 +58,31 @@ interface FinalRead extends LastRead {
   readonly operation: CounterOperation
 }
 
-/** Reports each distinct sum that is not possible, with the first read that shows it. */
-const findWrongSums = (wrong: ReadonlyArray<FinalRead>, expected: string): ReadonlyArray<Finding.Finding> =>
-  Finding.report("wrong-sum", Object.values(Arr.groupBy(wrong, ({ value }) => `sum ${value}`)), (same) => {
+/**
+ * Reports each distinct sum that is not possible, with the first read that shows it. A node that lags shows the sum of some of the
+ * additions. A sum beyond all those is no matter of time, and comes first.
+ */
+const findWrongSums = (
+  wrong: ReadonlyArray<FinalRead>,
+  deltas: ReadonlyArray<number>,
+  expected: string
+): ReadonlyArray<Finding.Finding> => {
+  const lowest = deltas.reduce((sum, delta) => sum + Math.min(0, delta), 0)
+  const highest = deltas.reduce((sum, delta) => sum + Math.max(0, delta), 0)
+  const mayLag = ({ value }: FinalRead): boolean => lowest <= value && value <= highest
+  const ordered = wrong.toSorted((a, b) => Number(mayLag(a)) - Number(mayLag(b)))
+  return Finding.report("wrong-sum", Object.values(Arr.groupBy(ordered, ({ value }) => `sum ${value}`)), (same) => {
     const [{ node, operation, value }] = same
     const others = [...new Set(same.map((read) => read.node))].slice(1)
     const likewise = others.length === 0 ? "" : ` (as at ${Words.shortList(others)})`
     return {
+      category: mayLag(same[0]) ? "convergence" : "safety",
       text: `#1, the last read of ${node}, shows ${Words.number(value)}${likewise}, but ${expected}`,
       operations: [operation],
       value
     }
   })
+}
 
 /** Reports two final reads that disagree. */
 const findDivergence = ([first, ...rest]: ReadonlyArray<FinalRead>): ReadonlyArray<Finding.Finding> =>
@@ -79,6 +92,7 @@ const findDivergence = ([first, ...rest]: ReadonlyArray<FinalRead>): ReadonlyArr
         "diverged",
         rest.filter(({ value }) => value !== first.value),
         ({ node, operation, value }) => ({
+          category: "convergence",
           text:
             `the last reads differ: #1 shows ${Words.number(first.value)} at ${first.node}, ` +
             `and #2 shows ${Words.number(value)} at ${node}`,
@@ -133,6 +147,7 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
     findings: [
       ...findWrongSums(
         wrong.map(({ read }) => read),
+        [...acknowledged, ...indeterminate],
         expected
       ),
       ...findDivergence(finalReads),

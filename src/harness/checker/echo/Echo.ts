@@ -29,7 +29,7 @@ export const check = ({ operations }: History<EchoOperation>): Judgement => {
     findings: Finding.reportByKind(
       wrong,
       ({ ending }) => (ending === "ok" ? "wrong-echo" : "refused-echo"),
-      (one) => ({ text: formatWrong(one), operations: [one] })
+      (one) => ({ category: "safety", text: formatWrong(one), operations: [one] })
     ),
     figures: { answered: answered.length, wrong: wrong.length }
   }

@@ -73,6 +73,7 @@ export const check = ({ operations }: History<GenerateOperation>): IdsJudgement 
       const by = Words.list([...new Set(pair.map(({ node }) => node))])
       const total = group.length > 2 ? `; it was generated ${Words.number(group.length)} times` : ""
       return {
+        category: "safety",
         text: `#1 and #2 got the same id from ${by}: ${key(id)}${total}`,
         operations: pair.map(({ operation }) => operation),
         value: id

@@ -62,10 +62,17 @@ const findMessageAnomalies = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
     }
     const acknowledged = sends.find(({ ending }) => ending === "ok")
     if (poll === undefined && acknowledged !== undefined) {
-      add("unseen", `#1 sent ${what()}, but no poll ever showed it`, acknowledged)
+      // A later poll may still show it.
+      const category = "convergence"
+      anomalies.push({
+        name: "unseen",
+        category,
+        text: `#1 sent ${what()}, but no poll ever showed it`,
+        requests: [acknowledged]
+      })
       if (furthest?.poll !== undefined && message.last <= furthest.first) {
         const text = `#1 sent ${what()}, but polls skipped it, though #2 went on to ${formatMessage(furthest)}`
-        add("lost-write", text, acknowledged, furthest.poll)
+        anomalies.push({ name: "lost-write", category, text, requests: [acknowledged, furthest.poll] })
       }
     }
     if (poll === undefined) continue
@@ -213,7 +220,7 @@ const findUnseenInLastPoll = (
   return Object.entries(last.reply.msgs).flatMap(([key, shown]) => {
     if (shown.length === 0 || logs.get(key)?.some((one) => one !== last && isOkSendOrPoll(one)) === true) return []
     const text = `#1, the last request, was the first to mention key ${canonical(key)}, too late for Jepsen`
-    return [{ name: "unseen", text, requests: [last] }]
+    return [{ name: "unseen", category: "convergence", text, requests: [last] }]
   })
 }
 
@@ -234,7 +241,14 @@ const findEmptyGraph = (
     )
   return hasOrder
     ? []
-    : [{ name: "empty-transaction-graph", text: "no two requests have an order", requests: operations }]
+    : [
+        {
+          name: "empty-transaction-graph",
+          category: "inconclusive",
+          text: "no two requests have an order",
+          requests: operations
+        }
+      ]
 }
 
 /**
@@ -261,6 +275,6 @@ export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
       polled: sum("polled"),
       anomalies: anomalies.length
     },
-    ...Anomaly.summarize(anomalies)
+    ...Anomaly.summarize(anomalies, "safety")
   }
 }

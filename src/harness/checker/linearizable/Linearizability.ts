@@ -178,13 +178,16 @@ export const check = (operations: ReadonlyArray<RegisterOperation>): Judgement =
   const gaveUp = unknown.map(
     (key) => `the linearizability search gave up on key ${key}: its requests have too many possible orders`
   )
-  const summary = Anomaly.summarize(anomalies)
+  const summary = Anomaly.summarize(anomalies, "safety")
   return {
     valid: anomalies.length > 0 ? false : unknown.length > 0 ? "unknown" : true,
     complete: true,
     figures: { keys: keys.length, anomalies: anomalies.length },
     ...summary,
-    findings: [...summary.findings, ...Finding.report("search-gave-up", gaveUp, (text) => ({ text }))],
+    findings: [
+      ...summary.findings,
+      ...Finding.report("search-gave-up", gaveUp, (text) => ({ category: "inconclusive", text }))
+    ],
     problems: [...summary.problems, ...Words.truncateLines(gaveUp, "keys on which the search gave up")]
   }
 }

@@ -32,6 +32,7 @@ interface Accessors<Op> {
 
 /** Numbers the clauses whose operation exists, and joins them into one occurrence. */
 const narrate = (
+  category: Finding.Category,
   value: Value,
   claim: string,
   clauses: ReadonlyArray<readonly [operation: Operation | undefined, text: string]>
@@ -39,6 +40,7 @@ const narrate = (
   const present = clauses.flatMap(([operation, text]) => (operation === undefined ? [] : [{ operation, text }]))
   const numbered = present.map(({ operation, text }, index) => `#${index + 1} at ${operation.node} ${text}`)
   return {
+    category,
     text: `value ${key(value)} ${claim}: ${Words.list(numbered)}`,
     operations: present.map(({ operation }) => operation),
     value
@@ -69,28 +71,28 @@ export const find = <Op extends Operation>(
     operations.findLast((operation) => operation.final && operation.node === node && shows(operation, value) === false)
 
   const duplicates = Finding.report("duplicated", duplicated, ({ read, value }) =>
-    narrate(value, "is shown twice", [
+    narrate("safety", value, "is shown twice", [
       [additionOf(value), "added it"],
       [read, "lists it more than once"]
     ])
   )
   return [
     ...Finding.report("lost", lost, ({ missed, shown: lastShown, value }) =>
-      narrate(value, "is lost", [
+      narrate("convergence", value, "is lost", [
         [additionOf(value), "added it"],
         [readAt(lastShown, value, true), "was the last read to show it"],
         [readAt(missed, value, false), "misses it later"]
       ])
     ),
     ...Finding.report("missing", missing, ({ nodes, value }) =>
-      narrate(value, `is missing at ${Words.shortList(nodes)} in the end`, [
+      narrate("convergence", value, `is missing at ${Words.shortList(nodes)} in the end`, [
         [additionOf(value), "added it"],
         [finalReadOf(value, nodes[0]), "misses it"]
       ])
     ),
     ...(isFinalReadDuplicated ? duplicates : duplicates.map(Finding.asWarning)),
     ...Finding.report("unexpected", unexpected, ({ shown: lastShown, value }) =>
-      narrate(value, "was never added", [[readAt(lastShown, value, true), "shows it"]])
+      narrate("safety", value, "was never added", [[readAt(lastShown, value, true), "shows it"]])
     ).map(Finding.asWarning)
   ]
 }

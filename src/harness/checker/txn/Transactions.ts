@@ -296,6 +296,6 @@ export const check = (
     complete: succeeded > 0,
     consistency_models: models,
     figures: { transactions: transactions.length, succeeded, anomalies: anomalies.length },
-    ...Anomaly.summarize(anomalies)
+    ...Anomaly.summarize(anomalies, "safety")
   }
 }
