@@ -44,12 +44,12 @@ describe("starting Python in virtual time", () => {
     )
   )
 
-  it.live("a subprocess is refused, with the reason", () =>
+  it.live("a fork is refused, with the reason", () =>
     live(
       Effect.gen(function* () {
-        const source = 'import subprocess\nsubprocess.run(["sleep", "0.1"], capture_output=True)'
+        const source = "import os\nos.fork()"
         const { exitCode, stderr, stdout } = yield* test(source, yield* emptyFolder)
-        assert.include(stdout + stderr, "starts a child process")
+        assert.include(stdout + stderr, "forks a child process")
         assert.strictEqual(exitCode, 3)
       })
     )

@@ -11,23 +11,16 @@ describe("Python in lock-step", () => {
   waysOfWaiting(
     `${nodeFolder}/waits.py`,
     "executor100 pool100 queue100 process_queue100 semaphore100 to_thread100 sched100 selector100 pipe100 pair100 " +
-      "accept100 cached100 own_signal processor",
+      "accept100 cached100 own_signal processor child system watchdog alarm100 interval100 thread_kill100 " +
+      "interrupt100 pause100 connection datagram native_sleep database100",
     {
-      child: "child process",
+      endless_child: "child process",
       fork: "child process",
-      spawn: "child process",
-      system: "child process",
       replace: "another program",
-      alarm: "timer",
-      interval_timer: "timer",
       signal_wait: "signal",
-      thread_kill: "signal",
-      interrupt: "signal",
-      datagram: "datagram",
-      thread_signal: "signal",
-      connection: "socket",
-      native_sleep: "usleep",
-      shared_database: "SQLite"
+      silent_peer: "socket",
+      async_connection: "asyncio",
+      database_script: "SQLite"
     }
   )
 })

@@ -5,7 +5,7 @@ import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
 import * as Children from "../process/Children.ts"
-import { formatStep, seedVariable, splitAtMarker } from "./Protocol.ts"
+import { formatStep, maxWaitVariable, seedVariable, splitAtMarker } from "./Protocol.ts"
 import type { Launch, Options, Outcome, SteppedProcess } from "./SteppedProcess.ts"
 
 /** How to start a process. */
@@ -23,6 +23,9 @@ export interface Command {
  * itself was suspended or busy does not count.
  */
 const ticksPerTimeout = 20
+
+/** A shim gives up before the harness does, because it can say what the program waits for. */
+const shimShareOfTimeout = 0.8
 
 const neverStarted = (reason: string): SteppedProcess => ({
   step: () => Effect.succeed({ _tag: "Exited", reason, cause: "spawn" }),
@@ -96,9 +99,10 @@ const attach = (child: Children.Child, hasShim: boolean, options: Options): Step
 export const make = Effect.fnUntraced(function* ({ args, env, file, hasShim }: Command) {
   const spawn = yield* Children.make(file, args)
   const launch: Launch = (options) => {
-    const { folder, seed } = options
+    const { folder, seed, stepTimeoutMs } = options
+    const own = { [seedVariable]: String(seed), [maxWaitVariable]: String(shimShareOfTimeout * stepTimeoutMs) }
     return Result.match(
-      spawn(folder, (inherited) => ({ ...env(inherited, seed), [seedVariable]: String(seed) })),
+      spawn(folder, (inherited) => ({ ...env(inherited, seed), ...own })),
       { onSuccess: (child) => attach(child, hasShim, options), onFailure: neverStarted }
     )
   }

@@ -60,5 +60,6 @@ export const explain = ({ first, second }: Divergence): ReadonlyArray<string> =>
   "warning: the nodes are not deterministic, so a seed does not repeat their run. Two runs of one seed differ:",
   `  in the first, ${first}`,
   `  in the second, ${second}`,
-  "Look for memory addresses (a set of objects), files outside the working directory, subprocesses or native code."
+  "Look for what stays real: memory addresses (a set of objects), the times and random names of files, generated keys, port numbers,",
+  "the use of CPU and memory, subprocesses, worker threads, vm contexts and native code. docs/VIRTUAL-TIME.md has the full list."
 ]

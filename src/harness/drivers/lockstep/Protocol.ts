@@ -8,6 +8,9 @@
 /** The environment variable with the seed of a process. Its presence says that the process runs in lock-step. */
 export const seedVariable = "MAELSTROM_LOCKSTEP_SEED"
 
+/** The environment variable that tells a shim how long it may wait for a child process, a worker or a connection. */
+export const maxWaitVariable = "MAELSTROM_LOCKSTEP_MAX_WAIT_MS"
+
 /** What a process is given in one step. */
 export interface StepInput {
   /** The monotonic clock, in ns. */

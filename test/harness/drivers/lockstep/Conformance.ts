@@ -63,7 +63,7 @@ export const waysOfWaiting = (file: string, ways: string, refused: Readonly<Reco
 
   it.live.each(Object.entries(refused))("%j is named, although the node catches every error", ([way, word]) =>
     Effect.gen(function* () {
-      const { failures = [], unsupported } = yield* runEcho(file, { args: [way] })
+      const { failures = [], unsupported } = yield* runEcho(file, { args: [way], stepTimeoutMs: 4000 })
       assertMentions(unsupported?.reason, word)
       assert.deepInclude(failures[0], { node: "n0", hasRun: false })
     })

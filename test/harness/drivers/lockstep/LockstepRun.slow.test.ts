@@ -1,9 +1,11 @@
 /**
  * Node.js programs in virtual time. Those in other languages have a suite of their own.
  */
+import { readFileSync } from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { assertMentions } from "../../../Mentions.ts"
+import { root } from "../../../process/Executable.ts"
 import { conformance, nodeFolder, observations, runEcho, waysOfWaiting } from "./Conformance.ts"
 
 describe("a run in lock-step", () => {
@@ -13,15 +15,37 @@ describe("a run in lock-step", () => {
   waysOfWaiting(
     `${nodeFolder}/waits.cjs`,
     "gzip brotli streams webStreams digest pbkdf2 files lookup import wasm ports signal server notify childSync " +
-      "wait100 waitAsync100 abort100 context100",
-    {
-      child: "child process",
-      worker: "worker",
-      connection: "TCP",
-      datagram: "UDP",
-      watch: "files",
-      stdinHandle: "standard input"
-    }
+      "child daemon worker idleWorker connection datagram watch watchFile wait100 waitAsync100 abort100 context100",
+    { endlessChild: "child process", endlessWorker: "worker", endlessConnection: "TCP", stdinHandle: "standard input" }
+  )
+
+  it.live("a node whose reply waits for a file that another node writes is not blamed for the delay", () =>
+    Effect.gen(function* () {
+      const { unsupported } = yield* runEcho(`${nodeFolder}/waits.cjs`, {
+        args: ["otherNode"],
+        node_count: 2,
+        time_limit: 20_000
+      })
+      assertMentions(unsupported?.reason, "watched file")
+    })
+  )
+
+  it.live("every clock and source of randomness that this Node.js has is virtual, or named in the manual", () =>
+    Effect.gen(function* () {
+      const run = (seed: number) =>
+        Effect.map(runEcho(`${nodeFolder}/sources.cjs`, { seed, time_limit: 1000 }), observations)
+      const [[first], [second], [other]] = [yield* run(1), yield* run(1), yield* run(2)]
+      assert.deepStrictEqual(first, second)
+      for (const [name, drawn] of Object.entries(first.random)) assert.notDeepEqual(drawn, other.random[name], name)
+      for (const [name, year] of Object.entries(first.years)) assert.strictEqual(year, 2030, name)
+      for (const [name, ms] of Object.entries<number>(first.sleptMs)) assert.closeTo(ms, 100, 1, name)
+      const manual = readFileSync(`${root}docs/VIRTUAL-TIME.md`, "utf8")
+      assert.isNotEmpty(first.others)
+      assert.deepStrictEqual(
+        first.others.filter((name: string) => !manual.includes(`${name}\``)),
+        []
+      )
+    })
   )
 
   it.live("an import waits for the thread of the module hooks", () =>

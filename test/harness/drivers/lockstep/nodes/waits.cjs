@@ -29,6 +29,7 @@ const ways = {
   pbkdf2: () => promisify(crypto.pbkdf2)("a", "b", 5000, 32, "sha256"),
   files: async () => {
     await fs.promises.writeFile("file", data)
+    await promisify(fs.appendFile)("file", data)
     for await (const { name } of await fs.promises.opendir(".")) await fs.promises.readFile(name)
   },
   lookup: () => require("node:dns/promises").lookup("localhost"),
@@ -57,12 +58,31 @@ const ways = {
     return Promise.all([waitIn("a"), waitIn("b")])
   },
 
-  child: () => promisify(childProcess.execFile)("true"),
+  child: () => promisify(childProcess.execFile)("sleep", ["0.05"]),
   childSync: () => childProcess.execSync("true"),
-  worker: () => once(new Worker("", { eval: true }), "exit"),
-  connection: async () => once(net.connect((await listen()).address().port, "127.0.0.1"), "connect"),
-  datagram: () => require("node:dgram").createSocket("udp4").bind(0, "127.0.0.1"),
-  watch: () => fs.watch("."),
+  daemon: () => childProcess.spawn("cat").unref(),
+  worker: () => once(new Worker("require('worker_threads').parentPort.postMessage(1)", { eval: true }), "message"),
+  idleWorker: () => new Worker("setInterval(() => {}, 1000)", { eval: true }).unref(),
+  connection: async () => {
+    const server = (await listen()).on("connection", (socket) => socket.end("hello"))
+    await once(net.connect(server.address().port, "127.0.0.1").resume(), "close")
+  },
+  datagram: async () => {
+    const socket = require("node:dgram").createSocket("udp4").bind(0, "127.0.0.1")
+    await once(socket, "listening")
+    socket.send("hello", socket.address().port, "127.0.0.1")
+    await once(socket, "message")
+  },
+  watch: () => Promise.all([once(fs.watch("."), "change"), fs.promises.writeFile("watched", data)]),
+  watchFile: () => fs.watchFile("file", () => {}),
+
+  endlessChild: () => once(childProcess.spawn("cat"), "exit"),
+  endlessWorker: () => {
+    const worker = new Worker("setInterval(() => {}, 1000)", { eval: true })
+    return Promise.all([once(worker, "message"), worker.unref()])
+  },
+  endlessConnection: async () => once(net.connect((await listen()).address().port, "127.0.0.1"), "data"),
+  otherNode: () => Promise.all([fs.writeFileSync("shared", "."), once(fs.watch("."), "change")]),
   stdinHandle: () => fs.promises.open("/dev/stdin")
 }
 

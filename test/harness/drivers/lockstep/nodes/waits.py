@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Answers each echo after waiting in every way that its arguments name, with the virtual ms that each has taken."""
 import asyncio, concurrent.futures, ctypes, functools, json, multiprocessing.pool, os, pathlib, platform, queue, sched
-import _thread, selectors, signal, socket, subprocess, sys, threading, time
+import _thread, select, selectors, signal, socket, subprocess, sys, threading, time
 
 DATA = bytes(1_000_000)
 
@@ -103,56 +103,61 @@ def processor():
 
 
 def child():
-    subprocess.run(["true"])
-
-
-def fork():
-    multiprocessing.get_context("fork").Process().start()
-
-
-def spawn():
-    multiprocessing.get_context("spawn").Process().start()
+    assert subprocess.run(["cat"], input=b"hello", capture_output=True).stdout == b"hello"
+    with subprocess.Popen(["sh", "-c", "sleep 0.05; echo"], stdout=subprocess.PIPE) as slow:
+        assert select.select([slow.stdout], [], [], 1)[0]
 
 
 def system():
     os.system("true")
 
 
-def replace():
-    os.execv(sys.executable, [sys.executable, "-c", ""])
+def watchdog():
+    signal.alarm(3600)
+    assert signal.alarm(0) == 3600
 
 
-def alarm():
-    signal.alarm(1)
+def alarm100():
+    def expire(*_):
+        raise TimeoutError
 
-
-def interval_timer():
+    signal.signal(signal.SIGALRM, expire)
     signal.setitimer(signal.ITIMER_REAL, 0.1)
+    fails(TimeoutError, queue.Queue().get)
 
 
-def signal_wait():
-    signal.sigtimedwait([signal.SIGUSR1], 0.1)
+def interval100():
+    rings = []
+    signal.signal(signal.SIGALRM, lambda *_: rings.append(1))
+    signal.setitimer(signal.ITIMER_REAL, 0.03, 0.03)
+    time.sleep(0.1)
+    signal.alarm(0)
+    assert len(rings) == 3
 
 
-def thread_kill():
-    signal.signal(signal.SIGUSR1, lambda *_: None)
-    signal.pthread_kill(threading.get_ident(), signal.SIGUSR1)
+def thread_kill100():
+    done = threading.Event()
+    signal.signal(signal.SIGUSR1, lambda *_: done.set())
+    later(signal.pthread_kill, threading.get_ident(), signal.SIGUSR1)
+    done.wait()
 
 
-def interrupt():
+def interrupt100():
+    signal.signal(signal.SIGINT, signal.default_int_handler)
     later(_thread.interrupt_main)
-    time.sleep(1)
+    fails(KeyboardInterrupt, lambda: time.sleep(1))
 
 
-def thread_signal():
+def pause100():
     signal.signal(signal.SIGUSR1, lambda *_: None)
     later(os.kill, os.getpid(), signal.SIGUSR1)
-    time.sleep(1)
+    signal.pause()
 
 
 def connection():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        socket.create_connection(server.getsockname())
+    with socket.create_server(("127.0.0.1", 0)) as server, socket.create_connection(server.getsockname(), 1) as client:
+        threading.Thread(target=lambda: server.accept()[0].sendall(b"hello")).start()
+        assert client.recv(5) == b"hello"
 
 
 def datagram():
@@ -165,13 +170,50 @@ def native_sleep():
     ctypes.CDLL(None).usleep(1000)
 
 
-def shared_database():
+def database100():
     import sqlite3
 
-    sqlite3.connect("node.db")
-    opener = threading.Thread(target=sqlite3.connect, args=("node.db",))
-    opener.start()
-    opener.join()
+    holder = sqlite3.connect("node.db", check_same_thread=False)
+    holder.executescript("create table if not exists t(x)")
+    holder.execute("insert into t values (1)")
+    later(holder.commit)
+    with sqlite3.connect("node.db") as waiter:
+        waiter.executemany("insert into t values (?)", iter([(2,)]))
+    assert holder.execute("select x from t order by rowid desc").fetchone() == (2,)
+
+
+def endless_child():
+    subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE).stdout.read()
+
+
+def fork():
+    multiprocessing.get_context("fork").Process().start()
+
+
+def replace():
+    os.execv(sys.executable, [sys.executable, "-c", ""])
+
+
+def signal_wait():
+    signal.sigtimedwait([signal.SIGUSR1], 0.1)
+
+
+def silent_peer():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        socket.create_connection(server.getsockname()).recv(1)
+
+
+def async_connection():
+    with socket.create_server(("127.0.0.1", 0)) as server:
+        asyncio.run(asyncio.open_connection(*server.getsockname()))
+
+
+def database_script():
+    import sqlite3
+
+    holder = sqlite3.connect("node.db")
+    holder.execute("begin exclusive")
+    sqlite3.connect("node.db").executescript("create table t(x)")
 
 
 def measure(name):

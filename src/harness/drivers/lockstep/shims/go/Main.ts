@@ -64,7 +64,7 @@ go.argv = [program, ...args]
 // Go has 8 kB for its arguments and environment. This also keeps what differs between runs out of its memory.
 go.env = Object.fromEntries(
   Object.entries(process.env).filter(
-    ([name]) => !/^(MAELSTROM_(LOCKSTEP_SEED|GOSSIP_TRIAL)$|npm_|LS_COLORS$|.*PATH$)/.test(name)
+    ([name]) => !/^(MAELSTROM_(LOCKSTEP_.*|GOSSIP_TRIAL)$|npm_|LS_COLORS$|.*PATH$)/.test(name)
   )
 )
 go.exit = (code) => process.exit(code)

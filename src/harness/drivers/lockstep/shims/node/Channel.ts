@@ -34,6 +34,8 @@ export const writeAll = (fd: number, bytes: Uint8Array): void => {
 export class Channel {
   /** What the program has not read yet from its standard input. */
   readonly input: Array<Buffer> = []
+  /** How much the program has written to `process.stdout`. */
+  printedBytes = 0
   readonly #buffer = Buffer.allocUnsafeSlow(64 * 1024)
   #nowNs = 0
   /** The wall clock minus the monotonic clock. */

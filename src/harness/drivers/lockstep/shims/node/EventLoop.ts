@@ -7,7 +7,7 @@
 import { AsyncResource } from "node:async_hooks"
 import { TimerQueue } from "../../TimerQueue.ts"
 import type { Channel } from "./Channel.ts"
-import { RealWork } from "./RealWork.ts"
+import type { RealWork } from "./RealWork.ts"
 
 /** A scheduled callback. */
 export interface Task {
@@ -25,6 +25,9 @@ export interface Reader {
 /** After this many immediates in one step, the program is taken to be spinning on them. */
 const maxImmediatesPerStep = 1000
 
+/** A process learns of an event from outside only in its next step, so its reaction comes later than in real time. */
+const tooLate = "sends a message in reaction to a socket, a pipe, a signal or a watched file"
+
 /** The timers, immediates and readers of the program. */
 export class EventLoop {
   readonly timers = new TimerQueue<Task>()
@@ -38,10 +41,12 @@ export class EventLoop {
   readonly #context = new AsyncResource("EventLoop")
   #isScheduled = false
   #immediatesInStep = 0
+  /** While the events that have come from outside since the last step are handled: how much had been printed before. */
+  #printedBefore: number | undefined
 
-  constructor(channel: Channel) {
+  constructor(channel: Channel, realWork: RealWork) {
     this.#channel = channel
-    this.#realWork = new RealWork(channel)
+    this.#realWork = realWork
   }
 
   /** Schedules a turn. It must be called whenever something begins to keep the process alive. */
@@ -52,6 +57,9 @@ export class EventLoop {
 
   readonly #turn = (): void => {
     this.#isScheduled = false
+    if (this.#printedBefore !== undefined && this.#channel.printedBytes > this.#printedBefore)
+      this.#channel.refuse(tooLate)
+    this.#printedBefore = undefined
     const reader = [...this.readers].find(({ isReading }) => isReading())
     // Without another turn the process exits as it would in real time, unless it is still loading modules.
     if (reader === undefined && this.referenced.size === 0) return
@@ -73,6 +81,7 @@ export class EventLoop {
       if (immediate === undefined) channel.wait(timer?.deadlineNs ?? Infinity)
       else channel.reportBusy()
       this.#immediatesInStep = 0
+      if (this.#realWork.hasHandles) return () => (this.#printedBefore = channel.printedBytes)
     }
   }
 }

@@ -61,13 +61,19 @@ const installCrypto = (prng: Prng): void => {
     prng.fill(bytes.subarray(offset * width, (offset + size) * width))
     return target
   }
-  const randomUUID = (): string => {
-    const bytes = fill(Buffer.alloc(16))
-    // Version 4, variant 1.
-    bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | 0x40, 6)
+  const formatUuid = (version: number, bytes: Buffer): string => {
+    bytes.writeUInt8((bytes.readUInt8(6) & 0x0f) | (version << 4), 6)
+    // Variant 1.
     bytes.writeUInt8((bytes.readUInt8(8) & 0x3f) | 0x80, 8)
     return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-")
   }
+  const randomUUID = (): string => formatUuid(4, fill(Buffer.alloc(16)))
+  const randomUUIDv7 = (): string => {
+    const bytes = fill(Buffer.alloc(16))
+    bytes.writeUIntBE(Date.now(), 0, 6)
+    return formatUuid(7, bytes)
+  }
+  const randomBytes = withCallback((size: number) => fill(Buffer.alloc(size)))
   const { randomInt: realRandomInt } = crypto
   const randomInt = (first: number, second?: number): number => {
     const [min, max] = isNumber(second) ? [first, second] : [0, first]
@@ -75,13 +81,19 @@ const installCrypto = (prng: Prng): void => {
     realRandomInt(min, max)
     return min + Math.floor(prng.nextDouble() * (max - min))
   }
-  Object.assign(crypto, {
-    randomBytes: withCallback((size: number) => fill(Buffer.alloc(size))),
+  const replacements = {
+    randomBytes,
+    pseudoRandomBytes: randomBytes,
+    prng: randomBytes,
+    rng: randomBytes,
     randomFill: withCallback(fill),
     randomFillSync: fill,
     randomInt: withCallback(randomInt),
-    randomUUID
-  })
+    randomUUID,
+    randomUUIDv7
+  }
+  // A program may test for a function that this version of Node lacks.
+  Object.assign(crypto, Object.fromEntries(Object.entries(replacements).filter(([name]) => name in crypto)))
   // This is the global `crypto` too, and `getRandomValues` of the module calls it.
   Object.assign(crypto.webcrypto, { getRandomValues: (array: Bytes) => fill(array), randomUUID })
 }

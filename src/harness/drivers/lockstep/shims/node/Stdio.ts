@@ -13,9 +13,10 @@ export const stdinPaths = new Set<unknown>(["/dev/stdin", "/dev/fd/0", "/proc/se
 /** What programs call on the sockets that the standard streams are in real time. */
 const socketMembers = (fd: number) => ({ fd, _handle: { setBlocking: () => 0 }, ref: () => {}, unref: () => {} })
 
-const makeOutput = (fd: number): Writable => {
+const makeOutput = (channel: Channel, fd: number): Writable => {
   const write = (chunk: Buffer, _encoding: unknown, done: () => void) => {
     writeAll(fd, chunk)
+    if (fd === 1) channel.printedBytes += chunk.length
     done()
   }
   return Object.assign(new Writable({ write }), socketMembers(fd))
@@ -105,7 +106,7 @@ const installFileReads = (loop: EventLoop, channel: Channel): void => {
 
 /** Replaces the standard streams. */
 export const install = (loop: EventLoop, channel: Channel): void => {
-  const streams = { stdin: makeInput(loop, channel), stdout: makeOutput(1), stderr: makeOutput(2) }
+  const streams = { stdin: makeInput(loop, channel), stdout: makeOutput(channel, 1), stderr: makeOutput(channel, 2) }
   for (const [name, value] of Object.entries(streams)) Object.defineProperty(process, name, { value })
   installFileReads(loop, channel)
 }

@@ -22,5 +22,5 @@ if _seed is not None:
         os._exit(1)
     import maelstrom_lockstep
 
-    maelstrom_lockstep.install(int(_seed))
+    maelstrom_lockstep.install(int(_seed), float(os.environ["MAELSTROM_LOCKSTEP_MAX_WAIT_MS"]) / 1000)
 _import_shadowed()

@@ -7,18 +7,21 @@ Built-in functions are replaced by bound methods, because a plain function would
 stored in a class, as time.localtime is in logging.Formatter.
 """
 
-from . import clocks, randomness, refusals, sockets, stdio, threads
+from . import children, clocks, randomness, refusals, signals, sockets, sqlite, stdio, threads
 from .channel import Channel
 from .scheduler import Scheduler
 
 
-def install(seed: int) -> None:
+def install(seed: int, max_wait_s: float) -> None:
     """Waits for the first step, and replaces threads, clocks, randomness and standard input."""
-    scheduler = Scheduler(Channel())
+    scheduler = Scheduler(Channel(), max_wait_s)
     threads.install(scheduler)
     clocks.install(scheduler)
     waits = stdio.Io(scheduler)
     stdio.install(waits)
-    sockets.install(waits)
+    sockets.install(waits, scheduler)
+    children.install(scheduler)
+    sqlite.install(scheduler.channel)
     refusals.install(scheduler.channel)
     randomness.install(seed)
+    signals.install(scheduler)

@@ -7,6 +7,8 @@ from collections import deque
 from collections.abc import Callable
 from heapq import heappop, heappush
 from itertools import count
+from time import monotonic as real_monotonic
+from time import sleep as real_sleep
 
 from .channel import Channel
 
@@ -18,6 +20,8 @@ CLOCK_READ_NS = 1000
 MAX_CLOCK_READS_PER_STEP = 1000
 MAX_TURNS_PER_STEP = 200
 
+REAL_WORK_POLL_S = 0.001
+
 
 class Task:
     """A thread, as the scheduler sees it."""
@@ -25,13 +29,16 @@ class Task:
     def __init__(self) -> None:
         self.turn = allocate_lock()
         self.turn.acquire()
+        self.is_runnable = False
 
 
 class Waiter:
     """One wait of a task. It ends by the first of a wake-up and a timeout."""
 
-    def __init__(self, task: Task) -> None:
+    def __init__(self, task: Task, handler: Callable[[], None] | None = None) -> None:
         self.task = task
+        # What the main task is to run when the wait ends, if this is no wait of its own.
+        self.handler = handler
         self.is_waiting = True
         self.has_timed_out = False
 
@@ -39,9 +46,14 @@ class Waiter:
 class Scheduler:
     """Runs tasks in the order in which they become runnable, and ends the step when none is."""
 
-    def __init__(self, channel: Channel) -> None:
+    def __init__(self, channel: Channel, max_wait_s: float) -> None:
+        """The program is refused if it waits for real work for more than max_wait_s of real time."""
         self.channel = channel
-        self.current = Task()
+        self.current = self._main = Task()
+        self._max_wait_s = max_wait_s
+        # The functions that tell whether real work is still pending, each with the name of that work.
+        self._real_work: dict[Callable[[], bool], str] = {}
+        self._handlers: deque[Callable[[], None]] = deque()
         self._runnable: deque[Task] = deque()
         # A heap of (deadline, age, waiter). Waiters that were woken stay in it until they reach its top.
         self._timers: list[tuple[int, int, Waiter]] = []
@@ -65,7 +77,12 @@ class Scheduler:
         if timeout_s is not None:
             deadline_ns = self.channel.now_ns + int(timeout_s * 1e9) + 1
             heappush(self._timers, (deadline_ns, next(self._ages), waiter))
-        self._switch()
+        try:
+            while waiter.is_waiting:
+                self._switch()
+        finally:
+            # A handler may raise an exception.
+            waiter.is_waiting = False
         return not waiter.has_timed_out
 
     def wake(self, waiter: Waiter) -> bool:
@@ -73,8 +90,24 @@ class Scheduler:
         if not waiter.is_waiting:
             return False
         waiter.is_waiting = False
-        self._runnable.append(waiter.task)
+        if waiter.handler is not None:
+            self._handlers.append(waiter.handler)
+        self.add(waiter.task)
         return True
+
+    def interrupt(self, handler: Callable[[], None]) -> None:
+        """Has the main task run a handler in the middle of its wait, as a signal does."""
+        self.wake(Waiter(self._main, handler))
+
+    def interrupt_at(self, deadline_ns: int, handler: Callable[[], None]) -> Waiter:
+        """Interrupts later, unless the result is no longer waiting by then."""
+        waiter = Waiter(self._main, handler)
+        heappush(self._timers, (deadline_ns, next(self._ages), waiter))
+        return waiter
+
+    def await_real_work(self, is_pending: Callable[[], bool], name: str) -> None:
+        """Keeps the step from ending until is_pending returns False."""
+        self._real_work[is_pending] = name
 
     def sleep(self, timeout_s: float | None) -> None:
         self.wait(Waiter(self.current), timeout_s)
@@ -83,19 +116,22 @@ class Scheduler:
         """Suspends the current task until poll, which must not block, returns something true. False on a timeout."""
         waiter = Waiter(self.current)
         self._pollers[waiter] = poll
-        was_woken = self.wait(waiter, timeout_s)
-        del self._pollers[waiter]
-        return was_woken
+        try:
+            return self.wait(waiter, timeout_s)
+        finally:
+            del self._pollers[waiter]
 
     def yield_turn(self) -> None:
         """Lets all other tasks run that can."""
         self._wake_due()
-        self._runnable.append(self.current)
+        self.add(self.current)
         self._switch()
 
     def add(self, task: Task) -> None:
-        """Schedules the task of a new thread, which must begin by acquiring its turn."""
-        self._runnable.append(task)
+        """Makes a task runnable. That of a new thread must begin by acquiring its turn."""
+        if not task.is_runnable:
+            task.is_runnable = True
+            self._runnable.append(task)
 
     def exit(self) -> None:
         """Ends the current task."""
@@ -108,16 +144,32 @@ class Scheduler:
         if following is not task:
             following.turn.release()
             task.turn.acquire()
+        while self._handlers and task is self._main:
+            self._handlers.popleft()()
 
     def _next(self) -> Task:
         self._turns += 1
         if not self._runnable:
             self._wake_due()
+        self._finish_real_work()
         if self._runnable and self._turns > MAX_TURNS_PER_STEP:
             self._report_busy()
         while not self._runnable:
             self._end_step(self._timers[0][0] if self._timers else None)
-        return self._runnable.popleft()
+        task = self._runnable.popleft()
+        task.is_runnable = False
+        return task
+
+    def _finish_real_work(self) -> None:
+        """Waits in real time until a task is runnable, or no real work is left."""
+        deadline = real_monotonic() + self._max_wait_s
+        while self._real_work and not self._runnable:
+            self._real_work = {is_pending: name for is_pending, name in self._real_work.items() if is_pending()}
+            self._wake_due()
+            if self._real_work and not self._runnable:
+                if real_monotonic() > deadline:
+                    self.channel.refuse(f"waits for {next(iter(self._real_work.values()))} that does not end")
+                real_sleep(REAL_WORK_POLL_S)
 
     def _wake_due(self) -> None:
         timers = self._timers

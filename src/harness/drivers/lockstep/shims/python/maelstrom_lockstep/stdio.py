@@ -15,9 +15,7 @@ from os import read as real_read
 from os import set_blocking as real_set_blocking
 from os import write as real_write
 from select import select as real_select
-from types import ModuleType
 
-from .imports import on_import
 from .scheduler import Scheduler
 from .threads import Lock
 
@@ -118,10 +116,6 @@ class Io:
         text.mode = mode
         return text
 
-    def pause(self) -> None:
-        """signal.pause: no signal comes in virtual time."""
-        self._scheduler.sleep(None)
-
 
 class RawPipe(io.FileIO):
     """The reading end of a pipe. It waits in os.read, and so on the scheduler."""
@@ -200,8 +194,3 @@ def install(waits: Io) -> None:
     builtins.open = io.open = waits.open
     sys.stdin = sys.__stdin__ = waits.open(0, "r", -1, sys.stdin.encoding, sys.stdin.errors, "\n", closefd=False)
     sys.stdin.buffer.raw.name = "<stdin>"
-
-    def patch_signal(module: ModuleType) -> None:
-        module.pause = waits.pause
-
-    on_import("signal", patch_signal)

@@ -1,0 +1,93 @@
+/**
+ * The clocks that a program can read, in virtual time.
+ */
+import os from "node:os"
+import util from "node:util"
+import type { Channel } from "./Channel.ts"
+
+const installDate = (channel: Channel): void => {
+  const RealDate = Date
+  RealDate.now = () => channel.readWallMs()
+  // A proxy keeps the prototype, so `instanceof` holds for dates that Node makes, and subclasses work.
+  globalThis.Date = new Proxy(RealDate, {
+    apply: () => new RealDate(channel.readWallMs()).toString(),
+    construct: (target, args, newTarget) =>
+      Reflect.construct(target, args.length === 0 ? [channel.readWallMs()] : args, newTarget)
+  })
+  RealDate.prototype.constructor = Date
+}
+
+/** A formatter that is given no date formats the current one. */
+const installIntl = (channel: Channel): void => {
+  const { prototype } = Intl.DateTimeFormat
+  const { formatToParts } = prototype
+  const getFormat = Object.getOwnPropertyDescriptor(prototype, "format")?.get
+  Object.defineProperty(prototype, "format", {
+    get(this: Intl.DateTimeFormat) {
+      const format: Intl.DateTimeFormat["format"] = getFormat?.call(this)
+      return (date = channel.readWallMs()) => format(date)
+    }
+  })
+  prototype.formatToParts = function (date = channel.readWallMs()) {
+    return formatToParts.call(this, date)
+  }
+}
+
+/** Node has Temporal since version 26. Its types lack it. */
+declare const Temporal:
+  | {
+      readonly Now: { readonly timeZoneId: () => string }
+      readonly Instant: new (epochNs: bigint) => {
+        readonly toZonedDateTimeISO: (zone: unknown) => Record<`toPlain${"Date" | "Time" | "DateTime"}`, () => unknown>
+      }
+    }
+  | undefined
+
+const installTemporal = (channel: Channel): void => {
+  if (typeof Temporal === "undefined") return
+  const { Instant, Now } = Temporal
+  const instant = () => new Instant(channel.readWallNs())
+  const zoned = (zone: unknown = Now.timeZoneId()) => instant().toZonedDateTimeISO(zone)
+  Object.assign(Now, {
+    instant,
+    zonedDateTimeISO: zoned,
+    plainDateTimeISO: (zone: unknown) => zoned(zone).toPlainDateTime(),
+    plainDateISO: (zone: unknown) => zoned(zone).toPlainDate(),
+    plainTimeISO: (zone: unknown) => zoned(zone).toPlainTime()
+  })
+}
+
+const installPerformance = (channel: Channel, now: () => number): void => {
+  const mark = performance.mark.bind(performance)
+  const measure: (name: string, options: object, end?: string) => unknown = Reflect.get(performance, "measure")
+  Object.defineProperty(performance, "timeOrigin", { value: channel.readWallMs(), configurable: true })
+  Object.assign(performance, {
+    now,
+    mark: (name: string, options?: object) => mark(name, { startTime: now(), ...options }),
+    measure: (name: string, from: string | Record<string, unknown> = {}, end?: string) => {
+      const options = typeof from === "string" ? { start: from } : from
+      const hasEnd = options["start"] !== undefined && options["duration"] !== undefined
+      return measure.call(performance, name, hasEnd ? options : { ...options, end: options["end"] ?? end ?? now() })
+    }
+  })
+}
+
+/** Replaces the clocks. */
+export const install = (channel: Channel): void => {
+  const startNs = channel.nowNs
+  const uptimeMs = () => (channel.readMonotonicNs() - startNs) / 1e6
+  const hrtime = ([seconds, nanos]: readonly [number, number] = [0, 0]): [number, number] => {
+    const elapsedNs = channel.readMonotonicNs() - seconds * 1e9 - nanos
+    return [Math.floor(elapsedNs / 1e9), elapsedNs % 1e9]
+  }
+  installDate(channel)
+  installIntl(channel)
+  installTemporal(channel)
+  installPerformance(channel, uptimeMs)
+  process.uptime = () => uptimeMs() / 1000
+  process.hrtime = Object.assign(hrtime, { bigint: () => BigInt(channel.readMonotonicNs()) })
+  os.uptime = () => channel.readMonotonicNs() / 1e9
+  // It would set virtual timers until libuv's clock, which cannot be replaced, has advanced.
+  const throttle = () => channel.refuse("calls util.throttle, which reads the real clock")
+  if ("throttle" in util) Object.defineProperty(util, "throttle", { value: throttle })
+}
