@@ -8,6 +8,7 @@ import * as Schema from "effect/Schema"
 import type { NodeId } from "../protocol/Message.ts"
 import { type Value, Values } from "../protocol/Value.ts"
 import type * as Component from "../runtime/Component.ts"
+import { underBothNames } from "../runtime/Kept.ts"
 import * as Output from "../runtime/Output.ts"
 import { withParticipants } from "../runtime/Participants.ts"
 import { requireKind } from "../runtime/UnknownKind.ts"
@@ -197,7 +198,7 @@ export const make = (
   members: (state, env) => withParticipants(name, env, (own) => Protocol.onMembers(state, own)),
   drain: (state, env, isDurable) => withParticipants(name, env, (own) => Protocol.onDrain(state, own, isDurable)),
   health: Protocol.health,
-  persistence,
+  ...underBothNames(persistence),
   violations
 })
 

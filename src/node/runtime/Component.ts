@@ -22,6 +22,7 @@ import { SharesSteps } from "./Batcher.ts"
 import * as CallError from "./CallError.ts"
 import { Journal, none } from "./Journal.ts"
 import type { Health } from "./Link.ts"
+import { persistenceOf } from "./Kept.ts"
 import * as Output from "./Output.ts"
 import {
   type Calling,
@@ -200,20 +201,8 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   override: boolean,
   callTimeout: Duration.Input
 ): StepPart => {
-  const {
-    drain,
-    due,
-    health,
-    kept,
-    members,
-    name,
-    persistence = kept,
-    requests,
-    returns,
-    sends,
-    step,
-    violations
-  } = component
+  const { drain, due, health, members, name, requests, returns, sends, step, violations } = component
+  const persistence = persistenceOf(component)
   const encodeBody = encoder<Body>(sends.cases)
   const encodeOutput = Output.encoder(encodeBody)
   const encode = (output: Output.Output<Body> | Output.Call<Body>) =>
@@ -340,7 +329,8 @@ export const register = Effect.fnUntraced(function* <
   const ref = yield* NodeState
   const self = yield* Self
   const journal = yield* Journal
-  const { kept, persistence = kept, recover = identity<State> } = component
+  const { recover = identity<State> } = component
+  const persistence = persistenceOf(component)
   // A slot that is already filled dates from before a crash. Its persistent part is dropped here and replayed from the
   // journal.
   const recovered = (slices: Slices.Slices): State => {
