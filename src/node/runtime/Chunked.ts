@@ -2,15 +2,10 @@
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
+import * as HeapSize from "../protocol/HeapSize.ts"
 
 /** A chunk ends after this many elements, or after about this many bytes, because every reader has its own copy of it. */
 const maxChunk = { elements: 1024, bytes: 256 * 1024 }
-
-/** Roughly the heap that parsed JSON takes. */
-const bytesOf = (json: unknown): number => {
-  if (typeof json !== "object" || json === null) return typeof json === "string" ? json.length : 8
-  return Object.values(json).reduce<number>((sum, member) => sum + bytesOf(member), 32)
-}
 
 /**
  * Emits the elements of each input, which are made when they are asked for. Undefined stands for work that has found nothing.
@@ -38,7 +33,7 @@ export const flatMap = <Input, A>(
           const { done, value } = elements.next()
           if (done === true) rest = undefined
           else if (value !== undefined) chunk.push(value)
-          bytes += bytesOf(value)
+          bytes += HeapSize.of(value)
         }
         return Arr.isArrayNonEmpty(chunk) ? Effect.succeed(chunk) : next
       }

@@ -5,6 +5,7 @@
  * of its type. No line can crash the node, and an input that ends in an error leaves every component's state unchanged.
  */
 import * as Result from "effect/Result"
+import * as HeapSize from "../protocol/HeapSize.ts"
 import type { Line } from "../protocol/Lines.ts"
 import {
   ErrorCode,
@@ -317,11 +318,28 @@ const forEachInStep = <A>(inputs: ReadonlyArray<A>, env: StepEnv, onInput: (inpu
   for (const input of inputs) onInput(input, --remaining > 0 ? envWithMore : env)
 }
 
+/** A thousand short requests may each ask for a megabyte. */
+const maxMessageBytesPerStep = 4 * 1024 * 1024
+
+/** Handles a chunk. Where the transport batches, it leaves the rest unread once the messages to send are large. */
+const onLines = (next: Draft, lines: ReadonlyArray<Line>, env: StepEnv): void => {
+  const { messages, state, unread } = next
+  let [measured, bytes] = [0, 0]
+  forEachInStep(lines, env, (line, lineEnv) => {
+    if (bytes > maxMessageBytesPerStep) return void unread.push(line)
+    onLine(next, line, ++state.lines, lineEnv)
+    for (; lineEnv.more === true && measured < messages.length; measured++) {
+      const body = messages[measured]?.body
+      if (body !== messages[measured - 1]?.body) bytes += HeapSize.of(body)
+    }
+  })
+}
+
 const handle = (next: Draft, input: Input, env: StepEnv): void => {
   const { state } = next
   switch (input._tag) {
     case "Lines":
-      return forEachInStep(input.lines, env, (line, lineEnv) => onLine(next, line, ++state.lines, lineEnv))
+      return onLines(next, input.lines, env)
     case "Members":
       next.log("Debug", `nodes: ${input.identity.nodes.join()}`)
       state.awake = awakeSince(state) ?? env.now

@@ -8,6 +8,7 @@ import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import type * as Random from "effect/Random"
 import * as CallIds from "../protocol/CallIds.ts"
+import type { Line } from "../protocol/Lines.ts"
 import { ErrorReply, type MessageId, type NodeId, type Tagged, type WireBody } from "../protocol/Message.ts"
 import type { Answer, Header, Outgoing, Received } from "../protocol/Wire.ts"
 import type { Defect } from "./Defect.ts"
@@ -49,6 +50,8 @@ export interface Turn {
   readonly counts: ReadonlyArray<Output.Count>
   /** Performed in order, after the messages are sent. Most steps have none. */
   readonly actions: ReadonlyArray<Action>
+  /** The lines of the input that are left for another step. */
+  readonly unread?: ReadonlyArray<Line>
 }
 
 const countErrorReply = Output.count(Metrics.errorsReplied, 1)
@@ -66,6 +69,7 @@ export class Draft implements Turn {
   readonly messages: Array<Outgoing>
   readonly counts: Array<Output.Count>
   readonly actions: Array<Action>
+  readonly unread: Array<Line>
 
   constructor(before: State, now: number) {
     // Written out, because Node 20 gives each copy of a spread copy a new hidden class, which slows down all who read it.
@@ -87,6 +91,7 @@ export class Draft implements Turn {
     this.messages = []
     this.counts = []
     this.actions = []
+    this.unread = []
   }
 
   /**
