@@ -5,6 +5,7 @@
  * overflow, which a peer acknowledges by pulling all that it lacks. Times are in ms of `Env.now`.
  */
 import * as HashTrie from "./HashTrie.ts"
+import { heapBytes } from "./Packed.ts"
 import { type Item, toRetained } from "./Replica.ts"
 
 interface Write {
@@ -39,6 +40,8 @@ interface Overflow extends Count {
 /** The unacknowledged writes, and the outstanding requests for acknowledgement. Immutable. */
 export interface Unacknowledged {
   readonly tracked: HashTrie.HashTrie<Write>
+  /** The heap that the tracked writes take. */
+  readonly trackedBytes: number
   readonly requests: ReadonlyArray<Request>
   readonly overflow: Overflow
   /** How many writes were ever added. */
@@ -47,7 +50,7 @@ export interface Unacknowledged {
 }
 
 /** Bounds the memory of a node that is partitioned while its clients go on writing. */
-const maxTracked = 10_000
+const maxTracked = { count: 10_000, bytes: 8 * 1024 * 1024 }
 
 /** An acknowledgement of an earlier request is ignored. The writes in it have been retransmitted by then. */
 const maxRequests = 256
@@ -57,6 +60,7 @@ const noOverflow: Overflow = { ...zero, offer: undefined }
 /** Everything is acknowledged. */
 export const none: Unacknowledged = {
   tracked: HashTrie.empty,
+  trackedBytes: 0,
   requests: [],
   overflow: noOverflow,
   written: 0,
@@ -74,6 +78,7 @@ export const oldestMs = ({ overflow, tracked }: Unacknowledged): number =>
 export const untrack = (before: Unacknowledged): Unacknowledged => ({
   ...before,
   tracked: HashTrie.empty,
+  trackedBytes: 0,
   requests: [],
   overflow: { count: size(before), oldestMs: oldestMs(before), offer: before.overflow.offer }
 })
@@ -94,8 +99,9 @@ export const addToOverflow = (before: Unacknowledged, added: Count): Unacknowled
 /** Adds writes. */
 export const add = (before: Unacknowledged, items: ReadonlyArray<Item>, nowMs: number): Unacknowledged => {
   const owner = {}
-  let { tracked, written } = before
+  let { tracked, trackedBytes, written } = before
   for (const item of items) {
+    trackedBytes += heapBytes(item.packed)
     tracked = HashTrie.insert(
       tracked,
       item.hash,
@@ -103,8 +109,9 @@ export const add = (before: Unacknowledged, items: ReadonlyArray<Item>, nowMs: n
       owner
     )
   }
-  const after = { ...before, tracked, written }
-  return tracked.count > maxTracked ? untrack(after) : after
+  const after = { ...before, tracked, trackedBytes, written }
+  const isFull = tracked.count > maxTracked.count || (tracked.count > 1 && trackedBytes > maxTracked.bytes)
+  return isFull ? untrack(after) : after
 }
 
 /** The tracked writes up to a time, oldest first. */
@@ -140,11 +147,14 @@ export const offer = (before: Unacknowledged, nowMs: number): readonly [id: numb
 /** Removes the tracked writes with these hashes, because a peer has them. */
 export const removeHashes = (before: Unacknowledged, hashes: Iterable<number>): Unacknowledged => {
   const owner = {}
-  let { tracked } = before
+  let { tracked, trackedBytes } = before
   for (const hash of hashes) {
-    for (const write of HashTrie.get(tracked, hash)) tracked = HashTrie.remove(tracked, hash, write, owner)
+    for (const write of HashTrie.get(tracked, hash)) {
+      tracked = HashTrie.remove(tracked, hash, write, owner)
+      trackedBytes -= heapBytes(write.item.packed)
+    }
   }
-  return tracked === before.tracked ? before : { ...before, tracked }
+  return tracked === before.tracked ? before : { ...before, tracked, trackedBytes }
 }
 
 /** A peer has acknowledged the request or the offer with this id. */
