@@ -136,7 +136,7 @@ const handle = (state: State, input: Component.Input<Request>, env: Component.En
 export const step = (before: State, input: Component.Input<Request>, env: Component.Env): Step => {
   const stepped = withParticipants(name, env, (own) => Protocol.step(before, own, (state) => handle(state, input, own)))
   if (stepped[0].readers.length === 0 || env.more === true) return stepped
-  return State.andThen(stepped, (state) => Reads.answerDue(state, env.now))
+  return State.andThen(stepped, (state) => Reads.answerDue(state, env.now, input._tag === "Tick"))
 }
 
 /**

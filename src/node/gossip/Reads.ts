@@ -29,12 +29,17 @@ const firstPage = (state: State, from: number, bounds: Batches.Bounds): Page => 
   return { texts, bytes }
 }
 
-const readPage = (state: State, after: number, limit = Infinity): { readonly body: Sent; readonly bytes: number } => {
+const noValues: Page = { texts: [], bytes: 0 }
+
+const replyWith = ({ bytes, texts }: Page, from: number): { readonly body: Sent; readonly bytes: number } => ({
+  body: { type: "read_ok", messages: new Printed(() => `[${texts.join(", ")}]`), next: from + texts.length },
+  bytes
+})
+
+const readPage = (state: State, after: number, limit = Infinity) => {
   const from = Math.min(after, state.store.size)
   const { message_bytes, message_values } = boundsOf(state)
-  const { bytes, texts } = firstPage(state, from, { message_bytes, message_values: Math.min(limit, message_values) })
-  const messages = new Printed(() => `[${texts.join(", ")}]`)
-  return { body: { type: "read_ok", messages, next: from + texts.length }, bytes }
+  return replyWith(firstPage(state, from, { message_bytes, message_values: Math.min(limit, message_values) }), from)
 }
 
 const readAll = (state: State): Sent => {
@@ -62,19 +67,20 @@ export const onRead = (state: State, { after, limit, wait_ms }: typeof Read.Type
   ]
 }
 
-const dueOf = ({ clock, delivery, store }: State, { after, deadlineMs, notBeforeMs }: Reader): number =>
-  Math.max(notBeforeMs, after < store.size || delivery.drain !== undefined ? clock.timeMs - clock.leadMs : deadlineMs)
+const dueOf = ({ clock, delivery, store }: State, { after, deadlineMs }: Reader): number =>
+  after < store.size || delivery.drain !== undefined ? clock.timeMs - clock.leadMs : deadlineMs
 
 /** When the next long poll is to be answered, in ms of `Env.now`. */
 export const dueMs = (state: State): number =>
+  LongPolls.resumeMs(state.readers) ??
   state.readers.reduce((min, reader) => Math.min(min, dueOf(state, reader)), Infinity)
 
-/** Answers the long polls that are due at this time. At an infinite time that is all of them, however large. */
-export const answerDue = (state: State, nowMs: number): Step => {
-  if (dueMs(state) > nowMs) return [state, []]
-  const [readers, outputs] = LongPolls.answerWithinBudget(state.readers, nowMs, (reader) => {
+/** Answers the long polls that are due at this time. At an infinite time that is all of them. */
+export const answerDue = (state: State, nowMs: number, isTick = true): Step => {
+  if (dueMs(state) > nowMs || (!isTick && LongPolls.resumeMs(state.readers) !== undefined)) return [state, []]
+  const [readers, outputs] = LongPolls.answerWithinBudget(state.readers, nowMs, (reader, hasRoom) => {
     if (dueOf(state, reader) > nowMs) return { waiting: reader }
-    const { body, bytes } = readPage(state, reader.after, reader.limit)
+    const { body, bytes } = hasRoom ? readPage(state, reader.after, reader.limit) : replyWith(noValues, reader.after)
     return { answer: reply(body, reader.request), bytes }
   })
   return [update(state, { readers }), outputs]

@@ -107,12 +107,12 @@ const advanceClocks = (before: State, env: Env): State => {
 }
 
 /** Takes a transition among the nodes that have a map, and then sends what need not wait any longer. */
-const run = (before: State, cluster: Env, transition: (state: State, env: Env) => Step): Step =>
+const run = (before: State, cluster: Env, transition: (state: State, env: Env) => Step, isTick = false): Step =>
   withParticipants(mapName, cluster, (env) => {
     const flushed = andThen(transition(advanceClocks(before, env), env), (state) =>
       lift(state, Protocol.flush(state.gossip, env))
     )
-    return env.more === true ? flushed : andThen(flushed, (state) => Reads.answerDue(state, env.now))
+    return env.more === true ? flushed : andThen(flushed, (state) => Reads.answerDue(state, env.now, isTick))
   })
 
 /** When the map wants its next tick, in ms of `Env.now`. */
@@ -161,7 +161,7 @@ export const component = (
     sends: Sent,
     initial: holding(emptyTable),
     step: (state, input, cluster) =>
-      run(state, cluster, (next, env) => handle(next, input, entropy ?? env.random, env)),
+      run(state, cluster, (next, env) => handle(next, input, entropy ?? env.random, env), input._tag === "Tick"),
     due,
     members,
     drain,

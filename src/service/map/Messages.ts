@@ -6,7 +6,7 @@ import { RefusalKind } from "../../node/gossip/Admission.ts"
 import * as Gossip from "../../node/gossip/Messages.ts"
 import * as Output from "../../node/runtime/Output.ts"
 import { nestsWithin } from "../../node/protocol/Depth.ts"
-import { byteLength } from "../../node/protocol/JsonText.ts"
+import { byteLength, Printed } from "../../node/protocol/JsonText.ts"
 import * as Message from "../../node/protocol/Message.ts"
 import { Value } from "../../node/protocol/Value.ts"
 import { maxTtlMs } from "./data/Deltas.ts"
@@ -146,6 +146,9 @@ export const WatchOk = Message.body("map_watch_ok", {
   ...readFields
 })
 
+/** The same as a node sends it: the stored texts of the values go into it as they are. */
+const PrintedWatchOk = Schema.Struct({ ...WatchOk.fields, changes: Schema.instanceOf(Printed) })
+
 /** The keys that a process announces: after a change, and when a peer has asked. Without `entries` it is the heartbeat of a lease. */
 export const Announced = Message.body("gossip_announced", {
   process: Schema.String.check(Schema.isMaxLength(32)),
@@ -188,7 +191,7 @@ export const Sent = Message.union(
   WithdrawOk,
   GetOk,
   ListOk,
-  WatchOk,
+  PrintedWatchOk,
   Gossip.ConfigureOk,
   Refused,
   Announced,

@@ -6,12 +6,13 @@ import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as LongPolls from "../../node/gossip/LongPolls.ts"
 import { boundsOf, maxMessageBytes } from "../../node/gossip/State.ts"
 import type { Env } from "../../node/runtime/Component.ts"
-import { byteLength, print, printCompact } from "../../node/protocol/JsonText.ts"
+import { byteLength, print, printCompact, Printed } from "../../node/protocol/JsonText.ts"
 import type { Header } from "../../node/protocol/Wire.ts"
+import type * as ChangeLog from "./data/ChangeLog.ts"
 import * as IdlePolls from "./data/IdlePolls.ts"
 import * as Version from "./data/Version.ts"
 import * as Views from "./data/Views.ts"
-import { type Get, limits, type List, reply, type Watch } from "./Messages.ts"
+import { type Get, limits, type List, reply, type Sent, type Watch } from "./Messages.ts"
 import { isCurrent } from "./Readiness.ts"
 import { type State, type Step, tableOf, timeOf, update } from "./State.ts"
 
@@ -33,11 +34,10 @@ class Page<A extends { readonly key: string }> {
   }
 
   /** Adds an element, or only its key if no message can carry it. Returns false if the page is full; an empty one never is. */
-  add(element: A): boolean {
-    const { gossip } = this.#state
+  add(element: A, elementBytes = Admission.wireBytesOf(this.#state.gossip, printCompact(element))): boolean {
     // The key may be repeated as the page's `next`.
     const keyBytes = byteLength(JSON.stringify(element.key))
-    const bytes = Admission.wireBytesOf(gossip, printCompact(element)) + keyBytes + 2
+    const bytes = elementBytes + keyBytes + 2
     const isTooLarge = bytes > this.#maxElementBytes
     this.#leftBytes -= isTooLarge ? 2 * keyBytes + 2 : bytes
     if (this.#leftBytes < 0 && this.elements.length + this.#tooLarge.length > 0) return false
@@ -50,7 +50,7 @@ class Page<A extends { readonly key: string }> {
   addUnreachable(matches: (key: string) => boolean): void {
     const table = tableOf(this.#state)
     for (const key of this.#state.gossip.pulls.tooLarge) {
-      if (!matches(key) || Views.lookup(table, key).length > 0) continue
+      if (!matches(key) || Views.visibleVersions(table, key).length > 0) continue
       this.#leftBytes -= byteLength(JSON.stringify(key)) + 2
       if (this.#leftBytes >= 0) this.#tooLarge.push(key)
     }
@@ -75,12 +75,12 @@ export const onGet = (state: State, { key }: typeof Get.Type): Step => {
   const table = tableOf(state)
   const versions = Views.heldVersions(table, key).slice(0, limits.replaces).map(Version.format)
   const page = new Page<Views.Entry>(state, print(versions).length)
-  const [shown, ...others] = Views.lookup(table, key)
-  if (shown !== undefined) page.add(shown)
+  const [shown, ...others] = Views.visibleVersions(table, key)
+  if (shown !== undefined) page.add(Views.entryOf(shown, table.uptimeMs))
   else page.addUnreachable((other) => other === key)
   const { fields } = page
   const entry = page.elements[0] ?? null
-  for (const other of entry === null ? [] : others) if (!page.add(other)) break
+  for (const other of entry === null ? [] : others) if (!page.add(Views.entryOf(other, table.uptimeMs))) break
   const conflicts = page.elements.slice(1)
   const omitted = others.length - conflicts.length
   return [
@@ -110,27 +110,47 @@ export const onList = (state: State, { after, limit = limits.pageSize, prefix = 
   return [state, [reply({ ...body, ...page.fields })]]
 }
 
-/** The changes for a watcher, and the number of the next one; undefined if it has fallen behind the log. */
-const poll = (
-  state: State,
-  { next, prefix }: IdlePolls.LongPoll
-): { readonly page: Page<Views.Change>; readonly next: number | undefined } => {
-  const table = tableOf(state)
-  const page = new Page<Views.Change>(state)
-  const logged = table.keys.changes.since(next)
-  if (logged === undefined) return { page, next: undefined }
-  let number = next
-  for (const change of logged) {
-    const isFull =
-      change.key.startsWith(prefix) &&
-      (page.elements.length === limits.pageSize || !page.add(Views.changeOf(change, table)))
-    if (isFull) break
-    number++
-  }
-  return { page, next: number }
+/** The reply to a long poll. */
+interface Polled {
+  readonly body: Sent
+  readonly bytes: number
+  readonly hasChanges: boolean
+  /** The number of the next change; undefined if the poll has fallen behind the log. */
+  readonly next: number | undefined
 }
 
-/** `map_watch`. It is answered by {@link answerDue}. */
+const replyWith = (state: State, page: Page<ChangeLog.Change>, bytes: number, next: number | undefined): Polled => {
+  const { elements, fields } = page
+  const { uptimeMs } = tableOf(state)
+  const changes = new Printed(
+    () => `[${elements.map((change) => Views.printChange(change, uptimeMs).join("")).join()}]`
+  )
+  const cursor = next === undefined ? null : cursorOf(state, next)
+  const hasChanges = elements.length > 0 || fields.too_large !== undefined
+  return { body: { type: "map_watch_ok", changes, cursor, ...fields }, bytes, hasChanges, next }
+}
+
+const noChanges = (state: State, next: number | undefined): Polled => replyWith(state, new Page(state), 0, next)
+
+/** The changes of the keys with a prefix, from a number on. */
+const poll = (state: State, from: number, prefix: string): Polled => {
+  const { keys, uptimeMs } = tableOf(state)
+  const logged = keys.changes.since(from)
+  if (logged === undefined) return noChanges(state, undefined)
+  const page = new Page<ChangeLog.Change>(state)
+  let [next, bytes] = [from, 0]
+  for (const change of logged) {
+    if (change.key.startsWith(prefix)) {
+      const changeBytes = Views.printChange(change, uptimeMs).reduce((sum, part) => sum + byteLength(part), 0)
+      if (page.elements.length === limits.pageSize || !page.add(change, changeBytes)) break
+      bytes += changeBytes
+    }
+    next++
+  }
+  return replyWith(state, page, bytes, next)
+}
+
+/** `map_watch`. If it may wait, it is answered by {@link answerDue}. */
 export const onWatch = (
   state: State,
   { current = isCurrent(state), cursor, prefix = "", wait_ms = 0 }: typeof Watch.Type,
@@ -139,9 +159,11 @@ export const onWatch = (
 ): Step => {
   const from = parseCursor(cursor)
   if (from === undefined || from.process !== state.process?.id)
-    return [state, [reply({ type: "map_watch_ok", changes: [], cursor: null, current: isCurrent(state) })]]
-  const waitMs = state.pendingPolls.length + state.idlePolls.polls.length < LongPolls.maxWaiting ? wait_ms : 0
-  const deadlineMs = LongPolls.deadlineOf(request, waitMs, env)
+    return [state, [reply(noChanges(state, undefined).body)]]
+  const isFull = state.pendingPolls.length + state.idlePolls.polls.length >= LongPolls.maxWaiting
+  // No key has a longer prefix, and each poll that waits keeps its own in memory.
+  if (isFull || prefix.length > limits.keyBytes) return [state, [reply(poll(state, from.next, prefix).body)]]
+  const deadlineMs = LongPolls.deadlineOf(request, wait_ms, env)
   const watcher = { request, prefix, next: from.next, current, deadlineMs, notBeforeMs: -Infinity }
   return [update(state, { pendingPolls: [...state.pendingPolls, watcher] }), []]
 }
@@ -160,30 +182,33 @@ export const dueMs = (state: State): number => {
   const nowMs = timeOf(state, tableOf(state).uptimeMs)
   // The idle polls all agree on whether the node is current.
   const idleMs = polls[0] === undefined || isChecked(state, next, polls[0].current) ? deadlineMs : nowMs
-  return state.pendingPolls.reduce((min, { notBeforeMs }) => Math.min(min, Math.max(notBeforeMs, nowMs)), idleMs)
+  return LongPolls.resumeMs(state.pendingPolls) ?? (state.pendingPolls.length > 0 ? Math.min(nowMs, idleMs) : idleMs)
 }
 
 /** Answers the long polls that have news, or whose time is up at `nowMs`, until the step's budget is spent. */
-export const answerDue = (state: State, nowMs: number): Step => {
-  if (dueMs(state) > nowMs) return [state, []]
+export const answerDue = (state: State, nowMs: number, isTick = true): Step => {
+  if (dueMs(state) > nowMs || (!isTick && LongPolls.resumeMs(state.pendingPolls) !== undefined)) return [state, []]
   const log = tableOf(state).keys.changes
   const [first] = state.idlePolls.polls
   const wakesAll = first !== undefined && endsAll(state, first.current)
   const [idle, woken] = IdlePolls.wake(state.idlePolls, log, wakesAll ? Infinity : nowMs)
-  const [waiting, outputs] = LongPolls.answerWithinBudget([...state.pendingPolls, ...woken], nowMs, (watcher) => {
-    const { next, page } = poll(state, watcher)
-    const { elements: changes, fields } = page
-    const hasNews = changes.length > 0 || fields.too_large !== undefined || fields.current !== watcher.current
-    const waits = !hasNews && watcher.deadlineMs > nowMs && state.gossip.delivery.drain === undefined
-    if (waits && next !== undefined) return { waiting: { ...watcher, next } }
-    const cursor = next === undefined ? null : cursorOf(state, next)
-    return {
-      answer: reply({ type: "map_watch_ok", changes, cursor, ...fields }, watcher.request),
-      bytes: byteLength(print(changes))
-    }
+  // Watchers that are level share one body, which is printed once.
+  const shared = new Map<string, Polled>()
+  const pollOnce = ({ next, prefix }: IdlePolls.LongPoll): Polled => {
+    const polled = shared.get(`${next} ${prefix}`) ?? poll(state, next, prefix)
+    shared.set(`${next} ${prefix}`, polled)
+    return polled
+  }
+  const polls = [...state.pendingPolls, ...woken]
+  const [waiting, outputs] = LongPolls.answerWithinBudget(polls, nowMs, (watcher, hasRoom) => {
+    const { body, bytes, hasChanges, next } = hasRoom ? pollOnce(watcher) : noChanges(state, watcher.next)
+    const waits = !hasChanges && watcher.deadlineMs > nowMs && !endsAll(state, watcher.current)
+    return waits && next !== undefined
+      ? { waiting: { ...watcher, next } }
+      : { answer: reply(body, watcher.request), bytes }
   })
-  const isIdle = ({ current, deadlineMs, next }: IdlePolls.LongPoll) =>
-    deadlineMs > nowMs && isChecked(state, next, current)
+  const isIdle = ({ current, deadlineMs, next, notBeforeMs }: IdlePolls.LongPoll) =>
+    notBeforeMs === -Infinity && deadlineMs > nowMs && isChecked(state, next, current)
   const idlePolls = waiting.some(isIdle) ? IdlePolls.make([...idle.polls, ...waiting.filter(isIdle)], log.next) : idle
   return [update(state, { pendingPolls: waiting.filter((watcher) => !isIdle(watcher)), idlePolls }), outputs]
 }

@@ -11,7 +11,6 @@ import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Option from "effect/Option"
-import * as Ref from "effect/Ref"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
@@ -23,23 +22,21 @@ import * as Settings from "../../node/gossip/Settings.ts"
 import { SharesSteps } from "../../node/runtime/Batcher.ts"
 import * as Chunked from "../../node/runtime/Chunked.ts"
 import * as Component from "../../node/runtime/Component.ts"
-import { Journal } from "../../node/runtime/Journal.ts"
-import { isCurrent } from "../../node/runtime/Readiness.ts"
 import type { Registry } from "../../node/runtime/Registry.ts"
-import { changesOf, running, Self } from "../../node/runtime/Self.ts"
-import * as Slices from "../../node/runtime/Slices.ts"
-import { NodeState, readiness } from "../../node/runtime/State.ts"
+import type { Self } from "../../node/runtime/Self.ts"
+import type { NodeState } from "../../node/runtime/State.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import { isComposite, type Value } from "../../node/protocol/Value.ts"
 import * as Announcer from "./Announcer.ts"
 import { component } from "./Component.ts"
-import { emptyTable, type Table } from "./data/Table.ts"
+import type * as ChangeLog from "./data/ChangeLog.ts"
+import * as Copies from "./data/Copies.ts"
 import * as Views from "./data/Views.ts"
 import { entropy } from "./Entropy.ts"
 import * as Messages from "./Messages.ts"
-import { tableOf, timeOf } from "./State.ts"
+import * as Reader from "./Reader.ts"
 import * as Watchers from "./Watchers.ts"
 
 /**
@@ -195,25 +192,30 @@ const invalid = (message: string): MapError =>
 const fromWire = <A extends Views.Entry>({ ttl_ms, ...entry }: A) =>
   ttl_ms === undefined ? entry : { ...entry, ttlMs: ttl_ms }
 
-function* shownEntries(table: Table, prefix: string, after: string | undefined): Iterable<Entry | undefined> {
-  for (const [, entry] of Views.scan(table, prefix, after)) yield entry && fromWire(entry)
+function* shownEntries(
+  snapshot: Views.Snapshot,
+  prefix: string,
+  after: string | undefined
+): Iterable<Entry | undefined> {
+  for (const [, entry] of Views.scan(snapshot, prefix, after)) yield entry && fromWire(entry)
 }
 
 const isRefused = Schema.is(Messages.Refused)
-function* changesIn({ from, to }: Watchers.Advance, prefix: string): Iterable<Change | undefined> {
-  for (const change of Views.changesBetween(from?.table ?? emptyTable, to.table, prefix, from === undefined)) {
-    yield change?.type === "put" && change.ttl_ms !== undefined ? { ...fromWire(change), type: "put" } : change
-  }
+
+/** The change log is shared by all watchers, so each gets a copy. */
+const copyChange = (change: ChangeLog.Change, { to }: Watchers.Advance): Change =>
+  change.type === "put"
+    ? { type: "put", ...fromWire(Views.entryOf(change.version, to.snapshot.uptimeMs, Copies.valueOf(change.version))) }
+    : { ...change }
+
+function* changesIn(advance: Watchers.Advance, prefix: string): Iterable<Change | undefined> {
+  for (const change of Watchers.changesOf(advance, prefix)) yield change && copyChange(change, advance)
 }
 
-/** A watcher hears that its node is no longer current before the changes that this brings, and that it is current again after them. */
-function* eventsOf(advance: Watchers.Advance, prefix: string): Iterable<Change | Synced | undefined> {
-  const { from, to } = advance
-  const synced: Synced | undefined = from?.current === to.current ? undefined : { type: "synced", current: to.current }
-  const isSyncedLast = from === undefined || to.current
-  if (!isSyncedLast) yield synced
-  yield* changesIn(advance, prefix)
-  if (isSyncedLast) yield synced
+function* eventsIn(advance: Watchers.Advance, prefix: string): Iterable<Change | Synced | undefined> {
+  for (const event of Watchers.eventsOf(advance, prefix)) {
+    yield event === undefined || event.type === "synced" ? event : copyChange(event, advance)
+  }
 }
 
 const decodeRequest = Compiled.decode(Messages.Request)
@@ -248,20 +250,7 @@ const ttlField = (ttl: Duration.Input | undefined): Effect.Effect<{ readonly ttl
 const make = Effect.gen(function* () {
   const made = component(yield* Settings.Settings, yield* Peers, yield* Options.read, yield* entropy)
   const { ask } = yield* Component.register(made)
-  const [self, node, journal] = [yield* Self, yield* NodeState, yield* Journal]
-  const awake = running(self, "a read of the map")
-  let nowMs: (() => number) | undefined
-  const started = Effect.map(awake, (found) => (nowMs = found.nowMs))
-
-  /** The node at this moment, which may be long after its last step. */
-  const getView = (): Watchers.View => {
-    const all = Ref.getUnsafe(node)
-    const state = Slices.get(all.slices, made)
-    const uptimeMs = state.process === undefined || nowMs === undefined ? 0 : Math.floor(nowMs()) - timeOf(state, 0)
-    return { table: tableOf(state).at(uptimeMs), current: isCurrent(readiness(all)) }
-  }
-  const table = Effect.flatMap(started, () => Effect.as(journal.synced, getView().table))
-  const follow = yield* Watchers.make(getView, changesOf(self), journal.synced)
+  const { follow, snapshot } = yield* Reader.make
 
   /** Hands a request to the component as a client's would be, and returns the `version` of the answer. */
   const submit = (request: Messages.Request): Effect.Effect<string, MapError> =>
@@ -274,9 +263,14 @@ const make = Effect.gen(function* () {
 
   const hold = Announcer.make((key, version) => write({ type: "map_withdraw", key, version }))
 
-  const entries = (key: string) => Effect.map(table, (now) => Views.lookup(now, key).map(fromWire))
+  /** A value that a later announcement covers counts towards no limit, so it is held as text, which may take a twentieth. */
+  const holdPacked = (key: string, packed: Packed.Packed, onLost: AnnounceOptions["onLost"]) =>
+    hold(key, {
+      announce: Effect.suspend(() => submit({ type: "map_announce", key, value: Packed.unpack(packed) })),
+      onLost: (error) => (onLost === undefined ? warnLost(key, error) : Effect.sync(() => onLost(error)))
+    })
 
-  const advances = (prefix: string) => Stream.unwrap(Effect.map(started, () => follow(prefix)))
+  const entries = (key: string) => Effect.map(snapshot, (now) => Views.lookup(now, key).map(fromWire))
 
   const remove: Api<Value>["remove"] = (key, { replaces = [] } = {}) =>
     Effect.asVoid(write({ type: "map_remove", key, replaces }))
@@ -286,19 +280,16 @@ const make = Effect.gen(function* () {
       Effect.flatMap(ttlField(ttl), (field) => write({ type: "map_put", key, value, replaces, ...field })),
     remove,
     announce: (key, value, { onLost } = {}) =>
-      Effect.flatMap(requestOf({ type: "map_announce", key, value }), (request) =>
-        hold(key, {
-          announce: submit(request),
-          onLost: (error) => (onLost === undefined ? warnLost(key, error) : Effect.sync(() => onLost(error)))
-        })
+      Effect.flatMap(requestOf({ type: "map_announce", key, value }), () =>
+        holdPacked(key, Packed.pack(value), onLost)
       ),
     get: (key) =>
       Effect.map(entries(key), ([entry]) => (entry === undefined ? Option.none() : Option.some(entry.value))),
     entries,
     list: (prefix = "", { after } = {}) =>
-      Chunked.flatMap(Stream.fromEffect(table), (now) => shownEntries(now, prefix, after)),
-    watch: (prefix = "") => Chunked.flatMap(advances(prefix), (advance) => changesIn(advance, prefix)),
-    mirror: (prefix = "") => Chunked.flatMap(advances(prefix), (advance) => eventsOf(advance, prefix))
+      Chunked.flatMap(Stream.fromEffect(snapshot), (now) => shownEntries(now, prefix, after)),
+    watch: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => changesIn(advance, prefix)),
+    mirror: (prefix = "") => Chunked.flatMap(follow(prefix), (advance) => eventsIn(advance, prefix))
   })
 })
 
@@ -374,14 +365,15 @@ export const removePrefix = Effect.fnUntraced(function* <A, E>(
 ): Effect.fn.Return<number, E | MapError> {
   if (prefix === "" && !all)
     return yield* invalid("prefix: is empty, which would remove every key; pass all: true to do that")
-  const removeKey = Effect.fnUntraced(function* (entry: Entry<A>) {
+  const removeKey = Effect.fnUntraced(function* (entry: Pick<Entry<A>, "key" | "node">) {
     // An announcement may cover a value that was put.
     const entries = entry.node === undefined ? [entry] : yield* map.entries(entry.key)
     yield* map.remove(entry.key)
     return Number(entries.some(({ node }) => node === undefined))
   })
+  const withoutValues = Stream.map(map.list(prefix), ({ key, node }) => (node === undefined ? { key } : { key, node }))
   // Concurrent removals share their steps and their fsync.
-  const removals = Stream.mapEffect(map.list(prefix), removeKey, { concurrency: 256, unordered: true })
+  const removals = Stream.mapEffect(withoutValues, removeKey, { concurrency: 256, unordered: true })
   return yield* Effect.provideService(Stream.runSum(removals), SharesSteps, true)
 })
 

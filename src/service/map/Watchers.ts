@@ -7,11 +7,13 @@ import * as FiberHandle from "effect/FiberHandle"
 import * as Latch from "effect/Latch"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
-import type { Table } from "./data/Table.ts"
+import type { Change } from "./data/ChangeLog.ts"
+import * as Prefixes from "./data/Prefixes.ts"
+import { changesBetween, type Snapshot } from "./data/Views.ts"
 
 /** What a watcher sees of a node at one moment. */
 export interface View {
-  readonly table: Table
+  readonly snapshot: Snapshot
   readonly current: boolean
 }
 
@@ -19,6 +21,26 @@ export interface View {
 export interface Advance {
   readonly from: View | undefined
   readonly to: View
+}
+
+/** The changes of an advance for the watcher of a prefix. Undefined stands for work that has found nothing. */
+export const changesOf = ({ from, to }: Advance, prefix: string): Iterable<Change | undefined> =>
+  changesBetween(from?.snapshot, to.snapshot, prefix)
+
+/** Says that a watcher has all keys, and whether its node is current. */
+export interface Synced {
+  readonly type: "synced"
+  readonly current: boolean
+}
+
+/** The same with `synced`. A watcher hears that its node is no longer current before the changes that this brings, and that it is current again after them. */
+export function* eventsOf(advance: Advance, prefix: string): Iterable<Change | Synced | undefined> {
+  const { from, to } = advance
+  const synced: Synced | undefined = from?.current === to.current ? undefined : { type: "synced", current: to.current }
+  const isSyncedLast = from === undefined || to.current
+  if (!isSyncedLast) yield synced
+  yield* changesOf(advance, prefix)
+  if (isSyncedLast) yield synced
 }
 
 interface Watcher {
@@ -37,7 +59,7 @@ export const make = Effect.fnUntraced(function* (
   fsynced: Effect.Effect<void>
 ): Effect.fn.Return<(prefix: string) => Stream.Stream<Advance>, never, Scope.Scope> {
   const byPrefix = new Map<string, Set<Watcher>>()
-  let prefixLengths: ReadonlyArray<number> = []
+  let prefixes = Prefixes.make([])
   let last: View | undefined
   const follower = yield* FiberHandle.make<void, never>()
 
@@ -45,16 +67,9 @@ export const make = Effect.fnUntraced(function* (
   const refresh = (): View => {
     const [before, view] = [last, getView()]
     last = view
-    const logged =
-      before?.current === view.current ? view.table.keys.changes.since(before.table.keys.changes.next) : undefined
-    const concerned = new Set(logged === undefined ? byPrefix.values() : [])
-    for (const { key } of logged ?? []) {
-      for (const length of prefixLengths) {
-        const watchers = byPrefix.get(key.slice(0, length))
-        if (watchers !== undefined) concerned.add(watchers)
-      }
-    }
-    const woken = [...concerned].flatMap((watchers) => [...watchers])
+    const log = view.snapshot.keys.changes
+    const logged = before?.current === view.current ? log.since(before.snapshot.keys.changes.next) : undefined
+    const woken = [...Prefixes.concernedBy(prefixes, logged)].flatMap((prefix) => [...(byPrefix.get(prefix) ?? [])])
     // A woken watcher runs at once and calls this again, so all must be marked first.
     for (const watcher of woken) watcher.behindSince ??= before
     for (const { wakeUp } of woken) wakeUp.openUnsafe()
@@ -62,7 +77,7 @@ export const make = Effect.fnUntraced(function* (
   }
 
   const reindex = Effect.suspend(() => {
-    prefixLengths = [...new Set([...byPrefix.keys()].map(({ length }) => length))]
+    prefixes = Prefixes.make([...byPrefix.keys()])
     if (byPrefix.size > 0) {
       return FiberHandle.run(
         follower,

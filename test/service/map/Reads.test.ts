@@ -29,15 +29,46 @@ it("a write leaves the long polls of other prefixes untouched, and they still en
 
   const put = { type: "map_put", key: "b/long/1", value: 1 } as const
   const answers = map.replies({ _tag: "Received", from: "c0", to: "n0", id: 1, isReply: false, message: put })
-  const changes = answers.flatMap((answer) => (answer.type === "map_watch_ok" ? answer.changes : []))
-  assert.deepStrictEqual(
-    changes.map(({ key }) => key),
-    ["b/long/1"]
+  const changes = answers.flatMap((answer) =>
+    answer.type === "map_watch_ok" ? JSON.parse(answer.changes.print()) : []
   )
+  assert.containSubset(changes, [{ type: "put", key: "b/long/1", value: 1 }])
+  assert.lengthOf(changes, 1)
 
   map.nowMs += 2999
   assert.isUndefined(map.step({ _tag: "Tick" }))
   map.nowMs++
   const last = map.step({ _tag: "Tick" })
-  assert.isTrue(last?.type === "map_watch_ok" && last.changes.length === 0 && last.cursor !== null)
+  assert.isTrue(last?.type === "map_watch_ok" && last.changes.print() === "[]" && last.cursor !== null)
+})
+
+/** A map with 200 watches that a large value has woken, of which most have found no room in its step. */
+const withBacklog = () => {
+  const map = new LoneMap("backlog")
+  const listed = map.ask({ type: "map_list" })
+  const cursor = listed?.type === "map_list_ok" ? listed.cursor : ""
+  for (let count = 0; count < 200; count++) map.ask({ type: "map_watch", cursor, wait_ms: 3000 })
+  map.ask({ type: "map_put", key: "k", value: "x".repeat(500_000) })
+  map.nowMs++
+  return map
+}
+
+it("watches that have found no room go on only with a tick, and share one reply", () => {
+  const map = withBacklog()
+  const { length } = map.state.pendingPolls
+  map.ask({ type: "map_put", key: "other", value: 1 })
+  assert.lengthOf(map.state.pendingPolls, length)
+  const replies = map.replies({ _tag: "Tick" })
+  assert.isAbove(replies.length, 1)
+  assert.strictEqual(new Set(replies).size, 1)
+})
+
+it("the last step answers every watch, but only a few of them with a large value", () => {
+  const map = withBacklog()
+  const { length } = map.state.pendingPolls
+  const texts = map
+    .replies({ _tag: "Ended" })
+    .map((reply) => (reply.type === "map_watch_ok" ? reply.changes.print() : ""))
+  assert.lengthOf(texts, length)
+  assert.isBelow(texts.filter((text) => text !== "[]").length, 10)
 })

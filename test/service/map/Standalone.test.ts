@@ -39,6 +39,19 @@ it("a read sees a write that its program has begun but not awaited", () =>
     await Promise.all(writes)
   }))
 
+it("what one watcher does to an event, however large, no other watcher sees", () =>
+  withNode({}, async ({ map }) => {
+    const value = JSON.parse(`{"__proto__":[1],"text":"${"x".repeat(100_000)}"}`)
+    await map.put("k", value)
+    const [first, second] = [map.watch()[Symbol.asyncIterator](), map.watch()[Symbol.asyncIterator]()]
+    const puts = await Promise.all([first.next(), second.next()])
+    puts[0].value.value["__proto__"].push(2)
+    assert.deepStrictEqual(puts[1].value.value, value)
+    await map.remove("k")
+    ;(await first.next()).value.key = "changed"
+    assert.deepStrictEqual((await second.next()).value, { type: "remove", key: "k" })
+  }))
+
 describe("the options of a node", () => {
   it("an unknown option is warned of by name, and the node starts", async () => {
     const log = await logOf({ dataDir: "unused", settings: { fanOut: 1 }, tls: { cert: "unused" } })

@@ -9,7 +9,8 @@ export type Change =
   | { readonly type: "put"; readonly key: string; readonly version: Version }
   | { readonly type: "remove" | "expire"; readonly key: string }
 
-const capacity = { changes: 8192, bytes: 4 * 1024 * 1024 }
+/** How much a log holds at most. */
+export const capacity = { changes: 8192, bytes: 4 * 1024 * 1024 }
 
 /** A replaced value stays in memory for as long as the log names it. */
 const bytesOf = (change: Change): number =>
@@ -39,7 +40,7 @@ export class ChangeLog {
     if (size === 0 || size < this.#changes.length) this.#changes = this.#changes.slice(0, size)
     this.#changes.push(change)
     this.#bytes += bytesOf(change)
-    if (size >= capacity.changes || this.#bytes > capacity.bytes) this.#trim()
+    while (this.#changes.length > capacity.changes || this.#bytes > capacity.bytes) this.#trim()
   }
 
   /** Drops the oldest quarter at once, which is cheaper than one change each time. */

@@ -4,6 +4,7 @@
  */
 import type { Header } from "../../../node/protocol/Wire.ts"
 import type { ChangeLog } from "./ChangeLog.ts"
+import * as Prefixes from "./Prefixes.ts"
 
 /** A client's long poll. */
 export interface LongPoll {
@@ -25,8 +26,7 @@ export interface IdlePolls {
   readonly next: number
   /** The earliest of their deadlines. */
   readonly deadlineMs: number
-  readonly prefixes: ReadonlySet<string>
-  readonly prefixLengths: ReadonlyArray<number>
+  readonly prefixes: Prefixes.Prefixes
 }
 
 /** Polls that have been checked up to a change. */
@@ -34,8 +34,7 @@ export const make = (polls: ReadonlyArray<LongPoll>, next: number): IdlePolls =>
   polls,
   next,
   deadlineMs: polls.reduce((min, { deadlineMs }) => Math.min(min, deadlineMs), Infinity),
-  prefixes: new Set(polls.map(({ prefix }) => prefix)),
-  prefixLengths: [...new Set(polls.map(({ prefix }) => prefix.length))]
+  prefixes: Prefixes.make(polls.map(({ prefix }) => prefix))
 })
 
 /** Takes out the polls that the new changes of a log concern, and those whose time is up at `nowMs`. */
@@ -44,14 +43,9 @@ export const wake = (
   log: ChangeLog,
   nowMs: number
 ): readonly [stillIdle: IdlePolls, woken: ReadonlyArray<LongPoll>] => {
-  const { deadlineMs, next, polls, prefixes, prefixLengths } = idle
-  const changes = polls.length === 0 ? [] : log.since(next)
-  const concerned = new Set(changes === undefined ? prefixes : [])
-  for (const { key } of changes ?? []) {
-    for (const length of prefixLengths) if (prefixes.has(key.slice(0, length))) concerned.add(key.slice(0, length))
-  }
-  if (concerned.size === 0 && deadlineMs > nowMs)
-    return [{ polls, next: log.next, deadlineMs, prefixes, prefixLengths }, []]
+  const { deadlineMs, next, polls, prefixes } = idle
+  const concerned = Prefixes.concernedBy(prefixes, polls.length === 0 ? [] : log.since(next))
+  if (concerned.size === 0 && deadlineMs > nowMs) return [{ polls, next: log.next, deadlineMs, prefixes }, []]
   const isWoken = (poll: LongPoll): boolean => concerned.has(poll.prefix) || poll.deadlineMs <= nowMs
   const rest = polls.filter((poll) => !isWoken(poll))
   return [make(rest, log.next), polls.filter(isWoken).map((poll) => ({ ...poll, next }))]

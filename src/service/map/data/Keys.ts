@@ -68,6 +68,8 @@ export interface Counts {
   /** How many times a key has expired. */
   expiries: number
   heapBytes: number
+  /** The heap of all versions that were ever removed. */
+  releasedBytes: number
   textBytes: number
 }
 
@@ -99,8 +101,15 @@ export class Keys {
     this.#lastHidden = from && from.#lastHidden
     this.masks = from?.masks.clone() ?? SortedMap.make(compareMasks)
     this.changes = new ChangeLog(from?.changes)
-    const { conflicts = 0, expiries = 0, heapBytes = 0, shown = 0, textBytes = 0 } = from?.counts ?? {}
-    this.counts = { shown, conflicts, expiries, heapBytes, textBytes }
+    const {
+      conflicts = 0,
+      expiries = 0,
+      heapBytes = 0,
+      releasedBytes = 0,
+      shown = 0,
+      textBytes = 0
+    } = from?.counts ?? {}
+    this.counts = { shown, conflicts, expiries, heapBytes, releasedBytes, textBytes }
   }
 
   /** Adds and removes versions of a key, and logs what that changes for readers. */
@@ -144,7 +153,9 @@ export class Keys {
   }
 
   #account(version: Version, sign: 1 | -1): void {
-    this.counts.heapBytes += sign * heapBytesOf(version)
+    const bytes = heapBytesOf(version)
+    this.counts.heapBytes += sign * bytes
+    if (sign === -1) this.counts.releasedBytes += bytes
     if (version.owner === undefined) this.counts.textBytes += sign * textBytesOf(version)
     if (version.deadlineMs === undefined) return
     if (sign === 1) this.countdowns.set(version, true)

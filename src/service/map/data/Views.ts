@@ -1,11 +1,10 @@
 /**
- * Reading a table: one key, the keys with a prefix, and the changes between two tables. Every value that a reader gets is a copy.
+ * Reading a table: one key, the keys with a prefix, and the changes between two tables.
  */
 import * as Packed from "../../../node/gossip/data/Packed.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import type * as ChangeLog from "./ChangeLog.ts"
-import { isExpired, type Slot, visible } from "./Keys.ts"
-import type { Table } from "./Table.ts"
+import { isExpired, type Keys, type Slot, visible } from "./Keys.ts"
 import * as Version from "./Version.ts"
 
 /** A key with one of its values, as messages have it. */
@@ -17,32 +16,71 @@ export interface Entry {
   readonly node?: string
 }
 
-/** A change of what a key shows, as messages have it. */
-export type Change = ({ readonly type: "put" } & Entry) | { readonly type: "remove" | "expire"; readonly key: string }
+/** The part of a table that readers see. */
+export interface Snapshot {
+  readonly keys: Pick<Keys, "changes" | "counts" | "slots">
+  readonly uptimeMs: number
+}
 
-const entryOf = (version: Version.Version, { uptimeMs }: Table): Entry => {
-  const { deadlineMs, key, owner, packed } = version
+/** That part alone, so that a slow reader does not keep the table's other indexes alive. */
+export const snapshotOf = ({ keys: { changes, counts, slots }, uptimeMs }: Snapshot): Snapshot => ({
+  keys: { changes, counts, slots },
+  uptimeMs
+})
+
+/** What is left of a version's time to live; undefined if it has none. */
+export const ttlMsOf = ({ deadlineMs }: Version.Version, uptimeMs: number): number | undefined =>
+  deadlineMs === undefined ? undefined : Math.max(0, Math.floor(deadlineMs - uptimeMs - 1))
+
+/** A version as an entry, with a copy of its value. */
+export const entryOf = (version: Version.Version, uptimeMs: number, value = Packed.unpack(version.packed)): Entry => {
+  const { key, owner } = version
+  const ttl_ms = ttlMsOf(version, uptimeMs)
   return {
     key,
-    value: Packed.unpack(packed),
+    value,
     version: Version.format(version),
-    ...(deadlineMs === undefined ? {} : { ttl_ms: Math.max(0, Math.floor(deadlineMs - uptimeMs - 1)) }),
+    ...(ttl_ms === undefined ? {} : { ttl_ms }),
     ...(owner === undefined ? {} : { node: owner })
   }
 }
 
-/** The entry that a key shows, and then its conflicts. Empty if it shows nothing. */
-export const lookup = (table: Table, key: string): ReadonlyArray<Entry> => {
-  const slot = table.keys.slots.get(key)
-  return slot === undefined ? [] : visible(slot, table.uptimeMs).map((version) => entryOf(version, table))
+/** An entry as JSON, in parts. The value's part is its stored text, so all readers share it, and none parses or prints it. */
+export const printEntry = (version: Version.Version, uptimeMs: number, opening = "{"): ReadonlyArray<string> => {
+  const { key, owner, packed } = version
+  const ttlMs = ttlMsOf(version, uptimeMs)
+  const ttl = ttlMs === undefined ? "" : `,"ttl_ms":${ttlMs}`
+  const node = owner === undefined ? "" : `,"node":${JSON.stringify(owner)}`
+  return [
+    `${opening}"key":${JSON.stringify(key)},"value":`,
+    Packed.textOf(packed),
+    `,"version":${JSON.stringify(Version.format(version))}${ttl}${node}}`
+  ]
 }
 
-/** All replicated versions of a key, hidden ones included. */
-export const heldVersions = (table: Table, key: string): ReadonlyArray<Version.Version> =>
-  table.keys.slots.get(key)?.versions.filter(({ owner }) => owner === undefined) ?? []
+/** A change as JSON, in parts. */
+export const printChange = (change: ChangeLog.Change, uptimeMs: number): ReadonlyArray<string> =>
+  change.type === "put"
+    ? printEntry(change.version, uptimeMs, '{"type":"put",')
+    : [`{"type":"${change.type}","key":${JSON.stringify(change.key)}}`]
 
-function* slotsWith(table: Table, prefix: string, after?: string): Generator<Slot, undefined> {
-  for (const slot of table.keys.slots.values(after !== undefined && after > prefix ? after : prefix)) {
+/** The version that a key shows, and then its conflicts. Empty if it shows nothing. */
+export const visibleVersions = ({ keys, uptimeMs }: Snapshot, key: string): ReadonlyArray<Version.Version> => {
+  const slot = keys.slots.get(key)
+  return slot === undefined ? [] : visible(slot, uptimeMs)
+}
+
+/** The same as entries. */
+export const lookup = (snapshot: Snapshot, key: string): ReadonlyArray<Entry> =>
+  visibleVersions(snapshot, key).map((version) => entryOf(version, snapshot.uptimeMs))
+
+/** All replicated versions of a key, hidden ones included. */
+export const heldVersions = ({ keys }: Snapshot, key: string): ReadonlyArray<Version.Version> =>
+  keys.slots.get(key)?.versions.filter(({ owner }) => owner === undefined) ?? []
+
+/** The slots of the keys with a prefix, in order. */
+export function* slotsWith({ keys }: Snapshot, prefix: string, after?: string): Generator<Slot, undefined> {
+  for (const slot of keys.slots.values(after !== undefined && after > prefix ? after : prefix)) {
     if (!slot.key.startsWith(prefix)) return
     if (slot.key !== after) yield slot
   }
@@ -50,48 +88,47 @@ function* slotsWith(table: Table, prefix: string, after?: string): Generator<Slo
 
 /** The keys with a prefix, in order, each with what it shows. A key that shows nothing is listed too, so that a reader can bound its work. */
 export function* scan(
-  table: Table,
+  snapshot: Snapshot,
   prefix: string,
   after?: string
 ): Iterable<readonly [key: string, entry: Entry | undefined]> {
-  for (const slot of slotsWith(table, prefix, after)) {
-    const [shown] = visible(slot, table.uptimeMs)
-    yield [slot.key, shown && entryOf(shown, table)]
+  for (const slot of slotsWith(snapshot, prefix, after)) {
+    const [shown] = visible(slot, snapshot.uptimeMs)
+    yield [slot.key, shown && entryOf(shown, snapshot.uptimeMs)]
   }
 }
 
-/** A change of the log as readers get it. */
-export const changeOf = (change: ChangeLog.Change, table: Table): Change =>
-  change.type === "put" ? { type: "put", ...entryOf(change.version, table) } : change
-
-/** Compares two tables key by key. It yields for every key, undefined if that is unchanged, so that a reader can bound its work. */
-function* compare(before: Table, after: Table, prefix: string): Iterable<Change | undefined> {
-  const olds = slotsWith(before, prefix)
+/** Compares two snapshots key by key. It yields for every key, undefined if that is unchanged, so that a reader can bound its work. */
+function* compare(
+  before: Snapshot | undefined,
+  after: Snapshot,
+  prefix: string
+): Iterable<ChangeLog.Change | undefined> {
+  const olds = before && slotsWith(before, prefix)
   const news = slotsWith(after, prefix)
-  let [old, next] = [olds.next().value, news.next().value]
+  let [old, next] = [olds?.next().value, news.next().value]
   while (old !== undefined || next !== undefined) {
     const key = old !== undefined && (next === undefined || old.key < next.key) ? old.key : (next?.key ?? "")
     const was = old?.key === key ? old.shown : undefined
     const is = next?.key === key ? next.shown : undefined
     if (is === was) yield undefined
-    else if (is !== undefined) yield { type: "put", ...entryOf(is, after) }
+    else if (is !== undefined) yield { type: "put", key, version: is }
     else yield { type: was !== undefined && isExpired(was, after.uptimeMs) ? "expire" : "remove", key }
-    if (old?.key === key) old = olds.next().value
+    if (old?.key === key) old = olds?.next().value
     if (next?.key === key) next = news.next().value
   }
 }
 
 /**
- * What a watcher of a prefix is told who has seen `before`: every change in order or, if the log does not reach back that far, the net change of
- * each key. Undefined stands for work that has found nothing.
+ * What a watcher of a prefix is told who has seen `before`, or nothing yet: every change in order or, if the log does not reach back that
+ * far, the net change of each key. Undefined stands for work that has found nothing.
  */
 export function* changesBetween(
-  before: Table,
-  after: Table,
-  prefix: string,
-  isFirst: boolean
-): Iterable<Change | undefined> {
-  const logged = isFirst ? undefined : after.keys.changes.since(before.keys.changes.next)
+  before: Snapshot | undefined,
+  after: Snapshot,
+  prefix: string
+): Iterable<ChangeLog.Change | undefined> {
+  const logged = before && after.keys.changes.since(before.keys.changes.next)
   if (logged === undefined) yield* compare(before, after, prefix)
-  else for (const change of logged) yield change.key.startsWith(prefix) ? changeOf(change, after) : undefined
+  else for (const change of logged) yield change.key.startsWith(prefix) ? change : undefined
 }

@@ -138,7 +138,7 @@ describe("the table of the map", () => {
   it("a repair that removes two versions of a key shows neither in between", () => {
     const table = merge(emptyTable, put("b", 1, "k"), put("a", 2, "k"))
     const after = merge(table, { range: ["a", 2, 3] }, { range: ["b", 1, 2] }).applyPendingRemovals(1)
-    assert.deepStrictEqual([...Views.changesBetween(table, after, "", false)], [{ type: "remove", key: "k" }])
+    assert.deepStrictEqual([...Views.changesBetween(table, after, "")], [{ type: "remove", key: "k" }])
   })
 
   it("the journal of 0.3.0 may hold a mask as a version without a value, which shows nothing", () => {
@@ -174,12 +174,20 @@ describe("the table of the map", () => {
     const before = merge(emptyTable, put("a", 0, "gone"), put("a", 1, "same"))
     const overwrite = (seq: number) => put("w", seq, "busy", { gone: [["w", seq - 1, seq]] })
     const after = merge(before, { gone: [["a", 0, 1]] }, ...Arr.range(1, 10_000).map(overwrite))
-    const changes = [...Views.changesBetween(before, after, "", false)].filter((change) => change !== undefined)
+    const changes = [...Views.changesBetween(before, after, "")].filter((change) => change !== undefined)
     assert.containSubset(changes, [
-      { type: "put", key: "busy", value: "w10000" },
+      { type: "put", key: "busy", version: { packed: '"w10000"' } },
       { type: "remove", key: "gone" }
     ])
     assert.lengthOf(changes, 2)
+  })
+
+  it("the log holds a few megabytes of values, also if small changes have filled it before", () => {
+    const small = merge(emptyTable, ...Arr.makeBy(8000, (seq) => put("a", seq, `k${seq}`)))
+    const value = "x".repeat(1_000_000)
+    const { changes } = merge(small, ...Arr.makeBy(8, (seq) => put("w", seq, `large${seq}`, { value }))).keys
+    assert.isUndefined(changes.since(changes.next - 5))
+    assert.lengthOf(changes.since(changes.next - 2) ?? [], 2)
   })
 
   it("a table keeps no earlier table in memory", async () => {

@@ -1,0 +1,45 @@
+/**
+ * Reads the map of this node as it is stored, for those in this process who copy or print it. It shows nothing before it is on disk.
+ */
+import * as Effect from "effect/Effect"
+import * as Ref from "effect/Ref"
+import * as Stream from "effect/Stream"
+import { mapName } from "../../node/api/Replicas.ts"
+import { Journal } from "../../node/runtime/Journal.ts"
+import { isCurrent } from "../../node/runtime/Readiness.ts"
+import { changesOf, running, Self } from "../../node/runtime/Self.ts"
+import * as Slices from "../../node/runtime/Slices.ts"
+import { NodeState, readiness } from "../../node/runtime/State.ts"
+import { emptyTable } from "./data/Table.ts"
+import * as Views from "./data/Views.ts"
+import { type State, tableOf, timeOf } from "./State.ts"
+import * as Watchers from "./Watchers.ts"
+
+/** Both wait until the node is awake. */
+export interface Reader {
+  readonly snapshot: Effect.Effect<Views.Snapshot>
+  /** The map as it is, and then whenever a key with a prefix has changed. */
+  readonly follow: (prefix: string) => Stream.Stream<Watchers.Advance>
+}
+
+/** Makes a reader for the node that this is a part of. */
+export const make = Effect.gen(function* () {
+  const [self, node, journal] = [yield* Self, yield* NodeState, yield* Journal]
+  let nowMs: (() => number) | undefined
+  const started = Effect.map(running(self, "a read of the map"), (found) => (nowMs = found.nowMs))
+
+  /** The map at this moment, which may be long after its last step. */
+  const getSnapshot = (): Views.Snapshot => {
+    const state = Slices.get<State | undefined>(Ref.getUnsafe(node).slices, { name: mapName, initial: undefined })
+    if (state === undefined) return emptyTable
+    const uptimeMs = state.process === undefined || nowMs === undefined ? 0 : Math.floor(nowMs()) - timeOf(state, 0)
+    return Views.snapshotOf(tableOf(state).at(uptimeMs))
+  }
+  const getView = (): Watchers.View => ({ snapshot: getSnapshot(), current: isCurrent(readiness(Ref.getUnsafe(node))) })
+  const follow = yield* Watchers.make(getView, changesOf(self), journal.synced)
+
+  return {
+    snapshot: Effect.flatMap(started, () => Effect.as(journal.synced, getSnapshot())),
+    follow: (prefix) => Stream.unwrap(Effect.map(started, () => follow(prefix)))
+  } satisfies Reader
+})
