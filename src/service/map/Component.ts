@@ -50,6 +50,7 @@ const onRequest = (state: State, received: Component.Received<Request>, entropy:
   Request.match(received.message, {
     map_put: (put) => Writes.onPut(state, put, entropy, env),
     map_remove: (remove) => Writes.onRemove(state, remove, env),
+    map_remove_prefix: (remove) => Writes.onRemovePrefix(state, remove, env),
     map_announce: (announce) => Own.onAnnounce(state, announce, env),
     map_withdraw: (withdraw): Step => [Own.withdraw(state, withdraw, env), [reply({ type: "map_withdraw_ok" })]],
     map_get: (get) => Reads.onGet(state, get),

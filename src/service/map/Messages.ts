@@ -80,6 +80,20 @@ export const Remove = Message.body("map_remove", { key: Key, replaces })
 /** The node has the removal, on disk if it has one. */
 export const RemoveOk = Message.body("map_remove_ok", {})
 
+/** Removes a page of the keys with a prefix, each as `map_remove` does. Nodes before 0.5.0 do not know it. */
+export const RemovePrefix = Message.body("map_remove_prefix", {
+  prefix: Schema.String,
+  /** The page begins after this key. */
+  after: Schema.optionalKey(Schema.String)
+})
+/** The node has these removals, on disk if it has one. */
+export const RemovePrefixOk = Message.body("map_remove_prefix_ok", {
+  /** Those that showed a value that was put. */
+  keys: Schema.Array(Schema.String),
+  /** The `after` of the next page; absent in the last one. */
+  next: Schema.optionalKey(Schema.String)
+})
+
 /** Sets a key for as long as the node's process lives. */
 export const Announce = Message.body("map_announce", { key: Key, value: MapValue })
 /** The node has the announcement. */
@@ -167,6 +181,7 @@ export const AskAnnounced = Message.body("gossip_announced_ask", {})
 export const Request = Message.union(
   Put,
   Remove,
+  RemovePrefix,
   Announce,
   Withdraw,
   Get,
@@ -187,6 +202,7 @@ export const Refused = Schema.Struct({ ...Message.ErrorReply.fields, kind: Refus
 export const Sent = Message.union(
   PutOk,
   RemoveOk,
+  RemovePrefixOk,
   AnnounceOk,
   WithdrawOk,
   GetOk,

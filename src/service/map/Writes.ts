@@ -1,20 +1,21 @@
 /**
- * `map_put` and `map_remove`. A write removes every version of its key that the node holds, in the same delta that has its own. Nothing else
+ * `map_put`, `map_remove` and `map_remove_prefix`. A write removes every version of its key that the node holds, in the same delta that has its own. Nothing else
  * destroys a version but expiry, so a put survives a concurrent remove.
  */
 import type * as Random from "effect/Random"
 import * as Admission from "../../node/gossip/Admission.ts"
+import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
-import { maxSharedBytes } from "../../node/gossip/State.ts"
+import { boundsOf, maxSharedBytes } from "../../node/gossip/State.ts"
 import { byteLength } from "../../node/protocol/JsonText.ts"
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
 import type { Env } from "../../node/runtime/Component.ts"
 import * as Deltas from "./data/Deltas.ts"
-import { heapBytesOf } from "./data/Keys.ts"
+import { heapBytesOf, visible } from "./data/Keys.ts"
 import { rangeBytes } from "./data/Draft.ts"
 import * as Version from "./data/Version.ts"
-import { heldVersions } from "./data/Views.ts"
-import { type Put, type Remove, reply, type Sent } from "./Messages.ts"
+import { heldVersions, slotsWith } from "./data/Views.ts"
+import { limits, type Put, type Remove, type RemovePrefix, reply, type Sent } from "./Messages.ts"
 import { andThen, lift, type State, type Step, tableOf, update } from "./State.ts"
 import { takeDot } from "./Writer.ts"
 
@@ -110,4 +111,31 @@ export const onRemove = (state: State, { key, replaces = [] }: typeof Remove.Typ
   if (typeof replaced === "string") return refuseVersion(state, replaced)
   const addedBytes = growthByReplacing(state, key, replaced)
   return commit(state, state, removalOf(replaced), addedBytes, { type: "map_remove_ok" }, env)
+}
+
+/** `map_remove_prefix`. A page ends after as many keys as one of a list, or when its reply is full. */
+export const onRemovePrefix = (state: State, { after, prefix }: typeof RemovePrefix.Type, env: Env): Step => {
+  const table = tableOf(state)
+  const [keys, deltas]: [Array<string>, Array<Deltas.Delta>] = [[], []]
+  let [scanned, leftBytes] = [0, Batches.roomBytes(boundsOf(state.gossip))]
+  let [last, next]: ReadonlyArray<string | undefined> = []
+  for (const slot of slotsWith(table, prefix, after)) {
+    const keyBytes = Batches.bytesOf(slot.key)
+    // The key may be repeated as the page's `next`.
+    if (last !== undefined && (scanned === limits.pageSize || 2 * keyBytes > leftBytes)) {
+      next = last
+      break
+    }
+    ;[scanned, leftBytes, last] = [scanned + 1, leftBytes - keyBytes, slot.key]
+    if (visible(slot, table.uptimeMs).every(({ owner }) => owner !== undefined)) continue
+    const delta = removalOf(heldVersions(table, slot.key))
+    const refusal = Admission.refusalOf(state.gossip, Packed.pack(delta), 0)
+    if (refusal !== undefined) return refuse(state, refusal)
+    keys.push(slot.key)
+    deltas.push(delta)
+  }
+  const ok = reply({ type: "map_remove_prefix_ok", keys, ...(next === undefined ? {} : { next }) })
+  return deltas.length === 0
+    ? [state, [ok]]
+    : andThen(lift(state, Protocol.write(state.gossip, deltas, env)), (written) => [written, [ok]])
 }

@@ -10,8 +10,9 @@ import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Schedule from "effect/Schedule"
+import type { WireBody } from "../../../node/protocol/Message.ts"
 import * as Words from "../../../node/text/Words.ts"
-import { type GetOk, limits, PutOk, RemoveOk } from "../../map/Messages.ts"
+import { type GetOk, limits, PutOk, RemoveOk, RemovePrefixOk } from "../../map/Messages.ts"
 import { NoResponders } from "../../nats/NatsError.ts"
 import type { Requests } from "../../nats/Requests.ts"
 import { ClientError, type Removal, withWindow, type Write, writeAll } from "../Client.ts"
@@ -252,25 +253,57 @@ const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
 /** Every node answers each of these with the key's value, which may have a megabyte. */
 const maxRemovalsInFlight = 32
 
-/** Removes each key with a prefix as {@link remove} does, and waits for the last removal to spread. Returns how many there were. */
+/**
+ * Has one node remove the keys with a prefix that it shows, a page a request, and adds them to `removed`. Returns the last of them. It stops
+ * at a node that definitely cannot, such as one before 0.5.0.
+ */
+const removePages = Effect.fnUntraced(function* (session: Session, prefix: string, removed: Set<string>) {
+  const [node = ""] = session.nodes
+  let [after, last]: ReadonlyArray<string | undefined> = []
+  do {
+    const request: WireBody = { type: "map_remove_prefix", prefix, after }
+    const page = yield* Effect.result(session.requests.ask(node, { request, reply: RemovePrefixOk, isFollowUp: true }))
+    if (Result.isFailure(page)) {
+      const error = page.failure
+      if (error instanceof NoResponders || ("definite" in error && error.definite)) return last
+      return yield* error
+    }
+    for (const key of page.success.keys) removed.add(key)
+    ;[after, last] = [page.success.next, page.success.keys.at(-1) ?? last]
+  } while (after !== undefined)
+  return last
+})
+
+/**
+ * Removes the keys with a prefix, and returns how many there were. One node removes all that it shows. What any node still shows once that
+ * has spread, which is usually nothing, goes key by key as in {@link remove}.
+ */
 export const removePrefix = Effect.fnUntraced(function* (
   requests: Requests,
   given: string | undefined,
   prefix: string
 ) {
   const session = yield* open(requests, given)
-  let count = 0
-  let last: Written | undefined
-  const removeOne = (key: string) =>
-    Effect.map(removeKey(session, key), ({ wasThere, written }) => {
-      if (wasThere) [count, last] = [count + 1, written]
-    })
-  const done = () => `removed ${Words.plural(count, "key", "keys")}`
-  yield* Effect.mapError(
-    Effect.forEach(yield* listAll(session, prefix), removeOne, { concurrency: maxRemovalsInFlight, discard: true }),
-    ({ message }) => new ClientError({ message: `${done()} or more, but not all: ${message}` })
-  )
-  if (last !== undefined) yield* awaitSpread(session, last)
+  const removed = new Set<string>()
+  /** Writes spread in their order, so it waits only for the last. */
+  const removeEach = Effect.fnUntraced(function* (keys: Iterable<string>) {
+    let last: Written | undefined
+    const removeOne = (key: string) =>
+      Effect.map(removeKey(session, key), ({ wasThere, written }) => {
+        if (!wasThere) return
+        removed.add(key)
+        last = written
+      })
+    yield* Effect.forEach(keys, removeOne, { concurrency: maxRemovalsInFlight, discard: true })
+    if (last !== undefined) yield* awaitSpread(session, last)
+  })
+  const done = () => `removed ${Words.plural(removed.size, "key", "keys")}`
+  yield* Effect.gen(function* () {
+    const last = yield* removePages(session, prefix, removed)
+    // Removing it again finds the versions that the other nodes still hold, and waits for them to go.
+    if (last !== undefined) yield* removeEach([last])
+    yield* removeEach(yield* listAll(session, prefix))
+  }).pipe(Effect.mapError(({ message }) => new ClientError({ message: `${done()} or more, but not all: ${message}` })))
   yield* close(session, done())
-  return count
+  return removed.size
 })

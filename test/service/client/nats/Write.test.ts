@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
 import * as Write from "../../../../src/service/client/nats/Write.ts"
-import { Abort, Crash, TemporarilyUnavailable } from "../../../../src/node/runtime/CallError.ts"
+import { Abort, Crash, NotSupported, TemporarilyUnavailable } from "../../../../src/node/runtime/CallError.ts"
 import { NatsError, NoResponders } from "../../../../src/service/nats/NatsError.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 import { StubCluster } from "./Stub.ts"
@@ -142,12 +142,38 @@ describe("the commands that write a key", () => {
       for (const key of ["k/both", "k/b"]) b.put(key, 2)
       const removing = yield* begin(cluster, Write.removePrefix(cluster.client, "a", "k/"))
       b.pull(a)
+      yield* TestClock.adjust("500 millis")
+      b.pull(a)
       assert.strictEqual(yield* finish(removing), 3)
       for (const node of [a, b])
         assert.deepStrictEqual(
           ["k/a", "k/b", "k/both", "l"].flatMap((key) => node.values(key)),
           [1]
         )
+    })
+  )
+
+  it.effect.each(["this version", "0.4.0"])("a prefix with many keys is removed at a node of %s", (version) =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      const { a, b } = cluster.nodes
+      const keys = Array.from({ length: 1500 }, (_, index) => `k/${index}`)
+      for (const key of keys) a.put(key, 1)
+      a.ask({ type: "map_announce", key: "k/announced", value: 1 })
+      b.pull(a)
+      let requests = 0
+      cluster.intercept = (dest, { type }) => {
+        requests++
+        const isUnknown = version === "0.4.0" && type === "map_remove_prefix"
+        return isUnknown ? new NotSupported({ dest, request: type, text: "" }) : undefined
+      }
+      const removing = yield* begin(cluster, Write.removePrefix(cluster.client, "a", "k/"))
+      assert.isUndefined(removing.pollUnsafe())
+      b.pull(a)
+      assert.strictEqual(yield* finish(removing), keys.length)
+      assert.isEmpty(keys.flatMap((key) => [...a.values(key), ...b.values(key)]))
+      assert.deepStrictEqual(a.values("k/announced"), [1])
+      if (version !== "0.4.0") assert.isBelow(requests, 50)
     })
   )
 
