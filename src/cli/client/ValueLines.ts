@@ -10,6 +10,7 @@ import * as Lines from "../../node/protocol/Lines.ts"
 import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import type { Client } from "../../service/client/Client.ts"
+import { fromUser } from "../../service/client/RequestJson.ts"
 import * as Input from "./Input.ts"
 
 /** A value of the input, or why it is refused. */
@@ -23,13 +24,6 @@ export interface Item {
 /** Where an item is, for a message. */
 export const placeOf = ({ first, last }: Item): string =>
   first === last ? `line ${first}` : `lines ${first} to ${last}`
-
-/** How to read values. */
-export interface Options {
-  readonly limit: Client["limit"]
-  /** Rewrites the large integers that are to be accepted: see `RequestJson`. */
-  readonly respell: (json: string) => string
-}
 
 /** The lines of a value whose end has not come yet. */
 interface Pending {
@@ -74,15 +68,15 @@ const standsAlone = (pending: Pending, line: string): boolean =>
 
 /** Groups lines into values. Mutable. */
 class Reader {
-  readonly #options: Options
+  readonly #limit: Client["limit"]
   #rest = Lines.start
   #lineCount = 0
   #pending: Pending | undefined
   /** The least indentation of the values that were refused since the last good one. */
   #refusedIndent = Infinity
 
-  constructor(options: Options) {
-    this.#options = options
+  constructor(limit: Client["limit"]) {
+    this.#limit = limit
   }
 
   /** The values that a chunk completes. */
@@ -121,7 +115,7 @@ class Reader {
       return before
     }
     pending.length += line.length
-    if (pending.length > Input.maxTextLength(this.#options.limit)) pending.flaw ??= Input.tooLarge(this.#options.limit)
+    if (pending.length > Input.maxTextLength(this.#limit)) pending.flaw ??= Input.tooLarge(this.#limit)
     else pending.lines.push(line)
     trackBrackets(pending.open, line)
     pending.end = line.trimEnd().slice(-1)
@@ -132,10 +126,10 @@ class Reader {
     if (this.#pending === undefined) return []
     const { first, flaw, last, lines } = this.#pending
     this.#pending = undefined
-    const { limit, respell } = this.#options
+    const limit = this.#limit
     const text = lines.join("\n")
     const reason = flaw ?? (Input.isTooLarge(text, limit) ? Input.tooLarge(limit) : undefined)
-    const value = reason === undefined ? readValue(respell(text), "value", "not JSON") : Result.fail(reason)
+    const value = reason === undefined ? readValue(fromUser(text), "value", "not JSON") : Result.fail(reason)
     this.#refusedIndent = Result.isFailure(value) ? Math.min(this.#refusedIndent, indentOf(text)) : Infinity
     return [{ first, last, value }]
   }
@@ -144,10 +138,10 @@ class Reader {
 /** The values that each chunk of bytes completes. */
 export const split = <E, R>(
   bytes: Stream.Stream<Uint8Array, E, R>,
-  options: Options
+  limit: Client["limit"]
 ): Stream.Stream<ReadonlyArray<Item>, E, R> =>
   Stream.suspend(() => {
-    const reader = new Reader(options)
+    const reader = new Reader(limit)
     // Only a clean end completes the last line: after a read error, it may be cut short.
     return Stream.concat(
       Stream.map(bytes, (chunk) => reader.push(chunk)),

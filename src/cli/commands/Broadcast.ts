@@ -6,9 +6,9 @@ import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
+import * as Flag from "effect/cli/Flag"
 import * as Words from "../../node/text/Words.ts"
 import type { Client, Outcome } from "../../service/client/Client.ts"
-import { forNodes, fromUser } from "../../service/client/RequestJson.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as Input from "../client/Input.ts"
 import * as Output from "../client/Output.ts"
@@ -16,7 +16,7 @@ import * as ValueLines from "../client/ValueLines.ts"
 import * as Process from "../Process.ts"
 
 /** Adds each value as it arrives. It continues after one that is rejected, and stops if no node answers. */
-const addInput = Effect.fnUntraced(function* ({ addAll, limit }: Client, takesFloats: boolean) {
+const addInput = Effect.fnUntraced(function* ({ addAll, limit }: Client) {
   // Without values, this only finds a node: a wrong cluster should not go unnoticed until there is input.
   yield* addAll([])
   let [total, rejected] = [0, 0]
@@ -39,19 +39,10 @@ const addInput = Effect.fnUntraced(function* ({ addAll, limit }: Client, takesFl
       yield* Output.note(`${ValueLines.placeOf(item)}: ${outcome.message}`)
     }
   })
-  // `read` prints a large float like an integer. Only the user knows whether such digits are that, or an id.
-  let hasPrintedFloat = false
-  const respell = (json: string): string => {
-    if (takesFloats) return forNodes(json)
-    const exact = fromUser(json)
-    hasPrintedFloat ||= forNodes(exact) !== exact
-    return exact
-  }
-  yield* Stream.runForEach(ValueLines.split(Input.bytesOf("-"), { limit, respell }), addItems)
+  yield* Stream.runForEach(ValueLines.split(Input.bytesOf("-"), limit), addItems)
   if (rejected > 0) {
-    const advice = hasPrintedFloat ? "; if this is the output of read, add --floats" : ""
     return yield* new Process.Failed({
-      message: `${Words.number(rejected)} of ${Words.number(total)} values not added${advice}`
+      message: `${Words.number(rejected)} of ${Words.number(total)} values not added`
     })
   }
 })
@@ -61,16 +52,14 @@ export const broadcast = Command.make(
   "broadcast",
   {
     ...Cluster.flags,
-    takesFloats: Cluster.toggle(
-      "floats",
-      "With -, takes an integer beyond 2^53 for the float that read prints with those digits"
-    ),
+    // 0.4.0 needed it to restore large floats.
+    floats: Flag.withHidden(Cluster.toggle("floats", "Has no effect")),
     text: Argument.String("VALUE").pipe(
       Argument.withDescription("Any JSON, or - for the values on standard input: one per line, or indented")
     )
   },
-  Effect.fnUntraced(function* ({ takesFloats, text, ...options }) {
-    if (text === "-") return yield* Cluster.withClient(options, (client) => addInput(client, takesFloats))
+  Effect.fnUntraced(function* ({ text, ...options }) {
+    if (text === "-") return yield* Cluster.withClient(options, addInput)
     const value = yield* Input.parseArgument(text)
     yield* Cluster.withClient(options, ({ add }) => add(value))
   })
@@ -85,7 +74,7 @@ export const broadcast = Command.make(
       description: "an object"
     },
     {
-      command: `${Process.executablePath()} broadcast --nats nats://m1 --cluster shop --floats - < backup.jsonl`,
+      command: `${Process.executablePath()} broadcast --nats nats://m1 --cluster shop - < backup.jsonl`,
       description: "restores the output of read"
     }
   ])

@@ -13,7 +13,6 @@ import * as Issue from "../../node/protocol/Issue.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import * as Words from "../../node/text/Words.ts"
 import type { Client } from "../../service/client/Client.ts"
-import { fromUser } from "../../service/client/RequestJson.ts"
 import { limits, Put } from "../../service/map/Messages.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as Input from "../client/Input.ts"
@@ -53,7 +52,7 @@ const noteAll = (problems: ReadonlyArray<string>) =>
 const readEntries = Effect.fnUntraced(function* (file: string, limit: Client["limit"]) {
   const entries = new Map<string, Placed>()
   const problems: Array<string> = []
-  yield* Stream.runForEach(ValueLines.split(Input.bytesOf(file), { limit, respell: fromUser }), (items) =>
+  yield* Stream.runForEach(ValueLines.split(Input.bytesOf(file), limit), (items) =>
     Effect.sync(() => {
       for (const item of items) {
         const entry = Result.flatMap(item.value, toEntry)

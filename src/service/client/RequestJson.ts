@@ -4,7 +4,7 @@
  * Nodes refuse them, because a float cannot hold most. But `JSON.stringify` writes a float such as 1e20 that way, so a
  * client gives it its exponent back.
  */
-import { Printed } from "../../node/protocol/JsonText.ts"
+import { Printed, printCompact } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 
 /** Whether a literal is the text that JavaScript prints for such a float. */
@@ -23,17 +23,11 @@ const withExponents =
         )
       : json
 
-/** Makes the output of `JSON.stringify` acceptable to nodes. */
-export const forNodes = withExponents(() => true)
-
-/** Makes a user's integers acceptable to nodes where that changes no digit. The others stay, and are refused. */
-export const fromUser = withExponents(isExact)
+/** Takes an integer for a float where it is exactly what `read` prints for that. Any other stays, and is refused. */
+export const fromUser = withExponents(() => true)
 
 /** Keeps the output of `JSON.stringify` from showing a float as an integer that it is not. {@link fromUser} takes the result back. */
 export const forUser = withExponents((literal) => !isExact(literal))
 
-/** A value as the body of a request. */
-export const print = (value: Value): string => forNodes(JSON.stringify(value))
-
 /** A value as the field of a request. */
-export const forRequest = (value: Value): Printed => new Printed(() => print(value))
+export const forRequest = (value: Value): Printed => new Printed(() => printCompact(value))

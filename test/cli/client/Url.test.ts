@@ -112,16 +112,17 @@ describe("the commands at a node's HTTP port", () => {
     )
   )
 
-  it.live("broadcast takes a large id for a float only with --floats, which restores what read prints", () =>
+  it.live("broadcast restores a large float as read prints it, and refuses an id that no float prints as", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* standalone()
-        const input = '{"id":1234567890123456800}\n'
-        const refused = yield* ask(url, ["broadcast", "-"], { input })
+        const refused = yield* ask(url, ["broadcast", "-"], { input: "1234567890123456789\n" })
         assert.strictEqual(refused.exitCode, 1)
-        assertMentions(refused.stderr, "line 1", "--floats")
-        assert.strictEqual(yield* outputOf(url, ["read"]), "")
+        assertMentions(refused.stderr, "line 1", "2^53")
+        const input = '{"size":1234567890123456800}\n'
+        yield* outputOf(url, ["broadcast", "-"], { input })
         yield* outputOf(url, ["broadcast", "--floats", "-"], { input })
+        yield* outputOf(url, ["broadcast", input])
         assert.strictEqual(yield* outputOf(url, ["read"]), input)
       })
     )

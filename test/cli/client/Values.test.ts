@@ -9,7 +9,6 @@ import * as Stream from "effect/Stream"
 import { Fingerprints } from "../../../src/service/client/Fingerprints.ts"
 import { placeOf, split } from "../../../src/cli/client/ValueLines.ts"
 import * as Output from "../../../src/cli/client/Output.ts"
-import { forNodes } from "../../../src/service/client/RequestJson.ts"
 import { key } from "../../../src/node/protocol/Value.ts"
 import { parseArgument } from "../../../src/cli/client/Input.ts"
 
@@ -33,10 +32,7 @@ describe("the value of broadcast", () => {
 
 /** What `broadcast -` makes of these chunks: each value, or the place of what it refuses. */
 const read = (...chunks: ReadonlyArray<Uint8Array | string>) =>
-  split(Stream.fromIterable(chunks.map((chunk) => Buffer.from(chunk))), {
-    limit: { bytes: 100_000, source: "the test's" },
-    respell: forNodes
-  }).pipe(
+  split(Stream.fromIterable(chunks.map((chunk) => Buffer.from(chunk))), { bytes: 100_000, source: "the test's" }).pipe(
     Stream.flattenIterable,
     Stream.map((item) => Result.getOrElse(item.value, () => placeOf(item))),
     Stream.runCollect

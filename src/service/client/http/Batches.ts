@@ -4,11 +4,10 @@
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
-import { byteLength } from "../../../node/protocol/JsonText.ts"
+import { byteLength, printCompact } from "../../../node/protocol/JsonText.ts"
 import { limits } from "../../http/Limits.ts"
 import { limits as mapLimits } from "../../map/Messages.ts"
 import { type Outcome, type Write, written } from "../Client.ts"
-import { print } from "../RequestJson.ts"
 import { hasStatus, type HttpError, isRefusal, type Requests } from "./Requests.ts"
 
 const Reply = Schema.fromJsonString(
@@ -22,7 +21,7 @@ function* batchesOf(writes: ReadonlyArray<Write>): Iterable<ReadonlyArray<string
   const roomBytes = limits.bodyBytes - bodyOf([]).length
   let [batch, bytes]: [Array<string>, number] = [[], 0]
   for (const { key, ttlMs, value } of writes) {
-    const entry = print(ttlMs === undefined ? { key, value } : { key, value, ttl_ms: ttlMs })
+    const entry = printCompact(ttlMs === undefined ? { key, value } : { key, value, ttl_ms: ttlMs })
     const entryBytes = byteLength(entry) + ",".length
     if (batch.length === mapLimits.pageSize || (batch.length > 0 && bytes + entryBytes > roomBytes)) {
       yield batch

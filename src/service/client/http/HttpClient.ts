@@ -8,6 +8,7 @@ import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as Struct from "effect/Struct"
 import { GossipStatusOk } from "../../../node/api/Status.ts"
+import { printCompact } from "../../../node/protocol/JsonText.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
 import { limits } from "../../http/Limits.ts"
 import { Entry } from "../../map/Messages.ts"
@@ -21,7 +22,6 @@ import {
   type Write,
   writeAll
 } from "../Client.ts"
-import { print } from "../RequestJson.ts"
 import * as Batches from "./Batches.ts"
 import * as Requests from "./Requests.ts"
 import { hasStatus, HttpError, isRefusal } from "./Requests.ts"
@@ -134,10 +134,13 @@ export const connect = Effect.fnUntraced(function* (
     hasStatus(404),
     () => new HttpError({ message: `${requests.name} has no /v1/members, so it is not a node's --http-port` })
   )
-  const add = (value: Value) => Effect.asVoid(requests.send({ method: "POST", path: "/v1/values", body: print(value) }))
+  const add = (value: Value) =>
+    Effect.asVoid(requests.send({ method: "POST", path: "/v1/values", body: printCompact(value) }))
   const put = ({ key, ttlMs, value }: Write) => {
     const ttl = ttlMs === undefined ? undefined : `${ttlMs}ms`
-    return Effect.asVoid(requests.send({ method: "PUT", path: keyPath(key), query: { ttl }, body: print(value) }))
+    return Effect.asVoid(
+      requests.send({ method: "PUT", path: keyPath(key), query: { ttl }, body: printCompact(value) })
+    )
   }
   return {
     limit: { bytes: limits.bodyBytes, source: "the limit of the HTTP port" },
