@@ -12,7 +12,6 @@ import * as Stream from "effect/Stream"
 import type { RefusalKind } from "../gossip/Admission.ts"
 import { make } from "../gossip/Component.ts"
 import { asGSet } from "../gossip/data/GSet.ts"
-import * as Packed from "../gossip/data/Packed.ts"
 import * as Options from "../gossip/Options.ts"
 import { Peers } from "../gossip/Peers.ts"
 import * as Settings from "../gossip/Settings.ts"
@@ -23,6 +22,7 @@ import * as Component from "../runtime/Component.ts"
 import type { Registry } from "../runtime/Registry.ts"
 import type { Self } from "../runtime/Self.ts"
 import type { NodeState } from "../runtime/State.ts"
+import * as Handover from "./Handover.ts"
 import * as LocalNode from "./LocalNode.ts"
 import * as Status from "./Status.ts"
 
@@ -125,8 +125,7 @@ export class Gossip extends Context.Service<
       const gossip = Gossip.of({
         add: Effect.fnUntraced(function* (value) {
           if (!areValues([value])) return yield* new InvalidValue({ value })
-          // Copied, because the caller may mutate the value later. `structuredClone` would throw on a proxy.
-          const message = Packed.unpack(Packed.pack(value))
+          const message = yield* Handover.take(value)
           const answer = yield* ask({ type: "broadcast", message })
           if (answer?.type !== "error") return
           const refusalCode = Number(answer["code"])

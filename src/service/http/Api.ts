@@ -58,22 +58,25 @@ const entryFields = {
 }
 const Entry = Schema.Struct(entryFields).annotate({ identifier: "Entry" })
 
-/** The body that sets many keys. */
+/** The body that sets many keys. A page of keys is one. */
 export const PutAllBody = Schema.Struct({
   entries: Schema.Array(
     Schema.Struct({
       key: Key,
       value: Value,
       ttl_ms: Schema.optionalKey(
-        count("After how long the key expires").check(Schema.isBetween({ minimum: 1, maximum: Messages.limits.ttlMs }))
-      )
+        count("After how long the key expires").check(Schema.isBetween({ minimum: 0, maximum: Messages.limits.ttlMs }))
+      ),
+      version: Schema.optionalKey(text("Ignored: the write gets a new one")),
+      node: Schema.optionalKey(text("Marks an announced entry, which is refused with 409"))
     })
   ).check(
     Schema.isMaxLength(Messages.limits.pageSize),
     Schema.makeFilter(
       (entries) => new Set(entries.map(({ key }) => key)).size === entries.length || "must not have a key twice"
     )
-  )
+  ),
+  next: Schema.optionalKey(text("Ignored"))
 })
 
 const Refusal = Schema.Struct({
@@ -127,6 +130,7 @@ const all = Schema.optionalKey(
 )
 const after = Schema.optionalKey(text("The `next` of the previous page"))
 const next = Schema.optionalKey(text("The `after` of the next page; absent in the last one"))
+const cursor = text("The `after` of the values that follow this page, also of those that are added later")
 const { pageSize } = Messages.limits
 const limit = Schema.optionalKey(
   digits("How many a page has at most. The default is the maximum", { minimum: 1, maximum: pageSize })
@@ -251,7 +255,9 @@ const set = HttpApiGroup.make("set").add(
   }).annotateMerge(about("Add a value to the set", "The set only grows. Adding a value again changes nothing.")),
   HttpApiEndpoint.get("read", "/v1/values", {
     query: { after, limit },
-    success: Schema.Struct({ values: Schema.Array(Value), next }),
+    success: HttpApiSchema.WithHeaders(Schema.Struct({ values: Schema.Array(Value), next }), {
+      "gossip-cursor": cursor
+    }),
     error: Problems.Gone
   }).annotateMerge(about("Read the set", "One page, oldest first. 410 if `after` is from another process."))
 )

@@ -1,5 +1,5 @@
 /**
- * The server's connections: how many there may be, in which order their requests run, and how they end.
+ * The server's connections: how many there may be, when their next request begins, and how they end.
  */
 import { createServer, type IncomingMessage, type ServerResponse, STATUS_CODES } from "node:http"
 import type { Socket } from "node:net"
@@ -10,6 +10,7 @@ import * as Fiber from "effect/Fiber"
 import { boundedScope } from "../BoundedScope.ts"
 import { ListenError } from "../ListenError.ts"
 import { limits } from "./Limits.ts"
+import * as Pipelining from "./Pipelining.ts"
 import type { Failure, Headers } from "./Responses.ts"
 
 /** A request and its response. */
@@ -22,7 +23,7 @@ export interface Exchange {
   readonly ending: Deferred.Deferred<void>
   /** The responses of its connection that are event streams, and have not ended. No later response leaves before they do. */
   readonly openStreams: Set<ServerResponse>
-  /** Lets the next request of the connection begin. Call it once this one has taken effect, unless the connection is to close. */
+  /** Lets the next request of the connection begin. Call it once this one has taken effect and its response is written, unless the connection is to close. */
   readonly startNext: () => void
 }
 
@@ -37,8 +38,8 @@ export interface App {
 /** Beyond the limit, this many connections are kept open, to get an error or to probe liveness. A further one displaces the oldest. */
 const spareConnections = 64
 
-/** A connection is not read while this many of its requests wait for their turn. */
-const maxWaiting = 64
+/** No response gets past an event stream. This many may queue behind one, so that an announcement after them still begins. */
+const maxBehindStream = 4
 
 /** How long responses may take to leave when the server shuts down. */
 const shutdownTimeout = "200 millis"
@@ -68,14 +69,14 @@ interface Connection {
 
 type Fork = (effect: Effect.Effect<void>) => Fiber.Fiber<void>
 
-/** Node would run pipelined requests at the same time. Here each sees the effects of those before it (RFC 9112, section 9.3.2). */
 const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork): Connection => {
   const ending = Deferred.makeUnsafe<void>()
   const endStreams = () => void Deferred.doneUnsafe(ending, Effect.void)
   const openStreams = new Set<ServerResponse>()
   const fibers = new Set<Fiber.Fiber<void>>()
-  const waiting: Array<Exchange> = []
-  let isBusy = false
+  const pipeline = Pipelining.make(socket, (run) => start(Effect.map(Effect.yieldNow, run)))
+  /** The responses that may not have left, other than streams. */
+  let unsent: ReadonlyArray<ServerResponse> = []
   let hasFailed = false
   /** The responses to the last two requests. Only the last request can be incomplete. */
   let [previous, last]: ReadonlyArray<ServerResponse | undefined> = []
@@ -87,33 +88,25 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
     fiber.addObserver(() => fibers.delete(fiber))
   }
 
+  /** A client that pipelines, and does not read, would otherwise fill the node's memory with responses. */
   const startNext = (): void => {
-    const next = waiting.shift()
-    isBusy = next !== undefined
-    // Other connections get their turn in between.
-    if (next !== undefined && !socket.destroyed) start(Effect.flatMap(Effect.yieldNow, () => app.handle(next)))
-    if (waiting.length === maxWaiting - 1) socket.resume()
+    unsent = [...unsent, ...(last === undefined ? [] : [last])].filter(
+      (response) => !response.writableFinished && !openStreams.has(response)
+    )
+    const blocking = unsent.at(-1 - (openStreams.size === 0 ? 0 : maxBehindStream))
+    if (blocking === undefined) pipeline.startNext()
+    else blocking.once("finish", pipeline.startNext)
   }
 
-  // Node resumes the socket after each request that it has parsed.
-  const throttle = (): void => {
-    if (waiting.length >= maxWaiting) socket.pause()
-  }
-
-  socket.on("resume", throttle).once("end", endStreams)
+  socket.once("end", endStreams)
   socket.once("close", () => fibers.forEach((fiber) => fiber.interruptUnsafe()))
 
   return {
     endStreams,
     onRequest: (incoming, outgoing) => {
       ;[previous, last] = [last, outgoing]
-      const exchange = { incoming, outgoing, isSurplus, ending, openStreams, startNext }
-      if (isBusy) {
-        waiting.push(exchange)
-        return throttle()
-      }
-      isBusy = true
-      start(app.handle(exchange))
+      pipeline.onRequest(incoming)
+      start(app.handle({ incoming, outgoing, isSurplus, ending, openStreams, startNext }))
     },
     onError: (error) => {
       if (hasFailed) return
@@ -146,6 +139,8 @@ export const listen = Effect.fnUntraced(function* (
     requestTimeout: limits.requestTimeoutMs,
     keepAliveTimeout: limits.idleTimeoutMs,
     connectionsCheckingInterval: 1000,
+    // What a connection buffers in each direction. Node 22 has made it four times as much.
+    highWaterMark: limits.smallBodyBytes,
     // The app refuses such a request, with a reason.
     requireHostHeader: false
   })

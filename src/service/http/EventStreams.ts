@@ -4,31 +4,25 @@
 import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
 import type * as Scope from "effect/Scope"
-import * as Stream from "effect/Stream"
-import type { Value } from "../../node/protocol/Value.ts"
-import { limits } from "./Limits.ts"
+import type * as Stream from "effect/Stream"
 import { Unavailable } from "./Problems.ts"
-import { contentTypes, print, type Response } from "./Responses.ts"
+import { contentTypes, type Response } from "./Responses.ts"
+import type { Text } from "./Texts.ts"
 
-/** The data of an event. Its `type` is the event's name too. */
-export type Event = { readonly type: string; readonly [field: string]: Value }
-
-/** JSON has no line breaks, so the data is one line. */
-const format = (event: Event): string => `event: ${event.type}\ndata: ${print(event)}\n\n`
-
-/** Heartbeats, so that a client can distinguish a quiet stream from a dead one, and proxies keep it open. */
-const keepAlives = Stream.fromEffectRepeat(Effect.as(Effect.sleep(limits.keepAliveIntervalMs), ": keep-alive\n\n"))
+/** An event in parts, given those of its data. JSON has no line breaks, so the data is one line. */
+export const format = (name: string, data: ReadonlyArray<string>): ReadonlyArray<string> => [
+  `event: ${name}\ndata: `,
+  ...data,
+  "\n\n"
+]
 
 /** Sends batches of events, with backpressure, until they end. */
-export const respond = (batches: Stream.Stream<ReadonlyArray<Event>>): Response => {
-  const texts = Stream.map(batches, (events) => events.map(format).join(""))
-  return {
-    status: 200,
-    // nginx would hold events back otherwise.
-    headers: { "x-accel-buffering": "no" },
-    content: { type: contentTypes.events, body: Stream.merge(texts, keepAlives, { haltStrategy: "left" }) }
-  }
-}
+export const respond = (batches: Stream.Stream<Text>): Response => ({
+  status: 200,
+  // nginx would hold events back otherwise.
+  headers: { "x-accel-buffering": "no" },
+  content: { type: contentTypes.events, body: batches }
+})
 
 /** Whether a request has the `Accept` that every `EventSource` sends. */
 export const isFromEventSource = ({ headers }: IncomingMessage): boolean =>

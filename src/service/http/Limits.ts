@@ -4,10 +4,16 @@
 
 /** Sizes, counts and timeouts. */
 export const limits = {
-  /** No message carries more by default. The node refuses a value that comes too close. */
+  /** No message carries more by default. The node refuses a value that comes too close. A page has no more either, so that it can be posted. */
   bodyBytes: 1024 * 1024,
-  /** A page ends before it exceeds this, unless it would be empty. */
-  pageBytes: 1024 * 1024,
+  /** Any number of bodies of up to this size are received at once. */
+  smallBodyBytes: 16 * 1024,
+  /** How many larger ones are. */
+  uploads: 32,
+  /** The heap of the parsed bodies whose writes are not done. */
+  parsedBytes: 16 * 1024 * 1024,
+  /** Slow clients may keep this much of replaced values alive, even if the map has no room left. */
+  minOldValueBytes: 8 * 1024 * 1024,
   /** Watchers and announcements count too, so they cannot take all. */
   connections: 1024,
   watchers: 256,

@@ -1,19 +1,17 @@
 /**
- * Responses as values: their JSON, their errors and their pages.
+ * Responses as values: their JSON and their errors.
  */
 import { STATUS_CODES } from "node:http"
-import * as Effect from "effect/Effect"
-import * as Stream from "effect/Stream"
-import * as Packed from "../../node/gossip/data/Packed.ts"
-import { byteLength } from "../../node/protocol/JsonText.ts"
+import type * as Stream from "effect/Stream"
+import { printCompact } from "../../node/protocol/JsonText.ts"
 import type { Value } from "../../node/protocol/Value.ts"
-import { limits } from "./Limits.ts"
+import type { Measured, Text } from "./Texts.ts"
 
 /** By their names in lower case. */
 export type Headers = Readonly<Record<string, string>>
 
-/** A body with its media type. */
-export interface Content<Body = string | Stream.Stream<string>> {
+/** A body with its media type. A stream is one of events, and stays open. */
+export interface Content<Body = string | Measured | Stream.Stream<Text>> {
   readonly type: string
   readonly body: Body
 }
@@ -43,15 +41,16 @@ export const text = (body: string): Response => ({
   content: { type: contentTypes.text, body }
 })
 
-/** JSON that a node takes back unaltered. `JSON.stringify` would print 1e20 as an integer that it refuses. */
-export const print = (value: Value): string => Packed.textOf(Packed.pack(value))
-
-/** A response of JSON. */
-export const json = (body: Value, headers: Headers = {}, status = 200): Response => ({
+/** A response of JSON that is printed already. */
+export const printed = (body: string | Measured, headers: Headers = {}, status = 200): Response => ({
   status,
   headers,
-  content: { type: contentTypes.json, body: print(body) }
+  content: { type: contentTypes.json, body }
 })
+
+/** A response of a short JSON value. */
+export const json = (body: Value, headers?: Headers, status?: number): Response =>
+  printed(printCompact(body), headers, status)
 
 /** What was wrong with a request. */
 export interface Failure {
@@ -66,21 +65,3 @@ export const problem = ({ detail, status, title = STATUS_CODES[status] }: Failur
   headers: {},
   content: { type: contentTypes.problem, body: JSON.stringify({ detail, type: "about:blank", status, title }) }
 })
-
-/** The first elements of a sequence. */
-export interface Page<A> {
-  readonly elements: ReadonlyArray<A>
-  readonly hasMore: boolean
-}
-
-/** Takes up to `limit` elements, as many as fit into a response. */
-export const firstPage = <A extends Value>(all: Stream.Stream<A>, limit: number): Effect.Effect<Page<A>> =>
-  Effect.suspend(() => {
-    let [bytes, hasMore] = [0, false]
-    const fitting = Stream.takeWhile(all, (element, index) => {
-      bytes += byteLength(print(element))
-      hasMore = index === limit || (index > 0 && bytes > limits.pageBytes)
-      return !hasMore
-    })
-    return Effect.map(Stream.runCollect(fitting), (elements) => ({ elements, hasMore }))
-  })

@@ -10,6 +10,8 @@ import * as Stream from "effect/Stream"
 import type { Exchange } from "./Connections.ts"
 import { limits } from "./Limits.ts"
 import type { Response } from "./Responses.ts"
+import type { Track } from "./SlowClients.ts"
+import { piecesOf, type Text } from "./Texts.ts"
 
 /** The headers of a response, with those that all have. Browsers must not keep a response, guess its type, or embed it in a page. */
 export const headersOf = ({ content, headers }: Response, isCurrent: boolean): Record<string, string> => {
@@ -20,7 +22,9 @@ export const headersOf = ({ content, headers }: Response, isCurrent: boolean): R
     "gossip-current": String(isCurrent)
   }
   if (content !== undefined) all["content-type"] = content.type
-  if (typeof content?.body === "string") all["content-length"] = String(Buffer.byteLength(content.body))
+  const body = content?.body
+  if (typeof body === "string") all["content-length"] = String(Buffer.byteLength(body))
+  else if (body !== undefined && "bytes" in body) all["content-length"] = String(body.bytes)
   return Object.assign(all, headers)
 }
 
@@ -37,13 +41,37 @@ const resetIfStalled = (outgoing: ServerResponse): void =>
     if (outgoing.socket !== null && outgoing.socket.writableLength > 0) outgoing.socket.resetAndDestroy()
   })
 
-const sendStream = ({ ending, openStreams, outgoing }: Exchange, body: Stream.Stream<string>): Effect.Effect<void> => {
-  openStreams.add(outgoing)
+/** After so many pieces, other connections and the node get their turn. */
+const piecesPerTurn = 8
+
+/** Writes a text as fast as the client reads it. */
+const writeText = Effect.fnUntraced(function* ({ incoming, outgoing }: Exchange, { parts, pin }: Text, track: Track) {
+  const drained = Effect.callback<void>((resume) => {
+    const untrack =
+      pin === undefined ? constVoid : track({ ...pin, disconnect: () => incoming.socket.resetAndDestroy() })
+    outgoing.once("drain", () => resume(Effect.sync(untrack)))
+    return Effect.sync(untrack)
+  })
+  let count = 0
+  for (const piece of piecesOf(parts())) {
+    // As a buffer, it waits outside the heap.
+    if (piece !== "" && !outgoing.write(Buffer.from(piece))) yield* drained
+    if (++count % piecesPerTurn === 0) yield* Effect.yieldNow
+  }
+})
+
+const sendStream = (exchange: Exchange, body: Stream.Stream<Text>, track: Track): Effect.Effect<void> => {
+  const { ending, openStreams, outgoing } = exchange
   outgoing.flushHeaders()
-  resetIfStalled(outgoing)
-  const drained = Effect.callback<void>((resume) => void outgoing.once("drain", () => resume(Effect.void)))
-  return Stream.runForEach(body, (text) => (outgoing.write(text) ? Effect.void : drained)).pipe(
-    Effect.raceFirst(Deferred.await(ending)),
+  let isWriting = false
+  const write = (text: Text) => {
+    isWriting = true
+    return Effect.map(writeText(exchange, text, track), () => (isWriting = false))
+  }
+  // Heartbeats, so that a client can distinguish a quiet stream from a dead one, and proxies keep it open.
+  const keepAlive = Effect.sync(() => isWriting || outgoing.writableNeedDrain || outgoing.write(": keep-alive\n\n"))
+  const keepAlives = Effect.forever(Effect.delay(keepAlive, limits.keepAliveIntervalMs))
+  return Effect.raceAllFirst([Stream.runForEach(body, write), Deferred.await(ending), keepAlives]).pipe(
     Effect.onExit((exit) =>
       Effect.sync(() => {
         openStreams.delete(outgoing)
@@ -58,35 +86,39 @@ const sendStream = ({ ending, openStreams, outgoing }: Exchange, body: Stream.St
 const lingerTimeout = "2 seconds"
 
 /** A client such as urllib reads the response only after it has sent all, and a close before that would reset the connection. */
-const sendAndLinger = ({ incoming, outgoing }: Exchange, body: string): Effect.Effect<void> => {
-  outgoing.flushHeaders()
-  outgoing.write(body)
-  return Effect.callback<void>((resume) => void incoming.once("end", () => resume(Effect.void)).resume()).pipe(
-    Effect.timeoutOption(lingerTimeout),
-    Effect.andThen(Effect.sync(() => outgoing.end()))
-  )
-}
-
-/** While more than this of a response has not left, the connection's next request waits. */
-const maxQueuedBytes = 64 * 1024
+const linger = ({ incoming }: Exchange): Effect.Effect<unknown> =>
+  Effect.callback<void>((resume) => {
+    if (incoming.complete) resume(Effect.void)
+    else incoming.once("end", () => resume(Effect.void)).resume()
+  }).pipe(Effect.timeoutOption(lingerTimeout))
 
 /** Sends a response, and lets the connection's next request begin. The effect lasts as long as the body does. */
-export const send = (exchange: Exchange, response: Response, isCurrent: boolean): Effect.Effect<void> => {
-  const { incoming, outgoing } = exchange
+export const send = (exchange: Exchange, response: Response, isCurrent: boolean, track: Track): Effect.Effect<void> => {
+  const { incoming, openStreams, outgoing } = exchange
   const headers = headersOf(response, isCurrent)
   const body = incoming.method === "HEAD" ? "" : (response.content?.body ?? "")
   const isUnread = hasUnreadBody(incoming)
   if ((isUnread && !canSkipBody(incoming)) || exchange.isSurplus) headers["connection"] = "close"
   outgoing.writeHead(response.status, headers)
   const startNext = headers["connection"] === "close" ? constVoid : exchange.startNext
-  if (typeof body !== "string" || isUnread) {
+  if (typeof body === "string" && !isUnread) {
+    outgoing.end(body)
+    if (outgoing.writableLength > 0) resetIfStalled(outgoing)
     startNext()
-    return typeof body === "string" ? sendAndLinger(exchange, body) : sendStream(exchange, body)
+    return Effect.void
   }
-  outgoing.end(body)
-  if (outgoing.writableLength > 0) resetIfStalled(outgoing)
-  // Otherwise a client that pipelines reads of a large value, and is slow to receive them, would fill the node's memory.
-  if (outgoing.writableLength > maxQueuedBytes) outgoing.once("finish", startNext)
-  else startNext()
-  return Effect.void
+  resetIfStalled(outgoing)
+  if (typeof body !== "string" && !("bytes" in body)) {
+    openStreams.add(outgoing)
+    startNext()
+    return sendStream(exchange, body, track)
+  }
+  if (isUnread) outgoing.flushHeaders()
+  return writeText(exchange, typeof body === "string" ? { parts: () => [body], pin: undefined } : body, track).pipe(
+    Effect.andThen(isUnread ? linger(exchange) : Effect.void),
+    Effect.map(() => {
+      outgoing.end()
+      startNext()
+    })
+  )
 }

@@ -11,6 +11,7 @@ import * as Redacted from "effect/Redacted"
 import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import manifest from "../../../package.json" with { type: "json" }
+import { GivesUpValues } from "../../node/api/Handover.ts"
 import { SharesSteps } from "../../node/runtime/Batcher.ts"
 import * as Readiness from "../../node/runtime/Readiness.ts"
 import { NodeState, readiness } from "../../node/runtime/State.ts"
@@ -30,6 +31,7 @@ import { BadRequest, type Problem, Unavailable } from "./Problems.ts"
 import { type Headers, problem, type Response } from "./Responses.ts"
 import * as Router from "./Router.ts"
 import { headersOf, send } from "./Send.ts"
+import * as SlowClients from "./SlowClients.ts"
 
 /** What is served, and where. */
 export interface Options {
@@ -72,9 +74,10 @@ const responseToCause = (cause: Cause.Cause<Problem>): Effect.Effect<Response> =
 
 const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
   const [state, clock, catchUp] = [yield* NodeState, yield* Clock.Clock, yield* CatchUp.make]
+  const [withValue, trackSlowClient] = [yield* Body.make, yield* SlowClients.make]
   const router = Router.make({
-    ...(yield* MapHandlers.make(catchUp)),
-    ...(yield* SetHandlers.make),
+    ...(yield* MapHandlers.make(catchUp, withValue)),
+    ...(yield* SetHandlers.make(withValue)),
     ...(yield* NodeHandlers.make(() => Document.make(manifest.version, token !== undefined)))
   })
   const checkAccess = Access.make(token && Redacted.value(token))
@@ -125,7 +128,7 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
         response = EventStreams.retryLater(response)
       } else if (status > 400) response = { ...response, headers: headersOfError(status, target) }
       // A handler may wait for the disk between reading and answering, so the node must be current at both moments.
-      return send(exchange, response, wasCurrent && isCurrent())
+      return send(exchange, response, wasCurrent && isCurrent(), trackSlowClient)
     }
 
     return Effect.matchCauseEffect(answer, {
@@ -145,7 +148,10 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
 
 /** Serves the node that this is a part of, until the scope closes. */
 export const serve = Effect.fnUntraced(function* (options: Options) {
-  yield* Effect.provideService(Connections.listen(options, yield* makeApp(options)), SharesSteps, true)
+  yield* Connections.listen(options, yield* makeApp(options)).pipe(
+    Effect.provideService(SharesSteps, true),
+    Effect.provideService(GivesUpValues, true)
+  )
   const { host, port } = options
   yield* Effect.logInfo(`serving HTTP at http://${host.includes(":") ? `[${host}]` : host}:${port}`)
 })

@@ -14,6 +14,7 @@ import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import * as Handover from "../../node/api/Handover.ts"
 import type { RefusalKind } from "../../node/gossip/Admission.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
 import * as Options from "../../node/gossip/Options.ts"
@@ -28,7 +29,7 @@ import type { NodeState } from "../../node/runtime/State.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
 import { ErrorCode } from "../../node/protocol/Message.ts"
-import { isComposite, type Value } from "../../node/protocol/Value.ts"
+import type { Value } from "../../node/protocol/Value.ts"
 import * as Announcer from "./Announcer.ts"
 import { component } from "./Component.ts"
 import type * as ChangeLog from "./data/ChangeLog.ts"
@@ -222,13 +223,15 @@ const decodeRequest = Compiled.decode(Messages.Request)
 
 type Body = { readonly type: string; readonly [field: string]: unknown }
 
-/** Validates a request, and copies its value: the caller may change what it has handed over. */
+/** Validates a request, and takes over its value. */
 const requestOf = (body: Body): Effect.Effect<Messages.Request, MapError> =>
-  Effect.suspend(() => {
+  Effect.suspend((): Effect.Effect<Messages.Request, MapError> => {
     const request = decodeRequest(body)
     if (request instanceof Compiled.DecodeFailure) return Effect.fail(invalid(Issue.format(request.issue)))
-    const isMutable = "value" in request && isComposite(request.value)
-    return Effect.succeed(isMutable ? { ...request, value: Packed.unpack(Packed.pack(request.value)) } : request)
+    if (!("value" in request)) return Effect.succeed(request)
+    return Effect.map(Handover.take(request.value), (value) =>
+      value === request.value ? request : { ...request, value }
+    )
   })
 
 /** A node that shuts down withdraws all its keys anyway. */

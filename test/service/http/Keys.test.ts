@@ -198,6 +198,62 @@ shared("the HTTP API of a standalone node", (it) => {
     })
   )
 
+  it.effect("requests that are pipelined behind ones with Upgrade are answered, however their bytes are cut", () =>
+    Effect.gen(function* () {
+      const upgrade = ["Connection: Upgrade", "Upgrade: h2c"]
+      const requests = [
+        head("GET /healthz", ...upgrade),
+        `${head("PUT /v1/keys/upgrade", ...upgrade, "Content-Length: 7")}\r\n\r\n"a"`,
+        `${head("PUT /v1/keys/upgrade", ...upgrade, "Transfer-Encoding: chunked")}3\r\n"b"\r\n0\r\n\r\n`,
+        head("GET /v1/keys/upgrade")
+      ].join("")
+      for (const cut of [0, ...[...requests.matchAll(/[\r\n]/g)].map(({ index }) => index)]) {
+        const { read, socket, write } = yield* bare((yield* Node).port)
+        socket.setNoDelay()
+        yield* write(requests.slice(0, cut))
+        yield* Effect.sleep(2)
+        socket.end(requests.slice(cut))
+        assert.lengthOf((yield* read(/"b"$/)).match(/HTTP\/1.1 200/g) ?? [], 4, `cut at ${cut}`)
+      }
+    })
+  )
+
+  it.effect("a long value comes back whole by every way, wherever its characters are cut", () =>
+    Effect.gen(function* () {
+      const { get, put, watch } = yield* Node
+      const value = "😀é😀".repeat(60_000)
+      yield* put("long/k", JSON.stringify(value))
+      assert.isTrue((yield* get("/v1/keys/long/k")).text === JSON.stringify(value))
+      for (const target of ["/v1/entries/long/k", "/v1/keys?prefix=long/"]) {
+        assert.isTrue(entriesOf(yield* get(target))[0]?.value === value)
+      }
+      assert.isTrue((yield* (yield* watch("long/")).next)["value"] === value)
+    })
+  )
+
+  it.effect("a full page of keys can be posted as it is, and its announced entries are refused", () =>
+    Effect.gen(function* () {
+      const { announce, get, put, send } = yield* Node
+      yield* (yield* announce("page/0", "1")).next
+      for (let index = 10; index < 40; index++) yield* put(`page/${index}?ttl=1h`, `"${"x".repeat(52_350)}"`)
+      const page = yield* get("/v1/keys?prefix=page/")
+      assert.isDefined(page.json["next"])
+      const { json } = yield* send("POST", "/v1/keys", { body: page.text })
+      assert.containSubset(json, { written: keysOf(page).length - 1, refused: [{ index: 0, status: 409 }] })
+    })
+  )
+
+  it.effect("a Content-Encoding that names no compression is ignored", () =>
+    Effect.gen(function* () {
+      const { get, send } = yield* Node
+      for (const encoding of ["UTF-8", "utf8", "identity", "ISO-8859-1", "application/json"]) {
+        const body = JSON.stringify(encoding)
+        yield* send("PUT", "/v1/keys/encoding", { body, headers: { "content-encoding": encoding } })
+        assert.strictEqual((yield* get("/v1/keys/encoding")).text, body)
+      }
+    })
+  )
+
   it.effect("pipelined requests take effect in their order, also many, behind a refusal, and after a half-close", () =>
     Effect.gen(function* () {
       const { read, socket } = yield* bare((yield* Node).port)
@@ -419,6 +475,9 @@ shared("the HTTP API of a standalone node", (it) => {
         (yield* get(`/v1/values?after=${json["next"]}`)).text.replaceAll(" ", ""),
         '{"values":[1e+20]}'
       )
+      const cursor = (yield* get("/v1/values")).headers["gossip-cursor"]
+      yield* send("POST", "/v1/values", { body: "5" })
+      assert.deepStrictEqual((yield* get(`/v1/values?after=${cursor}`)).json, { values: [5] })
       assertProblem(yield* get("/v1/values?after=2"), 400, "after")
     })
   )
@@ -449,7 +508,7 @@ shared("the HTTP API of a standalone node", (it) => {
       )
       yield* map.remove({ params, query: { replaces: [version] } })
       assert.lengthOf(yield* Stream.runCollect(Stream.take(yield* map.announce({ params, payload: 1 }), 1)), 1)
-      assert.isArray((yield* set.read({ query: {} })).values)
+      assert.isArray((yield* set.read({ query: {} })).body.values)
       const { members, node: name } = yield* node.members()
       assert.deepStrictEqual(members, [name])
       assert.include(yield* node.health(), { node: name, ready: true, current: true, connected: true })

@@ -1,119 +1,133 @@
 /**
- * The endpoints of the map.
+ * The endpoints of the map. Reads print the stored texts of values, and never parse them.
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
-import * as Schema from "effect/Schema"
+import * as Semaphore from "effect/Semaphore"
 import * as Stream from "effect/Stream"
 import { mapIn } from "../../../node/api/Replicas.ts"
-import * as Issue from "../../../node/protocol/Issue.ts"
-import type { Value } from "../../../node/protocol/Value.ts"
+import * as Packed from "../../../node/gossip/data/Packed.ts"
+import * as Chunked from "../../../node/runtime/Chunked.ts"
 import { NodeState } from "../../../node/runtime/State.ts"
-import { type Entry, limits as mapLimits } from "../../map/Messages.ts"
+import * as ChangeLog from "../../map/data/ChangeLog.ts"
+import { visible } from "../../map/data/Keys.ts"
+import * as Version from "../../map/data/Version.ts"
+import * as Views from "../../map/data/Views.ts"
+import { limits as mapLimits } from "../../map/Messages.ts"
+import * as Reader from "../../map/Reader.ts"
 import * as ReplicatedMap from "../../map/ReplicatedMap.ts"
 import * as Ttl from "../../map/Ttl.ts"
-import { PutAllBody } from "../Api.ts"
-import * as Body from "../Body.ts"
+import * as Watchers from "../../map/Watchers.ts"
+import type * as Body from "../Body.ts"
 import type { CatchUp } from "../CatchUp.ts"
 import { etagOf, versionOf } from "../Conditions.ts"
 import * as EventStreams from "../EventStreams.ts"
 import { limits } from "../Limits.ts"
+import * as Pages from "../Pages.ts"
 import * as Problems from "../Problems.ts"
-import { empty, firstPage, json, problem, type Response } from "../Responses.ts"
+import { empty, json, printed, problem, type Response } from "../Responses.ts"
 import type { Handlers } from "../Router.ts"
-
-const toWire = ({ ttlMs, ...entry }: ReplicatedMap.Entry): Entry =>
-  ttlMs === undefined ? entry : { ...entry, ttl_ms: ttlMs }
-
-const toEvent = (event: ReplicatedMap.Change | ReplicatedMap.Synced): EventStreams.Event =>
-  event.type === "put" ? { ...toWire(event), type: "put" } : { ...event }
+import * as Texts from "../Texts.ts"
+import * as Batch from "./Batch.ts"
 
 /** Made once, because it is the usual answer of a blocklist. */
 const noSuchKey = problem(new Problems.NotFound({ detail: "this node has no such key" }))
 
-const valueOf = (entries: ReadonlyArray<ReplicatedMap.Entry>): Response => {
-  const [shown] = entries
+const valueOf = (versions: ReadonlyArray<Version.Version>, snapshot: Views.Snapshot): Response => {
+  const [shown] = versions
   if (shown === undefined) return noSuchKey
-  const headers = { etag: etagOf(shown.version), "gossip-conflicts": String(entries.length - 1) }
-  return json(shown.value, shown.ttlMs === undefined ? headers : { ...headers, "gossip-ttl-ms": String(shown.ttlMs) })
+  const parts = [Packed.textOf(shown.packed)]
+  const ttlMs = Views.ttlMsOf(shown, snapshot.uptimeMs)
+  const headers = { etag: etagOf(Version.format(shown)), "gossip-conflicts": String(versions.length - 1) }
+  return printed(
+    Texts.measure(() => parts, snapshot),
+    ttlMs === undefined ? headers : { ...headers, "gossip-ttl-ms": String(ttlMs) }
+  )
 }
 
-type BatchEntry = (typeof PutAllBody.Type)["entries"][number]
+const printAt =
+  (uptimeMs: number): Pages.Print<Version.Version> =>
+  (version) =>
+    Views.printEntry(version, uptimeMs)
 
-// Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
-const decodeStrictly = Schema.decodeUnknownEffect(PutAllBody, { onExcessProperty: "error" })
+const entriesOf = (versions: ReadonlyArray<Version.Version>, snapshot: Views.Snapshot, next?: string): Response =>
+  printed(Texts.measure(Pages.partsOf("entries", versions, printAt(snapshot.uptimeMs), { next }), snapshot))
 
-const decodeBatch = (body: Value) =>
-  Effect.mapError(decodeStrictly(body), ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) }))
+function* shownVersions(snapshot: Views.Snapshot, prefix: string, after: string | undefined) {
+  for (const slot of Views.slotsWith(snapshot, prefix, after)) yield visible(slot, snapshot.uptimeMs)[0]
+}
 
-/** Concurrent puts share their fsync. More than these would keep other clients waiting for too long. */
-const maxPutsInFlight = 256
+const snapshotBytes = ({ snapshot }: Watchers.View): number => snapshot.keys.counts.heapBytes + ChangeLog.capacity.bytes
+
+const eventsOf = (advance: Watchers.Advance, prefix: string): Texts.Text => {
+  const { from, to } = advance
+  return {
+    *parts() {
+      for (const event of Watchers.eventsOf(advance, prefix)) {
+        if (event === undefined) yield ""
+        else if (event.type === "synced") yield* EventStreams.format(event.type, [JSON.stringify(event)])
+        else yield* EventStreams.format(event.type, Views.printChange(event, to.snapshot.uptimeMs))
+      }
+    },
+    pin: {
+      sinceBytes: Texts.garbageBytesOf((from ?? to).snapshot),
+      // Once there is a further change, the watcher also keeps the snapshot before that.
+      maxBytes: (from === undefined ? 0 : snapshotBytes(from)) + 2 * snapshotBytes(to)
+    }
+  }
+}
+
+/** Each has hundreds of writes in flight, and keeps the node busy by itself. */
+const maxRemovalsByPrefix = 2
 
 /** Makes the handlers. */
-export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
-  const map = yield* ReplicatedMap.ReplicatedMap
-  const state = yield* NodeState
+export const make = Effect.fnUntraced(function* (catchUp: CatchUp, withValue: Body.WithValue) {
+  const [map, reader, state] = [yield* ReplicatedMap.ReplicatedMap, yield* Reader.make, yield* NodeState]
   /** A key that the node knows of must not be denied. */
-  const lookUp = (key: string): Effect.Effect<ReadonlyArray<ReplicatedMap.Entry>, Problems.Unavailable> =>
-    Effect.filterOrFail(
-      map.entries(key),
-      (found) => found.length > 0 || mapIn(Ref.getUnsafe(state))?.pulls.tooLarge.includes(key) !== true,
-      () =>
-        new Problems.Unavailable({
-          detail: "the key's value is too large to reach this node: raise max_payload of the NATS servers"
-        })
-    )
-  /** Returns the refusal of an entry, if any. A node that shuts down takes no further entry either, so that ends the request. */
-  const putEntry = ({ key, ttl_ms, value }: BatchEntry, index: number) =>
-    // The body was JSON, which the API's schema leaves unchecked.
-    Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl: ttl_ms })), {
-      onSuccess: () => Effect.succeed([]),
-      onFailure: (refusal) =>
-        refusal._tag === "Unavailable"
-          ? Effect.fail(refusal)
-          : Effect.succeed([{ index, status: refusal.status, detail: refusal.detail ?? "" }])
+  const lookUp = (key: string, respond: typeof valueOf): Effect.Effect<Response, Problems.Unavailable> =>
+    Effect.flatMap(reader.snapshot, (snapshot) => {
+      const versions = Views.visibleVersions(snapshot, key)
+      if (versions.length > 0) return Effect.succeed(respond(versions, snapshot))
+      if (mapIn(Ref.getUnsafe(state))?.pulls.tooLarge.includes(key) !== true) return Effect.succeed(noSuchKey)
+      const detail = "the key's value is too large to reach this node: raise max_payload of the NATS servers"
+      return Effect.fail(new Problems.Unavailable({ detail }))
     })
+  const putAll = Batch.make(map)
+  const removals = Semaphore.makeUnsafe(maxRemovalsByPrefix)
   const takeWatcherSlot = EventStreams.makeSlots(limits.watchers, "watchers")
   const takeAnnouncementSlot = EventStreams.makeSlots(limits.announcements, "announcements")
 
   return {
-    put: Effect.fnUntraced(function* ({ exchange, params: { key }, query }) {
-      const value = yield* Body.read(exchange, limits.bodyBytes)
-      const ttl = query.ttl === undefined ? undefined : Ttl.parseMs(query.ttl)
-      const replaces = query.replaces?.map(versionOf)
-      const version = yield* Problems.mapRefusal(map.put(key, value, { ttl, replaces }))
-      return json({ version }, { etag: etagOf(version) })
-    }),
+    put: ({ exchange, params: { key }, query }) =>
+      withValue(exchange, limits.bodyBytes, (value) => {
+        const ttl = query.ttl === undefined ? undefined : Ttl.parseMs(query.ttl)
+        const written = Problems.mapRefusal(map.put(key, value, { ttl, replaces: query.replaces?.map(versionOf) }))
+        return Effect.map(written, (version) => json({ version }, { etag: etagOf(version) }))
+      }),
 
-    putAll: Effect.fnUntraced(function* ({ exchange }) {
-      const { entries } = yield* Effect.flatMap(Body.read(exchange, limits.bodyBytes), decodeBatch)
-      const refused = (yield* Effect.forEach(entries, putEntry, { concurrency: maxPutsInFlight })).flat()
-      return json({ written: entries.length - refused.length, refused })
-    }),
+    putAll: ({ exchange }) => withValue(exchange, limits.bodyBytes, putAll),
 
-    get: ({ params: { key } }) => Effect.map(lookUp(key), valueOf),
+    get: ({ params: { key } }) => lookUp(key, valueOf),
 
     remove: Effect.fnUntraced(function* ({ params: { key }, query: { replaces = [] } }) {
-      const entries = yield* map.entries(key)
+      const owners = Views.visibleVersions(yield* reader.snapshot, key).map(({ owner }) => owner)
       // Also if the key shows nothing, because it may have hidden versions.
       yield* Problems.mapRefusal(map.remove(key, { replaces: replaces.map(versionOf) }))
-      if (replaces.length > 0 || entries.some(({ node }) => node === undefined)) return empty(204)
-      const owner = entries[0]?.node
-      if (owner === undefined) return noSuchKey
+      if (replaces.length > 0 || owners.includes(undefined)) return empty(204)
+      if (owners.length === 0) return noSuchKey
       return yield* new Problems.Conflict({
-        detail: `the key is announced at the node ${owner}, and goes when its owner does`
+        detail: `the key is announced at the node ${owners[0]}, and goes when its owner does`
       })
     }),
 
-    entries: ({ params: { key } }) =>
-      Effect.map(lookUp(key), (found) => (found.length === 0 ? noSuchKey : json({ entries: found.map(toWire) }))),
+    entries: ({ params: { key } }) => lookUp(key, entriesOf),
 
     list: Effect.fnUntraced(function* ({ query: { after, limit = mapLimits.pageSize, prefix = "" } }) {
-      const all = Stream.map(map.list(prefix, { after }), toWire)
-      const { elements: entries, hasMore } = yield* firstPage(all, Number(limit))
-      const next = hasMore ? entries.at(-1)?.key : undefined
-      return json(next === undefined ? { entries } : { entries, next })
+      const snapshot = yield* reader.snapshot
+      const all = Chunked.flatMap(Stream.succeed(snapshot), () => shownVersions(snapshot, prefix, after))
+      const { elements, hasMore } = yield* Pages.first(all, Number(limit), printAt(snapshot.uptimeMs))
+      return entriesOf(elements, snapshot, hasMore ? elements.at(-1)?.key : undefined)
     }),
 
     removePrefix: Effect.fnUntraced(function* ({ query: { all = "false", prefix = "" } }) {
@@ -122,21 +136,27 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp) {
           detail: "prefix: is empty, which would remove every key; add all=true to do that"
         })
       }
-      return json({ removed: yield* Problems.mapRefusal(ReplicatedMap.removePrefix(map, prefix, { all: true })) })
+      const removal = removals.withPermit(ReplicatedMap.removePrefix(map, prefix, { all: true }))
+      return json({ removed: yield* Problems.mapRefusal(removal) })
     }),
 
     watch: ({ query: { prefix = "" } }) => {
-      const events = Stream.unwrap(Effect.as(catchUp.await, map.mirror(prefix)))
-      return Effect.as(takeWatcherSlot, EventStreams.respond(Stream.chunks(Stream.map(events, toEvent))))
+      const advances = Stream.unwrap(Effect.as(catchUp.await, reader.follow(prefix)))
+      return Effect.as(
+        takeWatcherSlot,
+        EventStreams.respond(Stream.map(advances, (advance) => eventsOf(advance, prefix)))
+      )
     },
 
     announce: Effect.fnUntraced(function* ({ exchange, params: { key } }) {
       yield* takeAnnouncementSlot
-      const value = yield* Body.read(exchange, mapLimits.announcedBytes)
       const lost = yield* Deferred.make<void>()
       const onLost = () => void Deferred.doneUnsafe(lost, Effect.void)
-      const version = yield* Problems.mapRefusal(map.announce(key, value, { onLost }))
-      const announced = Stream.succeed([{ type: "announced", key, version }])
+      const version = yield* withValue(exchange, mapLimits.announcedBytes, (value) =>
+        Problems.mapRefusal(map.announce(key, value, { onLost }))
+      )
+      const parts = () => EventStreams.format("announced", [JSON.stringify({ type: "announced", key, version })])
+      const announced = Stream.succeed({ parts, pin: undefined })
       return EventStreams.respond(Stream.concat(announced, Stream.fromEffectDrain(Deferred.await(lost))))
     })
   } satisfies Handlers<"map">

@@ -10,14 +10,21 @@ import { isCurrent, isReady } from "../../../node/runtime/Readiness.ts"
 import { Self } from "../../../node/runtime/Self.ts"
 import { NodeState, readiness } from "../../../node/runtime/State.ts"
 import { Unavailable } from "../Problems.ts"
-import { contentTypes, json, text } from "../Responses.ts"
+import { json, printed, text } from "../Responses.ts"
 import type { Handlers } from "../Router.ts"
+import * as Texts from "../Texts.ts"
 
 const ok = Effect.succeed(text("ok\n"))
 
 /** Makes the handlers. `makeDocument` makes the OpenAPI document. */
 export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
   const [local, state, { awake }] = [yield* LocalNode, yield* NodeState, yield* Self]
+  const document = yield* Effect.cached(
+    Effect.sync(() => {
+      const parts = [JSON.stringify(makeDocument())]
+      return printed(Texts.measure(() => parts))
+    })
+  )
   const getReadiness = Effect.map(Ref.get(state), readiness)
 
   /** These endpoints do not wait for a node that is still replaying its journal. */
@@ -45,11 +52,6 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
         isReady(found) ? ok : Effect.fail(new Unavailable({ detail: `${found.reason}` }))
       ),
 
-    openapi: () =>
-      Effect.succeed({
-        status: 200,
-        headers: {},
-        content: { type: contentTypes.json, body: JSON.stringify(makeDocument()) }
-      })
+    openapi: () => document
   } satisfies Handlers<"node">
 })

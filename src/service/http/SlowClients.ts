@@ -1,0 +1,61 @@
+/**
+ * Bounds the old values that slow clients keep alive, for all of them together. When these take more than there is room for, the clients that
+ * are furthest behind are disconnected.
+ */
+import * as Effect from "effect/Effect"
+import * as Latch from "effect/Latch"
+import * as Ref from "effect/Ref"
+import { mapIn } from "../../node/api/Replicas.ts"
+import { maxPeerHeapBytes } from "../../node/gossip/Admission.ts"
+import { NodeState } from "../../node/runtime/State.ts"
+import { asTable } from "../map/data/Table.ts"
+import { limits } from "./Limits.ts"
+import { garbageBytesOf, type Pin } from "./Texts.ts"
+
+/** A response that waits for its client. */
+export interface Waiting extends Pin {
+  readonly disconnect: () => void
+}
+
+/** Counts a response as waiting, until the result is called. */
+export type Track = (waiting: Waiting) => () => void
+
+/**
+ * The oldest pins, without which the others fit into `roomBytes`. Pins keep no more than their own sizes, and no more than the garbage
+ * that was made since the oldest of them.
+ */
+export const findExcess = <A extends Pin>(
+  pins: Iterable<A>,
+  garbageBytes: number,
+  roomBytes: number
+): ReadonlyArray<A> => {
+  let bytes = 0
+  return [...pins]
+    .toSorted((a, b) => b.sinceBytes - a.sinceBytes)
+    .filter(({ maxBytes, sinceBytes }) => Math.min((bytes += maxBytes), garbageBytes - sinceBytes) > roomBytes)
+}
+
+/** A node replaces a few megabytes in this time. */
+const checkInterval = "20 millis"
+
+/** Checks the waiting responses until the scope closes. */
+export const make = Effect.gen(function* () {
+  const node = yield* NodeState
+  const all = new Set<Waiting>()
+  const someWait = Latch.makeUnsafe()
+  const check = (): void => {
+    if (all.size === 0) return void someWait.closeUnsafe()
+    const map = mapIn(Ref.getUnsafe(node))
+    if (map === undefined) return
+    const roomBytes = Math.max(limits.minOldValueBytes, maxPeerHeapBytes(map) - map.store.heapBytes)
+    for (const { disconnect } of findExcess(all, garbageBytesOf(asTable(map.store)), roomBytes)) disconnect()
+  }
+  yield* Effect.forkScoped(
+    Effect.forever(Effect.andThen(someWait.await, Effect.delay(Effect.sync(check), checkInterval)))
+  )
+  return ((waiting) => {
+    all.add(waiting)
+    someWait.openUnsafe()
+    return () => void all.delete(waiting)
+  }) satisfies Track
+})

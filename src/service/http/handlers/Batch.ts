@@ -1,0 +1,77 @@
+/**
+ * `POST /v1/keys`: sets many keys, each by a write of its own.
+ */
+import * as Effect from "effect/Effect"
+import * as Schema from "effect/Schema"
+import * as Semaphore from "effect/Semaphore"
+import * as Issue from "../../../node/protocol/Issue.ts"
+import type { Value } from "../../../node/protocol/Value.ts"
+import type { Api } from "../../map/ReplicatedMap.ts"
+import { PutAllBody } from "../Api.ts"
+import * as Pages from "../Pages.ts"
+import * as Problems from "../Problems.ts"
+import { printed, type Response } from "../Responses.ts"
+import * as Texts from "../Texts.ts"
+
+type Entry = (typeof PutAllBody.Type)["entries"][number]
+
+// Other fields are refused: if a misspelt `ttl_ms` were ignored, its key would stay for ever.
+const decodeStrictly = Schema.decodeUnknownEffect(PutAllBody, { onExcessProperty: "error" })
+
+/** Concurrent puts share their fsync. More than these would keep other clients waiting for too long. */
+const maxPutsInFlight = 256
+
+/** A few batches keep the node busy, and each takes a fiber for every put in flight. */
+const maxBatches = 4
+
+const announced = new Problems.Conflict({
+  detail: "node: the entry is announced, and so only there while a process lives; without this field it is written"
+})
+
+/** A response may wait for a slow client, so refusals that are alike share their text. */
+const respond = (refusals: ReadonlyArray<Problems.Problem | undefined>): Response => {
+  const shared = new Map<string, string>()
+  const texts = refusals.map((refusal) => {
+    if (refusal === undefined) return ""
+    const text = JSON.stringify({ status: refusal.status, detail: refusal.detail ?? "" }).slice(1)
+    if (!shared.has(text)) shared.set(text, text)
+    return shared.get(text) ?? text
+  })
+  return listRefused(texts)
+}
+
+const listRefused = (texts: ReadonlyArray<string>): Response => {
+  const indexes = [...texts.keys()].filter((index) => texts[index] !== "")
+  const print = (index: number) => [`{"index":${index},`, texts[index] ?? ""]
+  return printed(Texts.measure(Pages.partsOf("refused", indexes, print, { written: texts.length - indexes.length })))
+}
+
+/** Makes the function that carries out the body of a request. */
+export const make = (map: Api<Value>) => {
+  const batches = Semaphore.makeUnsafe(maxBatches)
+
+  /** Returns the refusal of an entry, if any. A node that shuts down takes no further entry either, so that ends the request. */
+  const put = ({
+    key,
+    node,
+    ttl_ms,
+    value
+  }: Entry): Effect.Effect<Problems.Problem | undefined, Problems.Unavailable> => {
+    if (node !== undefined) return Effect.succeed(announced)
+    // A page says 0 in the last ms of a key.
+    const ttl = ttl_ms === 0 ? 1 : ttl_ms
+    // The body was JSON, which the API's schema leaves unchecked.
+    return Effect.matchEffect(Problems.mapRefusal(map.put(key, value as Value, { ttl })), {
+      onSuccess: () => Effect.undefined,
+      onFailure: (refusal) => (refusal._tag === "Unavailable" ? Effect.fail(refusal) : Effect.succeed(refusal))
+    })
+  }
+
+  return Effect.fnUntraced(function* (body: Value) {
+    const { entries } = yield* Effect.mapError(
+      decodeStrictly(body),
+      ({ issue }) => new Problems.BadRequest({ detail: Issue.format(issue) })
+    )
+    return respond(yield* batches.withPermit(Effect.forEach(entries, put, { concurrency: maxPutsInFlight })))
+  })
+}

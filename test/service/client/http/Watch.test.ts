@@ -1,0 +1,67 @@
+/**
+ * `watch --url`, against a node whose answers the test writes.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Schema from "effect/Schema"
+import * as Stream from "effect/Stream"
+import * as TestClock from "effect/testing/TestClock"
+import type { Request, Requests } from "../../../../src/service/client/http/Requests.ts"
+import * as Watch from "../../../../src/service/client/http/Watch.ts"
+
+const stub = (fields: object) =>
+  ({
+    name: "the stub",
+    decode: (schema: Schema.Codec<unknown, string>, text: string) => Schema.decodeEffect(schema)(text),
+    ...fields
+  }) as unknown as Requests
+
+const events = (...all: ReadonlyArray<{ readonly type: string }>): string =>
+  all.map((event) => `event: ${event.type}\ndata: ${JSON.stringify(event)}\n\n`).join("")
+
+const put = (key: string) => ({ type: "put", key, value: 1, version: "v" })
+const synced = (current: boolean) => ({ type: "synced", current })
+
+it.effect("after a reconnect, a key that the node lacks is removed only once the node is current", () =>
+  Effect.gen(function* () {
+    const connections = [
+      Stream.make(events(put("late"), put("gone"), synced(true))),
+      Stream.concat(Stream.make(events(synced(false)), events(put("late"), synced(true))), Stream.never)
+    ]
+    const printed: Array<string> = []
+    yield* Watch.changes(stub({ stream: () => connections.shift() }), () => Effect.void, "").pipe(
+      Stream.flattenIterable,
+      Stream.runForEach(({ key, type }) => Effect.sync(() => printed.push(`${type} ${key}`))),
+      Effect.forkChild
+    )
+    yield* TestClock.adjust("1 second")
+    assert.deepStrictEqual(printed, ["put late", "put gone", "remove gone"])
+  })
+)
+
+it.effect.each([
+  ["with a cursor sends each value once", true],
+  ["without a cursor, as of 0.4.0, repeats only its last value", false]
+] as const)("an idle node %s", ([, hasCursor]) =>
+  Effect.gen(function* () {
+    const all = ["a", "b", "c"]
+    const sent: Array<string> = []
+    const send = ({ query: { after = 0, limit = Infinity } = {} }: Request) => {
+      const values = all.slice(Number(after), Number(after) + Number(limit))
+      const end = Number(after) + values.length
+      sent.push(...values)
+      return Effect.succeed({
+        headers: hasCursor ? { "gossip-cursor": `${end}` } : {},
+        text: JSON.stringify({ values, next: end < all.length ? `${end}` : undefined })
+      })
+    }
+    yield* Effect.forkChild(Stream.runDrain(Watch.values(stub({ send }))))
+    yield* TestClock.adjust("1 second")
+    sent.length = 0
+    yield* TestClock.adjust("1 second")
+    assert.deepStrictEqual([...new Set(sent)], hasCursor ? [] : ["c"])
+    all.push("d")
+    yield* TestClock.adjust("1 second")
+    assert.include(sent, "d")
+  })
+)
