@@ -10,6 +10,7 @@ import * as Option from "effect/Option"
 import * as Path from "effect/Path"
 import * as Stream from "effect/Stream"
 import { quote } from "../../node/text/Shell.ts"
+import * as BuildTools from "./BuildTools.ts"
 
 const exists = (path: string) => FileSystem.FileSystem.use((fs) => Effect.orElseSucceed(fs.exists(path), () => false))
 
@@ -39,6 +40,8 @@ const formatFlags = (program: string, args: ReadonlyArray<string>): string =>
 export const adviseOnCommand = Effect.fnUntraced(function* (bin: string, args: ReadonlyArray<string>) {
   if (yield* exists(bin)) return undefined
   const [first = "", ...words] = bin.trim().split(/\s+/)
+  const onTool = yield* BuildTools.advise(first, words.length === 0 ? args : words, words.length === 0 ? [] : args)
+  if (onTool !== undefined) return `--bin: takes the path of one executable, not ${quote(bin)}: ${onTool}`
   const program = yield* locate(first)
   if (program === undefined && words.length === 0) return undefined
   const absolute = yield* Effect.forEach([...words, ...args], toAbsolute)
@@ -110,7 +113,7 @@ export const adviseOnStart = Effect.fnUntraced(function* (program: {
   readonly speaksLockstep: boolean
 }) {
   const { args, bin, speaksLockstep } = program
-  const onArguments = yield* adviseOnArguments(bin, args)
+  const onArguments = (yield* BuildTools.advise(bin, args)) ?? (yield* adviseOnArguments(bin, args))
   if (onArguments !== undefined || !(yield* isFile(bin)) || speaksLockstep === (yield* mentionsLockstep(bin)))
     return onArguments
   return speaksLockstep

@@ -11,6 +11,7 @@ import * as Queue from "effect/Queue"
 import * as Stream from "effect/Stream"
 import * as Lines from "../../node/protocol/Lines.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import { CappedLog } from "./CappedLog.ts"
 
 /** The subfolder for the logs, within the folder of the run. */
 const name = "node-logs"
@@ -33,14 +34,12 @@ const open = Effect.fnUntraced(function* (path: string) {
   const fs = yield* FileSystem.FileSystem
   const queue = yield* Queue.unbounded<Uint8Array, Cause.Done>()
   const fiber = yield* Effect.forkScoped(Stream.run(Stream.fromQueue(queue), fs.sink(path)))
-  let remainingBytes = maxBytes
+  const log = new CappedLog(maxBytes, (bytes) => void Queue.offerUnsafe(queue, bytes))
   return {
-    add: (bytes: Uint8Array): void => {
-      if (remainingBytes > 0) Queue.offerUnsafe(queue, bytes.subarray(0, remainingBytes))
-      remainingBytes -= bytes.length
-    },
+    add: (bytes: Uint8Array): void => log.add(bytes),
     /** Flushes and closes the file, and returns its size. */
-    close: Queue.end(queue).pipe(
+    close: Effect.sync(() => log.close()).pipe(
+      Effect.andThen(Queue.end(queue)),
       Effect.andThen(Fiber.join(fiber)),
       Effect.andThen(fs.stat(path)),
       Effect.map(({ size }) => size)

@@ -294,6 +294,12 @@ export interface History<Op extends Operation = Operation> {
   /** The last lines of each node's stderr. Absent if the nodes have no logs. */
   readonly logs?: Readonly<Record<NodeId, ReadonlyArray<string>>>
   /**
+   * The first crash in the stderr of each node that has one, such as a panic of one thread: its error, root cause and place.
+   *
+   * @since 0.5.0
+   */
+  readonly crashes?: Readonly<Record<NodeId, string>>
+  /**
    * The faults, requests and fates that replay the run. Absent if its workload never began, or no driver recorded it.
    *
    * @since 0.3.0

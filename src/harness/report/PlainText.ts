@@ -1,6 +1,7 @@
 /**
  * Makes text from a run safe to show: nodes may send anything, at any length.
  */
+import { withoutColours } from "../history/Crashes.ts"
 
 /** Control characters other than tab and line feed, and the characters that reorder or break a line. */
 // oxlint-disable-next-line no-control-regex -- these are what it has to find
@@ -28,20 +29,21 @@ export const shortenSentence = (text: string): string => shorten(text, maxSenten
 
 const [maxLogLines, maxLogLineChars] = [12, 200]
 
-// oxlint-disable-next-line no-control-regex -- the escape character begins them
-const colourCodes = /\x1b\[[\d;]*m/g
+const isPlace = (line = ""): boolean => /^\s+at /.test(line)
 
-const isStackFrame = (line: string | undefined): boolean => line !== undefined && /^\s+at /.test(line)
+/** Rust gives each frame two lines: its number and function, and its place. */
+const isStackFrame = (line = "", next?: string): boolean => isPlace(line) || (/^ +\d+: /.test(line) && isPlace(next))
 
 /**
  * The end of a node's log, without colours. Of a long line it keeps mostly the end. Of a stack trace it keeps the top
  * frames, because the rest would push out the error above them.
  */
 export const logTail = (lines: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const plain = lines.map((line) => line.replaceAll(colourCodes, ""))
-  const isDeepFrame = (index: number) => [0, 1, 2, 3].every((back) => isStackFrame(plain[index - back]))
-  return plain
-    .flatMap((line, index) => (!isDeepFrame(index) ? [line] : isDeepFrame(index - 1) ? [] : ["    …"]))
-    .slice(-maxLogLines)
-    .map((line) => shorten(line, maxLogLineChars, 0.25))
+  const plain = lines.map(withoutColours)
+  const isDeepFrame = (index: number) =>
+    [0, 1, 2, 3].every((back) => isStackFrame(plain[index - back], plain[index - back + 1]))
+  const kept = plain.flatMap((line, index) => (!isDeepFrame(index) ? [line] : isDeepFrame(index - 1) ? [] : ["    …"]))
+  return (kept.length > maxLogLines ? ["…", ...kept.slice(-maxLogLines)] : kept).map((line) =>
+    shorten(line, maxLogLineChars, 0.25)
+  )
 }

@@ -37,6 +37,7 @@ export const isAnomaly = ({ anomalies = [] }: Judgement, { kind }: Finding): boo
 export const evidence = (history: History, judgement: Judgement): ReadonlyArray<string> =>
   EvidenceText.format(
     Evidence.collect(history, judgement.findings ?? [], maxEvidence).filter(
-      ({ finding, requests, steps }) => isAnomaly(judgement, finding) || requests.length + steps.length > 0
+      ({ finding, notes, requests, steps }) =>
+        isAnomaly(judgement, finding) || notes.length + requests.length + steps.length > 0
     )
   )

@@ -5,20 +5,22 @@ import * as Predicate from "effect/Predicate"
 import * as Report from "../checker/Report.ts"
 import { mean } from "../checker/propagation/Spread.ts"
 
-const generalOutline = ({ scenario, verdict, workload }: Report.Report) => ({
-  seed: scenario.seed,
-  workload,
-  ...verdict
-})
-
-const broadcastOutline = ({ forgotten, healing, scenario, spread, verdict, workload }: Report.BroadcastReport) => ({
+const generalOutline = ({ history: { crashes = {} }, scenario, verdict, workload }: Report.Report) => ({
   seed: scenario.seed,
   workload,
   ...verdict,
-  set: { ...verdict.set, forgotten_count: forgotten.length, forgotten },
-  spread,
-  healing
+  ...(Object.keys(crashes).length === 0 ? {} : { crashes })
 })
+
+const broadcastOutline = (report: Report.BroadcastReport) => {
+  const { forgotten, healing, spread, verdict } = report
+  return {
+    ...generalOutline(report),
+    set: { ...verdict.set, forgotten_count: forgotten.length, forgotten },
+    spread,
+    healing
+  }
+}
 
 /** The fields of a run's JSON output that all workloads have. */
 export type Outline = ReturnType<typeof generalOutline>

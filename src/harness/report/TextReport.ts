@@ -154,6 +154,9 @@ const healingLines = ({ healing }: Report.BroadcastReport): ReadonlyArray<string
   )
 }
 
+const shortenLines = (lines: ReadonlyArray<string>): ReadonlyArray<string> =>
+  lines.length <= maxRows ? lines : [...lines.slice(0, maxRows / 2), "…", ...lines.slice(-maxRows / 2)]
+
 /** The first defects, with their stack traces. */
 const defects = ({ verdict }: Report.Report, { flags = false }: Options): ReadonlyArray<string> => {
   if (verdict.defect_count === 0) return []
@@ -161,7 +164,7 @@ const defects = ({ verdict }: Report.Report, { flags = false }: Options): Readon
     .slice(0, maxDefects)
     .flatMap((defect) => [
       `  ${defect.node} at ${number(defect.at)} ms${defect.count === 1 ? "" : `, first of ${number(defect.count)}`}: ${formatLocation(defect)}`,
-      ...[...defect.text.split("\n", maxRows), ...defect.stack].map((line) => `    ${shortenSentence(line)}`)
+      ...[...shortenLines(defect.text.split("\n")), ...defect.stack].map((line) => `    ${shortenSentence(line)}`)
     ])
   const hidden = verdict.defects.length - maxDefects
   return [

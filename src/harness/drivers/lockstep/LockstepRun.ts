@@ -72,9 +72,11 @@ export const run = Effect.fnUntraced(function* <Op extends Operation>(options: O
   const history = yield* Script.play(started, scenario)
   // The logs are complete only when the processes have ended.
   yield* Effect.uninterruptible(killAll)
+  const { crashes = {}, logs = {} } = yield* started.history
   const result: Result<Op> = {
     ...history,
-    logs: (yield* started.history).logs ?? {},
+    logs,
+    crashes,
     ...(unsupported && { unsupported })
   }
   return result

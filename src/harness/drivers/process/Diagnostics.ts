@@ -42,7 +42,7 @@ export interface Diagnostics {
   readonly cannotRun: (node: NodeId, text: string) => void
   readonly onUnready: (unready: ReadonlyArray<Unready>, history: History) => void
   readonly log: (node: NodeId, bytes: Uint8Array) => void
-  readonly collected: () => Pick<History, "failures" | "logs">
+  readonly collected: () => Pick<History, "failures" | "logs" | "crashes">
 }
 
 /** Makes the diagnostics of a run. */
@@ -72,6 +72,9 @@ export const make = (nodes: ReadonlyArray<NodeId>, { abort, hasBegun, time }: Co
         )
       }),
     log: tails.add,
-    collected: () => ({ failures, logs: tails.all() })
+    collected: () => {
+      const ended = failures.flatMap(({ cause, node }) => (cause === "exit" || cause === "signal" ? [node] : []))
+      return { failures, logs: tails.all(), crashes: tails.crashes(ended) }
+    }
   }
 }

@@ -1,51 +1,66 @@
 /**
- * The tail of each node's stderr.
+ * What a run keeps of each node's stderr: its end, and its first uncaught error, however much was logged after that.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as Crashes from "../../history/Crashes.ts"
 
-/** The limits on each tail: enough for an error with its stack trace. */
-const [maxBytes, maxLines] = [4096, 25]
+/** How much of the end is kept, and of an error's report. That is enough for a long stack trace. */
+const keptChars = 65_536
 
-const decoder = new TextDecoder()
-
-const appendTail = (before: Uint8Array, added: Uint8Array): Uint8Array => {
-  const kept = before.subarray(Math.max(0, before.length + added.length - maxBytes))
-  const last = added.subarray(Math.max(0, added.length - maxBytes))
-  const joined = new Uint8Array(kept.length + last.length)
-  joined.set(kept)
-  joined.set(last, kept.length)
-  return joined
-}
-
-const linesOf = (bytes: Uint8Array): ReadonlyArray<string> =>
-  decoder
-    .decode(bytes)
-    .split(/\r?\n/)
-    .filter((line) => line.trim() !== "")
-    .slice(-maxLines)
-
-/** Go says first why it ends, and may then print the stacks of thousands of goroutines. */
-const goCrash = /^(?:panic|fatal error): .{0,500}/m
+/** The limits on a tail in the history. */
+const [maxChars, maxLines] = [4096, 25]
 
 /** How much of a tail is searched again with the next chunk, because a line may span both. */
-const overlapBytes = 600
+const overlapChars = 600
 
-/** Keeps the log tails of these nodes. */
-export const make = (nodes: ReadonlyArray<NodeId>) => {
-  const tails = new Map<NodeId, Uint8Array>(nodes.map((node) => [node, new Uint8Array()]))
-  const crashes = new Map<NodeId, string>()
-  const linesWithCrash = (node: NodeId, bytes: Uint8Array): ReadonlyArray<string> => {
-    const [crash, lines] = [crashes.get(node), linesOf(bytes)]
-    return crash === undefined || lines.some((line) => line.startsWith(crash)) ? lines : [crash, "…", ...lines.slice(2)]
+class Log {
+  readonly #decoder = new TextDecoder()
+  #tail = ""
+  /** The log from its first uncaught error on. */
+  #uncaught: string | undefined
+
+  add(bytes: Uint8Array): void {
+    const text = this.#decoder.decode(bytes, { stream: true })
+    if (this.#uncaught === undefined) {
+      const recent = this.#tail.slice(-overlapChars) + text
+      const start = recent.search(Crashes.uncaught)
+      if (start !== -1) this.#uncaught = recent.slice(start)
+    } else if (this.#uncaught.length < keptChars) this.#uncaught += text
+    this.#tail = (this.#tail + text).slice(-keptChars)
   }
+
+  findCrash(hasEnded: boolean): string | undefined {
+    if (this.#uncaught !== undefined) return Crashes.describeUncaught(this.#uncaught)
+    return hasEnded ? Crashes.describeLast(this.#tail) : undefined
+  }
+
+  /** The last lines. If there were more, these follow an ellipsis, and that follows an uncaught error which they lack. */
+  lastLines(): ReadonlyArray<string> {
+    const lines = this.#tail
+      .slice(-maxChars)
+      .split(/\r?\n/)
+      .filter((line) => line.trim() !== "")
+    if (this.#tail.length <= maxChars && lines.length <= maxLines) return lines
+    const last = lines.slice(2 - maxLines)
+    const crash = last.some((line) => Crashes.uncaught.test(line)) ? undefined : this.findCrash(false)
+    return [...(crash === undefined ? [] : [crash]), "…", ...last]
+  }
+}
+
+/** Keeps the logs of these nodes. */
+export const make = (nodes: ReadonlyArray<NodeId>) => {
+  const logs = new Map(nodes.map((node) => [node, new Log()]))
   return {
-    add: (node: NodeId, bytes: Uint8Array): void => {
-      const tail = tails.get(node) ?? new Uint8Array()
-      const [crash] = goCrash.exec(decoder.decode(tail.subarray(-overlapBytes)) + decoder.decode(bytes)) ?? []
-      if (crash !== undefined) crashes.set(node, crash)
-      tails.set(node, appendTail(tail, bytes))
-    },
+    add: (node: NodeId, bytes: Uint8Array): void => logs.get(node)?.add(bytes),
     all: (): Readonly<Record<NodeId, ReadonlyArray<string>>> =>
-      Object.fromEntries([...tails].map(([node, bytes]) => [node, linesWithCrash(node, bytes)]))
+      Object.fromEntries([...logs].map(([node, log]) => [node, log.lastLines()])),
+    /** The first crash of each node that has logged one. The last error of a process that has `ended` counts as one. */
+    crashes: (ended: ReadonlyArray<NodeId>): Readonly<Record<NodeId, string>> =>
+      Object.fromEntries(
+        [...logs].flatMap(([node, log]) => {
+          const crash = log.findCrash(ended.includes(node))
+          return crash === undefined ? [] : [[node, crash]]
+        })
+      )
   }
 }

@@ -14,6 +14,7 @@ import { endedAt, readAt } from "../../history/Transmissions.ts"
 import { Case, index, type Run } from "./Case.ts"
 import * as Counter from "./Counter.ts"
 import * as Excerpt from "./Excerpt.ts"
+import * as Logs from "./Logs.ts"
 import * as Network from "./Network.ts"
 import * as NodeFaults from "./NodeFaults.ts"
 import * as Services from "./Services.ts"
@@ -73,8 +74,9 @@ const analyze = (found: Case): void => {
   Network.noteLocalReplies(found)
 }
 
-const gather = (run: Run, finding: Finding.Finding): Evidence => {
+const gather = (run: Run, finding: Finding.Finding, isFirst: boolean): Evidence => {
   const found = new Case(run, finding)
+  if (isFirst && finding.fails) Logs.noteCrashes(found)
   analyze(found)
   const { notes, operations } = found
   const text = shortenSentence(finding.text)
@@ -115,5 +117,7 @@ export const collect = (
   const kinds = Object.values(Arr.groupBy(withoutRepeats(findings), ({ kind }) => `kind ${kind}`)).slice(0, maxKinds)
   const failingKinds = kinds.filter(([{ fails }]) => fails).length
   const perKind = Math.max(1, Math.floor(maxCount / failingKinds))
-  return kinds.flatMap((same) => same.slice(0, same[0].fails ? perKind : 1)).map((finding) => gather(run, finding))
+  return kinds
+    .flatMap((same) => same.slice(0, same[0].fails ? perKind : 1))
+    .map((finding, position) => gather(run, finding, position === 0))
 }

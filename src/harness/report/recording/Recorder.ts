@@ -10,15 +10,8 @@ import { betweenServers, type FaultPeriod, type Operation, type Transmission } f
 import { endedAt } from "../../history/Transmissions.ts"
 import { timedOut } from "../../history/Unanswered.ts"
 import type { Evidence } from "../evidence/Evidence.ts"
-import {
-  Fate,
-  type FaultSpan,
-  type Suspect,
-  withDeliveries,
-  type Message,
-  type Recording,
-  truncate
-} from "./Recording.ts"
+import { Fate, type FaultSpan, type Suspect, withDeliveries, type Message, type Recording } from "./Recording.ts"
+import { shorten } from "../PlainText.ts"
 import * as Report from "../../checker/Report.ts"
 
 const micros = (ms: number): number => Math.round(1000 * ms)
@@ -145,7 +138,7 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
     node: names.intern(one.node),
     from: micros(one.invoked),
     to: micros(one.completed),
-    reason: one.reason === undefined ? -1 : reasons.intern(truncate(one.reason, maxReasonChars)),
+    reason: one.reason === undefined ? -1 : reasons.intern(shorten(one.reason, maxReasonChars)),
     isTimedOut: one.reason === timedOut,
     content: Anomaly.formatContent(one)
   })
