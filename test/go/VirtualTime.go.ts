@@ -32,13 +32,14 @@ describe("Go in lock-step", () => {
   conformance("WebAssembly", () => `${folder}/probe.wasm`)
 
   it.live.each([
-    ["os.StartProcess", "os/exec", `exec.Command("true").Run()`],
-    ["os.Pipe", "os", "os.Pipe()"],
+    ["os.StartProcess", "os", `os.StartProcess("/bin/true", nil, &os.ProcAttr{})`],
+    ["os/exec", "os/exec", `exec.Command("true").Run()`],
+    ["os.Pipe", "os", "for _, pipe := range []func() (*os.File, *os.File, error){os.Pipe} { pipe() }"],
     ["net.Dial", "net", `net.Dial("tcp", "127.0.0.1:0")`],
     ["net.DialTimeout", "net", `net.DialTimeout("tcp", "127.0.0.1:0", 1)`]
-  ] as const)("a program that calls %s is refused before it starts", ([name, imported, statement]) =>
-    Effect.map(Effect.flip(runEcho(buildStatement(imported, statement))), ({ message }) =>
-      assertMentions(message, name)
+  ] as const)("a call of %s is named, although the program ignores its error", ([name, imported, statement]) =>
+    Effect.map(runEcho(buildStatement(imported, statement)), ({ unsupported }) =>
+      assertMentions(unsupported?.reason, name)
     )
   )
 

@@ -94,12 +94,6 @@ const findWasmExec = Effect.fnUntraced(function* (file: string) {
   return yield* new Unsupported({ subject: file, reason: "lacks Go's wasm_exec.js", advice })
 })
 
-/**
- * The functions that Go has in WebAssembly only as stubs that fail. The shim never learns of a call, but the linker keeps
- * only what the program may call, each with its name.
- */
-const goStubs = ["os.StartProcess", "os.Pipe", "net.Dial", "net.DialTimeout"]
-
 const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) {
   const bytes = yield* FileSystem.FileSystem.use((fs) => fs.readFile(file)).pipe(
     Effect.map((read) => Buffer.from(read)),
@@ -109,11 +103,6 @@ const go = Effect.fnUntraced(function* ({ args, file }: Options, shims: string) 
   if (!bytes.includes("runtime.scheduleTimeoutEvent")) {
     const reason = "is WebAssembly, but not from Go with GOOS=js"
     return yield* new Unsupported({ subject: file, reason, advice: nativeAdvice })
-  }
-  const stub = goStubs.find((name) => bytes.includes(`\0${name}\0`))
-  if (stub !== undefined) {
-    const reason = `calls ${stub}, which Go lacks in WebAssembly`
-    return yield* new Unsupported({ subject: file, reason, advice: undefined })
   }
   const command: ChildProcesses.Command = {
     file: execPath,

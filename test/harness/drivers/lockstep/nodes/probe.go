@@ -5,6 +5,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"os"
+	"os/exec"
 	"strings"
 	"time"
 )
@@ -28,6 +29,10 @@ func echo(request message) {
 	}
 	for mode == "polls" {
 		time.Now()
+	}
+	// A call that is never made does not keep a program from running.
+	if mode == "debugs" {
+		exec.Command("true").Run()
 	}
 	if mode == "crashes" {
 		panic("out of luck")

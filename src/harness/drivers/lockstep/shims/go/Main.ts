@@ -12,6 +12,7 @@ import { TimerQueue } from "../../TimerQueue.ts"
 import { Channel } from "../node/Channel.ts"
 import * as Randomness from "../node/Randomness.ts"
 import { Files } from "./Files.ts"
+import * as Stubs from "./Stubs.ts"
 
 /** The functions that Go's runtime imports. Their arguments and results are on its stack. */
 type Imports = Record<string, (stackPointer: number) => void>
@@ -29,10 +30,13 @@ declare class Go {
   run(instance: object): Promise<void>
 }
 
+/** A function by which JavaScript runs the program. */
+type Entry = (...args: Array<number>) => void
+
 /** Node's types lack WebAssembly. */
 declare const WebAssembly: {
   readonly Module: new (bytes: Uint8Array) => object
-  readonly Instance: new (module: object, imports: object) => object
+  readonly Instance: new (module: object, imports: object) => { readonly exports: Record<"run" | "resume", Entry> }
 }
 
 interface Timer {
@@ -79,7 +83,24 @@ const imports: Imports = {
     go.mem.setInt32((sp >>> 0) + 16, Number(wallNs % 1_000_000_000n), true)
   }
 }
-void go.run(new WebAssembly.Instance(new WebAssembly.Module(readFileSync(program)), { go: imports, gojs: imports }))
+const refusingStubs =
+  (entry: Entry): Entry =>
+  (...values) => {
+    try {
+      entry(...values)
+    } catch (thrown) {
+      const stub = Stubs.findTrapped(thrown)
+      if (stub !== undefined) channel.refuse(`calls ${stub}, which Go lacks in WebAssembly`)
+      throw thrown
+    }
+  }
+
+const code = readFileSync(program)
+Stubs.insertTraps(code)
+const instance = new WebAssembly.Instance(new WebAssembly.Module(code), { go: imports, gojs: imports })
+const { exports: entries } = instance
+const value = { ...entries, run: refusingStubs(entries.run), resume: refusingStubs(entries.resume) }
+void go.run(Object.defineProperty(instance, "exports", { value }))
 
 for (;;) {
   const timer = timers.first
