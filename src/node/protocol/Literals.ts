@@ -23,7 +23,7 @@ const mayBeImprecise = new RegExp(`\\d${"[\\d.]".repeat(15)}[\\d.eE]|9${"\\d".re
 const digitsOf = (number: string): string =>
   number
     .replace(/e.*/i, "")
-    .replaceAll(/[-.]/g, "")
+    .replaceAll(/[-+.]/g, "")
     .replaceAll(/^0+|(?<!0)0+$/g, "")
 
 /** The most digits that JavaScript can print of a float. */

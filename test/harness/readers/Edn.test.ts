@@ -42,6 +42,7 @@ describe("the EDN reader", () => {
     [String.raw`[\u0061 \u000A]`, String.raw`[\a \newline]`],
     ['#inst "2024-01-01T01:00:00.000+01:00"', '#inst "2024-01-01T00:00"'],
     ['#uuid "F81D4FAE-7DEC-11D0-A765-00A0C91E6BF6"', '#uuid "f81d4fae-7dec-11d0-a765-00a0c91e6bf6"'],
+    ["[+5 +5N +0 +1.5 +5M +5.0 +1e3 +4/2 +9007199254740993]", "[5 5 0 1.5 5 5.0 1000.0 2 9007199254740993]"],
     ["#:a{:b 1 :c/d 2}", "{:a/b 1 :c/d 2}"]
   ])("reads %s as it reads the equal %s", (a, b) => {
     assert.deepStrictEqual(Result.getOrThrow(Edn.parse(a)), Result.getOrThrow(Edn.parse(b)))
