@@ -136,6 +136,12 @@ interface ProgramJob extends Program.Run, Pick<Job.Spec, "command" | "folder"> {
   readonly isRepeated: boolean
 }
 
+/** A run of this many messages is judged and reported within a second or two. */
+const maxQuicklyJudged = 50_000
+
+const killableIf = <A, E, R>(condition: boolean, work: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  condition ? Process.withDefaultSignals(work) : work
+
 const perform = Effect.fnUntraced(function* (
   given: ParsedFlags,
   program: Program.Program,
@@ -147,9 +153,13 @@ const perform = Effect.fnUntraced(function* (
   )
   const logs = yield* toNotWritten(NodeLogs.make(job.folder, job.nodes, given.log_stderr))
   const tap = NetLog.make({ showsSends: given.log_net_send, showsDeliveries: given.log_net_recv })
-  const report = yield* Program.runAndTrace(program, job, { log: logs.log, progress, tap })
-  const divergence = job.isRepeated ? yield* Program.findDivergence(program, job, report.history) : undefined
-  const done = yield* Job.finish(report, { ...job, hasScript: true }, { evidence: true })
+  const { assess, history } = yield* Program.runUnchecked(program, job, { log: logs.log, progress, tap })
+  const divergence = job.isRepeated ? yield* Program.findDivergence(program, job, history) : undefined
+  // No listener runs while a history is judged. The nodes have ended, so all that a signal's default action can cost is the
+  // summary of earlier runs, and the removal of unfinished files.
+  const isLong = history.transmissions.length > maxQuicklyJudged
+  const report = yield* killableIf(isLong || given.runs === 1, Effect.sync(assess))
+  const done = yield* killableIf(isLong, Job.finish(report, { ...job, hasScript: true }, { evidence: true }))
   const files = [...done.files, ...(yield* toNotWritten(logs.written))]
   return divergence === undefined
     ? { ...done, files }

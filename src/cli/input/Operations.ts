@@ -72,7 +72,7 @@ const openPath = Effect.fnUntraced(
     const file = isFolder ? yield* RunFolder.findHistory(path) : path
     // A file is judged by itself. But an empty one does not show its workload.
     const usesFolder = isFolder || (type === "File" && size === 0n)
-    const run = usesFolder ? yield* RunFolder.describe(file) : undefined
+    const run = usesFolder ? yield* RunFolder.readRun(file) : undefined
     const workload = run?.workload ?? (usesFolder ? yield* RunFolder.workloadInPath(file) : undefined)
     const input: Input = { source: file, bytes: streamFile(file), run: isFolder ? run : undefined, workload }
     return input

@@ -6,7 +6,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Predicate from "effect/Predicate"
 import * as Lines from "../../node/protocol/Lines.ts"
 import { findFlaw } from "../../node/protocol/Literals.ts"
-import * as JsonKeys from "../../harness/readers/JsonKeys.ts"
+import { describeRepeatedKey } from "../../harness/readers/Invalid.ts"
 import { number } from "../../node/text/Words.ts"
 import * as Script from "../../harness/search/Script.ts"
 import { validate } from "../../harness/search/Validation.ts"
@@ -38,7 +38,7 @@ const readLines = Effect.fnUntraced(function* (path: string, limitBytes: number)
 
 /** Describes what parsing has changed in a script: a repeated key, or a number that it has rounded. */
 const findMisreading = (text: string): string | undefined =>
-  JsonKeys.findRepeated(text) ?? findFlaw(`{"body":${text}}`, {})
+  describeRepeatedKey(text) ?? findFlaw(`{"body":${text}}`, {})
 
 /** Reads and validates a JSON script of one of these workloads. Returns undefined if the file is not JSON. */
 export const readJson = Effect.fnUntraced(function* <Name extends string>(

@@ -50,14 +50,21 @@ const open = Effect.fnUntraced(function* (path: string) {
 /** Prints the nodes' stderr line by line, prefixed with the node's name. */
 const makePrinter = () => {
   const rests = new Map<NodeId, Lines.PartialLine>()
-  return (node: NodeId, bytes: Uint8Array): void => {
-    const [rest, lines] = Lines.push(rests.get(node) ?? Lines.start, bytes)
-    rests.set(node, rest)
+  const print = (node: NodeId, lines: ReadonlyArray<Lines.Line>): void => {
     for (const line of lines) {
       // oxlint-disable-next-line no-console -- this runs in a child process's data callback, outside any Effect
       console.error(`${node}: ${Predicate.isString(line) ? line : `(${line.reason})`}`)
     }
   }
+  return Effect.acquireRelease(
+    Effect.succeed((node: NodeId, bytes: Uint8Array): void => {
+      const [rest, lines] = Lines.push(rests.get(node) ?? Lines.start, bytes)
+      rests.set(node, rest)
+      print(node, lines)
+    }),
+    // A node's last words may lack their line feed.
+    () => Effect.sync(() => rests.forEach((rest, node) => print(node, Lines.end(rest))))
+  )
 }
 
 /** Makes the log sink for these nodes. `folder` is the folder of the run; undefined if no files are wanted. */
@@ -75,7 +82,7 @@ export const make = Effect.fnUntraced(function* (
       files.set(node, yield* open(path.join(folder, name, `${encodeURIComponent(node)}.log`)))
     }
   }
-  const print = isShown ? makePrinter() : undefined
+  const print = isShown ? yield* makePrinter() : undefined
   return {
     log: (node: NodeId, bytes: Uint8Array): void => {
       files.get(node)?.add(bytes)

@@ -121,17 +121,32 @@ export const run = (program: Program, spec: Run, observers: Observers = {}) =>
     )
   })
 
-/** Like {@link run}. The report of a broadcast run also tells how values propagated, if the messages show that. */
-export const runAndTrace = (program: Program, spec: Run, observers: Observers) =>
+/** The history of a run, and the function that checks it. */
+export interface Unchecked {
+  readonly history: History
+  readonly assess: () => Report.Report<Driver.Scenario>
+}
+
+/** Like {@link run}, but leaves the check to the caller. That of a broadcast run also tells how values propagated, if the messages show it. */
+export const runUnchecked = (program: Program, spec: Run, observers: Observers) =>
   spec.workload === "broadcast"
-    ? Effect.map(historyOf(program, spec, broadcast, observers), (history): Report.Report<Driver.Scenario> => {
-        const report = Report.assessBroadcast(spec.scenario, broadcast, history)
-        // Nodes may gossip values in message formats of their own.
-        return spec.nodes.length === 1 || record(report).isReadable
-          ? report
-          : Report.assess(spec.scenario, broadcast, history)
+    ? Effect.map(historyOf(program, spec, broadcast, observers), (history): Unchecked => ({
+        history,
+        assess: () => {
+          const report = Report.assessBroadcast(spec.scenario, broadcast, history)
+          // Nodes may gossip values in message formats of their own.
+          return spec.nodes.length === 1 || record(report).isReadable
+            ? report
+            : Report.assess(spec.scenario, broadcast, history)
+        }
+      }))
+    : Workloads.workloads[spec.workload]((make) => {
+        const workload = make(spec.options)
+        return Effect.map(historyOf(program, spec, workload, observers), (history): Unchecked => ({
+          history,
+          assess: () => Report.assess(spec.scenario, workload, history)
+        }))
       })
-    : run(program, spec, observers)
 
 /** Makes a run in virtual time again, and returns where it differs from `first`. Runs in real time are not compared. */
 export const findDivergence = ({ launch }: Program, spec: Run, first: History) =>

@@ -9,6 +9,7 @@ import * as Data from "effect/Data"
 import type { NodeId, Tagged } from "../../node/protocol/Message.ts"
 import type * as Clock from "../faults/Clock.ts"
 import type * as Faults from "../faults/Fault.ts"
+import type { FailureCause } from "./FailureCause.ts"
 import type { Cause, Inputs } from "./Inputs.ts"
 
 export type { Inputs } from "./Inputs.ts"
@@ -243,7 +244,7 @@ export interface Failure {
    *
    * @since 0.4.0
    */
-  readonly cause?: "spawn" | "timeout" | "exit" | "signal" | "protocol"
+  readonly cause?: FailureCause
   /**
    * Whether virtual time cannot run the node, which may well be correct. Default: false.
    *

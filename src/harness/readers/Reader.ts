@@ -11,9 +11,8 @@ import * as Stream from "effect/Stream"
 import * as Words from "../../node/text/Words.ts"
 import * as Edn from "./Edn.ts"
 import type { Collector, Recording } from "./Format.ts"
-import { Invalid } from "./Invalid.ts"
+import { describeRepeatedKey, Invalid } from "./Invalid.ts"
 import * as Jepsen from "./Jepsen.ts"
-import * as JsonKeys from "./JsonKeys.ts"
 import * as Native from "./Native.ts"
 import * as Numbers from "./Numbers.ts"
 import { type Entry, Splitter } from "./Splitter.ts"
@@ -31,7 +30,7 @@ const parseJson = ({ at, text }: Entry, readNumber: Numbers.ReadNumber): Result.
     catch: (error) => new Invalid({ reason: `not JSON (${String(error).replaceAll(/\p{Cc}+/gu, " ")})`, at })
   }).pipe(
     Result.flatMap((fields) => {
-      const reason = JsonKeys.findRepeated(text)
+      const reason = describeRepeatedKey(text)
       return reason === undefined ? Result.succeed(fields) : Result.fail(new Invalid({ reason, at }))
     })
   )

@@ -12,6 +12,7 @@ import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Issue from "../../node/protocol/Issue.ts"
 import type { Defect, Failure } from "../history/History.ts"
+import { failureCauses } from "../history/FailureCause.ts"
 import * as Workloads from "../workload/Workloads.ts"
 import * as Edn from "./Edn.ts"
 import type { Cluster } from "./Jepsen.ts"
@@ -56,7 +57,7 @@ const decodeResults = Schema.decodeUnknownResult(
             at: Schema.Finite,
             text: Schema.String,
             hasRun: Schema.Boolean,
-            cause: Schema.optionalKey(Schema.Literals(["spawn", "timeout", "exit", "signal", "protocol"])),
+            cause: Schema.optionalKey(Schema.Literals(failureCauses)),
             isUnsupported: Schema.optionalKey(Schema.Boolean)
           })
         )
@@ -149,8 +150,8 @@ const parseLog = (log: string): Run | undefined => {
 const readHead = (file: string, bytesToRead?: number) =>
   FileSystem.FileSystem.use((fs) => Effect.option(Stream.mkString(Stream.decodeText(fs.stream(file, { bytesToRead })))))
 
-/** What the run that wrote this history recorded beside it; undefined if nothing. */
-export const describe = Effect.fnUntraced(function* (historyFile: string) {
+/** Reads what the run that wrote this history recorded beside it; undefined if nothing. */
+export const readRun = Effect.fnUntraced(function* (historyFile: string) {
   const path = yield* Path.Path
   const folder = path.dirname(historyFile)
   if (!path.basename(historyFile).startsWith("operations.")) {

@@ -12,6 +12,7 @@
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { areValues, key, type Value } from "../../../node/protocol/Value.ts"
+import * as Calls from "../../history/Calls.ts"
 import type { History, Transmission } from "../../history/History.ts"
 import { bodyOf, readAt } from "../../history/Transmissions.ts"
 import { trace } from "./Trace.ts"
@@ -87,31 +88,21 @@ export interface Carriage {
 export const valuesOf = (transmission: Transmission): ReadonlyArray<Value> => {
   const { message, messages } = bodyOf(transmission)
   const list: ReadonlyArray<unknown> = Array.isArray(messages) ? messages : []
-  const all = message === undefined ? list : [...list, message]
+  // A struct with a field for each type of message has null in those that this type does not use.
+  const isUnset = message === undefined || (message === null && transmission.type !== "broadcast")
+  const all = isUnset ? list : [...list, message]
   return areValues(all) ? all : []
 }
-
-const linkKey = (src: NodeId, dest: NodeId): string => `${src} ${dest}`
 
 /**
  * Finds the messages that were answered with an error, for example by a node before its `init`. They delivered no
  * values.
  */
-const findRefused = (transmissions: ReadonlyArray<Transmission>): ReadonlySet<Transmission> => {
-  const errors = transmissions.filter(({ type }) => type === "error")
+const findRefused = (history: History): ReadonlySet<Transmission> => {
+  const errors = history.transmissions.filter(({ type }) => type === "error")
   if (errors.length === 0) return new Set()
-  const byLink = Arr.groupBy(transmissions, ({ dest, src }) => linkKey(src, dest))
-  return new Set(
-    errors.flatMap((error) => {
-      const id = bodyOf(error)["in_reply_to"]
-      if (id === undefined) return []
-      // A node reuses ids after amnesia, so the error answers the latest message with this id.
-      const answered = byLink[linkKey(error.dest, error.src)]?.findLast(
-        (other) => other.fate._tag === "Delivered" && other.fate.at <= error.sent && bodyOf(other)["msg_id"] === id
-      )
-      return answered === undefined ? [] : [answered]
-    })
-  )
+  const { requestOf } = Calls.find(history)
+  return new Set(errors.flatMap((error) => requestOf(error) ?? []))
 }
 
 /**
@@ -120,9 +111,10 @@ const findRefused = (transmissions: ReadonlyArray<Transmission>): ReadonlySet<Tr
  * @category constructors
  * @since 0.1.0
  */
-export const carriages = ({ nodes, transmissions }: History): ReadonlyArray<Carriage> => {
+export const carriages = (history: History): ReadonlyArray<Carriage> => {
+  const { nodes, transmissions } = history
   const isNode = new Set(nodes)
-  const isRefused = findRefused(transmissions)
+  const isRefused = findRefused(history)
   return transmissions.flatMap((transmission): ReadonlyArray<Carriage> => {
     const fromClient = !isNode.has(transmission.src)
     if (!isNode.has(transmission.dest) || (fromClient && transmission.type !== "broadcast")) return []

@@ -68,7 +68,9 @@ const deliveryTimes = (
       if (!wanted.has(id)) continue
       const byNode = found.get(id) ?? new Map<NodeId, Array<number>>()
       found.set(id, byNode)
-      byNode.set(node, [...(byNode.get(node) ?? []), arrived])
+      const times = byNode.get(node) ?? []
+      byNode.set(node, times)
+      times.push(arrived)
     }
   }
   return found
@@ -82,8 +84,8 @@ const deliveryTimes = (
  */
 export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): ReadonlyArray<Forgotten> => {
   const missing = incomplete.filter(({ nodes }) => nodes.length === history.nodes.length)
-  if (missing.length === 0) return []
   const byNode = stateLosses(history)
+  if (missing.length === 0 || Object.keys(byNode).length === 0) return []
   const deliveries = deliveryTimes(history, new Set(missing.map(({ value }) => key(value))))
   /** When a node lost what it had received at time `at`; infinite if it never did. One that shuts down receives until it has. */
   const forgottenAt = (node: NodeId, at: number): number =>
@@ -95,8 +97,8 @@ export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): R
   return missing.flatMap(({ value }): ReadonlyArray<Forgotten> => {
     const by = [...(deliveries.get(key(value)) ?? [])].map(([node, times]): Holder => ({
       node,
-      learned: Math.min(...times),
-      forgot: Math.max(...times.map((at) => forgottenAt(node, at)))
+      learned: times.reduce((first, at) => Math.min(first, at)),
+      forgot: times.reduce((last, at) => Math.max(last, forgottenAt(node, at)), -Infinity)
     }))
     const isForgotten = by.length > 0 && by.every(({ forgot }) => forgot < Infinity)
     return isForgotten ? [{ value, by: by.toSorted((a, b) => a.learned - b.learned) }] : []

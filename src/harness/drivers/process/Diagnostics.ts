@@ -3,6 +3,7 @@
  */
 import { print } from "../../../node/protocol/JsonText.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { FailureCause } from "../../history/FailureCause.ts"
 import type { Failure, History } from "../../history/History.ts"
 import * as Unanswered from "../../history/Unanswered.ts"
 import type { Unready } from "../../world/Setup.ts"
@@ -31,13 +32,10 @@ const explainUnready = ({ node, reply, request }: Unready, isFirst: boolean, his
   return `did not answer ${request}; ${instead === undefined ? remedy : `it ${instead}`}`
 }
 
-/** How a process failed. */
-export type FailureMode = NonNullable<Failure["cause"]>
-
 /** Collects the failures and logs of nodes. The first failure aborts the run. */
 export interface Diagnostics {
   /** Records a fatal failure. `text` is phrased to follow the node's name. */
-  readonly fail: (node: NodeId, text: string, cause: FailureMode) => void
+  readonly fail: (node: NodeId, text: string, cause: FailureCause) => void
   /** Records that a node cannot be run by this backend, which says nothing about whether it is right. */
   readonly cannotRun: (node: NodeId, text: string) => void
   readonly onUnready: (unready: ReadonlyArray<Unready>, history: History) => void

@@ -6,9 +6,9 @@ import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Result from "effect/Result"
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { FailureCause } from "../../history/FailureCause.ts"
 import type { Process, Start } from "../../world/Process.ts"
 import * as Children from "./Children.ts"
-import type { FailureMode } from "./Diagnostics.ts"
 import * as Input from "./Input.ts"
 import { OutputBudget, Output, unendedLines } from "./Output.ts"
 
@@ -21,7 +21,7 @@ export interface Options {
   /** Called with each chunk of a node's stderr. */
   readonly log: (node: NodeId, bytes: Uint8Array) => void
   /** Called on a fatal failure, with a reason phrased to follow the node's name. Its further output is ignored. */
-  readonly fail: (node: NodeId, reason: string, cause: FailureMode) => void
+  readonly fail: (node: NodeId, reason: string, cause: FailureCause) => void
   /** The limit on the total output of all nodes, in bytes. */
   readonly maxOutputBytes?: number | undefined
 }
@@ -38,7 +38,7 @@ export const make = Effect.fnUntraced(function* ({ args, fail, file, folder, log
   const attach = (node: NodeId, child: Children.Child, send: Parameters<Start>[1]["send"]): Process => {
     let hasFailed = false
     /** Reports only the first failure of a process: the others follow from it. */
-    const reportOnce = (reason: string, cause: FailureMode) => {
+    const reportOnce = (reason: string, cause: FailureCause) => {
       if (!hasFailed) fail(node, reason, cause)
       hasFailed = true
     }

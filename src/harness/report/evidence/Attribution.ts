@@ -8,9 +8,10 @@
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import { type Calls, replay } from "../../history/Calls.ts"
 import type { History, Operation, Transmission } from "../../history/History.ts"
-import { bodyOf, readAt } from "../../history/Transmissions.ts"
-import { callKey, isCopy } from "./Messages.ts"
+import { bodyOf } from "../../history/Transmissions.ts"
+import { isCopy } from "./Messages.ts"
 
 /** The messages of each operation, and the reverse. */
 export interface Attribution {
@@ -22,12 +23,15 @@ export interface Attribution {
 /** Events of one node this close together count as one burst: a real process takes a moment to respond. */
 const burstMs = 5
 
+/** How many tasks of a node are told apart. In a storm, every message is one, and each would be compared with all others. */
+const maxPending = 100
+
 /** The handling of one incoming message. */
 interface Task {
   readonly operation: Operation
   /** When it last received or sent a message. */
   activeAt: number
-  /** The calls that it made since it last received a message. It is ready if there are none. */
+  /** The calls that it made since it last received a message: the first of each kind, and the latest. It is ready if there are none. */
   calls: Array<Transmission>
   /** The `key` of its latest call, or else of its request. */
   key: unknown
@@ -51,6 +55,8 @@ class EventLoop {
     task.activeAt = now
     task.calls = []
     if (this.#pending.delete(task) || isNewRequest) this.#pending.add(task)
+    const [oldest] = this.#pending
+    if (oldest !== undefined && this.#pending.size > maxPending) this.#pending.delete(oldest)
   }
 
   /** Records that a task has sent its reply. */
@@ -71,6 +77,8 @@ class EventLoop {
     this.#caller = task
     if (task === undefined) return undefined
     task.activeAt = message.sent
+    const [last, ...others] = task.calls.toReversed()
+    if (others.some(({ dest, type }) => dest === last?.dest && type === last.type)) task.calls.pop()
     task.calls.push(message)
     task.key = key ?? task.key
     return task
@@ -125,31 +133,6 @@ const requestMatcher = (operations: ReadonlyArray<Operation>) => {
   }
 }
 
-/** Calls `onSend` and `onRead` for the events of a history's messages, in time order. */
-const replay = (
-  transmissions: ReadonlyArray<Transmission>,
-  onSend: (message: Transmission) => void,
-  onRead: (message: Transmission, at: number) => void
-): void => {
-  const reads = transmissions
-    .flatMap((message, index) => {
-      const at = readAt(message)
-      return at === undefined ? [] : [{ at, index, message }]
-    })
-    .toSorted((a, b) => a.at - b.at)
-  let next = 0
-  for (const [index, message] of transmissions.entries()) {
-    for (
-      let read = reads[next];
-      read !== undefined && read.at <= message.sent && read.index < index;
-      read = reads[++next]
-    ) {
-      onRead(read.message, read.at)
-    }
-    onSend(message)
-  }
-}
-
 /** A message among servers that expects a reply. */
 interface Call {
   readonly message: Transmission
@@ -159,14 +142,19 @@ interface Call {
 }
 
 /** Attributes the messages of a history, in one pass. */
-export const attribute = ({ nodes, operations, services, transmissions }: History): Attribution => {
+export const attribute = (
+  { nodes, operations, services, transmissions }: History,
+  { idOf, requestOf }: Calls
+): Attribution => {
   const loops = new Map([...nodes, ...services].map((name) => [name, new EventLoop()]))
   const isService = new Set(services)
   const matchRequest = requestMatcher(operations)
   const owners = new Map<Transmission, Operation>()
   const messages = new Map<Operation, Array<Transmission>>()
   const clientTasks = new Map<NodeId, Task>()
-  const calls = new Map<string, Call>()
+  const calls = new Map<Transmission, Call>()
+  /** The latest call with each link and id. */
+  const byId = new Map<string, Call>()
   /** What the receiver of a message in flight does when it reads it. */
   const handlers = new Map<Transmission, (loop: EventLoop, at: number) => void>()
   let previous: { readonly message: Transmission; readonly caller: Task | undefined } | undefined
@@ -188,25 +176,29 @@ export const attribute = ({ nodes, operations, services, transmissions }: Histor
       if (task !== undefined) sender.finish(task, sent)
       return task
     }
-    const { in_reply_to: repliedId, key, msg_id: id } = bodyOf(message)
-    if (repliedId !== undefined) {
-      const { callee, caller } = calls.get(callKey(dest, src, repliedId)) ?? {}
+    const request = requestOf(message)
+    if (request !== undefined) {
+      const { callee, caller } = calls.get(request) ?? {}
       if (callee !== undefined) sender.finish(callee, sent)
       if (caller !== undefined) handlers.set(message, (loop, at) => loop.resume(caller, at, false))
       return caller
     }
-    const earlier = id === undefined ? previous : calls.get(callKey(src, dest, id))
+    const id = idOf(message)
+    const earlier = id === undefined ? previous : byId.get(`${src} ${dest} ${id}`)
     const isRepeat = earlier !== undefined && isCopy(earlier.message, message)
-    const call: Call = { message, caller: isRepeat ? earlier.caller : sender.call(message, key, isService.has(dest)) }
+    const caller = isRepeat
+      ? earlier.caller
+      : sender.call(message, bodyOf(message)["key"] ?? undefined, isService.has(dest))
+    const call: Call = { message, caller }
     previous = call
-    if (id !== undefined) calls.set(callKey(src, dest, id), call)
-    if (call.caller === undefined) return undefined
+    if (id !== undefined) byId.set(`${src} ${dest} ${id}`, call)
+    if (caller === undefined) return undefined
+    calls.set(message, call)
     handlers.set(message, (loop, at) => {
-      const latest = calls.get(callKey(src, dest, id)) ?? call
-      latest.callee = newTask(call.caller?.operation)
-      loop.resume(latest.callee, at, id !== undefined)
+      call.callee = newTask(caller.operation)
+      loop.resume(call.callee, at, id !== undefined)
     })
-    return call.caller
+    return caller
   }
 
   replay(

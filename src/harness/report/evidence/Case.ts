@@ -3,6 +3,7 @@
  * relevant, and says in a note what they show.
  */
 import * as Finding from "../../checker/Finding.ts"
+import * as Calls from "../../history/Calls.ts"
 import type { FaultPeriod, History, Operation, Transmission } from "../../history/History.ts"
 import { type Attribution, attribute } from "./Attribution.ts"
 import * as Stores from "./Stores.ts"
@@ -10,18 +11,22 @@ import * as Stores from "./Stores.ts"
 /** A history with its indexes. Each is built on first use, because it takes a pass over all messages. */
 export interface Run {
   readonly history: History
+  readonly calls: () => Calls.Calls
   readonly attribution: () => Attribution
   readonly accesses: () => Stores.Accesses
 }
 
 /** Prepares a history for the evidence of its findings. */
 export const index = (history: History): Run => {
+  let found: Calls.Calls | undefined
+  const calls = () => (found ??= Calls.find(history))
   let attribution: Attribution | undefined
   let accesses: Stores.Accesses | undefined
   return {
     history,
-    attribution: () => (attribution ??= attribute(history)),
-    accesses: () => (accesses ??= Stores.replay(history))
+    calls,
+    attribution: () => (attribution ??= attribute(history, calls())),
+    accesses: () => (accesses ??= Stores.replay(history, calls()))
   }
 }
 
@@ -58,6 +63,11 @@ export class Case {
   highlight(message: Transmission, remark = ""): void {
     this.messages.add(message)
     this.highlights.set(message, remark)
+  }
+
+  /** Whether a message between servers answers another. */
+  isReply(message: Transmission): boolean {
+    return this.run.calls().requestOf(message) !== undefined
   }
 
   /** The messages that an operation caused. */

@@ -7,9 +7,6 @@ import type { Transmission } from "../../history/History.ts"
 /** Formats a time in ms. */
 export const ms = (time: number): string => `${number(time)} ms`
 
-/** Identifies a request among servers by its sender, its receiver and its `msg_id`. */
-export const callKey = (caller: string, callee: string, id: unknown): string => JSON.stringify([caller, callee, id])
-
 /** Whether two messages are copies: the network duplicated one, or its sender sent it again. */
 export const isCopy = (a: Transmission, b: Transmission): boolean =>
   a.src === b.src && a.dest === b.dest && a.bytes === b.bytes && a.text === b.text

@@ -6,7 +6,7 @@ import { key } from "../../../node/protocol/Value.ts"
 import { list } from "../../../node/text/Words.ts"
 import { causeOf } from "../../checker/Failures.ts"
 import { betweenServers, type Operation, type Transmission } from "../../history/History.ts"
-import { bodyOf, endedAt, readAt } from "../../history/Transmissions.ts"
+import { endedAt, readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
 import { formatDrop, ms, nameOf } from "./Messages.ts"
 
@@ -30,7 +30,7 @@ export const repeatsOf = (found: Case, operation: Operation): ReadonlyArray<Repe
       .filter((one) => readAt(one) !== undefined)
       .toSorted((a, b) => endedAt(a) - endedAt(b))
     if (first === undefined || others.length === 0) return []
-    return first.type === "read" || "in_reply_to" in bodyOf(first) ? [] : others.map((again) => ({ first, again }))
+    return first.type === "read" || found.isReply(first) ? [] : others.map((again) => ({ first, again }))
   })
 
 /** Highlights a repeat, and describes it. */
@@ -71,7 +71,7 @@ export const noteRepeats = (found: Case): void => {
 export const noteDrops = (found: Case): void => {
   const all = found.operations.flatMap((operation) => {
     // A dropped acknowledgement is harmless unless the client was still waiting for its outcome.
-    const drop = dropsOf(found, operation).find((one) => operation.ending !== "ok" || !("in_reply_to" in bodyOf(one)))
+    const drop = dropsOf(found, operation).find((one) => operation.ending !== "ok" || !found.isReply(one))
     return drop === undefined ? [] : [{ operation, drop }]
   })
   for (const { drop, operation } of all.slice(0, maxNotes))

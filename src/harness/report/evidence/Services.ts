@@ -16,8 +16,10 @@ export const noteStaleReads = (found: Case): void => {
   const stale = found.operations.flatMap((operation) => {
     const accesses = found.accessesOf(operation)
     // A compare-and-set that succeeds later has checked what was read.
-    const isChecked = ({ location }: Access, index: number) =>
-      accesses.slice(index + 1).some((one) => one.location === location && one.request.type === "cas")
+    const lastCas = new Map(
+      accesses.flatMap(({ location, request }, index) => (request.type === "cas" ? [[location, index]] : []))
+    )
+    const isChecked = ({ location }: Access, index: number) => (lastCas.get(location) ?? -1) > index
     const read = accesses.findLast((one, index) => isStale(one) && !isChecked(one, index))
     return read?.previous === undefined ? [] : [{ operation, read, write: read.previous }]
   })
@@ -34,10 +36,11 @@ export const noteStaleReads = (found: Case): void => {
 /** Notes the first read-modify-write without compare-and-set that overwrote another write. */
 export const noteOverwrites = (found: Case): void => {
   for (const operation of found.operations) {
-    const accesses = found.accessesOf(operation)
-    for (const [index, write] of accesses.entries()) {
+    const latest = new Map<string, Access>()
+    for (const write of found.accessesOf(operation)) {
       const { location, previous, request } = write
-      const read = accesses.slice(0, index).findLast((one) => one.location === location)
+      const read = latest.get(location)
+      latest.set(location, write)
       if (request.type !== "write" || read === undefined || read.isWrite) continue
       if (previous === undefined || previous === read.previous) continue
       found.highlight(previous.request, "overwritten")

@@ -97,7 +97,10 @@ const maxMessages = 20
 /** Selects the highlighted messages, then those of clients, then those closest to a highlighted one or to the end. */
 const select = (found: Case, all: ReadonlyArray<Transmission>): ReadonlyArray<Transmission> => {
   const clients = new Set(found.operations.map(({ client }) => client))
-  const anchors = [...all.flatMap((message, index) => (found.highlights.has(message) ? [index] : [])), all.length]
+  const anchors = [
+    ...all.flatMap((message, index) => (found.highlights.has(message) ? [index] : [])).slice(0, maxMessages),
+    all.length
+  ]
   const rankOf = (message: Transmission, index: number): number => {
     if (found.highlights.has(message)) return -1
     if (clients.has(message.src) || clients.has(message.dest)) return 0

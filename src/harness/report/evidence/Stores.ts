@@ -3,11 +3,11 @@
  *
  * A service replies as soon as it reads a request, so the order of its replies is the order of execution.
  */
+import type { Calls } from "../../history/Calls.ts"
 import type { History, Transmission } from "../../history/History.ts"
 import { print } from "../../../node/protocol/JsonText.ts"
 import { ErrorCode } from "../../../node/protocol/Message.ts"
 import { bodyOf } from "../../history/Transmissions.ts"
-import { callKey } from "./Messages.ts"
 
 /** A read of a key, or a write or compare-and-set that succeeded. */
 export interface Access {
@@ -26,20 +26,15 @@ export interface Access {
 export type Accesses = ReadonlyMap<Transmission, Access>
 
 /** Replays the requests to the services. */
-export const replay = ({ services, transmissions }: History): Accesses => {
+export const replay = ({ services, transmissions }: History, { requestOf }: Calls): Accesses => {
   const isService = new Set(services)
-  const requests = new Map<string, Transmission>()
   const writes = new Map<string, Access>()
   const accesses = new Map<Transmission, Access>()
   for (const message of transmissions) {
-    const { dest, src, type } = message
-    if (isService.has(dest) && message.fate._tag === "Delivered") {
-      requests.set(callKey(src, dest, bodyOf(message)["msg_id"]), message)
-    }
-    if (!isService.has(src)) continue
-    const reply = bodyOf(message)
-    const request = requests.get(callKey(dest, src, reply["in_reply_to"]))
+    const { src, type } = message
+    const request = isService.has(src) ? requestOf(message) : undefined
     if (request === undefined) continue
+    const reply = bodyOf(message)
     const isWrite = type === "write_ok" || type === "cas_ok"
     const isRead = request.type === "read" && (type === "read_ok" || reply["code"] === ErrorCode.keyDoesNotExist)
     if (!isWrite && !isRead) continue

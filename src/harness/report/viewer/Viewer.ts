@@ -178,7 +178,10 @@ export const mount = (container: HTMLElement, textOf: TextOf, tools?: Tools): Vi
     const about = Captions.message(recording, message)
     const text = await textOf(message)
     if (view?.state.message !== message) return
-    const shown = text.length > maxTextChars ? `${text.slice(0, maxTextChars)}… (${text.length} characters)` : text
+    const shown =
+      text.length > maxTextChars
+        ? `${text.slice(0, maxTextChars / 2)}…${text.slice(-maxTextChars / 2)} (${text.length} characters)`
+        : text
     trace.message.replaceChildren(html("p", {}, about), html("pre", {}, shown))
   }
 

@@ -21,6 +21,15 @@ describe("Input", () => {
     )
   })
 
+  it("a key that is printed twice arrives once, with its last value, as under Maelstrom", () => {
+    const text =
+      '{"src":"n0","dest":"n1","body":{"type":"Note","msg_id":null,"at":1766183580123456789,"type":"note","msg_id":1.0}}'
+    assert.strictEqual(
+      Input.formatLine(0, "n0", "n1", text),
+      '{"id":0,"src":"n0","dest":"n1","body":{"type":"note","msg_id":1.0,"at":1766183580123456789}}'
+    )
+  })
+
   it("large integers and decimals keep their digits", () => {
     const text = '{"src":"n0","dest":"n1","body":{"type":"note","at":1766183580123456789,"share":1.0}}'
     assert.strictEqual(Input.formatLine(0, "n0", "n1", text), `{"id":0,${text.slice(1)}`)

@@ -5,13 +5,14 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Programs from "../../../../src/harness/programs/Programs.ts"
+import * as Calls from "../../../../src/harness/history/Calls.ts"
 import { attribute } from "../../../../src/harness/report/evidence/Attribution.ts"
 import { deliveredAt, lost, Script } from "./Script.ts"
 
 /** For each operation, the types of its messages among servers. */
 const attributed = (script: Script) => {
   const history = script.history()
-  const { messagesOf } = attribute(history)
+  const { messagesOf } = attribute(history, Calls.find(history))
   return history.operations.map((operation) =>
     messagesOf(operation).flatMap(({ dest, src, type }) => ([src, dest].includes(operation.client) ? [] : [type]))
   )
@@ -77,7 +78,7 @@ describe("attribution", () => {
         settings: {},
         peers: "all"
       })
-      const { messagesOf } = attribute(history)
+      const { messagesOf } = attribute(history, Calls.find(history))
       const answered = history.operations.filter(({ ending }) => ending === "ok")
       assert.isAbove(answered.length, 100)
       const wrong = answered.filter((operation) => {

@@ -259,3 +259,14 @@ describe("the evidence for requests that did not succeed", () => {
     assertMentions(evidenceOf(script.report(uniqueIds, { failures }), "node-failed").steps.at(-1), "n1 → n0 poison")
   })
 })
+
+it("the evidence follows a message whose unset fields are null, as serde prints them", () => {
+  const push = { type: "push", delta: 2, key: null, msg_id: null, in_reply_to: null }
+  const report = new Script()
+    .ask("n0", { type: "add", delta: 2 }, { type: "add_ok" }, [10, 11])
+    .send("n0", "n1", push, 10)
+    .send("n0", "n1", push, 10, deliveredAt(20))
+    .ask("n1", { type: "read" }, { type: "read_ok", value: 4 }, [900, 901])
+    .report(gCounter)
+  assertMentions(evidenceOf(report, "wrong-sum").notes.join(), "push", "twice")
+})

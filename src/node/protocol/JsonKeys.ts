@@ -1,11 +1,10 @@
 /**
  * Finds a key that a JSON object has twice. `JSON.parse` would keep the last of its values without a word.
  */
-import { excerpt } from "./Invalid.ts"
 
 const stringOrBrace = /("[^"\\]*(?:\\.[^"\\]*)*")(\s*:)?|[{}]/g
 
-/** Describes the first repeated key in valid JSON; undefined if there is none. */
+/** The first repeated key in valid JSON; undefined if there is none. */
 export const findRepeated = (json: string): string | undefined => {
   const open: Array<Set<string>> = []
   for (const [token, quoted = "", colon] of json.matchAll(stringOrBrace)) {
@@ -13,7 +12,7 @@ export const findRepeated = (json: string): string | undefined => {
     else if (token === "}") open.pop()
     else if (colon !== undefined) {
       const key: string = quoted.includes("\\") ? JSON.parse(quoted) : quoted.slice(1, -1)
-      if (open.at(-1)?.has(key) === true) return `an object has the key ${excerpt(key)} twice; remove one`
+      if (open.at(-1)?.has(key) === true) return key
       open.at(-1)?.add(key)
     }
   }
