@@ -68,7 +68,7 @@ describe("search --bin", () => {
         Effect.gen(function* () {
           const flags = "-w echo --node-count 1 --concurrency 2n --rate 10 --time-limit 0.5 --runs 1 --json".split(" ")
           const searchWith = (...more: ReadonlyArray<string>) =>
-            run("", { args: ["search", "--bin", bin, ...flags, ...more, "--", "spawns"] })
+            run("", { args: ["search", "--bin", bin, ...flags, ...more, "--", "unsuited"] })
           const { exitCode, stderr, stdout } = yield* searchWith()
           assert.strictEqual(exitCode, 0, stdout)
           assert.include(stderr, "real time")

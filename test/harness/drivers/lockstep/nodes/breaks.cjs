@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// An echo node that starts a child process, or that crashes: one way with a peer, and another way alone.
+// An echo node that does what virtual time refuses, or that crashes: one way with a peer, and another way alone.
 // Given a file, a node that is alone writes its process id there, and hangs.
 const [, , mode, pidFile] = process.argv
 let nodeCount = 0
@@ -13,7 +13,13 @@ require("node:readline")
       require("node:fs").writeFileSync(pidFile, String(process.pid))
       for (;;);
     } else if (mode === "crashes") throw new Error(nodeCount > 1 ? `planted in ${dest} at ${Date.now()}` : "alone")
-    else if (mode === "spawns") require("node:child_process").spawn("true")
+    else if (mode === "unsuited")
+      require("node:fs/promises")
+        .open("/dev/stdin")
+        .then(
+          (handle) => handle.close(),
+          () => {}
+        )
     const reply = { type: `${body.type}_ok`, in_reply_to: body.msg_id, echo: body.echo }
     console.log(JSON.stringify({ src: dest, dest: src, body: reply }))
   })
