@@ -13,6 +13,7 @@ import { outcomeOf } from "../../harness/search/Trial.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Bin from "../input/Bin.ts"
+import { CappedLog } from "../output/CappedLog.ts"
 import * as Folder from "../output/Folder.ts"
 import * as NodeLogs from "../output/NodeLogs.ts"
 import * as Job from "./Job.ts"
@@ -47,11 +48,14 @@ export const make = (
 
   const runInRealTime = Effect.fnUntraced(function* (script: Script, onStarted: () => void) {
     const chunks: Array<Logged["chunks"][number]> = []
-    let remainingBytes = maxLogBytes
+    const cap = (node: NodeId) =>
+      new CappedLog(maxLogBytes / script.nodes.length, (bytes) => chunks.push([node, bytes]))
+    const logs = new Map(script.nodes.map((node) => [node, cap(node)]))
     const report = yield* Program.run(program, runOf(script), {
-      log: (node, bytes) => void ((remainingBytes -= bytes.length) >= 0 && chunks.push([node, bytes])),
+      log: (node, bytes) => logs.get(node)?.add(bytes),
       progress: ({ at }) => (at > 0 ? Effect.sync(onStarted) : Effect.void)
     })
+    for (const log of logs.values()) log.close()
     const outcome = outcomeOf(report)
     if (outcome.failure !== undefined)
       for (const key of [script, outcome.failure.script]) failed.set(key, { report, chunks })
