@@ -22,6 +22,11 @@ const recordOf = (state: State, deltas: ReadonlyArray<Value>): JournalRecord => 
   facts: deltas
 })
 
+/** Takes the deltas and not the state, of which a compaction would keep all alive for as long as it lasts. */
+function* recordsLike(record: JournalRecord, deltas: Iterable<Value>): Iterable<JournalRecord> {
+  for (const facts of Batches.chunkLazily(deltas, recordBounds)) yield { ...record, facts }
+}
+
 /** How the map is stored. `empty` makes a state without any deltas. */
 export const persistence = (empty: (state: State) => State): Persistence<State> => ({
   // One record a step, so that a version and the removal of what it replaces reach the disk together.
@@ -34,9 +39,6 @@ export const persistence = (empty: (state: State) => State): Persistence<State> 
     return withTable(state, tableOf(state).replay(deltas, uptime))
   },
   without: empty,
-  snapshot: function* (state) {
-    for (const deltas of Batches.chunkLazily<Value>(tableOf(state).deltas(), recordBounds))
-      yield recordOf(state, deltas)
-  },
+  snapshot: (state) => recordsLike(recordOf(state, []), tableOf(state).deltas()),
   liveBytes: (state) => tableOf(state).textBytes
 })

@@ -36,6 +36,13 @@ interface History {
 const removedBy = ({ expired, gone }: Deltas.Delta): ReadonlyArray<DotRange> =>
   gone === undefined && expired === undefined ? [] : [...(gone ?? []), ...(expired ?? [])].map(Deltas.decodeRange)
 
+const deltaOf = (segment: Segment, uptimeMs: number): Deltas.Delta =>
+  isRange(segment) ? { range: Deltas.encodeRange(segment) } : Deltas.encodeVersion(segment, uptimeMs)
+
+function* deltasOf(sources: ReadonlyArray<Iterable<Segment>>, uptimeMs: number): Iterable<Deltas.Delta> {
+  for (const segments of sources) for (const segment of segments) yield deltaOf(segment, uptimeMs)
+}
+
 /** A delta that was merged. It is printed only if somebody asks: most come from a peer, and go nowhere else. */
 class MergedDelta implements Item {
   readonly hash: number
@@ -217,14 +224,9 @@ export class Table implements Replica {
     })
   }
 
-  #deltaOf(segment: Segment): Deltas.Delta {
-    return isRange(segment) ? { range: Deltas.encodeRange(segment) } : Deltas.encodeVersion(segment, this.uptimeMs)
-  }
-
-  /** All deltas, each made when it is asked for. */
-  *deltas(): Iterable<Deltas.Delta> {
-    for (const segment of this.dots.all()) yield this.#deltaOf(segment)
-    for (const range of this.#parts.pendingRemovals.keys()) yield this.#deltaOf(range)
+  /** All deltas, each made when it is asked for. The result keeps the versions alive, but not the table and its indexes. */
+  deltas(): Iterable<Deltas.Delta> {
+    return deltasOf([this.dots.all(), this.#parts.pendingRemovals.keys()], this.uptimeMs)
   }
 
   /** The deltas that one step has merged, given the table before that step. */
@@ -247,7 +249,7 @@ export class Table implements Replica {
   select(hashes: ReadonlyArray<number>): ReadonlyArray<Packed.Packed> {
     return [...new Set(hashes)]
       .flatMap((hash) => HashTrie.get(this.dots.trie, hash))
-      .map((segment) => Packed.pack(this.#deltaOf(segment)))
+      .map((segment) => Packed.pack(deltaOf(segment, this.uptimeMs)))
   }
 }
 
