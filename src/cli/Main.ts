@@ -52,7 +52,7 @@ const commands = Command.withSubcommands(CommandLine.root, [
       summarize(remove, "Removes keys"),
       ...removeAliases,
       summarize(list, "Prints the keys with a prefix"),
-      summarize(importKeys, "Sets the keys that list has printed"),
+      summarize(importKeys, "Sets many keys, from a listing or a blocklist"),
       summarize(watch, "Prints changes of the map, or new values of the set"),
       summarize(broadcast, "Adds values to the set"),
       summarize(read, "Prints the values of the set")

@@ -34,6 +34,13 @@ it("the blocklist refuses an address until it is unblocked, or its time is over"
   await unblock(map, "127.0.0.1")
   assert.strictEqual(await status(), 200)
 
+  await Promise.all(["10.0.0.0/8", "2001:DB8::/32", "no/network"].map((range) => block(map, range, "listed", "1 hour")))
+  assert.strictEqual(await status(), 200)
+  await block(map, "127.0.0.0/8", "listed", "1 hour")
+  assert.strictEqual(await status(), 403)
+  await unblock(map, "127.0.0.0/8")
+  assert.strictEqual(await status(), 200)
+
   await block(map, "127.0.0.1", "abuse", "1 hour")
   const changes = map.watch("block/127.")[Symbol.asyncIterator]()
   await changes.next()

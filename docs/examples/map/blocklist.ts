@@ -5,8 +5,15 @@
  *     const { map } = await join({ cluster: "shop", data: "/var/lib/shop" })
  *     await block(map, "203.0.113.9", "abuse", "1 hour")
  *     createServer(guard(map, (_, response) => response.end("welcome\n"))).listen(3000)
+ *
+ * A published list of addresses and networks is loaded by `import`. Run this every day: it renews what is still listed, and the rest
+ * expires. If the download fails or is no list, nothing is written, and the old one lasts for another day.
+ *
+ *     curl --fail --output drop.txt https://lists.example/drop.txt &&
+ *       maelstrom-gossip import --cluster shop --prefix block/ --value '{"why": "drop"}' --ttl 49h drop.txt
  */
 import type { RequestListener } from "node:http"
+import { BlockList, isIP } from "node:net"
 import type { NodeMap, SharedMap } from "maelstrom-gossip/promises"
 
 /** A server that listens on IPv6 too sees an IPv4 client as `::ffff:203.0.113.9`. */
@@ -19,13 +26,33 @@ export const block = (map: SharedMap, address: string, why: string, ttl: string)
 /** Lifts the blocks that this node has heard of. A concurrent one at another node stays. */
 export const unblock = (map: SharedMap, address: string) => map.remove(keyOf(address))
 
+const familyOf = (address: string) => (isIP(address) === 6 ? "ipv6" : "ipv4")
+
+/** The keys that a lookup would miss: networks, and IPv6 addresses, which have many spellings. */
+const isRange = (key: string) => /[/:]/.test(key.slice("block/".length))
+
+const rangesOf = (keys: Iterable<string>): BlockList => {
+  const ranges = new BlockList()
+  for (const key of [...keys].filter(isRange)) {
+    const [, address = "", bits = "128"] = key.split("/")
+    try {
+      ranges.addSubnet(address, Number(bits), familyOf(address))
+    } catch {
+      // It is no network, and so blocks nobody.
+    }
+  }
+  return ranges
+}
+
 /**
- * Returns whether a key is blocked. While the node is not current, a block that expires may have been renewed elsewhere. So the last good
+ * Returns whether an address is blocked. While the node is not current, a block that expires may have been renewed elsewhere. So the last good
  * state holds: such a block stays until the node is current again.
  */
-const follow = (map: NodeMap): ((key: string) => Promise<boolean>) => {
+const follow = (map: NodeMap): ((address: string) => Promise<boolean>) => {
   const [blocks, expired] = [new Set<string>(), new Set<string>()]
   let isCurrent = false
+  /** Undefined after a change, until it is needed. */
+  let ranges: BlockList | undefined
   const mirror = async () => {
     for await (const event of map.mirror("block/")) {
       if (event.type === "synced") isCurrent = event.current === true
@@ -35,6 +62,7 @@ const follow = (map: NodeMap): ((key: string) => Promise<boolean>) => {
         if (event.type === "put") blocks.add(event.key)
         else blocks.delete(event.key)
       }
+      if (event.type === "synced" || isRange(event.key)) ranges = undefined
       if (!isCurrent) continue
       for (const key of expired) blocks.delete(key)
       expired.clear()
@@ -42,14 +70,17 @@ const follow = (map: NodeMap): ((key: string) => Promise<boolean>) => {
   }
   // It fails when the node has left its cluster, and then so does `get`.
   mirror().catch(() => undefined)
-  return async (key) => (await map.get(key)) !== undefined || (!isCurrent && blocks.has(key))
+  return async (address) =>
+    (await map.get(keyOf(address))) !== undefined ||
+    (!isCurrent && blocks.has(keyOf(address))) ||
+    (ranges ??= rangesOf(blocks)).check(address, familyOf(address))
 }
 
 /** Answers blocked clients with 403, and hands the others on. */
 export const guard = (map: NodeMap, next: RequestListener): RequestListener => {
   const isBlocked = follow(map)
   return (request, response) =>
-    isBlocked(keyOf(request.socket.remoteAddress ?? "")).then(
+    isBlocked(request.socket.remoteAddress ?? "").then(
       (blocked) => (blocked ? response.writeHead(403).end() : next(request, response)),
       // The node has left its cluster.
       () => response.writeHead(503).end()

@@ -47,9 +47,13 @@ export const checkKey = (key: string): Effect.Effect<string, Process.UsageError>
 const quoted = (text: string): string => `'${JSON.stringify(text).replaceAll("'", `'\\''`)}'`
 
 /** Parses an argument as a JSON value. `alternative` ends the advice for one that is not JSON. */
-export const parseArgument = (text: string, alternative = ""): Effect.Effect<Value, Process.UsageError> => {
-  const hint = `VALUE: must be JSON, quoted for the shell; a text is written as ${quoted(text)}${alternative}`
-  return Effect.mapError(Effect.fromResult(readValue(fromUser(text), "VALUE", hint)), Process.usage)
+export const parseArgument = (
+  text: string,
+  alternative = "",
+  name = "VALUE"
+): Effect.Effect<Value, Process.UsageError> => {
+  const hint = `${name}: must be JSON, quoted for the shell; a text is written as ${quoted(text)}${alternative}`
+  return Effect.mapError(Effect.fromResult(readValue(fromUser(text), name, hint)), Process.usage)
 }
 
 /** What messages call a file, or `-`. */
@@ -96,7 +100,7 @@ export const tooLarge = ({ bytes, source }: Client["limit"]): string =>
   `is larger than the ${Words.number(bytes)} bytes that a request may have (${source})`
 
 /** Whether a text is JSON that no request can carry. Checking its numbers takes many times as long, so this comes first. */
-export const isTooLarge = (text: string, limit: Client["limit"]): boolean => {
+const isTooLarge = (text: string, limit: Client["limit"]): boolean => {
   if (text.length <= limit.bytes) return false
   if (text.length > maxTextLength(limit)) return true
   return Result.getOrElse(
@@ -104,6 +108,10 @@ export const isTooLarge = (text: string, limit: Client["limit"]): boolean => {
     () => false
   )
 }
+
+/** Parses one value among those of an input. */
+export const parseText = (text: string, limit: Client["limit"]): Result.Result<Value, string> =>
+  isTooLarge(text, limit) ? Result.fail(tooLarge(limit)) : readValue(fromUser(text), "value", "not JSON")
 
 /** Parses the text of a file as one JSON value. */
 export const parseFile = (

@@ -7,10 +7,8 @@
 import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Lines from "../../node/protocol/Lines.ts"
-import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import type { Client } from "../../service/client/Client.ts"
-import { fromUser } from "../../service/client/RequestJson.ts"
 import * as Input from "./Input.ts"
 
 /** A value of the input, or why it is refused. */
@@ -67,7 +65,7 @@ const standsAlone = (pending: Pending, line: string): boolean =>
   Result.isSuccess(Result.try(() => JSON.parse(line)))
 
 /** Groups lines into values. Mutable. */
-class Reader {
+export class Reader {
   readonly #limit: Client["limit"]
   #rest = Lines.start
   #lineCount = 0
@@ -126,10 +124,8 @@ class Reader {
     if (this.#pending === undefined) return []
     const { first, flaw, last, lines } = this.#pending
     this.#pending = undefined
-    const limit = this.#limit
     const text = lines.join("\n")
-    const reason = flaw ?? (Input.isTooLarge(text, limit) ? Input.tooLarge(limit) : undefined)
-    const value = reason === undefined ? readValue(fromUser(text), "value", "not JSON") : Result.fail(reason)
+    const value = flaw === undefined ? Input.parseText(text, this.#limit) : Result.fail(flaw)
     this.#refusedIndent = Result.isFailure(value) ? Math.min(this.#refusedIndent, indentOf(text)) : Infinity
     return [{ first, last, value }]
   }

@@ -5,28 +5,18 @@ import * as Effect from "effect/Effect"
 import * as Argument from "effect/cli/Argument"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
-import * as Ttl from "../../service/map/Ttl.ts"
 import * as Cluster from "../client/Cluster.ts"
 import * as Input from "../client/Input.ts"
 import * as Flags from "../flags/Flags.ts"
+import * as TtlFlag from "../flags/TtlFlag.ts"
 import * as Process from "../Process.ts"
-
-const ttl = Flags.last(Flag.String("ttl")).pipe(
-  Flag.withMetavar("time"),
-  Flag.mapEffect((text): Effect.Effect<number | undefined, ReturnType<typeof Flags.invalid>> => {
-    const ms = Ttl.parseMs(text)
-    return ms === undefined ? Effect.fail(Flags.invalid("ttl", `must be ${Ttl.expected}`)) : Effect.succeed(ms)
-  }),
-  Flag.withDefault(undefined),
-  Flag.withDescription(`The time to live; the key never expires earlier: ${Ttl.expected} (never)`)
-)
 
 /** The subcommand. */
 export const put = Command.make(
   "put",
   {
     ...Cluster.flags,
-    ttlMs: ttl,
+    ttlMs: TtlFlag.make("The time to live; the key never expires earlier"),
     isText: Cluster.toggle("text", "Takes the value as plain text, and stores it as a JSON string"),
     file: Flag.withDescription(Flags.optionalText("file", "file"), "Reads the value from this file"),
     key: Input.keyArgument,

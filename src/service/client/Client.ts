@@ -76,6 +76,14 @@ export type Outcome =
   | { readonly _tag: "Written" }
   | { readonly _tag: "Refused" | "Unanswered"; readonly message: string }
 
+/** Writes of many keys, all at one node. */
+export interface Puts {
+  /** Sets distinct keys, many at a time, and returns an outcome for each. */
+  readonly putAll: (writes: ReadonlyArray<Write>) => Effect.Effect<ReadonlyArray<Outcome>, Failure>
+  /** Waits until the next command would see them. */
+  readonly end: Effect.Effect<void, Failure>
+}
+
 /** A connected client. Warnings, such as that a node is not current, go to the log. */
 export interface Client {
   /** The size of the largest request, and what sets it. */
@@ -95,8 +103,7 @@ export interface Client {
   /** A put for each key with a prefix, and then each change once. It outlives nodes. */
   readonly watch: (prefix: string) => Stream.Stream<ReadonlyArray<Change>, Failure>
   readonly put: (write: Write) => Effect.Effect<void, Failure>
-  /** Sets distinct keys, many at a time, and returns an outcome for each. */
-  readonly putAll: (writes: ReadonlyArray<Write>) => Effect.Effect<ReadonlyArray<Outcome>, Failure>
+  readonly beginPuts: Effect.Effect<Puts, Failure>
   readonly remove: (key: string) => Effect.Effect<Removal, Failure>
   /** Removes the keys with a prefix, and returns how many there were. Announced values stay. */
   readonly removePrefix: (prefix: string) => Effect.Effect<number, Failure>

@@ -11,14 +11,11 @@ const emptySlot = 0n
 
 const maxLoadFactor = 0.75
 
-/** Inserts by linear probing, and returns whether the fingerprint is new. */
-const insert = (slots: BigUint64Array, fingerprint: bigint): boolean => {
+/** The slot that has a fingerprint, or else the empty one where it belongs, by linear probing. */
+const indexOf = (slots: BigUint64Array, fingerprint: bigint): number => {
   let index = Number(fingerprint % BigInt(slots.length))
-  for (; slots[index] !== emptySlot; index = (index + 1) % slots.length) {
-    if (slots[index] === fingerprint) return false
-  }
-  slots[index] = fingerprint
-  return true
+  while (slots[index] !== emptySlot && slots[index] !== fingerprint) index = (index + 1) % slots.length
+  return index
 }
 
 /** An open-addressing hash set of fingerprints. Values that are equal as JSON count as one. */
@@ -31,13 +28,27 @@ export class Fingerprints {
     this.#salt = salt
   }
 
+  get size(): number {
+    return this.#size
+  }
+
+  #fingerprintOf(value: Value): bigint {
+    return createHash("sha256").update(this.#salt).update(key(value)).digest().readBigUInt64LE() || 1n
+  }
+
+  has(value: Value): boolean {
+    return this.#slots[indexOf(this.#slots, this.#fingerprintOf(value))] !== emptySlot
+  }
+
   /** Adds a value, and returns whether it is new. */
   add(value: Value): boolean {
-    const fingerprint = createHash("sha256").update(this.#salt).update(key(value)).digest().readBigUInt64LE() || 1n
-    if (!insert(this.#slots, fingerprint)) return false
+    const fingerprint = this.#fingerprintOf(value)
+    const index = indexOf(this.#slots, fingerprint)
+    if (this.#slots[index] === fingerprint) return false
+    this.#slots[index] = fingerprint
     if (++this.#size > this.#slots.length * maxLoadFactor) {
       const larger = new BigUint64Array(2 * this.#slots.length)
-      for (const slot of this.#slots) if (slot !== emptySlot) insert(larger, slot)
+      for (const slot of this.#slots) if (slot !== emptySlot) larger[indexOf(larger, slot)] = slot
       this.#slots = larger
     }
     return true

@@ -210,6 +210,28 @@ describe("the commands at a node's HTTP port", () => {
       )
   )
 
+  it.live("import loads a list of addresses, and loading it again renews those that it still has", () =>
+    live(
+      Effect.gen(function* () {
+        const { get, url } = yield* standalone()
+        const load = (input: string, ttl: string, ...more: ReadonlyArray<string>) =>
+          outputOf(url, ["import", "--prefix", "block/", "--value", '{"why":"drop"}', "--ttl", ttl, ...more, "-"], {
+            input
+          })
+        const hoursOf = (address: string) =>
+          Effect.map(get(`/v1/keys/block/${address}`), ({ headers }) =>
+            Math.round(Number(headers["gossip-ttl-ms"]) / 3_600_000)
+          )
+        assertMentions(yield* load("; list\n192.0.2.0/24 ; why\n2001:db8::1\n2001:db8::1\n", "1h"), "2 keys")
+        yield* load("2001:db8::1\n", "5h")
+        assertMentions(yield* load("2001:db8::1\n192.0.2.7\n", "9h", "--keep-existing"), "1 key")
+        assert.deepStrictEqual(yield* Effect.forEach(["192.0.2.0/24", "2001:db8::1", "192.0.2.7"], hoursOf), [1, 5, 9])
+        assert.strictEqual((yield* get("/v1/keys/block/192.0.2.7")).text, '{"why":"drop"}')
+        assertMentions((yield* ask(url, ["import", "-"], { input: "192.0.2.7\n" })).stderr, "--value")
+      })
+    )
+  )
+
   it.live("import names the lines that the node refuses, and sets the other keys", () =>
     live(
       Effect.gen(function* () {

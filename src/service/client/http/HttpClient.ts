@@ -156,10 +156,13 @@ export const connect = Effect.fnUntraced(function* (
     list: (prefix) => list(requests, prefix),
     watch: (prefix) => Watch.changes(requests, warnIfStale, prefix),
     put: (write) => orIndeterminate(put(write)),
-    putAll: (writes) =>
-      Effect.catchIf(Batches.putAll(requests, writes), hasStatus(405), () =>
-        writeAll(writes, withWindow(put), { concurrency: maxConnections, isRefusal })
-      ),
+    beginPuts: Effect.succeed({
+      putAll: (writes) =>
+        Effect.catchIf(Batches.putAll(requests, writes), hasStatus(405), () =>
+          writeAll(writes, withWindow(put), { concurrency: maxConnections, isRefusal })
+        ),
+      end: Effect.void
+    }),
     remove: (key) => remove(requests, key),
     removePrefix: (prefix) => removePrefix(requests, prefix)
   }

@@ -57,7 +57,7 @@ export const make = (requests: Requests.Requests, given: string | undefined, max
   list: (prefix) => list(requests, given, prefix),
   watch: (prefix) => Watch.changes(requests, given, prefix),
   put: (write) => Write.put(requests, given, write),
-  putAll: (writes) => Write.putAll(requests, given, writes),
+  beginPuts: Write.beginPuts(requests, given),
   remove: (key) => Write.remove(requests, given, key),
   removePrefix: (prefix) => Write.removePrefix(requests, given, prefix)
 })

@@ -15,7 +15,7 @@ import * as Words from "../../../node/text/Words.ts"
 import { type GetOk, limits, PutOk, RemoveOk, RemovePrefixOk } from "../../map/Messages.ts"
 import { NoResponders } from "../../nats/NatsError.ts"
 import type { Requests } from "../../nats/Requests.ts"
-import { ClientError, type Removal, withWindow, type Write, writeAll } from "../Client.ts"
+import { ClientError, type Puts, type Removal, withWindow, type Write, writeAll } from "../Client.ts"
 import { forRequest } from "../RequestJson.ts"
 import * as Nodes from "./Nodes.ts"
 
@@ -178,11 +178,7 @@ const maxPutsInFlight = 500
  * Sets many keys at one node. It does not ask the others for their versions, which would take several requests a key.
  * Writes spread in their order, so it waits only for the last.
  */
-export const putAll = Effect.fnUntraced(function* (
-  requests: Requests,
-  given: string | undefined,
-  writes: ReadonlyArray<Write>
-) {
+export const beginPuts = Effect.fnUntraced(function* (requests: Requests, given: string | undefined) {
   const node = yield* Nodes.pick(requests, given)
   const session = yield* open(requests, node)
   let last: Written | undefined
@@ -191,11 +187,17 @@ export const putAll = Effect.fnUntraced(function* (
       last = { key: write.key, node, version, replaced: new Set() }
     })
   )
-  const outcomes = yield* writeAll(writes, send, { concurrency: maxPutsInFlight, isRefusal: Nodes.isRefusal })
-  if (last === undefined || outcomes.some(({ _tag }) => _tag !== "Written")) return outcomes
-  yield* awaitSpread(session, last)
-  yield* close(session, `${node} has the writes`)
-  return outcomes
+  return {
+    putAll: (writes) => writeAll(writes, send, { concurrency: maxPutsInFlight, isRefusal: Nodes.isRefusal }),
+    end: Effect.suspend(() =>
+      last === undefined
+        ? Effect.void
+        : Effect.andThen(
+            awaitSpread(session, last),
+            Effect.suspend(() => close(session, `${node} has the writes`))
+          )
+    )
+  } satisfies Puts
 })
 
 const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {

@@ -5,6 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
+import type { Puts } from "../../../../src/service/client/Client.ts"
 import * as Write from "../../../../src/service/client/nats/Write.ts"
 import { Abort, Crash, NotSupported, TemporarilyUnavailable } from "../../../../src/node/runtime/CallError.ts"
 import { NatsError, NoResponders } from "../../../../src/service/nats/NatsError.ts"
@@ -19,6 +20,11 @@ const finish = <A, E>(fiber: Fiber.Fiber<A, E>) => Effect.andThen(TestClock.adju
 
 const put = ({ client }: StubCluster, node: string | undefined, value: number) =>
   Write.put(client, node, { key: "k", value, ttlMs: undefined })
+
+const putAll = Effect.fnUntraced(function* ({ client }: StubCluster, writes: Parameters<Puts["putAll"]>[0]) {
+  const puts = yield* Write.beginPuts(client, "a")
+  return yield* Effect.tap(puts.putAll(writes), () => puts.end)
+})
 
 describe("the commands that write a key", () => {
   it.effect("a removal at one node removes a version that only another has, and ends when that has heard of it", () =>
@@ -118,7 +124,7 @@ describe("the commands that write a key", () => {
       assert.deepStrictEqual(cluster.nodes.a.values("k"), [1])
       yield* fails(Write.remove(cluster.client, "a", "k"))
       yield* fails(Write.removePrefix(cluster.client, "a", ""))
-      yield* fails(Write.putAll(cluster.client, "a", [{ key: "k", value: 2, ttlMs: undefined }]))
+      yield* fails(putAll(cluster, [{ key: "k", value: 2, ttlMs: undefined }]))
     })
   )
 
@@ -187,7 +193,7 @@ describe("the commands that write a key", () => {
       ]
       cluster.intercept = (_, request) => (request.type === "map_put" ? errors[Number(request.key)] : undefined)
       const writes = Array.from({ length: 1000 }, (_, index) => ({ key: `${index}`, value: 1, ttlMs: undefined }))
-      const outcomes = yield* finish(yield* begin(cluster, Write.putAll(cluster.client, "a", writes)))
+      const outcomes = yield* finish(yield* begin(cluster, putAll(cluster, writes)))
       assert.deepStrictEqual(
         outcomes.slice(0, 3).map(({ _tag }) => _tag),
         ["Refused", "Written", "Unanswered"]
