@@ -61,9 +61,11 @@ const formatParseError = (error: CliError.CliError): string => {
   return `${what}; did you mean ${Words.list(error.suggestions, "or")}?`
 }
 
-/** Whether the arguments fit Maelstrom's `serve`, which has only these flags. */
+/** Whether the arguments are those of Maelstrom's `serve`, which has only these flags. Ours has none at all in a container. */
 const isMaelstromServe = ([name, ...flags]: ReadonlyArray<string>): boolean =>
-  name === "serve" && flags.every((arg) => !arg.startsWith("-") || /^(-[bp]|--(host|port)(=|$))/.test(arg))
+  name === "serve" &&
+  flags.some((arg) => arg.startsWith("-")) &&
+  flags.every((arg) => !arg.startsWith("-") || /^(-[bp]|--(host|port)(=|$))/.test(arg))
 
 /** A sentence to append that points from a Maelstrom command to its counterpart here; empty for other arguments. */
 const maelstromHint = (args: ReadonlyArray<string>): string => {

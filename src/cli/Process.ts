@@ -8,6 +8,7 @@ import { isatty } from "node:tty"
 import * as NodeStdio from "@effect/platform-node/NodeStdio"
 import * as Cause from "effect/Cause"
 import type * as Config from "effect/Config"
+import * as ConfigProvider from "effect/ConfigProvider"
 import * as Console from "effect/Console"
 import * as Data from "effect/Data"
 import * as Effect from "effect/Effect"
@@ -20,6 +21,7 @@ import * as Schema from "effect/Schema"
 import * as Stdio from "effect/Stdio"
 import * as Issue from "../node/protocol/Issue.ts"
 import { quote } from "../node/text/Shell.ts"
+import * as Environment from "./Environment.ts"
 import * as Logging from "./Logging.ts"
 
 /** A usage error: exit code 2. The message names the flag or variable and the values that it accepts. */
@@ -64,7 +66,7 @@ export class OutputFailed extends Data.TaggedError("OutputFailed")<{ readonly me
 }
 
 /** Reports a failure on stderr. The runtime's own report would go to stdout. */
-const report = (cause: Cause.Cause<unknown>, format: Logging.Format) => {
+const report = (cause: Cause.Cause<unknown>, format: Logging.Format, args: ReadonlyArray<string>) => {
   const error = Cause.squash(cause)
   if (
     error instanceof UsageError ||
@@ -72,7 +74,9 @@ const report = (cause: Cause.Cause<unknown>, format: Logging.Format) => {
     error instanceof Failed ||
     error instanceof NoResult
   ) {
-    return format === "json" ? Effect.logFatal(error.message) : Console.error(`maelstrom-gossip: ${error.message}`)
+    // A terminal would print the rest of the message over its beginning.
+    const message = error.message.replaceAll("\r", "\\r") + Environment.hintOf(args)
+    return format === "json" ? Effect.logFatal(message) : Console.error(`maelstrom-gossip: ${message}`)
   }
   return Cause.hasInterruptsOnly(cause) || !Runtime.getErrorReported(error) ? Effect.void : Effect.logFatal(cause)
 }
@@ -157,19 +161,20 @@ const logWarnings = Effect.map(Effect.context<never>(), (context) => {
 const toUsageError = (error: Config.ConfigError): UsageError => new UsageError({ message: formatConfigError(error) })
 
 /** Sends a program's logs, and the report of its failure, to stderr, as its arguments and the variables say. */
-export const withStderrLogging = Effect.fnUntraced(function* <A, E, R>(
-  program: Effect.Effect<A, E, R>,
-  args: ReadonlyArray<string> = []
-) {
-  const format = yield* Effect.orElseSucceed(Logging.formatOf(args), (): Logging.Format => "logfmt")
-  const logged = format === "json" ? Effect.andThen(logWarnings, program) : program
-  return yield* Effect.andThen(Logging.formatOf(args), Logging.levelOf(args)).pipe(
-    Effect.mapError(toUsageError),
-    Effect.flatMap((level) => Effect.provideService(logged, References.MinimumLogLevel, level)),
-    Effect.tapCause((cause) => report(cause, format)),
-    Effect.provide(Logging.layer(format))
-  )
-})
+export const withStderrLogging = Effect.fnUntraced(
+  function* <A, E, R>(program: Effect.Effect<A, E, R>, args: ReadonlyArray<string> = []) {
+    const format = yield* Effect.orElseSucceed(Logging.formatOf(args), (): Logging.Format => "logfmt")
+    const checked = Effect.andThen(Environment.warnOfStrays(args), program)
+    const logged = format === "json" ? Effect.andThen(logWarnings, checked) : checked
+    return yield* Effect.andThen(Logging.formatOf(args), Logging.levelOf(args)).pipe(
+      Effect.mapError(toUsageError),
+      Effect.flatMap((level) => Effect.provideService(logged, References.MinimumLogLevel, level)),
+      Effect.tapCause((cause) => report(cause, format, args)),
+      Effect.provide(Logging.layer(format))
+    )
+  },
+  (logged) => Effect.updateService(logged, ConfigProvider.ConfigProvider, Environment.stripping)
+)
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const
 
@@ -223,11 +228,16 @@ export const markFailed: Effect.Effect<void> = Effect.sync(() => {
   process.exitCode = 1
 })
 
+// oxlint-disable-next-line no-restricted-globals -- a Config reads only the variables that it names
+const warnOfUnknownVariables = Effect.suspend(() => Environment.warnOfUnknown(process.env))
+
 /** Runs a program as this process. */
 export const run = <E>(program: Effect.Effect<void, E, Stdio.Stdio>): void =>
   Effect.all([ignoreStderrErrors, failShortWrites]).pipe(
     Effect.andThen(Stdio.Stdio.use(({ args }) => args)),
-    Effect.flatMap((args) => withStderrLogging(withFlushedOutput(program), args)),
+    Effect.flatMap((args) =>
+      withStderrLogging(Effect.andThen(warnOfUnknownVariables, withFlushedOutput(program)), args)
+    ),
     Effect.ensuring(
       Effect.all([flush("stdout"), flush("stderr")], { concurrency: "unbounded" }).pipe(
         Effect.interruptible,

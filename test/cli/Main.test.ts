@@ -62,8 +62,7 @@ describe("a wrong flag", () => {
       says: ["--fan-out in command maelstrom-gossip; did you mean --fanout? (see --help)"]
     },
     { start: "simulate -w echo --bin ./node.py", says: ["maelstrom-gossip test --bin FILE"] },
-    { start: "serve", says: ["--nats", "--out", "index.html"] },
-    { start: "serve -p 8080", says: ["--out"] },
+    { start: "serve -p 8080", says: ["--out", "index.html"] },
     { start: "analyze", says: ["judge"] },
     { start: "simulate --nemesis partition,kill", says: ["--nemesis", "kill", "crash", "amnesia"] },
     { start: "test --bin x --nemesis crash", says: ["--nemesis", "crash", "kill"] },
@@ -87,14 +86,16 @@ describe("a wrong flag", () => {
   )
 })
 
-it.live("serve with flags of its own but without --nats is refused, and does not point to the results of a test", () =>
-  live(
-    Effect.gen(function* () {
-      const result = yield* run(["serve", "--cluster", "shop"])
-      assertRefused(result, "--nats")
-      assert.notInclude(result.stderr, "--out")
-    })
-  )
+it.live.each(["serve", "serve --cluster shop"])(
+  "%s is refused for lack of --nats, and does not point to the results of a test",
+  (line) =>
+    live(
+      Effect.gen(function* () {
+        const result = yield* run(line.split(" "))
+        assertRefused(result, "--nats")
+        assert.notInclude(result.stderr, "--out")
+      })
+    )
 )
 
 it.live("flags work as web pages print them, with typographic dashes", () =>

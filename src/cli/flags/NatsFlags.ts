@@ -4,7 +4,7 @@
 import * as Effect from "effect/Effect"
 import * as Flag from "effect/cli/Flag"
 import * as Endpoints from "../../service/nats/Endpoints.ts"
-import { givenOrVariable, variables, withEnvironment } from "../../service/nats/Options.ts"
+import { givenOrStripped, givenOrVariable, variables, withEnvironment } from "../../service/nats/Options.ts"
 import * as Process from "../Process.ts"
 import * as Flags from "./Flags.ts"
 
@@ -63,7 +63,7 @@ export interface Options {
 
 /** The options of a connection, from flags and variables. `alternative` tells a user without NATS what to do. */
 export const connection = Effect.fnUntraced(function* (flags: Options, alternative: string) {
-  const servers = yield* givenOrVariable(flags.nats, variables.servers)
+  const servers = yield* givenOrStripped(flags.nats, variables.servers)
   if (servers === undefined)
     return yield* Process.usage(`Missing required flag: --nats, or ${variables.servers}; ${alternative}`)
   const name = yield* givenOrVariable(flags.cluster, clusterVariable)

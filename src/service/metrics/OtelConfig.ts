@@ -1,12 +1,13 @@
 /**
  * OpenTelemetry's environment variables, read as its specification says: an empty value counts as unset, enums are case-insensitive,
- * and an invalid value is ignored with a warning. Nothing here can fail.
+ * and an invalid value is ignored with a warning. Nothing here can fail. Quotes around a value, which an env file may keep, are dropped.
  *
  * https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/
  */
 import * as Config from "effect/Config"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
+import * as Stray from "../../node/text/Stray.ts"
 
 /** How metrics are sent to a collector. */
 export interface OtelConfig {
@@ -79,7 +80,7 @@ const headerPairs = pairs((name, value) => /^[\w!#$%&'*+.^`|~-]+$/.test(name) &&
 
 /** Reads a variable. A warning never shows its value, which may be a secret. */
 const read = Effect.fnUntraced(function* <A>(name: string, { expected, parse }: Kind<A>) {
-  const text = (yield* Effect.orElseSucceed(Config.String(name), () => "")).trim()
+  const text = Stray.strip(yield* Effect.orElseSucceed(Config.String(name), () => ""))
   if (text === "") return undefined
   const value = parse(text)
   if (value === undefined) yield* Effect.logWarning(`${name} is ignored: it must be ${expected}`)

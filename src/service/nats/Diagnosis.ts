@@ -2,6 +2,7 @@
  * Says why an attempt to connect has failed, in terms of what its user can change. OpenSSL and NATS's client only say
  * what they saw.
  */
+import * as Stray from "../../node/text/Stray.ts"
 import type { Endpoint } from "./Endpoints.ts"
 import type { Options } from "./Options.ts"
 
@@ -69,6 +70,15 @@ const explainSilence = (error: Error, { options }: Attempt): Error => {
   return error.name === "TimeoutError" ? new Error(`timed out: ${message}`) : new ClosedInSilence(message)
 }
 
+/** A login is sent as it is, because the server may have it from the same secret. */
+const explainLogin = ({ endpoint: { login } }: Attempt): string => {
+  const [user, password] = [Stray.describe(login?.user ?? ""), Stray.describe(login?.password ?? "")]
+  return (
+    (user === undefined ? "" : `; the user or token (NATS_USER) has ${user}`) +
+    (password === undefined ? "" : `; the password (NATS_PASSWORD) has ${password}`)
+  )
+}
+
 /** Replaces an error of the client with one that names the cause, if that is known. */
 export const explain = (error: unknown, attempt: Attempt): unknown => {
   if (!(error instanceof Error)) return error
@@ -93,7 +103,7 @@ export const explain = (error: unknown, attempt: Attempt): unknown => {
       ? "there is a password (NATS_PASSWORD), but no user (NATS_USER)"
       : "no user was given (in the URL, NATS_USER and NATS_PASSWORD, or --creds)"
     const advice = `; ${missing}${mapping}`
-    return new Misconfiguration(text + (isAnonymous ? advice : ""))
+    return new Misconfiguration(text + (isAnonymous ? advice : explainLogin(attempt)))
   }
   // A server that refuses a certificate closes at once, and the reset often overtakes the alert that says why.
   const isBrokenOff = endpoint.requiresTls && bytesRead !== undefined && /^(ECONNRESET|EPIPE)$/.test(code)

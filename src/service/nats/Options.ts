@@ -1,6 +1,8 @@
 /** NATS connection options, and their environment variables, which have the names that NATS's own tools use. */
 import * as Config from "effect/Config"
+import * as ConfigProvider from "effect/ConfigProvider"
 import * as Effect from "effect/Effect"
+import * as Stray from "../../node/text/Stray.ts"
 import { NatsError } from "./NatsError.ts"
 
 /**
@@ -68,27 +70,35 @@ export interface Given extends Omit<Options, "servers"> {
 export const givenOrVariable = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined> =>
   given === undefined ? Effect.orDie(Config.withDefault(Config.String(name), undefined)) : Effect.succeed(given)
 
-const tlsFirstVariable = Effect.mapError(
-  Config.withDefault(Config.Boolean(variables.tlsFirst), undefined),
-  () => new NatsError({ message: `${variables.tlsFirst}: must be true or false` })
+/** The same for a URL, a file or a switch, in which a variable's line end or quotes cannot be meant. In a login they can. */
+export const givenOrStripped = <A>(given: A | undefined, name: string): Effect.Effect<A | string | undefined> =>
+  given === undefined
+    ? Effect.map(givenOrVariable<string>(undefined, name), (text = "") => Stray.strip(text) || undefined)
+    : Effect.succeed(given)
+
+const tlsFirstVariable = Effect.flatMap(givenOrStripped(undefined, variables.tlsFirst), (text) =>
+  Effect.mapError(
+    Config.withDefault(Config.Boolean("value"), undefined).parse(ConfigProvider.fromEnvRecord({ value: text })),
+    () => new NatsError({ message: `${variables.tlsFirst}: must be true or false` })
+  )
 )
 
 /** Fills each option that is not given from its variable. Other fields stay as they are. */
 export const withEnvironment = Effect.fnUntraced(function* <A extends Given>(given: A) {
-  const servers = yield* givenOrVariable(given.servers, variables.servers)
+  const servers = yield* givenOrStripped(given.servers, variables.servers)
   if (servers === undefined) {
     return yield* new NatsError({ message: `servers: no NATS server is named; give one, or set ${variables.servers}` })
   }
   const files = {
-    ca: yield* givenOrVariable(given.tls?.ca, variables.ca),
-    certificate: yield* givenOrVariable(given.tls?.certificate, variables.certificate),
-    key: yield* givenOrVariable(given.tls?.key, variables.key)
+    ca: yield* givenOrStripped(given.tls?.ca, variables.ca),
+    certificate: yield* givenOrStripped(given.tls?.certificate, variables.certificate),
+    key: yield* givenOrStripped(given.tls?.key, variables.key)
   }
   const filled: Omit<Options, "name"> = {
     servers,
     user: yield* givenOrVariable(given.user, variables.user),
     password: yield* givenOrVariable(given.password, variables.password),
-    credentials: yield* givenOrVariable(given.credentials, variables.credentials),
+    credentials: yield* givenOrStripped(given.credentials, variables.credentials),
     // Even an empty `tls` object requires TLS.
     tls: Object.values(files).some((file) => file !== undefined) ? files : given.tls,
     tlsFirst: given.tlsFirst ?? (yield* tlsFirstVariable)

@@ -8,6 +8,7 @@ import * as Schema from "effect/Schema"
 import * as Parts from "../../node/api/Parts.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Range from "../../node/text/Range.ts"
+import * as Stray from "../../node/text/Stray.ts"
 import * as FileJournal from "../journal/FileJournal.ts"
 import type * as NatsTransport from "../nats/NatsTransport.ts"
 import { withEnvironment } from "../nats/Options.ts"
@@ -138,6 +139,10 @@ const warnOfUnknownOptions = Effect.fnUntraced(function* (
 /** The node that these options describe. */
 export const toService = Effect.fnUntraced(function* (options: JoinOptions | StandaloneOptions) {
   yield* warnOfUnknownOptions(options)
+  for (const name of ["cluster", "node", "data"] as const) {
+    const warning = Stray.warningOf(`options.${name}`, options[name])
+    if (warning !== undefined) yield* Effect.logWarning(warning)
+  }
   const given: Partial<Omit<Options, "cluster" | "servers">> = options
   const { data, durability = "disk", maxMemoryMb, node, profile, refuseConfigure, settings = {} } = given
   return {

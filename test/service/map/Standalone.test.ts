@@ -59,6 +59,10 @@ describe("the options of a node", () => {
     assert.strictEqual(await logOf({ maxMemoryMb: 1, settings: { fanout: 1 }, waitForServer: true }), "")
   })
 
+  it("a name with a line end is warned of", async () => {
+    assert.match(await logOf({ cluster: "shop\n" }), /options\.cluster.*line end/)
+  })
+
   it("the default name is fixed, and a new journal under it beside another one is warned of", async () => {
     const data = mkdtempSync(`${tmpdir()}/map-`)
     try {

@@ -1,0 +1,99 @@
+/**
+ * Variables and flags as people have them: with a line end, with quotes, or misspelt. Such a value does what was meant, or a message names
+ * the cause.
+ */
+import * as ConfigProvider from "effect/ConfigProvider"
+import * as Config from "effect/Config"
+import * as Effect from "effect/Effect"
+import * as Stray from "../node/text/Stray.ts"
+
+const prefix = "MAELSTROM_GOSSIP_"
+
+const variableOf = (flag: string): string => prefix + flag.toUpperCase().replaceAll("-", "_")
+
+/** All variables that any command reads. It is a list, because the plain node does not load the commands; a test holds it against their help. */
+export const variables: ReadonlyArray<string> = `
+  attendance cluster data durability failure-timeout fanout hosts http-host http-port http-token-file log-format log-level max-memory-mb
+  meeting-ms message-bytes message-values metrics-host metrics-port node peers profile refuse-configure repair-interval-ms rounds standalone
+  trial url`
+  .trim()
+  .split(/\s+/)
+  .map(variableOf)
+
+/** Flags that take any text. Nothing fails with a stray character in one: it names another cluster, folder or key. */
+const verbatimFlags = ["cluster", "data", "node", "out", "prefix"]
+
+const verbatimVariables = new Set(verbatimFlags.map(variableOf).filter((name) => variables.includes(name)))
+
+/** Strips the values of our variables, other than those that are taken as they are. */
+export const stripping = (provider: ConfigProvider.ConfigProvider): ConfigProvider.ConfigProvider =>
+  ConfigProvider.make((path) =>
+    Effect.map(provider.load(path), (node) => {
+      const name = path.join("_")
+      if (node?.value === undefined || !name.startsWith(prefix) || verbatimVariables.has(name)) return node
+      const value = Stray.strip(node.value)
+      return value === "" ? undefined : { ...node, value }
+    })
+  )
+
+/** The flags of a command line, each with what may be its value. */
+const flagsOf = (args: ReadonlyArray<string>): ReadonlyArray<readonly [name: string, value: string | undefined]> => {
+  const own = args.includes("--") ? args.slice(0, args.indexOf("--")) : args
+  return own.flatMap((arg, index) => {
+    const [, name, value = own[index + 1]] = /^--([^=]+)(?:=(.*))?$/s.exec(arg) ?? []
+    return name === undefined ? [] : [[name, value] as const]
+  })
+}
+
+/** Warns of stray characters in the flags and variables that are taken as they are. */
+export const warnOfStrays = Effect.fnUntraced(function* (args: ReadonlyArray<string>) {
+  const flags = new Map(flagsOf(args))
+  for (const flag of verbatimFlags) {
+    const variable = variableOf(flag)
+    const warning =
+      flags.has(flag) || !verbatimVariables.has(variable)
+        ? Stray.warningOf(`--${flag}`, flags.get(flag))
+        : Stray.warningOf(variable, yield* Effect.orElseSucceed(Config.String(variable), () => undefined))
+    if (warning !== undefined) yield* Effect.logWarning(warning)
+  }
+})
+
+/** What to add to an error if any other flag has stray characters, which a terminal does not show. It never quotes a value. */
+export const hintOf = (args: ReadonlyArray<string>): string =>
+  flagsOf(args)
+    .flatMap(([name, value = ""]) => {
+      // Quotes belong to JSON.
+      const isExempt = verbatimFlags.includes(name) || name === "value" || value.startsWith("--")
+      const stray = Stray.describe(name) ?? (isExempt ? undefined : Stray.describe(value))
+      return stray === undefined ? [] : [`. Note that --${name.trim()} has ${stray}`]
+    })
+    .join("")
+
+/** Kubernetes sets these for a Service that is called maelstrom-gossip. */
+const isServiceLink = (name: string, value = ""): boolean =>
+  /_SERVICE_(HOST|PORT)|_PORT_\d+_(TCP|UDP|SCTP)/.test(name) || /^(tcp|udp|sctp):\/\//.test(value)
+
+/** The variables with a word that begins like one of an unknown one. */
+const similarTo = (name: string): ReadonlyArray<string> => {
+  const stems =
+    name
+      .toUpperCase()
+      .slice(prefix.length)
+      .match(/(?<![A-Z])[A-Z]{3}/g) ?? []
+  return variables.filter((known) => stems.some((stem) => known.includes(`_${stem}`, prefix.length - 1)))
+}
+
+/** Warns of variables with our prefix that nothing reads. */
+export const warnOfUnknown = (environment: Readonly<Record<string, string | undefined>>): Effect.Effect<void> =>
+  Effect.forEach(
+    Object.keys(environment).filter(
+      (name) =>
+        name.toUpperCase().startsWith(prefix) && !variables.includes(name) && !isServiceLink(name, environment[name])
+    ),
+    (name) => {
+      const similar = similarTo(name).join(" or ")
+      const advice = similar === "" ? "--help lists the variables" : `did you mean ${similar}?`
+      return Effect.logWarning(`${name}: is unknown, and ignored; ${advice}`)
+    },
+    { discard: true }
+  )

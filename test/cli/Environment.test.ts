@@ -1,0 +1,109 @@
+/**
+ * Variables and flags with a line end, with quotes, or misspelt.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as ConfigProvider from "effect/ConfigProvider"
+import * as Effect from "effect/Effect"
+import { variables } from "../../src/cli/Environment.ts"
+import { withEnvironment } from "../../src/service/nats/Options.ts"
+import { assertMentions } from "../Mentions.ts"
+import { freePort } from "../nats/Servers.ts"
+import { assertRefused, live, run as execute } from "../process/Executable.ts"
+import { serve } from "../service/http/Sidecar.ts"
+import { run } from "./CommandLine.ts"
+
+describe("settings as people have them", () => {
+  it.live("every variable that the help names is known", () =>
+    live(
+      Effect.gen(function* () {
+        const helps = yield* Effect.forEach([[], ["serve"], ["get"]], (command) => run([...command, "--help"]))
+        const named = helps.flatMap(({ stdout }) => stdout.match(/MAELSTROM_GOSSIP_\w+/g) ?? [])
+        assert.isAbove(named.length, 20)
+        assert.includeMembers([...variables], named)
+      })
+    )
+  )
+
+  it.live("a number, a choice, a switch and an address do what was meant, and a name is kept with a warning", () =>
+    live(
+      Effect.gen(function* () {
+        const metricsPort = yield* freePort
+        const env = {
+          MAELSTROM_GOSSIP_STANDALONE: "true\r",
+          MAELSTROM_GOSSIP_FANOUT: '"7"',
+          MAELSTROM_GOSSIP_LOG_FORMAT: "'json'\n",
+          MAELSTROM_GOSSIP_HTTP_HOST: '"127.0.0.1"\r',
+          MAELSTROM_GOSSIP_METRICS_PORT: `"${metricsPort}"`,
+          MAELSTROM_GOSSIP_PROFILE: '""',
+          MAELSTROM_GOSSIP_NODE: '"n1"'
+        }
+        const node = yield* serve([], { env })
+        assert.containSubset((yield* node.get("/v1/status")).json, { node: '"n1"', settings: { fanout: 7 } })
+        yield* node.signal("SIGTERM")
+        const warnings = (yield* node.log).split("\n").filter((line) => JSON.parse(line).level === "WARN")
+        assert.lengthOf(warnings, 1)
+        assertMentions(warnings[0], "MAELSTROM_GOSSIP_NODE", "quotes")
+      })
+    )
+  )
+
+  it.live.each([
+    ["shop\n", "line end"],
+    ["shop\r", "line end"],
+    ['"shop"', "quotes"],
+    ["shop ", "white space"],
+    ["sh\u200Bop", "invisible"],
+    ["shop # live", "comment"],
+    ["$(CLUSTER)", "not expanded"]
+  ] as const)("the cluster %j is warned of, in a variable and in a flag", ([name, cause]) =>
+    live(
+      Effect.gen(function* () {
+        assertMentions(
+          (yield* run(["status"], { MAELSTROM_GOSSIP_CLUSTER: name })).stderr,
+          "WARN",
+          "MAELSTROM_GOSSIP_CLUSTER",
+          cause
+        )
+        assertMentions((yield* run(["status", `--cluster=${name}`])).stderr, "WARN", "--cluster", cause)
+        assertRefused(yield* run(["status", "--cluster", "shop"], { MAELSTROM_GOSSIP_CLUSTER: name }), "--nats")
+      })
+    )
+  )
+
+  it.live.each([
+    [["serve", "--standalone\r"], "--standalone has a line end"],
+    [["serve", "--standalone", "--http-port", '"80"'], "--http-port has quotes"],
+    [["status", "--cluster", "a", "--nats", '"nats://ann:secret@127.0.0.1"'], "--nats has quotes"]
+  ] as const)("the error about %j names the cause", ([args, cause]) =>
+    live(
+      Effect.map(run(args), (result) => {
+        assertRefused(result, cause)
+        assert.notMatch(result.stderr, /\r|secret/)
+      })
+    )
+  )
+
+  it.effect("the variables of NATS lose their quotes and line ends, except for a login", () =>
+    Effect.gen(function* () {
+      const env = { NATS_URL: '"tls://m1"\r', NATS_CA: "'/ca.pem'\n", NATS_TLSFIRST: "true\n", NATS_PASSWORD: '"x"' }
+      const options = yield* Effect.provide(withEnvironment({}), ConfigProvider.layer(ConfigProvider.fromEnv({ env })))
+      assert.containSubset(options, { servers: "tls://m1", tls: { ca: "/ca.pem" }, tlsFirst: true, password: '"x"' })
+    })
+  )
+
+  it.live("an unknown variable is warned of with those like it, and one that Kubernetes has set is not", () =>
+    live(
+      Effect.gen(function* () {
+        const env = {
+          MAELSTROM_GOSSIP_DATA_DIR: "/data",
+          MAELSTROM_GOSSIP_SERVICE_HOST: "192.0.2.1",
+          MAELSTROM_GOSSIP_PORT: "tcp://192.0.2.1:80"
+        }
+        const { exitCode, stderr } = yield* execute("", { env })
+        const warnings = stderr.split("\n").filter((line) => line.includes("WARN"))
+        assert.deepStrictEqual([exitCode, warnings.length], [0, 1])
+        assertMentions(warnings[0], "MAELSTROM_GOSSIP_DATA_DIR", "MAELSTROM_GOSSIP_DATA?")
+      })
+    )
+  )
+})
