@@ -82,3 +82,14 @@ it.live("a shell script is searched and shrunk in real time, and the printed com
     })
   )
 )
+
+it.live("a run that is far from its end when the budget is spent is judged as far as it got", () =>
+  live(
+    Effect.gen(function* () {
+      const [bin, out] = [`${root}/test/harness/drivers/process/nodes/counts.sh`, yield* emptyFolder]
+      const flags = "-w unique-ids --node-count 2 --rate 30 --time-limit 600 --runs 1 --budget 5 --json".split(" ")
+      const { exitCode, stdout } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out] })
+      assert.deepStrictEqual([exitCode, JSON.parse(stdout).kind], [1, "duplicate-id"])
+    })
+  )
+)

@@ -78,3 +78,15 @@ describe("search --bin", () => {
       )
   )
 })
+
+it.live("a search in which no request succeeds has no result, however small its runs are fixed", () =>
+  live(
+    Effect.gen(function* () {
+      const refuses = `${root}test/harness/drivers/process/nodes/refuses.cjs`
+      const flags = "-w lin-kv --node-count 1 --rate 5 --time-limit 1 --runs 1".split(" ")
+      const { exitCode, stderr } = yield* run("", { args: ["search", "--bin", refuses, ...flags] })
+      assert.strictEqual(exitCode, 3, stderr)
+      assert.include(stderr, "no request succeeded")
+    })
+  )
+)

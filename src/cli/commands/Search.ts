@@ -158,13 +158,17 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
     jobs: given.jobs ?? defaultJobs,
     folder: Option.getOrUndefined(given.out),
     isJson: json,
-    onInterrupt: printTally
+    printTally
   })
-  yield* printTally(tally)
   // What made a search switch to real time has not been judged until a run ends there.
   if (tally.runs === (stage.from?.tally.runs ?? 0)) {
     const time = stage.from === undefined ? "" : " in real time"
     return yield* new Process.NoResult({ message: `the budget was spent before the first run${time} ended` })
+  }
+  if (tally.succeeded === 0) {
+    return yield* new Process.NoResult({
+      message: "no request succeeded in any run; test with the same flags shows why"
+    })
   }
 })
 

@@ -6,10 +6,11 @@ import type * as FileSystem from "effect/FileSystem"
 import type * as Path from "effect/Path"
 import { requestTimeoutMs } from "../../harness/drivers/Driver.ts"
 import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
+import * as Snapshot from "../../harness/drivers/Snapshot.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import { type Script, toScenario } from "../../harness/search/Script.ts"
 import { type Shrunk, simplifierOf } from "../../harness/search/Shrinker.ts"
-import { outcomeOf } from "../../harness/search/Trial.ts"
+import { outcomeOf, type Watch } from "../../harness/search/Trial.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Bin from "../input/Bin.ts"
@@ -43,15 +44,24 @@ export const make = (
   /** The failing runs in real time, by their scripts. Another run for the files might pass. */
   const failed = new WeakMap<Script, Logged>()
 
-  const runInVirtualTime = (script: Script) =>
-    Effect.tap(Program.run(program, runOf(script)), ({ history }) => history.unsupported ?? Effect.void)
+  /** Runs a script, and lets `watch` judge it while it is in progress. */
+  const run = (script: Script, watch: Watch | undefined, observers?: Program.Observers) =>
+    Effect.provideService(Program.run(program, runOf(script), observers), Snapshot.Watcher, (take) =>
+      watch?.(() => {
+        const { judged, report } = take()
+        return outcomeOf(report, judged)
+      })
+    )
 
-  const runInRealTime = Effect.fnUntraced(function* (script: Script, onStarted: () => void) {
+  const runInVirtualTime = (script: Script, watch?: Watch) =>
+    Effect.tap(run(script, watch), ({ history }) => history.unsupported ?? Effect.void)
+
+  const runInRealTime = Effect.fnUntraced(function* (script: Script, onStarted: () => void, watch?: Watch) {
     const chunks: Array<Logged["chunks"][number]> = []
     const cap = (node: NodeId) =>
       new CappedLog(maxLogBytes / script.nodes.length, (bytes) => chunks.push([node, bytes]))
     const logs = new Map(script.nodes.map((node) => [node, cap(node)]))
-    const report = yield* Program.run(program, runOf(script), {
+    const report = yield* run(script, watch, {
       log: (node, bytes) => logs.get(node)?.add(bytes),
       progress: ({ at }) => (at > 0 ? Effect.sync(onStarted) : Effect.void)
     })
@@ -67,8 +77,8 @@ export const make = (
       requestTimeoutMs({ scenario: toScenario(script), workload: makeOne(options) })
     )
 
-  const runTwice = Effect.fnUntraced(function* (script: Script) {
-    const first = yield* runInVirtualTime(script)
+  const runTwice = Effect.fnUntraced(function* (script: Script, watch?: Watch) {
+    const first = yield* runInVirtualTime(script, watch)
     const divergence = yield* Program.findDivergence(program, runOf(script), first.history)
     return { outcome: outcomeOf(first), warning: divergence === undefined ? [] : Divergence.explain(divergence) }
   })
@@ -80,7 +90,10 @@ export const make = (
             trial: guard.trial,
             guard
           }))
-        : Effect.succeed({ trial: (script) => Effect.map(runInVirtualTime(script), outcomeOf), runTwice }),
+        : Effect.succeed({
+            trial: (script, watch) => Effect.map(runInVirtualTime(script, watch), (report) => outcomeOf(report)),
+            runTwice
+          }),
     simplify: Workloads.workloads[workload]((makeOne) => simplifierOf(makeOne(options))),
     adviseOnStart: Bin.adviseOnStart(program),
     writeRun: Effect.fnUntraced(

@@ -5,6 +5,7 @@
  * fractions below were measured with clusters of 25 to 1,000 nodes.
  */
 import * as Clock from "effect/Clock"
+import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import * as Schedule from "effect/Schedule"
@@ -70,7 +71,7 @@ export const formatLine = (
 }
 
 /** Keeps a line up to date on standard error until the scope closes, if that is a terminal. Returns what erases it. */
-export const showLine = Effect.fnUntraced(function* (line: Effect.Effect<string>) {
+const showLine = Effect.fnUntraced(function* (line: Effect.Effect<string>) {
   const { stderr, stderrIsTerminal } = yield* Stdio.Stdio
   const isShown = yield* stderrIsTerminal
   const draw = (text: string) =>
@@ -81,6 +82,17 @@ export const showLine = Effect.fnUntraced(function* (line: Effect.Effect<string>
     yield* Effect.forkScoped(Effect.repeat(Effect.flatMap(line, draw), Schedule.spaced("100 millis")))
   }
   return { clear }
+})
+
+/** A log file gets a line this often. */
+const logIntervalMs = 15_000
+
+/** Like {@link showLine}, but if standard error is not a terminal, prints the line now and then, as a sign of life. */
+export const showOrLogLine = Effect.fnUntraced(function* (line: Effect.Effect<string>) {
+  if (!(yield* (yield* Stdio.Stdio).stderrIsTerminal)) {
+    yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.flatMap(line, Console.error), logIntervalMs)))
+  }
+  return yield* showLine(line)
 })
 
 /** Shows the progress of runs until the scope closes. */

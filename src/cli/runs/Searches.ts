@@ -18,7 +18,7 @@ import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Shrinker from "../../harness/search/Shrinker.ts"
 import type { Settings } from "../../harness/search/Swarm.ts"
-import { dependsOnSize, isConfirmed, isSame, type Outcome, type Trial } from "../../harness/search/Trial.ts"
+import { dependsOnSize, isConfirmed, isSame, type Outcome, type Trial, type Watch } from "../../harness/search/Trial.ts"
 import { number, plural } from "../../node/text/Words.ts"
 import * as Folder from "../output/Folder.ts"
 import * as RunFiles from "../output/RunFiles.ts"
@@ -37,7 +37,7 @@ export interface Repeated {
 export interface Workers<E, R> {
   readonly trial: Trial<E | Unsupported, R>
   /** Runs a script twice, to check that the nodes are deterministic. Default: that is not checked. */
-  readonly runTwice?: (script: Script.Script) => Effect.Effect<Repeated, E | Unsupported, R>
+  readonly runTwice?: (script: Script.Script, watch?: Watch) => Effect.Effect<Repeated, E | Unsupported, R>
   /** Present if the runs are in real time. */
   readonly guard?: Guard<E, R>
 }
@@ -74,15 +74,15 @@ export interface Options {
   readonly from?: Exploration.State | undefined
   /** Called whenever a run of the search has ended. */
   readonly onProgress?: (state: Exploration.State) => void
-  /** Prints what was tried, if the search is interrupted before it finds a failure. Default: nothing. */
-  readonly onInterrupt?: (tally: Exploration.Tally) => Effect.Effect<void>
+  /** Prints what was tried, if the search ends or is interrupted without a confirmed failure. Default: nothing. */
+  readonly printTally?: (tally: Exploration.Tally) => Effect.Effect<void>
 }
 
 /** The default limit on the time of a search, and on that of a shrink. */
 export const defaultBudgetMs = 120_000
 
-/** How long the repeat of a doubted failure may go on after the budget. */
-const overtimeMs = 5000
+/** In virtual time, no single run may take more of the budget. In real time it takes as long as its script says. */
+const maxBudgetShare = 1 / 8
 
 const writeScript = Effect.fnUntraced(
   function* (script: Script.Script, out: string | undefined) {
@@ -129,10 +129,10 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
   ].join("\n")
 }
 
-const formatUndecided = ({ failure, index }: Preference.FailedRun, command: string): string =>
+const formatDoubted = ({ failure, index }: Preference.FailedRun, command: string): string =>
   [
-    `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that the load of this machine may explain, and the search ` +
-      "ended before further runs could tell. Raise --budget, or search on an idle machine.",
+    `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that a lack of time may explain, and no ` +
+      "replay has confirmed it. Raise --budget, or search on an idle machine.",
     ...SearchText.formatFailure(failure),
     "This tries it again:",
     `  ${command}`
@@ -141,16 +141,14 @@ const formatUndecided = ({ failure, index }: Preference.FailedRun, command: stri
 const formatOther = ({ failure, index }: Preference.FailedRun): string =>
   [
     `Run ${number(index + 1)} (seed ${failure.script.seed}) shows a further failure, ` +
-      (isConfirmed(failure)
-        ? "which is not shrunk:"
-        : "which the load of this machine may explain; there was no time to check that:"),
+      (isConfirmed(failure) ? "which is not shrunk:" : "which a lack of time may explain:"),
     ...failure.evidence,
     ""
   ].join("\n")
 
 const formatSearching = (runs: number, failed: Preference.FailedRun | undefined, elapsedMs: number): string =>
   `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, ` +
-  (failed === undefined ? "no failure" : `run ${number(failed.index + 1)} went wrong; checking`)
+  (failed === undefined ? "no failure so far" : `run ${number(failed.index + 1)} went wrong`)
 
 const formatShrinking = ({ shrunk: { runs, smallest } }: Found): string =>
   `shrinking, run ${number(runs)}: ${SearchText.formatSize(smallest.script)}`
@@ -171,23 +169,24 @@ const shrink = <E, R>(
             () => Effect.succeed({ failure: undefined })
           )
       })
-    : Shrinker.shrink({ ...options, trial: guard.candidate, realTimeJobs: jobs })
+    : Shrinker.shrink({ ...options, trial, realTimeJobs: jobs })
 
-/** Searches. Fails after printing the failing run if there is one, and otherwise returns what was tried. */
+/** Searches. Fails after printing the run that went wrong if there is one, and otherwise returns what was tried. */
 export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>, options: Options) {
   const { budget, fixedOf, folder, from = Exploration.initial, isJson, jobs, scriptOf, shrinkMs } = options
   const startedAt = yield* Clock.currentTimeMillis
   const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => startedAt + budget.timeMs - now)
-  let { tally, undecided } = from
+  let state = from
   let found: Found | undefined
   let others: ReadonlyArray<Preference.FailedRun> = []
   const current = (): Found | undefined => found
 
-  const failIfUndecided = Effect.gen(function* () {
-    const doubted = undecided
+  const endWithoutFinding = Effect.gen(function* () {
+    yield* options.printTally?.(state.tally) ?? Effect.void
+    const [doubted] = state.failures
     if (doubted === undefined) return
     const command = subject.replayCommand(yield* writeScript(doubted.failure.script, folder), undefined)
-    return yield* new Process.NoResult({ message: formatUndecided(doubted, command) })
+    return yield* new Process.NoResult({ message: formatDoubted(doubted, command) })
   })
 
   const findAndShrink = Effect.gen(function* () {
@@ -195,43 +194,41 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     const workers = yield* subject.start(concurrency, jobs)
     const { guard, runTwice, trial } = workers
     let isShrinking = false
-    const line = yield* Progress.showLine(
+    const line = yield* Progress.showOrLogLine(
       Effect.map(Clock.currentTimeMillis, (now) =>
         isShrinking && found !== undefined
           ? formatShrinking(found)
-          : formatSearching(tally.runs, undecided ?? found, now - startedAt)
+          : formatSearching(state.tally.runs, state.failures[0], now - startedAt)
       )
     )
     let hasDiverged = false
-    const runFirst = Effect.fnUntraced(function* (script: Script.Script) {
-      if (runTwice === undefined) return yield* Patience.attempt(trial, script)
-      const { outcome, warning } = yield* runTwice(script)
-      hasDiverged = warning.length > 0
-      if (hasDiverged) yield* Effect.andThen(line.clear, Console.error(warning.join("\n")))
-      return yield* Patience.settle(trial, script, outcome)
+    const trialOfFirst = Effect.fnUntraced(function* (script: Script.Script, watch?: Watch) {
+      if (runTwice === undefined) return yield* trial(script, watch)
+      const { outcome, warning } = yield* runTwice(script, watch)
+      if (warning.length > 0 && !hasDiverged) yield* Effect.andThen(line.clear, Console.error(warning.join("\n")))
+      hasDiverged ||= warning.length > 0
+      return outcome
     })
-    const run = (index: number) => (index === 0 ? runFirst(scriptOf(index)) : Patience.attempt(trial, scriptOf(index)))
     yield* Exploration.explore({
-      // In real time a run takes as long as its script says, and others go on beside it.
-      run: guard === undefined ? yield* Exploration.withoutHogs(run, budget) : run,
-      preference: guard === undefined ? Preference.earliest : Preference.mostFrequent,
-      // A recheck replays the recorded requests. But if the failure is that too few succeeded, load may have kept the clients
-      // from making enough, and a replay would fail for the same reason. Such a run is drawn from its seed again.
-      recheck:
-        guard &&
-        (({ failure, index }) =>
-          guard.recheck(dependsOnSize(failure.kind) ? scriptOf(index) : failure.script, failure)),
-      overtimeMs,
+      run: (index, watch) => Patience.attempt(index === 0 ? trialOfFirst : trial, scriptOf(index), watch),
+      ...(guard === undefined
+        ? { preference: Preference.earliest, maxBudgetShare }
+        : {
+            preference: Preference.mostFrequent,
+            // A recheck replays the recorded requests. But if the failure is that too few succeeded, load may have kept the clients
+            // from making enough, and a replay would fail for the same reason. Such a run is drawn from its seed again.
+            recheck: ({ failure, index }) =>
+              guard.recheck(dependsOnSize(failure) ? scriptOf(index) : failure.script, failure)
+          }),
       budget: { ...budget, timeMs: yield* remainingMs },
       concurrency,
       from,
-      onProgress: (state) => {
-        options.onProgress?.(state)
-        tally = state.tally
-        undecided = state.undecided
-        const [best, ...rest] = Arr.dedupeWith(state.failures, (a, b) => isSame(a.failure, b.failure))
+      onProgress: (latest) => {
+        options.onProgress?.(latest)
+        state = latest
         // In virtual time the next search finds the other failures again. In real time a race may not come back.
-        others = guard === undefined ? [] : [...rest, ...Arr.fromNullishOr(undecided)]
+        others = guard === undefined ? [] : state.failures
+        const best = state.failures.find(({ failure }) => isConfirmed(failure))
         found = best && { ...best, shrunk: { smallest: best.failure, runs: 0, ending: "interrupted" } }
       }
     }).pipe(
@@ -242,10 +239,10 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       )
     )
     const first = current()
-    if (first === undefined) return yield* failIfUndecided
+    if (first === undefined) return
     const { failure, index } = first
     // If even the first run cannot be made, the program is the cause, and no script would help.
-    if (!failure.hasRun && (index === 0 || tally.requests === 0)) {
+    if (!failure.hasRun && (index === 0 || state.tally.requests === 0)) {
       const hint = yield* subject.adviseOnStart ?? Effect.undefined
       return yield* new Process.NoResult({
         message: [...failure.evidence, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
@@ -261,8 +258,11 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
               failure,
               simplify: subject.simplify,
               fixed: fixedOf(failure.script),
-              budget: { runs: Shrinker.defaultRuns, timeMs: shrinkMs + Math.min(shrinkMs / 2, yield* remainingMs) },
-              onProgress: (state) => (found = { ...first, shrunk: { ...state, ending: "interrupted" } })
+              budget: {
+                runs: Shrinker.defaultRuns,
+                timeMs: shrinkMs + Math.max(0, Math.min(shrinkMs / 2, yield* remainingMs))
+              },
+              onProgress: (soFar) => (found = { ...first, shrunk: { ...soFar, ending: "interrupted" } })
             },
             jobs
           )
@@ -272,21 +272,20 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   const print = Effect.fnUntraced(function* (result: Found) {
     const { repeats, smallest } = result.shrunk
     const command = subject.replayCommand(yield* writeScript(smallest.script, folder), repeats)
-    for (const other of others) yield* Console.error(formatOther(other))
+    for (const other of Arr.dedupeWith([result, ...others], (a, b) => isSame(a.failure, b.failure)).slice(1))
+      yield* Console.error(formatOther(other))
     yield* Console.log(formatFound(result, command, isJson))
     return command
   })
   yield* Effect.onInterrupt(findAndShrink, () => {
     const soFar = current()
     const printError = ({ message }: Error) => Console.error(message)
-    if (soFar === undefined) {
-      return Effect.andThen(Effect.catch(failIfUndecided, printError), options.onInterrupt?.(tally) ?? Effect.void)
-    }
+    if (soFar === undefined) return Effect.catch(endWithoutFinding, printError)
     return Effect.andThen(Process.markFailed, Effect.catch(print(soFar), printError))
   })
 
   const result = current()
-  if (result === undefined) return tally
+  if (result === undefined) return yield* Effect.as(endWithoutFinding, state.tally)
   const command = yield* print(result)
   if (folder !== undefined) {
     const { script } = result.shrunk.smallest

@@ -3,7 +3,6 @@
  * Maelstrom counts their requests as failed.
  */
 import * as Arr from "effect/Array"
-import * as Predicate from "effect/Predicate"
 import { ErrorCode } from "../../node/protocol/Message.ts"
 import type { History, Operation } from "../history/History.ts"
 import { bodyOf } from "../history/Transmissions.ts"
@@ -18,22 +17,29 @@ const expectedCodes: ReadonlySet<unknown> = new Set([
 /** Maelstrom leaves the codes from this one on to applications. */
 const firstCustomCode = 1000
 
-const unconditionalTypes: ReadonlySet<string> = new Set(["echo", "generate", "broadcast", "add", "read"])
-
-/** Whether a request has no precondition and needs no leader: those of echo, ids, sets and counters. Only lin-kv's `read` has a key. */
-export const mustSucceed = ({ f, request }: Operation): boolean =>
-  unconditionalTypes.has(f) && !Predicate.hasProperty(request, "key")
+/** What a workload says about errors. */
+export interface Policy {
+  /**
+   * Whether every node must serve every request, because none has a precondition or needs a leader. Then no error is an answer.
+   * Default: false.
+   *
+   * @since 0.5.0
+   */
+  readonly mustSucceed?: boolean | undefined
+}
 
 /** Whether the workload expects an error with this code. */
-export const isExpected = (operation: Operation, code: unknown): boolean =>
-  !mustSucceed(operation) &&
+export const isExpected = ({ mustSucceed = false }: Policy, operation: Operation, code: unknown): boolean =>
+  !mustSucceed &&
   ((operation.ending === "fail" && expectedCodes.has(code)) || (typeof code === "number" && code >= firstCustomCode))
 
+/** Adds the policy of its workload to a history, for {@link find}. */
+export const withPolicy = <Op extends Operation>(history: History<Op>, { mustSucceed }: Policy): History<Op> & Policy =>
+  mustSucceed === true ? { ...history, mustSucceed } : history
+
 /** The operations that ended with an expected error. */
-export const find = ({
-  operations,
-  transmissions
-}: Pick<History, "operations" | "transmissions">): ReadonlySet<Operation> => {
+export const find = (run: Pick<History, "operations" | "transmissions"> & Policy): ReadonlySet<Operation> => {
+  const { operations, transmissions } = run
   const errors = transmissions.filter(({ type }) => type === "error")
   // A client has one request at a time, so both lists of a client are in time order.
   const errorsOf = new Map(
@@ -45,5 +51,5 @@ export const find = ({
     const error = (later.at(-1)?.sent ?? Infinity) <= completed ? later.pop() : undefined
     return error && bodyOf(error)["code"]
   }
-  return new Set(operations.filter((one) => one.ending !== "ok" && isExpected(one, codeOf(one))))
+  return new Set(operations.filter((one) => one.ending !== "ok" && isExpected(run, one, codeOf(one))))
 }

@@ -11,6 +11,7 @@ import type { Broadcast, BroadcastOk, Read, ReadOk } from "../../node/protocol/B
 import * as Propagation from "./propagation/Propagation.ts"
 import * as Forgotten from "./set/Forgotten.ts"
 import type { History, Operation } from "../history/History.ts"
+import * as ExpectedErrors from "./ExpectedErrors.ts"
 import * as Inconclusive from "./Inconclusive.ts"
 import * as IneffectiveFaults from "./IneffectiveFaults.ts"
 import type * as SetFull from "./set/SetFull.ts"
@@ -131,7 +132,7 @@ export const assess = <Scenario extends Circumstances, Op extends Operation, Jud
   return {
     scenario,
     workload: checker.name,
-    history,
+    history: ExpectedErrors.withPolicy(history, checker),
     verdict: ineffective.length === 0 ? verdict : { ...verdict, ineffective_faults: ineffective }
   }
 }

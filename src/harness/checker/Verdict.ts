@@ -9,6 +9,7 @@ import * as Record from "effect/Record"
 import type { Anomaly } from "./Anomaly.ts"
 import * as Defects from "./Defects.ts"
 import * as Diagnosis from "./Diagnosis.ts"
+import * as ExpectedErrors from "./ExpectedErrors.ts"
 import type { Finding } from "./Finding.ts"
 import type { IneffectiveFault } from "./IneffectiveFaults.ts"
 import { formatFailure, formatSilence } from "./NodeFailures.ts"
@@ -70,7 +71,7 @@ export interface Judgement {
  * @category models
  * @since 0.1.0
  */
-export interface Checker<Op extends Operation, Judged extends Judgement> {
+export interface Checker<Op extends Operation, Judged extends Judgement> extends ExpectedErrors.Policy {
   readonly name: string
   readonly check: (history: History<Op>) => Judged
 }
@@ -279,23 +280,24 @@ const logsOf = ({ failures = [], logs, nodes, operations, silences = [] }: Histo
  * @since 0.1.0
  */
 export const judge = <Op extends Operation, Judged extends Judgement>(
-  { check }: Checker<Op, Judged>,
+  checker: Checker<Op, Judged>,
   history: History<Op>,
   demanded: number
 ): Verdict<Judged> => {
   const { defects, failures = [], lastRequestsAt, operations, transmissions } = history
-  const judgement = check(history)
+  const judgement = checker.check(history)
   const isBetweenServers = betweenServers(history)
   const servers = transmissions.filter(isBetweenServers)
   const clients = transmissions.filter((transmission) => !isBetweenServers(transmission))
   const ops = operations.length
   const availability = successRate(operations)
-  const unsuccessful = explainUnsuccessful(history, demanded)
+  const withPolicy = ExpectedErrors.withPolicy(history, checker)
+  const unsuccessful = explainUnsuccessful(withPolicy, demanded)
   const lastChange = operations.reduce((last, { invoked, isQuery }) => (isQuery ? last : Math.max(last, invoked)), 0)
   const byType = new Map<string, number>()
   for (const { type } of transmissions) byType.set(type, (byType.get(type) ?? 0) + 1)
   const isUnsupported = failures.length > 0 && failures.every((failure) => failure.isUnsupported === true)
-  const findings = Diagnosis.ofRun(history, judgement, availability >= demanded ? undefined : demanded)
+  const findings = Diagnosis.ofRun(withPolicy, judgement, availability >= demanded ? undefined : demanded)
   return {
     ...judgement,
     valid: isUnsupported

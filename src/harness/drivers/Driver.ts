@@ -7,6 +7,9 @@
  */
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
+import type * as Random from "effect/Random"
+import * as SeqKv from "../../node/kv/SeqKv.ts"
+import * as Services from "../../node/kv/Services.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import type * as Fault from "../faults/Fault.ts"
 import type { History, Operation } from "../history/History.ts"
@@ -23,6 +26,7 @@ import * as MessageLimit from "./MessageLimit.ts"
 import * as Recovery from "./Recovery.ts"
 import * as Requests from "./Requests.ts"
 import * as Scenarios from "./Scenario.ts"
+import * as Snapshot from "./Snapshot.ts"
 
 /** A scenario whose nemesis may have any kind of fault, also those that only `test` offers. */
 export interface Scenario extends Omit<Scenarios.Scenario, "nemesis"> {
@@ -109,6 +113,15 @@ export const requestTimeoutMs = <Op extends Operation>({
     ? scenario.request_timeout
     : workload.timeout(scenario.latency)
 
+/** While the condition holds, seq-kv draws the highest age that the state of a read may have. */
+const withStaleReads = (service: Services.Startable, isActive: () => boolean): Services.Startable => {
+  const rig = (random: Random.Random): Random.Random => ({
+    nextDoubleUnsafe: () => (isActive() ? 1 - Number.EPSILON : random.nextDoubleUnsafe()),
+    nextIntUnsafe: () => random.nextIntUnsafe()
+  })
+  return service.name === SeqKv.service.name ? { ...service, start: (random) => service.start(rig(random)) } : service
+}
+
 /** Makes a run on this clock. `onEnd` is called when the final requests have completed, or when the backend aborts. */
 export const make = Effect.fnUntraced(function* <Op extends Operation, T extends Time, E, R>(
   options: Options<Op>,
@@ -116,10 +129,11 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   makeBackend: (control: Control<T>) => Effect.Effect<Backend<E>, never, R>,
   onEnd: () => void
 ) {
-  const { clients, nodes, scenario, services, topology = "whole", workload } = options
+  const { clients, nodes, scenario, services = Services.all, topology = "whole", workload } = options
   const rng = (name: string) => deriveRng(scenario.seed, name)
   const size = { nodes: nodes.length, clients }
   let begunAt: number | undefined
+  let isEnding = false
   const requests = yield* Requests.make(workload, scenario, nodes, clients)
   const limit = MessageLimit.make(scenario.max_messages, nodes, onEnd)
   const recovery = Recovery.make({
@@ -130,6 +144,12 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     tap: limit.watch(options.tap),
     random: yield* rng("probes")
   })
+
+  // Whoever reads again and again must get a fresh state at last: nodes in the quiet period, final polls, and probes.
+  const mayBeStale = (): boolean =>
+    isEnding
+      ? workload.converse === undefined && !recovery.hasFinalReads()
+      : time.now < (begunAt ?? Infinity) + scenario.time_limit
 
   const backend = yield* makeBackend({ time, hasBegun: () => begunAt !== undefined, abort: onEnd })
   const { onUnready } = backend
@@ -142,7 +162,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     topologyScope: workload.topology ? topology : "nothing",
     onUnready: onUnready === undefined ? undefined : (unready) => onUnready([unready], history()),
     takesLateAnswers: scenario.allow_late_replies === true || workload.takesLateAnswers === true,
-    services,
+    services: scenario.stale_reads === true ? services.map((one) => withStaleReads(one, mayBeStale)) : services,
     tap: recovery.tap,
     start: backend.start,
     setClock: backend.setClock ?? constVoid,
@@ -164,14 +184,18 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     faults.push(timed)
     return world.inflict(timed.fault)
   }
-  const history = (): History<Op> =>
-    limit.report({
+  const history = (): History<Op> => {
+    const whole = limit.report({
       ...recovery.amend(world.history()),
       ...backend.diagnostics?.(),
       ...(begunAt !== undefined && {
         inputs: { begunAt, clients, faults, requests: requests.recorded(world.issued, begunAt), fates: world.fates }
       })
     })
+    return limit.isExceeded() ? Snapshot.withPending(workload, whole, time.now) : whole
+  }
+  const watch = yield* Snapshot.Watcher
+  watch(() => Snapshot.take(options, history(), time.now, recovery.hasFinalReads()))
 
   /** Runs the workload, and then waits until no scripted request has been sent for the quiet period. */
   const work = (until: number, scripted: ReadonlyArray<SlotRequest<Op>>) => {
@@ -186,8 +210,9 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
       time.at(quietSince + scenario.quiet, () => {
         isOverdue = unsent > 0
         if (isOverdue) return
-        if (time.now < quietSince + scenario.quiet) finishWhenQuiet()
-        else recovery.run(world, onEnd)
+        if (time.now < quietSince + scenario.quiet) return finishWhenQuiet()
+        isEnding = true
+        recovery.run(world, onEnd)
       })
     finishWhenQuiet()
   }

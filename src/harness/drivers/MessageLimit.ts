@@ -6,13 +6,11 @@ import { number } from "../../node/text/Words.ts"
 import type { Failure, History, Operation } from "../history/History.ts"
 import type { Tap } from "../world/Network.ts"
 
-/** How the text of the failure begins. */
-export const exceeded = "kept sending"
-
 /** The limit of one run. */
 export interface MessageLimit {
   /** Adds the count of messages to a tap. */
   readonly watch: (tap: Tap | undefined) => Tap | undefined
+  readonly isExceeded: () => boolean
   /** Adds the failure to a history, if the limit was exceeded. */
   readonly report: <Op extends Operation>(history: History<Op>) => History<Op>
 }
@@ -34,11 +32,12 @@ export const make = (
               tap?.onSend?.(message, at)
               const { dest, id, src, type } = message
               if (id < maxMessages || failure !== undefined || !nodes.includes(src)) return
-              const text = `${exceeded}: its ${type} to ${dest} exceeded the limit of ${number(maxMessages)} messages`
+              const text = `kept sending: its ${type} to ${dest} exceeded the limit of ${number(maxMessages)} messages`
               failure = { node: src, at, text, hasRun: true }
               abort()
             }
           },
+    isExceeded: () => failure !== undefined,
     report: (history) =>
       failure === undefined ? history : { ...history, failures: [...(history.failures ?? []), failure] }
   }

@@ -66,8 +66,8 @@ interface Attempt<Op extends Operation> {
   readonly reply: RawBody | undefined
 }
 
-const isAnswered = <Op extends Operation>({ operation, reply }: Attempt<Op>): boolean =>
-  reply !== undefined && (reply["type"] !== "error" || ExpectedErrors.isExpected(operation, reply["code"]))
+const isAnswered = <Op extends Operation>(policy: ExpectedErrors.Policy, { operation, reply }: Attempt<Op>): boolean =>
+  reply !== undefined && (reply["type"] !== "error" || ExpectedErrors.isExpected(policy, operation, reply["code"]))
 
 const isRefused = <Op extends Operation>({ reply }: Attempt<Op>): boolean =>
   reply?.["code"] === ErrorCode.temporarilyUnavailable
@@ -80,6 +80,7 @@ const roundMs = 1000
 
 /** What the probes need of their run. */
 export interface Options<Op extends Operation> {
+  readonly workload: Workload<Op>
   readonly time: Time
   readonly ask: (node: NodeId, asked: AskedWithin<Op>) => void
   /** How long to go on without progress. */
@@ -88,6 +89,8 @@ export interface Options<Op extends Operation> {
   readonly lastLateReplyAt: () => number
   /** The reply that the client of an attempt got after its timeout, if any. */
   readonly lateReplyTo: (client: NodeId) => RawBody | undefined
+  /** Called after each round of attempts, with the result so far. */
+  readonly onRound: (result: Result) => void
 }
 
 /** The result of the probes. */
@@ -100,8 +103,8 @@ export interface Result {
 /** Repeats the probes until all are answered, or the nodes make no progress. */
 export const run = <Op extends Operation>(
   probes: ReadonlyArray<Probe<Op>>,
-  { ask, lastLateReplyAt, lateReplyTo, time, timeoutMs }: Options<Op>,
-  done: (result: Result) => void
+  { ask, lastLateReplyAt, lateReplyTo, onRound, time, timeoutMs, workload }: Options<Op>,
+  done: () => void
 ): void => {
   const answered = new Set<Probe<Op>>()
   /** The probes whose latest attempt was answered. A node that has ceased to lead drops out of these. */
@@ -112,7 +115,7 @@ export const run = <Op extends Operation>(
 
   const note = (attempt: Attempt<Op>): void => {
     const { probe } = attempt
-    if (!isAnswered(attempt)) return void served.delete(probe)
+    if (!isAnswered(workload, attempt)) return void served.delete(probe)
     if (!answered.has(probe)) progressAt = time.now
     answered.add(probe)
     served.add(probe)
@@ -132,7 +135,7 @@ export const run = <Op extends Operation>(
   /** Followers may refuse what only their leader serves. So a refusal is fine if exactly one node answers that type of request. */
   const isLeftToLeader = (attempt: Attempt<Op>): boolean =>
     isRefused(attempt) &&
-    !ExpectedErrors.mustSucceed(attempt.operation) &&
+    workload.mustSucceed !== true &&
     Arr.dedupe([...served].flatMap(({ node, type }) => (type === attempt.operation.f ? [node] : []))).length === 1
 
   const attemptAll = (open: ReadonlyArray<Probe<Op>>, refusedTypes: ReadonlyArray<string>, attemptMs: number): void => {
@@ -144,10 +147,11 @@ export const run = <Op extends Operation>(
       expired.push(...attempts.filter(({ reply }) => reply === undefined))
       const settled = attempts.map(withLateReply)
       settled.forEach(note)
-      const failed = settled.filter((one) => open.includes(one.probe) && !isAnswered(one) && !isLeftToLeader(one))
-      if (failed.length === 0 || remainingMs() <= 0) {
-        return done({ answeredCount: answered.size, hanging: failed.map(({ operation }) => operation) })
-      }
+      const failed = settled.filter(
+        (one) => open.includes(one.probe) && !isAnswered(workload, one) && !isLeftToLeader(one)
+      )
+      onRound({ answeredCount: answered.size, hanging: failed.map(({ operation }) => operation) })
+      if (failed.length === 0 || remainingMs() <= 0) return done()
       const nextMs = failed.some(({ reply }) => reply === undefined) ? 2 * attemptMs : attemptMs
       const again = failed.map(({ probe }) => probe)
       const refused = failed.filter(isRefused).map(({ probe }) => probe.type)
@@ -166,7 +170,7 @@ export const run = <Op extends Operation>(
       ask(probe.node, { body: asked.body, conclude, timeoutMs: attemptMs, acceptsLateReply: true })
     }
   }
-  if (probes.length === 0) done({ answeredCount: 0, hanging: [] })
+  if (probes.length === 0) done()
   else attemptAll(probes, [], firstTimeoutMs)
 }
 
@@ -174,12 +178,12 @@ export const run = <Op extends Operation>(
  * Whether probes that hang show that the cluster got stuck: it has answered before, or it has lost a message. Otherwise it may
  * never work at this size, like many a Raft on a single node.
  */
-export const showsStuck = (history: History, { answeredCount }: Result): boolean => {
+export const showsStuck = (policy: ExpectedErrors.Policy, history: History, { answeredCount }: Result): boolean => {
   const isBetweenServers = betweenServers(history)
   return (
     answeredCount > 0 ||
     history.operations.some(({ ending }) => ending === "ok") ||
     history.transmissions.some((one) => one.fate._tag === "Dropped" && isBetweenServers(one)) ||
-    ExpectedErrors.find(history).size > 0
+    ExpectedErrors.find(ExpectedErrors.withPolicy(history, policy)).size > 0
   )
 }

@@ -26,6 +26,8 @@ export interface Recovery<Op extends Operation> {
   readonly tap: Tap | undefined
   /** Runs the last phases, and then calls `done`. */
   readonly run: (world: World<Op>, done: () => void) => void
+  /** Whether a round of final requests has completed, and the run goes on. */
+  readonly hasFinalReads: () => boolean
   /** Takes the probes out of a history, and leaves only the last round of final reads marked as final. */
   readonly amend: (history: History<Op>) => History<Op>
 }
@@ -47,9 +49,16 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
   const { random, scenario, session, tap, time, workload } = options
   const { convergence_timeout: convergenceMs, liveness_timeout: livenessMs, quiet } = scenario
   if (convergenceMs === undefined && livenessMs === undefined) {
-    return { session, tap, run: (world, done) => world.finish(done), amend: (history) => history }
+    return {
+      session,
+      tap,
+      run: (world, done) => world.finish(done),
+      hasFinalReads: () => false,
+      amend: (history) => history
+    }
   }
   let record: Recovered | undefined
+  let hasFinalReads = false
   let isProbing = false
   const probed = new Set<Operation>()
   /** The clients whose request during the workload has timed out, and has had no reply since. */
@@ -87,30 +96,35 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
       Probes.run(
         Probes.choose(workload, history, random),
         {
+          workload,
           time,
           timeoutMs: livenessMs,
           lastLateReplyAt: () => lastLateReplyAt,
           lateReplyTo: (client) => lateReplies.get(client),
-          ask: (node, asked) => world.ask(node, "probe", asked)
+          ask: (node, asked) => world.ask(node, "probe", asked),
+          onRound: (result) => {
+            const isStuck = result.hanging.length > 0 && Probes.showsStuck(workload, history, result)
+            record = { ...base, ...record, hanging: isStuck ? result.hanging : [] }
+          }
         },
-        (result) => {
-          const { hanging } = result
-          if (hanging.length > 0 && Probes.showsStuck(history, result)) record = { ...base, ...record, hanging }
-          done()
-        }
+        done
       )
     }
     const converge = (least: { readonly lag: number; readonly at: number } | undefined): void => {
       const startedAt = time.now
       finished.clear()
       world.finish(() => {
+        hasFinalReads = true
         if (convergenceMs === undefined || finalRead === undefined) return probe()
         const history = amend(world.history())
-        const lag = lagOf(workload.check(history), history.nodes.length)
+        const judgement = workload.check(history)
+        const lag = lagOf(judgement, history.nodes.length)
         if (lag === undefined) {
           if (least !== undefined) record = { ...base, lateMs: startedAt - base.since }
           return probe()
         }
+        // Waiting cannot undo this, but another read could hide it.
+        if (judgement.findings?.some(({ category, fails }) => fails && category === "safety") === true) return done()
         const best = least === undefined || lag < least.lag ? { lag, at: startedAt } : least
         if (time.now >= Math.max(best.at, lastLateReplyAt) + convergenceMs) return done()
         time.at(startedAt + convergenceMs / roundsPerTimeout, () => converge(best))
@@ -121,6 +135,7 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
 
   return {
     run,
+    hasFinalReads: () => hasFinalReads,
     amend,
     session: {
       ...session,

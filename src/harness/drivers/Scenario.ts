@@ -157,6 +157,13 @@ export const Scenario = Schema.Struct({
    */
   service_faults: Schema.Boolean,
   /**
+   * Fixes the random choices of `seq-kv`: during the workload and the first final reads, it answers from the oldest state that it
+   * may. Nodes that poll still catch up in the quiet period. Default: false, and the state is drawn at random, as in Maelstrom.
+   *
+   * @since 0.5.0
+   */
+  stale_reads: Schema.optionalKey(Schema.Boolean),
+  /**
    * Connects the nodes through a simulated NATS broker: they find each other by heartbeats, and can publish to all.
    * Faults apply to each copy of a publish separately, so it may reach only some nodes. Default: false.
    */

@@ -1,5 +1,5 @@
 /**
- * Edits that make a script smaller. None shortens the quiet period or moves a fault into it, so correct nodes pass the result.
+ * Edits of a script. None shortens the quiet period or moves a fault into it, so correct nodes pass the result.
  */
 import * as Struct from "effect/Struct"
 import type { NodeId } from "../../node/protocol/Message.ts"
@@ -23,6 +23,7 @@ const editedSettings = [
   "latency_dist",
   "max_messages",
   "scatter",
+  "stale_reads",
   "sync_time",
   "timer_lateness",
   "topology"
@@ -39,6 +40,17 @@ export const restoreSettings = (script: Script, fixed: Settings): Script => {
   }
   const faults = script.faults.map((timed) => ({ ...timed, fault: limitShare(timed.fault) }))
   return { ...script, ...Struct.pick(fixed, changed), faults }
+}
+
+/** Gives a script a longer quiet period, in which its nodes may send more messages. */
+export const withQuiet = (script: Script, quietMs: number): Script => {
+  const { max_messages, quiet, time_limit } = toScenario(script)
+  const growth = (time_limit + quietMs) / (time_limit + quiet)
+  return {
+    ...script,
+    quiet: Math.ceil(quietMs),
+    ...(max_messages !== undefined && { max_messages: Math.min(1e9, Math.ceil(max_messages * growth)) })
+  }
 }
 
 /** Replaces the requests by some of them. A removed request takes the fates of its messages with it. */

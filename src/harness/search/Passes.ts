@@ -10,7 +10,7 @@ import { keyOf } from "../history/Inputs.ts"
 import * as Edits from "./Edits.ts"
 import type { Script } from "./Script.ts"
 import * as Timing from "./Timing.ts"
-import { type Failure, tooManyMessages } from "./Trial.ts"
+import type { Failure } from "./Trial.ts"
 
 /** Yields candidates, receives the failure of each that is accepted, and returns the smallest. */
 export type Steps = Generator<Script, Failure, Failure | undefined>
@@ -126,6 +126,9 @@ const suspectsOf = ({ script, suspects }: Failure): ReadonlyArray<Requests> => {
   return named.length === 0 ? [] : [named, script.requests.filter(({ request }) => keys.has(request?.["key"]))]
 }
 
+const updatesOf = ({ queries }: Failure, requests: Requests): Requests =>
+  requests.filter(({ request }) => !queries.includes(request?.type ?? ""))
+
 /** Keeps only the requests that the finding names, or else those with the same `key`. */
 export const keepSuspects: Pass = firstOf((script, best) =>
   suspectsOf(best).map((requests) => Edits.keepRequests(script, requests))
@@ -193,12 +196,11 @@ export const guessRequests = ({
   readonly pinsTiming: boolean
 }): Pass =>
   firstOf((script, best) => {
-    const isUpdate = ({ request }: Requests[number]) => !best.queries.includes(request?.type ?? "")
-    const updates = script.requests.filter(isUpdate)
+    const updates = updatesOf(best, script.requests)
     const byNode = script.nodes.map((node) => updates.filter((request) => request.node === node))
     const [named = [], related = []] = suspectsOf(best)
-    const boldest = [named.filter(isUpdate), named]
-    const isRelevant = (request: Requests[number]) => isUpdate(request) || named.includes(request)
+    const boldest = [updatesOf(best, named), named]
+    const isRelevant = (request: Requests[number]) => updates.includes(request) || named.includes(request)
     const only = (requests: Requests): Script => Edits.keepRequests(script, requests)
     const excerpt = (requests: Requests): Script => Edits.excerpt(script, requests)
     const windowsOf = (size: number, count: number) => [
@@ -221,6 +223,28 @@ export const guessRequests = ({
       only(updates)
     ].filter(({ requests }) => requests.length > 0 && requests.length < script.requests.length)
   })
+
+/** Fixes the random choices of seq-kv. A stale read then shows in every run, however few requests are left. */
+export const fixStaleReads: Pass = firstOf((script, { usesSeqKv }) =>
+  usesSeqKv ? [{ ...script, stale_reads: true }] : []
+)
+
+/** A candidate that needs one draw in seven is among this many seeds nine times in ten. */
+const guessedSeeds = 15
+
+/**
+ * Guesses that the failure hangs on the choices of seq-kv, which change with every request that is removed. So it tries a few
+ * updates of the suspects' key, without faults, and with stale reads or under other seeds.
+ */
+export const guessStaleReads: Pass = firstOf((script, best) => {
+  const [, related = script.requests] = suspectsOf(best)
+  const keyed = related.filter(({ request }) => request?.["key"] !== undefined)
+  const requests = updatesOf(best, keyed.length > 0 ? keyed : related).slice(0, fewRequests)
+  const few = Edits.renumberClients(Edits.excerpt({ ...script, faults: [] }, requests))
+  const brief = Edits.resizeGaps(few, (gapMs) => Math.min(gapMs, 500))
+  const reseeded = Array.from({ length: guessedSeeds }, (_, seed) => ({ ...brief, seed }))
+  return best.usesSeqKv ? [{ ...brief, stale_reads: true }, ...reseeded] : []
+})
 
 /** Removes the noise in timing, and then the latency. */
 export const simplifyTiming: Pass = sequence(
@@ -360,12 +384,13 @@ export const narrowFaults: Pass = untilUnchanged(
 /** Removes idle clients, and settings that may no longer matter. */
 export const removeSettings: Pass = firstOf((script) => {
   const renumbered = Edits.renumberClients(script)
-  return [Struct.omit(renumbered, ["node_seeds", "topology", "sync_time"]), renumbered]
+  const plain = Struct.omit(renumbered, ["node_seeds", "topology", "sync_time"])
+  return [Struct.omit(plain, ["stale_reads"]), plain, renumbered]
 })
 
 /** Removes the limit on messages, which guards the other passes against endless runs. */
-export const removeMessageLimit: Pass = firstOf((script, { kind }) =>
-  kind === tooManyMessages ? [] : [Struct.omit(script, ["max_messages"])]
+export const removeMessageLimit: Pass = firstOf((script, { category }) =>
+  category === "message-limit" ? [] : [Struct.omit(script, ["max_messages"])]
 )
 
 const gapLimitsMs = [10, 100, 1000]

@@ -17,8 +17,6 @@ export interface FailedRun {
 export interface Preference {
   /** Whether a run in progress may still fail in a better way than these have, and so is waited for. */
   readonly isAwaited: (index: number, failures: ReadonlyArray<FailedRun>) => boolean
-  /** The share of the remaining budget that may be spent on waiting. */
-  readonly waitShare: number
   /** Sorts failures, the best first. */
   readonly rank: (failures: ReadonlyArray<FailedRun>) => ReadonlyArray<FailedRun>
 }
@@ -26,7 +24,6 @@ export interface Preference {
 /** For virtual time: the lowest index, so that the result does not depend on the concurrency. */
 export const earliest: Preference = {
   isAwaited: (index, failures) => failures.every((failed) => index < failed.index),
-  waitShare: 1,
   rank: (failures) => failures.toSorted((a, b) => a.index - b.index)
 }
 
@@ -39,11 +36,10 @@ const sizeOf = ({ failure }: FailedRun): number => failure.script.requests.lengt
  * not start come last, because that cannot be shrunk.
  *
  * The first failure to show is often a rare race, which hardly shrinks: a crash ends its run at once, while a lost value takes half
- * a minute. So the small runs are waited for, unless there is nothing to shrink. Half of the time is kept for rechecks.
+ * a minute. So the small runs are waited for, unless there is nothing to shrink.
  */
 export const mostFrequent: Preference = {
   isAwaited: (index, failures) => index < smallRuns && failures.some((failed) => sizeOf(failed) > fewRequests),
-  waitShare: 1 / 2,
   rank: (failures) =>
     Arr.sortBy<ReadonlyArray<FailedRun>>(
       ascending(({ failure }) => Number(!failure.hasRun)),

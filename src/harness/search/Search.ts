@@ -21,7 +21,7 @@ import * as Script from "./Script.ts"
 import * as SearchText from "./SearchText.ts"
 import * as Shrinker from "./Shrinker.ts"
 import * as Swarm from "./Swarm.ts"
-import { type Failure, outcomeOf } from "./Trial.ts"
+import { type Failure, isConfirmed, outcomeOf } from "./Trial.ts"
 import * as Validation from "./Validation.ts"
 
 export type { Tally } from "./Exploration.ts"
@@ -113,15 +113,13 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
     return yield* new InvalidOptions({ message: `runs: is ${runs}; it must be an integer, at least 1` })
   }
   const trial = trialOf(options)
-  const {
-    failures: [found],
-    tally
-  } = yield* Exploration.explore({
-    run: (index) =>
-      Patience.attempt(trial, Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index))),
+  const { failures, tally } = yield* Exploration.explore({
+    run: (index, watch) =>
+      Patience.attempt(trial, Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index)), watch),
     budget: { runs, timeMs: Infinity },
     concurrency: 1
   })
+  const found = failures.find(({ failure }) => isConfirmed(failure))
   if (found === undefined) return tally
   const shrunk = yield* Shrinker.shrink({
     failure: found.failure,
@@ -144,5 +142,5 @@ export const replay = Effect.fnUntraced(function* <A, E, R, Op extends Operation
 ) {
   yield* Validation.validate(options.script, options.workload)
   const { failure } = yield* trialOf(options)(options.script)
-  if (failure !== undefined) return yield* counterexample("The script fails.", failure)
+  if (failure !== undefined && isConfirmed(failure)) return yield* counterexample("The script fails.", failure)
 })

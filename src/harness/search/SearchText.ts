@@ -95,26 +95,22 @@ export const formatEnding = ({ ending, repeats, runs }: Shrunk): string =>
 
 /** What a search without a failure has tried. It also names the kinds of fault that it never injected. */
 export const formatTally = (tally: Tally, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
-  const { faults, inconclusive, node_counts, requests, runs, succeeded, unconfirmed } = tally
+  const { faults, inconclusive, late, node_counts, requests, runs, succeeded, unconfirmed, unfinished } = tally
   if (runs === 0)
     return Terminal.paragraph(
       "No run was completed, so nothing is known about the nodes. Raise --budget, or make the runs smaller."
     )
   const injected = [...new Set(nemesis)].map((kind) => `${number(faults[kind] ?? 0)} ${kind}`)
+  const note = (count: number, text: string) =>
+    count === 0 ? [] : Terminal.paragraph(`${plural(count, "run", "runs")} ${text}.`)
   return [
     `No ${unconfirmed === 0 ? "" : "confirmed "}failure in ${plural(runs, "run", "runs")}.`,
     ...Terminal.entry("  nodes:    ", Words.list(node_counts.map(String), "or")),
     `  requests: ${number(requests)}, of which ${number(succeeded)} succeeded`,
     ...Terminal.entry("  faults:   ", injected.length === 0 ? "none were allowed" : injected.join(", ")),
-    ...(inconclusive === 0
-      ? []
-      : Terminal.paragraph(
-          `${plural(inconclusive, "run", "runs")} could not be judged: too few requests succeeded, or the nodes sent or computed too much.`
-        )),
-    ...(unconfirmed === 0
-      ? []
-      : Terminal.paragraph(
-          `${plural(unconfirmed, "run", "runs")} went wrong in a way that the load of this machine may explain, and no further run confirmed it.`
-        ))
+    ...note(unconfirmed, "went wrong in a way that a lack of time may explain, and no replay confirmed it"),
+    ...note(late, "had final reads that were wrong, but passed with a longer quiet period: the nodes were late"),
+    ...note(inconclusive, "could not be judged in full: too few requests succeeded, or the nodes sent too much"),
+    ...note(unfinished, "more had to be stopped unfinished")
   ]
 }

@@ -51,7 +51,7 @@ export interface Shrunk extends State {
 /** The default limit on the runs of a shrink. */
 export const defaultRuns = 1000
 
-const { fewRequests, ifManyRequests, sequence, untilUnchanged } = Passes
+const { ifManyRequests, sequence, untilUnchanged } = Passes
 
 const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Passes.Pass => {
   // A fixed number of clients has no room for the requests of a removed node.
@@ -68,9 +68,11 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
       sequence(ifManyRequests(Passes.removeRequests), ifManyRequests(simplifyRequests))
     )
     return sequence(
+      ifManyRequests(Passes.guessStaleReads),
       untilUnchanged(
         sequence(Passes.guessRequests({ addsClients: fixed.concurrency === undefined, pinsTiming }), Passes.shortenLead)
       ),
+      Passes.fixStaleReads,
       Passes.keepOneFault,
       ifManyRequests(Passes.shortenWorkload),
       pinTiming,
@@ -80,6 +82,7 @@ const allPasses = (simplify: Simplify, fixed: Settings, isRealTime: boolean): Pa
     )
   }
   return sequence(
+    Passes.fixStaleReads,
     Passes.shortenWorkload,
     Passes.keepSuspects,
     Passes.simplifyTiming,
@@ -125,23 +128,14 @@ const shortenWaits = (script: Script): Script => {
   }
 }
 
+/** In real time, an accepted candidate gets this many more runs, because its failure may have been luck. */
+const confirmations = 3
+
 /** How many runs measure how often a result repeats in real time. */
 const maxConfirmingRuns = 10
 
-/** The result of the descent, and a larger script in case that proves unreliable: one that still has few requests, or else the next. */
-const finalistsOf = (result: Failure, accepted: ReadonlyArray<Failure>): ReadonlyArray<Failure> => {
-  const others = bySize(accepted).filter((one) => one !== result)
-  const hasSomeMore = ({ script: { requests } }: Failure) =>
-    requests.length > result.script.requests.length && requests.length <= fewRequests
-  const fallback = others.find(hasSomeMore) ?? others[0]
-  return fallback === undefined ? [result] : [result, fallback]
-}
-
-/** Whether the larger finalist failed so much more often than the smaller that it makes the better regression test. */
-const isMoreUseful = (larger: ReadonlyArray<Failure>, smaller: ReadonlyArray<Failure>): boolean =>
-  (larger[0]?.script.requests.length ?? 0) <= fewRequests
-    ? larger.length > smaller.length + 2 || smaller.length === 0
-    : larger.length > 4 * smaller.length
+/** The next larger script is the better regression test if it fails more than this many times as often. */
+const reliabilityFactor = 3
 
 /** Options for a shrink. */
 export interface Options<E, R> {
@@ -160,7 +154,7 @@ export interface Options<E, R> {
 /** Shrinks a failure. In virtual time, the result depends on the failure and the budget alone. */
 export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
   const { budget, failure, fixed, onProgress, realTimeJobs, simplify, trial } = options
-  const isSizeDependent = dependsOnSize(failure.kind, failure.script.availability)
+  const isSizeDependent = dependsOnSize(failure)
   const passes = isSizeDependent ? Passes.removeFaults : allPasses(simplify, fixed, realTimeJobs !== undefined)
   const prepared: Script = {
     // Without latency, say, nodes may send without end.
@@ -173,17 +167,22 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   const accepted: Array<Failure> = []
   let runs = 0
   const smallest = (): Failure => bySize(accepted)[0] ?? failure
+  // Real time has too few runs to insist on the name of an anomaly, which often changes with the size of a run.
+  const isAlike = (found: Failure): boolean =>
+    isSame(found, failure) ||
+    (realTimeJobs !== undefined && [found, failure].every(({ category, cause }) => category === "safety" && !cause))
   const attemptAs = (edit: (script: Script) => Script) =>
     Effect.fnUntraced(function* (script: Script) {
       onProgress?.({ smallest: smallest(), runs })
       const { failure: found } = yield* trial(edit(script))
       runs++
-      return found !== undefined && isSame(found, failure) ? { ...found, script } : undefined
+      return found !== undefined && isAlike(found) ? { ...found, script } : undefined
     })
   const attempt = attemptAs(identity)
   const common = { accepted, fixed, passes, isSpent: () => runs >= budget.runs }
-  const end = (result: Failure, isDone: boolean): Shrunk => ({
+  const end = (result: Failure, isDone: boolean, repeats?: Shrunk["repeats"]): Shrunk => ({
     runs,
+    ...(repeats && { repeats }),
     smallest: result,
     ending: isDone ? (isSizeDependent ? "depends-on-size" : "done") : "budget"
   })
@@ -195,32 +194,23 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
     // The additions to the script may explain a difference. Only another run of the same script tells.
     if (start === undefined || (start.digest !== failure.digest && !(yield* repeats(start)))) return unshrunk()
     accepted.push(start)
-    const effort = { width: 1, tries: 1, confirmations: 0 }
+    const effort = { width: 1, confirmations: 0 }
     const done = yield* within(budget.timeMs, descend({ ...common, start, attempt, effort }))
     // Nodes that are not deterministic may have failed by luck.
     const result = done ?? smallest()
     return (yield* repeats(result)) ? end(result, done !== undefined) : unshrunk()
   }
 
-  const descendFrom = (start: Failure, tries: number) => {
-    const confirmations = 2 + tries
-    const width = Math.max(1, Math.floor((realTimeJobs - confirmations) / tries))
-    return descend({ ...common, start, attempt: attemptAs(shortenWaits), effort: { width, tries, confirmations } })
-  }
   // Real time has no use for simulated noise.
   const start = { ...failure, script: { ...roundTimes(prepared), scatter: 0, timer_lateness: 0 } }
   accepted.push(start)
-  const descents = Effect.gen(function* () {
-    const best = yield* descendFrom(start, 1)
-    // A failure that is rare in small runs gets a second descent, with more tries for each candidate.
-    const isLarge = best !== undefined && best.script.requests.length > fewRequests && !isSizeDependent
-    return isLarge ? yield* descendFrom(best, 3) : best
-  })
+  const effort = { width: Math.max(1, realTimeJobs - confirmations), confirmations }
+  const descent = descend({ ...common, start, attempt: attemptAs(shortenWaits), effort })
   // Nodes that fail before the first request or fault leave nothing to remove, and each run may have to wait for a timeout of `init`.
   const isEmpty = [start.script.requests, start.script.faults].every(({ length }) => length === 0)
-  const done = isEmpty ? start : yield* within(budget.timeMs, descents)
+  const done = isEmpty ? start : yield* within(budget.timeMs, descent)
   const confirmingRuns = isEmpty ? 2 : maxConfirmingRuns
-  const finalists = finalistsOf(done ?? smallest(), accepted)
+  const finalists = [...new Set([done ?? smallest(), ...bySize(accepted)])].slice(0, 2)
   const confirm = Effect.fnUntraced(function* ({ script }: Failure) {
     const answers: Array<Failure | undefined> = []
     const once = Effect.map(attempt(script), (answer) => answers.push(answer))
@@ -228,12 +218,9 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
     return { failures: answers.filter((one) => one !== undefined), finished: answers.length }
   })
   const [first = { failures: [], finished: 0 }, second] = yield* Effect.forEach(finalists, confirm, { concurrency: 2 })
-  const { failures, finished } = second !== undefined && isMoreUseful(second.failures, first.failures) ? second : first
+  const { failures, finished } =
+    second && second.failures.length > reliabilityFactor * first.failures.length ? second : first
   const [result] = failures
   if (result === undefined) return first.finished < confirmingRuns ? end(failure, false) : unshrunk()
-  const confirmed: Shrunk = {
-    ...end(result, done !== undefined),
-    repeats: { failed: failures.length, of: finished }
-  }
-  return confirmed
+  return end(result, done !== undefined, { failed: failures.length, of: finished })
 })

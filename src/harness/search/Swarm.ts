@@ -232,26 +232,29 @@ const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, inde
 }
 
 /**
- * The first run has no faults, and Maelstrom's own verdict: every type of request must succeed. The other runs cannot demand
- * that, so they would let a node pass that answers nothing.
+ * The first run has no faults, and Maelstrom's own verdict: every type of request must succeed, unless the run is fixed too small
+ * for that. The other runs cannot demand it, so they would let a node pass that answers nothing.
  */
 const baselineSettings = (fixed: Settings) => {
-  const { node_count = Math.min(3, fixed.concurrency ?? 3), rate, time_limit } = fixed
-  const allow_inconclusive = rate !== undefined || time_limit !== undefined
-  return { node_count, concurrency: 2 * node_count, rate: 15, time_limit: 10_000, allow_inconclusive, ...fixed }
+  const size = { rate: 15, time_limit: 10_000 }
+  const { node_count = Math.min(3, fixed.concurrency ?? 3), rate = size.rate, time_limit = size.time_limit } = fixed
+  const allow_inconclusive = time_limit < size.time_limit || rate * time_limit < size.rate * size.time_limit
+  return { node_count, concurrency: 2 * node_count, ...size, allow_inconclusive, ...fixed }
 }
+
+/** Whether the run with this index is the one that `test` makes with the same flags: every eighth, from the fourth. */
+const isRunOfTest = (index: number): boolean => index % smallRuns === runsPerDoubling - 1
+
+/** The defaults of `test`. Only its minute is cut down to the size that the run may have. */
+const settingsOfTest = (fixed: Settings, index: number) => ({
+  time_limit: limitSize("long", { rate: Scenario.defaults.rate, time_limit: 60_000 }, index).time_limit,
+  node_count: Math.min(Scenario.defaults.node_count, fixed.concurrency ?? Infinity),
+  allow_inconclusive: true,
+  ...fixed
+})
 
 /** The least time without progress for which a search waits before it blames the nodes. */
 const minPatienceMs = 20_000
-
-/** How long a run waits for its nodes. A backoff that has doubled throughout the workload may take as long again. */
-const patience = (time_limit: number, fixed: Settings): Settings => {
-  const patienceMs = Math.max(minPatienceMs, time_limit)
-  // Whoever chooses the load and all that makes up the latency expects the nodes to keep up with them.
-  const { latency, latency_dist, rate, topology } = fixed
-  const isChosen = [rate, fixed.time_limit, latency, latency_dist, topology].every((setting) => setting !== undefined)
-  return { liveness_timeout: patienceMs, ...(!isChosen && { convergence_timeout: patienceMs }) }
-}
 
 /** For each pair of nodes, this allows ten messages per request, and a timer of 5 ms. */
 const messageLimit = (scenario: Omit<Scenario.Scenario, "nemesis">): number => {
@@ -268,17 +271,26 @@ export const draw = <Kind extends Faults.Kind>(
   const seed = firstSeed + index
   const random = new KeyedRng(seed, "swarm")
   const shape = pick(random, shapes)
+  const kinds = index === 0 ? [] : [...new Set(allowed)]
+  const isOfTest = isRunOfTest(index)
   const settings = {
     ...Scenario.defaults,
-    // A paused node answers late through no fault of its own.
-    allow_late_replies: true,
-    ...(index === 0 ? baselineSettings(fixed) : drawSettings(random, shape, fixed, index))
+    ...(index === 0
+      ? baselineSettings(fixed)
+      : isOfTest
+        ? settingsOfTest(fixed, index)
+        : drawSettings(random, shape, fixed, index))
   }
+  // A backoff that has doubled throughout the workload may take as long again.
+  const patienceMs = Math.max(minPatienceMs, settings.time_limit)
+  // Nodes must keep up with the load of `test`, as Maelstrom demands. With a load that the search has chosen, they may be late.
+  const mayBeLate = !isOfTest && !(index === 0 && fixed.rate !== undefined)
   const scenario = {
-    ...patience(settings.time_limit, fixed),
+    liveness_timeout: patienceMs,
+    ...(mayBeLate && { convergence_timeout: patienceMs, allow_late_replies: true }),
     ...settings,
     ...(clientsPerNode !== undefined && { concurrency: clientsPerNode * settings.node_count }),
-    ...drawFaults(random, index === 0 ? [] : [...new Set(allowed)], shape, settings),
+    ...(isOfTest ? { nemesis: kinds } : drawFaults(random, kinds, shape, settings)),
     seed
   }
   return { max_messages: messageLimit(scenario), ...scenario }

@@ -4,11 +4,10 @@
 import type * as Effect from "effect/Effect"
 import * as Hash from "effect/Hash"
 import * as Struct from "effect/Struct"
-import { stuck } from "../checker/Failures.ts"
-import { type Finding, patternFor } from "../checker/Finding.ts"
-import { isInconclusive } from "../checker/Inconclusive.ts"
+import * as SeqKv from "../../node/kv/SeqKv.ts"
+import { number } from "../../node/text/Words.ts"
+import { type Category, type Finding, patternFor, report as reportFindings } from "../checker/Finding.ts"
 import type { Report } from "../checker/Report.ts"
-import * as MessageLimit from "../drivers/MessageLimit.ts"
 import type { Told } from "../drivers/Scenario.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import type { Failure as NodeFailure, History } from "../history/History.ts"
@@ -17,20 +16,22 @@ import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
 import * as Terminal from "../report/Terminal.ts"
 import * as Crashes from "./Crashes.ts"
+import { durationOf, truncate } from "./Edits.ts"
 import * as Script from "./Script.ts"
 import * as Timing from "./Timing.ts"
 
 /** A run that failed. */
 export interface Failure {
-  /** The kind of its first finding. */
+  /** The kind and the category of the finding that it is blamed on. */
   readonly kind: string
+  readonly category: Category | undefined
   /** If that is the failure of a process: how it failed. */
   readonly cause?: NodeFailure["cause"] | undefined
   /** The exception that ended a node, or the error that made it unavailable, with numbers, node names and values masked. */
   readonly exception: string | undefined
   /** How often the run has that kind of finding. */
   readonly count: number
-  /** Whether the load of the machine might explain it, so that it must be checked again. Default: false. */
+  /** Whether correct nodes might have shown it too, for lack of time. Default: false. */
   readonly isDoubtful?: boolean
   /** That finding with its requests and likely causes, as lines. */
   readonly evidence: ReadonlyArray<string>
@@ -43,6 +44,7 @@ export interface Failure {
   readonly suspects: ReadonlyArray<Cause>
   /** The types of request that change nothing. */
   readonly queries: ReadonlyArray<string>
+  readonly usesSeqKv: boolean
   /** When the last suspect completed, or the event of the finding happened, in ms since the start of the workload. */
   readonly provenAt: number | undefined
   /** What faults and fates did to single messages. */
@@ -56,19 +58,22 @@ export interface Failure {
 /** The outcome of a run. */
 export interface Outcome {
   readonly failure: Failure | undefined
-  /** Whether it passed only because it could not be judged. */
+  /** Whether it passed only because it could not be judged in full. */
   readonly isInconclusive: boolean
   readonly nodeCount: number
   readonly requestCount: number
   readonly succeededCount: number
-  /** How long after the quiet period the final reads became right; undefined if they were right at once, or never. */
+  /** Set if the final reads may only have been late: how long they took to become right, or 0 if they cannot be repeated. */
   readonly lateMs: number | undefined
   /** The kind of each fault that was injected. */
   readonly faults: ReadonlyArray<string>
 }
 
+/** Takes the function that tells what a run in progress has shown so far. */
+export type Watch = (soFar: () => Outcome) => void
+
 /** Runs a script, and checks the history. */
-export type Trial<E, R> = (script: Script.Script) => Effect.Effect<Outcome, E, R>
+export type Trial<E, R> = (script: Script.Script, watch?: Watch) => Effect.Effect<Outcome, E, R>
 
 const fatesOf = ({ inputs, transmissions }: History): ReadonlyArray<MessageFate> => [
   ...(inputs?.fates ?? []),
@@ -83,11 +88,14 @@ const digestOf = ({ transmissions }: History): number =>
   transmissions.reduce((hash, { sent, text }) => Math.imul(hash, 31) ^ Hash.string(`${sent} ${text}`), 0)
 
 /** The script of a failing run, without the phases at its end that the failure does not need. */
-const scriptOf = (report: Report<Told>, { event, kind }: Finding): Script.Script => {
-  const { lastRequestsAt, recovery } = report.history
-  const script = Script.fromReport(report)
-  const hasFailedInRecovery = kind === stuck || (event?.at ?? -Infinity) >= (recovery?.since ?? Infinity)
-  if (hasFailedInRecovery) return script
+const scriptOf = (report: Report<Told>, { category, event }: Finding): Script.Script => {
+  const { failures = [], inputs, lastRequestsAt, recovery } = report.history
+  const whole = Script.fromReport(report)
+  // The script of a run that was stopped ends there too.
+  const endMs = Math.ceil(lastRequestsAt - (inputs?.begunAt ?? 0))
+  const script = endMs > 0 && endMs < durationOf(whole) ? truncate(whole, endMs) : whole
+  const hasFailedInRecovery = [event, ...failures].some((one) => one && recovery && one.at >= recovery.since)
+  if (category === "liveness" || hasFailedInRecovery) return script
   const checked = Struct.omit(script, ["liveness_timeout"])
   // The time for which the final reads stayed wrong becomes part of the quiet period, and they are made once.
   const waitedMs = recovery === undefined ? 0 : Math.round(lastRequestsAt - recovery.since)
@@ -110,9 +118,10 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   const exception = Crashes.findException(stderr)
   // Node.js ends every crash with its version.
   const shown = exception ?? stderr.findLast((line) => !/^(Node\.js v.*)?$/.test(line))
-  const error = finding.kind === "unavailable: error" ? finding.text : exception
+  const error = finding.category === "availability" && failed === undefined ? finding.text : exception
   return {
     kind: finding.kind,
+    category: finding.category,
     cause: failed?.cause,
     exception: error && patternFor(history.nodes)(error),
     evidence: [
@@ -123,6 +132,7 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
     script: scriptOf(report, finding),
     count: finding.count,
     queries: [...new Set(history.operations.flatMap(({ f, isQuery }) => (isQuery ? [f] : [])))],
+    usesSeqKv: history.transmissions.some(({ dest }) => dest === SeqKv.service.name),
     hasRun: (history.failures ?? []).every(({ hasRun }) => hasRun),
     suspects: named.flatMap(({ invoked, node }) => {
       const at = invoked - begunAt
@@ -137,36 +147,57 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
   }
 }
 
-/** Whether a smaller run could have this kind of finding although its nodes are correct, given the availability demanded. */
-export const dependsOnSize = (kind: string, availability = 0): boolean =>
-  isInconclusive(kind) || (kind.startsWith("unavailable") && availability < 1)
+/** Whether a smaller run could fail in this way although its nodes are correct. */
+export const dependsOnSize = ({ category, script: { availability = 0 } }: Failure): boolean =>
+  category === "inconclusive" || (category === "availability" && availability > 0 && availability < 1)
 
-/** Whether a failure stands, whatever the load of the machine was. */
+/** Whether a failure stands, however much time the nodes may have lacked. */
 export const isConfirmed = ({ isDoubtful = false }: Failure): boolean => !isDoubtful
 
+/** Puts the failure of a run in doubt, unless nothing can explain it. */
+export const doubt = ({ failure, ...rest }: Outcome): Outcome => ({
+  ...rest,
+  failure: failure && { ...failure, isDoubtful: failure.category !== "safety" }
+})
+
 /** Whether two runs fail for the same reason. */
-export const isSame = (a: Failure, b: Failure): boolean => a.kind === b.kind && a.exception === b.exception
+export const isSame = (a: Failure, b: Failure): boolean =>
+  a.kind === b.kind && a.category === b.category && a.exception === b.exception
 
-/** The kind of finding for a run that exceeded `max_messages`. */
-export const tooManyMessages = `node-failed: ${MessageLimit.exceeded}`
+/** The finding that a run is blamed on. A process that fails leaves half a history, and otherwise the surest finding counts. */
+const blame = (failing: ReadonlyArray<Finding>): Finding | undefined =>
+  failing.find(({ category, event }) => category === "safety" || event !== undefined) ??
+  failing.find(({ category }) => category !== "inconclusive") ??
+  failing[0]
 
-/** Summarizes a run. */
-export const outcomeOf = (report: Report<Told>): Outcome => {
-  const { history, verdict } = report
+/** Summarizes a run. If it has not ended, only findings of the `judged` categories count, and all but safety stay in doubt. */
+export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>): Outcome => {
+  const { history, scenario, verdict } = report
+  const { faults, nodes, operations, recovery } = history
   const { findings = [] } = verdict
-  const failing = findings.filter(({ fails }) => fails)
   // Correct nodes may retry for as long as a fault lasts, so only a healthy network shows that they never stop.
-  const isCutShort = history.faults.length > 0 && failing[0]?.kind === tooManyMessages
-  const finding = isCutShort ? undefined : (failing.find(({ kind }) => !dependsOnSize(kind)) ?? failing[0])
-  return {
-    failure: finding && failureOf(report, finding),
+  const isCutShort = faults.length > 0 && findings[0]?.category === "message-limit"
+  const counted: ReadonlyArray<Category | undefined> | undefined = isCutShort
+    ? ["safety", ...(recovery === undefined ? [] : (["convergence", "liveness"] as const))]
+    : judged
+  const finding = blame(findings.filter(({ category, fails }) => fails && counted?.includes(category) !== false))
+  const supersededReads = operations.filter(({ final, invoked }) => !final && invoked >= (recovery?.since ?? Infinity))
+  const [late] = reportFindings("late", recovery?.lateMs === undefined || finding ? [] : [recovery.lateMs], (ms) => ({
+    category: "convergence",
+    text: `the final reads were wrong, and were right when they were repeated ${number(ms)} ms later`,
+    operations: supersededReads.slice(0, nodes.length)
+  }))
+  const hasNotWaited = scenario.convergence_timeout !== undefined && supersededReads.length === 0 && !counted
+  const blamed = finding ?? late
+  const outcome: Outcome = {
+    failure: blamed && failureOf(report, blamed),
     isInconclusive:
-      isCutShort ||
-      (finding === undefined && findings.some(({ kind }) => isInconclusive(kind) && !kind.startsWith("never-"))),
-    nodeCount: history.nodes.length,
-    requestCount: history.operations.length,
-    succeededCount: history.operations.filter(({ ending }) => ending === "ok").length,
-    lateMs: history.recovery?.lateMs,
-    faults: history.faults.map(({ fault }) => descriptorOf(fault).name)
+      blamed === undefined && (isCutShort || findings.some(({ category }) => category === "inconclusive")),
+    nodeCount: nodes.length,
+    requestCount: operations.length,
+    succeededCount: operations.filter(({ ending }) => ending === "ok").length,
+    lateMs: late ? recovery?.lateMs : hasNotWaited && finding?.category === "convergence" ? 0 : undefined,
+    faults: faults.map(({ fault }) => descriptorOf(fault).name)
   }
+  return late || counted ? doubt(outcome) : outcome
 }

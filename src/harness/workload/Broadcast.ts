@@ -22,6 +22,7 @@ import * as Workload from "./Workload.ts"
  */
 export const broadcast = Workload.make({
   name: "broadcast",
+  mustSucceed: true,
   calls: [
     Workload.update(Broadcast, BroadcastOk),
     withLateReplies(Workload.query(Read, Message.body("read_ok", { messages: SetContents })))

@@ -69,6 +69,7 @@ export const check: (history: History<CounterOperation>) => CounterChecker.Count
 const counter = (name: string, isAllowed: (delta: number) => boolean) =>
   Workload.make({
     name,
+    mustSucceed: true,
     calls: [Workload.attempt(Add, AddOk), Workload.query(Read, ReadOk)],
     requests: function* (random) {
       for (;;) {

@@ -36,6 +36,7 @@ const payloadCount = 128
  */
 export const echo = Workload.make({
   name: "echo",
+  mustSucceed: true,
   calls: [Workload.update(Echo, EchoOk)],
   poolSize: () => 1,
   requests: function* (random) {

@@ -51,6 +51,7 @@ export const ReadOk = Message.body("read_ok", { value: Values })
  */
 export const gSet = Workload.make({
   name: "g-set",
+  mustSucceed: true,
   calls: [Workload.attempt(Add, AddOk), Workload.query(Read, Message.body("read_ok", { value: SetContents }))],
   requests: function* (random) {
     for (let element = 0; ;) {

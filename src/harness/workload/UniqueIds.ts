@@ -34,6 +34,7 @@ export const GenerateOk = Message.body("generate_ok", { id: Value })
  */
 export const uniqueIds = Workload.make({
   name: "unique-ids",
+  mustSucceed: true,
   calls: [Workload.update(Generate, GenerateOk)],
   takesLateAnswers: true,
   requests: function* () {

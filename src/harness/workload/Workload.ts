@@ -405,6 +405,13 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
    * @since 0.3.0
    */
   readonly simplify?: (request: Ops[number]["request"]) => ReadonlyArray<Ops[number]["request"]>
+  /**
+   * Whether every node must serve every request, because none has a precondition or needs a leader. Then no error is an answer.
+   * Default: false.
+   *
+   * @since 0.5.0
+   */
+  readonly mustSucceed?: boolean
   /** Checks the history. */
   readonly check: (history: History<Ops[number]>) => Judged
 }): Workload<Ops[number], Judged> => {
@@ -432,6 +439,7 @@ export const make = <const Ops extends ReadonlyArray<Operation>, Judged extends 
     final: final === undefined ? undefined : ask(final),
     asksLast: final !== undefined,
     takesLateAnswers,
+    mustSucceed: options.mustSucceed,
     ...(timeout === undefined ? {} : { timeout }),
     ...(poolSize === undefined ? {} : { poolSize }),
     ...(options.simplify === undefined ? {} : { simplify: options.simplify }),

@@ -7,6 +7,7 @@ import * as Ref from "effect/Ref"
 import * as Sink from "effect/Sink"
 import * as Stdio from "effect/Stdio"
 import * as TestClock from "effect/testing/TestClock"
+import * as TestConsole from "effect/testing/TestConsole"
 import * as Progress from "../../../src/cli/runs/Progress.ts"
 import { assertMentions } from "../../Mentions.ts"
 
@@ -64,6 +65,17 @@ describe("progress", () => {
       assert.strictEqual(lines.at(-1), "")
       assert.isTrue(lines.every((line) => !line.includes("\n")))
     })
+  )
+
+  it.effect.each([
+    [false, 4],
+    [true, 0]
+  ] as const)("if stderr is a terminal (%s), a minute of a search logs %i lines", ([isTerminal, count]) =>
+    Effect.gen(function* () {
+      yield* Progress.showOrLogLine(Effect.succeed("searching"))
+      yield* TestClock.adjust("1 minute")
+      assert.lengthOf(yield* TestConsole.errorLines, count)
+    }).pipe(Effect.provide(Stdio.layerTest({ stderrIsTerminal: Effect.succeed(isTerminal) })))
   )
 
   it.effect("progress is not shown without a terminal", () =>

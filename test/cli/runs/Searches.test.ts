@@ -8,6 +8,7 @@ import * as TestConsole from "effect/testing/TestConsole"
 import * as Searches from "../../../src/cli/runs/Searches.ts"
 import { Unsupported } from "../../../src/harness/drivers/lockstep/Unsupported.ts"
 import { parse, type Script } from "../../../src/harness/search/Script.ts"
+import type { Trial } from "../../../src/harness/search/Trial.ts"
 import { failure, outcomeOf, script } from "../../harness/search/Outcomes.ts"
 
 /** The error with which a search of three runs ends, and the script that it has saved. */
@@ -52,13 +53,13 @@ it.effect("a failure that was found is reported although virtual time cannot mak
   })
 )
 
-it.effect("a search whose time is over during a recheck has no result, and shows and saves what it saw", () =>
+it.effect.each([
+  { name: "does not end in time", recheck: Effect.never },
+  { name: "passes", recheck: Effect.undefined }
+])("a search whose recheck $name has no result, and shows and saves what it saw", ({ recheck }) =>
   Effect.gen(function* () {
     const trial = () => Effect.succeed(outcomeOf({ ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }))
-    const { error, saved } = yield* search(
-      { trial, guard: { trial, candidate: trial, recheck: () => Effect.never } },
-      1000
-    )
+    const { error, saved } = yield* search({ trial, guard: { trial, recheck: () => recheck } }, 200)
     assert.strictEqual(error?._tag, "NoResult")
     assert.include(error?.message, "value 7 is lost")
     assert.deepStrictEqual(saved, script)
@@ -70,26 +71,21 @@ it.effect("in real time, a failure that is not the one to be shrunk is shown too
     const crash = { ...failure, kind: "node-failed", evidence: ["concurrent map writes"] }
     const trial = ({ seed }: Script) =>
       seed === 1 ? Effect.succeed(outcomeOf(crash)) : Effect.delay(Effect.succeed(outcomeOf(failure)), 20)
-    yield* search({ trial, guard: { trial, candidate: trial, recheck: () => Effect.never } }, Infinity)
+    yield* search({ trial, guard: { trial, recheck: () => Effect.never } }, Infinity)
     assert.include(JSON.parse(String((yield* TestConsole.logLines)[0])), { run: 1, kind: "lost" })
     assert.include((yield* TestConsole.errorLines).join(), "concurrent map writes")
   })
 )
 
-it.effect.each([1, 2])(
-  "a search that is interrupted during a recheck shows the doubtful failure, with %i failing runs in doubt",
-  (count) =>
-    Effect.gen(function* () {
-      const isRechecking = yield* Deferred.make<void>()
-      const doubtful = { ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }
-      const crash = { ...failure, kind: "node-failed", script: { ...script, seed: 9 } }
-      // With two runs in doubt, a third has a confirmed crash.
-      const trial = ({ seed = 0 }: Script) =>
-        Effect.delay(Effect.succeed(outcomeOf(seed < count ? doubtful : count === 2 ? crash : undefined)), 10)
-      const recheck = () => Effect.andThen(Deferred.succeed(isRechecking, undefined), Effect.never)
-      const workers = { trial, guard: { trial, candidate: trial, recheck } }
-      const { saved } = yield* search(workers, Infinity, Deferred.await(isRechecking))
-      assert.include((yield* TestConsole.errorLines).join(), "value 7 is lost")
-      assert.deepStrictEqual(saved, count === 2 ? crash.script : script)
-    })
+it.effect("a search that is interrupted shows and saves a run in progress that has gone wrong", () =>
+  Effect.gen(function* () {
+    const isWrong = yield* Deferred.make<void>()
+    const trial: Trial<never, never> = (_script, watch) => {
+      watch?.(() => outcomeOf({ ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }))
+      return Effect.andThen(Deferred.succeed(isWrong, undefined), Effect.never)
+    }
+    const { saved } = yield* search({ trial }, Infinity, Deferred.await(isWrong))
+    assert.include((yield* TestConsole.errorLines).join(), "value 7 is lost")
+    assert.deepStrictEqual(saved, script)
+  })
 )

@@ -1,10 +1,13 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
+import * as Struct from "effect/Struct"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import { clientCount } from "../../../src/harness/drivers/Requests.ts"
 import { play } from "../../../src/harness/drivers/Script.ts"
+import * as Snapshot from "../../../src/harness/drivers/Snapshot.ts"
 import * as VirtualRun from "../../../src/harness/drivers/VirtualRun.ts"
+import { Fault } from "../../../src/harness/faults/Fault.ts"
 import type { Operation } from "../../../src/harness/history/History.ts"
 import * as Patience from "../../../src/harness/search/Patience.ts"
 import { type Script, toScenario } from "../../../src/harness/search/Script.ts"
@@ -27,9 +30,9 @@ type Node = (tools: {
   readonly send: (dest: string, body: Body) => void
 }) => (body: Body, reply: (body: Body) => void) => void
 
-const run = Effect.fnUntraced(function* <Op extends Operation>(workload: Workload<Op>, node: Node, script: Script) {
+const start = <Op extends Operation>(workload: Workload<Op>, node: Node, script: Script) => {
   const scenario = toScenario(script)
-  const started = yield* VirtualRun.start(
+  return VirtualRun.start(
     { clients: clientCount(scenario), nodes: script.nodes, scenario, workload, clientScheduling: "round-robin" },
     ({ time }) =>
       Effect.succeed({
@@ -51,13 +54,32 @@ const run = Effect.fnUntraced(function* <Op extends Operation>(workload: Workloa
       }),
     () => Effect.void
   )
-  return Report.assess(scenario, workload, yield* play(started, scenario))
+}
+
+const run = Effect.fnUntraced(function* <Op extends Operation>(workload: Workload<Op>, node: Node, script: Script) {
+  const scenario = toScenario(script)
+  return Report.assess(scenario, workload, yield* play(yield* start(workload, node, script), scenario))
+}, Effect.scoped)
+
+/** The failure that a run has shown by this time. */
+const failureAt = Effect.fnUntraced(function* <Op extends Operation>(
+  workload: Workload<Op>,
+  node: Node,
+  script: Script,
+  atMs: number
+) {
+  const takers: Array<() => Snapshot.Snapshot> = []
+  const started = yield* Effect.provideService(start(workload, node, script), Snapshot.Watcher, (take) =>
+    takers.push(take)
+  )
+  yield* started.advance(atMs)
+  return takers.map((take) => take()).map(({ judged, report }) => outcomeOf(report, judged).failure)[0]
 }, Effect.scoped)
 
 /** The failure that a search would report for this script. */
 const failureOf = <Op extends Operation>(workload: Workload<Op>, node: Node, script: Script) =>
   Effect.map(
-    Patience.attempt((one) => Effect.map(run(workload, node, one), outcomeOf), script),
+    Patience.attempt((one) => Effect.map(run(workload, node, one), (report) => outcomeOf(report)), script, constVoid),
     ({ failure }) => failure
   )
 
@@ -243,6 +265,81 @@ describe("late is not lost", () => {
     })
   )
 
+  it.effect("a sum that is too high is blamed at once, although the next read would be right", () =>
+    Effect.gen(function* () {
+      let reads = 0
+      const overshooting: Node =
+        () =>
+        ({ type }, reply) =>
+          reply({ type: `${type}_ok`, ...(type === "read" && { value: reads++ === 0 ? 2 : 1 }) })
+      const failure = yield* failureOf(gCounter, overshooting, scriptOf("g-counter", [{ type: "add", delta: 1 }]))
+      assert.deepInclude(failure, { kind: "wrong-sum", category: "safety" })
+    })
+  )
+
+  /** Keeps a counter in seq-kv. It reads that on demand, or else polls it. */
+  const onSeqKv =
+    (polls: boolean): Node =>
+    ({ send, time }) => {
+      const waiting: Array<(reply: Body) => void> = []
+      const call = (body: Body, then: (reply: Body) => void) =>
+        send("seq-kv", { ...body, key: "sum", msg_id: waiting.push(then) })
+      const read = (then: (value: unknown) => void) => call({ type: "read" }, ({ value = 0 }) => then(value))
+      let known: unknown = 0
+      const poll = (): void => time.after(200, () => read((value) => ((known = value), poll())))
+      if (polls) poll()
+      return ({ delta, in_reply_to: id, ...body }, reply) => {
+        if (typeof id === "number") waiting[id - 1]?.(body)
+        else if (body.type === "add") call({ type: "write", value: delta }, () => reply({ type: "add_ok" }))
+        else if (polls) reply({ type: "read_ok", value: known })
+        else read((value) => reply({ type: "read_ok", value }))
+      }
+    }
+  const oneAdd = (seed: number) => scriptOf("g-counter", [{ type: "add", delta: 1 }], { seed, nodes: ["n0", "n1"] })
+  const seeds = [1, 2, 3, 4, 5, 6, 7, 8]
+
+  it.effect("with stale_reads, an unguarded read of seq-kv fails under every seed, and nodes that poll pass", () =>
+    Effect.gen(function* () {
+      const verdictsOf = (polls: boolean, stale_reads: boolean) =>
+        Effect.forEach(seeds, (seed) =>
+          run(gCounter, onSeqKv(polls), { ...Struct.omit(oneAdd(seed), ["convergence_timeout"]), stale_reads })
+        ).pipe(Effect.map((reports) => new Set(reports.map(({ verdict }) => verdict.valid))))
+      assert.deepStrictEqual(yield* verdictsOf(false, false), new Set([true, false]))
+      assert.deepStrictEqual(yield* verdictsOf(false, true), new Set([false]))
+      assert.deepStrictEqual(yield* verdictsOf(true, true), new Set([true]))
+    })
+  )
+
+  it.effect("a stale read of seq-kv that came right is in doubt until a script with stale_reads has failed", () =>
+    Effect.gen(function* () {
+      const trial = (script: Script) => Effect.map(run(gCounter, onSeqKv(false), script), (report) => outcomeOf(report))
+      const firsts = yield* Effect.forEach(seeds, (seed) =>
+        Effect.map(trial(oneAdd(seed)), (first) => ({ first, seed }))
+      )
+      const late = firsts.filter(({ first }) => first.lateMs !== undefined)
+      assert.isNotEmpty(late)
+      for (const { seed } of late) {
+        const meanwhile: Array<boolean | undefined> = []
+        const { failure } = yield* Patience.attempt(trial, oneAdd(seed), (soFar) =>
+          meanwhile.push(soFar().failure?.isDoubtful)
+        )
+        assert.deepStrictEqual([meanwhile, failure?.kind, failure?.script.stale_reads], [[true], "wrong-sum", true])
+      }
+    })
+  )
+
+  it.effect("a run in progress has no lost value before its final reads, and one in doubt after them", () =>
+    Effect.gen(function* () {
+      const script = scriptOf("g-set", elements)
+      const withRead = {
+        ...script,
+        requests: [...script.requests, { at: 900, node: "n1", client: 0, request: { type: "read" } }]
+      }
+      assert.isUndefined(yield* failureAt(gSet, replica(1, 25), withRead, 5000))
+      assert.deepInclude(yield* failureAt(gSet, replica(1, 25), withRead, 12_000), { kind: "lost", isDoubtful: true })
+    })
+  )
+
   it.effect.each([10_500, 60_000])("the evidence does not blame a node for a message that takes %i ms", (delay) =>
     Effect.gen(function* () {
       const fates = [{ fate: "late", cause: "timer", src: "n0", dest: "n2", type: "tell", delay }] as const
@@ -251,5 +348,60 @@ describe("late is not lost", () => {
       assert.include(evidence, "was late")
       assert.notMatch(evidence, /never sent again|n2 received/)
     })
+  )
+})
+
+describe("a run that has not ended", () => {
+  const requests = [
+    { at: 10, node: "n0", client: 0, request: { type: "write", key: 0, value: 1 } },
+    { at: 20, node: "n0", client: 1, request: { type: "read", key: 0 } }
+  ]
+  const script = scriptOf("lin-kv", [], { requests, quiet: 0, time_limit: 60_000 })
+  /** Never answers a write, and answers every read with this value. */
+  const reading =
+    (value: number): Node =>
+    () =>
+    ({ type }, reply) =>
+      type === "read" && reply({ type: "read_ok", value })
+
+  it.effect("fails if a read shows a value that nobody wrote, but not if its write is in flight", () =>
+    Effect.gen(function* () {
+      assert.deepInclude(yield* failureAt(linKv, reading(2), script, 100), { category: "safety", isDoubtful: false })
+      assert.isUndefined(yield* failureAt(linKv, reading(1), script, 100))
+    })
+  )
+
+  it.effect("is in doubt once it falls short of its availability, for which a request in flight does not count", () =>
+    Effect.gen(function* () {
+      const total = { ...script, availability: 1 }
+      assert.isUndefined(yield* failureAt(linKv, reading(1), total, 100))
+      assert.deepInclude(yield* failureAt(linKv, reading(1), total, 6000), {
+        category: "availability",
+        isDoubtful: true
+      })
+    })
+  )
+
+  it.effect("is in doubt while its probes go unanswered", () =>
+    Effect.map(failureAt(linKv, reading(1), script, 65_000), (failure) =>
+      assert.deepInclude(failure, { kind: "stuck", isDoubtful: true })
+    )
+  )
+
+  it.effect.each([
+    [2, "safety"],
+    [1, undefined]
+  ] as const)(
+    "because it sent too much during a fault is judged as far as it got: a read of %i is %s",
+    ([value, category]) =>
+      Effect.gen(function* () {
+        const storming: Node = (tools) => {
+          tools.time.after(100, () => Array.from({ length: 100 }, () => tools.send("n1", { type: "noise" })))
+          return reading(value)(tools)
+        }
+        const faults = [{ from: 0, to: 1000, fault: Fault.Loss({ share: 0.1 }) }]
+        const failure = yield* failureOf(linKv, storming, { ...script, faults, max_messages: 50 })
+        assert.strictEqual(failure?.category, category)
+      })
   )
 })

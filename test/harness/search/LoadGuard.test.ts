@@ -3,9 +3,10 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import type { Machine } from "../../../src/harness/drivers/process/Machine.ts"
 import * as LoadGuard from "../../../src/harness/search/LoadGuard.ts"
+import type { Failure } from "../../../src/harness/search/Trial.ts"
 import { failure, outcomeOf, script } from "./Outcomes.ts"
 
-const timedOut = { ...failure, kind: "unavailable: timeout" }
+const timedOut: Failure = { ...failure, kind: "unavailable: timeout", category: "availability" }
 
 it.live("timeouts that need other runs beside them are doubted, not confirmed, and lower the number of runs", () =>
   Effect.gen(function* () {
@@ -16,18 +17,18 @@ it.live("timeouts that need other runs beside them are doubted, not confirmed, a
       yield* Effect.sleep(100)
       return outcomeOf(running-- > 1 ? timedOut : undefined)
     })
-    const guard = yield* LoadGuard.make({ run, jobs: 2, timeoutMsOf: () => 1000 })
+    const guard = yield* LoadGuard.make({ run, jobs: 2, timeoutMsOf: () => 1000, machine: machineOf(false) })
     const runBoth = Effect.replicateEffect(guard.trial(script), 2, { concurrency: 2 })
     const [first] = yield* runBoth
     assert.isTrue(first?.failure?.isDoubtful)
-    assert.isTrue((yield* guard.recheck(script, timedOut)).failure?.isDoubtful)
+    assert.isUndefined(yield* guard.recheck(script, timedOut))
     most = 0
     yield* runBoth
     assert.strictEqual(most, 1)
   })
 )
 
-it.live("any failure is doubted if the harness was held up during its run", () =>
+it.live("a lost value is doubted if the harness was held up during its run", () =>
   Effect.gen(function* () {
     const block = Effect.sync(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400))
     const run = () => Effect.as(Effect.all([Effect.sleep(10), block, Effect.sleep(100)]), outcomeOf(failure))
@@ -36,37 +37,30 @@ it.live("any failure is doubted if the harness was held up during its run", () =
   })
 )
 
-const machineOf = (isCrowded: boolean, slowdown = 1): Machine => ({
+const machineOf = (isCrowded: boolean, slowdown = 1, stallMs = 0): Machine => ({
   measureSlowdown: Effect.succeed(slowdown),
   isFull: () => false,
   isCrowded: () => isCrowded,
-  measure: Effect.map((result) => [result, { stallMs: 0, wasCrowded: isCrowded }] as const)
+  measure: Effect.map((result) => [result, { stallMs, wasCrowded: isCrowded }] as const)
 })
 
 it.effect.each([
-  ["lost", true, true],
-  ["node-failed: exited with code 1", true, true],
-  ["nonlinearizable", true, false],
-  ["lost", false, false]
-] as const)("the finding %s, with a crowded machine %s, is doubted: %s", ([kind, isCrowded, isDoubted]) =>
+  ["safety", [false, false, false]],
+  ["convergence", [false, true, true]],
+  ["liveness", [false, true, true]],
+  ["crash", [false, true, true]],
+  ["availability", [true, true, true]],
+  ["inconclusive", [true, true, true]]
+] as const)("a failure of %s is doubted on an idle, a crowded and a stalled machine: %j", ([category, expected]) =>
   Effect.gen(function* () {
-    const run = () => Effect.succeed(outcomeOf({ ...failure, kind }))
-    const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine: machineOf(isCrowded) })
-    assert.strictEqual((yield* guard.trial(script)).failure?.isDoubtful === true, isDoubted)
-  })
-)
-
-it.effect.each([
-  ["spawn", true],
-  ["timeout", true],
-  ["signal", true],
-  ["exit", false],
-  ["protocol", false]
-] as const)("on an idle machine, a process that fails by %s is doubted: %s", ([cause, isDoubted]) =>
-  Effect.gen(function* () {
-    const run = () => Effect.succeed(outcomeOf({ ...failure, kind: "node-failed: in any words", cause }))
-    const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine: machineOf(false) })
-    assert.strictEqual((yield* guard.trial(script)).failure?.isDoubtful === true, isDoubted)
+    const run = () => Effect.succeed(outcomeOf({ ...failure, category }))
+    const doubts = yield* Effect.forEach([machineOf(false), machineOf(true), machineOf(false, 1, 5000)], (machine) =>
+      LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine }).pipe(
+        Effect.flatMap((guard) => guard.trial(script)),
+        Effect.map((outcome) => outcome.failure?.isDoubtful === true)
+      )
+    )
+    assert.deepStrictEqual(doubts, [...expected])
   })
 )
 
@@ -95,20 +89,33 @@ it.live("a crowded machine gets fewer runs if they have many nodes", () =>
   })
 )
 
-it.live("a race that only the fourth replay repeats is confirmed", () =>
+it.live.each([
+  {
+    name: "a race that only the third repeats",
+    replays: [undefined, undefined, failure],
+    stallMs: 0,
+    isConfirmed: true
+  },
+  { name: "a failure during stalls", replays: [failure, failure, failure], stallMs: 5000, isConfirmed: false },
+  {
+    name: "a violation of safety during a stall",
+    replays: [{ ...failure, category: "safety" }],
+    stallMs: 5000,
+    isConfirmed: true
+  },
+  { name: "a failure of another category", replays: [timedOut], stallMs: 0, isConfirmed: false },
+  { name: "final reads that come right", replays: [{ ...failure, isDoubtful: true }], stallMs: 0, isConfirmed: false }
+] as const)("replays that show $name confirm a lost value: $isConfirmed", ({ isConfirmed, replays, stallMs }) =>
   Effect.gen(function* () {
     let count = 0
-    const run = () => Effect.sync(() => outcomeOf(++count === 4 ? failure : undefined))
-    const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine: machineOf(false) })
-    assert.deepStrictEqual((yield* guard.recheck(script, failure)).failure, failure)
-  })
-)
-
-it.live("a race that no replay repeats does not lower the number of runs", () =>
-  Effect.gen(function* () {
-    const { guard, mostAtOnce } = yield* passingGuard(2, false)
-    assert.isTrue((yield* guard.recheck(script, failure)).failure?.isDoubtful)
-    assert.strictEqual(yield* mostAtOnce(script), 2)
+    const run = () => Effect.sync(() => outcomeOf(replays[count++]))
+    const guard = yield* LoadGuard.make({
+      run,
+      jobs: 1,
+      timeoutMsOf: () => 1000,
+      machine: machineOf(false, 1, stallMs)
+    })
+    assert.strictEqual((yield* guard.recheck(script, failure)) !== undefined, isConfirmed)
   })
 )
 
@@ -126,14 +133,7 @@ it.live.each([
       // One message for each ms.
       yield* guard.recheck({ ...script, quiet, max_messages: 5000 + quiet }, failure)
       assert.strictEqual(made[0]?.quiet, stretched)
+      assert.strictEqual(made[0]?.request_timeout ?? 1000, slowdown * 1000)
       assert.approximately(made[0]?.max_messages ?? 0, 5000 + stretched, 1)
     })
-)
-
-it.live("the recheck of timeouts on a slow machine does not blame the nodes for a value that is only late", () =>
-  Effect.gen(function* () {
-    const run = ({ quiet = 10_000 }: typeof script) => Effect.succeed(outcomeOf(quiet < 25_000 ? failure : undefined))
-    const guard = yield* LoadGuard.make({ run, jobs: 1, timeoutMsOf: () => 1000, machine: machineOf(true, 3) })
-    assert.isTrue((yield* guard.recheck(script, timedOut)).failure?.isDoubtful)
-  })
 )

@@ -1,6 +1,10 @@
 /**
  * A made-up script, its failure and its outcome.
  */
+import * as Clock from "effect/Clock"
+import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as TestClock from "effect/testing/TestClock"
 import type { Script } from "../../../src/harness/search/Script.ts"
 import type { Failure, Outcome } from "../../../src/harness/search/Trial.ts"
 
@@ -21,6 +25,7 @@ export const script: Script = {
 
 export const failure: Failure = {
   kind: "lost",
+  category: "convergence",
   exception: undefined,
   count: 1,
   evidence: [],
@@ -29,6 +34,7 @@ export const failure: Failure = {
   hasRun: true,
   suspects: [],
   queries: ["read"],
+  usesSeqKv: false,
   provenAt: undefined,
   fates: [],
   timing: { arrivals: new Map(), fates: [], departures: new Map() },
@@ -44,4 +50,11 @@ export const outcomeOf = (found?: Failure): Outcome => ({
   succeededCount: 1,
   lateMs: undefined,
   faults: []
+})
+
+/** Runs an effect to its end, and also returns how many ms that took. */
+export const timed = Effect.fnUntraced(function* <A>(effect: Effect.Effect<A>) {
+  const fiber = yield* Effect.forkChild(Effect.zip(effect, Clock.currentTimeMillis))
+  while (fiber.pollUnsafe() === undefined) yield* TestClock.adjust("1 second")
+  return yield* Fiber.join(fiber)
 })

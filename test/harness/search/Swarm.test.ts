@@ -1,4 +1,5 @@
 import { assert, it } from "@effect/vitest"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Swarm from "../../../src/harness/search/Swarm.ts"
 
 const draw = (from: number, to: number, space: Partial<Swarm.Space<"partition" | "loss">> = {}) =>
@@ -12,7 +13,7 @@ const requestsOf = ({ rate, time_limit }: { readonly rate: number; readonly time
 it.each([1, 2, 3, 100])(
   "from seed %i, the first runs with faults are small, and later ones reach 1,000 requests",
   (seed) => {
-    assert.isTrue(draw(1, 4, { seed }).every((one) => requestsOf(one) <= 50 && one.node_count <= 3))
+    assert.isTrue(draw(1, 3, { seed }).every((one) => requestsOf(one) <= 50 && one.node_count <= 3))
     assert.isAtLeast(Math.max(...draw(30, 80, { seed }).map(requestsOf)), 1000)
   }
 )
@@ -40,17 +41,32 @@ it("every node has a client, whether the clients are fixed in all or for each no
   assert.isTrue(draw(0, 40, { fixed: { concurrency: 2 } }).every((one) => one.node_count <= 2))
 })
 
-it("a run waits for slow nodes unless its load, its latency and its topology were chosen", () => {
-  const waits = (fixed: Swarm.Settings) => draw(1, 2, { fixed })[0]?.convergence_timeout !== undefined
-  const load = { rate: 100, time_limit: 20_000 }
-  const network = { latency: 100, latency_dist: "constant", topology: "grid" } as const
-  assert.deepStrictEqual([waits(load), waits(network), waits({ ...load, latency: 100 })], [true, true, true])
-  assert.isFalse(waits({ ...load, ...network }))
+it("every eighth run is that of test with the same flags, and gets no more time than test gives", () => {
+  const fixed = { rate: 100, time_limit: 20_000 }
+  const strict = draw(1, 17, { fixed }).filter(({ convergence_timeout }) => convergence_timeout === undefined)
+  assert.lengthOf(strict, 2)
+  for (const one of strict) {
+    assert.deepInclude(one, { ...Scenario.defaults, ...fixed, nemesis: ["partition", "loss"], seed: one.seed })
+    assert.doesNotHaveAnyKeys(one, ["allow_late_replies", "concurrency"])
+  }
+})
+
+it("the first run must keep up with a given rate, and must serve every type of request unless it is too small", () => {
+  const first = (fixed: Swarm.Settings) => draw(0, 1, { fixed })[0]
+  assert.deepStrictEqual(
+    [{}, { rate: 100 }].map((fixed) => first(fixed)?.convergence_timeout),
+    [20_000, undefined]
+  )
+  const sizes = [{}, { rate: 100, time_limit: 20_000 }, { rate: 1 }, { rate: 1000, time_limit: 1000 }]
+  assert.deepStrictEqual(
+    sizes.map((fixed) => first(fixed)?.allow_inconclusive),
+    [false, false, true, true]
+  )
 })
 
 it("a fixed duration lowers the rate, so that runs stay as small as they were drawn", () => {
   const requests = draw(1, 80, { fixed: { time_limit: 20_000 } }).map(requestsOf)
-  assert.isAtMost(Math.max(...requests.slice(0, 3)), 60)
+  assert.isAtMost(Math.max(...requests.slice(0, 2)), 60)
   assert.isAtMost(Math.max(...requests), 1020)
 })
 
