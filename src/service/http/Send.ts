@@ -44,21 +44,25 @@ const resetIfStalled = (outgoing: ServerResponse): void =>
 /** After so many pieces, other connections and the node get their turn. */
 const piecesPerTurn = 8
 
-/** Writes a text as fast as the client reads it. */
-const writeText = Effect.fnUntraced(function* ({ incoming, outgoing }: Exchange, { parts, pin }: Text, track: Track) {
-  const drained = Effect.callback<void>((resume) => {
-    const untrack =
-      pin === undefined ? constVoid : track({ ...pin, disconnect: () => incoming.socket.resetAndDestroy() })
-    outgoing.once("drain", () => resume(Effect.sync(untrack)))
-    return Effect.sync(untrack)
-  })
+/** Writes parts as fast as the client reads them. */
+const writeParts = Effect.fnUntraced(function* (outgoing: ServerResponse, parts: Iterable<string>) {
+  const drained = Effect.callback<void>((resume) => void outgoing.once("drain", () => resume(Effect.void)))
   let count = 0
-  for (const piece of piecesOf(parts())) {
+  for (const piece of piecesOf(parts)) {
     // As a buffer, it waits outside the heap.
     if (piece !== "" && !outgoing.write(Buffer.from(piece))) yield* drained
     if (++count % piecesPerTurn === 0) yield* Effect.yieldNow
   }
 })
+
+const writeText = ({ incoming, outgoing }: Exchange, { parts, pin }: Text, track: Track): Effect.Effect<void> =>
+  pin === undefined
+    ? writeParts(outgoing, parts())
+    : Effect.acquireUseRelease(
+        Effect.sync(() => track({ ...pin, disconnect: () => incoming.socket.resetAndDestroy() })),
+        () => writeParts(outgoing, parts()),
+        Effect.sync
+      )
 
 const sendStream = (exchange: Exchange, body: Stream.Stream<Text>, track: Track): Effect.Effect<void> => {
   const { ending, openStreams, outgoing } = exchange

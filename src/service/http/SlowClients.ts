@@ -12,7 +12,7 @@ import { asTable } from "../map/data/Table.ts"
 import { limits } from "./Limits.ts"
 import { garbageBytesOf, type Pin } from "./Texts.ts"
 
-/** A response that waits for its client. */
+/** A response, or a batch of events, that has not been written yet. */
 export interface Waiting extends Pin {
   readonly disconnect: () => void
 }

@@ -94,11 +94,13 @@ export const make = Effect.fnUntraced(function* (
       Effect.gen(function* () {
         const watcher: Watcher = { behindSince: undefined, wakeUp: Latch.makeUnsafe() }
         // The first view, until it is emitted.
-        let unseen: View | undefined = yield* Effect.acquireRelease(
+        let unseen: View | undefined
+        // It must not be the resource, which the scope would keep alive for as long as the watch lasts.
+        yield* Effect.acquireRelease(
           Effect.suspend(() => {
-            const view = refresh()
+            unseen = refresh()
             byPrefix.set(prefix, (byPrefix.get(prefix) ?? new Set<Watcher>()).add(watcher))
-            return Effect.as(reindex, view)
+            return Effect.asVoid(reindex)
           }),
           () => {
             if (byPrefix.get(prefix)?.size === 1) byPrefix.delete(prefix)

@@ -61,6 +61,26 @@ it.live("watchers that stall at different times do not each keep an old map, and
   )
 )
 
+it.live("watchers that have heard all keep nothing of the map that they last saw", () =>
+  live(
+    Effect.gen(function* () {
+      const { put, watch } = yield* smallNode
+      const watchers = []
+      for (let round = 0; round < 12; round++) {
+        for (let key = 0; key < 15; key++) yield* put(`k${key}`, large)
+        const { next } = yield* watch(`quiet/${round}/`)
+        yield* put(`quiet/${round}/first`, "1")
+        yield* Effect.replicateEffect(next, 2)
+        watchers.push(next)
+      }
+      for (const [round, next] of watchers.entries()) {
+        yield* put(`quiet/${round}/last`, "1")
+        assert.include(yield* next, { key: `quiet/${round}/last` })
+      }
+    })
+  )
+)
+
 it.live("many large bodies at once are all written, whatever they take when they are parsed", () =>
   live(
     Effect.gen(function* () {
