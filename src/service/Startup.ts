@@ -9,10 +9,11 @@ import * as Stream from "effect/Stream"
 import { mapIn, setIn } from "../node/api/Replicas.ts"
 import * as Journal from "../node/runtime/Journal.ts"
 import * as Readiness from "../node/runtime/Readiness.ts"
+import * as RunningTime from "../node/runtime/RunningTime.ts"
 import { changesOf, Self } from "../node/runtime/Self.ts"
 import { NodeState, readiness, type State } from "../node/runtime/State.ts"
 
-/** After how many ms in a state, without a page from a peer, a node counts as stuck. Default: never. */
+/** After how many ms of running time in a state, without a page from a peer, a node counts as stuck. Default: never. */
 export type Timeouts = Partial<Readonly<Record<Readiness.Readiness["state"], number>>>
 
 /** Only pages count: the replica also changes by expiry, and by what peers publish. */
@@ -27,11 +28,13 @@ export const awaitReadyOrStuck = Effect.fnUntraced(function* (
   const settled = yield* changesOf(yield* Self).pipe(
     Stream.mapEffect(() => getNode),
     Stream.changesWith((before, after) => progressOf(before) === progressOf(after)),
-    Stream.map(readiness),
+    Stream.map((node) => readiness(node)),
     Stream.switchMap((found) =>
       Readiness.isReady(found)
         ? Stream.succeed(found)
-        : Stream.fromEffect(Effect.delay(Effect.map(getNode, readiness), timeouts[found.state] ?? Infinity))
+        : Stream.fromEffect(
+            Effect.andThen(RunningTime.sleep(timeouts[found.state] ?? Infinity), Effect.map(getNode, readiness))
+          )
     ),
     Stream.runHead
   )

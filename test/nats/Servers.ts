@@ -101,7 +101,7 @@ export const servers = Effect.fnUntraced(function* (count: number) {
   )
 })
 
-/** A TCP proxy to a port, which can be cut and healed. */
+/** A TCP proxy to a port, which can be cut or stalled, and healed. */
 export const proxy = Effect.fnUntraced(function* (to: number) {
   const port = yield* freePort
   let isCut = false
@@ -138,16 +138,21 @@ export const proxy = Effect.fnUntraced(function* (to: number) {
       isCut = true
       for (const socket of open) socket.destroy()
     }),
+    connectionCount: Effect.sync(() => open.size / 2),
+    stall: Effect.sync(() => {
+      for (const socket of open) socket.pause()
+    }),
     heal: Effect.sync(() => {
       isCut = false
+      for (const socket of open) socket.resume()
     })
   }
 })
 
-/** Two servers that form one NATS cluster, with a route between them that can be cut and healed. */
+/** Two servers that form one NATS cluster, with a route between them that can be cut or stalled, and healed. */
 export const partitionableServers = Effect.gen(function* () {
   const port = yield* freePort
-  const { cut, heal, port: between } = yield* proxy(port)
+  const { cut, heal, port: between, stall } = yield* proxy(port)
   const options = ["--cluster_name", "test", "--no_advertise=true"]
   const first = yield* server(...options, "--cluster", `nats://${address}:${port}`)
   const second = yield* server(
@@ -157,7 +162,7 @@ export const partitionableServers = Effect.gen(function* () {
     "--routes",
     `nats://${address}:${between}`
   )
-  return { cut, heal, urls: [first.url, second.url] as const }
+  return { cut, heal, stall, first, urls: [first.url, second.url] as const }
 })
 
 /** The cluster name in all tests. Each test has its own servers. */

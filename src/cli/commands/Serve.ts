@@ -6,9 +6,11 @@ import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Command from "effect/cli/Command"
+import manifest from "../../../package.json" with { type: "json" }
 import * as Parts from "../../node/api/Parts.ts"
 import * as Http from "../../service/http/Server.ts"
 import * as Monitor from "../../service/metrics/Monitor.ts"
+import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Service from "../../service/Service.ts"
 import * as StandaloneTransport from "../../service/StandaloneTransport.ts"
 import * as CommandLine from "../CommandLine.ts"
@@ -39,23 +41,36 @@ const natsOptionsOf = (
       )
 }
 
+/** Other flags count in seconds, so a bare number does here too. */
+const failureTimeoutOf = (text: string | undefined): Effect.Effect<number | undefined, Process.UsageError> => {
+  if (text === undefined) return Effect.undefined
+  const ms = FailureTimeout.parseMs(text) ?? FailureTimeout.parseMs(`${text}s`)
+  const flag = `--failure-timeout (${ServeFlags.variableOf("failure-timeout")})`
+  return ms === undefined
+    ? Effect.fail(Process.usage(`${flag}: is ${JSON.stringify(text)}, but must be ${FailureTimeout.expected}`))
+    : Effect.succeed(ms)
+}
+
 const serve = Command.withHandler(
   ServeFlags.command,
   Effect.fnUntraced(function* (flags) {
     const { cluster, data, durability, maxMemoryMb, metricsPort, node, refuseConfigure } = flags
+    const [nats, failureTimeout] = [yield* natsOptionsOf(flags), yield* failureTimeoutOf(flags.failureTimeout)]
     const options: Service.Options = {
-      nats: yield* natsOptionsOf(flags),
+      nats: nats && { ...nats, failureTimeout },
       node,
       journal: data === undefined ? undefined : { folder: data, durability, cluster },
       gossip: Parts.ofService({ ...flags.options, maxMemoryMb, refuseConfigure })
     }
     const metricsHost = yield* Sidecar.addressOf("--metrics-host", flags.metricsHost)
     const http = yield* Sidecar.configure(flags)
+    const name = node ?? (flags.standalone ? StandaloneTransport.defaultName : hostname())
+    const identity = { ...(cluster !== undefined && { cluster }), node: name, version: manifest.version }
+    yield* Effect.annotateLogs(Effect.logInfo("starting"), identity)
     if (flags.standalone && http === undefined)
       yield* Effect.logWarning("without --http-port, no client reaches this node")
     yield* disableInspectorSignal
     const api = http === undefined ? Layer.empty : Layer.effectDiscard(Http.serve(http))
-    const name = node ?? (flags.standalone ? StandaloneTransport.defaultName : hostname())
     // The node's log says how many writes it has lost.
     const markIfUndelivered = Effect.catch(Service.checkDelivered(options), () => Process.markFailed)
     yield* Monitor.withMetrics({ host: metricsHost, port: metricsPort }, name, (monitor) =>

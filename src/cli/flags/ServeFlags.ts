@@ -5,6 +5,7 @@ import * as Config from "effect/Config"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as Range from "../../node/text/Range.ts"
+import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Process from "../Process.ts"
 import * as Flags from "./Flags.ts"
 import * as NatsFlags from "./NatsFlags.ts"
@@ -63,6 +64,11 @@ export const described = {
     "name",
     "The name of this node, unique among the cluster's running nodes; by default the host name, or standalone"
   ),
+  failureTimeout: {
+    ...text("failure-timeout", "time", "For how long this node may be silent before its peers give it up"),
+    accepts: FailureTimeout.expected,
+    defaultText: `${FailureTimeout.defaultMs / 1000}s`
+  },
   ...NodeFlags.storage,
   ...NodeFlags.guards,
   httpPort: port("http-port", "Serves the map and the set over HTTP at this port; /openapi.json describes the API"),

@@ -9,6 +9,7 @@ import { constVoid } from "effect/Function"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { type OutputClosed, Transport } from "../../node/runtime/Transport.ts"
 import type { Message } from "../../service/nats/ConnectionShape.ts"
+import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Presence from "../../service/nats/Presence.ts"
 import * as Subjects from "../../service/nats/Subjects.ts"
 import type { BrokerClient } from "./BrokerClient.ts"
@@ -38,7 +39,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
   const { connection } = client
   const scope = yield* Effect.scope
   const presence = yield* Effect.raceFirst(
-    Effect.orDie(Presence.make(connection, cluster, self)),
+    Effect.orDie(Presence.make(connection, cluster, self, FailureTimeout.defaultMs)),
     Deferred.await(killed)
   )
   // The messages of the node's parts come over the network. So only those of the membership reach these subscriptions.
@@ -65,7 +66,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
         )
         return direct.send(copies)
       }),
-    closed: Deferred.await(killed),
+    closed: Effect.raceFirst(Deferred.await(killed), Effect.orDie(presence.nameTaken)),
     onHealth: presence.onHealth,
     batches: true,
     farewell

@@ -25,7 +25,7 @@ export interface Status {
   /** All nodes of the cluster as far as it knows, itself included. */
   readonly members: ReadonlyArray<NodeId>
   readonly connected: boolean
-  /** Whether its answers are up to date: it has caught up with its cluster, and has not lost all its peers since. */
+  /** Whether its answers are up to date: it has caught up with its cluster, and is at most 10 s behind the peers that it hears. */
   readonly current: boolean
   /** Why it is not current; undefined if it is. */
   readonly reason: string | undefined
@@ -78,7 +78,7 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
         const { nowMs } = yield* running(self, "LocalNode.status")
         const node = yield* Ref.get(ref)
         const { identity, time } = node
-        const readiness = readinessOf(node)
+        const readiness = readinessOf(node, nowMs?.())
         const map = mapIn(node)?.store
         // Read after the readiness, because this waits for the fsync of everything that the readiness covers.
         const state = yield* getState

@@ -61,11 +61,11 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   meeting: Meeting,
   /** How it sends its clients' values. */
   spreading: Schema.optionalKey(Schema.Literals(["publish", "fanout"])),
-  /** Whether it has caught up with its cluster, and has not lost all its peers since. */
+  /** Whether its answers are up to date. */
   current: Schema.optionalKey(Schema.Boolean),
   /** Why it is not current. */
   reason: Schema.optionalKey(Schema.String),
-  /** Whether it should be sent requests: it is current, or has only lost its peers. Nodes before 0.4.0 do not say. */
+  /** Whether it should be sent requests: it is current, or no other node is known to be better off. Nodes before 0.4.0 do not say. */
   ready: Schema.optionalKey(Schema.Boolean),
   /** How much of the heap its values take, and may take; null if there is no limit. */
   memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) })),
@@ -90,10 +90,14 @@ const meetingOf = ({ dueMs, hosted, listed, waitMs }: Meetings): typeof Meeting.
       : { meeting: hosted.beginMs, in_time: hosted.inTime, arrivals: hosted.latenessesMs.length }
 })
 
-const statusOf = (node: Node, state: State, counted: Readonly<Record<string, number>>): typeof GossipStatusOk.Type => {
+const statusOf = (
+  node: Node,
+  state: State,
+  found: Readiness.Readiness,
+  counted: Readonly<Record<string, number>>
+): typeof GossipStatusOk.Type => {
   const map = mapIn(node)?.store
   const { maxHeapBytes } = state.options
-  const found = readiness(node)
   // A server's max_payload may be below the range of the setting, which clients check.
   const bounds = boundsOf(state)
   return {
@@ -119,17 +123,19 @@ const statusOf = (node: Node, state: State, counted: Readonly<Record<string, num
   }
 }
 
-/** The status of this node, which must have the set. */
-export const report: Effect.Effect<typeof GossipStatusOk.Type, never, NodeState> = Effect.gen(function* () {
+/** The status of this node, which must have the set. By default its readiness is that of its last step. */
+export const report = Effect.fnUntraced(function* (
+  found?: Readiness.Readiness
+): Effect.fn.Return<typeof GossipStatusOk.Type, never, NodeState> {
   const node = yield* Ref.get(yield* NodeState)
   const state = yield* Effect.orDie(Effect.fromNullishOr(setIn(node)))
   yield* (yield* Journal).synced
-  return statusOf(node, state, yield* counters)
+  return statusOf(node, state, found ?? readiness(node), yield* counters)
 })
 
 /** Adds the handler of `gossip_status` to a node. */
 export const layer: Layer.Layer<never, never, NodeState | Registry> = Handler.layer({
   request: GossipStatus,
   sends: [GossipStatusOk],
-  handle: (_, { reply }) => Effect.map(report, (status) => [reply(status)])
+  handle: (_, { reply }) => Effect.map(report(), (status) => [reply(status)])
 })

@@ -153,6 +153,8 @@ export interface PullTarget {
   readonly mayOffer: boolean
   /** Whether it has preempted a pull that got no answer. */
   readonly hasPreempted?: boolean
+  /** Whether it fetches what has come during a long pull from the same peer. */
+  readonly isFollowUp?: boolean
 }
 
 /** A pull in progress. One request at a time is outstanding. */
@@ -188,12 +190,16 @@ export interface Pull extends PullTarget {
 export interface CatchUp {
   /** Peers from which it has pulled everything, but which were not current themselves. */
   readonly pulled: ReadonlyArray<NodeId>
-  /** Peers that did not answer. The others are tried first. */
-  readonly failed: ReadonlyArray<NodeId>
-  /** Whether it has never caught up, or has found that it lacks much. A node that has only reconnected may lack nothing. */
-  readonly isBehind: boolean
-  /** Whether it had caught up, and has only been without peers since. It stays ready then. */
-  readonly wasIsolated: boolean
+  /** Whether it has started without data, and never caught up. */
+  readonly isFirst: boolean
+  /** The peer that had caught up, and of whose data it has only a part. */
+  readonly source: NodeId | undefined
+}
+
+/** Since when a peer has been ahead of this node, and when it last showed that, in ms of `Env.now`. */
+export interface Lag {
+  readonly sinceMs: number
+  readonly shownMs: number
 }
 
 /** The state of repair by pull. */
@@ -210,9 +216,12 @@ export interface Pulls {
    * shown.
    */
   readonly verifiedMs: number
+  /** When it last asked a peer for such a proof. */
+  readonly askedMs: number
+  readonly lags: ReadonlyMap<NodeId, Lag>
   /** The labels of the items that the last pull could not bring, because no message can carry them. */
   readonly tooLarge: ReadonlyArray<string>
-  /** When a node that has dropped items tries again, in ms of `Env.now`. */
+  /** The node begins no pull of its own accord before this time, in ms of `Env.now`. */
   readonly retryMs: number
 }
 
@@ -269,7 +278,7 @@ export interface Publishing {
   /** When the last batch was sent, and how many items it had. */
   readonly sentMs: number
   readonly sentCount: number
-  /** Lengthens this node's comparison interval by this share, so that one node compares first and the others need not. */
+  /** Lengthens this node's comparison interval by this share, so that the first node compares and the others need not. */
   readonly jitter: number
 }
 
@@ -365,6 +374,8 @@ export const initial = (
     timeoutMs: initialTimeoutMs,
     catchUp: undefined,
     verifiedMs: -Infinity,
+    askedMs: -Infinity,
+    lags: new Map(),
     tooLarge: [],
     retryMs: -Infinity
   },
@@ -421,6 +432,10 @@ export const updateRepair = (state: State, changes: Partial<Repair>): State => {
   const { backoff, busyUntilMs, groups, host, prepared } = state.repair
   return update(state, { repair: Object.assign({ backoff, busyUntilMs, host, groups, prepared }, changes) })
 }
+
+/** The state with fields of its pulls replaced. */
+export const updatePulls = (state: State, changes: Partial<Pulls>): State =>
+  update(state, { pulls: { ...state.pulls, ...changes } })
 
 /** Counts messages that were sent to spread values. */
 export const countSent = (state: State, messages: number): State => {

@@ -19,7 +19,7 @@ export interface Link {
   readonly connects: number
   /** Whether discovery is complete: every live node has had time to announce itself since the last connect. */
   readonly isDiscovered: boolean
-  /** Whether a peer has timed out without a goodbye and has not returned. It may be dead, or this node may be partitioned from it. */
+  /** Whether a peer has lately timed out without a goodbye, and has not returned. It may be dead, or this node may be partitioned from it. */
   readonly hasLostPeers: boolean
   /** Whether some peer says that it has caught up with its cluster. Default: unknown. */
   readonly hasCurrentPeer?: boolean
@@ -62,6 +62,8 @@ export interface Link {
 export interface Peer {
   /** Distinguishes its process from earlier and later ones of the same name. */
   readonly process: string
+  /** Whether it is ready. Nodes before 0.3.0 do not say. */
+  readonly current?: boolean
   /** The size limit of a message to it. Nodes before 0.4.0 do not say. */
   readonly maxBytes?: number | undefined
   /** The `revisions` of its health. Nodes before 0.4.0 have none. */
@@ -94,6 +96,12 @@ export interface Health {
    * @since 0.4.0
    */
   readonly revisions?: Readonly<Record<string, string>> | undefined
+  /**
+   * When the part ceases to be current if it takes no further step, in ms of `Env.now`. Default: never.
+   *
+   * @since 0.5.0
+   */
+  readonly currentUntilMs?: number
 }
 
 /** The health of a part with this readiness. */
@@ -101,13 +109,15 @@ export const healthOf = (
   readiness: Readiness.Readiness,
   undelivered: number,
   isDraining: boolean,
-  revisions?: Health["revisions"]
+  revisions?: Health["revisions"],
+  currentUntilMs = Infinity
 ): Health => ({
   notCurrent: readiness.reason,
   readiness,
   undelivered,
   isDraining,
-  revisions
+  revisions,
+  currentUntilMs
 })
 
 /** The readiness of a part with this health. */

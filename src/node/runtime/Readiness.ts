@@ -4,7 +4,7 @@
 
 /**
  * Whether a node has caught up with its cluster. Programs branch on `state`; `reason` is for people. A node that is `current` or
- * `isolated` is *ready*: it should be sent requests.
+ * `isolated` is *ready*: it should be sent requests. An isolated node has lost its peers, or cannot compare its data with theirs.
  *
  * @category models
  * @since 0.4.0
@@ -19,8 +19,14 @@ export type Readiness =
 /** The node has everything that its cluster has, apart from the latest writes. */
 export const current: Readiness = { state: "current", reason: undefined }
 
+/** The node may be behind, but no other node is known to be better off. So it stays ready. */
+export const stale = (reason: string): Readiness => ({ state: "isolated", reason })
+
+/** The node's last proof that it is up to date has run out. */
+export const unverified: Readiness = stale("no peer has lately confirmed its data, so its answers may be stale")
+
 /** The node hears none of its peers. It cannot tell whether it is cut off or the last survivor, so it goes on answering. */
-export const isolated: Readiness = { state: "isolated", reason: "lost all its peers, so its answers may be stale" }
+export const isolated: Readiness = stale("lost all its peers, so its answers may be stale")
 
 /** The node has not joined its cluster yet. It may be replaying its journal. */
 export const starting: Readiness = { state: "starting", reason: "starting" }

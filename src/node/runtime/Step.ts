@@ -381,6 +381,7 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
   let undelivered = 0
   let isDraining = false
   let revisions: Health["revisions"]
+  let currentUntilMs = Infinity
   for (const { name, unasked } of parts) {
     try {
       const own = unasked?.health?.(slices)
@@ -388,6 +389,7 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
       readiness = Readiness.worse(readiness, readinessOf(own))
       undelivered += own.undelivered
       isDraining ||= own.isDraining
+      currentUntilMs = Math.min(currentUntilMs, own.currentUntilMs ?? Infinity)
       if (own.revisions !== undefined)
         revisions = revisions === undefined ? own.revisions : { ...revisions, ...own.revisions }
     } catch (thrown) {
@@ -398,12 +400,18 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
     health?.undelivered === undelivered &&
     health.notCurrent === readiness.reason &&
     health.isDraining === isDraining &&
-    health.revisions === revisions
+    health.revisions === revisions &&
+    health.currentUntilMs === currentUntilMs
   if (isSame) return
-  next.state.health = healthOf(readiness, undelivered, isDraining, revisions)
-  const wasIsolated = health?.readiness?.state === "isolated"
-  if (readiness.state === "isolated" && !wasIsolated) next.log("Warn", `this node has ${readiness.reason}`)
-  if (readiness.state === "current" && wasIsolated) next.log("Info", "this node is current again")
+  next.state.health = healthOf(readiness, undelivered, isDraining, revisions, currentUntilMs)
+  const before = health?.readiness ?? Readiness.starting
+  const log = (level: "Warn" | "Info", text: string) =>
+    next.actions.push({ _tag: "Log", level, text, topic: `readiness ${level}` })
+  // A node that loses its connection or shuts down logs that elsewhere.
+  const isStale = readiness.state === "isolated" || readiness.state === "catching-up"
+  if (Readiness.isCurrent(before) && isStale) log("Warn", `this node is not current: ${readiness.reason}`)
+  if (Readiness.isCurrent(readiness) && (before.state === "isolated" || before.state === "catching-up"))
+    log("Info", "this node is current")
 }
 
 /**

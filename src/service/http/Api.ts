@@ -244,7 +244,17 @@ const map = HttpApiGroup.make("map").add(
       events: event("announced", "The node announces the key", { key: Schema.String, version: Version })
     }),
     error: writeProblems
-  }).annotateMerge(about("Announce a key", "The key is set for as long as the response's stream stays open."))
+  }).annotateMerge(about("Announce a key", "The key is set for as long as the response's stream stays open.")),
+  HttpApiEndpoint.delete("withdraw", "/v1/announcements/:key", {
+    params,
+    success: HttpApiSchema.NoContent.annotate({ description: "This node no longer announces the key" }),
+    error: [Problems.NotFound, Problems.Conflict]
+  }).annotateMerge(
+    about(
+      "End an announcement",
+      "Also ends the streams that hold it. 404 if no node announces the key; 409 if only another one does."
+    )
+  )
 )
 
 const set = HttpApiGroup.make("set").add(

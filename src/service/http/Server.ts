@@ -8,13 +8,12 @@ import * as Cause from "effect/Cause"
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Redacted from "effect/Redacted"
-import * as Ref from "effect/Ref"
 import * as Result from "effect/Result"
 import manifest from "../../../package.json" with { type: "json" }
 import { GivesUpValues } from "../../node/api/Handover.ts"
 import { SharesSteps } from "../../node/runtime/Batcher.ts"
 import * as Readiness from "../../node/runtime/Readiness.ts"
-import { NodeState, readiness } from "../../node/runtime/State.ts"
+import * as ReadinessNow from "../../node/runtime/ReadinessNow.ts"
 import * as Access from "./Access.ts"
 import * as Body from "./Body.ts"
 import * as CatchUp from "./CatchUp.ts"
@@ -73,7 +72,7 @@ const responseToCause = (cause: Cause.Cause<Problem>): Effect.Effect<Response> =
 }
 
 const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
-  const [state, clock, catchUp] = [yield* NodeState, yield* Clock.Clock, yield* CatchUp.make]
+  const [clock, catchUp] = [yield* Clock.Clock, yield* CatchUp.make]
   const [withValue, trackSlowClient] = [yield* Body.make, yield* SlowClients.make]
   const router = Router.make({
     ...(yield* MapHandlers.make(catchUp, withValue)),
@@ -82,7 +81,8 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
   })
   const checkAccess = Access.make(token && Redacted.value(token))
   const observe = Metrics.make(router.routes, yield* Effect.context<never>())
-  const isCurrent = (): boolean => Readiness.isCurrent(readiness(Ref.getUnsafe(state)))
+  const getReadiness = yield* ReadinessNow.make
+  const isCurrent = (): boolean => Readiness.isCurrent(getReadiness())
 
   /** The headers that HTTP demands of an error. A client that is denied access gets no second request. */
   const headersOfError = (status: number, target: Router.Target): Headers => {

@@ -12,7 +12,7 @@ import * as Semaphore from "effect/Semaphore"
 export interface Claim<E> {
   /** Announces the caller's value, and returns the new version. */
   readonly announce: Effect.Effect<string, E>
-  /** Runs if the node refuses to announce the value again. That ends the hold. */
+  /** Runs if the hold ends early: the node refuses to announce the value again, or somebody has withdrawn the key. */
   readonly onLost: (error: E) => Effect.Effect<void>
 }
 
@@ -21,11 +21,16 @@ interface Holder<E> extends Claim<E> {
   version: string
 }
 
-/** Announces a key until the scope closes, and returns its first version. */
-export type Announce<E> = (key: string, claim: Claim<E>) => Effect.Effect<string, E, Scope.Scope>
+/** The announcements of a node. */
+export interface Announcer<E> {
+  /** Announces a key until the scope closes, and returns its first version. */
+  readonly hold: (key: string, claim: Claim<E>) => Effect.Effect<string, E, Scope.Scope>
+  /** Withdraws a key whoever holds it, and tells each holder the reason. */
+  readonly end: (key: string, reason: E) => Effect.Effect<void, E>
+}
 
-/** Makes the announcer of a node. `withdraw` must do nothing if the version has been replaced. */
-export const make = <E>(withdraw: (key: string, version: string) => Effect.Effect<unknown, E>): Announce<E> => {
+/** Makes the announcer of a node. Given a version, `withdraw` must do nothing if that has been replaced. */
+export const make = <E>(withdraw: (key: string, version?: string) => Effect.Effect<unknown, E>): Announcer<E> => {
   /** By key, the latest last. */
   const stacks = new Map<string, Array<Holder<E>>>()
   const mutex = Semaphore.makeUnsafe(1)
@@ -64,9 +69,19 @@ export const make = <E>(withdraw: (key: string, version: string) => Effect.Effec
     yield* withdraw(key, holder.version)
   })
 
-  return (key, claim) =>
-    Effect.acquireRelease(mutex.withPermit(acquire(key, claim)), (holder) =>
-      // It is interrupted if the node has ended, and then the key has gone with it.
-      Effect.exit(mutex.withPermit(release(key, holder)))
-    ).pipe(Effect.map(({ version }) => version))
+  const end = Effect.fnUntraced(function* (key: string, reason: E) {
+    yield* withdraw(key)
+    const stack = stacks.get(key) ?? []
+    stacks.delete(key)
+    for (const { onLost } of stack) yield* onLost(reason)
+  }, Effect.uninterruptible)
+
+  return {
+    hold: (key, claim) =>
+      Effect.acquireRelease(mutex.withPermit(acquire(key, claim)), (holder) =>
+        // It is interrupted if the node has ended, and then the key has gone with it.
+        Effect.exit(mutex.withPermit(release(key, holder)))
+      ).pipe(Effect.map(({ version }) => version)),
+    end: (key, reason) => mutex.withPermit(end(key, reason))
+  }
 }

@@ -35,7 +35,10 @@ export const make = Effect.gen(function* () {
     const uptimeMs = state.process === undefined || nowMs === undefined ? 0 : Math.floor(nowMs()) - timeOf(state, 0)
     return Views.snapshotOf(tableOf(state).at(uptimeMs))
   }
-  const getView = (): Watchers.View => ({ snapshot: getSnapshot(), current: isCurrent(readiness(Ref.getUnsafe(node))) })
+  const getView = (): Watchers.View => ({
+    snapshot: getSnapshot(),
+    current: isCurrent(readiness(Ref.getUnsafe(node), nowMs?.()))
+  })
   const follow = yield* Watchers.make(getView, changesOf(self), journal.synced)
 
   return {

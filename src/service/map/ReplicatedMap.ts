@@ -132,8 +132,8 @@ export interface PutOptions extends RemoveOptions {
  */
 export interface AnnounceOptions {
   /**
-   * Called if the announcement ends early: a later one of its key has ended, and the node refuses to announce this value again. It must not
-   * block. Default: a lack of room is logged.
+   * Called if the announcement ends early: its key was withdrawn, or a later announcement of it has ended and the node refuses to announce
+   * this value again. It must not block. Default: that is logged.
    */
   readonly onLost?: ((error: MapError) => void) | undefined
 }
@@ -172,6 +172,12 @@ export interface Api<A, E = never> {
    * this node the latest shows; when that ends, the one before shows again, with a new version.
    */
   readonly announce: (key: string, value: A, options?: AnnounceOptions) => Effect.Effect<string, MapError, Scope.Scope>
+  /**
+   * Ends every announcement of a key at this node, whoever holds it. The map of a node has this method; one of {@link schema} does not.
+   *
+   * @since 0.5.0
+   */
+  readonly withdraw?: (key: string) => Effect.Effect<void, MapError>
   /** The value that a key shows. */
   readonly get: (key: string) => Effect.Effect<Option.Option<A>, E>
   /** The entry that a key shows, and then those of concurrent writes: its conflicts. Empty if it shows nothing. */
@@ -238,9 +244,7 @@ const requestOf = (body: Body): Effect.Effect<Messages.Request, MapError> =>
 const warnLost = (key: string, { code, message }: MapError): Effect.Effect<void> =>
   code === ErrorCode.temporarilyUnavailable
     ? Effect.void
-    : Effect.logWarning(
-        `an earlier announcement of ${JSON.stringify(key)} cannot show again, and has ended (${message})`
-      )
+    : Effect.logWarning(`an announcement of ${JSON.stringify(key)} has ended early (${message})`)
 
 const ttlField = (ttl: Duration.Input | undefined): Effect.Effect<{ readonly ttl_ms?: number }, MapError> => {
   if (ttl === undefined) return Effect.succeed({})
@@ -264,7 +268,9 @@ const make = Effect.gen(function* () {
     )
   const write = (body: Body) => Effect.flatMap(requestOf(body), submit)
 
-  const hold = Announcer.make((key, version) => write({ type: "map_withdraw", key, version }))
+  const { end, hold } = Announcer.make((key, version) =>
+    write({ type: "map_withdraw", key, ...(version !== undefined && { version }) })
+  )
 
   /** A value that a later announcement covers counts towards no limit, so it is held as text, which may take a twentieth. */
   const holdPacked = (key: string, packed: Packed.Packed, onLost: AnnounceOptions["onLost"]) =>
@@ -286,6 +292,7 @@ const make = Effect.gen(function* () {
       Effect.flatMap(requestOf({ type: "map_announce", key, value }), () =>
         holdPacked(key, Packed.pack(value), onLost)
       ),
+    withdraw: (key) => end(key, invalid("it was withdrawn")),
     get: (key) =>
       Effect.map(entries(key), ([entry]) => (entry === undefined ? Option.none() : Option.some(entry.value))),
     entries,

@@ -48,8 +48,10 @@ export interface Announcements {
   readonly ofPeers: ReadonlyMap<string, PeerAnnouncement>
   /** When the peers are asked again whose entries are missing; infinite if none are. */
   readonly askMs: number
-  /** Why this node may lack announcements: it has just connected, or was without peers. Undefined once it has all. */
-  readonly behindSince: "connect" | "isolation" | undefined
+  /** Since when this node has lacked some; infinite if it has all. */
+  readonly missingSinceMs: number
+  /** Whether it has lacked some ever since it connected. */
+  readonly isAfterConnect: boolean
   /** Whether entries were dropped for lack of memory. */
   readonly isFull: boolean
   /** When leases were last checked; infinite if there are none. */
@@ -98,7 +100,8 @@ export const initial = (gossip: Gossip.State): State => ({
     sendMs: Infinity,
     ofPeers: new Map(),
     askMs: Infinity,
-    behindSince: undefined,
+    missingSinceMs: Infinity,
+    isAfterConnect: false,
     isFull: false,
     checkedMs: Infinity
   },

@@ -1,31 +1,15 @@
 /**
  * A time to live as people write it.
  */
+import * as Durations from "../../node/text/Durations.ts"
 import { limits } from "./Messages.ts"
-
-const units: ReadonlyArray<readonly [names: RegExp, ms: number]> = [
-  [/^(ms|millis?|milliseconds?)$/, 1],
-  [/^(s|seconds?)$/, 1000],
-  [/^(m|minutes?)$/, 60_000],
-  [/^(h|hours?)$/, 3_600_000],
-  [/^(d|days?)$/, 86_400_000],
-  [/^(w|weeks?)$/, 604_800_000]
-]
 
 /** What a time to live must be, for errors and help. */
 export const expected =
   'a number with a unit, as in 500ms, 30s, 5m, 1h30m, 7d or "1 hour", more than 0 and at most ten years'
 
-/** One term of a sum such as `1h30m`. Sticky, so that the terms leave no gap. */
-const term = /(\d+(?:\.\d+)?) ?([a-z]+)(?: (?=\d))?/gy
-
-/** The ms that a text such as `30s`, `1h30m` or `1 hour` means; undefined if it is no time to live. A bare number could mean seconds or ms, so it is none. */
+/** The ms that a text such as `30s`, `1h30m` or `1 hour` means; undefined if it is no time to live. */
 export const parseMs = (text: string): number | undefined => {
-  if (text.replaceAll(term, "") !== "") return undefined
-  const termsMs = Array.from(
-    text.matchAll(term),
-    ([, amount, unit = ""]) => Number(amount) * (units.find(([names]) => names.test(unit))?.[1] ?? NaN)
-  )
-  const ms = Math.ceil(termsMs.reduce((sum, termMs) => sum + termMs, 0))
-  return ms > 0 && ms <= limits.ttlMs ? ms : undefined
+  const ms = Durations.parseMs(text)
+  return ms !== undefined && ms <= limits.ttlMs ? ms : undefined
 }

@@ -7,14 +7,14 @@ import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
 import * as Layer from "effect/Layer"
 import * as Metric from "effect/Metric"
-import * as Ref from "effect/Ref"
 import * as Scope from "effect/Scope"
 import { duplicatesReceived, repairsSent } from "../../node/gossip/transitions/Ingest.ts"
 import { PeerMessage } from "../../node/gossip/Messages.ts"
 import * as Metrics from "../../node/runtime/Metrics.ts"
 import { Observer } from "../../node/runtime/Observer.ts"
 import type { Self } from "../../node/runtime/Self.ts"
-import { NodeState, readiness } from "../../node/runtime/State.ts"
+import * as ReadinessNow from "../../node/runtime/ReadinessNow.ts"
+import type { NodeState } from "../../node/runtime/State.ts"
 import { boundedScope } from "../BoundedScope.ts"
 import type { ListenError } from "../ListenError.ts"
 import * as Endpoint from "./Endpoint.ts"
@@ -84,9 +84,8 @@ const exportMetrics = Effect.fnUntraced(function* (options: Options, node: strin
   for (const counter of zeroInitialized) counter.updateUnsafe(0, context)
   Readings.lateness.valueUnsafe(context)
   const metrics = yield* Metric.MetricRegistry
-  const state = yield* NodeState
   const { host, port } = options
-  const getReadiness = () => readiness(Ref.getUnsafe(state))
+  const getReadiness = yield* ReadinessNow.make
   if (port !== undefined) yield* Endpoint.serve({ host, port, metrics, getReadiness })
   const config = yield* OtelConfig.load
   if (config !== undefined)

@@ -38,7 +38,7 @@ const gauges: ReadonlyArray<Reading> = [
   [
     "gossip_current",
     "1 if the node has caught up with its cluster and hears its peers",
-    (_, node) => Number(isCurrent(readiness(node)))
+    (_, node, nowMs) => Number(isCurrent(readiness(node, nowMs)))
   ],
   ["gossip_memory_bytes", "Heap that the values take", ({ store }) => store.heapBytes],
   ["gossip_memory_limit_bytes", "Beyond this, clients' values are refused", ({ options }) => options.maxHeapBytes]

@@ -10,6 +10,7 @@ import * as Predicate from "effect/Predicate"
 import * as Result from "effect/Result"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import * as RunningTime from "../../node/runtime/RunningTime.ts"
 import type { Connection } from "./ConnectionShape.ts"
 import * as Endpoints from "./Endpoints.ts"
 import { NatsError, NoResponders, reasonOf } from "./NatsError.ts"
@@ -131,7 +132,10 @@ const fromState = (state: Reconnect.State): Connection => ({
 })
 
 /** How long `open` waits for a server when `waitForServer` is false. */
-const startTimeout = "1 second"
+const startTimeoutMs = 1000
+
+/** An attempt during which this process was paused for `minMs` proves nothing about the server, unless it has run for `excusedMs` in all. */
+const pause = { minMs: 500, excusedMs: 5000 }
 
 /**
  * Connects, and closes the connection with the scope. It fails if the first attempt at every server has failed.
@@ -148,20 +152,23 @@ export const open = Effect.fnUntraced(function* (
   const state = yield* Reconnect.makeState
   const failures = new Map<Endpoints.Endpoint, Reconnect.Failure>()
   const allFailed = yield* Deferred.make<void>()
-  const attempt = (endpoint: Endpoints.Endpoint) =>
-    Effect.acquireRelease(
-      Effect.tryPromise({
-        try: (signal) => Client.open(endpoint, options, signal),
-        catch: (error) => ({ endpoint, reason: reasonOf(error), isMisconfiguration: Client.isMisconfiguration(error) })
-      }),
-      (session) => Effect.promise(session.close),
-      { interruptible: true }
-    ).pipe(
-      Effect.tapError((failure) => {
-        if (state.connects === 0) failures.set(endpoint, failure)
-        return failures.size === endpoints.length ? Deferred.succeed(allFailed, undefined) : Effect.void
-      })
+  const stopwatch = yield* RunningTime.makeStopwatch
+  const attempt = Effect.fnUntraced(function* (endpoint: Endpoints.Endpoint) {
+    const pausedMs = stopwatch.pausedMs()
+    const onFailure = (failure: Reconnect.Failure) => {
+      const isExcused = stopwatch.pausedMs() - pausedMs > pause.minMs && stopwatch.runningMs() < pause.excusedMs
+      if (state.connects === 0 && !isExcused) failures.set(endpoint, failure)
+      return failures.size === endpoints.length ? Deferred.succeed(allFailed, undefined) : Effect.void
+    }
+    const opened = Effect.tryPromise({
+      try: (signal) => Client.open(endpoint, options, signal),
+      catch: (error) => ({ endpoint, reason: reasonOf(error), isMisconfiguration: Client.isMisconfiguration(error) })
+    })
+    return yield* Effect.tapError(
+      Effect.acquireRelease(opened, (session) => Effect.promise(session.close), { interruptible: true }),
+      onFailure
     )
+  })
   const loop = yield* Effect.forkScoped(
     Effect.catchDefect(Reconnect.run(state, endpoints, attempt), (defect) => Deferred.die(state.refusal, defect))
   )
@@ -169,7 +176,7 @@ export const open = Effect.fnUntraced(function* (
     state.connected.await,
     Deferred.await(allFailed),
     Deferred.await(state.refusal),
-    waitForServer ? Effect.never : Effect.sleep(startTimeout)
+    stopwatch.run(waitForServer ? Infinity : startTimeoutMs)
   ])
   if (state.connects > 0) return fromState(state)
   const all = [...failures.values()]

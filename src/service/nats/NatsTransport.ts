@@ -20,6 +20,7 @@ import type { Line } from "../../node/protocol/Lines.ts"
 import { ErrorCode, ErrorReply } from "../../node/protocol/Message.ts"
 import type { Outgoing } from "../../node/protocol/Wire.ts"
 import * as Connection from "./Connection.ts"
+import * as FailureTimeout from "./FailureTimeout.ts"
 import * as Inbox from "./Inbox.ts"
 import * as Codec from "./Codec.ts"
 import * as Presence from "./Presence.ts"
@@ -45,6 +46,13 @@ export interface Options extends Omit<Connection.Options, "name"> {
    * @since 0.3.0
    */
   readonly waitForServer?: boolean | undefined
+  /**
+   * For how long this node may be silent before its peers give it up and drop the keys that it announces: a number of ms, or a text such as
+   * `"30s"`. Raise it for an application that blocks its event loop. Default and minimum: 4.5 s.
+   *
+   * @since 0.5.0
+   */
+  readonly failureTimeout?: number | string | undefined
 }
 
 /**
@@ -121,15 +129,20 @@ const makeSender = Effect.fnUntraced(function* (
 
 const make = Effect.fnUntraced(function* (options: Options) {
   const { host } = yield* Connection.client
-  const { cluster, node: self = host(), waitForServer } = options
+  const { cluster, failureTimeout = FailureTimeout.defaultMs, node: self = host(), waitForServer } = options
   if (/^$|\s/.test(self)) {
     return yield* new Connection.NatsError({ message: `"${self}" cannot be the name of a node: it has white space` })
   }
   // A subject cannot have an empty token, so the server would deliver nothing.
   if (cluster === "") return yield* new Connection.NatsError({ message: "the name of the cluster is empty" })
+  const failureTimeoutMs = FailureTimeout.parseMs(failureTimeout)
+  if (failureTimeoutMs === undefined) {
+    const message = `failureTimeout: is ${failureTimeout}, but must be ${FailureTimeout.expected}; a number is in ms`
+    return yield* new Connection.NatsError({ message })
+  }
   const name = `maelstrom-gossip ${cluster} ${self}`
   const connection = yield* Connection.open({ ...options, name }, { waitForServer })
-  const presence = yield* Presence.make(connection, cluster, self)
+  const presence = yield* Presence.make(connection, cluster, self, failureTimeoutMs)
   const context = yield* Effect.context<never>()
   const scope = yield* Effect.scope
   const onDrop = () => Metrics.messagesDropped.updateUnsafe(1, context)

@@ -5,9 +5,9 @@
 import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import * as FiberHandle from "effect/FiberHandle"
 import { constVoid } from "effect/Function"
 import * as Latch from "effect/Latch"
+import * as Metric from "effect/Metric"
 import * as Option from "effect/Option"
 import * as Queue from "effect/Queue"
 import * as Random from "effect/Random"
@@ -18,10 +18,12 @@ import { type Health, readinessOf } from "../../node/runtime/Link.ts"
 import { isReady } from "../../node/runtime/Readiness.ts"
 import type { Identity } from "../../node/runtime/State.ts"
 import type { Connection, Message } from "./ConnectionShape.ts"
-import * as Discovery from "./membership/Discovery.ts"
+import * as MemberLog from "./MemberLog.ts"
+import { roundDueMs } from "./membership/FailureDetector.ts"
 import * as Members from "./membership/Members.ts"
 import * as Membership from "./membership/Membership.ts"
 import * as Messages from "./membership/Messages.ts"
+import { type Output, send, type Transition } from "./membership/State.ts"
 import { summarize } from "./membership/Summary.ts"
 import { NatsError } from "./NatsError.ts"
 import * as Subjects from "./Subjects.ts"
@@ -31,12 +33,14 @@ const debounce = "100 millis"
 
 const goodbyeTimeout = "300 millis"
 
-/** Ages that differ by less than this may differ only by latency. */
-const ageToleranceMs = 2000
+const receivedCount = Metric.counter("gossip_membership_messages", {
+  description: "Heartbeats and other messages that the membership has received",
+  incremental: true
+})
 
 const decoder = new TextDecoder()
 
-/** How the payloads begin that the protocol sends to single nodes. */
+/** How the payloads begin that the protocol sends to single nodes. An application's message may begin so too. */
 const directPrefixes = ['{"type":"here",', '{"type":"probe"}'].map((text) => new TextEncoder().encode(text))
 
 /** A node's membership in its cluster. */
@@ -71,179 +75,131 @@ const makeTimer = (nowMs: () => number, dueMs: () => number, action: Effect.Effe
   return { run: Effect.forever(once), onChange: () => void (dueMs() < sleepsUntilMs && moved.openUnsafe()) }
 }
 
-/** Starts discovery, and checks that no other node has this name. Peers do not learn of this node until it joins. */
+/** Checks that no other node has this name. Peers do not learn of this node until it joins. */
 export const make = Effect.fnUntraced(function* (
   connection: Connection,
   cluster: string,
-  self: NodeId
+  self: NodeId,
+  failureTimeoutMs: number
 ): Effect.fn.Return<Presence, NatsError, Scope.Scope> {
   const clock = yield* Clock.Clock
+  const context = yield* Effect.context<never>()
   const nowMs = () => Number(clock.monotonicTimeNanosUnsafe()) / 1e6
   const process = `${clock.currentTimeMillisUnsafe()} ${yield* Random.nextInt}`
   const nameTaken = yield* Deferred.make<never, NatsError>()
   const changed = yield* Queue.sliding<void>(1)
   const linkChanged = yield* Queue.sliding<void>(1)
-  const discoverer = yield* FiberHandle.make<void, never>()
-  const runDiscoverer = yield* FiberHandle.runtime(discoverer)()
-  let membership = Membership.join(self, { process, current: false, components: [] }, nowMs())
-  let summary = summarize(membership)
-  let discovery = Discovery.start(nowMs())
-  let [hasJoined, isDiscovered, connects] = [false, false, 0]
+  const logChange = yield* MemberLog.make
+  receivedCount.updateUnsafe(0, context)
+  let state = Membership.initial(
+    self,
+    { process, current: false, components: [], timeout_ms: failureTimeoutMs },
+    nowMs()
+  )
+  let summary = summarize(state)
+  let [hasJoined, connects] = [false, 0]
   let onServing: (isServing: boolean) => void = constVoid
 
   const isOnline = (): boolean => hasJoined && connection.isConnected() && connects === connection.connects()
 
-  const publish = ({ message, to }: Membership.Outgoing): void => {
+  const perform = (output: Output): void => {
+    if (output._tag === "Change") return logChange(output.peer, output.change)
+    if (output._tag === "NameTaken") {
+      const message = `the cluster ${cluster} has a node named ${self} already: give this one another name, with --node`
+      return void Deferred.doneUnsafe(nameTaken, new NatsError({ message }))
+    }
+    const { message, to } = output
     const subject =
       to === undefined ? Subjects.toGroup(cluster, Subjects.members, self) : Subjects.to(cluster, to, self)
     // The server answers at this subject if nobody subscribes.
     const reply = message.type === "who" ? Subjects.probe(cluster, self) : undefined
-    if (reply !== undefined) discovery = { ...discovery, askedMs: nowMs() }
     connection.publish(subject, JSON.stringify(message), reply)
   }
   const updateServing = (): void => {
-    const knowsOthers = isDiscovered || summary.nodes.length > 1 || Discovery.hadNoResponders(discovery)
-    const othersServe = summary.hasCurrentPeer || summary.legacyPeers.size > 0
-    onServing(membership.own.current === true || (knowsOthers && !othersServe))
+    const { hasCurrentPeer, isDiscovered, legacyPeers, nodes } = summary
+    const othersServe = hasCurrentPeer || legacyPeers.size > 0
+    onServing(state.own.current === true || ((isDiscovered || nodes.length > 1) && !othersServe))
   }
-  const apply = ([next, outgoing]: Membership.Transition): void => {
-    const before = membership
-    membership = next
-    outgoing.forEach(publish)
+  const apply = ([next, outputs]: Transition): void => {
+    const before = state
+    state = next
+    outputs.forEach(perform)
     if (next.contacts !== before.contacts) connection.expectHeartbeats(Members.size(next.members) > 1)
-    if (next.epoch !== before.epoch || next.members !== before.members) {
-      // A node that takes itself for alone closes without handing over its writes, so its first peer is not debounced.
-      const isFirstPeer = isDiscovered && Members.size(before.members) === 1 && Members.size(next.members) > 1
-      Queue.offerUnsafe(isFirstPeer ? linkChanged : changed, undefined)
-    }
+    // A node that takes itself for alone closes without handing over its writes, so its first peer is not debounced.
+    const isFirstPeer =
+      before.discovery === undefined && Members.size(before.members) === 1 && Members.size(next.members) > 1
+    if (isFirstPeer || (next.discovery === undefined) !== (before.discovery === undefined))
+      Queue.offerUnsafe(linkChanged, undefined)
+    else if (next.epoch !== before.epoch || next.members !== before.members) Queue.offerUnsafe(changed, undefined)
     heartbeats.onChange()
     rounds.onChange()
-    // The first peer that an isolated node hears again is not all of them.
-    if (before.isIsolated && !next.isIsolated && isOnline()) {
-      restartDiscovery()
-      introduce()
-    }
   }
+  const describe = (changes: Partial<Messages.Description>): void =>
+    apply([Membership.describe(state, changes, nowMs()), []])
 
   const heartbeats = makeTimer(
     nowMs,
-    () => (isOnline() ? Membership.tickDueMs(membership) : Infinity),
-    Effect.sync(() => apply(Membership.onTick(membership, nowMs())))
+    () => (isOnline() ? Membership.tickDueMs(state) : Infinity),
+    Effect.sync(() => apply(Membership.onTick(state, nowMs())))
   )
   const rounds = makeTimer(
     nowMs,
-    () => (isOnline() ? Membership.roundDueMs(membership) : Infinity),
+    () => (isOnline() ? roundDueMs(state) : Infinity),
     Effect.gen(function* () {
       const [beganMs, session] = [nowMs(), connects]
       yield* connection.flush
       // The flush also ends when the session does.
-      if (isOnline() && connects === session) apply(Membership.onRound(membership, beganMs, nowMs()))
+      if (isOnline() && connects === session) apply(Membership.onRound(state, beganMs, nowMs()))
     })
   )
 
-  /** Resolves a name conflict: the younger of the two processes leaves. Wall clocks only break ties between ages. */
-  const onNameConflict = ({ age, process: other }: Messages.Here): void => {
-    if (other === process) return
-    const olderByMs = age === undefined ? 0 : nowMs() - membership.joinedMs - age
-    if (hasJoined && (Math.abs(olderByMs) > ageToleranceMs ? olderByMs > 0 : other > process)) {
-      return apply([Membership.broadcastHeartbeat(membership, nowMs()), []])
-    }
-    const message = `the cluster ${cluster} has a node named ${self} already: give this one another name, with --node`
-    Deferred.doneUnsafe(nameTaken, new NatsError({ message }))
-  }
-  const onOwnName = (message: Messages.Message): void => {
-    if (message.type === "here") onNameConflict(message)
-    else if (message.type === "who" && message.from !== undefined) onNameConflict(message.from)
-    else if (message.type === "who" && hasJoined) apply([Membership.broadcastHeartbeat(membership, nowMs()), []])
-  }
-  const onMessage = ({ payload, subject }: Message): void => {
+  const onMessage = ({ payload, subject }: Message): boolean => {
     const from = Subjects.senderOf(subject)
     const message = Option.getOrUndefined(Messages.decode(decoder.decode(payload)))
-    if (from === undefined || message === undefined) return
-    if (from === self) return onOwnName(message)
-    if (message.type === "starting") discovery = Discovery.onStarting(discovery, from, nowMs())
-    if (!isDiscovered && message.type === "here" && message.current === true && message.view !== undefined) {
-      discovery = { ...discovery, clusterSize: message.view[0] }
-    }
-    if (hasJoined) apply(Membership.onMessage(membership, from, message, nowMs()))
-    else if (message.type === "who") publish({ to: undefined, message: { type: "starting" } })
+    if (from === undefined || message === undefined) return false
+    if (message.type === "probe" && Members.get(state.members, from) === undefined) return false
+    receivedCount.updateUnsafe(1, context)
+    if (hasJoined || from === self) apply(Membership.onMessage(state, from, message, nowMs()))
+    else if (message.type === "who") perform(send(undefined, { type: "starting" }))
+    return true
   }
 
-  const discover = Effect.gen(function* () {
-    const memberCount = (): number => Members.size(membership.members)
-    const awaitsStart = (): boolean =>
-      Discovery.awaitsStart(discovery, (node) => Members.get(membership.members, node) !== undefined, nowMs())
-    while (
-      awaitsStart() ||
-      !Discovery.isComplete(discovery, memberCount(), Membership.answeredCount(membership), nowMs())
-    ) {
-      yield* Effect.sleep(Discovery.askIntervalMs / 5)
-      const isWaiting = memberCount() === 1 || awaitsStart()
-      if (isWaiting && nowMs() - discovery.askedMs >= Discovery.askIntervalMs)
-        publish(Membership.who(membership, nowMs()))
-    }
-    isDiscovered = true
-    yield* Queue.offer(linkChanged, undefined)
-  })
-  const restartDiscovery = (): void => {
-    discovery = Discovery.start(nowMs())
-    isDiscovered = false
-  }
-  const introduce = (): void => {
-    discovery = { ...discovery, beganMs: nowMs() }
-    apply(Membership.onConnect(membership, nowMs()))
-    runDiscoverer(discover)
-  }
-
-  const describe = (changes: Partial<Messages.Description>): void =>
-    apply([Membership.describe(membership, changes, nowMs()), []])
-
-  const onConnectionChange = Effect.gen(function* () {
-    if (connection.maxBytes() !== membership.own.max_bytes) describe({ max_bytes: connection.maxBytes() })
-    if (!connection.isConnected()) yield* FiberHandle.clear(discoverer)
-    else if (connects !== connection.connects()) {
+  const onConnectionChange = Effect.suspend(() => {
+    if (connection.maxBytes() !== state.own.max_bytes) describe({ max_bytes: connection.maxBytes() })
+    if (connection.isConnected() && connects !== connection.connects()) {
       connects = connection.connects()
-      restartDiscovery()
-      if (hasJoined) introduce()
-      else publish({ to: undefined, message: { type: "who", starting: true } })
+      if (hasJoined) apply(Membership.onConnect(state, nowMs()))
+      else perform(send(undefined, { type: "who", starting: true, ask: Math.floor(nowMs()) }))
     }
-    yield* Queue.offer(linkChanged, undefined)
+    return Queue.offer(linkChanged, undefined)
   })
 
   const unsubscribe = connection.subscribe(Subjects.groupWildcard(cluster, Subjects.members), onMessage)
+  // Until the node subscribes to all its subjects, it needs the one on which a process of the same name answers.
+  const endNameCheck = connection.subscribe(Subjects.to(cluster, self, self), onMessage)
   connection.subscribe(Subjects.probe(cluster, self), ({ isNoResponders }) => {
-    if (isNoResponders) discovery = Discovery.onNoResponders(discovery)
-    updateServing()
+    if (isNoResponders && hasJoined) apply(Membership.onNoResponders(state, nowMs()))
   })
   yield* onConnectionChange
   yield* Effect.forkScoped(Stream.runForEach(connection.changes, () => onConnectionChange))
-  yield* connection.flush
-  // A node whose name is taken fails here, before it opens a journal or announces itself.
-  yield* Effect.timeoutOption(Effect.raceFirst(Deferred.await(nameTaken), connection.refused), debounce)
+  // A node whose name is taken fails here, before it opens a journal or announces itself. The last ping outlasts a pause.
+  const checkName = Effect.all([connection.flush, Effect.sleep(debounce), connection.flush])
+  yield* Effect.raceAllFirst([checkName, Deferred.await(nameTaken), connection.refused])
 
   const identity = Effect.sync((): Identity => {
-    summary = summarize(membership)
+    summary = summarize(state)
     updateServing()
     const { nodes, ...ofMembers } = summary
-    return {
-      self,
-      nodes,
-      link: {
-        // Before it joins, a node does not subscribe to its own subjects.
-        isConnected: isOnline(),
-        connects: hasJoined ? connects : 0,
-        isDiscovered,
-        all: Subjects.allAddress,
-        maxBytes: connection.maxBytes(),
-        ...ofMembers
-      }
+    // Before it joins, a node does not subscribe to its own subjects.
+    const ofConnection = {
+      isConnected: isOnline(),
+      connects: hasJoined ? connects : 0,
+      maxBytes: connection.maxBytes()
     }
+    return { self, nodes, link: { ...ofConnection, ...ofMembers, all: Subjects.allAddress } }
   })
-  const debounced = Queue.take(changed).pipe(
-    Effect.andThen(Effect.sleep(debounce)),
-    Effect.andThen(Queue.clear(changed)),
-    Effect.andThen(Queue.offer(linkChanged, undefined)),
-    Effect.forever
+  const debounced = Effect.forever(
+    Effect.all([Queue.take(changed), Effect.sleep(debounce), Queue.clear(changed), Queue.offer(linkChanged, undefined)])
   )
 
   return {
@@ -253,25 +209,25 @@ export const make = Effect.fnUntraced(function* (
     ),
     nameTaken: Deferred.await(nameTaken),
     join: Effect.fnUntraced(function* (listener) {
-      membership = Membership.join(self, membership.own, nowMs())
       hasJoined = true
       onServing = listener
+      endNameCheck()
       yield* Effect.addFinalizer(() => {
-        publish({ to: undefined, message: { type: "gone", process } })
-        // A heartbeat after the goodbye would make this node a member again.
+        perform(send(undefined, { type: "gone", process }))
+        // A heartbeat after the goodbye would only cause questions.
         hasJoined = false
         unsubscribe()
-        return Effect.andThen(FiberHandle.clear(discoverer), Effect.timeoutOption(connection.flush, goodbyeTimeout))
+        return Effect.timeoutOption(connection.flush, goodbyeTimeout)
       })
+      if (isOnline()) apply(Membership.onConnect(state, nowMs()))
       for (const loop of [heartbeats.run, rounds.run, debounced])
         yield* Effect.forkScoped(loop, { startImmediately: true })
-      if (isOnline()) introduce()
       yield* Queue.offer(linkChanged, undefined)
     }),
     onHealth: (health, components) => {
       const { revisions = {} } = health
       const current = isReady(readinessOf(health))
-      const { own } = membership
+      const { own } = state
       const isSame =
         own.current === current &&
         own.components === components &&
@@ -282,17 +238,15 @@ export const make = Effect.fnUntraced(function* (
     },
     intercept: (message) => {
       const { payload, reply } = message
-      const isOurs =
-        reply === undefined && directPrefixes.some((prefix) => prefix.every((byte, at) => payload[at] === byte))
-      if (isOurs && hasJoined) onMessage(message)
-      return isOurs
+      const mayBeOurs = directPrefixes.some((prefix) => prefix.every((byte, at) => payload[at] === byte))
+      return reply === undefined && mayBeOurs && onMessage(message)
     },
     maxBytesTo: (dest) =>
       Math.min(
         connection.maxBytes(),
         dest === Subjects.allAddress
           ? summary.sharedMaxBytes
-          : (Members.get(membership.members, dest)?.max_bytes ?? Infinity)
+          : (Members.get(state.members, dest)?.max_bytes ?? Infinity)
       )
   }
 })

@@ -10,6 +10,7 @@ import * as Settings from "../../node/gossip/Settings.ts"
 import * as Range from "../../node/text/Range.ts"
 import * as Stray from "../../node/text/Stray.ts"
 import * as FileJournal from "../journal/FileJournal.ts"
+import * as FailureTimeout from "../nats/FailureTimeout.ts"
 import type * as NatsTransport from "../nats/NatsTransport.ts"
 import { withEnvironment } from "../nats/Options.ts"
 import type * as Service from "../Service.ts"
@@ -89,7 +90,15 @@ export const check = Schema.decodeUnknownResult(
     profile: Schema.optional(Schema.Literals(Settings.profileNames)),
     settings: Schema.optional(Schema.Struct(Record.map(Settings.fields, (field) => Schema.optional(field)))),
     maxMemoryMb: Schema.optional(Range.schema(Settings.maxMemoryRange)),
-    refuseConfigure: Schema.optional(Schema.Boolean)
+    refuseConfigure: Schema.optional(Schema.Boolean),
+    failureTimeout: Schema.optional(
+      Schema.Union([Schema.Finite, Schema.String]).check(
+        Schema.makeFilter(
+          (timeout) =>
+            FailureTimeout.parseMs(timeout) !== undefined || `must be ${FailureTimeout.expected}; a number is in ms`
+        )
+      )
+    )
   }).check(
     Schema.makeFilter(({ cluster, servers, standalone }) =>
       standalone === true
@@ -104,6 +113,7 @@ const optionNames: Readonly<Record<keyof JoinOptions, true>> = {
   credentials: true,
   data: true,
   durability: true,
+  failureTimeout: true,
   maxMemoryMb: true,
   node: true,
   password: true,

@@ -16,7 +16,7 @@ const heartbeats = {
 const { nodes: members, ...summary } = summarize(
   Object.entries(heartbeats).reduce(
     (before, [name, heartbeat]) => Membership.onMessage(before, name, { type: "here", ...heartbeat }, 0)[0],
-    Membership.join("self", { process: "0", components: ["gossip", "map"] }, 0)
+    Membership.initial("self", { process: "0", components: ["gossip", "map"] }, 0)
   )
 )
 
@@ -25,7 +25,6 @@ const publish = Effect.fnUntraced(function* (component: string) {
   const link = {
     isConnected: true,
     connects: 1,
-    isDiscovered: true,
     ...summary,
     all: "all",
     maxBytes: Infinity

@@ -65,6 +65,19 @@ describe.concurrent("event streams", () => {
     )
   )
 
+  it.live("an operator ends all announcements of a key at its node, though their clients never close", () =>
+    live(
+      Effect.gen(function* () {
+        const { announce, get, send } = yield* standalone()
+        const held = [yield* announce("k", "1"), yield* announce("k", "2")]
+        assert.strictEqual((yield* send("DELETE", "/v1/announcements/k")).status, 204)
+        assertProblem(yield* get("/v1/keys/k"), 404)
+        for (const { rest } of held) assert.lengthOf(yield* rest, 1)
+        assertProblem(yield* send("DELETE", "/v1/announcements/k"), 404)
+      })
+    )
+  )
+
   it.live("a key that several connections announce shows the latest, and stays until the last has closed", () =>
     live(
       Effect.gen(function* () {

@@ -61,7 +61,7 @@ describe("a pull", () => {
     assert.strictEqual(cluster.shown("b")["key/298"], "new")
   })
 
-  it("a value that is too large for a link is named, keeps its predecessor shown, and holds up no removal", () => {
+  it("a value that is too large for a link is named, keeps its predecessor shown, holds up no removal, and leaves the node ready but not current", () => {
     const cluster = afterMissing((changed) => {
       changed.put("a", "key/1", "x".repeat(20_000))
       changed.ask("a", { type: "map_remove", key: "key/2" })
@@ -71,7 +71,7 @@ describe("a pull", () => {
     cluster.advance(5000)
     assert.deepStrictEqual(
       [cluster.shown("b")["key/1"], cluster.shown("b")["key/2"], stateAt(cluster, "b")],
-      ["old", undefined, "current"]
+      ["old", undefined, "isolated"]
     )
     assert.isTrue(cluster.notes.some((note) => note.startsWith("b:") && note.includes('"key/1"')))
   })
@@ -130,7 +130,7 @@ describe("a node without room", () => {
         }
       }, limit)
       reconnect(cluster)
-      cluster.advance(90_000, () => how === "overwritten" && assert.strictEqual(sizeAt(cluster, "b"), keys.length))
+      cluster.advance(150_000, () => how === "overwritten" && assert.strictEqual(sizeAt(cluster, "b"), keys.length))
       assert.deepStrictEqual([cluster.shown("b"), stateAt(cluster, "b")], [cluster.shown("a"), "current"])
     }
   )

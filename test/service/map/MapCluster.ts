@@ -11,6 +11,7 @@ import { byteLength, printNested } from "../../../src/node/protocol/JsonText.ts"
 import { encoder, type RawBody } from "../../../src/node/protocol/Wire.ts"
 import type { Env, Input } from "../../../src/node/runtime/Component.ts"
 import type { Link, Peer } from "../../../src/node/runtime/Link.ts"
+import { isReady, starting } from "../../../src/node/runtime/Readiness.ts"
 import { component } from "../../../src/service/map/Component.ts"
 import * as Views from "../../../src/service/map/data/Views.ts"
 import { Request, Sent } from "../../../src/service/map/Messages.ts"
@@ -88,23 +89,18 @@ export class MapCluster {
 
   /** A membership update. */
   tell(name: string, nodes: ReadonlyArray<string> = [name], changes: Partial<Link> = {}): void {
-    const peers = nodes.flatMap((other): Array<[string, Peer]> => {
-      const { revisions } = this.health(other)
-      const process = this.node(other).state.process?.id ?? ""
-      return other === name
-        ? []
-        : [
-            [
-              other,
-              revisions === undefined || this.withoutRevisions.has(other)
-                ? { process }
-                : { process, revisions, maxBytes: this.node(other).link.maxBytes }
-            ]
-          ]
-    })
+    const peerOf = (other: string): Peer => {
+      const { readiness = starting, revisions } = this.health(other)
+      const { link, state } = this.node(other)
+      const isModern = revisions !== undefined && !this.withoutRevisions.has(other)
+      const said = isModern ? { revisions, maxBytes: link.maxBytes } : {}
+      return { process: state.process?.id ?? "", current: isReady(readiness), ...said }
+    }
+    const peers = new Map(nodes.filter((other) => other !== name).map((other) => [other, peerOf(other)]))
+    const hasCurrentPeer = [...peers.values()].some(({ current }) => current)
     const node = this.node(name)
     node.nodes = nodes
-    node.link = { ...node.link, peers: new Map(peers), ...changes }
+    node.link = { ...node.link, peers, hasCurrentPeer, ...changes }
     this.#apply(name, (state, env) => node.map.members?.(state, env) ?? [state, []])
   }
 

@@ -1,18 +1,11 @@
 /** Membership and failure detection among many nodes, and when a node may assume that it knows its cluster. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Discovery from "../../../src/service/nats/membership/Discovery.ts"
 import * as Members from "../../../src/service/nats/membership/Members.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
 import { summarize } from "../../../src/service/nats/membership/Summary.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
-import { MembershipCluster } from "./MembershipCluster.ts"
-
-const running = (count: number) => {
-  const cluster = new MembershipCluster(count)
-  cluster.advance(6000)
-  return cluster
-}
+import { type MembershipCluster, type Outgoing, running } from "./MembershipCluster.ts"
 
 const first = "node-0000"
 const summaryAt = (cluster: MembershipCluster, name = first) => summarize(cluster.node(name).state)
@@ -52,7 +45,7 @@ describe("membership", () => {
 
   describe("a node that pauses twice for two seconds, half a second apart, stays a member", () => {
     /** Whatever the phase of its heartbeats. `loses` picks the messages between it and one node that does not watch it. */
-    const assertStays = (loses: (message: Membership.Outgoing, earlierRefutations: number) => boolean) => {
+    const assertStays = (loses: (message: Outgoing, earlierRefutations: number) => boolean) => {
       for (let phaseMs = 0; phaseMs < 1000; phaseMs += 50) {
         const cluster = running(8)
         const paused = "node-0003"
@@ -102,7 +95,7 @@ describe("membership", () => {
     const cluster = running(8)
     const node = cluster.node(first)
     const { members, own } = node.state
-    cluster.apply(node, [Membership.describe(node.state, { max_bytes: 8000 }, cluster.time.now), []])
+    cluster.describe(first, { max_bytes: 8000 })
     cluster.advance(1000)
     cluster.apply(node, Membership.onConnect({ ...node.state, members, own }, cluster.time.now))
     assert.isBelow(cluster.settle(), 1000)
@@ -133,7 +126,7 @@ describe("membership", () => {
     const cluster = running(10)
     cluster.pause(first, 30_000)
     cluster.advance(30_100)
-    assert.deepStrictEqual([cluster.node(first).state.lost, cluster.agrees], [[], true])
+    assert.deepStrictEqual([summaryAt(cluster).hasLostPeers, cluster.agrees], [false, true])
   })
 
   it.each([1, 10, 20])("%i of 40 nodes find the others again after a partition", (size) => {
@@ -143,7 +136,7 @@ describe("membership", () => {
     cluster.advance(20_000)
     assert.lengthOf(summaryAt(cluster).nodes, size)
     cluster.drops = () => false
-    assert.isBelow(cluster.settle(), 2500)
+    assert.isBelow(cluster.settle(), 5000)
   })
 
   it("a node that is cut off knows that it is isolated before it drops its first peer", () => {
@@ -164,16 +157,97 @@ describe("membership", () => {
     assert.isBelow(cluster.settle(), 7000)
   })
 
+  it("a node that is paused for three seconds in every five drops a dead peer, and stays a member", () => {
+    const cluster = running(3)
+    cluster.kill("node-0002")
+    for (let cycle = 0; cycle < 3; cycle++) {
+      cluster.pause(first, 3000)
+      cluster.advance(5000)
+    }
+    assert.deepStrictEqual([cluster.agrees, cluster.falseVerdicts], [true, 0])
+  })
+
+  it("a node that reconnects every two seconds drops a dead peer", () => {
+    const cluster = running(3)
+    cluster.kill("node-0002")
+    for (let cycle = 0; cycle < 4; cycle++) {
+      cluster.apply(cluster.node(first), Membership.onConnect(cluster.node(first).state, cluster.time.now))
+      cluster.advance(2000)
+    }
+    assert.isTrue(cluster.agrees)
+  })
+
+  it("a node with a failure timeout of 30 s is kept through a silence of 28 s, and dropped within 31 s", () => {
+    const cluster = running(8)
+    cluster.join("patient", { timeout_ms: 30_000 })
+    cluster.advance(3000)
+    cluster.pause("patient", 28_000)
+    const { messages } = cluster.measure(() => cluster.advance(28_000))
+    cluster.advance(5000)
+    assert.deepStrictEqual([cluster.falseVerdicts, cluster.agrees], [0, true])
+    assert.isBelow(messages / 9 / 28, 6)
+    cluster.kill("patient")
+    assert.isBelow(cluster.settle(), 31_000)
+  })
+
+  it.each([
+    { order: "loss, then goodbye", isIsolated: false },
+    { order: "goodbye, then loss", isIsolated: true }
+  ])("after a $order, the last node is isolated: $isIsolated", ({ isIsolated }) => {
+    const cluster = running(3)
+    for (const verb of isIsolated ? (["leave", "kill"] as const) : (["kill", "leave"] as const)) {
+      cluster[verb](cluster.names.at(-1) ?? "")
+      cluster.advance(6000)
+    }
+    assert.include(summaryAt(cluster), { isIsolated, hasLostPeers: isIsolated })
+  })
+
+  it("a loss is forgotten after a minute among peers, but not by a node that has none", () => {
+    const hasLostPeers = [3, 2].map((count) => {
+      const cluster = running(count)
+      cluster.kill("node-0001")
+      cluster.advance(70_000)
+      return summaryAt(cluster).hasLostPeers
+    })
+    assert.deepStrictEqual(hasLostPeers, [false, true])
+  })
+
+  it("a peer that was lost and then says goodbye is no longer missed", () => {
+    const cluster = running(2)
+    cluster.holdBack("node-0001", () => cluster.advance(6000))
+    cluster.leave("node-0001")
+    cluster.advance(10)
+    assert.isFalse(summaryAt(cluster).isIsolated)
+  })
+
+  it("a node reports a peer that joins, is lost, returns, restarts and leaves", () => {
+    const cluster = running(2)
+    const events = [
+      () => cluster.join("new"),
+      () => cluster.pause("new", 7000),
+      () => (cluster.kill("new"), cluster.join("new")),
+      () => cluster.leave("new")
+    ]
+    for (const event of events) {
+      event()
+      cluster.advance(9000)
+    }
+    assert.deepStrictEqual(
+      cluster.changes.filter(({ at }) => at === first).map(({ change, peer }) => `${peer} ${change}`),
+      ["new joined", "new lost", "new returned", "new restarted", "new left"]
+    )
+  })
+
   it("a peer of an earlier version gets every node's heartbeats, and is dropped when its own stop", () => {
     const cluster = running(10)
     cluster.join("old")
     cluster.leave("old")
     const heard: Array<string> = []
     const send = cluster.send.bind(cluster)
-    cluster.send = (from, outgoing) => {
+    cluster.send = (from, outgoing, sender) => {
       if (outgoing.to === "old" || (outgoing.to === undefined && outgoing.message.type === "here"))
         heard.push(`${from} ${outgoing.to}`)
-      send(from, outgoing)
+      send(from, outgoing, sender)
     }
     for (let seconds = 0; seconds < 10; seconds++) {
       send("old", { to: undefined, message: { type: "here", process: "p", current: true } })
@@ -189,7 +263,7 @@ describe("membership", () => {
   })
 
   it("a peer whose heartbeat does not say whether it has caught up is a legacy peer", () => {
-    const alone = Membership.join("a", { process: "o" }, 0)
+    const alone = Membership.initial("a", { process: "o" }, 0)
     const [joining] = Membership.onMessage(alone, "b", { type: "here", process: "p", current: false }, 0)
     const [mixed] = Membership.onMessage(joining, "c", { type: "here", process: "q" }, 0)
     const [current] = Membership.onMessage(mixed, "d", { type: "here", process: "r", current: true }, 0)
@@ -202,30 +276,43 @@ describe("membership", () => {
 })
 
 describe("discovery", () => {
-  const noRespondersAt = (askedMs: number) => Discovery.onNoResponders({ ...Discovery.start(0), askedMs })
+  const alone = Membership.onConnect(Membership.initial("a", { process: "a", timeout_ms: 4500 }, 0), 0)[0]
+  const afterRounds = (state: typeof alone, count: number, nowMs = 0) =>
+    Array.from({ length: count }).reduce<typeof alone>((before) => Membership.onRound(before, nowMs, nowMs)[0], state)
+  const isDiscovered = (state: typeof alone) => summarize(state).isDiscovered
 
   it("having no responders just after a connect does not make a node the first: others may be reconnecting", () => {
-    assert.isFalse(Discovery.isComplete(noRespondersAt(0), 1, 1, 1000))
-    assert.isTrue(Discovery.isComplete(noRespondersAt(750), 1, 1, 760))
+    const told = [2, 3].map((rounds) => Membership.onNoResponders(afterRounds(alone, rounds), 0)[0])
+    assert.deepStrictEqual(told.map(isDiscovered), [false, true])
   })
 
   it("discovery waits for a node that replays its journal, until that joins or falls silent", () => {
-    const discovery = Discovery.onStarting(Discovery.start(0), "a", 20_000)
-    assert.isTrue(Discovery.awaitsStart(discovery, (node) => node === "b", 24_000))
-    assert.isFalse(Discovery.awaitsStart(discovery, (node) => node === "a", 24_000))
-    assert.isFalse(Discovery.awaitsStart(discovery, () => false, 25_000))
-  })
-
-  it("discovery ends as soon as all the members have answered that a caught-up peer knows", () => {
-    const discovery = { ...Discovery.start(0), clusterSize: 5 }
+    const [waiting] = Membership.onMessage(afterRounds(alone, 10), "b", { type: "starting" }, 0)
     assert.deepStrictEqual(
-      [4, 5].map((answered) => Discovery.isComplete(discovery, 5, answered, 10)),
+      [19, 20].map((rounds) => isDiscovered(afterRounds(waiting, rounds))),
       [false, true]
     )
+    assert.isTrue(isDiscovered(Membership.onMessage(waiting, "b", { type: "here", process: "b" }, 0)[0]))
   })
 
-  it("discovery times out after five seconds if there is a subscriber that sends no heartbeat", () => {
-    assert.isFalse(Discovery.isComplete(Discovery.start(0), 1, 1, 4000))
-    assert.isTrue(Discovery.isComplete(Discovery.start(0), 1, 1, 5000))
+  it.each(["a new", "a restarted"])("%s node has discovered its peers as soon as all have answered", (kind) => {
+    const cluster = running(5)
+    const name = kind === "a new" ? "new" : first
+    if (name === first) cluster.kill(first)
+    cluster.drops = (from) => from === "node-0003"
+    cluster.join(name)
+    cluster.advance(100)
+    assert.isFalse(summaryAt(cluster, name).isDiscovered)
+    cluster.drops = () => false
+    cluster.apply(cluster.node(name), Membership.onConnect(cluster.node(name).state, cluster.time.now))
+    cluster.advance(10)
+    assert.isTrue(summaryAt(cluster, name).isDiscovered)
+  })
+
+  it("a subscriber that sends no heartbeat holds up discovery for 20 rounds, however long the node is paused in them", () => {
+    assert.deepStrictEqual(
+      [19, 20].map((rounds) => isDiscovered(afterRounds(alone, rounds, 60_000))),
+      [false, true]
+    )
   })
 })

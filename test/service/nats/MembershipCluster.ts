@@ -3,13 +3,22 @@
  */
 import type * as Random from "effect/Random"
 import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { roundDueMs } from "../../../src/service/nats/membership/FailureDetector.ts"
 import * as Members from "../../../src/service/nats/membership/Members.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"
-import type { Message } from "../../../src/service/nats/membership/Messages.ts"
+import type { Description, Message } from "../../../src/service/nats/membership/Messages.ts"
+import type { Change, State, Transition } from "../../../src/service/nats/membership/State.ts"
 
-interface Node {
+/** A message to one name, or to all. */
+export interface Outgoing {
+  readonly to: string | undefined
+  readonly message: Message
+}
+
+/** One process. Several may have the same name. */
+export interface Node {
   readonly name: string
-  state: Membership.Membership
+  state: State
   isDead: boolean
   /** What has arrived while it is paused. */
   queued: Array<() => void> | undefined
@@ -17,63 +26,69 @@ interface Node {
   isPinging: boolean
 }
 
-const latencyMs = 1
-
 /** Nodes that know each other, with their heartbeats spread over a second. */
 export class MembershipCluster {
   readonly time = new VirtualTime()
-  readonly nodes = new Map<string, Node>()
+  /** By name, the latest last. */
+  readonly #processes = new Map<string, Array<Node>>()
+  #processCount = 0
+  latencyMs = 1
   /** All that was delivered. */
   readonly received = { messages: 0, bytes: 0 }
+  /** What each node has reported of its peers. */
+  readonly changes: Array<{ readonly at: string; readonly peer: string; readonly change: Change }> = []
   /** How many times a node has dropped a peer that was alive. */
   falseVerdicts = 0
   /** Whether a message is lost. */
-  drops: (from: string, to: string, outgoing: Membership.Outgoing) => boolean = () => false
+  drops: (from: string, to: string, outgoing: Outgoing) => boolean = () => false
   /** While the server hangs, no message and no answer to a ping gets through. */
   #held: Array<() => void> | undefined
 
-  constructor(count: number) {
-    const states = Array.from({ length: count }, (_, index) => this.#initial(`node-${String(index).padStart(4, "0")}`))
+  constructor(count: number, nameOf = (index: number) => `node-${String(index).padStart(4, "0")}`) {
+    const states = Array.from({ length: count }, (_, index) => this.#initial(nameOf(index)))
     const all = states.reduce(
       (members, { members: { self }, own }) => Members.set(members, self, own),
       states[0]?.members ?? Members.alone("", { process: "" })
     )
     for (const [index, state] of states.entries()) {
-      this.#add({ ...state, members: { ...all, self: state.members.self }, heartbeatDueMs: (index * 997) % 1000 })
+      const members = { ...all, self: state.members.self }
+      this.#add({ ...state, members, discovery: undefined, heartbeatDueMs: (index * 997) % 1000 })
     }
+  }
+
+  /** The processes that run. */
+  get nodes(): ReadonlyArray<Node> {
+    return [...this.#processes.values()].flat().filter(({ isDead }) => !isDead)
   }
 
   get names(): ReadonlyArray<string> {
-    return [...this.nodes.values()].filter(({ isDead }) => !isDead).map(({ name }) => name)
+    return this.nodes.map(({ name }) => name)
   }
 
-  #initial(name: string): Membership.Membership {
+  #initial(name: string, changes: Partial<Description> = {}): State {
     const description = {
-      process: `1798000000000 ${name}`,
+      process: `${1_798_000_000_000 + this.#processCount++} 1234567890`,
       current: true,
       components: ["gossip", "map"],
       max_bytes: 1_048_576,
-      revisions: { map: "0123456789abcd 1" }
+      timeout_ms: 4500,
+      revisions: { map: "0123456789abcd 1" },
+      ...changes
     }
-    return Membership.join(name, description, this.time.now)
+    return Membership.initial(name, description, this.time.now)
   }
 
-  #add(state: Membership.Membership): Node {
-    const node = {
-      name: state.members.self,
-      state,
-      isDead: false,
-      queued: undefined,
-      wakeMs: Infinity,
-      isPinging: false
-    }
-    this.nodes.set(node.name, node)
+  #add(state: State): Node {
+    const name = state.members.self
+    const node = { name, state, isDead: false, queued: undefined, wakeMs: Infinity, isPinging: false }
+    this.#processes.set(name, [...(this.#processes.get(name) ?? []), node])
     this.#schedule(node)
     return node
   }
 
+  /** The latest process of a name. */
   node(name: string): Node {
-    const node = this.nodes.get(name)
+    const node = this.#processes.get(name)?.at(-1)
     if (node === undefined) throw new Error(`no node is named ${name}`)
     return node
   }
@@ -84,41 +99,41 @@ export class MembershipCluster {
   }
 
   #throughServer(action: () => void): void {
-    this.time.after(latencyMs, () => (this.#held === undefined ? action() : void this.#held.push(action)))
+    this.time.after(this.latencyMs, () => (this.#held === undefined ? action() : void this.#held.push(action)))
   }
 
-  send(from: string, outgoing: Membership.Outgoing): void {
+  /** Sends a message under a name. The `sender` does not get it itself. */
+  send(from: string, outgoing: Outgoing, sender = this.#processes.get(from)?.at(-1)): void {
     const { message, to } = outgoing
-    const bytes = JSON.stringify(message).length
     this.#throughServer(() => {
-      for (const node of to === undefined ? this.nodes.values() : [this.node(to)]) {
-        if (node.name !== from && !node.isDead && !this.drops(from, node.name, outgoing))
-          this.#deliver(node, from, message, bytes)
+      for (const node of to === undefined ? this.nodes : (this.#processes.get(to) ?? [])) {
+        if (node !== sender && !node.isDead && !this.drops(from, node.name, outgoing)) this.deliver(node, from, message)
       }
     })
   }
 
-  #deliver(node: Node, from: string, message: Message, bytes: number): void {
+  deliver(node: Node, from: string, message: Message): void {
     this.received.messages++
-    this.received.bytes += bytes
+    this.received.bytes += JSON.stringify(message).length
     this.#run(node, () => this.apply(node, Membership.onMessage(node.state, from, message, this.time.now)))
   }
 
-  apply(node: Node, [state, outgoing]: Membership.Transition): void {
-    if (state.lost !== node.state.lost) {
-      const before = new Set(node.state.lost)
-      this.falseVerdicts += state.lost.filter((name) => !before.has(name) && !this.node(name).isDead).length
-    }
+  apply(node: Node, [state, outputs]: Transition): void {
     node.state = state
-    for (const one of outgoing) this.send(node.name, one)
+    for (const output of outputs) {
+      if (output._tag === "Send") this.send(node.name, output, node)
+      else if (output._tag === "NameTaken") this.#leave(node)
+      else {
+        const { change, peer } = output
+        this.changes.push({ at: node.name, peer, change })
+        if (change === "lost" && this.#processes.get(peer)?.at(-1)?.isDead === false) this.falseVerdicts++
+      }
+    }
     this.#schedule(node)
   }
 
   #schedule(node: Node): void {
-    const dueMs = Math.min(
-      Membership.tickDueMs(node.state),
-      node.isPinging ? Infinity : Membership.roundDueMs(node.state)
-    )
+    const dueMs = Math.min(Membership.tickDueMs(node.state), node.isPinging ? Infinity : roundDueMs(node.state))
     const atMs = Math.max(this.time.now, dueMs)
     if (atMs >= node.wakeMs) return
     node.wakeMs = atMs
@@ -128,7 +143,7 @@ export class MembershipCluster {
   #wake(node: Node): void {
     const beganMs = this.time.now
     node.wakeMs = Infinity
-    if (!node.isPinging && Membership.roundDueMs(node.state) <= beganMs) {
+    if (!node.isPinging && roundDueMs(node.state) <= beganMs) {
       node.isPinging = true
       this.#throughServer(() =>
         this.#run(node, () => {
@@ -140,18 +155,28 @@ export class MembershipCluster {
     this.apply(node, Membership.onTick(node.state, beganMs))
   }
 
-  join(name: string): void {
-    const node = this.#add(this.#initial(name))
+  join(name: string, changes?: Partial<Description>): Node {
+    const node = this.#add(this.#initial(name, changes))
     this.apply(node, Membership.onConnect(node.state, this.time.now))
+    return node
+  }
+
+  describe(name: string, changes: Partial<Description>): void {
+    const node = this.node(name)
+    this.apply(node, [Membership.describe(node.state, changes, this.time.now), []])
   }
 
   kill(name: string): void {
     this.node(name).isDead = true
   }
 
+  #leave(node: Node): void {
+    this.send(node.name, { to: undefined, message: { type: "gone", process: node.state.own.process } }, node)
+    node.isDead = true
+  }
+
   leave(name: string): void {
-    this.send(name, { to: undefined, message: { type: "gone", process: this.node(name).state.own.process } })
-    this.kill(name)
+    this.#leave(this.node(name))
   }
 
   pause(name: string, durationMs: number): void {
@@ -162,6 +187,15 @@ export class MembershipCluster {
       node.queued = undefined
       for (const action of queued) this.#run(node, action)
     })
+  }
+
+  /** Holds back what is sent under a name while `action` runs. Returns the function that delivers it. */
+  holdBack(name: string, action: () => void): () => void {
+    const held: Array<readonly [string, Message]> = []
+    this.drops = (from, to, { message }) => from === name && held.push([to, message]) > 0
+    action()
+    this.drops = () => false
+    return () => held.forEach(([to, message]) => this.deliver(this.node(to), name, message))
   }
 
   hangServer(durationMs: number): void {
@@ -190,7 +224,7 @@ export class MembershipCluster {
 
   /** Whether every live node knows exactly the live nodes, and the same about them. */
   get agrees(): boolean {
-    const views = this.names.map((name) => this.node(name).state.members)
+    const views = this.nodes.map(({ state }) => state.members)
     return views.every((members) => Members.size(members) === views.length && members.digest === views[0]?.digest)
   }
 
@@ -207,4 +241,11 @@ export class MembershipCluster {
     action()
     return { messages: this.received.messages - messages, bytes: this.received.bytes - bytes }
   }
+}
+
+/** A cluster that has run for a while. */
+export const running = (count: number, nameOf?: (index: number) => string): MembershipCluster => {
+  const cluster = new MembershipCluster(count, nameOf)
+  cluster.advance(6000)
+  return cluster
 }

@@ -55,6 +55,13 @@ export const increase = (backoff: Backoff, nowMs: number, baseMs: number): Backo
   return { factor, dueMs: factor > backoff.factor ? dueMs : Math.min(backoff.dueMs, dueMs), peerSeenMs: nowMs }
 }
 
+/** This node's digest, or an equal one, has gone to all nodes. They need one at short intervals to stay current, so there is no further backoff. */
+export const afterPublish = (nowMs: number, baseMs: number): Backoff => ({
+  factor: 2,
+  dueMs: nowMs + 2 * baseMs,
+  peerSeenMs: nowMs
+})
+
 /** A peer was heard from. */
 export const markPeerSeen = ({ dueMs, factor }: Backoff, nowMs: number): Backoff => ({
   factor,

@@ -2,8 +2,8 @@
  * Anti-entropy: finds what loss, partitions or crashes have kept from a node. Sketches and Pull repair it.
  *
  * Nodes compare digests of what was listed up to the same time, so a difference is a loss. A host's list carries one; so while values
- * spread by meetings, a comparison costs no message. Otherwise a node now and then sends one: to a random peer, or to all if it publishes.
- * Equal digests are not answered.
+ * spread by meetings, a comparison costs no message. Otherwise a node now and then sends one to a random peer. A node that publishes
+ * sends it to all, unless it has lately heard an equal one. Equal digests are not answered.
  */
 import type { Env } from "../../runtime/Component.ts"
 import * as Output from "../../runtime/Output.ts"
@@ -13,6 +13,7 @@ import * as Digest from "../data/Digest.ts"
 import * as Wait from "../data/Wait.ts"
 import { type GossipOffer, send } from "../Messages.ts"
 import { andThen, digestAsOf, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
+import * as Currency from "./Currency.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Pull from "./Pull.ts"
@@ -59,17 +60,18 @@ const counterpartOf = (state: State, { up_to }: Digest.AsOf): Digest.AsOf | unde
 
 /** Two digests are equal: each node has what the other had listed. */
 const markEqual = (state: State, ours: Digest.AsOf, peer: NodeId, env: Env): State =>
-  Delivery.onEqualDigest(Pull.markVerified(state, ours), peer, env)
+  Delivery.onEqualDigest(Currency.markEqual(state, peer, ours), peer, env)
 
 /** Two digests differ. With a link, the node that has less pulls. Without one, an IBLT saves round trips, and every version speaks it. */
 const startRepair = (
-  state: State,
+  before: State,
   ours: Digest.AsOf,
   theirs: Digest.AsOf,
   peer: NodeId,
   isHost: boolean,
   env: Env
 ): Step => {
+  const state = ours.count > theirs.count ? before : Currency.markAhead(before, peer)
   const { clock, link, repair, store } = state
   if (!Schedule.repairs(state) || Pull.isTransferring(state) || clock.timeMs < repair.busyUntilMs) return [state, []]
   const note = Output.note(
@@ -101,16 +103,21 @@ export const compareWithHost = (state: State, theirs: Digest.AsOf, host: NodeId,
 /** `gossip` of kind `compare`: an equal digest makes this node back off; a different one starts a repair. */
 export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: Env): Step => {
   if (!Schedule.repairs(state)) return [state, []]
-  // Clocks that are more than a day apart never agree on a time. A pull needs none.
-  if (theirs.up_to > state.clock.timeMs && state.link !== undefined && Legacy.isModern(state, peer)) {
-    return Pull.enqueue(state, { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
+  // A digest that has taken this long shows nothing, except that its sender's writes are late too. Clocks that are more than a day apart
+  // never agree on a time. A pull needs none.
+  const isLate = theirs.up_to < state.clock.timeMs - Currency.leaseMs
+  if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined && Legacy.isModern(state, peer)) {
+    const target = { peer, upToMs: undefined, ackId: undefined, mayOffer: true }
+    return Pull.enqueue(isLate ? Currency.markAhead(state, peer) : state, target, env)
   }
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]
   if (!Digest.equals(ours, theirs)) return startRepair(state, ours, theirs, peer, false, env)
   const { backoff } = state.repair
   if (backoff === undefined) return [state, []]
-  const next = Backoff.increase(backoff, state.clock.timeMs, Schedule.comparisonIntervalMs(state))
+  const [nowMs, baseMs] = [state.clock.timeMs, Schedule.comparisonIntervalMs(state)]
+  const next =
+    publishAddress(state) === undefined ? Backoff.increase(backoff, nowMs, baseMs) : Backoff.afterPublish(nowMs, baseMs)
   return [updateRepair(markEqual(state, ours, peer, env), { backoff: next }), []]
 }
 
@@ -122,7 +129,8 @@ export const onOffer = (state: State, { ack, up_to }: typeof GossipOffer.Type, p
 
 /** The members have changed, perhaps because a partition has healed: this node compares at once. If all publish, one goes first. */
 export const compareNow = (before: State, env: Env): State => {
-  const jitter = publishAddress(before) === undefined ? 0 : env.random.nextDoubleUnsafe() / 2
+  const waitsForFirst = publishAddress(before) !== undefined && env.nodes[0] !== env.self
+  const jitter = waitsForFirst ? (1 + env.random.nextDoubleUnsafe()) / 4 : 0
   const state = update(before, { publishing: { ...before.publishing, jitter } })
   const baseMs = Schedule.comparisonIntervalMs(state)
   return updateRepair(state, { backoff: Backoff.startWithin(state.clock.timeMs, baseMs, jitter * baseMs) })
@@ -137,11 +145,12 @@ export const onTick = (state: State, env: Env): Step => {
   const { clock, link, repair } = state
   if (!Schedule.repairs(state) || (repair.backoff?.dueMs ?? -Infinity) > clock.timeMs) return [state, []]
   const baseMs = Schedule.comparisonIntervalMs(state)
-  const backoff =
+  const all = env.nodes.length > 1 ? publishAddress(state) : undefined
+  const toOne =
     repair.backoff === undefined
       ? Backoff.start(clock.timeMs, baseMs)
       : Backoff.onSent(repair.backoff, clock.timeMs, baseMs)
-  const all = env.nodes.length > 1 ? publishAddress(state) : undefined
+  const backoff = all === undefined ? toOne : Backoff.afterPublish(clock.timeMs, baseMs)
   const [peers, selection] = all === undefined ? state.selection.take(1, undefined, env) : [[all], state.selection]
   const isSilent = link?.isConnected === false || Legacy.forbidsComparison(state)
   const confirmed = isSilent ? undefined : settledDigest(state, clock.timeMs)

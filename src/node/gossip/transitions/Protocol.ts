@@ -12,7 +12,7 @@ import { type Configure, type Gossip, matchGossip, PeerMessage } from "../Messag
 import * as Settings from "../Settings.ts"
 import { andThen, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
-import * as CatchUp from "./CatchUp.ts"
+import * as Currency from "./Currency.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Forwarding from "./Forwarding.ts"
 import * as Legacy from "./Legacy.ts"
@@ -20,6 +20,7 @@ import * as Meetings from "./Meetings.ts"
 import * as Publish from "./Publish.ts"
 import * as Pull from "./Pull.ts"
 import * as PullServer from "./PullServer.ts"
+import * as Renewal from "./Renewal.ts"
 import * as Schedule from "./Schedule.ts"
 import * as Sketches from "./Sketches.ts"
 
@@ -62,7 +63,7 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
     gossip_offer: (offer) =>
       AntiEntropy.onOffer(offer.leaving === true ? Delivery.onPeerLeaving(state, peer, env) : state, offer, peer, env),
     gossip_pull: (request) => PullServer.onRequest(state, request, peer, env),
-    gossip_page: (page) => Pull.onPage(state, page, peer, env),
+    gossip_page: (page) => (page.id === Renewal.requestId ? Renewal.onAnswer : Pull.onPage)(state, page, peer, env),
     gossip_sketch: (summary) => Sketches.onSketch(state, summary, peer, env),
     gossip_repair: (repair) => Sketches.onRepair(state, repair, peer, env)
   })
@@ -80,6 +81,7 @@ export const onTick = inOrder(
   AntiEntropy.onTick,
   Legacy.onTick,
   Pull.onTick,
+  Renewal.onTick,
   PullServer.onTick,
   Delivery.onTick
 )
@@ -148,6 +150,8 @@ export const dueMs = (state: State, awakeMs: number): number => {
     Publish.dueMs(state),
     Legacy.dueMs(state),
     Pull.dueMs(state),
+    Renewal.dueMs(state),
+    Currency.dueMs(state),
     PullServer.dueMs(state),
     Delivery.dueMs(state)
   )
@@ -156,11 +160,17 @@ export const dueMs = (state: State, awakeMs: number): number => {
 
 /** Whether the replica has caught up. */
 export const readiness = (state: State): Readiness.Readiness =>
-  state.delivery.drain === undefined ? CatchUp.readiness(state) : Readiness.shuttingDown
+  state.delivery.drain === undefined ? Currency.readiness(state) : Readiness.shuttingDown
 
 /** Whether the replica has caught up, and what a shutdown would lose. */
 export const health = (state: State, own = readiness(state), revisions?: Health["revisions"]): Health =>
-  healthOf(own, Delivery.pendingCount(state), state.delivery.drain?.deadlineMs !== undefined, revisions)
+  healthOf(
+    own,
+    Delivery.pendingCount(state),
+    state.delivery.drain?.deadlineMs !== undefined,
+    revisions,
+    Currency.expiryMs(state)
+  )
 
 /** How many items may not have left this node: no host has listed them, or no peer has acknowledged them. */
 export const unconfirmedCount = (state: State): number =>

@@ -9,7 +9,7 @@ import { BroadcastOk } from "../../../node/protocol/Broadcast.ts"
 import * as Message from "../../../node/protocol/Message.ts"
 import { type Value, Values } from "../../../node/protocol/Value.ts"
 import type { Requests } from "../../nats/Requests.ts"
-import { type Client, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
+import { type Client, makeStaleWarning, type Outcome, reportsReady, writeAll } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
 import { forRequest } from "../RequestJson.ts"
 import { isRefusal } from "./Nodes.ts"
@@ -18,10 +18,28 @@ const getStatus = {
   request: { type: "gossip_status" },
   reply: Message.body("gossip_status_ok", {
     node: Schema.String,
+    nodes: Schema.optionalKey(Schema.Array(Schema.String)),
     current: Schema.optionalKey(Schema.Boolean),
+    ready: Schema.optionalKey(Schema.Boolean),
     reason: Schema.optionalKey(Schema.String)
   })
 }
+
+/**
+ * The status of the given node, or of the first that is ready. All are asked, because the server would also hand a request for any node to one
+ * that hangs, for minutes after the cluster has given it up.
+ */
+const statusOf = ({ ask, askAll }: Requests, given: string | undefined) =>
+  given === undefined
+    ? askAll(
+        getStatus,
+        ({ errors, replies }) =>
+          replies.some(reportsReady) ||
+          replies.every(({ nodes = [] }) => replies.length + errors.length >= nodes.length)
+      ).pipe(
+        Effect.flatMap(({ replies }) => Effect.orDie(Effect.fromNullishOr(replies.find(reportsReady) ?? replies[0])))
+      )
+    : ask(given, getStatus)
 
 const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
 
@@ -59,15 +77,15 @@ const maxInFlight = 500
 /** How often unanswered values are sent again. Adding a value is idempotent. */
 const maxRetries = 2
 
-const makeAddAll = ({ ask }: Requests, given: string | undefined): Client["addAll"] => {
+const makeAddAll = (requests: Requests, given: string | undefined): Client["addAll"] => {
   let node: string | undefined
-  const pick = Effect.map(ask(given, getStatus), (status) => (node = status.node))
+  const pick = Effect.map(statusOf(requests, given), (status) => (node = status.node))
   const addAt = Effect.fnUntraced(function* (
     name: string,
     values: ReadonlyArray<Value>,
     retries: number
   ): Effect.fn.Return<ReadonlyArray<Outcome>> {
-    const add = (value: Value) => ask(name, { ...broadcast(value), isFollowUp: true })
+    const add = (value: Value) => requests.ask(name, { ...broadcast(value), isFollowUp: true })
     const outcomes = yield* writeAll(values, add, { concurrency: maxInFlight, isRefusal })
     const first = outcomes.findIndex(({ _tag }) => _tag === "Unanswered")
     if (first === -1 || retries === maxRetries) return outcomes
@@ -86,12 +104,14 @@ export const make = (
   given: string | undefined
 ): Pick<Client, "add" | "addAll" | "values" | "watchValues"> => {
   const warnIfStale = makeStaleWarning()
-  const pick = Effect.flatMap(requests.ask(given, getStatus), (status) =>
+  const pick = Effect.flatMap(statusOf(requests, given), (status) =>
     Effect.as(warnIfStale(status.node, status), status.node)
   )
   const followAny = Stream.unwrap(Effect.map(pick, (node) => follow(requests, node)))
   return {
-    add: (value) => Effect.asVoid(requests.ask(given, broadcast(value))),
+    add: Effect.fnUntraced(function* (value) {
+      yield* requests.ask(given ?? (yield* statusOf(requests, given)).node, broadcast(value))
+    }),
     addAll: makeAddAll(requests, given),
     values: Stream.unwrap(Effect.map(pick, (node) => pages(requests, node))),
     // An unreachable cluster is an error only at the start; later failures are retried.

@@ -34,6 +34,11 @@ import * as Batch from "./Batch.ts"
 /** Made once, because it is the usual answer of a blocklist. */
 const noSuchKey = problem(new Problems.NotFound({ detail: "this node has no such key" }))
 
+const announcedAt = (owner: string): Problems.Conflict =>
+  new Problems.Conflict({
+    detail: `the key is announced at the node ${owner}, and goes when its owner does; to end it now, send that node DELETE /v1/announcements/KEY`
+  })
+
 const valueOf = (versions: ReadonlyArray<Version.Version>, snapshot: Views.Snapshot): Response => {
   const [shown] = versions
   if (shown === undefined) return noSuchKey
@@ -115,10 +120,19 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp, withValue: Bo
       // Also if the key shows nothing, because it may have hidden versions.
       yield* Problems.mapRefusal(map.remove(key, { replaces: replaces.map(versionOf) }))
       if (replaces.length > 0 || owners.includes(undefined)) return empty(204)
-      if (owners.length === 0) return noSuchKey
-      return yield* new Problems.Conflict({
-        detail: `the key is announced at the node ${owners[0]}, and goes when its owner does`
-      })
+      return owners[0] === undefined ? noSuchKey : yield* announcedAt(owners[0])
+    }),
+
+    withdraw: Effect.fnUntraced(function* ({ params: { key } }) {
+      const owners = Views.visibleVersions(yield* reader.snapshot, key).flatMap(({ owner }) => owner ?? [])
+      if (!owners.includes(Ref.getUnsafe(state).identity?.self ?? "")) {
+        return yield* owners[0] === undefined
+          ? new Problems.NotFound({ detail: "no node announces this key" })
+          : announcedAt(owners[0])
+      }
+      // The key is valid, since it is announced.
+      yield* Effect.orDie(map.withdraw?.(key) ?? Effect.void)
+      return empty(204)
     }),
 
     entries: ({ params: { key } }) => lookUp(key, entriesOf),

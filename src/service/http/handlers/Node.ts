@@ -3,12 +3,12 @@
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import * as Ref from "effect/Ref"
 import { LocalNode } from "../../../node/api/Gossip.ts"
 import * as Status from "../../../node/api/Status.ts"
 import { isCurrent, isReady } from "../../../node/runtime/Readiness.ts"
+import * as ReadinessNow from "../../../node/runtime/ReadinessNow.ts"
 import { Self } from "../../../node/runtime/Self.ts"
-import { NodeState, readiness } from "../../../node/runtime/State.ts"
+import { NodeState } from "../../../node/runtime/State.ts"
 import { Unavailable } from "../Problems.ts"
 import { json, printed, text } from "../Responses.ts"
 import type { Handlers } from "../Router.ts"
@@ -25,7 +25,7 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
       return printed(Texts.measure(() => parts))
     })
   )
-  const getReadiness = Effect.map(Ref.get(state), readiness)
+  const getReadiness = Effect.sync(yield* ReadinessNow.make)
 
   /** These endpoints do not wait for a node that is still replaying its journal. */
   const ifAwake = <A>(call: Effect.Effect<A>): Effect.Effect<A, Unavailable> =>
@@ -43,7 +43,11 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
       return json({ node, ready, current: isCurrent(found), ...reason, connected, ...counts }, {}, ready ? 200 : 503)
     }),
 
-    status: () => Effect.map(ifAwake(Effect.provideService(Status.report, NodeState, state)), (status) => json(status)),
+    status: () =>
+      Effect.map(
+        ifAwake(Effect.provideService(Effect.flatMap(getReadiness, Status.report), NodeState, state)),
+        (status) => json(status)
+      ),
 
     alive: () => ok,
 

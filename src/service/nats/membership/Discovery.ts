@@ -1,75 +1,38 @@
 /**
- * Discovery: decides when a newly connected node may assume that it knows all its peers, or that it has none.
- *
- * The node asks all others for a heartbeat. If nobody subscribes to that subject, the server answers "no responders",
- * which is better evidence than silence. All functions are pure; times are in ms of a monotonic clock.
+ * Discovery: decides when a node that has connected may assume that it knows all its peers, or that it has none. It counts rounds of probes
+ * rather than time, so a pause of the node proves nothing.
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as Members from "./Members.ts"
 
 /** The evidence, since the last connect, of whether other nodes are running. */
 export interface Discovery {
-  readonly connectedMs: number
-  /** Since when the node could get answers: that of the connect or of the join, whichever is later. */
-  readonly beganMs: number
-  /** How many members there are according to the last peer that has answered and caught up; infinite before that. */
+  readonly rounds: number
+  /** How many members there are according to the last ready peer that has answered. It is 1 if nobody subscribes, and at first infinite. */
   readonly clusterSize: number
-  /** When the latest request was sent. */
-  readonly askedMs: number
-  /** When the latest request was sent that had no responders; −∞ if there was none. */
-  readonly noRespondersMs: number
-  /** Nodes that are not members yet, because they replay their journals, and when each last said so. */
+  /** Nodes that are not members yet, because they replay their journals, and the round in which each last said so. */
   readonly starting: ReadonlyMap<NodeId, number>
 }
 
-/** The time between two requests while no peer is known. */
-export const askIntervalMs = 250
-
-/** After a server has restarted, its other clients take this long to reconnect. Until then, having no responders proves nothing. */
-const reconnectGraceMs = 700
-
-/** Once a peer has answered, discovery ends this long after its beginning at the latest: more than one heartbeat interval. */
-const settleMs = 1500
-
-/**
- * Ends discovery when there is a subscriber that sends no heartbeat: a stalled node, or a tool that watches the
- * subjects.
- */
-const silenceTimeoutMs = 5000
+/** After a server has restarted, its other clients take 3 rounds to reconnect. A heartbeat comes within 6, and a silence of 20 is a stall. */
+const roundsFor = { reconnect: 3, heartbeat: 6, stall: 20 }
 
 /** A connection was established. */
-export const start = (nowMs: number): Discovery => ({
-  connectedMs: nowMs,
-  beganMs: nowMs,
-  clusterSize: Infinity,
-  askedMs: nowMs,
-  noRespondersMs: -Infinity,
-  starting: new Map()
-})
+export const start: Discovery = { rounds: 0, clusterSize: Infinity, starting: new Map() }
 
-/** The server answered the latest request with "no responders". */
-export const onNoResponders = (discovery: Discovery): Discovery => ({ ...discovery, noRespondersMs: discovery.askedMs })
+/** The server says that nobody subscribes to heartbeats. */
+export const onNoResponders = (discovery: Discovery): Discovery =>
+  discovery.rounds < roundsFor.reconnect ? discovery : { ...discovery, clusterSize: 1 }
 
-/** A node has answered that it is starting. */
-export const onStarting = (discovery: Discovery, node: NodeId, nowMs: number): Discovery => ({
-  ...discovery,
-  starting: new Map(discovery.starting).set(node, nowMs)
-})
+const awaitsStart = ({ rounds, starting }: Discovery, members: Members.Members): boolean =>
+  [...starting].some(([node, round]) => Members.get(members, node) === undefined && rounds - round < roundsFor.stall)
 
-/** Whether a node that may hold values is still starting. */
-export const awaitsStart = ({ starting }: Discovery, hasJoined: (node: NodeId) => boolean, nowMs: number): boolean =>
-  [...starting].some(([node, saidMs]) => !hasJoined(node) && nowMs - saidMs < silenceTimeoutMs)
+/** Whether the node asks all others again in each round. */
+export const isAsking = (discovery: Discovery, members: Members.Members): boolean =>
+  Members.size(members) === 1 || awaitsStart(discovery, members)
 
-/** Whether any request since the connect had no responders. */
-export const hadNoResponders = ({ noRespondersMs }: Discovery): boolean => noRespondersMs !== -Infinity
-
-/** Whether the node may assume by now that it knows all its peers. `memberCount` includes itself, and `answeredCount` those that have answered. */
-export const isComplete = (
-  discovery: Discovery,
-  memberCount: number,
-  answeredCount: number,
-  nowMs: number
-): boolean => {
-  const { beganMs, clusterSize, connectedMs, noRespondersMs } = discovery
-  if (memberCount > 1) return answeredCount >= clusterSize || nowMs - beganMs >= settleMs
-  return noRespondersMs - connectedMs >= reconnectGraceMs || nowMs - beganMs >= silenceTimeoutMs
-}
+/** Whether discovery is over, if so many of the members have answered. */
+export const isComplete = (discovery: Discovery, members: Members.Members, answeredCount: number): boolean =>
+  !awaitsStart(discovery, members) &&
+  (answeredCount >= discovery.clusterSize ||
+    discovery.rounds >= (Members.size(members) > 1 ? roundsFor.heartbeat : roundsFor.stall))

@@ -16,6 +16,9 @@ export const needHeartbeat = (members: Members.Members, silenceMs: number): bool
 /** After how long a silence they give up on each other. */
 export const timeoutMs = (members: Members.Members): number => Heartbeats.timeoutMs(Members.size(members))
 
+/** Whether a peer is older than 0.5.0. It echoes no question, so its heartbeats are believed without one. */
+export const lacksHandshake = ({ timeout_ms }: Description): boolean => timeout_ms === undefined
+
 /** Whether a peer is older than 0.3.0. It does not say whether it has caught up. */
 export const isBeforeMap = ({ current }: Description): boolean => current === undefined
 

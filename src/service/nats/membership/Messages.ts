@@ -15,6 +15,8 @@ export const Description = Schema.Struct({
   components: Schema.optionalKey(Schema.Array(Schema.String)),
   /** The `max_payload` of its server. */
   max_bytes: Schema.optionalKey(Schema.Natural),
+  /** For how long it may be silent. Nodes before 0.5.0 do not say. */
+  timeout_ms: Schema.optionalKey(Schema.Natural),
   /** See `Health.revisions`. */
   revisions: Schema.optionalKey(Schema.Record(Schema.String, Schema.String))
 })
@@ -24,11 +26,18 @@ export type Description = typeof Description.Type
 /** A heartbeat, or the answer to any other message. */
 export const Here = Schema.Struct({
   type: Schema.tag("here"),
+  /** Every message of an application's node has one, which tells its `here` from a heartbeat. */
+  msg_id: Schema.optionalKey(Schema.Never),
   ...Description.fields,
-  /** How long the process has been a member, in ms. */
+  /** How long the process has run, in ms. */
   age: Schema.optionalKey(Schema.Finite),
   /** How many members it knows, and the digest of their descriptions. */
-  view: Schema.optionalKey(Schema.Tuple([Schema.Natural, Schema.Int]))
+  view: Schema.optionalKey(Schema.Tuple([Schema.Natural, Schema.Int])),
+  /** Asks for a heartbeat that has this reading of the sender's clock as its `echo`. */
+  ask: Schema.optionalKey(Schema.Finite),
+  echo: Schema.optionalKey(Schema.Finite),
+  /** For a process of the same name: whether the sender has lately been without its peers. */
+  away: Schema.optionalKey(Schema.Boolean)
 })
 /** A heartbeat. */
 export type Here = typeof Here.Type
@@ -41,13 +50,14 @@ export const Message = Schema.Union([
     type: Schema.tag("who"),
     from: Schema.optionalKey(Here),
     /** The sender has not joined yet, and only needs to know whether its name is taken. */
-    starting: Schema.optionalKey(Schema.Boolean)
+    starting: Schema.optionalKey(Schema.Boolean),
+    ask: Here.fields.ask
   }),
   /** Answers `who` while the node replays its journal. */
   Schema.Struct({ type: Schema.tag("starting") }),
   /** A goodbye. */
   Schema.Struct({ type: Schema.tag("gone"), process: Schema.String }),
-  /** Asks one node for a heartbeat. */
+  /** Asks one node for a heartbeat, from or to a node of 0.4.0. */
   Schema.Struct({ type: Schema.tag("probe") }),
   /** A node has missed its heartbeat and several probes. It may refute that. */
   Schema.Struct({ type: Schema.tag("suspect"), node: Schema.String }),

@@ -1,22 +1,23 @@
 /**
  * What the parts of a node are told about its peers: the share of a `Link` that follows from the membership.
  */
+import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Link } from "../../../node/runtime/Link.ts"
+import { isIsolated } from "./FailureDetector.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
-import type { Membership } from "./Membership.ts"
+import type { State } from "./State.ts"
 
 /** The members, and the fields of the link that describe them. */
-export interface Summary extends Required<
-  Omit<Link, "all" | "connects" | "isConnected" | "isDiscovered" | "maxBytes">
-> {
+export interface Summary extends Required<Omit<Link, "all" | "connects" | "isConnected" | "maxBytes">> {
   /** All nodes, in an order that is the same everywhere. */
   readonly nodes: ReadonlyArray<NodeId>
 }
 
 /** Sums up a membership. */
-export const summarize = ({ epoch, isIsolated, lost, members, own }: Membership): Summary => {
+export const summarize = (state: State): Summary => {
+  const { discovery, epoch, lost, members, own } = state
   const peers = Members.peers(members)
   const peersWithout = (own.components ?? []).flatMap((component) => {
     const others = peers.filter(([, peer]) => !Legacy.componentsOf(peer).includes(component))
@@ -25,8 +26,9 @@ export const summarize = ({ epoch, isIsolated, lost, members, own }: Membership)
   return {
     nodes: [...members.ring, ...members.offRing].toSorted(),
     epoch,
-    isIsolated,
-    hasLostPeers: lost.length > 0,
+    isDiscovered: discovery === undefined,
+    isIsolated: isIsolated(state),
+    hasLostPeers: !HashMap.isEmpty(lost),
     hasCurrentPeer: peers.some(([, { current }]) => current === true),
     legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
     peersWithout: new Map(peersWithout),

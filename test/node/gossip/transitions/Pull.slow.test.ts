@@ -119,8 +119,9 @@ describe("a pull", () => {
           ...blocklist(0, 50)
         ])
         for (const name of cluster.names) cluster.announce(name, cluster.names, { maxBytes: 300_000 })
-        advanceUntil(cluster, () => isCurrent(cluster, "n2"))
+        cluster.advance(10_000)
         assert.strictEqual(cluster.state("n2").store.size, 53)
+        assert.include(cluster.health("n2").notCurrent, "max_payload")
       })
   )
 

@@ -1,0 +1,85 @@
+/**
+ * Whether a node with a link is current. That is a lease, which a proof renews: an equal digest, or a complete pull. A proof counts from
+ * when it was made and not from when it is handled, so a backlog, a pause and a link that only sends all let the lease run out.
+ *
+ * Times are in ms of `Env.now`.
+ */
+import type { NodeId } from "../../protocol/Message.ts"
+import * as Readiness from "../../runtime/Readiness.ts"
+import type { AsOf } from "../data/Digest.ts"
+import { type Lag, type State, updatePulls } from "../State.ts"
+import * as Schedule from "./Schedule.ts"
+
+/** For how long a proof lasts. */
+export const leaseMs = 5000
+
+/** A node whose proof is this old asks for a new one. In a cluster that publishes, digests come sooner. */
+export const renewAfterMs = 3000
+
+const nowOf = ({ clock }: State): number => clock.timeMs - clock.leadMs
+
+/** When the lease runs out. A node without a ready peer has nobody to prove anything to. */
+export const expiryMs = (state: State): number =>
+  state.link?.hasCurrentPeer === true && Schedule.repairs(state) ? state.pulls.verifiedMs + leaseMs : Infinity
+
+/** The peers that have lately shown that they are ahead. */
+const lagsOf = (state: State): ReadonlyArray<readonly [NodeId, Lag]> =>
+  [...state.pulls.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + leaseMs)
+
+/** A peer has something that this node lacks, and has had it since `sinceMs` at the latest. */
+export const markAhead = (state: State, peer: NodeId, sinceMs = nowOf(state)): State => {
+  const lags = new Map(lagsOf(state))
+  const lag = { sinceMs: Math.min(sinceMs, lags.get(peer)?.sinceMs ?? Infinity), shownMs: nowOf(state) }
+  return state.link === undefined ? state : updatePulls(state, { lags: lags.set(peer, lag) })
+}
+
+/** This node has all that a peer had at a time. */
+export const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
+  const lags = new Map(lagsOf(state).filter(([other]) => other !== peer))
+  const { tooLarge, verifiedMs } = state.pulls
+  return updatePulls(state, { verifiedMs: Math.max(verifiedMs, asOfMs), lags, tooLarge: lags.size > 0 ? tooLarge : [] })
+}
+
+/** This node's digest as of a time of the meeting clock equals a peer's. */
+export const markEqual = (state: State, peer: NodeId, { up_to }: AsOf): State =>
+  markVerified(state, peer, up_to - state.clock.leadMs)
+
+/** When the readiness next changes by time alone. */
+export const dueMs = (state: State): number => {
+  if (state.link === undefined) return Infinity
+  const times = [expiryMs(state), ...lagsOf(state).map(([, { shownMs }]) => shownMs + leaseMs)]
+  return Math.min(...times.filter((atMs) => atMs > nowOf(state)))
+}
+
+/** Whether a node that has started without data has lost the peer that had it. Only an operator can know whether that will return. */
+export const hasLostSource = ({ link, pulls: { catchUp } }: State): boolean =>
+  catchUp?.isFirst === true &&
+  (link?.isIsolated === true || (catchUp.source !== undefined && link?.peers?.has(catchUp.source) !== true))
+
+const whileCatchingUp = (state: State): string => {
+  const { active, catchUp } = state.pulls
+  if (hasLostSource(state) && state.link?.hasCurrentPeer !== true) {
+    return `lost ${catchUp?.source ?? "its peers"} before it had all data: start that again, or start any other node to go on with the data that is left`
+  }
+  return active === undefined ? "looking for peers" : `catching up with ${active.peer}`
+}
+
+/**
+ * Whether this node may lack something that its cluster has, and why. It ceases to be ready only if it knows that it is behind and agrees
+ * with no peer. So one sick node cannot take the others out of service.
+ */
+export const readiness = (state: State): Readiness.Readiness => {
+  const { isFull, link, pulls } = state
+  if (link?.isConnected === false) return Readiness.disconnected
+  if (isFull) return Readiness.outOfMemory
+  if (pulls.catchUp !== undefined) return Readiness.catchingUp(whileCatchingUp(state))
+  if (link?.isIsolated === true) return Readiness.isolated
+  const lags = pulls.lags.size === 0 ? [] : lagsOf(state)
+  if (nowOf(state) >= expiryMs(state)) {
+    return lags[0] === undefined ? Readiness.unverified : Readiness.catchingUp(`fallen behind ${lags[0][0]}`)
+  }
+  const [ahead] = lags.find(([, { shownMs, sinceMs }]) => shownMs - sinceMs > renewAfterMs) ?? []
+  if (ahead === undefined) return Readiness.current
+  const advice = pulls.tooLarge.length > 0 ? "raise max_payload of the NATS servers" : "look at the link between them"
+  return Readiness.stale(`cannot get all that ${ahead} has: ${advice}`)
+}

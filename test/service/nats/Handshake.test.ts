@@ -1,0 +1,143 @@
+/** Old messages are no evidence, and of two processes with one name the right one leaves. */
+import { assert, describe, it } from "@effect/vitest"
+import * as Members from "../../../src/service/nats/membership/Members.ts"
+import * as Membership from "../../../src/service/nats/membership/Membership.ts"
+import { type MembershipCluster, running } from "./MembershipCluster.ts"
+
+const name = "node-0001"
+
+/** Delivers old messages, and asserts that no node's view changes, not even for a moment. */
+const assertIgnored = (cluster: MembershipCluster, deliver: () => void) => {
+  assert.isTrue(cluster.agrees)
+  const views = () => cluster.nodes.map(({ state }) => state.members.digest)
+  const before = views()
+  deliver()
+  for (let elapsedMs = 0; elapsedMs < 6000; elapsedMs += 50) {
+    assert.deepStrictEqual(views(), before)
+    cluster.advance(50)
+  }
+}
+
+/** Holds back some heartbeats of a node, which include its answers to questions. */
+const heldHeartbeats = (cluster: MembershipCluster) =>
+  cluster.holdBack(name, () => {
+    cluster.describe(name, { max_bytes: 1000 })
+    cluster.advance(1800)
+  })
+
+describe("an old message", () => {
+  it("does not take back what a process has said since", () => {
+    const cluster = running(8)
+    const deliver = heldHeartbeats(cluster)
+    cluster.describe(name, { max_bytes: 2000 })
+    cluster.advance(100)
+    assertIgnored(cluster, deliver)
+  })
+
+  it("of a killed process neither displaces its successor nor ends it", () => {
+    const cluster = running(8)
+    const deliver = heldHeartbeats(cluster)
+    cluster.kill(name)
+    const successor = cluster.join(name)
+    const old = { type: "here", process: "1", seq: 9, timeout_ms: 4500, age: 1e6 } as const
+    cluster.advance(100)
+    assertIgnored(cluster, () => {
+      deliver()
+      cluster.deliver(successor, name, old)
+    })
+  })
+
+  it("does not bring back a process that has said goodbye", () => {
+    const cluster = running(8)
+    const deliver = heldHeartbeats(cluster)
+    cluster.leave(name)
+    cluster.advance(5000)
+    assertIgnored(cluster, deliver)
+  })
+
+  it("that is the goodbye of an earlier process does not drop its successor", () => {
+    const cluster = running(8)
+    const deliver = cluster.holdBack(name, () => {
+      cluster.leave(name)
+      cluster.advance(10)
+    })
+    cluster.join(name)
+    cluster.advance(100)
+    assertIgnored(cluster, deliver)
+  })
+
+  it("of a node of 0.4.0, which answers no question, does not displace its successor either", () => {
+    const cluster = running(3)
+    const node = cluster.node("node-0000")
+    cluster.deliver(node, "old", { type: "here", process: "second", seq: 0, age: 100 })
+    cluster.deliver(node, "old", { type: "here", process: "first", seq: 7, age: 5000 })
+    assert.strictEqual(Members.get(node.state.members, "old")?.process, "second")
+  })
+})
+
+describe("of two processes with one name", () => {
+  it.each([
+    { pauseMs: 8000, startMs: 5000, leaves: "the one that wakes after it was given up" },
+    { pauseMs: 5100, startMs: 5000, leaves: "the one that wakes just after its replacement has started" },
+    { pauseMs: 30_000, startMs: 500, leaves: "the one that was replaced before it was given up" }
+  ])("$leaves leaves, and no peer takes it back", ({ pauseMs, startMs }) => {
+    const cluster = running(5)
+    const old = cluster.node(name)
+    cluster.pause(name, pauseMs)
+    cluster.advance(startMs)
+    const replacement = cluster.join(name)
+    cluster.advance(pauseMs - startMs - 1)
+    const changeCount = cluster.changes.filter(({ at }) => at !== name).length
+    cluster.advance(3000)
+    assert.deepStrictEqual([old.isDead, replacement.isDead, cluster.agrees], [true, false, true])
+    assert.lengthOf(
+      cluster.changes.filter(({ at }) => at !== name),
+      changeCount
+    )
+  })
+
+  it("the one that was replaced during a partition leaves, even if it had peers on its side", () => {
+    const cluster = running(5)
+    const old = cluster.node(name)
+    const minority = new Set([old, cluster.node("node-0002")])
+    const send = cluster.send.bind(cluster)
+    cluster.send = (from, { message, to }, sender) => {
+      const side = cluster.nodes.filter((node) => node !== sender && minority.has(node) === minority.has(sender ?? old))
+      for (const node of side)
+        if ((to ?? node.name) === node.name) cluster.time.after(1, () => cluster.deliver(node, from, message))
+    }
+    cluster.advance(6000)
+    const replacement = cluster.join(name)
+    cluster.advance(6000)
+    cluster.send = send
+    assert.isBelow(cluster.settle(), 15_000)
+    assert.deepStrictEqual([old.isDead, replacement.isDead], [true, false])
+  })
+
+  it.each([0, 2000])("a newcomer leaves beside a member that takes %i ms to answer", (pauseMs) => {
+    const cluster = running(5)
+    const member = cluster.node(name)
+    cluster.pause(name, pauseMs)
+    const newcomer = cluster.join(name)
+    cluster.advance(pauseMs + 500)
+    assert.deepStrictEqual([member.isDead, newcomer.isDead, cluster.agrees], [false, true, true])
+  })
+
+  it("exactly one leaves if they start together", () => {
+    const cluster = running(3)
+    const twins = [cluster.join("twin"), cluster.join("twin")]
+    assert.isBelow(cluster.settle(), 7000)
+    assert.lengthOf(
+      twins.filter(({ isDead }) => isDead),
+      1
+    )
+  })
+
+  it("beside one of 0.4.0 the younger leaves, as that version expects", () => {
+    const { state } = running(3).node(name)
+    const verdicts = [1000, 60_000].map(
+      (age) => Membership.onMessage(state, name, { type: "here", process: "x", age }, 6000)[1]
+    )
+    assert.deepStrictEqual(verdicts, [[], [{ _tag: "NameTaken" }]])
+  })
+})
