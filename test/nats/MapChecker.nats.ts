@@ -6,14 +6,18 @@ import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import type { MapOperation } from "../../src/harness/checker/map/KeyHistory.ts"
 import * as Scenario from "../../src/harness/drivers/Scenario.ts"
+import { survivors } from "../../src/harness/faults/Fault.ts"
 import { Fault, type FaultPeriod } from "../../src/harness/history/History.ts"
 import * as MapWorkload from "../../src/harness/workload/Map.ts"
 import type { Asked } from "../../src/harness/workload/Workload.ts"
 import type { RawBody } from "../../src/node/protocol/Wire.ts"
 import { emptyFolder, live, start } from "../process/Executable.ts"
-import { cluster, proxy, server } from "./Servers.ts"
+import { cluster, partitionableServers, proxy } from "./Servers.ts"
 
-const nodes = ["a", "b", "c"]
+const nodes = [..."abcdefghijkl"]
+
+/** The nodes at each of the two servers. */
+const groups = [nodes.slice(0, 7), nodes.slice(7)] as const
 
 /** A node that takes longer than half of this to answer is recorded as paused, so a busy machine raises no false alarm. */
 const maxStallMs = 700
@@ -42,6 +46,7 @@ const pipedNode = Effect.fnUntraced(function* (url: string, name: string, folder
   })
   return {
     ask,
+    signal: (signal: NodeJS.Signals) => Effect.suspend(() => child.signal(signal)),
     kill: Effect.suspend(() => Effect.andThen(child.signal("SIGKILL"), Effect.exit(child.exitCode))),
     restart: Effect.gen(function* () {
       const next = yield* spawn
@@ -67,81 +72,95 @@ const awaitCluster = Effect.fnUntraced(function* (
   }
 })
 
-it.live("the map keeps its promises at every read while a node is killed, a link breaks and the server freezes", () =>
-  live(
-    Effect.gen(function* () {
-      const [nats, folder] = [yield* server(), yield* emptyFolder]
-      const link = yield* proxy(Number(new URL(nats.url).port))
-      const [a, b, c] = yield* Effect.all([
-        pipedNode(nats.url, "a", folder),
-        pipedNode(nats.url, "b", folder),
-        pipedNode(`nats://127.0.0.1:${link.port}`, "c", folder)
-      ])
-      const processes = [a, b, c]
-      yield* awaitCluster(processes)
+it.live(
+  "a dozen nodes keep the map's promises at every read under faults of nodes, links, routes and a server, and recover",
+  () =>
+    live(
+      Effect.gen(function* () {
+        const [route, folder] = [yield* partitionableServers, yield* emptyFolder]
+        const link = yield* proxy(Number(new URL(route.urls[0]).port))
+        const urlOf = (name: string) =>
+          name === "c" ? `nats://127.0.0.1:${link.port}` : route.urls[groups[0].includes(name) ? 0 : 1]
+        const processes = yield* Effect.forEach(nodes, (name) => pipedNode(urlOf(name), name, folder))
+        const at = (name: string) => processes[nodes.indexOf(name)] ?? assert.fail()
+        yield* awaitCluster(processes)
 
-      const startMs = performance.now()
-      const now = () => performance.now() - startMs
-      const operations: Array<MapOperation> = []
-      const faults: Array<FaultPeriod> = []
-      const conversation = workload.converse?.({ nodes: 3, clients: 3 }, yield* Scenario.chance(1, "requests"))
-      assert.isDefined(conversation)
-      let lastRequestsAt = Infinity
-
-      const runClient = Effect.fnUntraced(function* ({ ask }: typeof a, place: number) {
-        const [node = "", client] = [nodes[place], `c${place}`]
-        for (;;) {
-          const [invoked, final] = [now(), lastRequestsAt < Infinity]
-          const turn = { client, place, now: invoked }
-          const asked = final ? conversation.last(turn) : withShortTtl(conversation.next(turn))
-          if (asked === undefined) return
-          const reply = yield* ask(asked.body)
-          const operation = asked.conclude({ client, node, final, invoked, completed: now() }, reply)
-          if (now() - invoked > maxStallMs / 2)
-            faults.push({ fault: Fault.Pause({ nodes: [node] }), from: invoked, to: now() })
-          operations.push(operation)
-          conversation.learn(operation)
-          yield* Effect.sleep(final ? "5 millis" : "25 millis")
-        }
-      })
-      const inject = Effect.fnUntraced(function* <E1, E2, R>(
-        fault: Fault,
-        begin: Effect.Effect<unknown, E1>,
-        durationMs: number,
-        end: Effect.Effect<unknown, E2, R>
-      ) {
-        yield* Effect.sleep("2 seconds")
-        const from = now()
-        yield* Effect.andThen(begin, Effect.andThen(Effect.sleep(durationMs), end))
-        faults.push({ fault, from, to: now() })
-      })
-      const nemesis = Effect.gen(function* () {
-        yield* Effect.all(
-          [
-            inject(Fault.Crash({ nodes: ["b"] }), b.kill, 8000, b.restart),
-            inject(Fault.Disconnect({ nodes: ["c"] }), link.cut, 5000, link.heal)
-          ],
-          { concurrency: 2 }
+        const startMs = performance.now()
+        const now = () => performance.now() - startMs
+        const operations: Array<MapOperation> = []
+        const faults: Array<FaultPeriod> = []
+        const conversation = workload.converse?.(
+          { nodes: nodes.length, clients: nodes.length },
+          yield* Scenario.chance(1, "requests")
         )
-        yield* inject(Fault.Hang({ nodes }), nats.signal("SIGSTOP"), 8000, nats.signal("SIGCONT"))
-        yield* Effect.sleep("1 second")
-        lastRequestsAt = now()
-      })
-      yield* Effect.all([nemesis, ...processes.map(runClient)], { concurrency: "unbounded" })
+        assert.isDefined(conversation)
+        let lastRequestsAt = Infinity
 
-      const { complete, figures, problems } = workload.check({
-        nodes,
-        services: [],
-        operations: operations.toSorted((one, other) => one.invoked - other.invoked),
-        transmissions: [],
-        faults,
-        defects: [],
-        lastRequestsAt
+        const runClient = Effect.fnUntraced(function* (node: string, place: number) {
+          const [{ ask }, client] = [at(node), `c${place}`]
+          while (survivors(nodes, faults).includes(node)) {
+            const [invoked, final] = [now(), lastRequestsAt < Infinity]
+            const turn = { client, place, now: invoked, survivors: survivors(nodes, faults) }
+            const asked = final ? conversation.last(turn) : withShortTtl(conversation.next(turn))
+            if (asked === undefined) return
+            const reply = yield* ask(asked.body)
+            const operation = asked.conclude({ client, node, final, invoked, completed: now() }, reply)
+            if (now() - invoked > maxStallMs / 2)
+              faults.push({ fault: Fault.Pause({ nodes: [node] }), from: invoked, to: now() })
+            operations.push(operation)
+            conversation.learn(operation)
+            yield* Effect.sleep(asked.intervalMs ?? (final ? 20 : 100))
+          }
+        })
+        const inject = Effect.fnUntraced(function* <E1, E2, R>(
+          fault: Fault,
+          begin: Effect.Effect<unknown, E1>,
+          durationMs: number,
+          end: Effect.Effect<unknown, E2, R>
+        ) {
+          yield* Effect.sleep("2 seconds")
+          const from = now()
+          yield* Effect.andThen(begin, Effect.andThen(Effect.sleep(durationMs), end))
+          faults.push({ fault, from, to: now() })
+        })
+        const [b, d, k] = [at("b"), at("d"), at("k")]
+        const nemesis = Effect.gen(function* () {
+          yield* Effect.all(
+            [
+              inject(Fault.Crash({ nodes: ["b"] }), b.kill, 8000, b.restart),
+              inject(Fault.Disconnect({ nodes: ["c"] }), link.cut, 5000, link.heal),
+              inject(Fault.Pause({ nodes: ["d"] }), d.signal("SIGSTOP"), 6000, d.signal("SIGCONT")),
+              inject(Fault.Die({ nodes: ["k"] }), k.kill, 0, Effect.void)
+            ],
+            { concurrency: "unbounded" }
+          )
+          yield* inject(Fault.Stall({ groups }), route.stall, 6000, route.heal)
+          // The route is gone with the server, and takes a moment to come back.
+          const [frozen, thawed] = [route.first.signal("SIGSTOP"), route.first.signal("SIGCONT")]
+          yield* Effect.all(
+            [
+              inject(Fault.Hang({ nodes: groups[0] }), frozen, 6000, thawed),
+              inject(Fault.Split({ groups }), route.cut, 6000, Effect.andThen(route.heal, Effect.sleep("2 seconds")))
+            ],
+            { concurrency: 2 }
+          )
+          lastRequestsAt = now()
+        })
+        yield* Effect.all([nemesis, ...nodes.map(runClient)], { concurrency: "unbounded" })
+
+        const { complete, figures, problems } = workload.check({
+          nodes,
+          services: [],
+          operations: operations.toSorted((one, other) => one.invoked - other.invoked),
+          transmissions: [],
+          faults,
+          defects: [],
+          lastRequestsAt
+        })
+        assert.deepStrictEqual(problems, [])
+        assert.isTrue(complete)
+        assert.isAbove(figures["acknowledged"] ?? 0, 100)
+        assert.isAbove(figures["events"] ?? 0, 100)
       })
-      assert.deepStrictEqual(problems, [])
-      assert.isTrue(complete)
-      assert.isAbove(figures["acknowledged"] ?? 0, 100)
-      assert.isAbove(figures["events"] ?? 0, 100)
-    })
-  )
+    )
 )

@@ -1,5 +1,5 @@
 /**
- * A node with a map on NATS, whose clients write to its standard input: `node PipedNode.mjs URL CLUSTER NAME FOLDER`. So they can ask it while
+ * A node with the set and the map on NATS, whose clients write to its standard input: `node PipedNode.mjs URL CLUSTER NAME FOLDER`. So they can ask it while
  * its server or its link is down.
  */
 import process from "node:process"
@@ -7,9 +7,10 @@ import { createInterface } from "node:readline"
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
 import * as Logger from "effect/Logger"
 import * as Stream from "effect/Stream"
-import { Node, Transport, Wire } from "maelstrom-gossip"
+import { Gossip, Node, Settings, Transport, Wire } from "maelstrom-gossip"
 import { ReplicatedMap } from "maelstrom-gossip/map/ReplicatedMap"
 import * as FileJournal from "maelstrom-gossip/journal/FileJournal"
 import * as NatsTransport from "maelstrom-gossip/transport/NatsTransport"
@@ -29,11 +30,16 @@ const piped = Transport.Transport.use((nats) => {
       return nats.send(messages.filter((message) => !isToClient(message)))
     }
   })
-  return Effect.provideService(Node.run(ReplicatedMap.layer), Transport.Transport, transport)
+  return Effect.provideService(
+    Node.run(Layer.merge(Gossip.Gossip.layer, ReplicatedMap.layer)),
+    Transport.Transport,
+    transport
+  )
 })
 
 piped.pipe(
   FileJournal.keepIn({ folder }),
+  Effect.provideService(Settings.Publish, true),
   Effect.provide([NatsTransport.layer({ servers, cluster, node }), NodeServices.layer]),
   Effect.provide(Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])),
   NodeRuntime.runMain

@@ -29,6 +29,7 @@ import * as Searches from "../runs/Searches.ts"
 import * as SimulatedSubject from "../runs/SimulatedSubject.ts"
 import * as Script from "../../harness/search/Script.ts"
 import { toSimulated } from "../../harness/search/Validation.ts"
+import * as NodeNames from "../../harness/world/NodeNames.ts"
 import * as ScriptFile from "../input/ScriptFile.ts"
 
 const { defaults } = Scenario
@@ -41,6 +42,7 @@ const decodeJsonText = Schema.decodeUnknownEffect(Schema.fromJsonString(Value))
 export const described = {
   workload: ScenarioFlags.workload(Programs.workloads, "broadcast"),
   node_count: ScenarioFlags.numeric("node_count", "The number of nodes"),
+  random_names: Flags.toggle("random-names", "Gives the name of each node a random suffix, as a pod has"),
   rate: shared.rate,
   time_limit: ScenarioFlags.numeric(
     "time_limit",
@@ -212,12 +214,32 @@ export const simulate = Command.make(
   "simulate",
   flags,
   Effect.fnUntraced(
-    function* ({ explain, force, jobs, json, node, out, publish, runs, script, shrink, workload: name, ...given }) {
+    function* ({
+      explain,
+      force,
+      jobs,
+      json,
+      node,
+      out,
+      publish,
+      random_names,
+      runs,
+      script,
+      shrink,
+      workload: name,
+      ...given
+    }) {
       const folder = Option.getOrUndefined(out)
       const execution = { folder, force, jobs, json, runs, shrink }
       const recorded = Option.isSome(script) ? yield* ScriptFile.readJson(script.value, Programs.workloads) : undefined
       if (Option.isSome(script) && recorded !== undefined) {
-        const changed = yield* ScenarioFlags.changed(described, { workload: name, ...given, publish, runs })
+        const changed = yield* ScenarioFlags.changed(described, {
+          workload: name,
+          ...given,
+          publish,
+          random_names,
+          runs
+        })
         yield* ScenarioFlags.refuseBesideScript(changed, recorded.workload)
         return yield* replay(script.value, recorded, { explain: Option.toArray(explain), node }, execution)
       }
@@ -233,6 +255,7 @@ export const simulate = Command.make(
       const base: Scenario.Scenario = {
         ...given,
         ...(publish && { publish }),
+        ...(random_names && { random_names }),
         request_timeout,
         quiet,
         faults: []
@@ -246,7 +269,7 @@ export const simulate = Command.make(
         return yield* new Process.UsageError({ message: `--script: the workload ${name} has no broadcast` })
       }
       yield* Effect.mapError(
-        Validation.validate(scripted, Scenario.nodeIds(scripted.node_count)),
+        Validation.validate(scripted, NodeNames.of(scripted)),
         ({ message }) => new Process.UsageError({ message })
       )
       const settings = Settings.change(Settings.profiles[node.profile], node.settings)

@@ -63,7 +63,7 @@ const counterparts = new Map([
   ["restore", "restore is a fault of simulate; test does not control the files of a process"],
   ["join", "join is a fault of simulate --publish; in test, init fixes the members for good"],
   ["leave", "leave is a fault of simulate --publish; in test, init fixes the members for good"],
-  ...["hang", "split", "disconnect", "flap", "low-payload"].map(
+  ...["hang", "split", "disconnect", "flap", "low-payload", "stall", "failover", "slow", "die", "scale-down"].map(
     (kind) => [kind, `${kind} is a fault of simulate --publish; in test, there is no broker`] as const
   )
 ])

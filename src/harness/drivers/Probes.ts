@@ -9,6 +9,7 @@ import type * as Random from "effect/Random"
 import { ErrorCode, type NodeId } from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import * as ExpectedErrors from "../checker/ExpectedErrors.ts"
+import { survivors } from "../faults/Fault.ts"
 import { betweenServers, type History, type Operation } from "../history/History.ts"
 import { timedOut } from "../history/Unanswered.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
@@ -33,9 +34,10 @@ const minDraws = 50
  */
 export const choose = <Op extends Operation>(
   workload: Workload<Op>,
-  { nodes, operations }: History<Op>,
+  { faults, nodes: all, operations }: History<Op>,
   random: Random.Random
 ): ReadonlyArray<Probe<Op>> => {
+  const nodes = survivors(all, faults)
   const source = workload.requests(random)
   const drawn = Array.from({ length: minDraws + 2 * operations.length }, () => source.next().value)
   const lastOfType = new Map(drawn.filter(({ leaves }) => leaves !== true).map((asked) => [asked.body.type, asked]))
@@ -47,7 +49,9 @@ export const choose = <Op extends Operation>(
     return last
   }
   const unanswered = new Map(
-    operations.filter(({ reason }) => reason === timedOut).map((one) => [`${one.f} ${one.node}`, one])
+    operations
+      .filter(({ node, reason }) => reason === timedOut && nodes.includes(node))
+      .map((one) => [`${one.f} ${one.node}`, one])
   )
   return [
     ...nodes.flatMap((node) => [...lastOfType].map(([type, last]) => ({ node, type, draw: () => drawLike(last) }))),

@@ -29,8 +29,9 @@ export type { Cause, ClientRequest, MessageFate, MessageName, TimedFault, TimedR
  */
 export const faults = Faults.basicKinds
 /**
- * All kinds of fault: {@link faults}; `restore`, which needs disks; `join`, `leave`, `hang`, `split`, `disconnect`, `flap` and
- * `low-payload`, which need `publish`; and `low-memory`, which limits the map of `simulate`.
+ * All kinds of fault: {@link faults}; `restore`, which needs disks; `join`, `leave`, `hang`, `split`, `disconnect`, `flap`,
+ * `low-payload`, `stall`, `failover`, `slow`, `die` and `scale-down`, which need `publish`; `low-memory`, which limits the map of `simulate`;
+ * and `stutter`.
  *
  * @category constants
  * @since 0.3.0
@@ -124,6 +125,12 @@ const maxClients = 1_000_000
 export const Scenario = Schema.Struct({
   /** The number of nodes. */
   node_count: numbers.node_count,
+  /**
+   * Whether each node's name has a random suffix, as that of a pod has. Default: false, and they are n0, n1, …
+   *
+   * @since 0.5.0
+   */
+  random_names: Schema.optionalKey(Schema.Boolean),
   /** Client requests per second, over all clients. With 0, clients make only scripted and final requests. */
   rate: Range.schema(Range.number(0, ranges.rate.maximum)),
   /** How many clients there are, dealt to the nodes in turn. Default: as many for each node as `client_requests` need, at least one. */

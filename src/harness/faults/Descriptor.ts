@@ -24,6 +24,8 @@ export interface Descriptor {
    * infinite for amnesia.
    */
   readonly lostMs?: number
+  /** Whether its nodes never return. Default: false. */
+  readonly isPermanent?: boolean
   /** Starts the fault, and returns a function that heals it. */
   readonly inflict: (injector: Injector) => Undo
 }
@@ -38,3 +40,7 @@ export type TypeOf<Fault extends Schema.Top> = Fault["Type"]
 /** The `invalidReason` of a fault that affects each message with the probability `share`. */
 export const invalidShareReason = (share: number): string | undefined =>
   share >= 0 && share <= 1 ? undefined : `share is ${share}; it must be from 0 to 1`
+
+/** The `invalidReason` of a fault with a field that is a duration. */
+export const invalidDurationReason = (field: string, ms: number): string | undefined =>
+  ms > 0 && ms < Infinity ? undefined : `${field} is ${ms} ms; it must be a number above 0`

@@ -27,6 +27,12 @@ import * as Pause from "./Pause.ts"
 import * as Reorder from "./Reorder.ts"
 import * as Restore from "./Restore.ts"
 import * as Split from "./Split.ts"
+import * as Die from "./Die.ts"
+import * as Failover from "./Failover.ts"
+import * as ScaleDown from "./ScaleDown.ts"
+import * as Slow from "./Slow.ts"
+import * as Stall from "./Stall.ts"
+import * as Stutter from "./Stutter.ts"
 
 /** The schema of any fault. */
 export const schema = Schema.Union([
@@ -48,7 +54,13 @@ export const schema = Schema.Union([
   Disconnect.Disconnect,
   Flap.Flap,
   LowPayload.LowPayload,
-  LowMemory.LowMemory
+  LowMemory.LowMemory,
+  Stall.Stall,
+  Failover.Failover,
+  Slow.Slow,
+  Stutter.Stutter,
+  Die.Die,
+  ScaleDown.ScaleDown
 ])
 export type Fault = typeof schema.Type
 export const Fault = Data.taggedEnum<Fault>()
@@ -73,8 +85,24 @@ export const descriptorOf: (fault: Fault) => Descriptor = Fault.$match({
   Disconnect: Disconnect.descriptor,
   Flap: Flap.descriptor,
   LowPayload: LowPayload.descriptor,
-  LowMemory: LowMemory.descriptor
+  LowMemory: LowMemory.descriptor,
+  Stall: Stall.descriptor,
+  Failover: Failover.descriptor,
+  Slow: Slow.descriptor,
+  Stutter: Stutter.descriptor,
+  Die: Die.descriptor,
+  ScaleDown: ScaleDown.descriptor
 })
+
+/** The nodes that none of these faults has taken away for good. */
+export const survivors = (
+  nodes: ReadonlyArray<NodeId>,
+  faults: ReadonlyArray<{ readonly fault: Fault }>
+): ReadonlyArray<NodeId> => {
+  const permanent = faults.map(({ fault }) => descriptorOf(fault)).filter(({ isPermanent }) => isPermanent)
+  const gone = new Set(permanent.flatMap((descriptor) => descriptor.nodes))
+  return nodes.filter((node) => !gone.has(node))
+}
 
 /** The kinds of fault that need neither backups nor a membership that can change. */
 export const basicKinds = [
@@ -90,10 +118,23 @@ export const basicKinds = [
 ] as const
 
 /** The kinds of fault that only a cluster with a broker can have. */
-export const brokerKinds = ["join", "leave", "hang", "split", "disconnect", "flap", "low-payload"] as const
+export const brokerKinds = [
+  "join",
+  "leave",
+  "hang",
+  "split",
+  "disconnect",
+  "flap",
+  "low-payload",
+  "stall",
+  "failover",
+  "slow",
+  "die",
+  "scale-down"
+] as const
 
 /** The kinds of fault that the nemesis can inject into a simulation. */
-export const kinds = [...basicKinds, "restore", ...brokerKinds, "low-memory"] as const
+export const kinds = [...basicKinds, "restore", ...brokerKinds, "low-memory", "stutter"] as const
 
 /** The kinds of fault that the nemesis can inject into real processes. */
 const processKinds = ["partition", "one-way", "loss", "duplicate", "reorder", "pause", "kill"] as const
@@ -123,7 +164,13 @@ const draws: Readonly<Record<Kind, Draw<Fault>>> = {
   disconnect: Disconnect.draw,
   flap: Flap.draw,
   "low-payload": LowPayload.draw,
-  "low-memory": LowMemory.draw
+  "low-memory": LowMemory.draw,
+  stall: Stall.draw,
+  failover: Failover.draw,
+  slow: Slow.draw,
+  stutter: Stutter.draw,
+  die: Die.draw,
+  "scale-down": ScaleDown.draw
 }
 
 /** Generates a random fault of this kind for a cluster, at a time in ms since the start of its run. */

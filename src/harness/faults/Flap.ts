@@ -5,7 +5,7 @@
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"
-import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
+import { type Descriptor, formatNodes, invalidDurationReason, type TypeOf } from "./Descriptor.ts"
 import * as Impact from "./Impact.ts"
 import { undoAll } from "./Injector.ts"
 import { type Draw, logUniformInt, randomInt, sampleTargets } from "./Sampling.ts"
@@ -19,10 +19,8 @@ export const Flap = Schema.TaggedStruct("Flap", {
 })
 export type Flap = TypeOf<typeof Flap>
 
-const invalidReasonOf = ({ bytes, down }: Flap): string | undefined => {
-  if (!(bytes >= 0)) return `bytes is ${bytes}; it must be at least 0`
-  return down > 0 && down < Infinity ? undefined : `down is ${down} ms; it must be a number above 0`
-}
+const invalidReasonOf = ({ bytes, down }: Flap): string | undefined =>
+  bytes >= 0 ? invalidDurationReason("down", down) : `bytes is ${bytes}; it must be at least 0`
 
 export const descriptor = (flap: Flap): Descriptor => ({
   name: "flap",

@@ -60,10 +60,16 @@ export interface BrokerControl {
   readonly flap: (node: NodeId, bytes: number, downMs: number) => Undo
   readonly limitPayload: (node: NodeId, bytes: number) => Undo
   readonly split: (isCut: Cut) => Undo
+  /** Holds back the messages on these links, and delivers them when it is undone. */
+  readonly hold: (isHeld: Cut) => Undo
+  /** Lets a node have one message every `eachMs`, and queues the others. */
+  readonly throttle: (node: NodeId, eachMs: number) => Undo
 }
 
 /** The fault primitives. Each returns a function that undoes it. */
 export interface Injector {
+  /** For faults that change while they last. */
+  readonly time: { readonly after: (delayMs: number, run: () => void) => void }
   readonly cut: (isCut: Cut) => Undo
   readonly lose: (share: number) => Undo
   readonly duplicate: (share: number) => Undo
@@ -112,7 +118,12 @@ const memoizePerNode = <A>(make: (node: NodeId) => A) => {
 }
 
 /** Makes an injector that mutates these network conditions and controls these nodes and their broker. */
-export const make = (conditions: Conditions, nodes: NodeControl, broker?: BrokerControl): Injector => {
+export const make = (
+  conditions: Conditions,
+  nodes: NodeControl,
+  time: Injector["time"],
+  broker?: BrokerControl
+): Injector => {
   const pause = memoizePerNode((node) =>
     overlapping(false, (isPaused) => (isPaused ? nodes.pause(node) : nodes.resume(node)))
   )
@@ -121,6 +132,7 @@ export const make = (conditions: Conditions, nodes: NodeControl, broker?: Broker
   )
   const memory = memoizePerNode((node) => overlapping(Infinity, (bytes) => nodes.setMemoryLimit(node, bytes)))
   return {
+    time,
     cut: (isCut) => {
       conditions.cuts.add(isCut)
       return () => void conditions.cuts.delete(isCut)

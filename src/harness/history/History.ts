@@ -158,6 +158,11 @@ export const ClockError = Data.taggedEnum<ClockError>()
  * - `Split`: the broker's servers lose their routes, so that only nodes in the same one of the `groups` hear each other.
  * - `Disconnect`: the links of the `nodes` to the broker are down.
  * - `Flap`: these links break for `down` ms, and do so again whenever they have carried `bytes` to the node.
+ * - `Stall`: the routes between the `groups` hold all messages, and deliver them when the fault ends.
+ * - `Failover`: the server of the `nodes` stalls, and they move to another `after` some ms. What it held arrives when the fault ends.
+ * - `Slow`: the `nodes` take `each` ms over a message from the broker, and the others queue up.
+ * - `Stutter`: the `nodes` are frozen for `pause` ms, then `run` for some ms, and so on.
+ * - `Die`, `ScaleDown`: the `nodes` are killed, or shut down gracefully, and never return.
  * - `LowPayload`: the broker carries no message of more than `bytes` from or to the `nodes`.
  * - `LowMemory`: the maps of the `nodes` may take only `bytes` of the heap.
  * - `Clock`: some wall clocks are wrong; `errors` lists each node with its {@link ClockError}.

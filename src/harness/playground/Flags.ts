@@ -24,6 +24,7 @@ const defaults: Readonly<Record<string, unknown>> = {
   ...Scenario.defaults,
   ...Settings.defaults,
   publish: false,
+  random_names: false,
   profile: "default",
   peers: "all"
 }

@@ -111,7 +111,8 @@ type Rename = (node: NodeId) => ReadonlyArray<NodeId>
 export const renameInFault = (fault: Fault, rename: Rename): ReadonlyArray<Fault> => {
   switch (fault._tag) {
     case "Partition":
-    case "Split": {
+    case "Split":
+    case "Stall": {
       const groups = fault.groups.map((group) => group.flatMap(rename)).filter((group) => group.length > 0)
       return groups.length > 1 ? [{ ...fault, groups }] : []
     }
@@ -142,7 +143,7 @@ export const renameInFault = (fault: Fault, rename: Rename): ReadonlyArray<Fault
  * them, and keep their randomness.
  */
 export const keepNodes = (script: Script, kept: ReadonlyArray<NodeId>): Script => {
-  const nodes = script.nodes.slice(0, kept.length)
+  const nodes = script.random_names === true ? kept : script.nodes.slice(0, kept.length)
   const names = new Map(script.nodes.map((node): [NodeId, ReadonlyArray<NodeId>] => [node, []]))
   for (const [index, node] of kept.entries()) names.set(node, nodes.slice(index, index + 1))
   // Services keep their names.

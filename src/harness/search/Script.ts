@@ -20,6 +20,7 @@ import * as Scenario from "../drivers/Scenario.ts"
 import * as Faults from "../faults/Fault.ts"
 import { defaultId } from "../history/Inputs.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
+import * as NodeNames from "../world/NodeNames.ts"
 
 const Cause = Schema.Union([Schema.Finite, Schema.String])
 
@@ -155,7 +156,7 @@ const isKind = Schema.is(Schema.Literals([...Faults.kinds, "kill"]))
 export const fromScenario = (
   workload: string,
   scenario: Scenario.Told,
-  nodes: ReadonlyArray<NodeId> = Scenario.nodeIds(scenario.node_count)
+  nodes: ReadonlyArray<NodeId> = NodeNames.of(scenario)
 ): Script => {
   const { client_requests = [], fates = [], faults, requests = [] } = scenario
   // A scenario may omit these, and then means 0.

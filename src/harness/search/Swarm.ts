@@ -35,7 +35,7 @@ const logUniform = (random: Random.Random, minimum: number, maximum: number): nu
 
 /** The kinds of run, each as often as it is drawn. */
 const shapes = ["light", "light", "overlap", "burst", "burst", "long", "busy", "busy", "quorum", "quorum"] as const
-type Shape = (typeof shapes)[number]
+type Shape = (typeof shapes)[number] | "ring"
 
 /** What a kind of run prescribes. The other settings are drawn alike for all. */
 const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenario.Scenario, "rate" | "time_limit"> => {
@@ -77,6 +77,15 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         latency: pick(random, [5, 20, 50]),
         latency_dist: "exponential"
       }
+    // For a membership: more nodes than watch each other, in any order, and faults that outlast its timeouts.
+    case "ring":
+      return {
+        time_limit: 40_000,
+        rate: pick(random, [3, 10]),
+        node_count: pick(random, [3, 4, 7, 10, 15]),
+        nemesis_interval: pick(random, [3000, 10_000, 20_000]),
+        random_names: true
+      }
     // For consensus: the smallest cluster whose minority has a peer to talk to, and time for several elections.
     case "quorum":
       return {
@@ -106,7 +115,7 @@ const limitSize = (
   const [maxRequests, maxMs] = [25 * scale, 3000 * scale]
   const { nemesis_interval, node_count, rate } = settings
   // Some shapes are about their duration, and the others about their rate.
-  const keepsRate = shape !== "long" && shape !== "quorum"
+  const keepsRate = shape !== "long" && shape !== "quorum" && shape !== "ring"
   const time_limit = Math.ceil(Math.min(settings.time_limit, maxMs, keepsRate ? (1000 * maxRequests) / rate : Infinity))
   return {
     ...settings,
@@ -203,7 +212,8 @@ const clientsPerNodeOf: Readonly<Record<Shape, readonly [number, ...Array<number
   overlap: [2, 4],
   burst: [2, 4, 8],
   busy: [2, 2, 4, 8],
-  quorum: [1, 1, 2]
+  quorum: [1, 1, 2],
+  ring: [1]
 }
 
 const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, index: number) => {
@@ -270,7 +280,7 @@ export const draw = <Kind extends Faults.Kind>(
 ): Omit<Scenario.Scenario, "nemesis"> & { readonly nemesis: ReadonlyArray<Kind> } => {
   const seed = firstSeed + index
   const random = new KeyedRng(seed, "swarm")
-  const shape = pick(random, shapes)
+  const shape = fixed.publish === true && index % 2 === 1 ? "ring" : pick(random, shapes)
   const kinds = index === 0 ? [] : [...new Set(allowed)]
   const isOfTest = isRunOfTest(index)
   const settings = {

@@ -6,17 +6,27 @@
  * - `flag/`: many keys that are only ever overwritten. Nothing excuses their absence, and they make a pull take many pages.
  * - `service/`: keys that nodes announce and withdraw, and one for each node that it keeps.
  *
- * In the end all nodes are read key by key, and then list all keys, which is all that is asked about the flags. Repair and expiry take their
- * time, so each read is repeated until all nodes are current and agree.
+ * In the end all nodes are asked for their status, are read key by key, and list all keys, which is all that is asked about the flags. Recovery
+ * and expiry take their time, so each read is repeated until all nodes are current and agree. Last, their status is watched while they are idle.
  */
 import * as Equal from "effect/Equal"
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
 import type * as Random from "effect/Random"
+import { GossipStatus, GossipStatusOk } from "../../node/api/Status.ts"
 import * as Messages from "../../service/map/Messages.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { fingerprintOf, hidesVersions } from "../checker/map/Convergence.ts"
-import { entriesOf, type Get, isRead, type List, type MapOperation, saysCurrent } from "../checker/map/KeyHistory.ts"
+import {
+  entriesOf,
+  type Get,
+  isRead,
+  type List,
+  type MapOperation,
+  saysCurrent,
+  type Status
+} from "../checker/map/KeyHistory.ts"
+import * as Liveness from "../checker/map/Liveness.ts"
 import * as MapChecker from "../checker/map/MapChecker.ts"
 import * as Workload from "./Workload.ts"
 
@@ -43,6 +53,9 @@ const watchedPrefixes = ["", "service/"]
 /** For how long keys are read again in the end. It is longer than the longest backoff of any profile. */
 const settleTimeoutMs = 120_000
 
+/** The time between two requests for a node's status. */
+const statusIntervalMs = 1000
+
 /** A shared key that is in use. */
 interface Slot {
   readonly number: number
@@ -57,6 +70,8 @@ interface Final {
   /** What each node has last answered to it; undefined if that has not settled. */
   readonly answers: HashMap.HashMap<NodeId, string | undefined>
   readonly deadlineMs: number
+  /** The nodes that are asked; undefined if all are. */
+  readonly nodes: ReadonlyArray<NodeId> | undefined
 }
 
 interface State {
@@ -188,45 +203,56 @@ const next = (state: State, turn: Workload.Turn, random: Random.Random): readonl
   return [drawRead(state, turn, random), state]
 }
 
-const startFinal = ({ versions }: State, nowMs: number): Final => {
+const status: Request = { type: "gossip_status" }
+
+const startFinal = ({ versions }: State, { now, survivors }: Workload.Turn, hasBroker: boolean): Final => {
   const keys = [...HashMap.keys(versions)].filter((key) => !key.startsWith(flagPrefix)).toSorted()
+  const gets = keys.map((key): Request => ({ type: "map_get", key }))
+  const whileIdle = Array.from({ length: hasBroker ? 1 + Liveness.idleMs / statusIntervalMs : 0 }, () => status)
   return {
-    reads: [...keys.map((key): Request => ({ type: "map_get", key })), { type: "map_list" }],
+    reads: [status, ...gets, { type: "map_list" }, ...whileIdle],
     index: 0,
     answers: HashMap.empty(),
-    deadlineMs: nowMs + settleTimeoutMs
+    deadlineMs: now + settleTimeoutMs,
+    nodes: survivors
   }
 }
 
-const last = (state: State, { now }: Workload.Turn): readonly [Request | undefined, State] => {
-  const final = state.final ?? startFinal(state, now)
-  const read = final.reads[final.index]
-  if (read !== undefined) return [read, { ...state, final }]
-  const [probe, ...unproven] = state.unproven
-  return [probe, { ...state, unproven, final }]
-}
+const last =
+  (hasBroker: boolean) =>
+  (state: State, turn: Workload.Turn): readonly [Request | undefined, State] => {
+    const final = state.final ?? startFinal(state, turn, hasBroker)
+    const read = final.reads[final.index]
+    if (read !== undefined) return [read, { ...state, final }]
+    const [probe, ...unproven] = state.unproven
+    return [probe, { ...state, unproven, final }]
+  }
 
-/** What a node shows; undefined if that is about to change. A script may set a time to live that is too long to wait for. */
-const settledAnswer = (read: Get | List): string | undefined => {
-  if (read.ending !== "ok" || !saysCurrent(read) || (read.f === "map_get" && hidesVersions(read.reply)))
-    return undefined
+/** Equal at nodes that agree; undefined if the answer is about to change. A script may set a time to live that is too long to wait for. */
+const stableFingerprintOf = (
+  read: Get | List | Status,
+  nodes: ReadonlyArray<NodeId> | undefined
+): string | undefined => {
+  if (read.ending !== "ok" || !saysCurrent(read)) return undefined
+  if (read.f === "gossip_status") return nodes === undefined || Liveness.knowsExactly(read, nodes) ? "" : undefined
+  if (read.f === "map_get" && hidesVersions(read.reply)) return undefined
   const entries = read.f === "map_get" ? entriesOf(read.reply) : read.reply.entries
   return entries.some(({ ttl_ms = Infinity }) => ttl_ms <= maxTtlMs) ? undefined : fingerprintOf(entries)
 }
 
 /** Goes on to the next read when all nodes agree on this one, or have had their time. */
 const learnFinal = (final: Final, nodeCount: number, operation: MapOperation): Final => {
-  if (operation.f !== "map_get" && operation.f !== "map_list") return final
+  if (operation.f !== "map_get" && operation.f !== "map_list" && operation.f !== "gossip_status") return final
   if (!Equal.equals(operation.request, final.reads[final.index])) return final
-  const answers = HashMap.set(final.answers, operation.node, settledAnswer(operation))
-  if (HashMap.size(answers) < nodeCount) return { ...final, answers }
+  const answers = HashMap.set(final.answers, operation.node, stableFingerprintOf(operation, final.nodes))
+  if (HashMap.size(answers) < (final.nodes?.length ?? nodeCount)) return { ...final, answers }
   const distinct = new Set(HashMap.values(answers))
   const isDone = (distinct.size === 1 && !distinct.has(undefined)) || operation.completed > final.deadlineMs
   return isDone ? { ...final, index: final.index + 1, answers: HashMap.empty() } : { ...final, answers }
 }
 
 const learnVersions = (versions: State["versions"], operation: MapOperation): State["versions"] => {
-  if (operation.f === "map_list" || operation.f === "map_watch") return versions
+  if (operation.f === "map_list" || operation.f === "map_watch" || operation.f === "gossip_status") return versions
   const { key } = operation.request
   if (operation.f === "map_put" && operation.ending === "ok")
     return HashMap.set(versions, key, [operation.reply.version])
@@ -271,7 +297,18 @@ const learn = (state: State, operation: MapOperation): State => ({
     state.final !== undefined && operation.final ? learnFinal(state.final, state.nodeCount, operation) : state.final
 })
 
-/** The map workload: valid if no promise of the map was broken, complete if all nodes agree in the end. */
+const pacedStatus = (): Workload.Call<Status> => {
+  const call = Workload.query(GossipStatus, GossipStatusOk)
+  return {
+    ...call,
+    ask: (body) => {
+      const asked = call.ask(body)
+      return asked && { ...asked, intervalMs: statusIntervalMs }
+    }
+  }
+}
+
+/** The map workload: valid if no promise of the map was broken, complete if the cluster has recovered in the end. */
 export const map = (options?: MapChecker.Options) =>
   Workload.make({
     name: "map",
@@ -282,7 +319,8 @@ export const map = (options?: MapChecker.Options) =>
       Workload.update(Messages.Withdraw, Messages.WithdrawOk),
       Workload.query(Messages.Get, Messages.GetOk),
       Workload.query(Messages.List, Messages.ListOk),
-      Workload.query(Messages.Watch, Messages.WatchOk)
+      Workload.query(Messages.Watch, Messages.WatchOk),
+      pacedStatus()
     ],
     requests: {
       initial: ({ nodes }): State => ({
@@ -297,7 +335,7 @@ export const map = (options?: MapChecker.Options) =>
         final: undefined
       }),
       next,
-      last,
+      last: last(options?.brokerLatencyMs !== undefined),
       learn,
       replay
     },

@@ -11,6 +11,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Message } from "../../service/nats/ConnectionShape.ts"
 import type { BrokerControl, Conditions, Cut, Undo } from "../faults/Injector.ts"
 import type { Transmission } from "../history/History.ts"
+import { Backlogs } from "./Backlogs.ts"
 import { BrokerLink, type Session } from "./BrokerLink.ts"
 import { Lanes, type Release } from "./Lanes.ts"
 import { nodeSeed, type Seeds } from "./MessageNames.ts"
@@ -49,6 +50,7 @@ export class Broker implements BrokerControl {
   readonly #options: Options
   readonly #links: ReadonlyMap<NodeId, BrokerLink>
   readonly #lanes = new Lanes((node) => this.linkOf(node).isHung)
+  readonly #backlogs: Backlogs
   readonly #subscriptions = new Map<string, Set<Subscription>>()
   readonly #splits = new Set<Cut>()
   readonly #seeds: ReadonlyMap<NodeId, number>
@@ -58,6 +60,7 @@ export class Broker implements BrokerControl {
     const { nodes, settings, time } = options
     this.time = time
     this.#options = options
+    this.#backlogs = new Backlogs(time)
     this.#links = new Map(nodes.map((node) => [node, new BrokerLink(time, () => this.#lanes.unblock())]))
     this.#seeds = new Map(nodes.map((node, index) => [node, nodeSeed(settings, index)]))
     this.#random = new KeyedRng(settings.seed, "broker")
@@ -135,7 +138,10 @@ export class Broker implements BrokerControl {
       deliver: (transmission) => {
         const found = take(transmission)
         if (found === undefined) router.deliver(transmission)
-        else found.release(() => arrive(transmission, found.sessions))
+        else {
+          const { dest, src } = transmission
+          found.release(() => this.#backlogs.pass(src, dest, () => arrive(transmission, found.sessions)))
+        }
       }
     })
     return {
@@ -171,6 +177,14 @@ export class Broker implements BrokerControl {
     return () => sets.forEach((set) => set.delete(isCut))
   }
 
+  hold(isHeld: Cut): Undo {
+    return this.#backlogs.hold(isHeld)
+  }
+
+  throttle(node: NodeId, eachMs: number): Undo {
+    return this.#backlogs.throttle(node, eachMs)
+  }
+
   #match(subject: string): ReadonlyArray<Subscription> {
     const wildcard = `${subject.slice(0, subject.lastIndexOf("."))}.*`
     return [...(this.#subscriptions.get(subject) ?? []), ...(this.#subscriptions.get(wildcard) ?? [])]
@@ -198,6 +212,6 @@ export class Broker implements BrokerControl {
     const release = this.#lanes.enter(src, dest)
     const sessions = this.#sessionsOf(src, dest)
     const arrive = () => (this.#isIntact(dest, sessions) ? onArrival() : undefined)
-    this.time.after(this.#options.settings.latency, () => release(arrive))
+    this.time.after(this.#options.settings.latency, () => release(() => this.#backlogs.pass(src, dest, arrive)))
   }
 }

@@ -228,20 +228,23 @@ export class Clients<Op extends Operation> {
   }
 
   /**
-   * Issues the session's final requests in every slot, as soon as its client is idle. Calls `done` when all have
+   * Issues the session's final requests in every slot of these nodes, as soon as its client is idle. Calls `done` when all have
    * completed.
    */
-  finish({ last }: Pick<Session<Op>, "last">, done: () => void): void {
-    const waiting = new Set(this.#slots.keys())
-    let remaining = this.#slots.length
+  finish({ last }: Pick<Session<Op>, "last">, done: () => void, nodes = this.#nodes): void {
+    const isAsked = new Set(nodes)
+    const waiting = new Set([...this.#slots.keys()].filter((slot) => isAsked.has(this.#nodeAt(slot))))
+    let remaining = waiting.size
+    if (remaining === 0) return done()
     const askFinal = (slot: number) => {
       const startedAt = this.#time.now
-      const asked = last(this.#turnOf(slot))
+      const asked = last({ ...this.#turnOf(slot), survivors: nodes })
       if (asked === undefined) {
         if (--remaining === 0) done()
         return
       }
-      this.#performAt(slot, "final", asked, () => this.#time.at(startedAt + finalIntervalMs, () => askFinal(slot)))
+      const nextAt = startedAt + (asked.intervalMs ?? finalIntervalMs)
+      this.#performAt(slot, "final", asked, () => this.#time.at(nextAt, () => askFinal(slot)))
     }
     const begin = (slot: number) => {
       if (waiting.delete(slot)) this.#time.after(slot * finalStaggerMs, () => askFinal(slot))

@@ -21,6 +21,9 @@ import type { Time } from "./Time.ts"
 /** The faults that take nodes out of service. A join is not among them: its first nodes are absent from the start. */
 const outages: ReadonlySet<Fault.Kind> = new Set(["pause", "crash", "amnesia", "kill", "restore", "leave"])
 
+/** The faults whose nodes never return. Each occurs once, at any time, and lasts to the end. */
+const permanent: ReadonlySet<Fault.Kind> = new Set(["die", "scale-down"])
+
 /** Draws the faults of one kind for a workload of this length. They are drawn lazily, because a run may have no end. */
 export const plan = function* (options: {
   readonly kind: Fault.Kind
@@ -30,6 +33,10 @@ export const plan = function* (options: {
   readonly workloadMs: number
 }): Generator<TimedFault, undefined> {
   const { kind, nodes, random, severity, workloadMs } = options
+  if (permanent.has(kind)) {
+    const from = random.nextDoubleUnsafe() * workloadMs
+    return void (yield { from, to: workloadMs, fault: Fault.draw(kind, random, nodes, severity, from) })
+  }
   const { nemesis_interval: meanMs } = severity
   const minDurationMs = meanMs / 2
   const drawIntervalMs = () => random.nextDoubleUnsafe() * 2 * meanMs

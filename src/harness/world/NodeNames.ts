@@ -4,10 +4,23 @@
 import * as Effect from "effect/Effect"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { InvalidOptions } from "./ClusterError.ts"
+import { KeyedRng } from "./Rng.ts"
 
 /** Maelstrom's names for `count` nodes: n0, n1, … */
 export const numbered = (count: number): ReadonlyArray<NodeId> =>
   Array.from({ length: count }, (_, index) => `n${index}`)
+
+/** The names of the nodes of a run. A membership orders its nodes by name, so random names give each seed another ring. */
+export const of = (run: {
+  readonly node_count: number
+  readonly random_names?: boolean
+  readonly seed: number
+}): ReadonlyArray<NodeId> => {
+  const names = numbered(run.node_count)
+  if (run.random_names !== true) return names
+  const random = new KeyedRng(run.seed, "names")
+  return names.map((name) => `${name}-${random.nextDoubleUnsafe().toString(36).slice(2, 6)}`)
+}
 
 const isClient = (name: NodeId): boolean => /^c\d+$/.test(name)
 

@@ -40,6 +40,12 @@ export interface Asked<Op extends Operation> {
    * @since 0.3.0
    */
   readonly acceptsLateReply?: boolean
+  /**
+   * For a final request: how many ms after it the client makes its next one at the earliest. Default: 200.
+   *
+   * @since 0.5.0
+   */
+  readonly intervalMs?: number
 }
 
 /**
@@ -55,6 +61,12 @@ export interface Turn {
   readonly place: number
   /** In ms since the start of the run. */
   readonly now: number
+  /**
+   * For a final request: the nodes that are asked, because no fault has taken them away for good. Default: all.
+   *
+   * @since 0.5.0
+   */
+  readonly survivors?: ReadonlyArray<Message.NodeId>
 }
 
 /**

@@ -10,7 +10,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Startable } from "../../node/kv/Services.ts"
 import { Broker } from "./Broker.ts"
 import { Clients, type Issued, type SlotRequest } from "./Clients.ts"
-import { descriptorOf } from "../faults/Fault.ts"
+import { descriptorOf, survivors } from "../faults/Fault.ts"
 import { healthy, make as makeInjector, type Undo, type NodeControl } from "../faults/Injector.ts"
 import type { Defect, Fault, FaultPeriod, History, Operation } from "../history/History.ts"
 import type { Cause, MessageFate } from "../history/Inputs.ts"
@@ -198,6 +198,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
       setClock,
       setMemoryLimit
     },
+    time,
     broker
   )
   let lastRequestsAt = 0
@@ -212,7 +213,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     scriptFates: (scripted) => fates.script(scripted),
     finish: (done) => {
       lastRequestsAt = time.now
-      clients.finish(session, done)
+      clients.finish(session, done, survivors(names, [...ended, ...active]))
     },
     ask: (node, id, asked) => clients.performOnce(node, id, asked),
     inflict: (fault) => {

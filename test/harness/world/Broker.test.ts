@@ -151,6 +151,39 @@ describe("messages on the simulated broker", () => {
     })
   )
 
+  it.effect("a stalled route loses nothing, and delivers in order when it resumes", () =>
+    Effect.gen(function* () {
+      const { countsAt, viewOf } = yield* run(during(1000, 9000, Fault.Stall({ groups: [["n0", "n1"], ["n2"]] })))
+      assert.isEmpty(countsAt("n2", 1001, 8999))
+      assert.isFalse(hasGap(countsAt("n2")))
+      assert.deepStrictEqual([viewOf("n2", 8000)?.nodes, viewOf("n2", 12_000)?.nodes], [["n2"], all])
+    })
+  )
+
+  it.effect("after a failover, what the old server held arrives after later messages", () =>
+    Effect.gen(function* () {
+      const { countsAt, viewOf } = yield* run(during(1000, 6000, Fault.Failover({ nodes: ["n0"], after: 2000 })))
+      assert.strictEqual(viewOf("n0", 5000)?.link?.connects, 2)
+      assert.isBelow(Math.min(...countsAt("n1", 5999, 6001)), Math.min(...countsAt("n1", 3000, 5999)))
+    })
+  )
+
+  it.effect("a slow node falls further and further behind, and loses nothing", () =>
+    Effect.gen(function* () {
+      const { countsAt } = yield* run(during(0, 10_000, Fault.Slow({ nodes: ["n1"], each: 200 })))
+      assert.isAtMost(countsAt("n1", 0, 10_000).length, 50)
+      assert.deepStrictEqual(countsAt("n1"), countsAt("n2"))
+    })
+  )
+
+  it.effect("a node that stutters runs only between its pauses", () =>
+    Effect.gen(function* () {
+      const { countsAt } = yield* run(during(0, 9000, Fault.Stutter({ nodes: ["n1"], pause: 3000, run: 1000 })))
+      const hasRun = [1000, 3100, 5000, 7100, 8100, 9100].map((at) => countsAt("n1", at, at + 800).length > 0)
+      assert.deepStrictEqual(hasRun, [false, true, false, true, false, true])
+    })
+  )
+
   it.effect("a node is told of a lower max_payload, and gets no larger message", () =>
     Effect.gen(function* () {
       const low = during(1000, 3000, Fault.LowPayload({ nodes: ["n1"], bytes: 2000 }))

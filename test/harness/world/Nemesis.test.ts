@@ -31,7 +31,7 @@ const noopControl: NodeControl = {
 /** The links that a fault cuts. */
 const cutOf = (fault: Fault): Cut => {
   const conditions = healthy()
-  descriptorOf(fault).inflict(makeInjector(conditions, noopControl))
+  descriptorOf(fault).inflict(makeInjector(conditions, noopControl, new VirtualTime()))
   return (src, dest) => [...conditions.cuts].some((cut) => cut(src, dest))
 }
 
@@ -214,13 +214,21 @@ describe("the nemesis", () => {
       target(node)
       return () => void affected.delete(node)
     }
-    const broker = { hang: affect, disconnect: affect, flap: affect, limitPayload: affect, split: () => affect("n0") }
+    const broker = {
+      hang: affect,
+      disconnect: affect,
+      flap: affect,
+      limitPayload: affect,
+      throttle: affect,
+      split: () => affect("n0"),
+      hold: () => affect("n0")
+    }
     const periods: Array<FaultPeriod> = []
     const random = yield* seeded(`${seed}/${kind}`)
     const changes: Array<number> = []
     const note = () =>
       changes.push(conditions.cuts.size + conditions.loss + conditions.duplication + conditions.jitter + affected.size)
-    const injector = makeInjector(conditions, nodeControl, broker)
+    const injector = makeInjector(conditions, nodeControl, time, broker)
     const inflict = (fault: Fault) => {
       const undo = descriptorOf(fault).inflict(injector)
       const from = time.now
@@ -239,7 +247,19 @@ describe("the nemesis", () => {
     return { affected, changes, conditions, most, periods, targeted }
   })
 
-  it.effect.each(Scenario.allFaults)(
+  const permanent = ["die", "scale-down"] as const
+  const toggling = Scenario.allFaults.filter((kind) => !["failover", "stutter", ...permanent].includes(kind))
+
+  it.effect.each(permanent)("the fault %s occurs once, spares the first node, and its nodes stay away", (kind) =>
+    Effect.gen(function* () {
+      for (const seed of seeds) {
+        const { affected, periods } = yield* scheduled(kind, 1000, seed)
+        assert.deepStrictEqual([periods.length, affected.size > 0, affected.has("n0")], [1, true, false])
+      }
+    })
+  )
+
+  it.effect.each(toggling)(
     "the fault %s toggles at uniform intervals around the mean, and ends with the workload",
     (fault) =>
       Effect.gen(function* () {

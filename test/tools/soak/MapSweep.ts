@@ -19,21 +19,21 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
   const random = yield* Scenario.chance(seed, "map sweep")
   const pick = <const A>(first: A, ...others: ReadonlyArray<A>): A => shuffle(random, [first, ...others])[0] ?? first
   const publish = pick(true, true, true, false)
-  const share = pick(0.1, 0.2, 0.2, 0.4, 1)
+  const share = pick(0.05, 0.1, 0.1, 0.2, 0.4, 1)
   const nemesis = Scenario.allFaults.filter(
     (fault) => random.nextDoubleUnsafe() < share && (publish || !brokerKinds.some((kind) => kind === fault))
   )
-  const seconds = pick(4, 10, 10, 20)
+  const seconds = pick(4, 10, 20, 40)
   const scenario: Scenario.Scenario = {
     ...Scenario.defaults,
-    ...(publish && { publish }),
+    ...(publish && { publish, random_names: true }),
     seed,
     nemesis,
     // From five nodes on, not every node watches every other.
-    node_count: pick(1, 2, 2, 2, 3, 3, 3, 3, 4, 5, 7),
+    node_count: pick(1, 2, 2, 2, 3, 3, 3, 4, 5, 7, 7, 10, 15),
     rate: Math.ceil(pick(40, 100, 100, 200, 500) / seconds),
     time_limit: 1000 * seconds,
-    nemesis_interval: pick(300, 1500, 4000, 8000),
+    nemesis_interval: pick(300, 1500, 4000, 8000, 15_000),
     latency: pick(0, 5, 50, 200),
     latency_dist: pick(...Scenario.latencyDistributions),
     network: pick(...Scenario.networks),

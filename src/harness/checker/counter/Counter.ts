@@ -4,6 +4,7 @@
 import * as Arr from "effect/Array"
 import type * as Message from "../../../node/protocol/Message.ts"
 import * as Words from "../../../node/text/Words.ts"
+import { survivors } from "../../faults/Fault.ts"
 import type { History, Operation } from "../../history/History.ts"
 import * as Failures from "../Failures.ts"
 import * as Finding from "../Finding.ts"
@@ -102,7 +103,7 @@ const findDivergence = ([first, ...rest]: ReadonlyArray<FinalRead>): ReadonlyArr
       )
 
 /** Checks the history of a counter. */
-export const check = ({ nodes, operations }: History<CounterOperation>): CounterJudgement => {
+export const check = ({ faults, nodes, operations }: History<CounterOperation>): CounterJudgement => {
   const additions = operations.filter((operation) => operation.f === "add")
   const deltas = (ending: Operation["ending"]) =>
     additions.filter((addition) => addition.ending === ending).map(({ request }) => request.delta)
@@ -117,7 +118,7 @@ export const check = ({ nodes, operations }: History<CounterOperation>): Counter
   const verdicts = finalReads.map((read) => ({ read, isPossible: Sums.has(possible, read.value) }))
   const wrong = verdicts.filter(({ isPossible }) => isPossible === false)
   const isUnknown = verdicts.every(({ isPossible }) => isPossible === "unknown")
-  const unread = nodes.filter((node) => finalReads.every((read) => read.node !== node))
+  const unread = survivors(nodes, faults).filter((node) => finalReads.every((read) => read.node !== node))
   const [first] = finalReads
   const others = finalReads.filter(({ value }) => value !== first?.value)
   const inDoubt =

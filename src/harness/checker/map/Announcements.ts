@@ -93,6 +93,10 @@ const timeoutMs = ({ disturbances: { delayMs, hasBroker }, nodeCount }: Context)
   (hasBroker ? detectionMs(nodeCount) : missedHeartbeats * heartbeatIntervalMs(nodeCount) + checkIntervalMs) +
   3 * delayMs
 
+/** How much of a node's time after a pause may go by before it listens. Without a broker, a pause renews all leases. */
+const settleMs = ({ disturbances: { delayMs, hasBroker } }: Context): number =>
+  hasBroker ? checkIntervalMs + 2 * delayMs : Infinity
+
 /** Whether messages are so slow that a live peer may time out. */
 const mayTimeOut = ({ disturbances, nodeCount }: Context): boolean =>
   disturbances.delayMs >= (missedHeartbeats - 1) * heartbeatIntervalMs(nodeCount)
@@ -119,11 +123,19 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
   const isOverdueSince = (fromMs: number, toMs: number) =>
     isOverdue(observation, owner, { fromMs, toMs, recoveryMs }, isOwnerHeard, context)
 
-  // A peer times out whatever the network does, unless the reader cannot listen. A pause or a broker may also hold up its last words.
-  const leaseStartMs = read.invoked - recoveryMs
-  const isOwnerSilent = disturbances.wasKilled(owner, processEndMs, processEndMs) || !wasPaused(owner, leaseStartMs)
-  const isLinked = [owner, read.node].every((node) => disturbances.wasLinked(node, leaseStartMs, read.completed))
-  const hasTimedOut = processEndMs < leaseStartMs && isOwnerSilent && isLinked && !wasPaused(read.node, leaseStartMs)
+  // A peer times out whatever the network does, in the time in which the reader runs. A pause or a broker may hold up its last words.
+  const isKilled = disturbances.wasKilled(owner, processEndMs, processEndMs)
+  const silentSinceMs = disturbances.heldUntil(
+    isKilled ? processEndMs : Math.max(processEndMs, read.invoked - recoveryMs)
+  )
+  const isOwnerSilent = isKilled || !wasPaused(owner, silentSinceMs)
+  const hasListenedSince = (sinceMs: number): boolean =>
+    [owner, read.node].every((node) => disturbances.wasLinked(node, sinceMs, read.completed)) &&
+    disturbances.runningMs(read.node, sinceMs, read.invoked, settleMs(context)) >= recoveryMs
+  const hasTimedOut =
+    silentSinceMs < read.invoked &&
+    isOwnerSilent &&
+    [silentSinceMs, Math.max(silentSinceMs, read.invoked - recoveryMs - instantMs)].some(hasListenedSince)
   if (hasTimedOut || isOverdueSince(processEndMs, processEndMs)) {
     const text = `${describe(announce)}; its process ended at ${number(processEndMs)} ms, and ${read.node} still shows it ${number(read.invoked - processEndMs)} ms later, at #2`
     return { name: "ghost", text, requests: [announce, read], value: request.value }

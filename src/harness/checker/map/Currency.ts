@@ -1,7 +1,6 @@
 /**
- * Checks the field `current` of replies: a node that is cut off does not claim it, and every node claims it again in the end.
+ * Checks the field `current` of replies: a node that is cut off does not claim it.
  */
-import type { NodeId } from "../../../node/protocol/Message.ts"
 import { number } from "../../../node/text/Words.ts"
 import type { History } from "../../history/History.ts"
 import type { Anomaly } from "../Anomaly.ts"
@@ -21,7 +20,7 @@ export const findFalseClaims = (history: History<MapOperation>, disturbances: Di
   const check = (read: Read, what: string, sinceMs: number, allowedMs: number): boolean => {
     const { completed, invoked, node } = read
     const noticeMs = allowedMs + 2 * disturbances.delayMs
-    if (invoked - sinceMs <= noticeMs || disturbances.wasPaused(node, invoked - noticeMs, completed)) return false
+    if (invoked - sinceMs <= noticeMs || disturbances.wasHeldUp(node, invoked - noticeMs, completed)) return false
     const key = `${node} ${sinceMs}`
     if (found.has(key)) return true
     const text = `${node} says at #1 that it is current, but has ${what} for ${number(invoked - sinceMs)} ms`
@@ -37,15 +36,4 @@ export const findFalseClaims = (history: History<MapOperation>, disturbances: Di
     check(read, "heard none of its peers", isolation.aloneSince(node, completed), detectionMs(history.nodes.length))
   }
   return [...found.values()]
-}
-
-/** The nodes whose last final list does not say that they are current. The workload has given them their time by then. */
-export const findNeverCurrent = ({ operations }: History<MapOperation>): ReadonlyArray<Anomaly> => {
-  const last = new Map<NodeId, Read>()
-  for (const read of operations)
-    if (read.final && read.f === "map_list" && read.ending === "ok") last.set(read.node, read)
-  return [...last.values()].flatMap((read) => {
-    const text = `in the end, long after the last fault, ${read.node} still says at #1 that it is not current`
-    return saysCurrent(read) ? [] : [{ name: "not-current", text, requests: [read] }]
-  })
 }

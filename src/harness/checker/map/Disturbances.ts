@@ -4,6 +4,7 @@
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { Fault, FaultPeriod, History } from "../../history/History.ts"
+import * as Faults from "./Faults.ts"
 import { type Period, Periods } from "./Periods.ts"
 
 /** What a history does not show of its run. */
@@ -40,8 +41,9 @@ export const instantMs = 0.001
 type Tag = Fault["_tag"]
 
 /** The faults under which a node cannot tell a live peer from a dead one. */
-const cutsPeers: ReadonlyArray<Tag> = ["Partition", "MajoritiesRing", "OneWay", "Loss", "Split"]
-const breaksLinks: ReadonlyArray<Tag> = ["Hang", "Disconnect", "Flap"]
+const cutsPeers: ReadonlyArray<Tag> = ["Partition", "MajoritiesRing", "OneWay", "Loss", "Split", "Stall"]
+const breaksLinks: ReadonlyArray<Tag> = ["Hang", "Disconnect", "Flap", "Slow"]
+const holdsMessages: ReadonlyArray<Tag> = ["Hang", "Stall", "Failover", "Slow"]
 const setsLimits: ReadonlyArray<Tag> = ["LowPayload", "LowMemory"]
 
 const outageOf = ({ fault, from, to }: FaultPeriod): ReadonlyArray<Outage> => {
@@ -54,15 +56,13 @@ const outageOf = ({ fault, from, to }: FaultPeriod): ReadonlyArray<Outage> => {
 const withTag = (faults: ReadonlyArray<FaultPeriod>, ...tags: ReadonlyArray<Tag>): ReadonlyArray<FaultPeriod> =>
   faults.filter(({ fault }) => tags.includes(fault._tag))
 
-/** The longest transit of a message that no hanging broker has held up. */
-const maxTransitMs = ({ faults, transmissions }: History): number => {
-  const hangs = new Periods(withTag(faults, "Hang"))
-  return transmissions.reduce(
+/** The longest transit of a message that the broker has not held up. */
+const maxTransitMs = ({ transmissions }: History, holds: Periods): number =>
+  transmissions.reduce(
     (max, { fate, sent }) =>
-      fate._tag === "Delivered" && fate.at - sent > max && !hangs.overlaps(sent, fate.at) ? fate.at - sent : max,
+      fate._tag === "Delivered" && fate.at - sent > max && !holds.overlaps(sent, fate.at) ? fate.at - sent : max,
     0
   )
-}
 
 /** The faults of one node. */
 interface NodeFaults {
@@ -78,16 +78,22 @@ export class Disturbances {
   /** The longest time from an event at one running node until its message is handled at another. */
   readonly delayMs: number
   readonly hasBroker: boolean
+  /** The faults of the run, as simple ones. */
+  readonly faults: ReadonlyArray<FaultPeriod>
   /** The longest time from the start of a process until it takes part. */
   readonly #startMs: number
   readonly #cuts: Periods
   readonly #limits: Periods
+  readonly #holds: Periods
   readonly #nodes: ReadonlyMap<NodeId, NodeFaults>
 
   constructor(history: History, { brokerLatencyMs, maxStallMs }: Timing) {
-    const { faults, nodes } = history
+    const { nodes } = history
+    const faults = Faults.simplify(history.faults)
+    this.faults = faults
+    this.#holds = new Periods(withTag(history.faults, ...holdsMessages))
     this.hasBroker = brokerLatencyMs !== undefined
-    this.delayMs = Math.max(maxTransitMs(history), brokerLatencyMs ?? 0) + maxStallMs
+    this.delayMs = Math.max(maxTransitMs(history, this.#holds), brokerLatencyMs ?? 0) + maxStallMs
     this.#startMs = delaysPerStart * this.delayMs + (this.hasBroker ? nameCheckMs : 0)
     this.#cuts = new Periods(withTag(faults, ...cutsPeers))
     this.#limits = new Periods(withTag(faults, ...setsLimits))
@@ -152,9 +158,27 @@ export class Disturbances {
     return this.#of(node).kills.overlaps(fromMs, toMs)
   }
 
+  /** Until when the broker may have held back a message that was sent at this time. */
+  heldUntil(sentMs: number): number {
+    const untilMs = this.#holds.overlapping(sentMs, sentMs + this.delayMs).at(-1)?.to ?? sentMs
+    return untilMs > sentMs ? this.heldUntil(untilMs) : sentMs
+  }
+
+  /** For how long a node has run in an interval, less `settleMs` after each of its pauses. */
+  runningMs(node: NodeId, fromMs: number, toMs: number, settleMs: number): number {
+    const pauses = this.#of(node).pauses.overlapping(fromMs, toMs)
+    return pauses.reduce((left, { from, to }) => left - (to - Math.max(from, fromMs)) - settleMs, toMs - fromMs)
+  }
+
   /** Whether a node was paused in an interval. */
   wasPaused(node: NodeId, fromMs: number, toMs: number): boolean {
     return this.#of(node).pauses.overlaps(fromMs, toMs)
+  }
+
+  /** Whether a node was paused or slow in an interval, and so took longer to notice anything. */
+  wasHeldUp(node: NodeId, fromMs: number, toMs: number): boolean {
+    const isSlow = withTag(this.#of(node).links.overlapping(fromMs, toMs), "Slow").length > 0
+    return isSlow || this.wasPaused(node, fromMs, toMs)
   }
 
   /** Whether a node had one process throughout an interval, which had started up and was not paused. */

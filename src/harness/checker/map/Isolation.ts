@@ -15,6 +15,7 @@ const silences = (fault: Fault, peer: NodeId, node: NodeId): boolean => {
   switch (fault._tag) {
     case "Partition":
     case "Split":
+    case "Stall":
       return fault.groups.some((group) => group.includes(peer) !== group.includes(node))
     case "MajoritiesRing":
       return cutUnheard(fault.heard)(peer, node)
@@ -43,7 +44,7 @@ export class Isolation {
   constructor(history: History, disturbances: Disturbances) {
     this.#history = history
     this.#disturbances = disturbances
-    this.#goodbyes = new Periods(history.faults.filter(({ fault }) => isGoodbye(fault)))
+    this.#goodbyes = new Periods(disturbances.faults.filter(({ fault }) => isGoodbye(fault)))
   }
 
   /** Since when a fault with this tag has kept a node from its broker without a gap; infinite if none does at `atMs`. */
@@ -72,7 +73,8 @@ export class Isolation {
   }
 
   #periods(name: string, isIncluded: (fault: Fault) => boolean): Periods {
-    const periods = this.#cache.get(name) ?? new Periods(this.#history.faults.filter(({ fault }) => isIncluded(fault)))
+    const periods =
+      this.#cache.get(name) ?? new Periods(this.#disturbances.faults.filter(({ fault }) => isIncluded(fault)))
     this.#cache.set(name, periods)
     return periods
   }

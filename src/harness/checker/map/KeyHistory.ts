@@ -4,6 +4,7 @@
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
+import type { GossipStatus, GossipStatusOk } from "../../../node/api/Status.ts"
 import type * as Messages from "../../../service/map/Messages.ts"
 import { key as textOf, type Value } from "../../../node/protocol/Value.ts"
 import type { Anomaly } from "../Anomaly.ts"
@@ -20,6 +21,8 @@ export type Get = Operation<typeof Messages.Get.Type, typeof Messages.GetOk.Type
 /** A read of a page of keys. */
 export type List = Operation<typeof Messages.List.Type, typeof Messages.ListOk.Type>
 type Watch = Operation<typeof Messages.Watch.Type, typeof Messages.WatchOk.Type>
+/** A node's report on itself. */
+export type Status = Operation<typeof GossipStatus.Type, typeof GossipStatusOk.Type>
 
 /** An update of a replicated key. */
 export type Write = Put | Remove
@@ -27,10 +30,10 @@ export type Write = Put | Remove
 export type Update = Write | Announce | Withdraw
 /** An update that gives a key a value. */
 export type Source = Put | Announce
-/** An operation that changes nothing. */
+/** An operation that reads keys. */
 export type Read = Get | List | Watch
 /** An operation of the map workload. */
-export type MapOperation = Update | Read
+export type MapOperation = Update | Read | Status
 
 /** What one successful read says about one key. */
 export interface Observation {
@@ -83,11 +86,15 @@ const maxVersions = 256
 /** Whether an update is a put or a removal. */
 export const isWrite = (update: Update): update is Write => update.f === "map_put" || update.f === "map_remove"
 
-/** Whether an operation changes nothing. */
-export const isRead = (operation: MapOperation): operation is Read => operation.isQuery
+/** Whether an operation changes a key. */
+export const isUpdate = (operation: MapOperation): operation is Update => !operation.isQuery
+
+/** Whether an operation reads keys. */
+export const isRead = (operation: MapOperation): operation is Read =>
+  operation.isQuery && operation.f !== "gossip_status"
 
 /** Whether a read has succeeded, and its node says that it has caught up. Nodes before 0.4.0 do not say, and so claim it. */
-export const saysCurrent = ({ reply }: Read): boolean => reply !== undefined && reply.current !== false
+export const saysCurrent = ({ reply }: Read | Status): boolean => reply !== undefined && reply.current !== false
 
 /** Nodes count whole ms, so each one that passes a countdown on may round it. */
 export const roundingMs = 10
@@ -232,7 +239,7 @@ class Splitter {
 export const split = ({ operations }: History<MapOperation>) => {
   const splitter = new Splitter()
   for (const operation of operations)
-    if (!isRead(operation) && operation.ending !== "fail") splitter.addUpdate(operation)
+    if (isUpdate(operation) && operation.ending !== "fail") splitter.addUpdate(operation)
   const sortedKeys = [...splitter.drafts.keys()].toSorted()
   for (const read of operations.filter(isRead)) {
     if (read.f === "map_watch") splitter.addWatch(read)

@@ -4,6 +4,7 @@
 import * as Arr from "effect/Array"
 import { constTrue } from "effect/Function"
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import { survivors } from "../../faults/Fault.ts"
 import type { History } from "../../history/History.ts"
 import * as Anomaly from "../Anomaly.ts"
 import * as Failures from "../Failures.ts"
@@ -15,8 +16,10 @@ import * as Convergence from "./Convergence.ts"
 import * as Currency from "./Currency.ts"
 import { Disturbances } from "./Disturbances.ts"
 import { isWrite, type KeyHistory, type MapOperation, type Put, split } from "./KeyHistory.ts"
+import * as Liveness from "./Liveness.ts"
 import { Masks, repairsOf, type WasRepaired } from "./Masks.ts"
 import { type Context, Replica } from "./Replica.ts"
+import * as Staleness from "./Staleness.ts"
 import * as Versions from "./Versions.ts"
 
 /** Options for the checker. */
@@ -77,7 +80,7 @@ const figuresOf = (keys: ReadonlyArray<KeyHistory>): Judgement["figures"] => {
   }
 }
 
-/** Checks a history of the map workload. It is valid if no promise was broken, and complete if all nodes agree in the end. */
+/** Checks a history of the map workload. It is valid if no promise was broken, and complete if the cluster has recovered in the end. */
 export const check = (history: History<MapOperation>, options: Options = {}): Judgement => {
   const { brokerLatencyMs, hasMessages = true, maxStallMs = 100 } = options
   const { nodes, operations } = history
@@ -87,6 +90,7 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
   const seenUntil = hasMessages ? Causality.seenByMessages(history, keys, deadlineOf) : deadlineOf
   const wasRepaired = hasMessages ? repairsOf(history) : constTrue
   const lostAt = (put: Put) => disturbances.lostAt(put.node, put.invoked, deadlineOf(put))
+  const checkStaleness = Staleness.make(disturbances)
   const checkKey = (key: KeyHistory): ReadonlyArray<Anomaly.Anomaly> => {
     const ends = Causality.earliestEnds(key, seenUntil, lostAt)
     const ofWrites = checkWrites(
@@ -96,10 +100,12 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
     )
     // A lost put often leaves its key absent too. That is one anomaly.
     const explained = new Set(ofWrites.map(({ requests }) => requests.at(-1)))
-    const absences = Absences.check(key, { disturbances, endOf: (put) => ends.get(put) ?? Infinity })
+    const endOf = (put: Put): number => ends.get(put) ?? Infinity
+    const absences = Absences.check(key, { disturbances, endOf })
     return [
       ...ofWrites,
       ...absences.filter(({ requests }) => !explained.has(requests.at(-1))),
+      ...checkStaleness(key, endOf),
       ...Announcements.check(key, { nodeCount: nodes.length, disturbances, maxStallMs, deadlineOf })
     ]
   }
@@ -109,8 +115,12 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
     ...keys.flatMap(checkKey),
     ...Currency.findFalseClaims(history, disturbances)
   ])
-  const unsettled = [...keys.flatMap((key) => Convergence.check(key) ?? []), ...Currency.findNeverCurrent(history)]
-  const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, nodes)))]
+  const unsettled = [
+    ...keys.flatMap((key) => Convergence.check(key) ?? []),
+    ...Liveness.check(history, disturbances, keys.length)
+  ]
+  const left = survivors(nodes, history.faults)
+  const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, left)))]
   const failedReads = operations.filter(({ ending }) => ending !== "ok")
   const { anomalies, findings, problems } = Anomaly.summarize([...broken, ...unsettled])
   return {

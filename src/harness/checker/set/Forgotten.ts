@@ -12,7 +12,7 @@ import * as Arr from "effect/Array"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import { carriages } from "../propagation/Propagation.ts"
-import { descriptorOf } from "../../faults/Fault.ts"
+import { descriptorOf, survivors } from "../../faults/Fault.ts"
 import type { History } from "../../history/History.ts"
 import type { Incomplete } from "./SetFull.ts"
 import { list, number } from "../../../node/text/Words.ts"
@@ -83,7 +83,8 @@ const deliveryTimes = (
  * @since 0.1.0
  */
 export const find = (history: History, incomplete: ReadonlyArray<Incomplete>): ReadonlyArray<Forgotten> => {
-  const missing = incomplete.filter(({ nodes }) => nodes.length === history.nodes.length)
+  const survivorCount = survivors(history.nodes, history.faults).length
+  const missing = incomplete.filter(({ nodes }) => nodes.length === survivorCount)
   const byNode = stateLosses(history)
   if (missing.length === 0 || Object.keys(byNode).length === 0) return []
   const deliveries = deliveryTimes(history, new Set(missing.map(({ value }) => key(value))))

@@ -16,6 +16,7 @@ import { key, type Value } from "../../../node/protocol/Value.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as Failures from "../Failures.ts"
 import * as SetFindings from "./SetFindings.ts"
+import { survivors } from "../../faults/Fault.ts"
 import type { History, Operation } from "../../history/History.ts"
 import type { ListView } from "../../history/Replies.ts"
 import { type Quantiles, quantiles } from "../Quantiles.ts"
@@ -294,9 +295,10 @@ const formatProblems = (set: SetFigures, unread: ReadonlyArray<string>): Readonl
  * @since 0.1.0
  */
 export const check = <Op extends Operation>(
-  { nodes, operations }: History<Op>,
+  { faults, nodes: all, operations }: History<Op>,
   set: SetOperations<Op>
 ): SetJudgement => {
+  const nodes = survivors(all, faults)
   const { added, attempts, duplicated, finalReads, unexpected } = scanHistory(operations, set)
   const stable = added.filter(isStable)
   const lost = added.filter(isLost)

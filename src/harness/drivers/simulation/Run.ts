@@ -61,7 +61,7 @@ const validate = Effect.fnUntraced(function* (scenario: Scenario.Scenario, names
     Schema.decodeEffect(Scenario.Scenario)(scenario),
     ({ issue }) => new InvalidOptions({ message: `scenario: ${Issue.format(issue)}` })
   )
-  const nodes = names ?? Scenario.nodeIds(scenario.node_count)
+  const nodes = names ?? NodeNames.of(scenario)
   yield* NodeNames.validate(nodes, serviceNames)
   if (nodes.length !== scenario.node_count) {
     const message = `nodes: there are ${nodes.length} names, but node_count of the scenario is ${scenario.node_count}; make them equal`

@@ -15,7 +15,8 @@ export const describeCrash = ({ fault }: FaultPeriod): string | undefined => {
   if (fault._tag === "Crash") return "crashed"
   if (fault._tag === "Restore") return `crashed and got a backup ${ms(fault.age)} old`
   if (fault._tag === "Leave") return "shut down"
-  if (fault._tag === "Join") return "left for good"
+  if (fault._tag === "Join" || fault._tag === "ScaleDown") return "left for good"
+  if (fault._tag === "Die") return "was killed for good"
   if (fault._tag !== "Amnesia") return undefined
   return fault.disks === true ? "was killed" : "crashed and lost all its state"
 }

@@ -45,7 +45,7 @@ const maxNameChars = 60
 const maxRemarkChars = 160
 
 const faultSteps = (period: FaultPeriod): ReadonlyArray<FaultStep> => {
-  const { detail, nodes } = descriptorOf(period.fault)
+  const { detail, isPermanent, nodes } = descriptorOf(period.fault)
   const [names, crash] = [abbreviate(nodes, ", "), describeCrash(period)]
   const [start, end] =
     crash !== undefined
@@ -55,7 +55,7 @@ const faultSteps = (period: FaultPeriod): ReadonlyArray<FaultStep> => {
         : [`wrong clock: ${detail}`, `clock set right: ${names}`]
   return [
     { _tag: "Fault", at: period.from, nodes, text: start },
-    { _tag: "Fault", at: period.to, nodes, text: end }
+    ...(isPermanent === true ? [] : [{ _tag: "Fault", at: period.to, nodes, text: end } as const])
   ]
 }
 

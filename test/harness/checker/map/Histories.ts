@@ -14,7 +14,7 @@ const operation = <Op = MapOperation>(node: string, at: number, request: { type:
     node,
     f: request.type,
     request,
-    isQuery: ["map_get", "map_list", "map_watch"].includes(request.type),
+    isQuery: ["map_get", "map_list", "map_watch", "gossip_status"].includes(request.type),
     final: false,
     invoked: at,
     completed: at + 1,
@@ -79,6 +79,10 @@ export const watch = (
   const poll = { type: "map_watch", cursor: from }
   return operation(node, at, poll, { changes, cursor: to })
 }
+
+/** A final status. By default its node knows all nodes, is current, and has received nothing. */
+export const status = (node: string, at: number, fields: object = {}) =>
+  final(operation(node, at, { type: "gossip_status" }, { nodes, current: true, ready: true, counters: {}, ...fields }))
 
 /** The same read, with further fields in its reply. */
 export const withFields = (one: MapOperation, fields: object) =>

@@ -156,16 +156,20 @@ describe("faults that overlap", () => {
     const paused = new Set<string>()
     let off: number | undefined
     const time = new VirtualTime()
-    const injector = makeInjector(conditions, {
-      pause: (node) => paused.add(node),
-      resume: (node) => paused.delete(node),
-      crash: constVoid,
-      leave: constVoid,
-      rollBack: constVoid,
-      setMemoryLimit: constVoid,
-      restart: constVoid,
-      setClock: (_, error) => (off = error?.(0))
-    })
+    const injector = makeInjector(
+      conditions,
+      {
+        pause: (node) => paused.add(node),
+        resume: (node) => paused.delete(node),
+        crash: constVoid,
+        leave: constVoid,
+        rollBack: constVoid,
+        setMemoryLimit: constVoid,
+        restart: constVoid,
+        setClock: (_, error) => (off = error?.(0))
+      },
+      time
+    )
     for (const { fault, from, to } of faults) {
       time.at(from, () => time.at(to, descriptorOf(fault).inflict(injector)))
     }

@@ -1,0 +1,137 @@
+/**
+ * Checks that the cluster recovers once its faults have ended: in time, every node that is left knows exactly those that are left, is ready
+ * and current, and idle traffic is back. All times are in ms since the start.
+ */
+import * as Arr from "effect/Array"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { number, shortList } from "../../../node/text/Words.ts"
+import { descriptorOf, survivors } from "../../faults/Fault.ts"
+import type { History } from "../../history/History.ts"
+import type { Anomaly } from "../Anomaly.ts"
+import type { Disturbances } from "./Disturbances.ts"
+import { type MapOperation, saysCurrent, type Status } from "./KeyHistory.ts"
+import { detectionMs } from "./Membership.ts"
+
+/** The time that a cluster has to recover, besides that of its messages. */
+const recoveryMs = 15_000
+
+/** The counter of the messages that a node's membership has received. */
+const membershipCounter = "gossip_membership_messages"
+
+/** How many messages an idle node receives in a second at most, on average: heartbeats, and those by which replicas compare. */
+const idleRates = { membership: 4, replicas: 3 }
+
+/** For how long the workload watches a cluster that should be idle. */
+export const idleMs = 5000
+
+/** Whether a node knows exactly these nodes. */
+export const knowsExactly = ({ reply }: Status, nodes: ReadonlyArray<NodeId>): boolean =>
+  reply?.nodes.length === nodes.length && nodes.every((node) => reply.nodes.includes(node))
+
+/**
+ * The two states that rightly last. The last node stays ready but not current, unless its last peers have said goodbye while all was calm.
+ * And where every node that is left has lost its disk, they may wait for one that had the data.
+ */
+const excusesOf = (history: History, left: ReadonlyArray<NodeId>, { delayMs, faults }: Disturbances) => {
+  const departures = history.faults.filter(({ fault }) => descriptorOf(fault).isPermanent === true)
+  const last = departures.toSorted((a, b) => a.from - b.from).at(-1)
+  if (last === undefined) return { mayBeIsolated: false, mayWait: false }
+  const calmSinceMs = last.from - detectionMs(history.nodes.length) - 10 * delayMs
+  const hasSaidGoodbye =
+    last.fault._tag === "ScaleDown" &&
+    survivors(
+      last.fault.nodes,
+      departures.filter((other) => other !== last)
+    ).length > 0 &&
+    history.faults.every(
+      (other) => other === last || (departures.includes(other) ? other.from : other.to) < calmSinceMs
+    )
+  const hasLostDisk = (node: NodeId): boolean =>
+    faults.some(({ fault }) => descriptorOf(fault).lostMs !== undefined && descriptorOf(fault).nodes.includes(node))
+  return { mayBeIsolated: left.length === 1 && !hasSaidGoodbye, mayWait: left.every(hasLostDisk) }
+}
+
+/** The anomaly of a cluster that receives more than idle traffic between the first and the last of each node's final statuses. */
+const findBusy = (
+  { transmissions }: History,
+  watched: ReadonlyArray<readonly [Status, Status]>,
+  left: ReadonlyArray<NodeId>
+): ReadonlyArray<Anomaly> => {
+  const counted = ({ reply }: Status): number => reply?.counters[membershipCounter] ?? 0
+  const sum = (of: (first: Status, last: Status) => number): number =>
+    watched.reduce((total, [first, last]) => total + of(first, last), 0)
+  // A period more, because the window may begin and end with one.
+  const seconds = sum((first, last) => (last.completed - first.invoked) / 1000 + 1)
+  const recent = transmissions.filter(
+    ({ sent, src }) => left.includes(src) && watched.some(([first]) => sent >= first.invoked)
+  )
+  const rates = {
+    membership: sum((first, last) => counted(last) - counted(first)) / seconds,
+    replicas:
+      sum(
+        (first, last) =>
+          recent.filter(({ dest, sent }) => dest === first.node && sent >= first.invoked && sent <= last.completed)
+            .length
+      ) / seconds
+  }
+  return (["membership", "replicas"] as const).flatMap((part) => {
+    const text = `in the end, an idle node receives ${number(rates[part], 1)} messages a second for its ${part}, as between #1 and #2; ${idleRates[part]} would be normal`
+    return rates[part] > idleRates[part] ? [{ name: "not-idle", text, requests: watched[0] ?? [] }] : []
+  })
+}
+
+/** The anomalies of a cluster that has not recovered. `keyCount` bounds the pages of a pull. */
+export const check = (
+  history: History<MapOperation>,
+  disturbances: Disturbances,
+  keyCount: number
+): ReadonlyArray<Anomaly> => {
+  const { delayMs, hasBroker } = disturbances
+  const left = survivors(history.nodes, history.faults)
+  const { mayBeIsolated, mayWait } = excusesOf(history, left, disturbances)
+  const calmSinceMs = history.faults.reduce((max, { to }) => Math.max(max, to), 0)
+  const finalReads = history.operations.filter(({ ending, final }) => final && ending === "ok")
+  const statuses = finalReads.filter((read) => read.f === "gossip_status")
+  const lists = finalReads.filter((read) => read.f === "map_list")
+  const late = ({ invoked }: MapOperation): string => `${number(invoked - calmSinceMs)} ms after the last fault`
+
+  const wrongViews = statuses
+    .filter((status) => status.invoked > calmSinceMs + recoveryMs + 10 * delayMs && !knowsExactly(status, left))
+    .map((status): Anomaly => {
+      const text = `${late(status)}, ${status.node} knows ${shortList(status.reply?.nodes ?? [])} at #1, but the nodes are ${shortList(left)}`
+      return { name: "wrong-members", text, requests: [status] }
+    })
+  const isExcused = (read: (typeof statuses | typeof lists)[number]): boolean =>
+    mayWait || (mayBeIsolated && (read.f === "map_list" || read.reply?.ready === true))
+  const notCurrent = [
+    ...statuses.filter(({ invoked }) => invoked > calmSinceMs + recoveryMs + (10 + keyCount) * delayMs),
+    // The workload has given the nodes their time before it goes on from a list.
+    ...new Map(lists.map((list) => [list.node, list])).values()
+  ]
+    .filter((read) => !saysCurrent(read) && !isExcused(read))
+    .map((read): Anomaly => {
+      const reason = read.f === "gossip_status" ? ` (${read.reply?.reason})` : ""
+      return {
+        name: "not-current",
+        text: `${late(read)}, ${read.node} still says at #1 that it is not current${reason}`,
+        requests: [read]
+      }
+    })
+  const broken = Arr.dedupeWith(
+    [...wrongViews, ...notCurrent],
+    (a, b) => a.name === b.name && a.requests[0]?.node === b.requests[0]?.node
+  )
+  if (broken.length > 0 || !hasBroker || mayWait) return broken
+  const idleSinceMs = lists.at(-1)?.completed ?? Infinity
+  const watched = Object.values(
+    Arr.groupBy(
+      statuses.filter(({ invoked }) => invoked >= idleSinceMs),
+      ({ node }) => node
+    )
+  )
+  return findBusy(
+    history,
+    watched.map((own) => [own[0], Arr.lastNonEmpty(own)] as const),
+    left
+  )
+}
