@@ -48,8 +48,15 @@ export interface Env {
    * never for timeouts. Default, as when a test calls a step directly: `now`.
    */
   readonly wall?: number
-  /** The source of all randomness. */
+  /** The source of randomness. */
   readonly random: Random.Random
+  /**
+   * Randomness for ids that must never repeat, not even after the process was restored from a snapshot of its memory. It is slow. If the
+   * node was given a `Random`, it is that. Default, as when a test calls a step directly: `random`.
+   *
+   * @since 0.5.0
+   */
+  readonly entropy?: Random.Random
   /**
    * Whether more messages of the same chunk follow this one. If so, the step may defer its sends to batch them, until
    * its next tick at the latest. Absent or false if none follow, or if the transport has not enabled `batches`.

@@ -169,12 +169,16 @@ const failWithDefect = (next: Draft, received: Header, defect: Defect): void => 
 }
 
 /** The `Env` that parts get. */
-const envForParts = ({ link, nodes, self }: Identity, { more = false, now, random, wall = now }: StepEnv): Env => ({
+const envForParts = (
+  { link, nodes, self }: Identity,
+  { more = false, now, random, entropy = random, wall = now }: StepEnv
+): Env => ({
   self,
   nodes,
   now,
   wall,
   random,
+  entropy,
   more,
   link
 })

@@ -8,6 +8,7 @@ import * as Random from "effect/Random"
 import * as Ref from "effect/Ref"
 import * as CallIds from "../protocol/CallIds.ts"
 import type { NodeId } from "../protocol/Message.ts"
+import * as Entropy from "./Entropy.ts"
 import * as Journal from "./Journal.ts"
 import type { Resolved } from "./Registry.ts"
 import * as Replay from "./Replay.ts"
@@ -44,7 +45,7 @@ export const make = Effect.fnUntraced(function* (
 ): Effect.fn.Return<Stepper, never, NodeState | Transport> {
   const state = yield* NodeState
   const { batches = false, members } = yield* Transport
-  const random = yield* Random.Random
+  const [random, entropy] = [yield* Random.Random, yield* Entropy.get]
   const clock = yield* Clock.Clock
   const journal = yield* Journal.Journal
   const hasJournal = journal !== Journal.none
@@ -65,6 +66,7 @@ export const make = Effect.fnUntraced(function* (
           now: Math.max(now, before.time, notBeforeMs),
           wall,
           random,
+          entropy,
           latestReplyMs,
           batches
         })

@@ -4,7 +4,6 @@
  * Its deltas travel by the gossip protocol of the set, in messages of the type `gossip_map`. So it has forwarding or publishing, meetings, repair
  * and acknowledgements from there, and adds what its deltas mean.
  */
-import type * as Random from "effect/Random"
 import type { Configure } from "../../node/gossip/Messages.ts"
 import { mapName } from "../../node/api/Replicas.ts"
 import type { Selection } from "../../node/gossip/Peers.ts"
@@ -46,9 +45,9 @@ const onConfigure = (state: State, message: typeof Configure.Type, env: Env): St
   ]
 }
 
-const onRequest = (state: State, received: Component.Received<Request>, entropy: Random.Random, env: Env): Step =>
+const onRequest = (state: State, received: Component.Received<Request>, env: Env): Step =>
   Request.match(received.message, {
-    map_put: (put) => Writes.onPut(state, put, entropy, env),
+    map_put: (put) => Writes.onPut(state, put, env),
     map_remove: (remove) => Writes.onRemove(state, remove, env),
     map_remove_prefix: (remove) => Writes.onRemovePrefix(state, remove, env),
     map_announce: (announce) => Own.onAnnounce(state, announce, env),
@@ -77,10 +76,10 @@ const onTick = (state: State, env: Env): Step =>
 /** What a process does last, whether it is shut down or its input ends. */
 const leave = (state: State, env: Env): Step => Own.withdrawAll(Upkeep.checkpoint(state), env)
 
-const handle = (state: State, input: Component.Input<Request>, entropy: Random.Random, env: Env): Step => {
+const handle = (state: State, input: Component.Input<Request>, env: Env): Step => {
   switch (input._tag) {
     case "Received":
-      return onRequest(state, input, entropy, env)
+      return onRequest(state, input, env)
     case "Tick":
       return onTick(state, env)
     case "Ended":
@@ -108,7 +107,7 @@ const advanceClocks = (before: State, env: Env): State => {
 }
 
 /** Takes a transition among the nodes that have a map, and then sends what need not wait any longer. */
-const run = (before: State, cluster: Env, transition: (state: State, env: Env) => Step, isTick = false): Step =>
+const runStep = (before: State, cluster: Env, transition: (state: State, env: Env) => Step, isTick = false): Step =>
   withParticipants(mapName, cluster, (env) => {
     const flushed = andThen(transition(advanceClocks(before, env), env), (state) =>
       lift(state, Protocol.flush(state.gossip, env))
@@ -132,26 +131,25 @@ const due = (state: State, awakeMs: number): number | undefined => {
 }
 
 const members = (before: State, cluster: Env): Step =>
-  run(before, cluster, (state, env) =>
+  runStep(before, cluster, (state, env) =>
     andThen(OfPeers.onMembers(Own.onMembers(state, env), state.gossip.link, env), (next) =>
       lift(next, Protocol.onMembers(next.gossip, env))
     )
   )
 
 const drain = (before: State, cluster: Env, isDurable: boolean): Step =>
-  run(before, cluster, (state, env) =>
+  runStep(before, cluster, (state, env) =>
     andThen(leave(state, env), (next) => lift(next, Protocol.onDrain(next.gossip, env, isDurable)))
   )
 
 const health = (state: State): Health =>
   Protocol.health(state.gossip, readinessOf(state), state.announcements.revisions)
 
-/** The map with these settings of the protocol, among the peers that this selection chooses. Writer ids come from `entropy`, or else from `env`. */
+/** The map with these settings of the protocol, among the peers that this selection chooses. */
 export const component = (
   settings: SettingsShape,
   selection: Selection,
-  options: Gossip.Options = Gossip.defaultOptions,
-  entropy?: Random.Random
+  options: Gossip.Options = Gossip.defaultOptions
 ): Component.Component<State, Request, Sent> => {
   const holding = (table: Table, from = bound(settings)): State =>
     initial(Gossip.initial(table, from, selection, options))
@@ -162,7 +160,7 @@ export const component = (
     sends: Sent,
     initial: holding(emptyTable),
     step: (state, input, cluster) =>
-      run(state, cluster, (next, env) => handle(next, input, entropy ?? env.random, env), input._tag === "Tick"),
+      runStep(state, cluster, (next, env) => handle(next, input, env), input._tag === "Tick"),
     due,
     members,
     drain,

@@ -35,7 +35,6 @@ import { component } from "./Component.ts"
 import type * as ChangeLog from "./data/ChangeLog.ts"
 import * as Copies from "./data/Copies.ts"
 import * as Views from "./data/Views.ts"
-import { entropy } from "./Entropy.ts"
 import * as Messages from "./Messages.ts"
 import * as Reader from "./Reader.ts"
 import * as Watchers from "./Watchers.ts"
@@ -255,7 +254,7 @@ const ttlField = (ttl: Duration.Input | undefined): Effect.Effect<{ readonly ttl
 }
 
 const make = Effect.gen(function* () {
-  const made = component(yield* Settings.Settings, yield* Peers, yield* Options.read, yield* entropy)
+  const made = component(yield* Settings.Settings, yield* Peers, yield* Options.read)
   const { ask } = yield* Component.register(made)
   const { follow, snapshot } = yield* Reader.make
 

@@ -2,9 +2,8 @@
  * The writer id of a process, which keeps the ids of its versions apart from all others.
  *
  * A machine that is set back to a snapshot with its memory would count on from an old number, and use ids twice. Such a return looks like a
- * gap: a clock jumps, or the connection breaks. So after any gap the process becomes a new writer, with an id from the system's randomness.
+ * gap: a clock jumps, or the connection breaks. So after any gap the process becomes a new writer, with an id from `Env.entropy`.
  */
-import type * as Random from "effect/Random"
 import type { Env } from "../../node/runtime/Component.ts"
 import { compareDots, type Dot, drawWriter } from "./data/Version.ts"
 import { type State, tableOf, update } from "./State.ts"
@@ -36,7 +35,7 @@ export const dueMs = ({ gossip, lastStep, nextDot }: State): number =>
   nextDot === undefined || gossip.link === undefined ? Infinity : lastStep.nowMs + tickIntervalMs
 
 /** The dot of the next write. If a client has named that as replaced already, the write would be lost, so the process becomes another writer. */
-export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, entropy: Random.Random): Dot => {
+export const takeDot = (state: State, replaced: ReadonlyArray<Dot>, { random, entropy = random }: Env): Dot => {
   const { nextDot } = state
   const isFree =
     nextDot !== undefined &&

@@ -2,7 +2,6 @@
  * `map_put`, `map_remove` and `map_remove_prefix`. A write removes every version of its key that the node holds, in the same delta that has its own. Nothing else
  * destroys a version but expiry, so a put survives a concurrent remove.
  */
-import type * as Random from "effect/Random"
 import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as Packed from "../../node/gossip/data/Packed.ts"
@@ -74,18 +73,13 @@ export const checkValueSize = ({ gossip }: State, key: string, packed: Packed.Pa
   Admission.checkSize(gossip, packed, maxSharedBytes(gossip) - reservedBytes - 2 * byteLength(JSON.stringify(key)))
 
 /** `map_put`. */
-export const onPut = (
-  state: State,
-  { key, replaces = [], ttl_ms, value }: typeof Put.Type,
-  entropy: Random.Random,
-  env: Env
-): Step => {
+export const onPut = (state: State, { key, replaces = [], ttl_ms, value }: typeof Put.Type, env: Env): Step => {
   const packed = Packed.pack(value)
   const tooLarge = checkValueSize(state, key, packed)
   if (tooLarge !== undefined) return refuse(state, tooLarge)
   const replaced = replacedDots(state, key, replaces)
   if (typeof replaced === "string") return refuseVersion(state, replaced)
-  const { seq, writer } = takeDot(state, replaced, entropy)
+  const { seq, writer } = takeDot(state, replaced, env)
   const delta: Deltas.Delta = {
     put: [writer, seq, nextStamp(state, key), key],
     value,

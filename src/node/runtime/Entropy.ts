@@ -1,5 +1,5 @@
 /**
- * The system's randomness, for writer ids. A generator in the process would be part of a snapshot of its memory, and repeat itself after a
+ * The system's randomness, for `Env.entropy`. A generator in the process would be part of a snapshot of its memory, and repeat itself after a
  * restore. That holds for `Math.random`, and for OpenSSL's generator behind `crypto`.
  */
 import * as Context from "effect/Context"
@@ -34,6 +34,6 @@ const drawUint32 = (): number => {
 const system: Random.Random = { nextIntUnsafe: drawUint32, nextDoubleUnsafe: () => drawUint32() / 2 ** 32 }
 
 /** The system's randomness, unless a test or a simulation has provided its own `Random`. */
-export const entropy: Effect.Effect<Random.Random> = Effect.map(Effect.service(Random.Random), (random) =>
+export const get: Effect.Effect<Random.Random> = Effect.map(Effect.service(Random.Random), (random) =>
   random === Context.get(Context.empty(), Random.Random) ? system : random
 )

@@ -1,0 +1,49 @@
+import { assert, describe, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Random from "effect/Random"
+import { vi } from "vitest"
+import * as Entropy from "../../../src/node/runtime/Entropy.ts"
+import { LoneMap } from "../../service/map/LoneMap.ts"
+
+const draw = Effect.map(Entropy.get, (entropy) => [entropy.nextIntUnsafe(), entropy.nextDoubleUnsafe()])
+
+describe("a node's entropy", () => {
+  it.effect("follows the Random that a test has provided", () =>
+    Effect.gen(function* () {
+      assert.deepStrictEqual(yield* Random.withSeed(draw, 1), yield* Random.withSeed(draw, 1))
+    })
+  )
+
+  it.effect.skipIf(process.platform === "win32")(
+    "differs although the generators of the process repeat themselves",
+    () =>
+      Effect.gen(function* () {
+        yield* Effect.addFinalizer(() => Effect.sync(() => vi.restoreAllMocks()))
+        vi.spyOn(Math, "random").mockReturnValue(0.5)
+        vi.spyOn(crypto, "getRandomValues").mockImplementation((words) => words)
+        assert.notDeepEqual(yield* draw, yield* draw)
+      })
+  )
+
+  it("is all that decides the version of a map's first write", () => {
+    const { component, nowMs } = new LoneMap("any")
+    const fixed = (double: number) => ({ nextIntUnsafe: () => 2 ** 32 * double, nextDoubleUnsafe: () => double })
+    const put = (random: number, entropy: number) =>
+      component
+        .step(
+          component.initial,
+          {
+            _tag: "Received",
+            from: "c0",
+            to: "n0",
+            id: 1,
+            isReply: false,
+            message: { type: "map_put", key: "k", value: 1 }
+          },
+          { self: "n0", nodes: ["n0"], now: nowMs, random: fixed(random), entropy: fixed(entropy) }
+        )[1]
+        .find(({ _tag }) => _tag === "Reply")
+    assert.deepStrictEqual(put(0.25, 0.5), put(0.75, 0.5))
+    assert.notDeepEqual(put(0.25, 0.5), put(0.25, 0.75))
+  })
+})
