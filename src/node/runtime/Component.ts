@@ -186,11 +186,17 @@ const liftPersistence = <State>(
   persistence: Persistence<State>,
   slot: Slices.Slot<State>
 ): Persistence<Slices.Slices> => {
-  const { liveBytes, snapshot } = persistence
+  const { beginReplay, liveBytes, snapshot } = persistence
   return {
     added: (before, after) => persistence.added(Slices.get(before, slot), Slices.get(after, slot)),
     restore: (slices, record) => Slices.set(slices, slot, persistence.restore(Slices.get(slices, slot), record)),
     without: (slices) => Slices.set(slices, slot, persistence.without(Slices.get(slices, slot))),
+    ...(beginReplay && {
+      beginReplay: (first) => {
+        const { add, finish } = beginReplay(Slices.get(first, slot))
+        return { add, finish: (slices) => Slices.set(slices, slot, finish(Slices.get(slices, slot))) }
+      }
+    }),
     ...(snapshot === undefined ? {} : { snapshot: (slices) => snapshot(Slices.get(slices, slot)) }),
     ...(liveBytes === undefined ? {} : { liveBytes: (slices) => liveBytes(Slices.get(slices, slot)) })
   }

@@ -148,6 +148,16 @@ export interface Persistence<State> {
   readonly added: (before: State, after: State) => ReadonlyArray<JournalRecord>
   /** Replays one record into the state. Throws on an unknown kind of record. */
   readonly restore: (state: State, record: JournalRecord) => State
+  /**
+   * Begins to replay many records into the state, for a component that does so faster than by a `restore` for each. Default: `restore`.
+   *
+   * @since 0.5.0
+   */
+  readonly beginReplay?: (state: State) => {
+    readonly add: (record: JournalRecord) => void
+    /** The state with all that was added. It is called once, last. */
+    readonly finish: (state: State) => State
+  }
   /** The state without its persistent part. */
   readonly without: (state: State) => State
   /**

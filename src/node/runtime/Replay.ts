@@ -6,7 +6,8 @@ import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import type { NodeId } from "../protocol/Message.ts"
 import { anew, type Entry, type Keeper, type SnapshotSource } from "./Journal.ts"
-import type { Resolved } from "./Registry.ts"
+import type { Persistence, Resolved } from "./Registry.ts"
+import type { Slices } from "./Slices.ts"
 import { type State, update } from "./State.ts"
 
 /** The records of what a step has added to the persistent state. */
@@ -17,15 +18,29 @@ export const recordsOf = (before: State, after: State, { parts }: Resolved): Rea
         kept === undefined ? [] : kept.added(before.slices, after.slices).map((record) => ({ set: name, ...record }))
       )
 
-/** Makes the function that applies a record to a state. A record of a component that the node lacks only advances its time. */
-const makeRecordApplier = ({ parts }: Resolved) => {
+/** Replays records into a state. A record of a component that the node lacks only advances its time. */
+const makeReplayer = ({ parts }: Resolved) => {
   const byName = new Map(parts.map(({ kept, name }) => [name, kept]))
-  return (state: State, { set, ...record }: Entry): State => {
+  const begun = new Map<string, ReturnType<NonNullable<Persistence<Slices>["beginReplay"]>>>()
+  const restore = (slices: Slices, { set, ...record }: Entry): Slices => {
     const kept = byName.get(set)
-    const time = Math.max(state.time, record.at)
-    const slices = record.kind === anew ? kept?.without(state.slices) : kept?.restore(state.slices, record)
-    // A node writes no record before it is awake.
-    return update(state, { time, awake: time, slices: slices ?? state.slices })
+    if (record.kind === anew) begun.delete(set)
+    if (kept === undefined) return slices
+    if (record.kind === anew) return kept.without(slices)
+    const builder = begun.get(set) ?? kept.beginReplay?.(slices)
+    if (builder === undefined) return kept.restore(slices, record)
+    begun.set(set, builder)
+    builder.add(record)
+    return slices
+  }
+  return {
+    apply: (state: State, entry: Entry): State => {
+      const time = Math.max(state.time, entry.at)
+      // A node writes no record before it is awake.
+      return update(state, { time, awake: time, slices: restore(state.slices, entry) })
+    },
+    finish: (state: State): State =>
+      update(state, { slices: [...begun.values()].reduce((slices, { finish }) => finish(slices), state.slices) })
   }
 }
 
@@ -47,7 +62,8 @@ export const replay = Effect.fnUntraced(function* (
   state: Ref.Ref<State>,
   resolved: Resolved
 ) {
-  const replayed = yield* journal.open(node, yield* Ref.get(state), makeRecordApplier(resolved))
+  const { apply, finish } = makeReplayer(resolved)
+  const replayed = finish(yield* journal.open(node, yield* Ref.get(state), apply))
   yield* Ref.set(state, replayed)
   journal.enableCompaction?.(snapshotSources(state, resolved))
   return replayed

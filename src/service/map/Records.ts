@@ -7,6 +7,7 @@ import * as Batches from "../../node/gossip/data/Batches.ts"
 import type { JournalRecord, Persistence } from "../../node/runtime/Component.ts"
 import { requireKind } from "../../node/runtime/UnknownKind.ts"
 import type { Value } from "../../node/protocol/Value.ts"
+import { Table } from "./data/Table.ts"
 import { type State, tableOf, withTable } from "./State.ts"
 
 const decodeRecord = Schema.decodeUnknownSync(
@@ -27,6 +28,17 @@ function* recordsLike(record: JournalRecord, deltas: Iterable<Value>): Iterable<
   for (const facts of Batches.chunkLazily(deltas, recordBounds)) yield { ...record, facts }
 }
 
+const beginReplay: NonNullable<Persistence<State>["beginReplay"]> = (first) => {
+  const builder = tableOf(first).toBuilder()
+  return {
+    add: (record) => {
+      const { facts: deltas, uptime } = decodeRecord(requireKind(record, "merge"))
+      builder.add(deltas, uptime)
+    },
+    finish: (state) => withTable(state, new Table(builder.build(), builder.uptimeMs))
+  }
+}
+
 /** How the map is stored. `empty` makes a state without any deltas. */
 export const persistence = (empty: (state: State) => State): Persistence<State> => ({
   // One record a step, so that a version and the removal of what it replaces reach the disk together.
@@ -35,9 +47,11 @@ export const persistence = (empty: (state: State) => State): Persistence<State> 
     return deltas.length === 0 && after.checkpointMs === before.checkpointMs ? [] : [recordOf(after, deltas)]
   },
   restore: (state, record) => {
-    const { facts: deltas, uptime } = decodeRecord(requireKind(record, "merge"))
-    return withTable(state, tableOf(state).replay(deltas, uptime))
+    const { add, finish } = beginReplay(state)
+    add(record)
+    return finish(state)
   },
+  beginReplay,
   without: empty,
   snapshot: (state) => recordsLike(recordOf(state, []), tableOf(state).deltas()),
   liveBytes: (state) => tableOf(state).textBytes

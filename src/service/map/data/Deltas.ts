@@ -59,3 +59,7 @@ export const decodeVersion = ({ put, ttl, value = null }: Delta, uptimeMs: numbe
   const deadlineMs = ttl === undefined ? undefined : uptimeMs + ttl
   return { writer, seq, at, key, packed: Packed.pack(value), deadlineMs, owner: undefined }
 }
+
+/** The ranges that a write has replaced or removed. */
+export const removedBy = ({ expired, gone }: Delta): ReadonlyArray<DotRange> =>
+  gone === undefined && expired === undefined ? [] : [...(gone ?? []), ...(expired ?? [])].map(decodeRange)

@@ -125,26 +125,3 @@ export class Draft implements Parts {
     return heapBytesOf(version) <= roomBytes || this.#growthBy(version, ranges) <= roomBytes
   }
 }
-
-/** How many updates a replay sorts at once. They take about a fifth of a second. */
-const maxDeferred = 50_000
-
-/**
- * A draft for a journal, which has its keys in no order. Their updates are applied in sorted runs, because most of a replay's time would
- * otherwise go to cache misses in the tree of keys.
- */
-export class ReplayDraft extends Draft {
-  #deferred: Array<{ readonly key: string; readonly update: Update }> = []
-
-  protected override updateKey(key: string, update: Update): void {
-    if (this.#deferred.push({ key, update }) === maxDeferred) this.flush()
-  }
-
-  /** Brings the keys up to date. The sort is stable, so the updates of one key keep their order. */
-  flush(): void {
-    if (this.#deferred.length === 0) return
-    const sorted = this.#deferred.toSorted((a, b) => SortedMap.ascending(a.key, b.key))
-    this.#deferred = []
-    for (const { key, update } of sorted) super.updateKey(key, update)
-  }
-}

@@ -11,9 +11,10 @@ import * as Packed from "../../../node/gossip/data/Packed.ts"
 import type { Item, Merged, Removals, Replica } from "../../../node/gossip/data/Replica.ts"
 import { printCompact } from "../../../node/protocol/JsonText.ts"
 import type { Value } from "../../../node/protocol/Value.ts"
+import { Builder } from "./Builder.ts"
 import { Dots, hashOfDot, hashOfRange, isRange, type Segment } from "./Dots.ts"
 import * as Deltas from "./Deltas.ts"
-import { Draft, heapBytes, type Parts, rangeBytes, ReplayDraft } from "./Draft.ts"
+import { Draft, heapBytes, type Parts, rangeBytes } from "./Draft.ts"
 import { Keys, type Update } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { coalesce, compareDots, type DotRange, type Version } from "./Version.ts"
@@ -32,9 +33,6 @@ interface History {
   readonly deltas: ReadonlyArray<Deltas.Delta>
   readonly earlier: History | undefined
 }
-
-const removedBy = ({ expired, gone }: Deltas.Delta): ReadonlyArray<DotRange> =>
-  gone === undefined && expired === undefined ? [] : [...(gone ?? []), ...(expired ?? [])].map(Deltas.decodeRange)
 
 const deltaOf = (segment: Segment, uptimeMs: number): Deltas.Delta =>
   isRange(segment) ? { range: Deltas.encodeRange(segment) } : Deltas.encodeVersion(segment, uptimeMs)
@@ -65,21 +63,16 @@ class MergedDelta implements Item {
 
 /** An immutable replica of the map. */
 export class Table implements Replica {
-  readonly #stored: Parts
+  readonly #parts: Parts
   /** For how long this node and its earlier processes have run. Countdowns go by it, so no wall clock has a say in them. */
   readonly uptimeMs: number
   /** What was merged at this uptime. A step has one uptime, so that covers what it must write to the journal. */
   readonly #history: History | undefined
 
   constructor(parts: Parts, uptimeMs: number, history?: History) {
-    this.#stored = parts
+    this.#parts = parts
     this.uptimeMs = uptimeMs
     this.#history = history
-  }
-
-  get #parts(): Parts {
-    if (this.#stored instanceof ReplayDraft) this.#stored.flush()
-    return this.#stored
   }
 
   /** For reading only. */
@@ -157,7 +150,7 @@ export class Table implements Replica {
     for (const value of values) {
       if (!Deltas.isDelta(value)) continue
       const version = Deltas.decodeVersion(value, this.uptimeMs)
-      const ranges = removedBy(value)
+      const ranges = Deltas.removedBy(value)
       const range = value.range && Deltas.decodeRange(value.range)
       if (!draft.hasRoomFor(version, range ? [range] : ranges, maxHeapBytes)) {
         dropped.push(value)
@@ -176,21 +169,9 @@ export class Table implements Replica {
     return { replica, fresh, known, dropped }
   }
 
-  /**
-   * Applies the deltas of a journal record, which was written at this uptime. If this table comes from a replay, it is changed in place and
-   * must not be used again: to copy its nodes for every record would take longer than all the rest.
-   */
-  replay(values: ReadonlyArray<unknown>, uptimeMs: number): Table {
-    const draft =
-      this.#stored instanceof ReplayDraft ? this.#stored : new ReplayDraft(this.#stored, this.uptimeMs, Infinity)
-    draft.uptimeMs = Math.max(this.uptimeMs, uptimeMs)
-    for (const value of values) {
-      if (!Deltas.isDelta(value)) continue
-      const ranges =
-        value.range === undefined ? removedBy(value) : [Deltas.decodeRange(value.range), ...removedBy(value)]
-      draft.write(ranges, Deltas.decodeVersion(value, draft.uptimeMs), undefined)
-    }
-    return new Table(draft, draft.uptimeMs)
+  /** A builder that starts with this table's contents. */
+  toBuilder(): Builder {
+    return new Builder(this.#parts, this.uptimeMs, Infinity)
   }
 
   /** Applies a batch of the pending removals. */

@@ -49,7 +49,7 @@ const declareGone = (table: Table, ranges: ReadonlyArray<DotRange>): Table =>
 
 /** A restarted process goes on with the writer id and the counter in its journal. */
 export const resumedWriter: Trap = () => (map) => {
-  const persistence = map.persistence as Component.Persistence<State>
+  const { beginReplay: _, ...persistence } = map.persistence as Component.Persistence<State>
   return {
     ...map,
     persistence: {
@@ -162,7 +162,7 @@ export const lastWriteWins = afterStep((table) => {
 
 /** The journal has the whole time to live of each version, and no uptime. */
 export const renewedCountdowns: Trap = () => (map) => {
-  const persistence = map.persistence as Component.Persistence<State>
+  const { beginReplay: _, ...persistence } = map.persistence as Component.Persistence<State>
   return {
     ...map,
     persistence: { ...persistence, restore: (state, record) => persistence.restore(state, { ...record, uptime: 0 }) }

@@ -9,7 +9,7 @@ import * as Schema from "effect/Schema"
 import * as HashTrie from "../../../../src/node/gossip/data/HashTrie.ts"
 import * as Packed from "../../../../src/node/gossip/data/Packed.ts"
 import type { Delta } from "../../../../src/service/map/data/Deltas.ts"
-import { emptyTable, batchSize, type Table } from "../../../../src/service/map/data/Table.ts"
+import { emptyTable, batchSize, Table } from "../../../../src/service/map/data/Table.ts"
 import * as Views from "../../../../src/service/map/data/Views.ts"
 
 const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
@@ -47,6 +47,12 @@ const held = (table: Table) =>
     .toSorted()
 
 const shown = (table: Table, key: string) => Views.lookup(table, key).map(({ value }) => value)
+
+const replay = (...records: ReadonlyArray<ReadonlyArray<unknown>>): Table => {
+  const builder = emptyTable.toBuilder()
+  for (const record of records) builder.add(record, 0)
+  return new Table(builder.build(), 0)
+}
 
 describe("the table of the map", () => {
   it.prop(
@@ -86,11 +92,28 @@ describe("the table of the map", () => {
       const before = [...earlier.deltas()]
       const later = stretches.reduce((table, stretch) => merge(table, ...deltasOf(stretch)), earlier)
       assert.deepStrictEqual([...earlier.deltas()], before)
-      const replayed = emptyTable.replay(before, 0).replay(later.deltasSince(earlier), 0)
+      const replayed = replay(before, later.deltasSince(earlier))
       const applied = later.applyPendingRemovals(Infinity)
       assert.deepStrictEqual([held(replayed), ...replayed.deltas()], [held(applied), ...applied.deltas()])
     }
   )
+
+  it("a builder changes neither the table that it started from nor one that it has built", () => {
+    const first = replay([{ put: ["a", 0, 0, "k0"], value: 1 }])
+    const builder = first.toBuilder()
+    builder.add([{ put: ["a", 1, 1, "k0"], value: 2, gone: [["a", 0, 1]] }], 0)
+    const second = new Table(builder.build(), 0)
+    builder.add([{ gone: [["a", 1, 2]] }], 0)
+    const third = new Table(builder.build(), 0)
+    assert.deepStrictEqual(
+      [first, second, third].map((table) => shown(table, "k0")),
+      [[1], [2], []]
+    )
+    assert.deepStrictEqual(
+      [first, second, third].map((table) => held(table).length),
+      [1, 1, 0]
+    )
+  })
 
   it("a replay of more overwrites than it sorts at once shows the last value of each key", () => {
     const writes = Arr.makeBy(60_000, (seq) => ({
@@ -98,7 +121,7 @@ describe("the table of the map", () => {
       value: seq,
       ...(seq < 50 ? {} : { gone: [["a", seq - 50, seq - 49]] })
     }))
-    const table = Arr.chunksOf(writes, 1000).reduce((before, record) => before.replay(record, 0), emptyTable)
+    const table = replay(...Arr.chunksOf(writes, 1000))
     for (const write of writes.slice(-50)) assert.deepStrictEqual(shown(table, String(write.put[3])), [write.value])
     assert.lengthOf(held(table), 50)
   })
@@ -108,7 +131,7 @@ describe("the table of the map", () => {
     { stretches: Stretches },
     ({ stretches }) => {
       const table = mergeAll(stretches)
-      const pulled = emptyTable.replay(table.select(table.hashesIn(HashTrie.root)).map(Packed.unpack), 0)
+      const pulled = replay(table.select(table.hashesIn(HashTrie.root)).map(Packed.unpack))
       assert.deepStrictEqual([pulled.digest, held(pulled)], [table.digest, held(table)])
     }
   )
@@ -142,7 +165,7 @@ describe("the table of the map", () => {
   })
 
   it("the journal of 0.3.0 may hold a mask as a version without a value, which shows nothing", () => {
-    const restored = emptyTable.replay([{ put: ["b", 2, 2, "k"] }], 0).replay([{ range: ["b", 2, 3] }], 0)
+    const restored = replay([{ put: ["b", 2, 2, "k"] }], [{ range: ["b", 2, 3] }])
     assert.deepStrictEqual([shown(restored, "k"), restored.size], [[], 0])
   })
 
