@@ -1,8 +1,9 @@
 /**
- * Answers the world's `init` for a node on a broker, which has its identity from the membership and gets no such message.
+ * The world starts a workload when every node has answered `init`. A node on a broker takes no `init`, because the membership gives it
+ * its identity. So this answers in its place.
  *
- * A process that restarts is ready once it reads its input. The first ones are ready when they know their peers, so that the workload and
- * its faults meet a cluster that has formed.
+ * For the first processes it answers when they have discovered their peers, so that the workload meets a cluster that has formed. For a
+ * process that restarts, it answers as soon as that has joined.
  */
 import * as Result from "effect/Result"
 import { print } from "../../node/protocol/JsonText.ts"

@@ -85,10 +85,10 @@ export const measurements = (others: number, guestShare: number, attendance: num
 }
 
 /**
- * When a guest whose latency is at the quantile `share` arrives, in ms after the meeting began. This includes timer
- * lateness: the expected maximum over `guests` timers. `latency` includes the mean delay of queued writes. With
- * constant latency the slowest guest is the one that writes last; with varying latency it can be any. Nodes round to
- * integer ms.
+ * When the message of a guest arrives at its host, in whole ms after the meeting began, if its latency is at the quantile `share`.
+ *
+ * Two delays are added. The latest of the guests' timers is late by a known mean. And if all latencies are equal, the last message to
+ * arrive is the last one that was written, so it has waited longer than the mean that `latency` includes.
  */
 const lateness = (latency: Latency.Latency, share: number, guests: number): number => {
   const last = Latency.isConstant(latency) ? scatterDelayMs(guests) / 2 : 0

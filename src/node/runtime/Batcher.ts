@@ -5,7 +5,7 @@
 import * as Context from "effect/Context"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
-import type { Own, OwnBatch } from "./Step.ts"
+import type { LocalEvent, LocalEvents } from "./Step.ts"
 import type { Tasks } from "./Tasks.ts"
 
 /**
@@ -20,15 +20,15 @@ export const SharesSteps = Context.Reference<boolean>("maelstrom-gossip/node/Sha
 const maxEvents = 64
 
 interface Waiting {
-  readonly events: Array<Own>
+  readonly events: Array<LocalEvent>
   readonly applied: Deferred.Deferred<void>
 }
 
 /** Makes the function that adds an event to the next batch, and waits until `dispatch` is done with that. */
 export const make = (
   { fork }: Tasks,
-  dispatch: (batch: OwnBatch) => Effect.Effect<void>
-): ((event: Own) => Effect.Effect<void>) => {
+  dispatch: (batch: LocalEvents) => Effect.Effect<void>
+): ((event: LocalEvent) => Effect.Effect<void>) => {
   /** The oldest first. There is one fiber for each, but fibers may start in another order, so each takes the oldest. */
   const batches: Array<Waiting> = []
 

@@ -37,7 +37,7 @@ import {
 import * as Rpc from "./Rpc.ts"
 import { changesOf, running, Self } from "./Self.ts"
 import * as Slices from "./Slices.ts"
-import type { Own } from "./Step.ts"
+import type { LocalEvent } from "./Step.ts"
 import { NodeState, update } from "./State.ts"
 
 export type { Received } from "../protocol/Wire.ts"
@@ -61,7 +61,7 @@ export interface Returned<Body, Reply> {
 }
 
 /** `T` for a component that makes calls; `never` for others. */
-type IfCalling<Reply, T> = [Reply] extends [never] ? never : T
+type IfMakesCalls<Reply, T> = [Reply] extends [never] ? never : T
 
 /**
  * The input of a component's step. A component that makes calls names three unions: its requests, what it sends, and
@@ -74,7 +74,7 @@ export type Input<Request, Body = never, Reply = never> =
   | Received<Request>
   | Tick
   | Ended
-  | IfCalling<Reply, Returned<Body, Reply>>
+  | IfMakesCalls<Reply, Returned<Body, Reply>>
 
 /**
  * The result of a step: the next state, and what is to be sent. A component that makes calls also names the union of
@@ -85,7 +85,7 @@ export type Input<Request, Body = never, Reply = never> =
  */
 export type Step<State, Body, Reply = never> = readonly [
   state: State,
-  outputs: ReadonlyArray<Output.Output<Body> | IfCalling<Reply, Output.Call<Body>>>
+  outputs: ReadonlyArray<Output.Output<Body> | IfMakesCalls<Reply, Output.Call<Body>>>
 ]
 
 /**
@@ -365,7 +365,7 @@ export const register = Effect.fnUntraced(function* <
     Effect.withFiber((fiber) => {
       const what = `${component.name}, ${request.type}`
       let answer: Effect.Effect<WireBody | undefined> = Effect.undefined
-      const event: Own = {
+      const event: LocalEvent = {
         _tag: "Own",
         what,
         step: (slices, env) => {

@@ -18,7 +18,7 @@ import * as PubSub from "effect/PubSub"
 import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import { type Identity, NodeState } from "./State.ts"
-import type { Input, Own } from "./Step.ts"
+import type { Input, LocalEvent } from "./Step.ts"
 import type { Turn } from "./Turn.ts"
 
 /**
@@ -39,7 +39,7 @@ export interface Running {
    *
    * @since 0.4.0
    */
-  readonly stepInBatch?: (event: Own) => Effect.Effect<void>
+  readonly stepInBatch?: (event: LocalEvent) => Effect.Effect<void>
   /**
    * The node's monotonic time, as `Env.now` has it.
    *

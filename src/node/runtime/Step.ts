@@ -70,7 +70,7 @@ export interface Forget {
 }
 
 /** A step of one part on a local event, such as the result of a call. The node must be awake. */
-export interface Own {
+export interface LocalEvent {
   readonly _tag: "Own"
   /** The part and the event, for defect reports. */
   readonly what: string
@@ -78,13 +78,13 @@ export interface Own {
 }
 
 /** Local events that came in one turn of the event loop. They share a step, as the lines of a chunk do. */
-export interface OwnBatch {
+export interface LocalEvents {
   readonly _tag: "OwnBatch"
-  readonly events: ReadonlyArray<Own>
+  readonly events: ReadonlyArray<LocalEvent>
 }
 
 /** The input of a step. A `Defect` input reports an exception thrown outside any step. */
-export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | Own | OwnBatch | Defect
+export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | LocalEvent | LocalEvents | Defect
 
 /** The environment of a node's step: everything it may read besides its state and its input. */
 export interface StepEnv extends Omit<Env, "self" | "nodes"> {
@@ -307,8 +307,8 @@ const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, en
   }
 }
 
-/** Runs an {@link Own} input, unless the node is not awake. */
-const onLocalEvent = (next: Draft, { step, what }: Own, env: StepEnv): void => {
+/** Runs a {@link LocalEvent} input, unless the node is not awake. */
+const onLocalEvent = (next: Draft, { step, what }: LocalEvent, env: StepEnv): void => {
   const { awake, identity, slices } = next.state
   if (identity === undefined || awake === undefined) return
   const defect = stepLocally(next, what, identity, () => step(slices, envForParts(identity, env)))

@@ -7,10 +7,10 @@ import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Scope from "effect/Scope"
 import * as Batcher from "../../../src/node/runtime/Batcher.ts"
-import type { Own } from "../../../src/node/runtime/Step.ts"
+import type { LocalEvent } from "../../../src/node/runtime/Step.ts"
 import * as Tasks from "../../../src/node/runtime/Tasks.ts"
 
-const event = (number: number): Own => ({
+const event = (number: number): LocalEvent => ({
   _tag: "Own",
   what: String(number),
   step: (slices) => ({ _tag: "Stepped", slices, outputs: [] })
