@@ -40,6 +40,22 @@ describe("the benchmarks of the service", () => {
     )
   )
 
+  it.live("the benchmark sites delays what crosses between sites, and cuts one off", () =>
+    live(
+      Effect.gen(function* () {
+        const rows = yield* tableOf("sites", "--runs 1 --seconds 0.2 --warm-up 10 --cut 1 --only 20ms")
+        const figures = (label: string) =>
+          rows
+            .find((row) => row[1]?.includes(label))
+            ?.slice(2, 5)
+            .map(numberOf) ?? []
+        assert.isAtLeast(Math.min(...figures("visible everywhere")), 19)
+        assert.isAbove(Math.min(...figures("saturated")), 0)
+        assert.deepStrictEqual(figures("at a site that is cut off").map(Math.sign), [1, 0, 0])
+      })
+    )
+  )
+
   it.live("the benchmark repair has a figure in every row, and sees at least one copy of the set go to a joiner", () =>
     live(
       Effect.gen(function* () {

@@ -24,6 +24,7 @@ const lists = {
     membership: { about: "idle traffic and failure detection, among up to 1,000 nodes", files: "service/MembershipMain.ts", builds: true },
     repair: { about: "what repair costs, on NATS", files: "service/RepairMain.ts" },
     service: { about: "throughput and latency, beside etcd and JetStream KV", files: "service/ServiceMain.ts service/Member.ts" },
+    sites: { about: "three sites that are apart, beside etcd and JetStream KV", files: "sites/Main.ts sites/Proxy.ts", builds: true },
     trials: { about: "recovery from kills, pauses and partitions, on NATS", files: "../nats/Main.ts", builds: true },
     search: { about: "how soon search finds planted bugs", files: "search/Main.ts", builds: true },
     "virtual-time": { about: "the nodes that you name, in real and in virtual time", files: "virtual-time/Main.ts" },

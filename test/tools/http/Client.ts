@@ -17,7 +17,7 @@ export interface Load {
   readonly expected: string
 }
 
-const isComplete = (response: string): boolean => {
+export const isComplete = (response: string): boolean => {
   const headEnd = response.indexOf("\r\n\r\n")
   if (headEnd === -1) return false
   const length = /^content-length: (\d+)/im.exec(response)?.[1]

@@ -55,7 +55,7 @@ const connect = Effect.fnUntraced(function* (url: string) {
   }
 })
 
-const version = ChildProcess.make("etcd", ["--version"]).pipe(
+export const version = ChildProcess.make("etcd", ["--version"]).pipe(
   Effect.flatMap(({ stdout }) => text(stdout)),
   Effect.map((output) => /etcd Version: (\S+)/.exec(output)?.[1]),
   Effect.mapError(

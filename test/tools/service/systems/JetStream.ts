@@ -36,13 +36,17 @@ const StreamInfo = Schema.Struct({
 })
 const decodeJsz = Schema.decodeEffect(Schema.fromJsonString(Schema.Struct({ messages: Schema.Int })))
 
-const connect = Effect.fnUntraced(function* (url: string) {
+export const connect = Effect.fnUntraced(function* (url: string) {
   const { connection, requester } = yield* connectNats(url)
   const [create, publish, info] = [requester(Created), requester(PubAck), requester(StreamInfo)]
   return {
     version: connection.info?.version,
     createBucket: create(`$JS.API.STREAM.CREATE.${stream}`, JSON.stringify(streamConfig)),
     put: (key: string, value: string) => publish(keyPrefix + key, value),
+    get: (key: string) =>
+      Processes.attempt(key, () => connection.request(`$JS.API.DIRECT.GET.${stream}.${keyPrefix}${key}`)).pipe(
+        Effect.filterOrFail(({ data }) => data.length > 0)
+      ),
     keys: Effect.gen(function* () {
       let subjects: ReadonlyArray<string> = []
       for (;;) {
@@ -52,13 +56,38 @@ const connect = Effect.fnUntraced(function* (url: string) {
         if (subjects.length >= total) return subjects.map((subject) => subject.slice(keyPrefix.length))
       }
     }),
-    watch: (inbox: string, onKey: (key: string, atMs: number) => void) => {
+    watch: (inbox: string, onKey: (key: string, atMs: number) => void, filter = ">") => {
       connection.subscribe(inbox, { callback: (_, { subject }) => onKey(subject.slice(keyPrefix.length), nowMs()) })
-      const config = { deliver_subject: inbox, ack_policy: "none", num_replicas: 1, mem_storage: true }
+      const config = {
+        deliver_subject: inbox,
+        filter_subject: keyPrefix + filter,
+        ack_policy: "none",
+        num_replicas: 1,
+        mem_storage: true
+      }
       return create(`$JS.API.CONSUMER.CREATE.${stream}`, JSON.stringify({ stream_name: stream, config }))
     }
   }
 })
+
+export const createBucket = Effect.fnUntraced(function* (
+  clients: ReadonlyArray<Effect.Success<ReturnType<typeof connect>>>
+) {
+  // Until the servers have elected a leader, a request may get no reply at all.
+  yield* Processes.poll(Effect.timeout(Processes.roundRobin(clients, 0).createBucket, "2 seconds"))
+  yield* Effect.forEach(clients, ({ keys }) => Processes.poll(Effect.timeout(keys, "1 second")))
+})
+
+/** Only this shows a server's own replica. The keys come from the leader. */
+export const countAt = (monitorUrl: string) =>
+  Processes.httpGet(`${monitorUrl}/jsz`).pipe(
+    Effect.flatMap(decodeJsz),
+    Effect.map(({ messages }) => messages)
+  )
+
+export const version = Effect.flatMap(Processes.natsServer(), ({ url }) =>
+  Effect.map(connect(url), (client) => client.version)
+)
 
 const startServers = Effect.gen(function* () {
   const data = yield* emptyFolder
@@ -77,21 +106,18 @@ const startServers = Effect.gen(function* () {
 
 export const jetStream: System = {
   name: "jetstream",
-  describe: Effect.gen(function* () {
-    const { version } = yield* connect((yield* Processes.natsServer()).url)
-    return (
-      `a key-value bucket of nats-server ${version}: always ${replicas} servers and ${replicas} replicas, with one client a node. ` +
+  describe: Effect.map(
+    version,
+    (number) =>
+      `a key-value bucket of nats-server ${number}: always ${replicas} servers and ${replicas} replicas, with one client a node. ` +
       "A write is acknowledged when a majority has it; it does not fsync each write. It is seen through a watch of each client."
-    )
-  }),
+  ),
   start: Effect.fnUntraced(function* ({ nodeCount, watcher }) {
     const servers = yield* startServers
     const clients = yield* Effect.forEach(Processes.indices(nodeCount), (node) =>
       connect(Processes.roundRobin(servers, node).url)
     )
-    // Until the servers have elected a leader, a request may get no reply at all.
-    yield* Processes.poll(Effect.timeout(Processes.roundRobin(clients, 0).createBucket, "1 second"))
-    yield* Effect.forEach(clients, ({ keys }) => Processes.poll(Effect.timeout(keys, "1 second")))
+    yield* createBucket(clients)
     if (watcher !== undefined) {
       yield* Effect.forEach(clients, ({ watch }, node) =>
         watch(`watch.${node}`, (key, atMs) => watcher(node, key, atMs))
@@ -100,12 +126,7 @@ export const jetStream: System = {
     return {
       pids: servers.map(({ pid }) => pid),
       put: (node, key, value) => Processes.roundRobin(clients, node).put(key, value),
-      // Only this shows a server's own replica. The keys come from the leader.
-      count: (node) =>
-        Processes.httpGet(`${Processes.roundRobin(servers, node).monitorUrl}/jsz`).pipe(
-          Effect.flatMap(decodeJsz),
-          Effect.map(({ messages }) => messages)
-        ),
+      count: (node) => countAt(Processes.roundRobin(servers, node).monitorUrl),
       keys: (node) => Processes.roundRobin(clients, node).keys
     }
   })

@@ -1,0 +1,47 @@
+/**
+ * The HTTP client of both the map and etcd. It is as lean as that of `bench -- http`, and opens a connection whenever all are in use.
+ */
+import { connect, type Socket } from "node:net"
+import * as Effect from "effect/Effect"
+import { bare, head } from "../../service/http/Sidecar.ts"
+import { isComplete } from "../http/Client.ts"
+import { loopback, RunFailed } from "../service/Processes.ts"
+
+const format = (line: string, body: string): string => head(line, `Content-Length: ${body.length}`) + body
+
+/** A client of one server. `request` succeeds with a response of the status 200. `stream` hands on the chunks of one that has no end. */
+export const make = Effect.fnUntraced(function* (port: number) {
+  const [all, idle] = [new Set<Socket>(), new Array<Socket>()]
+  yield* Effect.addFinalizer(() => Effect.sync(() => all.forEach((socket) => socket.destroy())))
+  const take = (): Socket => {
+    // The one that has waited longest, so that the server closes none for being idle just as it is used.
+    for (let socket = idle.shift(); socket !== undefined; socket = idle.shift()) if (socket.writable) return socket
+    const socket = connect({ port, host: loopback, noDelay: true }).on("error", () => undefined)
+    all.add(socket.on("close", () => all.delete(socket)))
+    return socket
+  }
+  const request = (line: string, body = "") =>
+    Effect.callback<string, RunFailed>((resume) => {
+      const socket = take()
+      let response = ""
+      const finish = () => {
+        idle.push(socket.off("data", onData).off("close", finish))
+        const isOk = response.startsWith("HTTP/1.1 200")
+        resume(
+          isOk ? Effect.succeed(response) : Effect.fail(new RunFailed({ message: `${line}: ${response || "closed"}` }))
+        )
+      }
+      const onData = (chunk: Buffer) => {
+        response += chunk.toString("latin1")
+        if (isComplete(response)) finish()
+      }
+      socket.on("data", onData).on("close", finish).write(format(line, body))
+      return Effect.sync(() => socket.off("close", finish).destroy())
+    })
+  const stream = Effect.fnUntraced(function* (line: string, body: string, onChunk: (text: string) => void) {
+    const { read, socket, write } = yield* bare(port)
+    yield* Effect.andThen(write(format(line, body)), read(/synced|created/))
+    socket.on("data", (chunk: Buffer) => onChunk(chunk.toString("latin1"))).resume()
+  })
+  return { request, stream }
+})
