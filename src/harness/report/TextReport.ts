@@ -225,8 +225,8 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
   return [
     `coverage      ${percent(spread.coverage)} of the nodes learned a value`,
     ...spreadTime(report),
-    `RMR           ${number(spread.rmr, 2)} copies of a value sent to a node beyond the first`,
-    `LDH           ${number(spread.ldh, 2)} hops from a value's first node to its last`,
+    `redundancy    ${number(spread.rmr, 2)} copies of a value sent to a node beyond the first`,
+    `hops          ${number(spread.ldh, 2)} from a value's first node to its last`,
     ...entry(
       "stable        ",
       latencies === null
