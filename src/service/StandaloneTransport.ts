@@ -7,8 +7,8 @@
 import * as Layer from "effect/Layer"
 import * as Stream from "effect/Stream"
 import * as Effect from "effect/Effect"
-import type { Link } from "../node/runtime/Link.ts"
-import { Transport } from "../node/runtime/Transport.ts"
+import type { Link } from "../node/runtime/transport/Link.ts"
+import { Transport } from "../node/runtime/transport/Transport.ts"
 
 /**
  * NATS's default `max_payload`, so that whatever a node stores alone can still be spread if it joins a cluster later.

@@ -7,11 +7,11 @@ import * as Option from "effect/Option"
 import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
 import { mapIn, setIn } from "../node/api/Replicas.ts"
-import * as Journal from "../node/runtime/Journal.ts"
-import * as Readiness from "../node/runtime/Readiness.ts"
-import * as RunningTime from "../node/runtime/RunningTime.ts"
-import { changesOf, Self } from "../node/runtime/Self.ts"
-import { NodeState, readiness, type State } from "../node/runtime/State.ts"
+import * as Journal from "../node/runtime/persistence/Journal.ts"
+import * as Readiness from "../node/runtime/transport/Readiness.ts"
+import * as RunningTime from "../node/runtime/environment/RunningTime.ts"
+import { changesOf, Self } from "../node/runtime/parts/Self.ts"
+import { NodeState, readiness, type State } from "../node/runtime/step/State.ts"
 
 /** After how many ms of running time in a state, without a page from a peer, a node counts as stuck. Default: never. */
 export type Timeouts = Partial<Readonly<Record<Readiness.Readiness["state"], number>>>

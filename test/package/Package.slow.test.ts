@@ -349,7 +349,7 @@ layer(project, { concurrent: true, excludeTestServices: true })("the package", (
     Effect.gen(function* () {
       const { folder } = yield* Project
       const own = ["maelstrom-gossip", ...publicModules.map((module) => `maelstrom-gossip/${module}`)]
-      const internal = ["node/Step", "gossip/State", "harness/drivers/Scenario", "dist/lib/node/runtime/Step.js"]
+      const internal = ["node/Step", "gossip/State", "harness/drivers/Scenario", "dist/lib/node/runtime/step/Step.js"]
       const program = [
         ...own.map((module) => `import "${module}"`),
         ...internal.map((path) => `await import("maelstrom-gossip/${path}").catch(({ code }) => console.log(code))`)

@@ -29,7 +29,7 @@ import * as Searches from "../runs/Searches.ts"
 import * as SimulatedSubject from "../runs/SimulatedSubject.ts"
 import * as Script from "../../harness/search/Script.ts"
 import { toSimulated } from "../../harness/search/Validation.ts"
-import * as NodeNames from "../../harness/world/NodeNames.ts"
+import * as NodeNames from "../../harness/world/nodes/NodeNames.ts"
 import * as ScriptFile from "../input/ScriptFile.ts"
 
 const { defaults } = Scenario

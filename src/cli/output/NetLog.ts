@@ -2,7 +2,7 @@
  * Shows messages on standard error as they pass through the network, for `--log-net-send` and `--log-net-recv`.
  */
 import type { Transmission } from "../../harness/history/History.ts"
-import type { Tap } from "../../harness/world/Network.ts"
+import type { Tap } from "../../harness/world/network/Network.ts"
 
 const show =
   (event: string) =>

@@ -4,7 +4,7 @@
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { number } from "../../node/text/Words.ts"
 import type { Failure, History, Operation } from "../history/History.ts"
-import type { Tap } from "../world/Network.ts"
+import type { Tap } from "../world/network/Network.ts"
 
 /** The limit of one run. */
 export interface MessageLimit {

@@ -13,8 +13,8 @@ import { survivors } from "../faults/Fault.ts"
 import { betweenServers, type History, type Operation } from "../history/History.ts"
 import { timedOut } from "../history/Unanswered.ts"
 import type { Asked, Workload } from "../workload/Workload.ts"
-import type { AskedWithin } from "../world/Clients.ts"
-import type { Time } from "../world/Time.ts"
+import type { AskedWithin } from "../world/clients/Clients.ts"
+import type { Time } from "../world/time/Time.ts"
 
 /** A request that a node must answer. */
 export interface Probe<Op extends Operation> {

@@ -11,7 +11,7 @@ import type { NodeId, Tagged, WireBody } from "../../node/protocol/Message.ts"
 import type { Operation } from "../history/History.ts"
 import { type Cause, type ClientRequest, defaultId } from "../history/Inputs.ts"
 import * as Workload from "../workload/Workload.ts"
-import type { Issued, SlotRequest } from "../world/Clients.ts"
+import type { Issued, SlotRequest } from "../world/clients/Clients.ts"
 import { deriveRng, KeyedRng } from "../world/Rng.ts"
 import type { Scenario } from "./Scenario.ts"
 

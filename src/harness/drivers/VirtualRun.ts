@@ -11,7 +11,7 @@ import * as Scheduler from "effect/Scheduler"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import type { Fault, History, Operation } from "../history/History.ts"
 import type { InvalidOptions } from "../world/ClusterError.ts"
-import { VirtualTime } from "../world/VirtualTime.ts"
+import { VirtualTime } from "../world/time/VirtualTime.ts"
 import * as Driver from "./Driver.ts"
 import * as Validation from "./Validation.ts"
 

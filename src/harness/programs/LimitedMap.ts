@@ -6,9 +6,9 @@ import * as Layer from "effect/Layer"
 import * as Options from "../../node/gossip/Options.ts"
 import { Peers } from "../../node/gossip/Peers.ts"
 import { Settings } from "../../node/gossip/Settings.ts"
-import * as Component from "../../node/runtime/Component.ts"
+import * as Component from "../../node/runtime/parts/Component.ts"
 import { component } from "../../service/map/Component.ts"
-import { MemoryLimit } from "../world/MemoryLimit.ts"
+import { MemoryLimit } from "../world/nodes/MemoryLimit.ts"
 
 /** Adds the map to a simulated node. */
 export const layer = Layer.effectDiscard(

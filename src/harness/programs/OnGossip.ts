@@ -5,7 +5,7 @@
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import { Gossip } from "../../node/api/Gossip.ts"
-import * as Handler from "../../node/runtime/Handler.ts"
+import * as Handler from "../../node/runtime/parts/Handler.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import * as Counter from "../workload/Counter.ts"
 import * as GSet from "../workload/GSet.ts"

@@ -6,7 +6,7 @@ import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import type { Fault } from "../faults/Fault.ts"
 import { type Cause, defaultId } from "../history/Inputs.ts"
-import { nodeSeed } from "../world/MessageNames.ts"
+import { nodeSeed } from "../world/network/MessageNames.ts"
 import { type Script, toScenario } from "./Script.ts"
 import type { Settings } from "./Swarm.ts"
 

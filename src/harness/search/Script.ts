@@ -20,7 +20,7 @@ import * as Scenario from "../drivers/Scenario.ts"
 import * as Faults from "../faults/Fault.ts"
 import { defaultId } from "../history/Inputs.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
-import * as NodeNames from "../world/NodeNames.ts"
+import * as NodeNames from "../world/nodes/NodeNames.ts"
 
 const Cause = Schema.Union([Schema.Finite, Schema.String])
 

@@ -8,7 +8,7 @@ import type { Operation } from "../history/History.ts"
 import { defaultId } from "../history/Inputs.ts"
 import type { Workload } from "../workload/Workload.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
-import * as NodeNames from "../world/NodeNames.ts"
+import * as NodeNames from "../world/nodes/NodeNames.ts"
 import { type Script, toScenario } from "./Script.ts"
 
 /** Fails if the script is of another workload, or has an invalid node name, request, fault or fate. */

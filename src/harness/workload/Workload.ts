@@ -13,7 +13,7 @@ import * as Predicate from "effect/Predicate"
 import type * as Random from "effect/Random"
 import * as Result from "effect/Result"
 import { type Ending, type History, type Invocation, left, type Operation, type Outcome } from "../history/History.ts"
-import type { Asked, Circumstances, Conversation, Session, Turn } from "../world/Session.ts"
+import type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 import type { Checker, Judgement } from "../checker/Verdict.ts"
 import * as Compiled from "../../node/protocol/Compiled.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
@@ -21,7 +21,7 @@ import * as Message from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import { timedOut } from "../history/Unanswered.ts"
 
-export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/Session.ts"
+export type { Asked, Circumstances, Conversation, Session, Turn } from "../world/clients/Session.ts"
 
 /**
  * An RPC that clients make: a request type with its reply. {@link update} and {@link query} make one.

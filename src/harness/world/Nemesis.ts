@@ -16,7 +16,7 @@ import type { Severity } from "../faults/Sampling.ts"
 import * as Fault from "../faults/Fault.ts"
 import type { Undo } from "../faults/Injector.ts"
 import type { TimedFault } from "../history/Inputs.ts"
-import type { Time } from "./Time.ts"
+import type { Time } from "./time/Time.ts"
 
 /** The faults that take nodes out of service. A join is not among them: its first nodes are absent from the start. */
 const outages: ReadonlySet<Fault.Kind> = new Set(["pause", "crash", "amnesia", "kill", "restore", "leave"])

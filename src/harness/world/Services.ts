@@ -12,7 +12,7 @@ import { sealNumbers, unseal } from "../../node/protocol/Literals.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Wire from "../../node/protocol/Wire.ts"
 import { all, type Startable } from "../../node/kv/Services.ts"
-import type { Frame } from "./Network.ts"
+import type { Frame } from "./network/Network.ts"
 import { deriveRng } from "./Rng.ts"
 
 /** The services of a run. */

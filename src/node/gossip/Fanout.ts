@@ -5,7 +5,7 @@
  */
 import type { NodeId } from "../protocol/Message.ts"
 import type { Value } from "../protocol/Value.ts"
-import type { Env } from "../runtime/Component.ts"
+import type { Env } from "../runtime/parts/Component.ts"
 import type { Merged, Replica } from "./data/Replica.ts"
 import type { Selection } from "./Peers.ts"
 

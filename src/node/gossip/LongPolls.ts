@@ -1,7 +1,7 @@
 /**
  * What all long polls share: how many may wait, for how long, and how many one step answers.
  */
-import type { Env } from "../runtime/Component.ts"
+import type { Env } from "../runtime/parts/Component.ts"
 import type { Header } from "../protocol/Wire.ts"
 
 /** Long polls beyond this many are answered at once, so their clients fall back to polling. */

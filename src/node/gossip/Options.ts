@@ -4,8 +4,8 @@
 import * as Effect from "effect/Effect"
 import { memoize } from "effect/Function"
 import * as Option from "effect/Option"
-import * as Journal from "../runtime/Journal.ts"
-import { Transport } from "../runtime/Transport.ts"
+import * as Journal from "../runtime/persistence/Journal.ts"
+import { Transport } from "../runtime/transport/Transport.ts"
 import * as Settings from "./Settings.ts"
 import type { Options } from "./State.ts"
 

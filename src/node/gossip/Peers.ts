@@ -9,7 +9,7 @@
  */
 import * as Context from "effect/Context"
 import * as Layer from "effect/Layer"
-import type { Env } from "../runtime/Component.ts"
+import type { Env } from "../runtime/parts/Component.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import * as Hosts from "./Hosts.ts"
 import * as Ring from "./data/Ring.ts"

@@ -1,7 +1,7 @@
 /**
  * `read`: all values, a page of them, or a long poll for the next ones.
  */
-import type { Env } from "../runtime/Component.ts"
+import type { Env } from "../runtime/parts/Component.ts"
 import { byteLength, Printed } from "../protocol/JsonText.ts"
 import { ErrorCode } from "../protocol/Message.ts"
 import type { Header } from "../protocol/Wire.ts"

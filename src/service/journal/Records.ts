@@ -5,7 +5,7 @@
  * that everything before it has reached the disk.
  */
 import * as Predicate from "effect/Predicate"
-import type { Entry } from "../../node/runtime/Journal.ts"
+import type { Entry } from "../../node/runtime/persistence/Journal.ts"
 
 const format = "maelstrom-gossip"
 

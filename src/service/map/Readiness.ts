@@ -2,7 +2,7 @@
  * Whether the map has caught up: with its deltas, with the removals among them, and with its peers' announcements.
  */
 import * as Protocol from "../../node/gossip/transitions/Protocol.ts"
-import * as Readiness from "../../node/runtime/Readiness.ts"
+import * as Readiness from "../../node/runtime/transport/Readiness.ts"
 import * as OfPeers from "./announcements/OfPeers.ts"
 import { type State, tableOf } from "./State.ts"
 

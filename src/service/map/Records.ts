@@ -4,8 +4,8 @@
  */
 import * as Schema from "effect/Schema"
 import * as Batches from "../../node/gossip/data/Batches.ts"
-import type { JournalRecord, Persistence } from "../../node/runtime/Component.ts"
-import { requireKind } from "../../node/runtime/UnknownKind.ts"
+import type { JournalRecord, Persistence } from "../../node/runtime/parts/Component.ts"
+import { requireKind } from "../../node/runtime/persistence/UnknownKind.ts"
 import type { Value } from "../../node/protocol/Value.ts"
 import { Table } from "./data/Table.ts"
 import { type State, tableOf, withTable } from "./State.ts"

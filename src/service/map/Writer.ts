@@ -4,7 +4,7 @@
  * A machine that is set back to a snapshot with its memory would count on from an old number, and use ids twice. Such a return looks like a
  * gap: a clock jumps, or the connection breaks. So after any gap the process becomes a new writer, with an id from `Env.entropy`.
  */
-import type { Env } from "../../node/runtime/Component.ts"
+import type { Env } from "../../node/runtime/parts/Component.ts"
 import { compareDots, type Dot, drawWriter } from "./data/Version.ts"
 import { type State, tableOf, update } from "./State.ts"
 

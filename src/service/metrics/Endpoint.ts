@@ -6,7 +6,7 @@ import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
 import * as PrometheusMetrics from "effect/observability/PrometheusMetrics"
-import { isReady, type Readiness } from "../../node/runtime/Readiness.ts"
+import { isReady, type Readiness } from "../../node/runtime/transport/Readiness.ts"
 import { ListenError } from "../ListenError.ts"
 import { Renamed } from "./Names.ts"
 

@@ -5,8 +5,8 @@ import * as Metric from "effect/Metric"
 import * as References from "effect/References"
 import * as TestClock from "effect/testing/TestClock"
 import * as MeetingWarmUp from "../../../src/cli/node/MeetingWarmUp.ts"
-import * as Journal from "../../../src/node/runtime/Journal.ts"
-import * as Metrics from "../../../src/node/runtime/Metrics.ts"
+import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
+import * as Metrics from "../../../src/node/runtime/loop/Metrics.ts"
 
 it.effect(
   "the warm-up sends a forward, an arrival, a list and replies to clients without an error, whichever node is the host",

@@ -16,7 +16,7 @@ import { gCounter } from "../../../src/harness/workload/Counter.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
 import { linKv } from "../../../src/harness/workload/LinKv.ts"
 import type { Workload } from "../../../src/harness/workload/Workload.ts"
-import type { Time } from "../../../src/harness/world/Time.ts"
+import type { Time } from "../../../src/harness/world/time/Time.ts"
 
 interface Body {
   readonly type: string

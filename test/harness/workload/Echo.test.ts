@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Handler from "../../../src/node/runtime/Handler.ts"
+import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"

@@ -7,13 +7,13 @@ import * as Result from "effect/Result"
 import type * as History from "../../../src/harness/history/History.ts"
 import type { WireBody } from "../../../src/node/protocol/Message.ts"
 import * as Wire from "../../../src/node/protocol/Wire.ts"
-import { Clients } from "../../../src/harness/world/Clients.ts"
-import { Network } from "../../../src/harness/world/Network.ts"
-import * as Inboxes from "../../../src/harness/world/Inboxes.ts"
+import { Clients } from "../../../src/harness/world/clients/Clients.ts"
+import { Network } from "../../../src/harness/world/network/Network.ts"
+import * as Inboxes from "../../../src/harness/world/network/Inboxes.ts"
 import { Broadcast, BroadcastOk, Read, ReadOk } from "../../../src/node/protocol/Broadcast.ts"
 import type { Value } from "../../../src/node/protocol/Value.ts"
 import * as Workload from "../../../src/harness/workload/Workload.ts"
-import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 
 /** The request with this body. */
 const ask = <Op extends History.Operation>(call: Workload.Call<Op>, body: Op["request"]) =>

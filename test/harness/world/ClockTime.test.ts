@@ -3,7 +3,7 @@ import * as Clock from "effect/Clock"
 import * as Duration from "effect/Duration"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
-import { ClockTime } from "../../../src/harness/world/ClockTime.ts"
+import { ClockTime } from "../../../src/harness/world/time/ClockTime.ts"
 
 it.effect("an event whose timer fires early sees its own time, and so do later events", () =>
   Effect.gen(function* () {

@@ -7,8 +7,8 @@ import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import type * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
-import { Disk } from "../../../src/harness/world/Disk.ts"
-import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { Disk } from "../../../src/harness/world/nodes/Disk.ts"
+import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 
 const atOnce = (run: () => void) => run()

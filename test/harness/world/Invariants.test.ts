@@ -2,12 +2,12 @@
  * The invariants of every node, on handwritten steps.
  */
 import { assert, describe, it } from "@effect/vitest"
-import type { Part, Resolved } from "../../../src/node/runtime/Registry.ts"
-import * as State from "../../../src/node/runtime/State.ts"
-import type { Turn } from "../../../src/node/runtime/Turn.ts"
+import type { Part, Resolved } from "../../../src/node/runtime/parts/Registry.ts"
+import * as State from "../../../src/node/runtime/step/State.ts"
+import type { Turn } from "../../../src/node/runtime/step/Turn.ts"
 import { minCallId } from "../../../src/node/protocol/CallIds.ts"
 import type { Outgoing } from "../../../src/node/protocol/Wire.ts"
-import * as Invariants from "../../../src/harness/world/Invariants.ts"
+import * as Invariants from "../../../src/harness/world/nodes/Invariants.ts"
 import { assertEachMentions } from "../../Mentions.ts"
 
 const hello = (msg_id: number, rest: Partial<Outgoing> = {}): Outgoing => ({

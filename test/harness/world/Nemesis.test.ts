@@ -14,7 +14,7 @@ import * as Nemesis from "../../../src/harness/world/Nemesis.ts"
 import { type Cut, healthy, make as makeInjector, type NodeControl } from "../../../src/harness/faults/Injector.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
-import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 import { flood } from "../drivers/simulation/Programs.ts"
 
 const noopControl: NodeControl = {

@@ -5,12 +5,12 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { seeded } from "../../node/gossip/Seeded.ts"
 import type { Fate } from "../../../src/harness/history/History.ts"
-import { Ideal } from "../../../src/harness/world/Ideal.ts"
-import * as Inboxes from "../../../src/harness/world/Inboxes.ts"
-import { Fates } from "../../../src/harness/world/Fates.ts"
-import { Network, type DeliveryQueue } from "../../../src/harness/world/Network.ts"
+import { Ideal } from "../../../src/harness/world/network/Ideal.ts"
+import * as Inboxes from "../../../src/harness/world/network/Inboxes.ts"
+import { Fates } from "../../../src/harness/world/network/Fates.ts"
+import { Network, type DeliveryQueue } from "../../../src/harness/world/network/Network.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
-import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 
 /**
  * A network of n0, n1 and n2 that records its deliveries, and a way to send at given times. Every name but `nobody`

@@ -5,8 +5,8 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import { TestCluster } from "../../../src/harness/drivers/testing/TestCluster.ts"
-import * as NodeListCache from "../../../src/harness/world/NodeListCache.ts"
-import * as Handler from "../../../src/node/runtime/Handler.ts"
+import * as NodeListCache from "../../../src/harness/world/nodes/NodeListCache.ts"
+import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 
 const Note = Message.body("note", { node_ids: Schema.Unknown, about: Schema.Unknown })

@@ -10,13 +10,13 @@ import * as Scheduler from "effect/Scheduler"
 import * as Schema from "effect/Schema"
 import { message } from "../checker/Histories.ts"
 import { infectAndDie } from "../drivers/simulation/Programs.ts"
-import * as Handler from "../../../src/node/runtime/Handler.ts"
-import * as Metrics from "../../../src/node/runtime/Metrics.ts"
+import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
+import * as Metrics from "../../../src/node/runtime/loop/Metrics.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Wire from "../../../src/node/protocol/Wire.ts"
-import { Nodes } from "../../../src/harness/world/Nodes.ts"
-import * as LayerNodes from "../../../src/harness/world/LayerNodes.ts"
-import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { Nodes } from "../../../src/harness/world/nodes/Nodes.ts"
+import * as LayerNodes from "../../../src/harness/world/nodes/LayerNodes.ts"
+import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 
 const nodes = ["n0", "n1", "n2", "n3"]
 

@@ -7,7 +7,7 @@ import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { quantiles } from "../../../src/harness/checker/Quantiles.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
-import * as Scatter from "../../../src/harness/world/Scatter.ts"
+import * as Scatter from "../../../src/harness/world/network/Scatter.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 
 /** The delays within bursts of simultaneous messages, one burst per second. */

@@ -8,12 +8,12 @@ import { read, write } from "../../node/kv/Client.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 import type { WireBody } from "../../../src/node/protocol/Message.ts"
 import * as Wire from "../../../src/node/protocol/Wire.ts"
-import * as Inboxes from "../../../src/harness/world/Inboxes.ts"
-import { Fates } from "../../../src/harness/world/Fates.ts"
-import { Network } from "../../../src/harness/world/Network.ts"
+import * as Inboxes from "../../../src/harness/world/network/Inboxes.ts"
+import { Fates } from "../../../src/harness/world/network/Fates.ts"
+import { Network } from "../../../src/harness/world/network/Network.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Services from "../../../src/harness/world/Services.ts"
-import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 
 const nodes = ["n0", "n1", "n2"]
 

@@ -4,7 +4,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { deriveRng } from "../../../src/harness/world/Rng.ts"
-import * as SlotPicker from "../../../src/harness/world/SlotPicker.ts"
+import * as SlotPicker from "../../../src/harness/world/clients/SlotPicker.ts"
 
 const jepsen = (count: number, size: number) =>
   Effect.map(deriveRng(1, "turns"), (random) => SlotPicker.jepsen(count, size, random))

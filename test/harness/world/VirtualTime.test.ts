@@ -8,9 +8,9 @@ import { constVoid } from "effect/Function"
 import * as Option from "effect/Option"
 import * as Scheduler from "effect/Scheduler"
 import * as Schema from "effect/Schema"
-import { EventQueue } from "../../../src/harness/world/EventQueue.ts"
-import type { Gate } from "../../../src/harness/world/Time.ts"
-import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { EventQueue } from "../../../src/harness/world/time/EventQueue.ts"
+import type { Gate } from "../../../src/harness/world/time/Time.ts"
+import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 
 const runAll = (time: VirtualTime) => {

@@ -4,7 +4,7 @@ import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import * as Schema from "effect/Schema"
 import { Peers, type Selection, type Topology } from "../../../src/node/gossip/Peers.ts"
-import type { Env } from "../../../src/node/runtime/Component.ts"
+import type { Env } from "../../../src/node/runtime/parts/Component.ts"
 import { names } from "../runtime/Cluster.ts"
 import { chiSquare, quantile, seeded } from "./Seeded.ts"
 

@@ -9,7 +9,7 @@ import * as Effect from "effect/Effect"
 import * as Gossip from "../../../src/node/api/Gossip.ts"
 import type { Request, Sent } from "../../../src/node/gossip/Messages.ts"
 import { update, violations } from "../../../src/node/gossip/State.ts"
-import type { Input } from "../../../src/node/runtime/Component.ts"
+import type { Input } from "../../../src/node/runtime/parts/Component.ts"
 import { names } from "../runtime/Cluster.ts"
 import { initialState, snapshotState, snapshotOutputs, takeStep, type Taken, walk } from "./Steps.ts"
 

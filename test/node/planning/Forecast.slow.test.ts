@@ -12,7 +12,7 @@ import type { Kind } from "../../../src/node/planning/Latency.ts"
 import * as Waits from "../../../src/node/planning/Waits.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
-import * as Scatter from "../../../src/harness/world/Scatter.ts"
+import * as Scatter from "../../../src/harness/world/network/Scatter.ts"
 import * as Sample from "../../tools/figures/Sample.ts"
 import { standard } from "../../harness/drivers/simulation/Standard.ts"
 

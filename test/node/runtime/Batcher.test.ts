@@ -6,9 +6,9 @@ import * as Effect from "effect/Effect"
 import * as Exit from "effect/Exit"
 import * as Fiber from "effect/Fiber"
 import * as Scope from "effect/Scope"
-import * as Batcher from "../../../src/node/runtime/Batcher.ts"
-import type { LocalEvent } from "../../../src/node/runtime/Step.ts"
-import * as Tasks from "../../../src/node/runtime/Tasks.ts"
+import * as Batcher from "../../../src/node/runtime/loop/Batcher.ts"
+import type { LocalEvent } from "../../../src/node/runtime/step/Step.ts"
+import * as Tasks from "../../../src/node/runtime/loop/Tasks.ts"
 
 const event = (number: number): LocalEvent => ({
   _tag: "Own",

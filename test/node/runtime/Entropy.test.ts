@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import { vi } from "vitest"
-import * as Entropy from "../../../src/node/runtime/Entropy.ts"
+import * as Entropy from "../../../src/node/runtime/environment/Entropy.ts"
 import { LoneMap } from "../../service/map/LoneMap.ts"
 
 const draw = Effect.map(Entropy.get, (entropy) => [entropy.nextIntUnsafe(), entropy.nextDoubleUnsafe()])

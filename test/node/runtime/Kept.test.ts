@@ -4,7 +4,7 @@ import * as Effect from "effect/Effect"
 import * as Gossip from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
-import { persistenceOf } from "../../../src/node/runtime/Kept.ts"
+import { persistenceOf } from "../../../src/node/runtime/persistence/Kept.ts"
 
 it.effect("a program may read, replace or drop the persistence of gossip under either name", () =>
   Effect.gen(function* () {

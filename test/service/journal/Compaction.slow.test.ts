@@ -5,7 +5,7 @@ import * as Fs from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as esbuild from "esbuild"
-import * as Journal from "../../../src/node/runtime/Journal.ts"
+import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import { decode, emptyFolder, init, live, request, root, run, start } from "../../process/Executable.ts"
 
 describe("compaction in a real process", () => {

@@ -8,7 +8,7 @@ import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Records from "../../../src/service/journal/Records.ts"
-import type { Entry } from "../../../src/node/runtime/Journal.ts"
+import type { Entry } from "../../../src/node/runtime/persistence/Journal.ts"
 import { Machine } from "./Machine.ts"
 
 const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes)

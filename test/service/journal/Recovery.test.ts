@@ -5,7 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Records from "../../../src/service/journal/Records.ts"
-import type { Entry } from "../../../src/node/runtime/Journal.ts"
+import type { Entry } from "../../../src/node/runtime/persistence/Journal.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 import { commit, Machine, open, path } from "./Machine.ts"
 

@@ -3,7 +3,7 @@
  */
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
-import * as Journal from "../../../src/node/runtime/Journal.ts"
+import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import { compactions } from "../../../src/service/journal/FileJournal.ts"
 import * as Records from "../../../src/service/journal/Records.ts"
 import { type Machine, open, path } from "./Machine.ts"

@@ -8,8 +8,8 @@ import * as Layer from "effect/Layer"
 import * as Logger from "effect/Logger"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import * as FileJournal from "../../../src/service/journal/FileJournal.ts"
-import * as Node from "../../../src/node/runtime/Node.ts"
-import * as StdioTransport from "../../../src/node/runtime/StdioTransport.ts"
+import * as Node from "../../../src/node/runtime/loop/Node.ts"
+import * as StdioTransport from "../../../src/node/runtime/transport/StdioTransport.ts"
 import * as Table from "./Table.ts"
 
 const [folder = "", durability] = process.argv.slice(2)

@@ -7,7 +7,7 @@ import * as Exit from "effect/Exit"
 import * as Option from "effect/Option"
 import * as PlatformError from "effect/PlatformError"
 import * as Result from "effect/Result"
-import type { Entry } from "../../../src/node/runtime/Journal.ts"
+import type { Entry } from "../../../src/node/runtime/persistence/Journal.ts"
 import { commit, Machine, open, path } from "./Machine.ts"
 import { failure } from "./Quota.ts"
 

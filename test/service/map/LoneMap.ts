@@ -7,7 +7,7 @@ import * as Settings from "../../../src/node/gossip/Settings.ts"
 import { component } from "../../../src/service/map/Component.ts"
 import type { Request, Sent } from "../../../src/service/map/Messages.ts"
 import { tableOf, withTable } from "../../../src/service/map/State.ts"
-import type { Input } from "../../../src/node/runtime/Component.ts"
+import type { Input } from "../../../src/node/runtime/parts/Component.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
 
 export class LoneMap {

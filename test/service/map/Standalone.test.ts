@@ -12,7 +12,7 @@ import * as Schema from "effect/Schema"
 import * as Version from "../../../src/service/map/data/Version.ts"
 import * as Records from "../../../src/service/journal/Records.ts"
 import * as ReplicatedMap from "../../../src/service/map/ReplicatedMap.ts"
-import * as Node from "../../../src/node/runtime/Node.ts"
+import * as Node from "../../../src/node/runtime/loop/Node.ts"
 import { join, type Member, type StandaloneOptions } from "../../../src/promises.ts"
 import * as StandaloneTransport from "../../../src/service/StandaloneTransport.ts"
 

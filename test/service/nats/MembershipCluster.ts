@@ -2,7 +2,7 @@
  * The membership protocol of many nodes in virtual time, by its pure transitions alone. Tests and the benchmark control every message.
  */
 import type * as Random from "effect/Random"
-import { VirtualTime } from "../../../src/harness/world/VirtualTime.ts"
+import { VirtualTime } from "../../../src/harness/world/time/VirtualTime.ts"
 import { roundDueMs } from "../../../src/service/nats/membership/FailureDetector.ts"
 import * as Members from "../../../src/service/nats/membership/Members.ts"
 import * as Membership from "../../../src/service/nats/membership/Membership.ts"

@@ -4,7 +4,7 @@
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
-import * as Step from "../../../src/node/runtime/Step.ts"
+import * as Step from "../../../src/node/runtime/step/Step.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
 import { printer } from "../../../src/node/protocol/Wire.ts"
 import type { History } from "../../../src/harness/history/History.ts"

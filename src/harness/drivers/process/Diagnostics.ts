@@ -6,7 +6,7 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { FailureCause } from "../../history/FailureCause.ts"
 import type { Failure, History } from "../../history/History.ts"
 import * as Unanswered from "../../history/Unanswered.ts"
-import type { Unready } from "../../world/Setup.ts"
+import type { Unready } from "../../world/nodes/Setup.ts"
 import type { Control } from "../Driver.ts"
 import * as LogTail from "./LogTail.ts"
 

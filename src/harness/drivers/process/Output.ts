@@ -7,7 +7,7 @@ import * as Lines from "../../../node/protocol/Lines.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as Wire from "../../../node/protocol/Wire.ts"
 import * as Words from "../../../node/text/Words.ts"
-import type { Frame } from "../../world/Network.ts"
+import type { Frame } from "../../world/network/Network.ts"
 
 /** Longer lines are truncated in error messages. */
 const maxQuotedLength = 100

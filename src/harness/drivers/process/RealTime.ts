@@ -5,8 +5,8 @@
  * still, as in virtual time, so that a request has the same time wherever it is recorded. All events
  * share one timer, because thousands are pending at once: the timeout of a request stays queued even after the reply.
  */
-import { EventQueue } from "../../world/EventQueue.ts"
-import { type Event, Time } from "../../world/Time.ts"
+import { EventQueue } from "../../world/time/EventQueue.ts"
+import { type Event, Time } from "../../world/time/Time.ts"
 
 /** A clock and its timers. */
 export interface Timers {

@@ -3,8 +3,8 @@
  * read. So a defect fails the test, unless the test takes it explicitly.
  */
 import * as Effect from "effect/Effect"
-import { textOf } from "../../../node/runtime/Defect.ts"
-import type { Observer } from "../../../node/runtime/Observer.ts"
+import { textOf } from "../../../node/runtime/step/Defect.ts"
+import type { Observer } from "../../../node/runtime/loop/Observer.ts"
 
 /** Records the defects of every node that uses `observe`. When the scope closes, it dies if any were not taken. */
 export const make = Effect.gen(function* () {

@@ -20,11 +20,11 @@ import * as Scheduler from "effect/Scheduler"
 import * as Stream from "effect/Stream"
 import { print } from "../../../node/protocol/JsonText.ts"
 import { type Envelope, envelope, type Outgoing, printer, type RawBody } from "../../../node/protocol/Wire.ts"
-import * as Node from "../../../node/runtime/Node.ts"
-import { Observer } from "../../../node/runtime/Observer.ts"
+import * as Node from "../../../node/runtime/loop/Node.ts"
+import { Observer } from "../../../node/runtime/loop/Observer.ts"
 import * as Defects from "./Defects.ts"
 import * as Quiescence from "./Quiescence.ts"
-import { Transport } from "../../../node/runtime/Transport.ts"
+import { Transport } from "../../../node/runtime/transport/Transport.ts"
 
 interface Delivery {
   readonly lines: readonly [string, ...ReadonlyArray<string>]

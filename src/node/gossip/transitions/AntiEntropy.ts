@@ -5,8 +5,8 @@
  * spread by meetings, a comparison costs no message. Otherwise a node now and then sends one to a random peer. A node that publishes
  * sends it to all, unless it has lately heard an equal one. Equal digests are not answered.
  */
-import type { Env } from "../../runtime/Component.ts"
-import * as Output from "../../runtime/Output.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import * as Output from "../../runtime/parts/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Backoff from "../data/Backoff.ts"
 import * as Digest from "../data/Digest.ts"

@@ -5,7 +5,7 @@
  * Times are in ms of `Env.now`.
  */
 import type { NodeId } from "../../protocol/Message.ts"
-import * as Readiness from "../../runtime/Readiness.ts"
+import * as Readiness from "../../runtime/transport/Readiness.ts"
 import type { AsOf } from "../data/Digest.ts"
 import { type Lag, type State, updatePulls } from "../State.ts"
 import * as Schedule from "./Schedule.ts"

@@ -8,9 +8,9 @@
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
-import type { Link } from "../../runtime/Link.ts"
-import type { Output } from "../../runtime/Output.ts"
-import type { Env } from "../../runtime/Component.ts"
+import type { Link } from "../../runtime/transport/Link.ts"
+import type { Output } from "../../runtime/parts/Output.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Batches from "../data/Batches.ts"
 import * as Packed from "../data/Packed.ts"

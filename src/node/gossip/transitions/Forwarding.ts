@@ -3,7 +3,7 @@
  * and acknowledgements, and lets values that arrive together share their messages.
  */
 import * as Chunk from "effect/Chunk"
-import type { Env } from "../../runtime/Component.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import { maxPeerHeapBytes } from "../Admission.ts"

@@ -5,8 +5,8 @@
  * meetings. A node that takes no part in meetings tracks nothing as unlisted: it only forwards and compares.
  */
 import * as Metric from "effect/Metric"
-import type { Env } from "../../runtime/Component.ts"
-import * as Output from "../../runtime/Output.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import * as Output from "../../runtime/parts/Output.ts"
 import type { Value } from "../../protocol/Value.ts"
 import { maxPeerHeapBytes } from "../Admission.ts"
 import * as Backoff from "../data/Backoff.ts"

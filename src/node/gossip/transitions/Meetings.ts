@@ -10,8 +10,8 @@
  * A node that is sent an arrival acts as the host, whether or not it thinks that it is. If its list has gone already, it brings the values
  * to its own next meeting. So skewed clocks and differing memberships cost time and messages, but never a value.
  */
-import type { Env } from "../../runtime/Component.ts"
-import * as Output from "../../runtime/Output.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import * as Output from "../../runtime/parts/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Listed from "../data/Listed.ts"
 import * as MeetingClock from "../data/MeetingClock.ts"

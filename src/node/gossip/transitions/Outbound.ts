@@ -1,8 +1,8 @@
 /**
  * Sends items to peers: in messages of bounded size, with a request for an acknowledgement if some of them need one.
  */
-import type { Env } from "../../runtime/Component.ts"
-import type { Output } from "../../runtime/Output.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import type { Output } from "../../runtime/parts/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Batches from "../data/Batches.ts"

@@ -1,9 +1,9 @@
 /**
  * The gossip protocol for any replica: which transition handles which event. A component adds its clients' requests.
  */
-import type { Env } from "../../runtime/Component.ts"
-import { type Health, healthOf, type Link } from "../../runtime/Link.ts"
-import * as Readiness from "../../runtime/Readiness.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import { type Health, healthOf, type Link } from "../../runtime/transport/Link.ts"
+import * as Readiness from "../../runtime/transport/Readiness.ts"
 import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"

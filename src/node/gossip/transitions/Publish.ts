@@ -4,7 +4,7 @@
  * On the wire a publish is the list of a meeting without guests. So every version stores its values as listed, and sends them nowhere.
  */
 import * as Chunk from "effect/Chunk"
-import type { Env } from "../../runtime/Component.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Listed from "../data/Listed.ts"
 import * as Packed from "../data/Packed.ts"

@@ -6,9 +6,9 @@
  */
 import { Printed } from "../../protocol/JsonText.ts"
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Env } from "../../runtime/Component.ts"
-import * as Output from "../../runtime/Output.ts"
-import { isCurrent } from "../../runtime/Readiness.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import * as Output from "../../runtime/parts/Output.ts"
+import { isCurrent } from "../../runtime/transport/Readiness.ts"
 import * as Batches from "../data/Batches.ts"
 import * as Digest from "../data/Digest.ts"
 import { textOf } from "../data/Packed.ts"

@@ -3,7 +3,7 @@
  * its digest, and pulls if that differs. The question is a pull of no buckets, which needs no state at either end and holds up no repair.
  */
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Env } from "../../runtime/Component.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
 import * as Digest from "../data/Digest.ts"
 import { type GossipPage, send } from "../Messages.ts"
 import { digestAsOf, type State, type Step, updatePulls } from "../State.ts"

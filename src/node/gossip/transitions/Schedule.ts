@@ -1,7 +1,7 @@
 /**
  * When meetings and comparisons take place. Times are in ms of the meeting clock.
  */
-import type { Env } from "../../runtime/Component.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
 import * as Wait from "../data/Wait.ts"
 import type { State } from "../State.ts"
 

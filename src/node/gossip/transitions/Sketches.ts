@@ -4,8 +4,8 @@
  * When a partition heals, many nodes find the same difference to the same host at once. The host reconciles with the first of them, sends
  * the others what it sends the first, and lists what the first has sent to everybody else.
  */
-import type { Env } from "../../runtime/Component.ts"
-import type { Output } from "../../runtime/Output.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import type { Output } from "../../runtime/parts/Output.ts"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"

@@ -2,7 +2,7 @@
  * When to compact, and how much may be appended meanwhile, so that a journal stays within twice its live data plus 1 MB, and a
  * compaction within the free space of its disk.
  */
-import type { Entry, SnapshotSource } from "../../../node/runtime/Journal.ts"
+import type { Entry, SnapshotSource } from "../../../node/runtime/persistence/Journal.ts"
 import { lineFeed } from "../Records.ts"
 
 /** Sizes in bytes. */

@@ -2,7 +2,7 @@
  * Writes the records of a compacted journal, in batches of one block with the node's other work between them.
  */
 import * as Effect from "effect/Effect"
-import { anew, type SnapshotSource } from "../../../node/runtime/Journal.ts"
+import { anew, type SnapshotSource } from "../../../node/runtime/persistence/Journal.ts"
 import type { AppendFile } from "../AppendFile.ts"
 import { FileChanged, type IoError } from "../JournalError.ts"
 import * as Reader from "../Reader.ts"

@@ -4,7 +4,7 @@
  */
 import { mapName } from "../../../node/api/Replicas.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
-import type { Env } from "../../../node/runtime/Component.ts"
+import type { Env } from "../../../node/runtime/parts/Component.ts"
 import * as Heartbeats from "../../Heartbeats.ts"
 import { type PeerAnnouncement, type State, updateAnnouncements } from "../State.ts"
 

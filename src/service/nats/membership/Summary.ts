@@ -3,7 +3,7 @@
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
-import type { Link } from "../../../node/runtime/Link.ts"
+import type { Link } from "../../../node/runtime/transport/Link.ts"
 import { isIsolated } from "./FailureDetector.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"

@@ -15,7 +15,7 @@ import { emptyTable, type Table } from "../../../../src/service/map/data/Table.t
 import { type Dot, type DotRange, rangeOf } from "../../../../src/service/map/data/Version.ts"
 import { send } from "../../../../src/service/map/Messages.ts"
 import { type State, tableOf, withTable } from "../../../../src/service/map/State.ts"
-import * as Component from "../../../../src/node/runtime/Component.ts"
+import * as Component from "../../../../src/node/runtime/parts/Component.ts"
 
 type MapComponent = ReturnType<typeof component>
 

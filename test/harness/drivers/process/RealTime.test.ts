@@ -3,7 +3,7 @@ import { constVoid } from "effect/Function"
 import { RealTime } from "../../../../src/harness/drivers/process/RealTime.ts"
 import * as Workload from "../../../../src/harness/workload/Workload.ts"
 import { echo } from "../../../../src/harness/workload/Echo.ts"
-import { Clients } from "../../../../src/harness/world/Clients.ts"
+import { Clients } from "../../../../src/harness/world/clients/Clients.ts"
 
 /** Real time on a fake clock. `wake` sets the clock and fires all timers, whatever they were set for. */
 const make = () => {

@@ -10,7 +10,7 @@ import { descriptorOf } from "../../../../src/harness/faults/Fault.ts"
 import { healthy, make as makeInjector } from "../../../../src/harness/faults/Injector.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
-import { VirtualTime } from "../../../../src/harness/world/VirtualTime.ts"
+import { VirtualTime } from "../../../../src/harness/world/time/VirtualTime.ts"
 import { flood } from "./Programs.ts"
 import { assertMentions } from "../../../Mentions.ts"
 

@@ -3,7 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Component from "../../../../src/node/runtime/Component.ts"
+import * as Component from "../../../../src/node/runtime/parts/Component.ts"
 import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import { sharedSet } from "./Programs.ts"

@@ -1,0 +1,144 @@
+/**
+ * A process's connection to the simulated broker. It behaves as the real `Connection` does: it gives up on a broker that is silent, dials
+ * again after a backoff, and keeps its subscriptions.
+ */
+import * as Effect from "effect/Effect"
+import * as PubSub from "effect/PubSub"
+import * as Stream from "effect/Stream"
+import { byteLength } from "../../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import type { Connection, Message } from "../../../service/nats/ConnectionShape.ts"
+import type { Broker } from "./Broker.ts"
+import type { BrokerLink } from "./BrokerLink.ts"
+import type { Gate } from "../time/Time.ts"
+
+/** The real client gives up after 4 to 4.25 s of silence. Up to a second of that may have passed before the broker froze. */
+const giveUp = { seconds: 3, maxJitterMs: 1250 }
+
+/** The longest pause of the real client between two attempts to connect. */
+const maxBackoffMs = 480
+
+const noRequests = Effect.die("the simulated broker has no request-reply; only clients of a cluster use it")
+
+/** The client of one process. */
+export class BrokerClient {
+  readonly #broker: Broker
+  readonly #node: NodeId
+  readonly #link: BrokerLink
+  readonly #gate: Gate
+  readonly #changes = Effect.runSync(PubSub.sliding<void>({ capacity: 1, replay: 1 }))
+  readonly #unsubscribes = new Set<() => void>()
+  /** For each ping without an answer, what waits for it. */
+  readonly #pings = new Set<() => void>()
+  /** What the timer that runs is for. One that is no longer wanted finds another object here. */
+  #timer: { readonly purpose: "dial" | "give up" } | undefined
+  #wasConnected = false
+  #connects = 0
+  #maxBytes: number
+  #isClosed = false
+
+  /** Connects at once if the link is up. All that the process learns later passes through the gate. */
+  constructor(broker: Broker, node: NodeId, gate: Gate) {
+    this.#broker = broker
+    this.#node = node
+    this.#link = broker.linkOf(node)
+    this.#maxBytes = this.#link.maxBytes
+    this.#gate = (run) => gate(() => (this.#isClosed ? undefined : run()))
+    this.#link.onChange = () => this.#onLinkChange()
+    if (this.#link.isUp) this.#connect()
+  }
+
+  readonly connection: Connection = {
+    maxBytes: () => this.#maxBytes,
+    isConnected: () => this.#isConnected,
+    connects: () => this.#connects,
+    changes: Stream.fromPubSub(this.#changes),
+    publish: (subject, payload, reply) => {
+      if (!this.#isConnected || byteLength(payload) > this.#maxBytes) return false
+      this.#broker.publish(this.#node, subject, payload, reply)
+      return true
+    },
+    subscribe: (subject, onMessage) => {
+      if (this.#isClosed) return () => undefined
+      const gated = (message: Message) => this.#gate(() => onMessage(message))
+      const unsubscribe = this.#broker.subscribe({ node: this.#node, subject, onMessage: gated })
+      this.#unsubscribes.add(unsubscribe)
+      return unsubscribe
+    },
+    request: () => noRequests,
+    requestAll: () => noRequests,
+    flush: Effect.callback<void>((resume) => this.#ping(() => resume(Effect.void))),
+    // Uploads take no time here.
+    expectHeartbeats: () => undefined,
+    refused: Effect.never
+  }
+
+  /** The nodes that a message on this subject is sent to; none without a connection. */
+  receiversOf(subject: string): ReadonlyArray<NodeId> {
+    return this.#isConnected ? this.#broker.route(this.#node, subject).map(({ node }) => node) : []
+  }
+
+  /** Ends the connection for good, as the death of its process does. */
+  close(): void {
+    this.#isClosed = true
+    this.#link.onChange = undefined
+    this.#link.close()
+    for (const unsubscribe of this.#unsubscribes) unsubscribe()
+  }
+
+  get #isConnected(): boolean {
+    return !this.#isClosed && this.#link.session !== undefined
+  }
+
+  readonly #notify = (): void => void Effect.runSync(PubSub.publish(this.#changes, undefined))
+
+  /** Calls `done` when the broker has answered, or the session has ended. */
+  #ping(done: () => void): void {
+    if (!this.#isConnected) return done()
+    this.#pings.add(done)
+    this.#broker.ping(this.#node, () => (this.#pings.delete(done) ? this.#gate(done) : undefined))
+  }
+
+  #connect(): void {
+    this.#link.open()
+    this.#wasConnected = true
+    this.#connects++
+    this.#maxBytes = this.#link.maxBytes
+    this.#ping(() => this.#notify())
+  }
+
+  #onLinkChange(): void {
+    const { isHung, isUp, maxBytes } = this.#link
+    if (this.#wasConnected && !this.#isConnected) {
+      this.#wasConnected = false
+      for (const done of this.#pings) this.#gate(done)
+      this.#pings.clear()
+      this.#gate(this.#notify)
+    }
+    if (this.#isConnected && !isHung && maxBytes !== this.#maxBytes) {
+      this.#maxBytes = maxBytes
+      this.#gate(this.#notify)
+    }
+    if (this.#isConnected && isHung)
+      this.#startTimer("give up", giveUp.maxJitterMs, giveUp.seconds, () => this.#link.close())
+    else if (!this.#isConnected && isUp) this.#startTimer("dial", maxBackoffMs, 0, () => this.#connect())
+    else this.#timer = undefined
+  }
+
+  /** Runs `action` after a random time up to `maxJitterMs` and some seconds more. The seconds are counted, so a pause is only one. */
+  #startTimer(purpose: "dial" | "give up", maxJitterMs: number, seconds: number, action: () => void): void {
+    if (this.#timer?.purpose === purpose) return
+    const timer = { purpose }
+    this.#timer = timer
+    const wait = (delayMs: number, secondsLeft: number): void =>
+      this.#broker.time.after(delayMs, () =>
+        this.#gate(() => {
+          if (this.#timer !== timer) return
+          if (secondsLeft > 0) return wait(1000, secondsLeft - 1)
+          action()
+          this.#onLinkChange()
+        })
+      )
+    wait(maxJitterMs * this.#broker.draw(this.#node, purpose, this.#connects), seconds)
+  }
+}

@@ -1,0 +1,74 @@
+/**
+ * The transport of a node on the simulated broker. It runs the real membership, `Presence`, as `NatsTransport` does.
+ */
+import * as Deferred from "effect/Deferred"
+import * as Effect from "effect/Effect"
+import * as Scope from "effect/Scope"
+import * as Stream from "effect/Stream"
+import { constVoid } from "effect/Function"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import { type OutputClosed, Transport } from "../../../node/runtime/transport/Transport.ts"
+import type { Message } from "../../../service/nats/ConnectionShape.ts"
+import * as FailureTimeout from "../../../service/nats/FailureTimeout.ts"
+import * as Presence from "../../../service/nats/Presence.ts"
+import * as Subjects from "../../../service/nats/Subjects.ts"
+import type { BrokerClient } from "./BrokerClient.ts"
+import type { BrokerSetup } from "./BrokerSetup.ts"
+
+const cluster = "simulated"
+
+/** How long a node may take for each phase of a graceful shutdown, as over NATS. */
+const farewell = "450 millis"
+
+/** Options for the transport of one process. */
+export interface Options {
+  readonly self: NodeId
+  readonly client: BrokerClient
+  /** Whether a name is that of a node. Clients and services do not use the broker. */
+  readonly isNode: (name: NodeId) => boolean
+  /** The node's transport over the world's network. */
+  readonly direct: Transport["Service"]
+  /** Fails when the process is killed. */
+  readonly killed: Deferred.Deferred<never, OutputClosed>
+  readonly setup: BrokerSetup
+}
+
+/** Makes the transport. The node says goodbye when the scope closes. */
+export const make = Effect.fnUntraced(function* (options: Options) {
+  const { client, direct, isNode, killed, self, setup } = options
+  const { connection } = client
+  const scope = yield* Effect.scope
+  const presence = yield* Effect.raceFirst(
+    Effect.orDie(Presence.make(connection, cluster, self, FailureTimeout.defaultMs)),
+    Deferred.await(killed)
+  )
+  // The messages of the node's parts come over the network. So only those of the membership reach these subscriptions.
+  const intercept = (message: Message): void => void presence.intercept(message)
+  const join = Effect.gen(function* () {
+    connection.subscribe(Subjects.wildcard(cluster, self), intercept)
+    connection.subscribe(Subjects.groupWildcard(cluster, Subjects.allNodes), intercept)
+    yield* Scope.provide(presence.join(constVoid), scope)
+    setup.onJoined()
+    return direct.incoming
+  })
+  return Transport.of({
+    members: Stream.tap(presence.members, ({ link }) =>
+      link?.isDiscovered ? Effect.sync(setup.onDiscovered) : Effect.void
+    ),
+    incoming: Stream.unwrap(join),
+    send: (messages) =>
+      Effect.suspend(() => {
+        if (Deferred.isDoneUnsafe(killed)) return Effect.void
+        const copies = messages.flatMap((message) =>
+          message.dest === Subjects.allAddress || isNode(message.dest)
+            ? client.receiversOf(Subjects.route(cluster, message.dest, self)).map((dest) => ({ ...message, dest }))
+            : [message]
+        )
+        return direct.send(copies)
+      }),
+    closed: Effect.raceFirst(Deferred.await(killed), Effect.orDie(presence.nameTaken)),
+    onHealth: presence.onHealth,
+    batches: true,
+    farewell
+  })
+})

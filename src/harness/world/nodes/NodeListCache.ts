@@ -1,0 +1,36 @@
+/**
+ * Shares one node list among all nodes of a simulated cluster.
+ *
+ * Every `init` lists all nodes. Parsing and storing that list for each of 10,000 nodes would take a minute and a
+ * gigabyte. So an `init` with the cluster's own list is parsed without it, and gets the shared array.
+ */
+import { print } from "../../../node/protocol/JsonText.ts"
+import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as Wire from "../../../node/protocol/Wire.ts"
+
+/** What precedes and follows the list in an `init`, as the world prints it. */
+const prefix = /^\{"src": "[^"\\]*", "dest": "[^"\\]*", "body": \{"type": "init", "node_id": "[^"\\]*", "node_ids": $/
+const suffix = /^, "msg_id": \d+\}\}$/
+
+/** A `Wire.reader` for the nodes of this cluster. It returns the same results as the plain reader. */
+export const reader = (nodes: ReadonlyArray<NodeId>): typeof Wire.reader => {
+  const list = print(nodes)
+  /** The line with an empty list, if it is an `init` with the cluster's list. */
+  const stripList = (line: string): string | undefined => {
+    if (line.length < list.length) return undefined
+    const start = line.indexOf("[")
+    const end = start + list.length
+    if (start === -1 || line.slice(start, end) !== list) return undefined
+    const [head, tail] = [line.slice(0, start), line.slice(end)]
+    return prefix.test(head) && suffix.test(tail) ? `${head}[]${tail}` : undefined
+  }
+  return (cases) => {
+    const read = Wire.reader(cases)
+    return (line) => {
+      const stripped = typeof line === "string" ? stripList(line) : undefined
+      if (stripped === undefined) return read(line)
+      const init = read(stripped)
+      return init._tag === "Received" ? { ...init, message: { ...init.message, node_ids: nodes } } : read(line)
+    }
+  }
+}

@@ -1,0 +1,159 @@
+/**
+ * Applies the effects of steps, once the journal has synced: persist, then send. It sends messages, counts, logs, starts handlers and calls,
+ * and sets the timer. Their results come back as further inputs.
+ */
+import * as Cause from "effect/Cause"
+import * as Deferred from "effect/Deferred"
+import type * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as PubSub from "effect/PubSub"
+import * as Ref from "effect/Ref"
+import type * as Scope from "effect/Scope"
+import * as Batcher from "./Batcher.ts"
+import { Defect } from "../step/Defect.ts"
+import * as Journal from "../persistence/Journal.ts"
+import { Observer } from "./Observer.ts"
+import type { Calling, Resolved } from "../parts/Registry.ts"
+import * as Rpc from "../parts/Rpc.ts"
+import { type Running, Self } from "../parts/Self.ts"
+import { NodeState } from "../step/State.ts"
+import * as Step from "../step/Step.ts"
+import type { Stepper, Taken } from "./Stepper.ts"
+import * as Tasks from "./Tasks.ts"
+import * as Timer from "./Timer.ts"
+import { Transport } from "../transport/Transport.ts"
+import type { Action, Log } from "../step/Turn.ts"
+
+/** The least time between two log lines with one topic. */
+const topicIntervalMs = 10_000
+
+/** After this many steps that did not wait for the journal, one does: backpressure from a slow disk. */
+const maxUnsyncedSteps = 32
+
+/** Drives a node. */
+export interface Dispatcher {
+  /** Takes a step, and applies its effects. */
+  readonly dispatch: (input: Step.Input) => Effect.Effect<void>
+  /** Waits for all handlers, stops the timer, and takes the last step. */
+  readonly end: Effect.Effect<void>
+}
+
+/** Makes the dispatcher of a node with these parts. */
+export const make = Effect.fnUntraced(function* (
+  parts: Resolved,
+  { nowMs, step }: Stepper,
+  latestReply: Duration.Duration
+): Effect.fn.Return<Dispatcher, never, NodeState | Rpc.Rpc | Scope.Scope | Self | Transport> {
+  const self = yield* Self
+  const { ask } = yield* Rpc.Rpc
+  const transport = yield* Transport
+  const observe = yield* Observer
+  const journal = yield* Journal.Journal
+  const metrics = yield* Effect.context<never>()
+  const components = parts.parts.flatMap(({ name, unasked }) => (unasked?.health === undefined ? [] : [name]))
+  const dispatch = (input: Step.Input): Effect.Effect<void> =>
+    Effect.flatMap(step(input), input._tag === "Lines" && transport.batches === true ? applyLines : apply)
+  const tasks = yield* Tasks.make(nowMs, latestReply, dispatch)
+  /**
+   * Takes a step, and applies its effects in a fiber of their own. The state counts the step's messages as sent, so they must be sent even if
+   * the caller is interrupted while they wait for the fsync.
+   */
+  const forkStep = (input: Step.Input, notBeforeMs?: number) =>
+    Effect.uninterruptible(
+      Effect.flatMap(step(input, notBeforeMs), (taken) =>
+        Effect.map(tasks.fork(apply(taken)), (fiber) => ({ turn: taken.turn, carriedOut: Fiber.join(fiber) }))
+      )
+    )
+  const timer = yield* Timer.make(nowMs, (tickAtMs) =>
+    Effect.flatMap(forkStep({ _tag: "Tick" }, tickAtMs), ({ carriedOut }) => carriedOut)
+  )
+
+  const call = ({ body, name, step: onResult, timeout, to }: Calling) =>
+    Effect.flatMap(Effect.result(ask(to, body, timeout)), (result) =>
+      dispatch({ _tag: "Own", what: `${name}, Returned`, step: (slices, env) => onResult(slices, result, env) })
+    )
+
+  const loggedMs = new Map<string, number>()
+  const isSuppressed = ({ topic }: Log): boolean => {
+    if (topic === undefined) return false
+    if (nowMs() - (loggedMs.get(topic) ?? -Infinity) < topicIntervalMs) return true
+    loggedMs.set(topic, nowMs())
+    return false
+  }
+
+  const perform = (action: Action): Effect.Effect<unknown> => {
+    switch (action._tag) {
+      case "Log":
+        return isSuppressed(action)
+          ? Effect.void
+          : Effect.provideContext(Effect.logWithLevel(action.level)(action.text), metrics)
+      case "Defect":
+        return Effect.logError(`a defect in ${action.where}`, Cause.die(action.thrown))
+      case "Deliver":
+        return Deferred.succeed(action.waiter, action.answer)
+      case "Call":
+        return tasks.fork(call(action))
+      case "Task":
+        return tasks.start(action)
+    }
+  }
+
+  const wakes = ({ after, before }: Taken): boolean => Step.awakeSince(after) !== Step.awakeSince(before)
+
+  const afterSend = Effect.fnUntraced(function* (taken: Taken) {
+    if (wakes(taken)) yield* Deferred.succeed(self.awake, running)
+    for (const action of taken.turn.actions) yield* perform(action)
+    if (taken.after.alarm < taken.before.alarm) yield* timer.restart
+  })
+
+  let unsyncedSteps = 0
+  /** Lines that cause neither a message nor an action promise nothing, so their records wait for a later commit. */
+  const applyLines = (taken: Taken): Effect.Effect<void> => {
+    const isSilent = taken.turn.messages.length + taken.turn.actions.length === 0
+    unsyncedSteps = isSilent && unsyncedSteps < maxUnsyncedSteps ? unsyncedSteps + 1 : 0
+    const { unread: lines = [] } = taken.turn
+    const applied = apply(taken, unsyncedSteps === 0)
+    if (lines.length === 0) return applied
+    return Effect.flatMap(Effect.andThen(applied, Effect.yieldNow), () => dispatch({ _tag: "Lines", lines }))
+  }
+
+  const apply = (taken: Taken, awaitsJournal = true): Effect.Effect<void> => {
+    const { after, before, turn } = taken
+    observe(before, turn, after, parts)
+    // Updated directly rather than through one Effect each, because nearly every message between nodes increments a
+    // counter.
+    for (const { by, metric } of turn.counts) metric.updateUnsafe(by, metrics)
+    if (after.health !== before.health && after.health !== undefined) transport.onHealth?.(after.health, components)
+    // The node survives a message that cannot be serialized. Whether the rest of the batch is lost depends on the
+    // transport.
+    const sent =
+      turn.messages.length === 0
+        ? Effect.void
+        : Effect.catchDefect(transport.send(turn.messages), (thrown) => dispatch(new Defect("sending", thrown)))
+    const isOnlySend = turn.actions.length === 0 && !wakes(taken) && after.alarm >= before.alarm
+    const applied = isOnlySend ? sent : Effect.andThen(sent, afterSend(taken))
+    const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)
+    // `publishUnsafe` fails while any subscriber has not taken the previous notification. That must not delay the
+    // others.
+    const isNotified = after.slices === before.slices || PubSub.publishUnsafe(self.changed, undefined)
+    return isNotified ? durable : Effect.andThen(PubSub.publish(self.changed, undefined), durable)
+  }
+
+  const running: Running = {
+    nowMs,
+    step: forkStep,
+    stepInBatch: Batcher.make(tasks, dispatch)
+  }
+  if (Step.awakeSince(yield* Ref.get(yield* NodeState)) !== undefined) yield* Deferred.succeed(self.awake, running)
+
+  return {
+    dispatch,
+    // A handler may wait for a tick, and a tick's messages for the fsync.
+    end: tasks.awaitEmpty.pipe(
+      Effect.andThen(timer.stop),
+      Effect.andThen(tasks.awaitEmpty),
+      Effect.andThen(dispatch({ _tag: "Ended" }))
+    )
+  }
+})

@@ -1,0 +1,160 @@
+/**
+ * The node's loop: a Stream of lines from its transport, one step and one write a chunk.
+ *
+ * Stepper updates the one `Ref`, and Dispatcher applies each step's effects. Handlers run concurrently with the loop;
+ * when the input ends the node waits for them, so that every request that was read is answered.
+ *
+ * @module
+ * @since 0.1.0
+ */
+import * as Context from "effect/Context"
+import * as Deferred from "effect/Deferred"
+import * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import * as Ref from "effect/Ref"
+import * as Stream from "effect/Stream"
+import type { Line } from "../../protocol/Lines.ts"
+import * as Dispatcher from "./Dispatcher.ts"
+import * as Journal from "../persistence/Journal.ts"
+import { type Conflict, Registry } from "../parts/Registry.ts"
+import * as Rpc from "../parts/Rpc.ts"
+import { Self } from "../parts/Self.ts"
+import * as Shutdown from "./Shutdown.ts"
+import { type Identity, NodeState, type State } from "../step/State.ts"
+import * as Step from "../step/Step.ts"
+import * as Stepper from "./Stepper.ts"
+import { type InputFailed, type OutputClosed, Transport } from "../transport/Transport.ts"
+
+/**
+ * The reply deadline: how long after reading a request a node may still answer it. Default: no deadline.
+ *
+ * Maelstrom's clients time out after 5 seconds. A later reply is addressed to a client that no longer exists, and
+ * Maelstrom then stops reading that node's output. So under Maelstrom the node uses 4 seconds, which leaves time for
+ * the request's transit.
+ *
+ * At the deadline the sender gets error 0, which leaves open whether the request took effect, and the handler is
+ * interrupted. `Effect.uninterruptible` lets it finish work that must not stay half done; its outputs are then dropped.
+ * A component's deferred reply is dropped too if it misses the deadline.
+ *
+ * @example
+ * ```ts
+ * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+ * import * as NodeStdio from "@effect/platform-node/NodeStdio"
+ * import * as Effect from "effect/Effect"
+ * import * as Layer from "effect/Layer"
+ * import { Gossip, Node, StdioTransport } from "maelstrom-gossip"
+ *
+ * const inTime = Layer.succeed(Node.LatestReply, "4 seconds")
+ *
+ * Node.run(Layer.merge(Gossip.Gossip.layer, inTime)).pipe(
+ *   Effect.provide(StdioTransport.layer),
+ *   Effect.provide(NodeStdio.layer),
+ *   NodeRuntime.runMain
+ * )
+ * ```
+ *
+ * @category references
+ * @since 0.2.0
+ */
+export const LatestReply = Context.Reference<Duration.Input>("maelstrom-gossip/node/Node/LatestReply", {
+  defaultValue: () => Duration.infinity
+})
+
+const loop = Effect.gen(function* () {
+  const parts = yield* Effect.flatMap(Registry, ({ resolved }) => resolved)
+  const state = yield* NodeState
+  const { awake } = yield* Self
+  const { closed, farewell, incoming, members } = yield* Transport
+  const hasJournal = (yield* Journal.Journal) !== Journal.none
+  const latestReply = Duration.fromInputUnsafe(yield* LatestReply)
+  const stepper = yield* Stepper.make(parts, Duration.toMillis(latestReply))
+  const dispatcher = yield* Dispatcher.make(parts, stepper, latestReply)
+
+  const onLines = (lines: ReadonlyArray<Line>) => dispatcher.dispatch({ _tag: "Lines", lines })
+
+  /** The journal is opened by node name, so it is replayed just before the step that handles `init`. */
+  const recoverThenOnLines = Effect.fnUntraced(function* (lines: ReadonlyArray<Line>) {
+    const name = (yield* Ref.get(state)).identity === undefined ? Step.findInit(lines, parts) : undefined
+    if (name !== undefined) yield* stepper.recover(name)
+    yield* onLines(lines)
+  })
+
+  const onMembers = (identity: Identity) =>
+    Effect.andThen(
+      stepper.recover(identity.self),
+      Effect.uninterruptible(dispatcher.dispatch({ _tag: "Members", identity }))
+    )
+
+  const lines = Stream.runForEachArray(incoming, hasJournal ? recoverThenOnLines : onLines)
+  const inputs =
+    members === undefined
+      ? lines
+      : Effect.raceFirst(
+          Effect.andThen(Stream.runForEach(members, onMembers), Effect.never),
+          Effect.andThen(Deferred.await(awake), lines)
+        )
+  // One race for the whole input, because `Stream.interruptWhen` would pass every chunk between fibers.
+  const reading = closed === undefined ? inputs : Effect.raceFirst(inputs, closed)
+  yield* farewell === undefined ? reading : Shutdown.gracefully(reading, dispatcher, farewell)
+  yield* dispatcher.end
+}).pipe(Effect.scoped)
+
+/**
+ * The services that a node provides to its parts.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export type Provided = Registry | NodeState | Self | Rpc.Rpc
+
+/**
+ * The layer of the {@link Provided} services, for a node that starts with the given state.
+ *
+ * @category layers
+ * @since 0.1.0
+ */
+export const layerProvided = (state: Layer.Layer<NodeState>): Layer.Layer<Provided> =>
+  Layer.mergeAll(Registry.layer, state, Layer.provideMerge(Rpc.Rpc.layer, Self.layer))
+
+/**
+ * Runs a node until its input ends. `parts` is a layer of components and handlers. You provide a `Transport` and the
+ * services that the parts need, except for those that the node provides itself ({@link Provided}), such as `Rpc`.
+ *
+ * @example
+ * ```ts
+ * import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+ * import * as NodeStdio from "@effect/platform-node/NodeStdio"
+ * import * as Effect from "effect/Effect"
+ * import * as Logger from "effect/Logger"
+ * import { Gossip, Node, StdioTransport } from "maelstrom-gossip"
+ *
+ * // Standard output is for messages, so the logs go to standard error.
+ * const logger = Logger.layer([Logger.withConsoleError(Logger.formatLogFmt)])
+ *
+ * Node.run(Gossip.Gossip.layer).pipe(
+ *   Effect.provide(StdioTransport.layer),
+ *   Effect.provide([NodeStdio.layer, logger]),
+ *   NodeRuntime.runMain
+ * )
+ * ```
+ *
+ * @category running
+ * @since 0.1.0
+ */
+export const run = <A, E, R>(
+  parts: Layer.Layer<A, E, R>
+): Effect.Effect<void, E | Conflict | InputFailed | OutputClosed, Transport | Exclude<R, Provided>> =>
+  Effect.provide(loop, Layer.provideMerge(parts, layerProvided(NodeState.layer())), { local: true })
+
+/**
+ * Runs a node as {@link run} does, with a state that outlives it: the node starts with what is in the `Ref`.
+ *
+ * @category running
+ * @since 0.1.0
+ */
+export const runIn = <A, E, R>(
+  state: Ref.Ref<State>,
+  parts: Layer.Layer<A, E, R>
+): Effect.Effect<void, E | Conflict | InputFailed | OutputClosed, Transport | Exclude<R, Provided>> =>
+  Effect.provide(loop, Layer.provideMerge(parts, layerProvided(Layer.succeed(NodeState, state))), { local: true })

@@ -1,0 +1,60 @@
+/**
+ * The graceful shutdown of a node that is interrupted: its parts drain while it still reads, and then it takes its last step.
+ */
+import * as Data from "effect/Data"
+import type * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+import * as Fiber from "effect/Fiber"
+import * as Ref from "effect/Ref"
+import type { Dispatcher } from "./Dispatcher.ts"
+import * as Journal from "../persistence/Journal.ts"
+import { NodeState } from "../step/State.ts"
+
+/** A node without a disk has shut down with writes that no other node has acknowledged. */
+export class Undelivered extends Data.TaggedError("Undelivered")<{ readonly count: number }> {
+  override get message(): string {
+    const writes = this.count === 1 ? "1 write" : `${this.count} writes`
+    return `${writes} may be lost: no other node acknowledged a copy before this one left, and it has no data folder`
+  }
+}
+
+const pollInterval = "2 millis"
+
+/**
+ * Runs an effect in a detached fiber, which the caller's pending interruption does not reach, until it or `limit`
+ * completes.
+ */
+const runDetached = (effect: Effect.Effect<unknown>, limit: Effect.Effect<unknown>): Effect.Effect<void> =>
+  Effect.flatMap(Effect.forkDetach(effect), (fiber) =>
+    Effect.andThen(Effect.raceFirst(Fiber.await(fiber), limit), Fiber.interrupt(fiber))
+  )
+
+/**
+ * Reads until the input ends. If it is interrupted, the node shuts down within `grace`. Only a node without a disk may drain for longer:
+ * its parts give up by themselves once they make no progress.
+ */
+export const gracefully = Effect.fnUntraced(function* <E>(
+  reading: Effect.Effect<void, E>,
+  { dispatch, end }: Dispatcher,
+  grace: Duration.Input
+) {
+  const state = yield* NodeState
+  const isDurable = (yield* Journal.Journal) !== Journal.none
+  const drain = Effect.gen(function* () {
+    yield* dispatch({ _tag: "Drain", isDurable })
+    while ((yield* Ref.get(state)).health?.isDraining === true) yield* Effect.sleep(pollInterval)
+  })
+  const shutDown = Effect.fnUntraced(function* (reader: Fiber.Fiber<void, E>) {
+    yield* runDetached(drain, isDurable ? Effect.sleep(grace) : Fiber.await(reader))
+    yield* Fiber.interrupt(reader)
+    yield* runDetached(end, Effect.sleep(grace))
+    const undelivered = (yield* Ref.get(state)).health?.undelivered ?? 0
+    if (undelivered > 0 && isDurable)
+      yield* Effect.logInfo(`writes that may be on this node's disk only: ${undelivered}`)
+    if (undelivered > 0 && !isDurable) yield* Effect.logError(new Undelivered({ count: undelivered }).message)
+  })
+  yield* Effect.acquireUseRelease(Effect.forkScoped(reading), Fiber.join, (reader, exit) =>
+    Exit.hasInterrupts(exit) ? shutDown(reader) : Effect.void
+  )
+})

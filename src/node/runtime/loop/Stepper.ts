@@ -1,0 +1,84 @@
+/**
+ * The one place where a node's `Ref` changes: it reads the clock, takes a pure step in a `Ref.modify`, and hands the step's records to
+ * the journal. It also recovers the state from that journal.
+ */
+import * as Clock from "effect/Clock"
+import * as Effect from "effect/Effect"
+import * as Random from "effect/Random"
+import * as Ref from "effect/Ref"
+import * as CallIds from "../../protocol/CallIds.ts"
+import type { NodeId } from "../../protocol/Message.ts"
+import * as Entropy from "../environment/Entropy.ts"
+import * as Journal from "../persistence/Journal.ts"
+import type { Resolved } from "../parts/Registry.ts"
+import * as Replay from "../persistence/Replay.ts"
+import { NodeState, type State, update } from "../step/State.ts"
+import * as Step from "../step/Step.ts"
+import * as Time from "../environment/Time.ts"
+import { Transport } from "../transport/Transport.ts"
+import type { Turn } from "../step/Turn.ts"
+
+/** A step that was taken: the states before and after it, and its effects, which are still to be applied. */
+export interface Taken {
+  readonly before: State
+  readonly after: State
+  readonly turn: Turn
+}
+
+/** Takes the steps of one node. */
+export interface Stepper {
+  /** The step's time is not before `notBeforeMs`, nor before that of the last step. */
+  readonly step: (input: Step.Input, notBeforeMs?: number) => Effect.Effect<Taken>
+  /**
+   * Replays the journal of the node of this name. It does nothing without a journal, or once the node knows its
+   * identity.
+   */
+  readonly recover: (node: NodeId) => Effect.Effect<void>
+  /** The node's monotonic time, with fractions of a ms. */
+  readonly nowMs: () => number
+}
+
+/** Makes the stepper of a node with these parts. */
+export const make = Effect.fnUntraced(function* (
+  parts: Resolved,
+  latestReplyMs: number
+): Effect.fn.Return<Stepper, never, NodeState | Transport> {
+  const state = yield* NodeState
+  const { batches = false, members } = yield* Transport
+  const [random, entropy] = [yield* Random.Random, yield* Entropy.get]
+  const clock = yield* Clock.Clock
+  const journal = yield* Journal.Journal
+  const hasJournal = journal !== Journal.none
+  let time = Time.start(clock, (yield* Ref.get(state)).time)
+
+  /** Derives the next `msg_id` from the clock, so that a restarted node never reuses an id. */
+  const seedMessageIds = Ref.update(state, (before) =>
+    update(before, { nextId: Math.max(before.nextId, CallIds.seedFromClock(Math.max(before.time, time.read().now))) })
+  )
+  if (hasJournal || members !== undefined) yield* seedMessageIds
+
+  return {
+    step: (input, notBeforeMs = 0) =>
+      Ref.modify(state, (before): [Taken, State] => {
+        const { now, wall } = time.read()
+        const [after, turn] = Step.step(before, input, {
+          parts,
+          now: Math.max(now, before.time, notBeforeMs),
+          wall,
+          random,
+          entropy,
+          latestReplyMs,
+          batches
+        })
+        // In the same `Ref.modify`, because a reader of the new state must find its records waiting for the fsync.
+        if (hasJournal) journal.note(Replay.recordsOf(before, after, parts))
+        return [{ before, after, turn }, after]
+      }),
+    recover: Effect.fnUntraced(function* (node) {
+      if (!hasJournal || (yield* Ref.get(state)).identity !== undefined) return
+      time = Time.start(clock, (yield* Replay.replay(journal, node, state, parts)).time)
+      yield* seedMessageIds
+    }),
+    nowMs: () => time.read().exact
+  }
+})

@@ -1,0 +1,37 @@
+/** A node's one timer: it sleeps until the next tick (`State.alarm`), and then fires. */
+import * as Clock from "effect/Clock"
+import * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as FiberHandle from "effect/FiberHandle"
+import * as Ref from "effect/Ref"
+import type * as Scope from "effect/Scope"
+import { NodeState } from "../step/State.ts"
+
+/** Fires for as long as the state schedules ticks. */
+export interface Timer {
+  /** Rereads the time of the next tick. Call it when a step has moved that time earlier. */
+  readonly restart: Effect.Effect<void>
+  readonly stop: Effect.Effect<void>
+}
+
+/** Makes a timer. It may fire a fraction of a ms early, so `tick` gets the scheduled time. */
+export const make = Effect.fnUntraced(function* (
+  nowMs: () => number,
+  tick: (tickAtMs: number) => Effect.Effect<void>
+): Effect.fn.Return<Timer, never, NodeState | Scope.Scope> {
+  const state = yield* NodeState
+  const clock = yield* Clock.Clock
+  const sleeper = yield* FiberHandle.make<void, never>()
+  const run: Effect.Effect<void> = Effect.flatMap(Ref.get(state), ({ alarm }) =>
+    alarm === Infinity
+      ? Effect.void
+      : clock.sleep(Duration.millis(Math.max(0, alarm - nowMs()))).pipe(
+          Effect.flatMap(() => tick(alarm)),
+          Effect.andThen(run)
+        )
+  )
+  return {
+    restart: Effect.asVoid(FiberHandle.run(sleeper, run, { startImmediately: true })),
+    stop: FiberHandle.clear(sleeper)
+  }
+})

@@ -1,0 +1,396 @@
+/**
+ * A component: a part of a node with its own messages, its own state, and one pure step.
+ *
+ * The step is its whole behaviour: (state, input, env) → (state, outputs). Its inputs are messages, ticks and the end
+ * of the node's input. It does no I/O, reads no clock, takes its randomness from `env.random`, and has no observable
+ * side effects: the same state, input, time and seed give the same result. A step that throws is a defect: the sender
+ * of the message gets error 13, the state is unchanged, and the stack is logged.
+ *
+ * @module
+ * @since 0.1.0
+ */
+import type * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import { identity } from "effect/Function"
+import * as Layer from "effect/Layer"
+import * as Ref from "effect/Ref"
+import * as Result from "effect/Result"
+import * as Stream from "effect/Stream"
+import type { Bodies, NodeId, Tagged, WireBody } from "../../protocol/Message.ts"
+import { encoder, type RawBody, type Received } from "../../protocol/Wire.ts"
+import { SharesSteps } from "../loop/Batcher.ts"
+import * as CallError from "./CallError.ts"
+import { Journal, none } from "../persistence/Journal.ts"
+import type { Health } from "../transport/Link.ts"
+import { persistenceOf } from "../persistence/Kept.ts"
+import * as Output from "./Output.ts"
+import {
+  type Calling,
+  type Ended,
+  type Env,
+  type Part,
+  type Persistence,
+  Registry,
+  type Stepped,
+  type Tick
+} from "./Registry.ts"
+import * as Rpc from "./Rpc.ts"
+import { changesOf, running, Self } from "./Self.ts"
+import * as Slices from "./Slices.ts"
+import type { LocalEvent } from "../step/Step.ts"
+import { NodeState, update } from "../step/State.ts"
+
+export type { Received } from "../../protocol/Wire.ts"
+export type { Fact, JournalRecord } from "../persistence/Journal.ts"
+export type { Ended, Env, Kept, Persistence, Tick } from "./Registry.ts"
+
+/**
+ * The result of a call that the component made: a reply or a failure. Calls that are pending when the node crashes are
+ * lost and never return.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Returned<Body, Reply> {
+  readonly _tag: "Returned"
+  /** The node or service that was called. */
+  readonly to: NodeId
+  /** The request that was sent. */
+  readonly request: Body
+  readonly result: Result.Result<Reply, CallError.CallError>
+}
+
+/** `T` for a component that makes calls; `never` for others. */
+type IfMakesCalls<Reply, T> = [Reply] extends [never] ? never : T
+
+/**
+ * The input of a component's step. A component that makes calls names three unions: its requests, what it sends, and
+ * the replies to its calls. Others name only the first.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export type Input<Request, Body = never, Reply = never> =
+  | Received<Request>
+  | Tick
+  | Ended
+  | IfMakesCalls<Reply, Returned<Body, Reply>>
+
+/**
+ * The result of a step: the next state, and what is to be sent. A component that makes calls also names the union of
+ * the replies to them.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export type Step<State, Body, Reply = never> = readonly [
+  state: State,
+  outputs: ReadonlyArray<Output.Output<Body> | IfMakesCalls<Reply, Output.Call<Body>>>
+]
+
+/**
+ * A callback that takes no part in inferring `State`. Only `initial` and `step` do, in whatever order the fields are
+ * written. It is typed as a method (bivariant), because the compiler may know only `initial` when it checks the
+ * callback: a `Map<any, any>`, say, where `step` has a `ReadonlyMap<string, number>`.
+ */
+type Callback<Args extends ReadonlyArray<unknown>, Result> = NoInfer<{ of(...args: Args): Result }["of"]>
+
+/**
+ * A component. `Request`, `Body` and `Reply` are unions of messages tagged by `type`: what it handles, what it sends, and
+ * what others reply to its calls.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Component<State, Request extends Tagged, Body extends Tagged, Reply extends Tagged = never> {
+  /** Names the component's slice of the node's state; unique among the components of a node. */
+  readonly name: string
+  /** The messages that it handles: `Message.union(…)`. */
+  readonly requests: Bodies<Request>
+  /**
+   * Types among `requests` that another component may handle too, with the same schema. That one answers them. Default: none.
+   *
+   * @since 0.4.0
+   */
+  readonly shares?: ReadonlyArray<string>
+  /** The bodies of all its replies, messages and calls: `Message.union(…)`. */
+  readonly sends: Bodies<Body>
+  /** The replies to its calls, without error replies: `Message.union(…)`. Default: it makes no calls. */
+  readonly returns?: Bodies<Reply>
+  /** The state that it starts with. */
+  readonly initial: State
+  readonly step: (
+    state: State,
+    // `Body` and `Reply` are inferred from the schemas. An `Input` annotation that omits them must not narrow them to
+    // `never`.
+    input: Input<Request, NoInfer<Body>, NoInfer<Reply>>,
+    env: Env
+  ) => Step<State, Body, NoInfer<Reply>>
+  /**
+   * The time of its next `Tick`, in ms of `env.now`; undefined for none until the state changes. After a tick it must
+   * return a later time. `awake` is when the node handled its first message other than `init`, or the `init` itself if
+   * the node was awake before a restart; there are no ticks before that. Default: no ticks.
+   */
+  readonly due?: Callback<[state: State, awake: number], number | undefined>
+  /**
+   * Returns the state that survives a simulated crash, apart from what `persistence` stores. Default: all of it, as if every
+   * step were synced to disk before its replies.
+   */
+  readonly recover?: Callback<[state: State], State>
+  /**
+   * Handles a membership update from the transport; the members are in `env.nodes`. Never called on a node that learns
+   * its members from `init`. Default: nothing.
+   */
+  readonly members?: Callback<[state: State, env: Env], Step<State, NoInfer<Body>, NoInfer<Reply>>>
+  /**
+   * Handles the start of a graceful shutdown. The node keeps reading while `health` reports that the component is
+   * draining. `isDurable` says whether the node has a journal. Default: nothing.
+   *
+   * @since 0.3.0
+   */
+  readonly drain?: Callback<[state: State, env: Env, isDurable: boolean], Step<State, NoInfer<Body>, NoInfer<Reply>>>
+  /**
+   * Reports whether the component is up to date, and what a shutdown would lose. A node with a link calls it after
+   * every step. Default: up to date, with nothing to lose.
+   *
+   * @since 0.3.0
+   */
+  readonly health?: Callback<[state: State], Health>
+  /**
+   * Persistence: which part of its state is journaled, if the node has a disk, and how it is restored. Default: nothing
+   * is persisted.
+   *
+   * @since 0.4.0
+   */
+  readonly persistence?: NoInfer<Persistence<State>>
+  /**
+   * The former name of `persistence`.
+   *
+   * @deprecated Use `persistence`.
+   */
+  readonly kept?: NoInfer<Persistence<State>>
+  /**
+   * Returns the invariants that a step has violated, one sentence each. The simulator calls it after every step; a node
+   * in production never does.
+   */
+  readonly violations?: Callback<[before: State, after: State], ReadonlyArray<string>>
+}
+
+/** A part that handles messages synchronously. */
+interface StepPart extends Part {
+  receive(slices: Slices.Slices, received: Received<Tagged>, env: Env): Stepped
+}
+
+/** Lifts a component's persistence functions from its own state to the slices of the whole node. */
+const liftPersistence = <State>(
+  persistence: Persistence<State>,
+  slot: Slices.Slot<State>
+): Persistence<Slices.Slices> => {
+  const { beginReplay, liveBytes, snapshot } = persistence
+  return {
+    added: (before, after) => persistence.added(Slices.get(before, slot), Slices.get(after, slot)),
+    restore: (slices, record) => Slices.set(slices, slot, persistence.restore(Slices.get(slices, slot), record)),
+    without: (slices) => Slices.set(slices, slot, persistence.without(Slices.get(slices, slot))),
+    ...(beginReplay && {
+      beginReplay: (first) => {
+        const { add, finish } = beginReplay(Slices.get(first, slot))
+        return { add, finish: (slices) => Slices.set(slices, slot, finish(Slices.get(slices, slot))) }
+      }
+    }),
+    ...(snapshot === undefined ? {} : { snapshot: (slices) => snapshot(Slices.get(slices, slot)) }),
+    ...(liveBytes === undefined ? {} : { liveBytes: (slices) => liveBytes(Slices.get(slices, slot)) })
+  }
+}
+
+const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extends Tagged>(
+  component: Component<State, Request, Body, Reply>,
+  override: boolean,
+  callTimeout: Duration.Input
+): StepPart => {
+  const { drain, due, health, members, name, requests, returns, sends, step, violations } = component
+  const persistence = persistenceOf(component)
+  const encodeBody = encoder<Body>(sends.cases)
+  const encodeOutput = Output.encoder(encodeBody)
+  const encode = (output: Output.Output<Body> | Output.Call<Body>) =>
+    output._tag === "Call" ? toCalling(output) : encodeOutput(output)
+  /** Runs a transition on this component's slice. */
+  const lift = (slices: Slices.Slices, transition: (state: State) => Step<State, Body, Reply>): Stepped => {
+    const before = Slices.get(slices, component)
+    const [after, outputs] = transition(before)
+    const next = after === before ? slices : Slices.set(slices, component, after)
+    return { _tag: "Stepped", slices: next, outputs: outputs.map(encode) }
+  }
+  const run = (slices: Slices.Slices, input: Input<Request, Body, Reply>, env: Env): Stepped =>
+    lift(slices, (state) => step(state, input, env))
+  const receive: (slices: Slices.Slices, received: Received<Request>, env: Env) => Stepped = run
+  // If `returns` is declared, the component makes calls, and `Returned` is one of its inputs.
+  const isInput = (input: Returned<Body, Reply> | Input<Request, Body, Reply>): input is Input<Request, Body, Reply> =>
+    input._tag !== "Returned" || returns !== undefined
+  const toCalling = ({ body, timeout = callTimeout, to }: Output.Call<Body>): Calling => {
+    if (returns === undefined)
+      throw new Error(`${name} calls ${to}, but does not declare its replies: add \`returns\` to the component`)
+    const read = (raw: RawBody) => CallError.decode({ dest: to, request: body.type }, returns, raw)
+    return {
+      _tag: "Call",
+      name,
+      to,
+      body: encodeBody(body),
+      timeout,
+      step: (slices, raw, env) => {
+        const input: Returned<Body, Reply> = { _tag: "Returned", to, request: body, result: Result.flatMap(raw, read) }
+        return isInput(input) ? run(slices, input, env) : { _tag: "Stepped", slices, outputs: [] }
+      }
+    }
+  }
+  return {
+    name,
+    requests: requests.cases,
+    override,
+    shares: component.shares ?? [],
+    receive,
+    unasked: {
+      due: (slices, awake) => due?.(Slices.get(slices, component), awake),
+      step: run,
+      ...(members && { members: (slices, env) => lift(slices, (state) => members(state, env)) }),
+      ...(drain && { drain: (slices, env, isDurable) => lift(slices, (state) => drain(state, env, isDurable)) }),
+      ...(health && { health: (slices) => health(Slices.get(slices, component)) })
+    },
+    ...(persistence === undefined ? {} : { kept: liftPersistence(persistence, component) }),
+    violations: (before, after) =>
+      violations === undefined ? [] : violations(Slices.get(before, component), Slices.get(after, component))
+  }
+}
+
+/** The body of a step's reply to its own input. */
+const replyIn = ({ outputs }: Stepped): WireBody | undefined => {
+  for (const output of outputs) if (output._tag === "Reply" && output.received === undefined) return output.body
+  return undefined
+}
+
+/**
+ * Adds a component to a node. With `override`, it replaces the components and handlers that otherwise handle its
+ * messages.
+ *
+ * @example
+ * ```ts
+ * import * as assert from "node:assert/strict"
+ * import * as Effect from "effect/Effect"
+ * import { Component, Message, Output, TestCluster } from "maelstrom-gossip"
+ * import * as Schema from "effect/Schema"
+ *
+ * const Requests = Message.union(Message.body("generate", {}))
+ * const Sent = Message.union(Message.body("generate_ok", { id: Schema.String }))
+ * const { reply } = Output.of<typeof Sent.Type>()
+ *
+ * // The state is the number of ids that this node has made.
+ * const UniqueIds = Component.layer({
+ *   name: "unique-ids",
+ *   requests: Requests,
+ *   sends: Sent,
+ *   initial: 0,
+ *   step: (count, input, { self }) =>
+ *     input._tag === "Received"
+ *       ? [count + 1, [reply({ type: "generate_ok", id: `${self}-${count}` })]]
+ *       : [count, []]
+ * })
+ *
+ * const program = Effect.gen(function* () {
+ *   const { ask } = yield* TestCluster.TestCluster
+ *   const first = yield* ask("n0", { type: "generate" })
+ *   const second = yield* ask("n0", { type: "generate" })
+ *   assert.deepEqual([first["id"], second["id"]], ["n0-0", "n0-1"])
+ * })
+ *
+ * await Effect.runPromise(Effect.provide(program, TestCluster.TestCluster.layer(UniqueIds, { nodes: 1, seed: 1 })))
+ * ```
+ *
+ * @category layers
+ * @since 0.1.0
+ */
+export const layer = <State, Request extends Tagged, Body extends Tagged, Reply extends Tagged = never>(
+  component: Component<State, Request, Body, Reply>,
+  options: { readonly override?: boolean } = {}
+): Layer.Layer<never, never, NodeState | Registry | Self> => Layer.effectDiscard(register(component, options))
+
+/**
+ * Adds a component to a node as {@link layer} does, and returns a handle for the rest of the layer:
+ *
+ * - `state`: the component's current state, once its persistent part is synced to disk.
+ * - `changes`: a stream of its state: the current one, then one after each step that changed it. A slow reader gets
+ *   only the latest.
+ * - `tell`: dispatches a local request to the component. The request is not validated against its schema and gets no
+ *   reply. `tell` waits until the node is awake, and completes when the step's messages are sent. If the step throws,
+ *   `tell` dies and the state is unchanged.
+ * - `ask`: the same, but returns the encoded body of the step's reply, if there is one.
+ *
+ * @category layers
+ * @since 0.1.0
+ */
+export const register = Effect.fnUntraced(function* <
+  State,
+  Request extends Tagged,
+  Body extends Tagged,
+  Reply extends Tagged = never
+>(component: Component<State, Request, Body, Reply>, { override = false }: { readonly override?: boolean } = {}) {
+  const ref = yield* NodeState
+  const self = yield* Self
+  const journal = yield* Journal
+  const { recover = identity<State> } = component
+  const persistence = persistenceOf(component)
+  // A slot that is already filled dates from before a crash. Its persistent part is dropped here and replayed from the
+  // journal.
+  const recovered = (slices: Slices.Slices): State => {
+    const before = Slices.get(slices, component)
+    if (!Slices.has(slices, component)) return before
+    return journal === none || persistence === undefined ? recover(before) : persistence.without(recover(before))
+  }
+  yield* Ref.update(ref, (node) => update(node, { slices: Slices.set(node.slices, component, recovered(node.slices)) }))
+  const part = toPart(component, override, yield* Rpc.CallTimeout)
+  yield* Registry.use(({ register: add }) => add(part))
+
+  const state = Effect.flatMap(Ref.get(ref), ({ slices }) => Effect.as(journal.synced, Slices.get(slices, component)))
+  // A change is announced before the loop applies the effects of its step, so yield to the loop first.
+  const latest = Effect.andThen(Effect.yieldNow, state)
+  const changes = Stream.transformPull(changesOf(self), (notice) =>
+    Effect.sync(() => {
+      let last: readonly [State] | undefined
+      const next: Effect.Effect<readonly [State], Effect.Error<typeof notice>> = Effect.flatMap(
+        Effect.andThen(notice, latest),
+        (found) => (last !== undefined && last[0] === found ? next : Effect.succeed((last = [found])))
+      )
+      return next
+    })
+  )
+  const ask = (request: Request): Effect.Effect<WireBody | undefined> =>
+    Effect.withFiber((fiber) => {
+      const what = `${component.name}, ${request.type}`
+      let answer: Effect.Effect<WireBody | undefined> = Effect.undefined
+      const event: LocalEvent = {
+        _tag: "Own",
+        what,
+        step: (slices, env) => {
+          const { self: from, self: to } = env
+          try {
+            const stepped = part.receive(
+              slices,
+              { _tag: "Received", from, to, id: undefined, isReply: false, message: request },
+              env
+            )
+            answer = Effect.succeed(replyIn(stepped))
+            return stepped
+          } catch (thrown) {
+            answer = Effect.die(thrown)
+            throw thrown
+          }
+        }
+      }
+      const handled = Effect.flatMap(running(self, what), ({ step, stepInBatch }) =>
+        stepInBatch !== undefined && fiber.getRef(SharesSteps)
+          ? stepInBatch(event)
+          : Effect.flatMap(step(event), ({ carriedOut }) => carriedOut)
+      )
+      return Effect.flatMap(handled, () => answer)
+    })
+  const tell = (request: Request): Effect.Effect<void> => Effect.asVoid(ask(request))
+  return { state, changes, tell, ask }
+})

@@ -1,0 +1,108 @@
+/**
+ * A handler: an Effect that a node runs for each message of one type.
+ *
+ * A handler may need services; its layer then needs them too. It runs in its own fiber while the node keeps reading. If
+ * a handler fails, the sender of the message gets an error with the failure's code. If it dies, the sender gets error
+ * 13 and the stack is logged.
+ *
+ * @module
+ * @since 0.1.0
+ */
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import { type BodySchema, type MessageSchema, type Tagged, typeOf } from "../../protocol/Message.ts"
+import { encoder, type Received } from "../../protocol/Wire.ts"
+import * as Output from "./Output.ts"
+import { type Env, type Part, Registry } from "./Registry.ts"
+import { type Refusal, RequestError } from "./RequestError.ts"
+
+/**
+ * The context of a handler: the node's environment, the message's header, and the constructors of its outputs.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Context<Request, Body> extends Env, Pick<Output.Outputs<Body>, "reply" | "send"> {
+  /** The wall clock, in ms since the epoch. Handlers schedule no ticks, so they need no monotonic time. */
+  readonly now: number
+  /** Who sent the message, and the id that a reply refers to. */
+  readonly received: Received<Request>
+}
+
+const byType = (schemas: ReadonlyArray<MessageSchema>): { readonly [type: string]: BodySchema } =>
+  Object.fromEntries(schemas.map((schema) => [typeOf(schema), schema]))
+
+/**
+ * Adds a handler to a node. It handles messages of the schema `request`; `sends` has the schemas of all bodies that it
+ * sends. It returns what is to be sent, replies and messages in their order; it may return nothing. With `override`, it
+ * replaces the component or handler that otherwise handles this type.
+ *
+ * @example
+ * ```ts
+ * import * as assert from "node:assert/strict"
+ * import * as Effect from "effect/Effect"
+ * import * as Schema from "effect/Schema"
+ * import { Handler, Message, TestNode } from "maelstrom-gossip"
+ *
+ * const Echo = Handler.layer({
+ *   request: Message.body("echo", { echo: Schema.Json }),
+ *   sends: [Message.body("echo_ok", { echo: Schema.Json })],
+ *   handle: ({ echo }, { reply }) => Effect.succeed([reply({ type: "echo_ok", echo })])
+ * })
+ *
+ * const program = Effect.gen(function* () {
+ *   const node = yield* TestNode.TestNode
+ *   yield* node.send({ src: "c0", dest: "n1", body: { type: "init", node_id: "n1", node_ids: ["n1"] } })
+ *   const [answer] = yield* node.send({ src: "c1", dest: "n1", body: { type: "echo", echo: "hello", msg_id: 1 } })
+ *   assert.equal(answer?.body["echo"], "hello")
+ * })
+ *
+ * await Effect.runPromise(Effect.provide(program, TestNode.TestNode.layer(Echo, { seed: 1 })))
+ * ```
+ *
+ * @category layers
+ * @since 0.1.0
+ */
+export const layer = <
+  Request extends Tagged,
+  const Sends extends ReadonlyArray<MessageSchema> = readonly [],
+  R = never
+>(options: {
+  readonly request: MessageSchema<Request>
+  /** A list of schemas, one for each type. A component takes a `Message.union(…)` instead. */
+  readonly sends?: Sends
+  readonly override?: boolean
+  readonly handle: (
+    request: Request,
+    context: Context<Request, Sends[number]["Type"]>
+  ) => Effect.Effect<ReadonlyArray<Output.Output<Sends[number]["Type"]>> | void, Refusal, R>
+}): Layer.Layer<never, never, Registry | R> =>
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      const { handle, override = false, request, sends = [] } = options
+      const services = yield* Effect.context<R>()
+      const type = typeOf(request)
+      const encode = Output.encoder(encoder<Sends[number]["Type"]>(byType(sends)))
+      const { reply, send } = Output.of<Sends[number]["Type"]>()
+      const part: Part = {
+        name: `handler of ${type}`,
+        requests: byType([request]),
+        override,
+        receive: (_, received: Received<Request>, env) => {
+          const { nodes, random, self, wall = env.now } = env
+          const work = handle(received.message, { self, nodes, now: wall, wall, random, reply, send, received })
+          return {
+            _tag: "Work",
+            effect: work.pipe(
+              Effect.map((outputs) => (outputs ?? []).map(encode)),
+              Effect.mapError(({ code, message }) => new RequestError({ code, text: message })),
+              Effect.provideContext(services)
+            )
+          }
+        },
+        unasked: undefined,
+        violations: () => []
+      }
+      yield* Registry.use(({ register }) => register(part))
+    })
+  )

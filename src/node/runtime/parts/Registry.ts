@@ -1,0 +1,364 @@
+/**
+ * The registry of a node's parts: the components and handlers that layers have registered, with the message types that
+ * each handles.
+ *
+ * A {@link Part} is a component or a handler as the node sees it: the types of its own state and messages are closed
+ * over by its functions. {@link resolve} assigns each type to a part and builds the one decoder for all of them.
+ *
+ * @module
+ * @since 0.1.0
+ */
+import * as Context from "effect/Context"
+import * as Data from "effect/Data"
+import type * as Duration from "effect/Duration"
+import * as Effect from "effect/Effect"
+import * as Layer from "effect/Layer"
+import type * as Random from "effect/Random"
+import * as Ref from "effect/Ref"
+import type * as Result from "effect/Result"
+import type { Line } from "../../protocol/Lines.ts"
+import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "../../protocol/Message.ts"
+import type * as Wire from "../../protocol/Wire.ts"
+import type { CallError } from "./CallError.ts"
+import type { JournalRecord } from "../persistence/Journal.ts"
+import type { Health, Link } from "../transport/Link.ts"
+import type { Output } from "./Output.ts"
+import { ReaderFactory } from "../loop/ReaderFactory.ts"
+import type { RequestError } from "./RequestError.ts"
+import type { Slices } from "./Slices.ts"
+
+/**
+ * The environment of a step: everything it may read besides its state and its input.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Env {
+  /** This node. */
+  readonly self: NodeId
+  /** All nodes of the cluster, this one included. */
+  readonly nodes: ReadonlyArray<NodeId>
+  /**
+   * Monotonic time, in ms since the epoch: the wall clock at the node's start, plus the time elapsed since. It never
+   * jumps.
+   */
+  readonly now: number
+  /**
+   * The wall clock, in ms since the epoch. It jumps when it is set, so use it to agree on a time with other nodes,
+   * never for timeouts. Default, as when a test calls a step directly: `now`.
+   */
+  readonly wall?: number
+  /** The source of randomness. */
+  readonly random: Random.Random
+  /**
+   * Randomness for ids that must never repeat, not even after the process was restored from a snapshot of its memory. It is slow. If the
+   * node was given a `Random`, it is that. Default, as when a test calls a step directly: `random`.
+   *
+   * @since 0.5.0
+   */
+  readonly entropy?: Random.Random
+  /**
+   * Whether more messages of the same chunk follow this one. If so, the step may defer its sends to batch them, until
+   * its next tick at the latest. Absent or false if none follow, or if the transport has not enabled `batches`.
+   */
+  readonly more?: boolean
+  /**
+   * The state of the connection to the other nodes. Only a transport with a membership of its own has one.
+   *
+   * @since 0.3.0
+   */
+  readonly link?: Link | undefined
+}
+
+/**
+ * The timer fired: the time that the component's `due` returned has come.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Tick {
+  readonly _tag: "Tick"
+}
+
+/**
+ * The input of the node has ended: this is the last step.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Ended {
+  readonly _tag: "Ended"
+}
+
+/**
+ * The work of a handler: an Effect that returns what is to be sent.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Work {
+  readonly _tag: "Work"
+  readonly effect: Effect.Effect<ReadonlyArray<Output<WireBody>>, RequestError>
+}
+
+/**
+ * An outgoing call of a part, with the continuation that handles its result.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Calling {
+  readonly _tag: "Call"
+  /** The name of the calling part. */
+  readonly name: string
+  readonly to: NodeId
+  readonly body: WireBody
+  readonly timeout: Duration.Input
+  readonly step: (slices: Slices, result: Result.Result<Wire.RawBody, CallError>, env: Env) => Stepped
+}
+
+/**
+ * The synchronous result of an input: the next slices, and the outputs.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Stepped {
+  readonly _tag: "Stepped"
+  readonly slices: Slices
+  readonly outputs: ReadonlyArray<Output<WireBody> | Calling>
+}
+
+/**
+ * The result of handling a message: a synchronous step, or work to run in its own fiber.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export type Outcome = Stepped | Work
+
+/**
+ * Persistence: which part of a state is journaled, if the node has a disk, and how it is restored.
+ *
+ * @category models
+ * @since 0.4.0
+ */
+export interface Persistence<State> {
+  /** The journal records for what a step has added to the state. */
+  readonly added: (before: State, after: State) => ReadonlyArray<JournalRecord>
+  /** Replays one record into the state. Throws on an unknown kind of record. */
+  readonly restore: (state: State, record: JournalRecord) => State
+  /**
+   * Begins to replay many records into the state, for a component that does so faster than by a `restore` for each. Default: `restore`.
+   *
+   * @since 0.5.0
+   */
+  readonly beginReplay?: (state: State) => {
+    readonly add: (record: JournalRecord) => void
+    /** The state with all that was added. It is called once, last. */
+    readonly finish: (state: State) => State
+  }
+  /** The state without its persistent part. */
+  readonly without: (state: State) => State
+  /**
+   * Records from which `restore` rebuilds the state, starting from `without`. With this and `liveBytes`, compaction
+   * replaces the component's records by them. They are iterated in slices while the node keeps running, so use a
+   * generator, and keep each record below about 100 kB. Default: all records stay.
+   *
+   * @since 0.3.0
+   */
+  readonly snapshot?: (state: State) => Iterable<JournalRecord>
+  /**
+   * About how many bytes the `snapshot` has as JSON. The journal stays within twice that, plus 1 MB. It is called for every group
+   * commit, so keep a running sum in the state.
+   *
+   * @since 0.3.0
+   */
+  readonly liveBytes?: (state: State) => number
+}
+
+/**
+ * The former name of {@link Persistence}.
+ *
+ * @deprecated Use `Persistence`.
+ * @category models
+ * @since 0.2.0
+ */
+export type Kept<State> = Persistence<State>
+
+/**
+ * A component or a handler as the node sees it.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Part {
+  readonly name: string
+  /** The schema of each type of message that it handles. */
+  readonly requests: { readonly [type: string]: BodySchema }
+  /** Whether it replaces other parts for these types. */
+  readonly override: boolean
+  /**
+   * Types that it also takes if another part handles them with the same schema. It then gets each message second, and its replies are
+   * dropped. Default: none.
+   *
+   * @since 0.4.0
+   */
+  readonly shares?: ReadonlyArray<string>
+  /**
+   * Handles a message. Declared as a method so that a part may narrow the request type: it only receives messages that
+   * one of its own schemas decoded.
+   */
+  receive(slices: Slices, received: Wire.Received<Tagged>, env: Env): Outcome
+  /**
+   * Lifecycle hooks: ticks, membership updates, shutdown and health. Undefined for handlers, which only answer
+   * requests.
+   */
+  readonly unasked:
+    | {
+        /** The time of its next tick, in ms of `Env.now`; undefined for none until its state changes. */
+        readonly due: (slices: Slices, awake: number) => number | undefined
+        readonly step: (slices: Slices, input: Tick | Ended, env: Env) => Stepped
+        /** Handles a membership update. Default: nothing. */
+        readonly members?: (slices: Slices, env: Env) => Stepped
+        /** Handles the start of a graceful shutdown. Default: nothing. */
+        readonly drain?: (slices: Slices, env: Env, isDurable: boolean) => Stepped
+        /** Its readiness and delivery status. Default: up to date, with nothing to deliver. */
+        readonly health?: (slices: Slices) => Health
+      }
+    | undefined
+  /** Persistence: which part of its state is journaled, if the node has a disk. Default: nothing. */
+  readonly kept?: Persistence<Slices>
+  /** The invariants that a step has violated, one sentence each. Expensive, so only the simulator calls it. */
+  readonly violations: (before: Slices, after: Slices) => ReadonlyArray<string>
+}
+
+/** The node itself answers `init`: no part may. */
+const initType = "init"
+
+/**
+ * Two parts for one type of message, both or neither of them an override. The node does not start.
+ *
+ * @category errors
+ * @since 0.1.0
+ */
+export class DuplicateHandler extends Data.TaggedError("DuplicateHandler")<{
+  readonly type: string
+  readonly names: ReadonlyArray<string>
+}> {
+  override get message(): string {
+    return this.type === initType
+      ? `${this.names.join()}: messages of type "${initType}" are answered by the node itself; remove the handler`
+      : `two handlers for messages of type "${this.type}" (${this.names.join(", ")}): remove one, or declare one with override: true`
+  }
+}
+
+/**
+ * Two components of one name: they would share one state. The node does not start.
+ *
+ * @category errors
+ * @since 0.1.0
+ */
+export class DuplicateName extends Data.TaggedError("DuplicateName")<{ readonly name: string }> {
+  override get message(): string {
+    return `two components are named "${this.name}": give one of them another name`
+  }
+}
+
+/**
+ * Why a set of parts cannot form a node.
+ *
+ * @category errors
+ * @since 0.1.0
+ */
+export type Conflict = DuplicateHandler | DuplicateName
+
+/**
+ * The parts of a node, with each message type assigned to one of them.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Resolved {
+  readonly parts: ReadonlyArray<Part>
+  /** The part that handles each type. */
+  readonly byType: ReadonlyMap<string, Part>
+  /** Reads a line as the reply to a call, as `init`, or as a message that a part handles. */
+  readonly read: (line: Line) => Wire.Reading
+}
+
+/** A part that hands its messages to two. */
+const chain = (first: Part, second: Part): Part => ({
+  ...first,
+  receive: (slices, received, env) => {
+    const before = first.receive(slices, received, env)
+    if (before._tag === "Work") return before
+    const after = second.receive(before.slices, received, env)
+    if (after._tag === "Work") return before
+    // Replies that name another request, such as a long poll, are not answers to this one.
+    const others = after.outputs.filter((output) => output._tag !== "Reply" || output.received !== undefined)
+    return { ...after, outputs: [...before.outputs, ...others] }
+  }
+})
+
+const assignTypes = (parts: ReadonlyArray<Part>): Effect.Effect<ReadonlyMap<string, Part>, Conflict> => {
+  const [plain, overrides] = [new Map<string, Part>(), new Map<string, Part>()]
+  const names = new Set<string>()
+  for (const part of parts) {
+    if (part.unasked !== undefined && names.has(part.name)) return Effect.fail(new DuplicateName({ name: part.name }))
+    names.add(part.name)
+    const byType = part.override ? overrides : plain
+    for (const type of Object.keys(part.requests).filter((one) => part.shares?.includes(one) !== true)) {
+      const other = byType.get(type)
+      if (type === initType) return Effect.fail(new DuplicateHandler({ type, names: [part.name] }))
+      if (other !== undefined) return Effect.fail(new DuplicateHandler({ type, names: [other.name, part.name] }))
+      byType.set(type, part)
+    }
+  }
+  for (const part of parts) {
+    for (const type of part.shares ?? []) {
+      const first = plain.get(type)
+      if (first === undefined) plain.set(type, part)
+      else if (first.requests[type] === part.requests[type]) plain.set(type, chain(first, part))
+    }
+  }
+  return Effect.succeed(new Map([...plain, ...overrides]))
+}
+
+/**
+ * Assigns each message type to a part, or fails with a {@link Conflict}.
+ *
+ * @category constructors
+ * @since 0.1.0
+ */
+export const resolve = (parts: ReadonlyArray<Part>): Effect.Effect<Resolved, Conflict> =>
+  Effect.zipWith(assignTypes(parts), ReaderFactory, (byType, makeReader) => {
+    const requests = [...byType].flatMap(([type, part]) => {
+      const schema = part.requests[type]
+      return schema === undefined ? [] : [[type, schema] as const]
+    })
+    return { parts, byType, read: makeReader(Object.fromEntries([[initType, Init], ...requests])) }
+  })
+
+/**
+ * The parts of a node: layers register them, the node reads them when it starts.
+ *
+ * @category services
+ * @since 0.1.0
+ */
+export class Registry extends Context.Service<
+  Registry,
+  {
+    readonly register: (part: Part) => Effect.Effect<void>
+    readonly resolved: Effect.Effect<Resolved, Conflict>
+  }
+>()("maelstrom-gossip/node/Registry") {
+  /** An empty registry. */
+  static readonly layer = Layer.effect(
+    Registry,
+    Effect.map(Ref.make<ReadonlyArray<Part>>([]), (parts) => ({
+      register: (part) => Ref.update(parts, (all) => [...all, part]),
+      resolved: Effect.flatMap(Ref.get(parts), resolve)
+    }))
+  )
+}

@@ -1,0 +1,177 @@
+/**
+ * The state of a node: one immutable value, in one `Ref`.
+ *
+ * Besides what every node has (its identity, its next message id) there is one slice per component. Only `Ref.modify`
+ * and `Ref.update` change the `Ref`, and no value in it is ever mutated: stepping again from an old state gives the
+ * same outputs.
+ *
+ * @module
+ * @since 0.1.0
+ */
+import * as Context from "effect/Context"
+import type * as Deferred from "effect/Deferred"
+import * as HashMap from "effect/HashMap"
+import * as Layer from "effect/Layer"
+import * as Ref from "effect/Ref"
+import type { MessageId, NodeId } from "../../protocol/Message.ts"
+import type { Answer } from "../../protocol/Wire.ts"
+import type { CallError } from "../parts/CallError.ts"
+import * as LogRateLimit from "../loop/LogRateLimit.ts"
+import { type Health, type Link, readinessOf } from "../transport/Link.ts"
+import * as Readiness from "../transport/Readiness.ts"
+import * as Slices from "../parts/Slices.ts"
+
+/**
+ * The node's name and the cluster's members. They come from `init`, once, or from the transport, after each change.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface Identity {
+  readonly self: NodeId
+  /** All nodes of the cluster, this one included, in the order given. */
+  readonly nodes: ReadonlyArray<NodeId>
+  /**
+   * The state of the connection to them. Only a transport with a membership of its own has one.
+   *
+   * @since 0.3.0
+   */
+  readonly link?: Link | undefined
+}
+
+/** A pending call. */
+interface PendingCall {
+  /** The callee. Replies from any other node are ignored. */
+  readonly dest: NodeId
+  /** The state only stores the waiter; the node's loop completes it. */
+  readonly waiter: Waiter
+}
+
+/**
+ * Completed with the reply to a call, or failed when the call times out.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export type Waiter = Deferred.Deferred<Answer, CallError>
+
+/**
+ * The pending calls, by `msg_id`.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export type Calls = HashMap.HashMap<MessageId, PendingCall>
+
+/**
+ * The whole state of a node.
+ *
+ * @category models
+ * @since 0.1.0
+ */
+export interface State {
+  /** Undefined until `init`, or until the transport's first membership update. */
+  readonly identity: Identity | undefined
+  /** The `msg_id` of the next outgoing message other than a call. */
+  readonly nextId: MessageId
+  /** The `msg_id` of the next call; 0 before the first call, which gets a random id. */
+  readonly nextCallId: MessageId
+  readonly calls: Calls
+  /** How many lines were read. */
+  readonly lines: number
+  /**
+   * The time of the last step, in ms of `Env.now`; 0 before the first. A node that starts with this state continues
+   * from that time.
+   */
+  readonly time: number
+  /**
+   * When the node became active, in ms of `Env.now`: at its first message other than `init`, or its first membership
+   * update; undefined before. Until then it only replies, because Maelstrom treats a peer that has not started yet as a
+   * nonexistent address. A node that restarts later already has running peers, so it is awake as soon as it knows its
+   * identity.
+   */
+  readonly awake: number | undefined
+  /** The time of the next tick, in ms of `Env.now`; `Infinity` if none is scheduled. */
+  readonly alarm: number
+  /**
+   * Suspended components: until when each gets no ticks, in ms of `Env.now`, after a defect in its tick or its `due`.
+   * Without the pause it would fail in a busy loop.
+   */
+  readonly resting: ReadonlyMap<string, number>
+  /** The log rate limit for warnings about skipped lines. */
+  readonly complaints: LogRateLimit.LogRateLimit
+  /** The states of the components. */
+  readonly slices: Slices.Slices
+  /**
+   * The combined health of all components. Undefined without a link.
+   *
+   * @since 0.3.0
+   */
+  readonly health?: Health | undefined
+}
+
+/**
+ * The state before the first line.
+ *
+ * @category constants
+ * @since 0.1.0
+ */
+export const initial: State = {
+  identity: undefined,
+  nextId: 0,
+  nextCallId: 0,
+  calls: HashMap.empty(),
+  lines: 0,
+  time: 0,
+  awake: undefined,
+  alarm: Infinity,
+  resting: new Map(),
+  complaints: LogRateLimit.initial,
+  slices: Slices.empty,
+  health: undefined
+}
+
+/** New values for some fields of a state. No field can be reset to undefined. */
+type Changes = { readonly [Name in keyof State]?: NonNullable<State[Name]> }
+
+/**
+ * Returns the state with some fields replaced.
+ *
+ * @category transforming
+ * @since 0.1.0
+ */
+export const update = (state: State, changes: Changes): State => ({ ...state, ...changes })
+
+/**
+ * The state that a node restarts with after a crash. Its time and message ids continue, so that none is reused. Pending
+ * calls are dropped, and new calls get fresh ids. Its identity comes with the next `init`. Each component decides what
+ * survives of its slice.
+ *
+ * @category transforming
+ * @since 0.1.0
+ */
+export const recover = ({ awake, nextId, slices, time }: State): State =>
+  update(initial, { nextId, slices, time, ...(awake === undefined ? {} : { awake }) })
+
+/**
+ * The readiness of a node at a time in ms of `Env.now`; by default that of its last step. Without a link, as under Maelstrom, it is current as soon as it knows its identity.
+ *
+ * @category accessors
+ * @since 0.4.0
+ */
+export const readiness = ({ health, identity, time }: State, nowMs: number = time): Readiness.Readiness => {
+  if (health === undefined) return identity === undefined ? Readiness.starting : Readiness.current
+  const hasExpired = nowMs >= (health.currentUntilMs ?? Infinity)
+  return hasExpired ? Readiness.worse(readinessOf(health), Readiness.unverified) : readinessOf(health)
+}
+
+/**
+ * The `Ref` that holds the state of a node.
+ *
+ * @category services
+ * @since 0.1.0
+ */
+export class NodeState extends Context.Service<NodeState, Ref.Ref<State>>()("maelstrom-gossip/node/NodeState") {
+  /** A node that starts with this state. */
+  static readonly layer = (state: State = initial) => Layer.effect(NodeState, Ref.make(state))
+}

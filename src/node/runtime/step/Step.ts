@@ -1,0 +1,432 @@
+/**
+ * The pure step of a node: (state, input, env) → (next state, effects).
+ *
+ * Identity, the order of checks and the error codes live here; what a message means is up to the component or handler
+ * of its type. No line can crash the node, and an input that ends in an error leaves every component's state unchanged.
+ */
+import * as Result from "effect/Result"
+import * as HeapSize from "../../protocol/HeapSize.ts"
+import type { Line } from "../../protocol/Lines.ts"
+import {
+  ErrorCode,
+  Init,
+  InitOk,
+  type MessageId,
+  type NodeId,
+  type Tagged,
+  type WireBody
+} from "../../protocol/Message.ts"
+import type { Header, Received, Refused } from "../../protocol/Wire.ts"
+import * as LogRateLimit from "../loop/LogRateLimit.ts"
+import { Defect, textOf } from "./Defect.ts"
+import { type Health, healthOf, readinessOf } from "../transport/Link.ts"
+import * as Metrics from "../loop/Metrics.ts"
+import * as Output from "../parts/Output.ts"
+import * as Readiness from "../transport/Readiness.ts"
+import type { Ended, Env, Outcome, Part, Resolved, Stepped, Tick } from "../parts/Registry.ts"
+import type { RequestError } from "../parts/RequestError.ts"
+import type { Slices } from "../parts/Slices.ts"
+import type { Identity, State, Waiter } from "./State.ts"
+import { Draft, type Task, type Turn, wantsNoError } from "./Turn.ts"
+
+/** A chunk of lines from the transport. */
+export interface Lines {
+  readonly _tag: "Lines"
+  readonly lines: ReadonlyArray<Line>
+}
+
+/** A membership update from the transport. The node is awake from then on. */
+export interface Members {
+  readonly _tag: "Members"
+  readonly identity: Identity
+}
+
+/** A graceful shutdown begins. */
+export interface Drain {
+  readonly _tag: "Drain"
+  /** Whether the node has a journal. */
+  readonly isDurable: boolean
+}
+
+/** A handler has finished. */
+export interface Done {
+  readonly _tag: "Done"
+  readonly task: Task
+  readonly result: Result.Result<ReadonlyArray<Output.Output<WireBody>>, RequestError | Defect>
+}
+
+/** Starts a call: sends the request and registers `waiter` for the reply. The node must know its identity. */
+export interface Ask {
+  readonly _tag: "Ask"
+  readonly to: NodeId
+  readonly body: WireBody
+  readonly waiter: Waiter
+}
+
+/** Cancels a pending call, after a timeout or an interruption. */
+export interface Forget {
+  readonly _tag: "Forget"
+  readonly id: MessageId
+}
+
+/** A step of one part on a local event, such as the result of a call. The node must be awake. */
+export interface LocalEvent {
+  readonly _tag: "Own"
+  /** The part and the event, for defect reports. */
+  readonly what: string
+  readonly step: (slices: Slices, env: Env) => Stepped
+}
+
+/** Local events that came in one turn of the event loop. They share a step, as the lines of a chunk do. */
+export interface LocalEvents {
+  readonly _tag: "OwnBatch"
+  readonly events: ReadonlyArray<LocalEvent>
+}
+
+/** The input of a step. A `Defect` input reports an exception thrown outside any step. */
+export type Input = Lines | Members | Drain | Done | Tick | Ended | Ask | Forget | LocalEvent | LocalEvents | Defect
+
+/** The environment of a node's step: everything it may read besides its state and its input. */
+export interface StepEnv extends Omit<Env, "self" | "nodes"> {
+  readonly parts: Resolved
+  /** The reply deadline, counted from when a request is read. Default: none. */
+  readonly latestReplyMs?: number
+  /** Whether parts get `env.more` when more lines or events follow in the same step. */
+  readonly batches?: boolean
+}
+
+/** When the node woke; undefined if it is not awake or does not know its identity yet. */
+export const awakeSince = ({ awake, identity }: State): number | undefined =>
+  identity === undefined ? undefined : awake
+
+const initType = Init.fields.type.schema.literal
+// The decoder has checked its fields.
+const isInit = (body: Tagged): body is typeof Init.Type => body.type === initType
+const initOk = Output.of<typeof InitOk.Type>().reply({ type: "init_ok" })
+const countSkipped = Output.count(Metrics.linesSkipped, 1)
+
+/** How long a part gets no ticks after a defect in its tick or its `due`. */
+const suspensionMs = 1000
+
+/** Skips a line. Unless the reason is empty, it is counted, and logged within the rate limit. */
+const skip = (next: Draft, lineNumber: number, reason: string): void => {
+  if (reason === "") return
+  next.counts.push(countSkipped)
+  const { complaints, time } = next.state
+  const [warnings, after] = LogRateLimit.add(complaints, `line ${lineNumber} skipped: ${reason}`, time)
+  for (const text of warnings) next.log("Warn", text)
+  next.state.complaints = after
+}
+
+/** Answers a message with an error. If the message cannot take one, skips the line with a warning instead. */
+const refuse = (next: Draft, read: Header, { code, text }: Pick<Refused, "code" | "text">, lineNumber: number): void =>
+  wantsNoError(read) ? skip(next, lineNumber, text) : next.refuse(read, code, text)
+
+/** The node name in the first `init` among these lines; undefined if there is none. */
+export const findInit = (lines: ReadonlyArray<Line>, { read }: Resolved): NodeId | undefined => {
+  for (const line of lines) {
+    const reading = read(line)
+    if (reading._tag === "Received" && isInit(reading.message)) return reading.message.node_id
+  }
+  return undefined
+}
+
+/** Handles a message that arrives before the node knows its identity: accepts `init`, and refuses everything else. */
+const onMessageBeforeInit = (next: Draft, read: Received<Tagged> | Refused, lineNumber: number): void => {
+  if (read._tag === "Received" && isInit(read.message)) {
+    const { node_id: self, node_ids: nodes } = read.message
+    next.state.identity = { self, nodes }
+    if (next.state.awake !== undefined) next.state.awake = next.state.time
+    next.post({ from: read.from, to: self, id: read.id, isReply: read.isReply }, [initOk])
+    return
+  }
+  const type = read._tag === "Received" ? read.message.type : read.type
+  const isBrokenInit = read._tag === "Refused" && (type === undefined || type === initType)
+  const text = `${type}: this node is not initialized yet; send init first`
+  refuse(next, read, isBrokenInit ? read : { code: ErrorCode.temporarilyUnavailable, text }, lineNumber)
+}
+
+/** Handles a repeated `init`: acknowledges it if the name and the members are the same, and refuses it otherwise. */
+const onRepeatedInit = (
+  next: Draft,
+  read: Header,
+  { node_id, node_ids }: typeof Init.Type,
+  { nodes, self }: Identity,
+  lineNumber: number
+): void => {
+  const [ours, theirs] = [new Set(nodes), new Set(node_ids)]
+  if (node_id === self && ours.size === theirs.size && node_ids.every((node) => ours.has(node))) {
+    return next.post(read, [initOk])
+  }
+  const text = `init: this node is already initialized as ${self} of ${nodes.join()}`
+  refuse(next, read, { code: ErrorCode.malformedRequest, text }, lineNumber)
+}
+
+/** Reports a defect, and answers the message that caused it with error 13. */
+const failWithDefect = (next: Draft, received: Header, defect: Defect): void => {
+  next.actions.push(defect)
+  next.refuse(received, ErrorCode.crash, `the node failed while handling this request: ${textOf(defect.thrown)}`)
+}
+
+/** The `Env` that parts get. */
+const envForParts = (
+  { link, nodes, self }: Identity,
+  { more = false, now, random, entropy = random, wall = now }: StepEnv
+): Env => ({
+  self,
+  nodes,
+  now,
+  wall,
+  random,
+  entropy,
+  more,
+  link
+})
+
+/** Hands a message to the part that handles its type. If the part throws, its state stays as it was. */
+const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Identity, env: StepEnv): void => {
+  const { latestReplyMs = Infinity, now } = env
+  const { from, id, isReply, message, to } = read
+  // Written out, because a spread would cost as much as all the other handling of a message.
+  const received: Received<Tagged> =
+    latestReplyMs === Infinity
+      ? read
+      : { _tag: "Received", from, to, id, isReply, message, replyBy: now + latestReplyMs }
+  let outcome: Outcome
+  try {
+    outcome = part.receive(next.state.slices, received, envForParts(identity, env))
+  } catch (thrown) {
+    return failWithDefect(next, received, new Defect(`${part.name}, ${message.type}`, thrown, from))
+  }
+  next.state.awake ??= now
+  if (outcome._tag === "Work") {
+    next.actions.push({ _tag: "Task", received, effect: outcome.effect })
+  } else {
+    next.state.slices = outcome.slices
+    next.post(received, outcome.outputs)
+  }
+}
+
+/** Decodes a line and routes it. */
+const onLine = (next: Draft, text: Line, lineNumber: number, env: StepEnv): void => {
+  const { identity } = next.state
+  const read = env.parts.read(text)
+  if (read._tag === "Unreadable") return skip(next, lineNumber, read.reason)
+  if (identity !== undefined && read.to !== identity.self) {
+    return skip(next, lineNumber, `it is for ${read.to}, and this is ${identity.self}`)
+  }
+  if (read._tag === "Answer") return next.completeCall(read)
+  if (identity === undefined) return onMessageBeforeInit(next, read, lineNumber)
+  if (read._tag === "Refused") {
+    // A reply that matches no call and that no part handles counts as late.
+    return read.isReply && read.code === ErrorCode.notSupported
+      ? next.countLate()
+      : refuse(next, read, read, lineNumber)
+  }
+  const { message } = read
+  const part = env.parts.byType.get(message.type)
+  if (part !== undefined) return deliver(next, part, read, identity, env)
+  // No part handles `init`: the node answers it itself.
+  if (isInit(message)) onRepeatedInit(next, read, message, identity, lineNumber)
+}
+
+/** Sends a finished handler's outputs, or its error. */
+const onHandlerDone = (next: Draft, { result, task: { received } }: Done): void =>
+  Result.match(result, {
+    onSuccess: (outputs) => next.post(received, outputs),
+    onFailure: (failure) =>
+      failure._tag === "Defect"
+        ? failWithDefect(next, received, failure)
+        : next.refuse(received, failure.code, failure.text)
+  })
+
+/** Reports a defect of a part and suspends its ticks for {@link suspensionMs}. Returns when they resume. */
+const suspend = ({ actions, state }: Draft, part: Part, defect: Defect): number => {
+  const until = state.time + suspensionMs
+  actions.push(defect)
+  state.resting = new Map([...state.resting, [part.name, until]])
+  return until
+}
+
+/**
+ * The time of a part's next tick, in ms of `Env.now`; `Infinity` for none. A suspended part is due when its suspension
+ * ends.
+ */
+const dueOf = (next: Draft, part: Part): number => {
+  const { resting, slices, time } = next.state
+  const awake = awakeSince(next.state)
+  if (part.unasked === undefined || awake === undefined) return Infinity
+  const suspendedUntil = resting.get(part.name)
+  if (suspendedUntil !== undefined && time < suspendedUntil) return suspendedUntil
+  try {
+    const due = part.unasked.due(slices, awake) ?? Infinity
+    if (Number.isNaN(due)) throw new Error("due is not a number")
+    return due
+  } catch (thrown) {
+    return suspend(next, part, new Defect(`${part.name}, due`, thrown))
+  }
+}
+
+/** The header for steps on local events. It has no `msg_id`, so replies to it are dropped. */
+const localHeader = (self: NodeId): Header => ({ from: self, to: self, id: undefined, isReply: false })
+
+/** Runs a part's step on a local event. If it throws, the state is unchanged and the defect is returned. */
+const stepLocally = (
+  next: Draft,
+  what: string,
+  identity: Identity,
+  step: () => Pick<Stepped, "slices" | "outputs">
+): Defect | undefined => {
+  const outcome = Result.try(step)
+  if (Result.isFailure(outcome)) return new Defect(what, outcome.failure)
+  next.state.slices = outcome.success.slices
+  next.post(localHeader(identity.self), outcome.success.outputs)
+  return undefined
+}
+
+/** Delivers a tick, a membership update, a drain request or the end of input to the components. */
+const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, env: StepEnv): void => {
+  const { awake, identity } = next.state
+  if (identity === undefined || awake === undefined) return
+  for (const part of env.parts.parts) {
+    const { name, unasked } = part
+    if (unasked === undefined || (input._tag === "Tick" && dueOf(next, part) > env.now)) continue
+    const defect = stepLocally(next, `${name}, ${input._tag}`, identity, () => {
+      const { slices } = next.state
+      const partEnv = envForParts(identity, env)
+      if (input._tag === "Tick" || input._tag === "Ended") return unasked.step(slices, input, partEnv)
+      const stepped =
+        input._tag === "Drain" ? unasked.drain?.(slices, partEnv, input.isDurable) : unasked.members?.(slices, partEnv)
+      return stepped ?? { slices, outputs: [] }
+    })
+    if (defect !== undefined) suspend(next, part, defect)
+    else if (input._tag === "Tick" && dueOf(next, part) <= env.now) {
+      // Otherwise it would be ticked in a busy loop, and virtual time would never advance.
+      suspend(next, part, new Defect(`${name}, due`, new Error("after a tick, due is not later than that tick")))
+    }
+  }
+}
+
+/** Runs a {@link LocalEvent} input, unless the node is not awake. */
+const onLocalEvent = (next: Draft, { step, what }: LocalEvent, env: StepEnv): void => {
+  const { awake, identity, slices } = next.state
+  if (identity === undefined || awake === undefined) return
+  const defect = stepLocally(next, what, identity, () => step(slices, envForParts(identity, env)))
+  if (defect !== undefined) next.actions.push(defect)
+}
+
+/** Handles the lines or events of one step. All but the last are told that more follow. */
+const forEachInStep = <A>(inputs: ReadonlyArray<A>, env: StepEnv, onInput: (input: A, env: StepEnv) => void): void => {
+  let remaining = inputs.length
+  const envWithMore = env.batches === true ? { ...env, more: true } : env
+  for (const input of inputs) onInput(input, --remaining > 0 ? envWithMore : env)
+}
+
+/** A thousand short requests may each ask for a megabyte. */
+const maxMessageBytesPerStep = 4 * 1024 * 1024
+
+/** Handles a chunk. Where the transport batches, it leaves the rest unread once the messages to send are large. */
+const onLines = (next: Draft, lines: ReadonlyArray<Line>, env: StepEnv): void => {
+  const { messages, state, unread } = next
+  let [measured, bytes] = [0, 0]
+  forEachInStep(lines, env, (line, lineEnv) => {
+    if (bytes > maxMessageBytesPerStep) return void unread.push(line)
+    onLine(next, line, ++state.lines, lineEnv)
+    for (; lineEnv.more === true && measured < messages.length; measured++) {
+      const body = messages[measured]?.body
+      if (body !== messages[measured - 1]?.body) bytes += HeapSize.of(body)
+    }
+  })
+}
+
+const handle = (next: Draft, input: Input, env: StepEnv): void => {
+  const { state } = next
+  switch (input._tag) {
+    case "Lines":
+      return onLines(next, input.lines, env)
+    case "Members":
+      next.log("Debug", `nodes: ${input.identity.nodes.join()}`)
+      state.awake = awakeSince(state) ?? env.now
+      state.identity = input.identity
+      return notifyComponents(next, input, env)
+    case "Drain":
+      return notifyComponents(next, input, env)
+    case "Done":
+      return onHandlerDone(next, input)
+    case "Ask":
+      if (state.identity !== undefined)
+        next.startCall(state.identity.self, input.to, input.body, input.waiter, env.random)
+      return
+    case "Forget":
+      return next.removeCall(input.id)
+    case "Own":
+      return onLocalEvent(next, input, env)
+    case "OwnBatch":
+      return forEachInStep(input.events, env, (event, eventEnv) => onLocalEvent(next, event, eventEnv))
+    case "Defect":
+      next.actions.push(input)
+      return
+    case "Tick":
+      state.alarm = Infinity
+      return notifyComponents(next, input, env)
+    case "Ended":
+      for (const text of LogRateLimit.summary(state.complaints)) next.log("Warn", text)
+      return notifyComponents(next, input, env)
+  }
+}
+
+/**
+ * Combines the health of all parts. The object is reused while nothing changes, so that the transport is notified of
+ * changes only.
+ */
+const updateHealth = (next: Draft, { parts }: Resolved): void => {
+  const { health, identity, slices } = next.state
+  let readiness = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
+  let undelivered = 0
+  let isDraining = false
+  let revisions: Health["revisions"]
+  let currentUntilMs = Infinity
+  for (const { name, unasked } of parts) {
+    try {
+      const own = unasked?.health?.(slices)
+      if (own === undefined) continue
+      readiness = Readiness.worse(readiness, readinessOf(own))
+      undelivered += own.undelivered
+      isDraining ||= own.isDraining
+      currentUntilMs = Math.min(currentUntilMs, own.currentUntilMs ?? Infinity)
+      if (own.revisions !== undefined)
+        revisions = revisions === undefined ? own.revisions : { ...revisions, ...own.revisions }
+    } catch (thrown) {
+      next.actions.push(new Defect(`${name}, health`, thrown))
+    }
+  }
+  const isSame =
+    health?.undelivered === undelivered &&
+    health.notCurrent === readiness.reason &&
+    health.isDraining === isDraining &&
+    health.revisions === revisions &&
+    health.currentUntilMs === currentUntilMs
+  if (isSame) return
+  next.state.health = healthOf(readiness, undelivered, isDraining, revisions, currentUntilMs)
+  const before = health?.readiness ?? Readiness.starting
+  const log = (level: "Warn" | "Info", text: string) =>
+    next.actions.push({ _tag: "Log", level, text, topic: `readiness ${level}` })
+  // A node that loses its connection or shuts down logs that elsewhere.
+  const isStale = readiness.state === "isolated" || readiness.state === "catching-up"
+  if (Readiness.isCurrent(before) && isStale) log("Warn", `this node is not current: ${readiness.reason}`)
+  if (Readiness.isCurrent(readiness) && (before.state === "isolated" || before.state === "catching-up"))
+    log("Info", "this node is current")
+}
+
+/**
+ * The step of a node. It mutates neither the state nor the input. The next state's `alarm` is the time of the next
+ * `Tick`; after `Ended` there is none.
+ */
+export const step = (state: State, input: Input, env: StepEnv): readonly [state: State, turn: Turn] => {
+  const next = new Draft(state, env.now)
+  handle(next, input, env)
+  for (const part of env.parts.parts) next.state.alarm = Math.min(next.state.alarm, dueOf(next, part))
+  if (input._tag === "Ended") next.state.alarm = Infinity
+  if (next.state.identity?.link !== undefined) updateHealth(next, env.parts)
+  return [next.state, next]
+}

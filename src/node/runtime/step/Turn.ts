@@ -1,0 +1,163 @@
+/**
+ * The effects of a step: messages to send, metrics to increment, and occasionally other actions.
+ *
+ * A step accumulates them in a mutable {@link Draft}, which it returns as an immutable state and {@link Turn}. Message
+ * ids are assigned here.
+ */
+import * as HashMap from "effect/HashMap"
+import * as Option from "effect/Option"
+import type * as Random from "effect/Random"
+import * as CallIds from "../../protocol/CallIds.ts"
+import type { Line } from "../../protocol/Lines.ts"
+import { ErrorReply, type MessageId, type NodeId, type Tagged, type WireBody } from "../../protocol/Message.ts"
+import type { Answer, Header, Outgoing, Received } from "../../protocol/Wire.ts"
+import type { Defect } from "./Defect.ts"
+import * as Metrics from "../loop/Metrics.ts"
+import * as Output from "../parts/Output.ts"
+import type { Calling, Work } from "../parts/Registry.ts"
+import type { State, Waiter } from "./State.ts"
+
+/** Writes a line to the node's log. */
+export interface Log {
+  readonly _tag: "Log"
+  readonly level: "Warn" | "Info" | "Debug"
+  readonly text: string
+  readonly topic?: string
+}
+
+/** Runs a handler in its own fiber. */
+export interface Task {
+  readonly _tag: "Task"
+  /** The message being handled. */
+  readonly received: Received<Tagged>
+  readonly effect: Work["effect"]
+}
+
+/** Completes a pending call with its reply. */
+export interface Deliver {
+  readonly _tag: "Deliver"
+  readonly answer: Answer
+  readonly waiter: Waiter
+}
+
+/** An effect other than a message or a metric increment. A `Defect` is logged. */
+export type Action = Log | Defect | Task | Calling | Deliver
+
+/** The effects of one step, still to be applied. */
+export interface Turn {
+  /** The messages to send, in order. */
+  readonly messages: ReadonlyArray<Outgoing>
+  readonly counts: ReadonlyArray<Output.Count>
+  /** Performed in order, after the messages are sent. Most steps have none. */
+  readonly actions: ReadonlyArray<Action>
+  /** The lines of the input that are left for another step. */
+  readonly unread?: ReadonlyArray<Line>
+}
+
+const countErrorReply = Output.count(Metrics.errorsReplied, 1)
+const countLateReply = Output.count(Metrics.repliesLate, 1)
+
+const errorType = ErrorReply.fields.type.schema.literal
+
+/** Whether a message must not be answered with an error: it has no `msg_id`, or is itself a reply. */
+export const wantsNoError = ({ id, isReply }: Header): boolean => id === undefined || isReply
+
+/** The mutable builder of a step's result. Each step makes its own, and it does not escape before the step returns. */
+export class Draft implements Turn {
+  /** The next state. */
+  readonly state: { -readonly [Name in keyof State]: State[Name] }
+  readonly messages: Array<Outgoing>
+  readonly counts: Array<Output.Count>
+  readonly actions: Array<Action>
+  readonly unread: Array<Line>
+
+  constructor(before: State, now: number) {
+    // Written out, because Node 20 gives each copy of a spread copy a new hidden class, which slows down all who read it.
+    const { alarm, awake, calls, complaints, health, identity, lines, nextCallId, nextId, resting, slices } = before
+    this.state = {
+      identity,
+      nextId,
+      nextCallId,
+      calls,
+      lines,
+      time: now,
+      awake,
+      alarm,
+      resting,
+      complaints,
+      slices,
+      health
+    }
+    this.messages = []
+    this.counts = []
+    this.actions = []
+    this.unread = []
+  }
+
+  /**
+   * Adds outputs, giving each message the next id. Replies answer `header`, unless they name another message. An error
+   * in reply to a reply is dropped, and so is any reply past its deadline.
+   */
+  post(header: Header, outputs: ReadonlyArray<Output.Output<WireBody> | Calling>): void {
+    const src = header.to
+    for (const output of outputs) {
+      if (output._tag === "Count") this.counts.push(output)
+      else if (output._tag === "Note") this.actions.push({ level: "Debug", ...output, _tag: "Log" })
+      else if (output._tag === "Call") this.actions.push(output)
+      else if (output._tag === "Send") {
+        const { body, to: dest } = output
+        this.messages.push({ src, dest, body, in_reply_to: undefined, msg_id: this.state.nextId++ })
+      } else {
+        const { body, received } = output
+        const { from: dest, id, isReply } = received ?? header
+        if (id === undefined || (isReply && body.type === errorType)) continue
+        if (this.state.time > (received?.replyBy ?? Infinity)) {
+          this.log("Warn", `${body.type} to ${dest} missed its reply deadline and is not sent`)
+        } else this.messages.push({ src, dest, body, in_reply_to: id, msg_id: this.state.nextId++ })
+      }
+    }
+  }
+
+  /** Answers a message with an error, unless it has no `msg_id` or is itself a reply. */
+  refuse(header: Header, code: number, text: string): void {
+    if (wantsNoError(header)) return
+    const body: typeof ErrorReply.Type = { type: errorType, code, text }
+    this.counts.push(countErrorReply)
+    this.post(header, [{ _tag: "Reply", body }])
+  }
+
+  /** Adds a log line. */
+  log(level: Log["level"], text: string): void {
+    this.actions.push({ _tag: "Log", level, text })
+  }
+
+  /** Sends the request of a call, and registers the waiter for its reply. */
+  startCall(src: NodeId, dest: NodeId, body: WireBody, waiter: Waiter, random: Random.Random): void {
+    const { state } = this
+    const id = state.nextCallId === 0 ? CallIds.randomFirstCallId(random) : state.nextCallId
+    state.nextCallId = id + 1
+    state.calls = HashMap.set(state.calls, id, { dest, waiter })
+    this.messages.push({ src, dest, body, in_reply_to: undefined, msg_id: id })
+  }
+
+  /**
+   * Completes the pending call that a reply refers to. The reply counts as late if the call was cancelled or went to
+   * another node.
+   */
+  completeCall(answer: Answer): void {
+    const call = HashMap.get(this.state.calls, answer.id)
+    if (Option.isNone(call) || call.value.dest !== answer.from) return this.countLate()
+    this.actions.push({ _tag: "Deliver", answer, waiter: call.value.waiter })
+    this.removeCall(answer.id)
+  }
+
+  /** Counts a reply that matches no pending call. */
+  countLate(): void {
+    this.counts.push(countLateReply)
+  }
+
+  /** Removes a pending call. */
+  removeCall(id: MessageId): void {
+    this.state.calls = HashMap.remove(this.state.calls, id)
+  }
+}

@@ -1,0 +1,125 @@
+/**
+ * What a transport with its own connection and membership reports to a node's parts (`Link`), and what they report back
+ * (`Health`).
+ */
+import type { NodeId } from "../../protocol/Message.ts"
+import * as Readiness from "./Readiness.ts"
+
+/**
+ * The state of a node's connection to its cluster.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Link {
+  readonly isConnected: boolean
+  /**
+   * How many times the node has connected. A change means that it missed whatever was sent while it was disconnected.
+   */
+  readonly connects: number
+  /** Whether discovery is complete: every live node has had time to announce itself since the last connect. */
+  readonly isDiscovered: boolean
+  /** Whether a peer has lately timed out without a goodbye, and has not returned. It may be dead, or this node may be partitioned from it. */
+  readonly hasLostPeers: boolean
+  /** Whether some peer says that it has caught up with its cluster. Default: unknown. */
+  readonly hasCurrentPeer?: boolean
+  /** The peers that run a version before 0.3.0. */
+  readonly legacyPeers: ReadonlySet<NodeId>
+  /** For each component of this node that has a `health`, the peers that do not run it. No entry: all do. */
+  readonly peersWithout?: ReadonlyMap<string, ReadonlySet<NodeId>>
+  /** The address at which one message reaches all other nodes; undefined if the transport has none. */
+  readonly all: NodeId | undefined
+  /** The current size limit for a serialized message body. */
+  readonly maxBytes: number
+  /**
+   * The smallest such limit among all members. Default: `maxBytes`.
+   *
+   * @since 0.4.0
+   */
+  readonly sharedMaxBytes?: number
+  /**
+   * Whether this node has had peers, and hears none of them. Default: false.
+   *
+   * @since 0.4.0
+   */
+  readonly isIsolated?: boolean
+  /**
+   * What each peer says about itself. Default: unknown.
+   *
+   * @since 0.4.0
+   */
+  readonly peers?: ReadonlyMap<NodeId, Peer>
+  /**
+   * Changes whenever comparing with peers may find something new: one has come or gone, or messages may have been missed. Default: every
+   * update counts as such a change.
+   *
+   * @since 0.4.0
+   */
+  readonly epoch?: number
+}
+
+/** What a peer says about itself. */
+export interface Peer {
+  /** Distinguishes its process from earlier and later ones of the same name. */
+  readonly process: string
+  /** Whether it is ready. Nodes before 0.3.0 do not say. */
+  readonly current?: boolean
+  /** The size limit of a message to it. Nodes before 0.4.0 do not say. */
+  readonly maxBytes?: number | undefined
+  /** The `revisions` of its health. Nodes before 0.4.0 have none. */
+  readonly revisions?: Readonly<Record<string, string>>
+}
+
+/**
+ * A part's readiness and delivery status.
+ *
+ * @category models
+ * @since 0.3.0
+ */
+export interface Health {
+  /** Why the part may be behind its cluster; undefined if it is up to date. */
+  readonly notCurrent: string | undefined
+  /**
+   * The same as a typed value. Default: `catching-up` if there is a `notCurrent`.
+   *
+   * @since 0.4.0
+   */
+  readonly readiness?: Readiness.Readiness
+  /** How many acknowledged writes would be lost if the node ended now without a disk. */
+  readonly undelivered: number
+  /** Whether it is still handing writes to its peers after it was asked to drain. */
+  readonly isDraining: boolean
+  /**
+   * By component, the version of state that lives and ends with this process. The membership carries it to all peers, so a component
+   * needs no heartbeats of its own. Default: none.
+   *
+   * @since 0.4.0
+   */
+  readonly revisions?: Readonly<Record<string, string>> | undefined
+  /**
+   * When the part ceases to be current if it takes no further step, in ms of `Env.now`. Default: never.
+   *
+   * @since 0.5.0
+   */
+  readonly currentUntilMs?: number
+}
+
+/** The health of a part with this readiness. */
+export const healthOf = (
+  readiness: Readiness.Readiness,
+  undelivered: number,
+  isDraining: boolean,
+  revisions?: Health["revisions"],
+  currentUntilMs = Infinity
+): Health => ({
+  notCurrent: readiness.reason,
+  readiness,
+  undelivered,
+  isDraining,
+  revisions,
+  currentUntilMs
+})
+
+/** The readiness of a part with this health. */
+export const readinessOf = ({ notCurrent, readiness }: Health): Readiness.Readiness =>
+  readiness ?? (notCurrent === undefined ? Readiness.current : Readiness.catchingUp(notCurrent))

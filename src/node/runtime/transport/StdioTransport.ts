@@ -1,0 +1,139 @@
+/**
+ * The stdio transport, as Maelstrom uses it: one message per line on standard input and output.
+ *
+ * A writer fiber drains a short queue. If the reader of standard output lags behind, the queue fills up, sends block,
+ * and the node stops reading standard input. This backpressure keeps memory bounded.
+ *
+ * @module
+ * @since 0.1.0
+ */
+import type * as Cause from "effect/Cause"
+import * as Effect from "effect/Effect"
+import * as Exit from "effect/Exit"
+import * as Fiber from "effect/Fiber"
+import * as Layer from "effect/Layer"
+import * as Metric from "effect/Metric"
+import * as Queue from "effect/Queue"
+import * as Stdio from "effect/Stdio"
+import * as Stream from "effect/Stream"
+import * as Lines from "../../protocol/Lines.ts"
+import { ErrorCode, ErrorReply } from "../../protocol/Message.ts"
+import { type Outgoing, printer } from "../../protocol/Wire.ts"
+import { textOf } from "../step/Defect.ts"
+import * as Metrics from "../loop/Metrics.ts"
+import { InputFailed, OutputClosed, Transport } from "./Transport.ts"
+
+/** The capacity of the output queue. */
+const maxQueuedBatches = 4
+
+/** A batch is closed at this length. The replies to a whole chunk of requests might not fit into memory at once. */
+const maxBatchChars = 1024 * 1024
+
+/** How long an interrupted node waits for its reader to take what was sent. */
+const flushTimeout = "500 millis"
+
+const encoder = new TextEncoder()
+
+const encode = (text: string): Uint8Array => {
+  // Nearly all text is ASCII, one byte per character. Encoding into a preallocated array of that size takes half the
+  // time.
+  const bytes = new Uint8Array(text.length)
+  return encoder.encodeInto(text, bytes).read === text.length ? bytes : encoder.encode(text)
+}
+
+/**
+ * The error that replaces a reply that cannot be serialized, for instance because it exceeds the maximum string length.
+ */
+const toPrintError = (reply: Outgoing, thrown: unknown): Outgoing => {
+  const isTooLong = thrown instanceof RangeError && thrown.message === "Invalid string length"
+  const advice = isTooLong ? "; a read may ask for a part" : ""
+  const text = `${reply.body.type} cannot be printed: ${textOf(thrown)}${advice}`
+  return { ...reply, body: ErrorReply.make({ code: ErrorCode.crash, text }) }
+}
+
+/**
+ * Serializes messages lazily, one batch at a time. A reply that cannot be serialized becomes an error reply; any other
+ * such message is dropped. The first exception is rethrown after the last batch.
+ */
+function* printBatches(
+  messages: ReadonlyArray<Outgoing>,
+  printLine: (message: Outgoing) => string
+): Iterable<Uint8Array> {
+  const failures: Array<unknown> = []
+  let text = ""
+  for (const message of messages) {
+    try {
+      text += `${printLine(message)}\n`
+    } catch (thrown) {
+      // The body may come from any handler, and must not cost other clients their replies.
+      failures.push(thrown)
+      if (message.in_reply_to !== undefined) text += `${printLine(toPrintError(message, thrown))}\n`
+    }
+    if (text.length >= maxBatchChars) {
+      yield encode(text)
+      text = ""
+    }
+  }
+  if (text !== "") yield encode(text)
+  if (failures.length > 0) throw failures[0]
+}
+
+/**
+ * The transport on standard input and output.
+ *
+ * @category layers
+ * @since 0.1.0
+ */
+export const layer = Layer.effect(
+  Transport,
+  Effect.gen(function* () {
+    const stdio = yield* Stdio.Stdio
+    const batches = yield* Queue.bounded<Uint8Array, Cause.Done>(maxQueuedBatches)
+    const writer = yield* Stream.fromQueue(batches).pipe(
+      Stream.run(stdio.stdout()),
+      Effect.mapError((cause) => new OutputClosed({ cause })),
+      // The end of input closes the scope: what is queued by then must still be written.
+      Effect.ensuring(Queue.shutdown(batches)),
+      Effect.forkDetach
+    )
+    const flushWithinTimeout = Fiber.await(writer).pipe(
+      Effect.timeoutOption(flushTimeout),
+      Effect.andThen(Fiber.interrupt(writer))
+    )
+    yield* Effect.addFinalizer((exit) =>
+      Effect.andThen(
+        Queue.end(batches),
+        Exit.isSuccess(exit)
+          ? Effect.interruptible(Fiber.await(writer)).pipe(Effect.onInterrupt(() => flushWithinTimeout))
+          : flushWithinTimeout
+      )
+    )
+    return Transport.of({
+      incoming: stdio.stdin.pipe(
+        Stream.mapError((cause) => new InputFailed({ cause })),
+        Stream.mapAccumArrayEffect(
+          () => Lines.start,
+          (rest, chunks) => {
+            let lines: ReadonlyArray<Lines.Line> = []
+            let bytes = 0
+            for (const chunk of chunks) {
+              bytes += chunk.length
+              const [next, completed] = Lines.push(rest, chunk)
+              lines = lines.length === 0 ? completed : lines.concat(completed)
+              rest = next
+            }
+            return Effect.as(Metric.update(Metrics.bytesIn, bytes), [rest, lines] as const)
+          },
+          { onHalt: Lines.end }
+        )
+      ),
+      send: (messages) =>
+        Effect.forEach(
+          printBatches(messages, printer()),
+          (bytes) => Effect.andThen(Metric.update(Metrics.bytesOut, bytes.length), Queue.offer(batches, bytes)),
+          { discard: true }
+        ),
+      closed: Fiber.join(writer)
+    })
+  })
+)

@@ -1,0 +1,104 @@
+/**
+ * A node's transport: lines come in, messages go out.
+ *
+ * Each transport is a layer: standard input and output, memory in tests, a simulated network. The transport serializes
+ * what the node sends, so every message travels as text, wherever the node runs.
+ *
+ * @module
+ * @since 0.1.0
+ */
+import * as Context from "effect/Context"
+import * as Data from "effect/Data"
+import type * as Duration from "effect/Duration"
+import type * as Effect from "effect/Effect"
+import type * as Stream from "effect/Stream"
+import type { Line } from "../../protocol/Lines.ts"
+import type { Outgoing } from "../../protocol/Wire.ts"
+import type { Health } from "./Link.ts"
+import type { Identity } from "../step/State.ts"
+
+export type { Health, Link } from "./Link.ts"
+export type { Readiness } from "./Readiness.ts"
+
+/**
+ * The node's output was closed by its reader.
+ *
+ * @category errors
+ * @since 0.1.0
+ */
+export class OutputClosed extends Data.TaggedError("OutputClosed")<{ readonly cause: unknown }> {
+  override readonly message = "the node's output is closed"
+}
+
+/**
+ * Reading the node's input failed.
+ *
+ * @category errors
+ * @since 0.1.0
+ */
+export class InputFailed extends Data.TaggedError("InputFailed")<{ readonly cause: unknown }> {
+  override readonly message = "the node's input cannot be read"
+}
+
+/**
+ * The node's connection.
+ *
+ * @example
+ * ```ts
+ * import * as assert from "node:assert/strict"
+ * import * as Effect from "effect/Effect"
+ * import * as Stream from "effect/Stream"
+ * import { Gossip, Node, Transport, Wire } from "maelstrom-gossip"
+ *
+ * const init = '{"src": "c1", "dest": "n1", "body": {"type": "init", "msg_id": 1, "node_id": "n1", "node_ids": ["n1"]}}'
+ * const sent: Array<string> = []
+ *
+ * // Delivers one line, then ends, and records what the node sends.
+ * const transport = Transport.Transport.of({
+ *   incoming: Stream.make(init),
+ *   send: (messages) => Effect.sync(() => sent.push(...messages.map(Wire.printer())))
+ * })
+ *
+ * const program = Node.run(Gossip.Gossip.layer).pipe(Effect.provideService(Transport.Transport, transport))
+ * await Effect.runPromise(program)
+ * assert.match(sent.join(), /"type": "init_ok"/)
+ * ```
+ *
+ * @category services
+ * @since 0.1.0
+ */
+export class Transport extends Context.Service<
+  Transport,
+  {
+    /** The lines that arrive, in chunks as they arrive. Ends when no more will come. */
+    readonly incoming: Stream.Stream<Line, InputFailed>
+    /** Serializes and sends a batch of messages, in order. Suspends while the reader lags behind (backpressure). */
+    readonly send: (messages: ReadonlyArray<Outgoing>) => Effect.Effect<void>
+    /**
+     * Membership updates: the node's identity at once, and again after each change. The node reads no lines before the
+     * first. Default: the identity comes from `init`, once.
+     */
+    readonly members?: Stream.Stream<Identity>
+    /** Fails when the output is closed. Default: never. */
+    readonly closed?: Effect.Effect<void, OutputClosed>
+    /** The size limit for a serialized message body. Default: none. */
+    readonly maxBytes?: number
+    /**
+     * Whether parts may batch their sends across the lines or local events of one step (`env.more`), so that a busy node
+     * sends fewer messages. Default: false, so that a node's output does not depend on how its input is chunked.
+     */
+    readonly batches?: boolean
+    /**
+     * The grace period of a shutdown: how long an interrupted node may take to drain and to send its last messages.
+     * Default: none; it stops as if it had been killed.
+     */
+    readonly farewell?: Duration.Input
+    /**
+     * Called whenever the health of the node's parts changes, if `members` come with a `link`. `components` names the
+     * parts that report health.
+     *
+     * @since 0.3.0
+     */
+    readonly onHealth?: (health: Health, components: ReadonlyArray<string>) => void
+  }
+>()("maelstrom-gossip/node/Transport") {}
