@@ -9,6 +9,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type * as Scope from "effect/Scope"
 import { Unsupported } from "../../harness/drivers/lockstep/Unsupported.ts"
+import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Exploration from "../../harness/search/Exploration.ts"
 import type { Guard } from "../../harness/search/LoadGuard.ts"
@@ -18,7 +19,15 @@ import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
 import * as Shrinker from "../../harness/search/Shrinker.ts"
 import type { Settings } from "../../harness/search/Swarm.ts"
-import { dependsOnSize, isConfirmed, isSame, type Outcome, type Trial, type Watch } from "../../harness/search/Trial.ts"
+import {
+  dependsOnSize,
+  type Failure,
+  isConfirmed,
+  isSame,
+  type Outcome,
+  type Trial,
+  type Watch
+} from "../../harness/search/Trial.ts"
 import { number, plural } from "../../node/text/Words.ts"
 import * as Folder from "../output/Folder.ts"
 import * as RunFiles from "../output/RunFiles.ts"
@@ -100,6 +109,10 @@ interface Found extends Preference.FailedRun {
   readonly shrunk: Shrinker.Shrunk
 }
 
+/** Whether the final reads were wrong in a run that did not wait for its nodes. */
+const mayBeLate = ({ category, script }: Failure): boolean =>
+  category === "convergence" && Script.toScenario(script).quiet <= Scenario.defaults.quiet
+
 const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson: boolean): string => {
   const { ending, repeats, runs, smallest } = shrunk
   const { seed } = failure.script
@@ -123,6 +136,9 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
     ...Terminal.wrap(`${origin} ${SearchText.formatEnding(shrunk)}`, Terminal.terminalWidth),
     "",
     ...SearchText.formatFailure(smallest),
+    ...(mayBeLate(smallest)
+      ? Terminal.paragraph("The run has only the quiet period of test, so the nodes may just be too slow for it.")
+      : []),
     "",
     `This ${ending === "not-deterministic" ? "tries again" : "repeats it"}:`,
     `  ${command}`

@@ -40,7 +40,7 @@ export interface Tally {
   readonly unconfirmed: number
   /** How many runs had wrong final reads, but passed with a longer quiet period. */
   readonly late: number
-  /** How many further runs were stopped before their end. */
+  /** How many more runs were stopped early. */
   readonly unfinished: number
   readonly requests: number
   /**

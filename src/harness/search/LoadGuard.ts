@@ -57,11 +57,6 @@ export interface Guard<E, R> {
   readonly recheck: (script: Script, doubted: Failure) => Effect.Effect<Failure | undefined, E, R>
 }
 
-/** Stands for one run while it is in progress. */
-interface Ticket {
-  readonly nodeCount: number
-}
-
 /** Gives nodes that other programs slow down by a factor as much more time. */
 const stretch = (script: Script, slowdown: number, timeoutMs: number): Script => {
   if (slowdown === 1) return script
@@ -77,12 +72,12 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
   const cores = availableParallelism()
   const machine = options.machine ?? (yield* Machine.watch)
   const queue = yield* Semaphore.make(1)
-  const [running, starting] = [new Set<Ticket>(), new Set<Ticket>()]
+  const [running, starting] = [new Set<Script>(), new Set<Script>()]
   // Starting a process costs more than anything that it does later.
   let [maxRunning, maxStarting] = [jobs, cores]
 
   const isBelowFloor = (): boolean =>
-    [...running].reduce((sum, { nodeCount }) => sum + nodeCount, 0) < minNodesPerCore * cores
+    [...running].reduce((sum, { nodes }) => sum + nodes.length, 0) < minNodesPerCore * cores
 
   const hasRoom = (): boolean =>
     running.size === 0 ||
@@ -93,7 +88,8 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
 
   const admitAndRun = (script: Script, watch?: Watch) =>
     Effect.suspend(() => {
-      const ticket: Ticket = { nodeCount: script.nodes.length }
+      // The same script may run several times at once.
+      const ticket = { ...script }
       const admit = Effect.gen(function* () {
         while (!hasRoom()) yield* Effect.sleep(pollMs)
         running.add(ticket)

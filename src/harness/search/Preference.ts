@@ -13,7 +13,7 @@ export interface FailedRun {
   readonly failure: Failure
 }
 
-/** A way to choose among failures. */
+/** A choice among failures. */
 export interface Preference {
   /** Whether a run in progress may still fail in a better way than these have, and so is waited for. */
   readonly isAwaited: (index: number, failures: ReadonlyArray<FailedRun>) => boolean
@@ -27,10 +27,6 @@ export const earliest: Preference = {
   rank: (failures) => failures.toSorted((a, b) => a.index - b.index)
 }
 
-const ascending = (keyOf: (failed: FailedRun) => number): Order.Order<FailedRun> => Order.mapInput(Order.Number, keyOf)
-
-const sizeOf = ({ failure }: FailedRun): number => failure.script.requests.length
-
 /**
  * For real time: prefers the most frequent failure, then a confirmed run, then the one with the fewest requests. Nodes that did
  * not start come last, because that cannot be shrunk.
@@ -39,13 +35,18 @@ const sizeOf = ({ failure }: FailedRun): number => failure.script.requests.lengt
  * a minute. So the small runs are waited for, unless there is nothing to shrink.
  */
 export const mostFrequent: Preference = {
-  isAwaited: (index, failures) => index < smallRuns && failures.some((failed) => sizeOf(failed) > fewRequests),
+  isAwaited: (index, failures) =>
+    index < smallRuns && failures.some(({ failure }) => failure.script.requests.length > fewRequests),
   rank: (failures) =>
-    Arr.sortBy<ReadonlyArray<FailedRun>>(
-      ascending(({ failure }) => Number(!failure.hasRun)),
-      ascending(({ failure }) => -failures.filter((other) => isSame(other.failure, failure)).length),
-      ascending(({ failure }) => Number(!isConfirmed(failure))),
-      ascending(sizeOf),
-      ascending(({ index }) => index)
-    )(failures)
+    Arr.sortWith(
+      failures,
+      ({ failure, index }) => [
+        Number(!failure.hasRun),
+        -failures.filter((other) => isSame(other.failure, failure)).length,
+        Number(!isConfirmed(failure)),
+        failure.script.requests.length,
+        index
+      ],
+      Order.Array(Order.Number)
+    )
 }

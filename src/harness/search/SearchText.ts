@@ -111,6 +111,6 @@ export const formatTally = (tally: Tally, nemesis: ReadonlyArray<string>): Reado
     ...note(unconfirmed, "went wrong in a way that a lack of time may explain, and no replay confirmed it"),
     ...note(late, "had final reads that were wrong, but passed with a longer quiet period: the nodes were late"),
     ...note(inconclusive, "could not be judged in full: too few requests succeeded, or the nodes sent too much"),
-    ...note(unfinished, "more had to be stopped unfinished")
+    ...note(unfinished, "remained unfinished")
   ]
 }

@@ -155,7 +155,8 @@ export interface Options<E, R> {
 export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
   const { budget, failure, fixed, onProgress, realTimeJobs, simplify, trial } = options
   const isSizeDependent = dependsOnSize(failure)
-  const passes = isSizeDependent ? Passes.removeFaults : allPasses(simplify, fixed, realTimeJobs !== undefined)
+  const isRealTime = realTimeJobs !== undefined
+  const passes = isSizeDependent ? Passes.removeFaults : allPasses(simplify, fixed, isRealTime)
   const prepared: Script = {
     // Without latency, say, nodes may send without end.
     max_messages: 20_000 + 10 * failure.messageCount,
@@ -170,7 +171,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   // Real time has too few runs to insist on the name of an anomaly, which often changes with the size of a run.
   const isAlike = (found: Failure): boolean =>
     isSame(found, failure) ||
-    (realTimeJobs !== undefined && [found, failure].every(({ category, cause }) => category === "safety" && !cause))
+    (isRealTime && [found, failure].every(({ category, cause }) => category === "safety" && !cause))
   const attemptAs = (edit: (script: Script) => Script) =>
     Effect.fnUntraced(function* (script: Script) {
       onProgress?.({ smallest: smallest(), runs })
@@ -188,7 +189,7 @@ export const shrink = Effect.fnUntraced(function* <E, R>(options: Options<E, R>)
   })
   const unshrunk = (): Shrunk => ({ runs, smallest: failure, ending: "not-deterministic" })
 
-  if (realTimeJobs === undefined) {
+  if (!isRealTime) {
     const repeats = ({ digest, script }: Failure) => Effect.map(attempt(script), (again) => again?.digest === digest)
     const start = yield* attempt(prepared)
     // The additions to the script may explain a difference. Only another run of the same script tells.

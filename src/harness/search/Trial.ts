@@ -22,7 +22,7 @@ import * as Timing from "./Timing.ts"
 
 /** A run that failed. */
 export interface Failure {
-  /** The kind and the category of the finding that it is blamed on. */
+  /** The finding that it is blamed on. */
   readonly kind: string
   readonly category: Category | undefined
   /** If that is the failure of a process: how it failed. */
@@ -91,7 +91,7 @@ const digestOf = ({ transmissions }: History): number =>
 const scriptOf = (report: Report<Told>, { category, event }: Finding): Script.Script => {
   const { failures = [], inputs, lastRequestsAt, recovery } = report.history
   const whole = Script.fromReport(report)
-  // The script of a run that was stopped ends there too.
+  // A run that was stopped has a shorter script.
   const endMs = Math.ceil(lastRequestsAt - (inputs?.begunAt ?? 0))
   const script = endMs > 0 && endMs < durationOf(whole) ? truncate(whole, endMs) : whole
   const hasFailedInRecovery = [event, ...failures].some((one) => one && recovery && one.at >= recovery.since)
@@ -164,7 +164,7 @@ export const doubt = ({ failure, ...rest }: Outcome): Outcome => ({
 export const isSame = (a: Failure, b: Failure): boolean =>
   a.kind === b.kind && a.category === b.category && a.exception === b.exception
 
-/** The finding that a run is blamed on. A process that fails leaves half a history, and otherwise the surest finding counts. */
+/** A process that fails leaves half a history, and otherwise the surest finding counts. */
 const blame = (failing: ReadonlyArray<Finding>): Finding | undefined =>
   failing.find(({ category, event }) => category === "safety" || event !== undefined) ??
   failing.find(({ category }) => category !== "inconclusive") ??

@@ -89,3 +89,28 @@ it.effect("a search that is interrupted shows and saves a run in progress that h
     assert.deepStrictEqual(saved, script)
   })
 )
+
+it.effect.each([
+  [10_000, true],
+  [30_000, false]
+] as const)("a value that is missing after %i ms of quiet is said to be perhaps only late: %s", ([quiet, isSaid]) =>
+  Effect.gen(function* () {
+    const trial = (one: Script) => Effect.succeed(outcomeOf({ ...failure, script: { ...one, quiet } }))
+    const fs = yield* FileSystem.FileSystem
+    const subject = {
+      start: () => Effect.succeed({ trial }),
+      simplify: () => [],
+      writeRun: () => Effect.void,
+      replayCommand: String
+    }
+    const options = {
+      scriptOf: () => script,
+      runs: 1,
+      jobs: 1,
+      folder: yield* fs.makeTempDirectoryScoped(),
+      isJson: false
+    }
+    yield* Effect.flip(Searches.shrinkFirstFailure(subject, options))
+    assert.strictEqual((yield* TestConsole.logLines).join().includes("slow"), isSaid)
+  }).pipe(Effect.provide(NodeServices.layer))
+)
