@@ -104,7 +104,7 @@ export interface Options<E, R> {
   readonly concurrency: number
   /** The state of an earlier exploration to continue. Its unfinished runs begin again. Default: none. */
   readonly from?: State | undefined
-  /** An interruption calls it too, with what the runs in progress have shown. */
+  /** An interruption calls it too, with what unfinished runs have shown. */
   readonly onProgress?: (state: State) => void
 }
 
