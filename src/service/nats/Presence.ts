@@ -214,7 +214,7 @@ export const make = Effect.fnUntraced(function* (
       endNameCheck()
       yield* Effect.addFinalizer(() => {
         perform(send(undefined, { type: "gone", process }))
-        // A heartbeat after the goodbye would only cause questions.
+        // A heartbeat after the goodbye would only cause challenges.
         hasJoined = false
         unsubscribe()
         return Effect.timeoutOption(connection.flush, goodbyeTimeout)

@@ -18,7 +18,7 @@ const assertIgnored = (cluster: MembershipCluster, deliver: () => void) => {
   }
 }
 
-/** Holds back some heartbeats of a node, which include its answers to questions. */
+/** Holds back some heartbeats of a node, which include its responses to challenges. */
 const heldHeartbeats = (cluster: MembershipCluster) =>
   cluster.holdBack(name, () => {
     cluster.describe(name, { max_bytes: 1000 })
@@ -45,6 +45,17 @@ describe("an old message", () => {
       deliver()
       cluster.deliver(successor, name, old)
     })
+  })
+
+  it("that responds to a challenge does not bring back a process, however long its receiver may be silent", () => {
+    const cluster = running(3)
+    const deliver = cluster.holdBack(name, () => {
+      cluster.join("patient", { timeout_ms: 600_000 })
+      cluster.advance(100)
+    })
+    cluster.leave(name)
+    cluster.advance(60_000)
+    assertIgnored(cluster, deliver)
   })
 
   it("does not bring back a process that has said goodbye", () => {

@@ -190,6 +190,24 @@ describe("membership", () => {
     assert.isBelow(cluster.settle(), 31_000)
   })
 
+  it("a dead beacon with a long failure timeout stays a member, and neither keeps a partition from healing nor causes traffic", () => {
+    const cluster = running(12)
+    const [beacon = ""] = cluster.node(first).state.members.ring
+    cluster.describe(beacon, { timeout_ms: 120_000 })
+    cluster.advance(1000)
+    cluster.kill(beacon)
+    const side = new Set(cluster.names.slice(6))
+    cluster.drops = (from, to) => side.has(from) !== side.has(to)
+    cluster.advance(15_000)
+    cluster.drops = () => false
+    const witness = cluster.names[0] ?? ""
+    for (const name of ["late-1", "late-2", "late-3"]) cluster.join(name)
+    cluster.advance(15_000)
+    assert.sameMembers([...summaryAt(cluster, witness).nodes], [...cluster.names, beacon])
+    const { messages } = cluster.measure(() => cluster.advance(20_000))
+    assert.isAtMost(messages / cluster.names.length / 20, 4)
+  })
+
   it.each([
     { order: "loss, then goodbye", isIsolated: false },
     { order: "goodbye, then loss", isIsolated: true }

@@ -32,7 +32,7 @@ export const knowsExactly = ({ reply }: Status, nodes: ReadonlyArray<NodeId>): b
  * The two states that rightly last. The last node stays ready but not current, unless its last peers have said goodbye while all was calm.
  * And where every node that is left has lost its disk, they may wait for one that had the data.
  */
-const excusesOf = (history: History, left: ReadonlyArray<NodeId>, { delayMs, faults }: Disturbances) => {
+const excusesOf = (history: History, live: ReadonlyArray<NodeId>, { delayMs, faults }: Disturbances) => {
   const departures = history.faults.filter(({ fault }) => descriptorOf(fault).isPermanent === true)
   const last = departures.toSorted((a, b) => a.from - b.from).at(-1)
   if (last === undefined) return { mayBeIsolated: false, mayWait: false }
@@ -48,14 +48,14 @@ const excusesOf = (history: History, left: ReadonlyArray<NodeId>, { delayMs, fau
     )
   const hasLostDisk = (node: NodeId): boolean =>
     faults.some(({ fault }) => descriptorOf(fault).lostMs !== undefined && descriptorOf(fault).nodes.includes(node))
-  return { mayBeIsolated: left.length === 1 && !hasSaidGoodbye, mayWait: left.every(hasLostDisk) }
+  return { mayBeIsolated: live.length === 1 && !hasSaidGoodbye, mayWait: live.every(hasLostDisk) }
 }
 
 /** The anomaly of a cluster that receives more than idle traffic between the first and the last of each node's final statuses. */
 const findBusy = (
   { transmissions }: History,
   watched: ReadonlyArray<readonly [Status, Status]>,
-  left: ReadonlyArray<NodeId>
+  live: ReadonlyArray<NodeId>
 ): ReadonlyArray<Anomaly> => {
   const counted = ({ reply }: Status): number => reply?.counters[membershipCounter] ?? 0
   const sum = (of: (first: Status, last: Status) => number): number =>
@@ -63,7 +63,7 @@ const findBusy = (
   // A period more, because the window may begin and end with one.
   const seconds = sum((first, last) => (last.completed - first.invoked) / 1000 + 1)
   const recent = transmissions.filter(
-    ({ sent, src }) => left.includes(src) && watched.some(([first]) => sent >= first.invoked)
+    ({ sent, src }) => live.includes(src) && watched.some(([first]) => sent >= first.invoked)
   )
   const rates = {
     membership: sum((first, last) => counted(last) - counted(first)) / seconds,
@@ -87,8 +87,8 @@ export const check = (
   keyCount: number
 ): ReadonlyArray<Anomaly> => {
   const { delayMs, hasBroker } = disturbances
-  const left = survivors(history.nodes, history.faults)
-  const { mayBeIsolated, mayWait } = excusesOf(history, left, disturbances)
+  const live = survivors(history.nodes, history.faults)
+  const { mayBeIsolated, mayWait } = excusesOf(history, live, disturbances)
   const calmSinceMs = history.faults.reduce((max, { to }) => Math.max(max, to), 0)
   const finalReads = history.operations.filter(({ ending, final }) => final && ending === "ok")
   const statuses = finalReads.filter((read) => read.f === "gossip_status")
@@ -96,9 +96,9 @@ export const check = (
   const late = ({ invoked }: MapOperation): string => `${number(invoked - calmSinceMs)} ms after the last fault`
 
   const wrongViews = statuses
-    .filter((status) => status.invoked > calmSinceMs + recoveryMs + 10 * delayMs && !knowsExactly(status, left))
+    .filter((status) => status.invoked > calmSinceMs + recoveryMs + 10 * delayMs && !knowsExactly(status, live))
     .map((status): Anomaly => {
-      const text = `${late(status)}, ${status.node} knows ${shortList(status.reply?.nodes ?? [])} at #1, but the nodes are ${shortList(left)}`
+      const text = `${late(status)}, ${status.node} knows ${shortList(status.reply?.nodes ?? [])} at #1, but the nodes are ${shortList(live)}`
       return { name: "wrong-members", text, requests: [status] }
     })
   const isExcused = (read: (typeof statuses | typeof lists)[number]): boolean =>
@@ -132,6 +132,6 @@ export const check = (
   return findBusy(
     history,
     watched.map((own) => [own[0], Arr.lastNonEmpty(own)] as const),
-    left
+    live
   )
 }

@@ -71,7 +71,7 @@ const startRepair = (
   isHost: boolean,
   env: Env
 ): Step => {
-  const state = ours.count > theirs.count ? before : Currency.markAhead(before, peer)
+  const state = ours.count > theirs.count ? before : Currency.markBehind(before, peer, theirs.up_to)
   const { clock, link, repair, store } = state
   if (!Schedule.repairs(state) || Pull.isTransferring(state) || clock.timeMs < repair.busyUntilMs) return [state, []]
   const note = Output.note(
@@ -108,7 +108,7 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   const isLate = theirs.up_to < state.clock.timeMs - Currency.leaseMs
   if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined && Legacy.isModern(state, peer)) {
     const target = { peer, upToMs: undefined, ackId: undefined, mayOffer: true }
-    return Pull.enqueue(isLate ? Currency.markAhead(state, peer) : state, target, env)
+    return Pull.enqueue(isLate ? Currency.markBehind(state, peer, theirs.up_to) : state, target, env)
   }
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]

@@ -6,8 +6,8 @@
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Readiness from "../../runtime/transport/Readiness.ts"
-import type { AsOf } from "../data/Digest.ts"
-import { type Lag, type State, updatePulls } from "../State.ts"
+import * as Digest from "../data/Digest.ts"
+import { digestAsOf, type Lag, type State, updatePulls } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
 
 /** For how long a proof lasts. */
@@ -18,7 +18,7 @@ export const renewAfterMs = 3000
 
 const nowOf = ({ clock }: State): number => clock.timeMs - clock.leadMs
 
-/** When the lease runs out. A node without a ready peer has nobody to prove anything to. */
+/** When the lease runs out. A node without a ready peer has nothing to compare itself with. */
 export const expiryMs = (state: State): number =>
   state.link?.hasCurrentPeer === true && Schedule.repairs(state) ? state.pulls.verifiedMs + leaseMs : Infinity
 
@@ -26,10 +26,13 @@ export const expiryMs = (state: State): number =>
 const lagsOf = (state: State): ReadonlyArray<readonly [NodeId, Lag]> =>
   [...state.pulls.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + leaseMs)
 
-/** A peer has something that this node lacks, and has had it since `sinceMs` at the latest. */
-export const markAhead = (state: State, peer: NodeId, sinceMs = nowOf(state)): State => {
+/** This node may lack something that a peer had at a time of the meeting clock. */
+export const markBehind = (state: State, peer: NodeId, upToMs: number): State => {
   const lags = new Map(lagsOf(state))
-  const lag = { sinceMs: Math.min(sinceMs, lags.get(peer)?.sinceMs ?? Infinity), shownMs: nowOf(state) }
+  const lag = {
+    sinceMs: Math.min(upToMs - state.clock.leadMs, lags.get(peer)?.sinceMs ?? Infinity),
+    shownMs: nowOf(state)
+  }
   return state.link === undefined ? state : updatePulls(state, { lags: lags.set(peer, lag) })
 }
 
@@ -41,8 +44,16 @@ export const markVerified = (state: State, peer: NodeId, asOfMs: number): State 
 }
 
 /** This node's digest as of a time of the meeting clock equals a peer's. */
-export const markEqual = (state: State, peer: NodeId, { up_to }: AsOf): State =>
+export const markEqual = (state: State, peer: NodeId, { up_to }: Digest.AsOf): State =>
   markVerified(state, peer, up_to - state.clock.leadMs)
+
+/** The state with a renewed lease, if a peer's digest equals this node's as of the same time. */
+export const verify = (state: State, peer: NodeId, theirs: Digest.AsOf | undefined): State | undefined => {
+  const ours = theirs && digestAsOf(state, theirs.up_to)
+  return ours !== undefined && theirs !== undefined && Digest.equals(ours, theirs)
+    ? markEqual(state, peer, ours)
+    : undefined
+}
 
 /** When the readiness next changes by time alone. */
 export const dueMs = (state: State): number => {
@@ -74,7 +85,7 @@ export const readiness = (state: State): Readiness.Readiness => {
   if (isFull) return Readiness.outOfMemory
   if (pulls.catchUp !== undefined) return Readiness.catchingUp(whileCatchingUp(state))
   if (link?.isIsolated === true) return Readiness.isolated
-  const lags = pulls.lags.size === 0 ? [] : lagsOf(state)
+  const lags = lagsOf(state)
   if (nowOf(state) >= expiryMs(state)) {
     return lags[0] === undefined ? Readiness.unverified : Readiness.catchingUp(`fallen behind ${lags[0][0]}`)
   }

@@ -1,23 +1,22 @@
 /**
  * Renews the lease of a node that hears no equal digest in time: the one that publishes the digests, for one. It asks a random ready peer for
- * its digest, and pulls if that differs. The question is a pull of no buckets, which needs no state at either end and holds up no repair.
+ * its digest, and pulls if that differs. The request is a pull of no buckets, which needs no state at either end and holds up no repair.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
-import * as Digest from "../data/Digest.ts"
 import { type GossipPage, send } from "../Messages.ts"
-import { digestAsOf, type State, type Step, updatePulls } from "../State.ts"
+import { type State, type Step, updatePulls } from "../State.ts"
 import * as Currency from "./Currency.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 
-/** The id of the question, which no pull has. */
+/** The id of the request, which no pull has. */
 export const requestId = 0
 
-/** The least time between two questions, so that a few dead peers cost no lease. Each peer gets one a second at most, on average. */
+/** The least time between two requests, so that a few dead peers cost no lease. Each peer gets one a second at most, on average. */
 const minIntervalMs = 250
 
-/** When the next question is due, in ms of `Env.now`. */
+/** When the next request is due, in ms of `Env.now`. */
 export const dueMs = (state: State): number => {
   const { isFull, link, pulls } = state
   if (link?.isConnected !== true || isFull || pulls.catchUp !== undefined) return Infinity
@@ -30,14 +29,13 @@ export const onTick = (state: State, env: Env): Step => {
   if (dueMs(state) > env.now) return [state, []]
   const ready = Outbound.peersOf(env).filter((peer) => state.link?.peers?.get(peer)?.current === true)
   const peer = Outbound.choosePeer(state, ready, env)
-  const question = { type: "gossip_pull", id: requestId, buckets: [], up_to: state.clock.timeMs } as const
-  return [updatePulls(state, { askedMs: env.now }), peer === undefined ? [] : [send(peer, question)]]
+  const request = { type: "gossip_pull", id: requestId, buckets: [], up_to: state.clock.timeMs } as const
+  return [updatePulls(state, { askedMs: env.now }), peer === undefined ? [] : [send(peer, request)]]
 }
 
 /** The answer of a peer. */
 export const onAnswer = (state: State, { confirmed }: typeof GossipPage.Type, peer: NodeId, env: Env): Step => {
-  const ours = confirmed && digestAsOf(state, confirmed.up_to)
-  return ours !== undefined && confirmed !== undefined && Digest.equals(ours, confirmed)
-    ? [Currency.markEqual(state, peer, ours), []]
-    : Pull.enqueue(state, { peer, upToMs: confirmed?.up_to, ackId: undefined, mayOffer: true }, env)
+  const verified = Currency.verify(state, peer, confirmed)
+  if (verified !== undefined) return [verified, []]
+  return Pull.enqueue(state, { peer, upToMs: confirmed?.up_to, ackId: undefined, mayOffer: true }, env)
 }

@@ -21,7 +21,7 @@ export interface Link {
   readonly isDiscovered: boolean
   /** Whether a peer has lately timed out without a goodbye, and has not returned. It may be dead, or this node may be partitioned from it. */
   readonly hasLostPeers: boolean
-  /** Whether some peer says that it has caught up with its cluster. Default: unknown. */
+  /** Whether some peer says that it is ready: it has caught up with its cluster, though it may be cut off from it. Default: unknown. */
   readonly hasCurrentPeer?: boolean
   /** The peers that run a version before 0.3.0. */
   readonly legacyPeers: ReadonlySet<NodeId>

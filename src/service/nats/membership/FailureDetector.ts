@@ -6,14 +6,15 @@
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as FailureTimeout from "../FailureTimeout.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import {
   broadcastHeartbeat,
+  challengeOf,
   drop,
   failureTimeoutOf,
   heartbeatIntervalMs,
-  heartbeatOf,
   lookUp,
   type Output,
   send,
@@ -32,8 +33,8 @@ export const misses = {
   repeated: 6,
   /** If all peers get this far, the node is isolated. That is before the first of them is lost. */
   unreachable: 9,
-  /** A peer that may be silent for longer than this is probed only once a second. */
-  frequent: 14
+  /** It is lost, unless it has asked for longer. Then it is `silent` among the members, and is probed only once a second. */
+  silent: (FailureTimeout.defaultMs - heartbeatIntervalMs) / roundMs
 }
 
 const rollCallSpacingMs = 2500
@@ -90,16 +91,18 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
   const outputs: Array<Output> = []
   for (const [name, rounds] of suspects) {
     const peer = Members.get(before.members, name)
-    const isProbed = rounds < misses.frequent ? watched.includes(name) || rounds > misses.suspected : rounds % 4 === 0
+    const isProbed = rounds < misses.silent ? watched.includes(name) || rounds > misses.suspected : rounds % 4 === 0
     if (heartbeatIntervalMs + rounds * roundMs >= failureTimeoutOf(peer)) {
       state = {
         ...drop(state, name),
         lost: HashMap.set(state.lost, name, { process: peer?.process ?? "", atMs: nowMs })
       }
       outputs.push({ _tag: "Change", peer: name, change: "lost" })
-    } else if (isProbed && peer?.seq !== undefined) {
-      const question = { ...heartbeatOf(before, nowMs), ask: Math.floor(nowMs) }
-      outputs.push(send(name, Legacy.lacksHandshake(peer) ? { type: "probe" } : question))
+      continue
+    }
+    if (rounds >= misses.silent) state = { ...state, members: Members.markSilent(state.members, name) }
+    if (isProbed && peer?.seq !== undefined) {
+      outputs.push(send(name, Legacy.lacksHandshake(peer) ? { type: "probe" } : challengeOf(before, nowMs)))
     }
   }
   const roundsOf = (name: NodeId): number => lookUp(suspects, name) ?? 0

@@ -1,8 +1,8 @@
 /**
  * Which heartbeats a node believes. After a stalled route or a failover they arrive late and out of order, and their process may have ended.
  *
- * So a heartbeat counts only if it is the latest of a member's process, or echoes a recent question of this node. Any other makes the node
- * ask. Two strangers thus meet in three messages, and both know each other afterwards.
+ * So a heartbeat counts only if it is the latest of a member's process, or responds to a recent challenge of this node. Any other
+ * gets a challenge. Two strangers thus meet in three messages, and both know each other afterwards.
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -24,20 +24,23 @@ import {
 /** Ages that differ by less than this may differ only by latency. */
 const ageToleranceMs = 2000
 
-/** Whether a heartbeat answers a recent question of this node, which it has asked at `sinceMs` or later. */
-const isAnswer = ({ own }: State, { echo = NaN }: Here, nowMs: number, sinceMs = -Infinity): boolean =>
-  echo <= nowMs && echo >= Math.max(Math.floor(sinceMs), nowMs - failureTimeoutOf(own))
+/** A challenge is valid for this long. */
+const challengeMs = 4500
 
-const isEvidence = (state: State, from: NodeId, heartbeat: Here, nowMs: number): boolean => {
+/** Whether a heartbeat responds to a recent challenge, which this node has sent at `sinceMs` or later. */
+const isResponse = ({ echo = NaN }: Here, nowMs: number, sinceMs = -Infinity): boolean =>
+  echo <= nowMs && echo >= Math.max(Math.floor(sinceMs), nowMs - challengeMs)
+
+const isFresh = (state: State, from: NodeId, heartbeat: Here, nowMs: number): boolean => {
   const { age, echo = nowMs, process, seq = 0 } = heartbeat
   const [known, contact] = [Members.get(state.members, from), lookUp(state.contacts, from)]
   if (known?.process === process) {
-    // An answer also counts if its numbers have gone back: its process was restored from a snapshot.
+    // A response also counts if its numbers have gone back: its process was restored from a snapshot.
     const isLatest = (age ?? 0) >= (contact?.ageMs ?? 0) && seq >= (known.seq ?? 0)
-    return isLatest || isAnswer(state, heartbeat, nowMs, contact?.heardMs)
+    return isLatest || isResponse(heartbeat, nowMs, contact?.heardMs)
   }
-  const isSuccessor = echo - (age ?? 0) > (contact?.startedMs ?? -Infinity)
-  return isSuccessor && (Legacy.lacksHandshake(heartbeat) || isAnswer(state, heartbeat, nowMs))
+  const isNewerProcess = echo - (age ?? 0) > (contact?.startedMs ?? -Infinity)
+  return isNewerProcess && (Legacy.lacksHandshake(heartbeat) || isResponse(heartbeat, nowMs))
 }
 
 /** Whether this node has heard no peer for so long that they may have given up on it. */
@@ -49,11 +52,15 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
   const { age: ageMs = 0, ask: _ask, away: _away, echo: _echo, type: _type, view, ...description } = heartbeat
   const known = Members.get(state.members, peer)
   const isNew = known?.process !== description.process
-  const hasChanged = isNew || description.seq !== known.seq || description.current !== known.current
+  const hasChanged =
+    isNew ||
+    description.seq !== known.seq ||
+    description.current !== known.current ||
+    state.members.silent.includes(peer)
   const members = hasChanged ? Members.set(state.members, peer, description) : state.members
   const earlier = isNew ? undefined : lookUp(state.contacts, peer)
   const [size, digest] = view ?? [0, members.digest]
-  const difference = peer === members.ring[0] && size > Members.size(members) ? Infinity : digest ^ members.digest
+  const difference = peer === members.ring[0] && size > Members.viewSize(members) ? "larger" : digest ^ members.digest
   const next: State = {
     ...state,
     members,
@@ -74,7 +81,7 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
   return [next, isNew ? [{ _tag: "Change", peer, change }] : []]
 }
 
-/** Echoes the question in a heartbeat, and asks in turn if that was not believed. An answer is never questioned, so the exchange ends. */
+/** Echoes the challenge in a heartbeat, and sends one in turn if that was not believed. A response is never challenged, so the exchange ends. */
 const respond = (to: NodeId, own: Here, heard: Here, isBelieved: boolean, nowMs: number): ReadonlyArray<Output> => {
   const asks = !isBelieved && heard.echo === undefined && !Legacy.lacksHandshake(heard)
   const fields = { ...(asks && { ask: Math.floor(nowMs) }), ...(heard.ask !== undefined && { echo: heard.ask }) }
@@ -83,7 +90,7 @@ const respond = (to: NodeId, own: Here, heard: Here, isBelieved: boolean, nowMs:
 
 /** A heartbeat of another node. */
 export const onHeartbeat = (before: State, from: NodeId, heartbeat: Here, nowMs: number): Transition => {
-  const isBelieved = isEvidence(before, from, heartbeat, nowMs)
+  const isBelieved = isFresh(before, from, heartbeat, nowMs)
   const [state, changes] = isBelieved ? hear(before, from, heartbeat, nowMs) : [before, []]
   const own = heartbeatOf(state, nowMs, Number(Members.get(state.members, from) === undefined))
   return [state, [...changes, ...respond(from, own, heartbeat, isBelieved, nowMs)]]
@@ -99,7 +106,8 @@ const yieldsTo = (own: Here, rival: Here): boolean => {
   const isYounger = Math.abs(age - rivalAge) > ageToleranceMs ? age < rivalAge : own.process > rival.process
   if (Legacy.lacksHandshake(rival)) return isYounger
   if (own.away !== rival.away) return own.away === true
-  return isYounger !== Math.min(age, rivalAge) > Math.max(failureTimeoutOf(own), failureTimeoutOf(rival))
+  const hasYoungerTakenOver = Math.min(age, rivalAge) > Math.max(failureTimeoutOf(own), failureTimeoutOf(rival))
+  return hasYoungerTakenOver ? !isYounger : isYounger
 }
 
 /** This node's heartbeat for a process that has the same name. */
@@ -111,7 +119,7 @@ export const claimOf = (state: State, nowMs: number): Here => ({
 /** A heartbeat of another process with this node's name. */
 export const onRival = (state: State, rival: Here, nowMs: number): Transition => {
   const claim = claimOf(state, nowMs)
-  const isLive = Legacy.lacksHandshake(rival) || isAnswer(state, rival, nowMs)
+  const isLive = Legacy.lacksHandshake(rival) || isResponse(rival, nowMs)
   if (isLive && yieldsTo(claim, rival)) return [state, [{ _tag: "NameTaken" }]]
   if (Legacy.lacksHandshake(rival)) return [broadcastHeartbeat(state, nowMs), []]
   return [state, respond(state.members.self, claim, rival, isLive, nowMs)]

@@ -18,6 +18,11 @@ export interface Members {
   readonly ring: ReadonlyArray<NodeId>
   /** The peers before 0.4.0. They send their heartbeats to all and expect the same, so they are not on the ring. */
   readonly offRing: ReadonlyArray<NodeId>
+  /**
+   * The peers that are members only because they have asked for a longer failure timeout. A joiner cannot learn of them, and they watch
+   * nobody, so they are neither on the ring nor in the digest.
+   */
+  readonly silent: ReadonlyArray<NodeId>
   /** Equal at nodes that know the same descriptions. */
   readonly digest: number
 }
@@ -51,38 +56,49 @@ const indexOn = (ring: ReadonlyArray<NodeId>, name: NodeId): number => {
 
 /** A node that knows only itself. */
 export const alone = (self: NodeId, description: Description): Members =>
-  set({ self, descriptions: HashMap.empty(), ring: [], offRing: [], digest: 0 }, self, description)
+  set({ self, descriptions: HashMap.empty(), ring: [], offRing: [], silent: [], digest: 0 }, self, description)
 
 /** The description of a member. */
 export const get = ({ descriptions }: Members, name: NodeId): Description | undefined =>
   Option.getOrUndefined(HashMap.get(descriptions, name))
 
 /** How many members there are. */
-export const size = ({ offRing, ring }: Members): number => ring.length + offRing.length
+export const size = ({ descriptions }: Members): number => HashMap.size(descriptions)
 
-/** Removes a member. */
-export const remove = (before: Members, name: NodeId): Members => {
+/** How many members the digest covers. */
+export const viewSize = ({ offRing, ring }: Members): number => ring.length + offRing.length
+
+/** Takes a member off the ring and out of the digest, until it is `set` again. */
+export const markSilent = (before: Members, name: NodeId): Members => {
+  const { digest, offRing, ring, silent } = before
   const description = get(before, name)
-  if (description === undefined) return before
-  const { descriptions, digest, offRing, ring, self } = before
+  if (description === undefined || silent.includes(name)) return before
   return {
-    self,
-    descriptions: HashMap.remove(descriptions, name),
+    ...before,
     ring: description.seq === undefined ? ring : ring.toSpliced(indexOn(ring, name), 1),
     offRing: offRing.filter((other) => other !== name),
+    silent: [...silent, name],
     digest: digest ^ digestOf(name, description)
   }
 }
 
+/** Removes a member. */
+export const remove = (before: Members, name: NodeId): Members => ({
+  ...markSilent(before, name),
+  descriptions: HashMap.remove(before.descriptions, name),
+  silent: before.silent.filter((other) => other !== name)
+})
+
 /** Adds a member, or replaces its description. */
 export const set = (before: Members, name: NodeId, description: Description): Members => {
-  const { descriptions, digest, offRing, ring, self } = remove(before, name)
+  const { descriptions, digest, offRing, ring, self, silent } = remove(before, name)
   const isOnRing = description.seq !== undefined
   return {
     self,
     descriptions: HashMap.set(descriptions, name, description),
     ring: isOnRing ? ring.toSpliced(indexOn(ring, name), 0, name) : ring,
     offRing: isOnRing ? offRing : [...offRing, name],
+    silent,
     digest: digest ^ digestOf(name, description)
   }
 }

@@ -24,9 +24,9 @@ export interface Contact {
   readonly startedMs: number
   /**
    * How the two views differ, and the `age` since which they have. It is the XOR of the digests, which stays the same under changes that both
-   * nodes see. It is infinite for a beacon that knows more nodes, because the digests keep changing while the sides of a partition meet.
+   * nodes see. For a beacon that knows more nodes it is `"larger"`, because the digests keep changing while the sides of a partition meet.
    */
-  readonly difference: number
+  readonly difference: number | "larger"
   readonly differenceAgeMs: number
 }
 
@@ -78,12 +78,21 @@ export const lookUp = <A>(map: HashMap.HashMap<NodeId, A>, name: NodeId): A | un
 /** For how long a node may be silent. */
 export const failureTimeoutOf = (node: Description | undefined): number => node?.timeout_ms ?? FailureTimeout.defaultMs
 
-/** This node's heartbeat. A view that is still being discovered proves nothing, and is left out. A joiner waits for as many answers as the view has members, and is one of them. */
+/**
+ * This node's heartbeat. A view that is still being discovered proves nothing, and is left out. `joinerCount` adds a joiner that is not a
+ * member yet, so that it knows how many replies to expect.
+ */
 export const heartbeatOf = ({ discovery, members, own, startedMs }: State, nowMs: number, joinerCount = 0): Here => ({
   type: "here",
   ...own,
   age: Math.round(nowMs - startedMs),
-  ...(discovery === undefined && { view: [Members.size(members) + joinerCount, members.digest] })
+  ...(discovery === undefined && { view: [Members.viewSize(members) + joinerCount, members.digest] })
+})
+
+/** A heartbeat with a challenge, which its receiver echoes. The nonce is the time, so the response shows its own age. */
+export const challengeOf = (state: State, nowMs: number): Here => ({
+  ...heartbeatOf(state, nowMs),
+  ask: Math.floor(nowMs)
 })
 
 /** Has a heartbeat sent to all soon. Requests that come close together share one. */

@@ -24,7 +24,7 @@ export const summarize = (state: State): Summary => {
     return others.length === 0 ? [] : [[component, new Set(others.map(([name]) => name))] as const]
   })
   return {
-    nodes: [...members.ring, ...members.offRing].toSorted(),
+    nodes: [...HashMap.keys(members.descriptions)].toSorted(),
     epoch,
     isDiscovered: discovery === undefined,
     isIsolated: isIsolated(state),
