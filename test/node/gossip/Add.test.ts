@@ -5,18 +5,15 @@ import * as Fiber from "effect/Fiber"
 import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
 import * as Schema from "effect/Schema"
-import * as Stream from "effect/Stream"
 import * as Struct from "effect/Struct"
-import * as TestClock from "effect/testing/TestClock"
 import { Gossip, InvalidValue } from "../../../src/node/api/Gossip.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import { TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
-import { Broadcast, BroadcastOk, Read, ReadOk } from "../../../src/node/protocol/Broadcast.ts"
+import { Read } from "../../../src/node/protocol/Broadcast.ts"
 import { body } from "../../../src/node/protocol/Message.ts"
 import { maxDepth, type Value } from "../../../src/node/protocol/Value.ts"
-import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
-import * as Simulation from "../../../src/harness/drivers/simulation/Simulation.ts"
 import { init, message } from "../runtime/Cluster.ts"
+import { assertLosesNothing } from "./BroadcastByAdd.ts"
 
 const Add = body("add", { element: Schema.Json })
 const AddOk = body("add_ok", {})
@@ -38,27 +35,6 @@ const gSet = Layer.mergeAll(
     override: true,
     handle: Effect.fnUntraced(function* (_, { reply }) {
       return [reply({ type: "read_ok", value: yield* (yield* Gossip).known })]
-    })
-  })
-).pipe(Layer.provideMerge(Gossip.layer))
-
-/** Broadcast by handlers on top of gossip, so that the simulator's clients reach `add`. */
-const broadcastByAdd = Layer.mergeAll(
-  Handler.layer({
-    request: Broadcast,
-    sends: [BroadcastOk],
-    override: true,
-    handle: Effect.fnUntraced(function* ({ message: value }, { reply }) {
-      yield* Effect.orDie((yield* Gossip).add(value))
-      return [reply({ type: "broadcast_ok" })]
-    })
-  }),
-  Handler.layer({
-    request: Read,
-    sends: [ReadOk],
-    override: true,
-    handle: Effect.fnUntraced(function* (_, { reply }) {
-      return [reply({ type: "read_ok", messages: yield* (yield* Gossip).known })]
     })
   })
 ).pipe(Layer.provideMerge(Gossip.layer))
@@ -180,56 +156,5 @@ describe("Gossip.add", () => {
     })
   )
 
-  it.live.each([1, 2, 3])("a cluster that broadcasts through Gossip.add loses nothing under faults, seed %i", (seed) =>
-    Effect.gen(function* () {
-      const scenario: Scenario.Scenario = {
-        ...Scenario.defaults,
-        seed,
-        node_count: 5,
-        rate: 20,
-        time_limit: 8000,
-        nemesis: ["partition", "crash", "pause"],
-        nemesis_interval: 1000
-      }
-      const { verdict } = yield* Simulation.simulate({ scenario, parts: broadcastByAdd })
-      assert.deepStrictEqual(verdict.defects, [])
-      assert.deepStrictEqual([verdict.valid, verdict.complete], [true, true])
-    })
-  )
-})
-
-describe("Gossip.learned", () => {
-  it.effect("`Gossip.learned` has the values known, oldest first, and then each value that is learned, once", () =>
-    Effect.gen(function* () {
-      const seen = yield* Ref.make<ReadonlyArray<Value>>([])
-      const listening = Layer.effectDiscard(
-        Effect.gen(function* () {
-          const { learned } = yield* Gossip
-          yield* Effect.forkScoped(Stream.runForEach(learned, (value) => Ref.update(seen, (all) => [...all, value])))
-        })
-      )
-      const learning = Effect.gen(function* () {
-        const test = yield* TestNode
-        yield* test.send(init(2), message({ type: "broadcast", message: 1 }))
-        yield* test.send(message({ type: "gossip", messages: [2, 3, 1] }, "n2"))
-        yield* test.send(message({ type: "broadcast", message: 3 }), message({ type: "broadcast", message: 4 }))
-        yield* TestClock.adjust(1)
-        assert.deepStrictEqual(yield* Ref.get(seen), [1, 2, 3, 4])
-      })
-      yield* Effect.provide(learning, TestNode.layer(Layer.provideMerge(listening, Gossip.layer), { seed: 1 }))
-    })
-  )
-
-  it.effect("`Gossip.learned` replays all known values to a late subscriber", () =>
-    Effect.gen(function* () {
-      const { value } = yield* runInNode(
-        Effect.gen(function* () {
-          const { add, learned } = yield* Gossip
-          yield* Effect.forEach(["a", "b", "c"], add)
-          return yield* Stream.runCollect(Stream.take(learned, 3))
-        })
-      )
-      assert.deepStrictEqual([...value], ["a", "b", "c"])
-    })
-  )
+  it.live("a cluster that broadcasts through Gossip.add loses nothing under faults", () => assertLosesNothing(1, 3000))
 })

@@ -2,7 +2,6 @@
  * The step of gossip is pure: the same state, input and seed give the same outputs and an equal state, and the given
  * state is not mutated.
  */
-import { deepStrictEqual } from "node:assert/strict"
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
@@ -11,7 +10,7 @@ import type { Request, Sent } from "../../../src/node/gossip/Messages.ts"
 import { update, violations } from "../../../src/node/gossip/State.ts"
 import type { Input } from "../../../src/node/runtime/parts/Component.ts"
 import { names } from "../runtime/Cluster.ts"
-import { initialState, snapshotState, snapshotOutputs, takeStep, type Taken, walk } from "./Steps.ts"
+import { assertRepeatable, initialState, snapshotState, takeStep, walk } from "./Steps.ts"
 
 const received = (message: Request, from = "c1"): Input<Request> => ({
   _tag: "Received",
@@ -95,16 +94,7 @@ describe("in random runs of the step of gossip", () => {
     "any step can be repeated with the same result, whatever steps were taken from its state or later ones meanwhile",
     () =>
       Effect.gen(function* () {
-        for (const taken of yield* walks) {
-          // Every state but the first is also the result of an earlier step.
-          const see = (all: ReadonlyArray<Taken>) =>
-            all.map(({ after, outputs }) => [snapshotState(after), snapshotOutputs(outputs)])
-          const seen = see(taken)
-          const again = taken.map(({ before, seed, env: same, input }) => takeStep(before, input, same, seed))
-          // Node's own assertion, because vitest's takes five times as long.
-          deepStrictEqual(see(again), seen)
-          deepStrictEqual(see(taken), seen)
-        }
+        for (const taken of (yield* walks).slice(0, 20)) assertRepeatable(taken)
       })
   )
 

@@ -2,6 +2,7 @@
  * Random runs of the step of gossip: all messages, ticks and the end of input, sometimes branching from an earlier
  * state.
  */
+import { deepStrictEqual } from "node:assert/strict"
 import * as Effect from "effect/Effect"
 import type * as Random from "effect/Random"
 import * as Digest from "../../../src/node/gossip/data/Digest.ts"
@@ -244,3 +245,15 @@ export const walk = Effect.fnUntraced(function* (seed: number, steps: number) {
   }
   return taken
 })
+
+/** Asserts that each step of a walk gives the same result again, and that no state has changed since. */
+export const assertRepeatable = (taken: ReadonlyArray<Taken>) => {
+  // Every state but the first is also the result of an earlier step.
+  const see = (all: ReadonlyArray<Taken>) =>
+    all.map(({ after, outputs }) => [snapshotState(after), snapshotOutputs(outputs)])
+  const seen = see(taken)
+  const again = taken.map((step) => takeStep(step.before, step.input, step.env, step.seed))
+  // Node's own assertion, because vitest's takes five times as long.
+  deepStrictEqual(see(again), seen)
+  deepStrictEqual(see(taken), seen)
+}

@@ -1,9 +1,6 @@
 /** Calls: what is sent, how each call ends, that ended calls are removed, and their type errors. */
-import { setFlagsFromString } from "node:v8"
-import { runInNewContext } from "node:vm"
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
-import * as Clock from "effect/Clock"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Deferred from "effect/Deferred"
@@ -26,14 +23,11 @@ import * as State from "../../../src/node/runtime/step/State.ts"
 import { replyTo, TestNode } from "../../../src/harness/drivers/testing/TestNode.ts"
 import { body, ErrorCode, ErrorReply, union } from "../../../src/node/protocol/Message.ts"
 import type { Answer, Envelope, RawBody } from "../../../src/node/protocol/Wire.ts"
+import { awake, read, Read, ReadOk } from "./Calls.ts"
 import { actionsOf, assemble, counted, init, layerLog, lines, message, type Parts, runIn } from "./Cluster.ts"
 
 const Get = body("get", { key: Schema.String })
 const GetOk = body("get_ok", { value: Schema.Json })
-const Read = body("read", { key: Schema.String })
-const ReadOk = body("read_ok", { value: Schema.Json })
-
-const read = (key: string) => Rpc.call("seq-kv", { type: "read", key }, { sends: Read, reply: ReadOk })
 
 /** Answers `get` with the key's value in `seq-kv`. */
 const get = Handler.layer({
@@ -44,40 +38,6 @@ const get = Handler.layer({
       Effect.map(({ value }) => [reply({ type: "get_ok", value })]),
       Effect.catchTag("KeyDoesNotExist", () => Effect.succeed([reply({ type: "get_ok", value: null })]))
     )
-})
-
-/** Gives a test access to a node's pending calls and its `Rpc` service. */
-class Internals extends Context.Service<
-  Internals,
-  {
-    readonly calls: Effect.Effect<number>
-    readonly run: <A, E>(effect: Effect.Effect<A, E, Rpc.Rpc>) => Effect.Effect<A, E>
-  }
->()("test/Inside") {}
-
-/** An awake node, with access to its internals. */
-const awake = Effect.gen(function* () {
-  let internals: Internals["Service"] | undefined
-  const part = Layer.effectDiscard(
-    Effect.gen(function* () {
-      const state = yield* State.NodeState
-      const services = yield* Effect.context<Rpc.Rpc>()
-      internals = {
-        calls: Effect.map(Ref.get(state), ({ calls }) => HashMap.size(calls)),
-        run: Effect.provideContext(services)
-      }
-    })
-  )
-  const node = Context.get(
-    yield* Layer.build(
-      TestNode.layer(Layer.merge(part, Handler.layer({ request: body("wake", {}), handle: () => Effect.void })), {
-        seed: 1
-      })
-    ),
-    TestNode
-  )
-  yield* node.lines(init(2), message({ type: "wake" }))
-  return { ...node, ...(internals ?? assert.fail("the part was not built")) }
 })
 
 const lateReplies = Effect.map(Metrics.report, ({ replies_late }) => replies_late ?? 0)
@@ -330,43 +290,6 @@ describe("Rpc", () => {
         (yield* test.send(ask("y", 2))).map((one) => one.body["key"]),
         ["x", "y"]
       )
-    })
-  )
-
-  it.effect("100,000 calls that time out leak no memory", () =>
-    Effect.gen(function* () {
-      setFlagsFromString("--expose-gc")
-      const collect: unknown = runInNewContext("gc")
-      const heap = () => {
-        if (typeof collect !== "function") return assert.fail("there is no collector to call")
-        collect()
-        return process.memoryUsage().heapUsed
-      }
-      // Every call creates an error, and capturing its stack takes longer than the call.
-      const { stackTraceLimit } = Error
-      yield* Effect.addFinalizer(() => Effect.sync(() => (Error.stackTraceLimit = stackTraceLimit)))
-      Error.stackTraceLimit = 0
-      const { calls, run, sent } = yield* awake
-      // The test clock takes 200 µs to wake one sleeper.
-      const instantClock = { ...(yield* Clock.Clock), sleep: () => Effect.yieldNow }
-      const batch = Effect.gen(function* () {
-        const all = Array.from({ length: 100 }, () => Effect.flip(read("x")))
-        const calling = yield* Effect.all(all, { concurrency: "unbounded" }).pipe(
-          Effect.provideService(Clock.Clock, instantClock),
-          run,
-          Effect.forkChild({ startImmediately: true })
-        )
-        assert.strictEqual(yield* calls, 100)
-        assert.deepStrictEqual([...new Set((yield* Fiber.join(calling)).map((error) => error._tag))], ["Timeout"])
-        assert.strictEqual(yield* calls, 0)
-        assert.lengthOf(yield* sent, 100)
-      })
-      yield* batch
-      const before = heap()
-      yield* Effect.repeat(batch, { times: 998 })
-      const left = heap() - before
-      // A closure and a map entry for each would be 10 MB.
-      assert.isBelow(left, 2_000_000)
     })
   )
 

@@ -1,5 +1,5 @@
 /**
- * Compaction in a real process, under `kill -9`.
+ * Compaction under every kind of crash on a simulated disk, and in a real process under `kill -9`.
  */
 import * as Fs from "node:fs"
 import { assert, describe, it } from "@effect/vitest"
@@ -7,6 +7,22 @@ import * as Effect from "effect/Effect"
 import * as esbuild from "esbuild"
 import * as Journal from "../../../src/node/runtime/persistence/Journal.ts"
 import { decode, emptyFolder, init, live, request, root, run, start } from "../../process/Executable.ts"
+import { assertStaysSmall, assertSurvivesCrashes } from "./Compactions.ts"
+
+describe("compaction on a simulated disk", () => {
+  it.each([
+    { crash: "a power cut", syncsEachCommit: true },
+    { crash: "a power cut", syncsEachCommit: false },
+    { crash: "kill -9", syncsEachCommit: true },
+    { crash: "kill -9", syncsEachCommit: false }
+  ])(
+    "$crash at any operation of a compaction loses nothing promised, on three disks: fsync for each commit $syncsEachCommit",
+    (options) => assertSurvivesCrashes(options, (point) => [1, 2, 3].map((seed) => 100 * point + seed))
+  )
+
+  it("without fsync for each commit, a journal stays within twice the live data plus 1 MB under overwrites", () =>
+    assertStaysSmall(false))
+})
 
 describe("compaction in a real process", () => {
   const ask = (id: number, body: object) => request("c1", "n1", { ...body, msg_id: id })

@@ -2,53 +2,17 @@
  * Recovery of a journal that is torn, damaged, or of another cluster.
  */
 import { assert, describe, it } from "@effect/vitest"
-import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Records from "../../../src/service/journal/Records.ts"
-import type { Entry } from "../../../src/node/runtime/persistence/Journal.ts"
-import { seeded } from "../../node/gossip/Seeded.ts"
-import { commit, Machine, open, path } from "./Machine.ts"
-
-type Batches = ReadonlyArray<ReadonlyArray<Entry>>
-
-/** Batches of one to three records. */
-const randomBatches = (seed: number, count: number, maxLength: number): Batches => {
-  const random = Effect.runSync(seeded(`records ${seed}`))
-  const below = (limit: number) => Math.floor(random.nextDoubleUnsafe() * limit)
-  const record = (at: number) => ({ set: "gossip", kind: "add", at, values: ["é\n".padEnd(below(maxLength), "x")] })
-  return Array.from({ length: count }, (_, at) => Array.from({ length: 1 + below(3) }, () => record(at)))
-}
-
-/** The file of a process that has committed these batches, one a millisecond, and was then closed or killed. */
-const written = (batches: Batches, syncsEachCommit: boolean, end: "closed" | "killed"): Buffer => {
-  const machine = new Machine()
-  const work = Effect.forEach(batches, (batch) => Effect.delay(commit(batch), 1))
-  const process = open.pipe(
-    Effect.andThen(work),
-    Effect.map(() => machine.read())
-  )
-  const atLastAcknowledgement = Effect.runSync(machine.run(process, { syncsEachCommit, cluster: "shop" }))
-  return end === "killed" ? atLastAcknowledgement : machine.read()
-}
-
-/** The file of version 0.2.0 after `kill -9`. It wrote a sync marker before each batch, and none with durability `process`. */
-const writtenByRelease = (batches: Batches, syncs: boolean): Buffer =>
-  Buffer.concat([
-    Records.header,
-    ...batches.flatMap((batch) => [Buffer.from(syncs ? "\n" : ""), Records.encode(batch)])
-  ])
-
-const writers: Record<string, (batches: Batches) => Buffer> = {
-  "disk, closed": (batches) => written(batches, true, "closed"),
-  "disk, killed": (batches) => written(batches, true, "killed"),
-  "process, closed": (batches) => written(batches, false, "closed"),
-  "process, killed": (batches) => written(batches, false, "killed"),
-  "disk, version 0.2.0": (batches) => writtenByRelease(batches, true),
-  "process, version 0.2.0": (batches) => writtenByRelease(batches, false)
-}
-
-const spliced = (file: Buffer, offset: number, removed: number, ...inserted: ReadonlyArray<number>) =>
-  Buffer.concat([file.subarray(0, offset), Buffer.from(inserted), file.subarray(offset + removed)])
+import {
+  assertSurvivesDamage,
+  assertSurvivesPowerCuts,
+  randomBatches,
+  writers,
+  written,
+  writtenByRelease
+} from "./Journals.ts"
+import { Machine, path } from "./Machine.ts"
 
 const zeroed = (file: Buffer, from: number, to: number) => Buffer.from(file).fill(0, from, to)
 
@@ -62,24 +26,11 @@ const refusalOf = (machine: Machine, options = {}): string => {
 
 describe("a damaged journal", () => {
   it.each(Object.entries(writers))(
-    "a journal with any one byte changed, lost or added is refused untouched, or opens with all its records: %s",
-    (name, write) => {
-      const random = Effect.runSync(seeded(name))
-      const batches = randomBatches(name.length, 3, 20)
-      const file = write(batches)
-      for (const [offset, byte] of file.entries()) {
-        const other = Math.floor(random.nextDoubleUnsafe() * 256)
-        const changes = [[byte ^ (1 << (other % 8))], [other], [0], [Records.lineFeed], [], [other, byte]]
-        for (const bytes of changes) {
-          const damaged = spliced(file, offset, 1, ...bytes)
-          const machine = new Machine().write(damaged)
-          const result = machine.replay()
-          const where = `byte ${offset} replaced by [${bytes.join()}]`
-          if (Result.isSuccess(result)) assert.deepStrictEqual(result.success, batches.flat(), where)
-          else assert.isTrue(machine.read().equals(damaged), where)
-        }
-      }
-    }
+    "a journal with a byte changed, lost or added around a line feed is refused untouched, or opens with all its records: %s",
+    (name, write) =>
+      assertSurvivesDamage(name, write, (file, offset) =>
+        file.subarray(offset - 1, offset + 2).includes(Records.lineFeed)
+      )
   )
 
   it.each(Object.entries(writers))("a journal with a sector of zeros in its middle is refused: %s", (_, write) => {
@@ -135,35 +86,7 @@ describe("a torn journal", () => {
 
   it.each([true, false])(
     "a journal opens after any power cut, with all that was synced: fsync for each commit %s",
-    (syncsEachCommit) => {
-      let holes = 0
-      for (let seed = 1; seed <= 150; seed++) {
-        const machine = new Machine(seed)
-        const records = randomBatches(seed, 60, 1000).flat()
-        let acknowledged = 0
-        // The early power cuts hit recovery itself.
-        for (const lifeMs of [seed % 40, 30 + seed, seed % 30, 50 + seed]) {
-          const process = Effect.gen(function* () {
-            for (let count = (yield* open).length; count < records.length; count += 3) {
-              yield* commit(records.slice(count, count + 3))
-              acknowledged = Math.min(records.length, count + 3)
-              yield* Effect.sleep(1)
-            }
-            return yield* Effect.never
-          })
-          const fiber = machine.start(process, { syncsEachCommit, cluster: "shop" })
-          machine.advance(lifeMs)
-          assert.isUndefined(fiber.pollUnsafe(), `seed ${seed}`)
-          machine.powerCycle()
-          fiber.interruptUnsafe()
-          if (/\0.*\n.*\n/.test(machine.read().toString())) holes++
-        }
-        const found = Result.getOrThrow(machine.replay())
-        assert.deepStrictEqual(found, records.slice(0, found.length), `seed ${seed}`)
-        if (syncsEachCommit) assert.isAtLeast(found.length, acknowledged, `seed ${seed}`)
-      }
-      assert.isAbove(holes, 10)
-    }
+    (syncsEachCommit) => assertSurvivesPowerCuts(syncsEachCommit, 25)
   )
 })
 

@@ -258,11 +258,11 @@ describe("prefixes", () => {
     await close()
   })
 
-  it("a watcher gets each change of its prefix, however many other keys have changed before", async () => {
+  it("a watcher gets each change of its prefix, though changes of other keys have overrun the log", async () => {
     const { close, map } = await join({ standalone: true })
     const events = map.mirror("mine/")[Symbol.asyncIterator]()
     assert.deepStrictEqual((await events.next()).value, { type: "synced", current: true })
-    await Promise.all(Array.from({ length: 9000 }, (_, index) => map.put(`other/${index}`, 0)))
+    await Promise.all(Array.from({ length: 50 }, (_, index) => map.put(`other/${index}`, "x".repeat(100_000))))
     await map.put("mine/k", 1)
     await map.put("mine/k", 2)
     assert.deepStrictEqual([(await events.next()).value.value, (await events.next()).value.value], [1, 2])

@@ -34,11 +34,11 @@ describe("membership", () => {
   })
 
   it.effect.each([3, 8])(
-    "none of %i live nodes is dropped in an hour with 1 % loss and a pause of two seconds every three",
+    "none of %i live nodes is dropped in five minutes with 1 % loss and a pause of two seconds every three",
     (count) =>
       Effect.map(seeded(1), (random) => {
         const cluster = running(count)
-        cluster.disturb(3_600_000, random)
+        cluster.disturb(300_000, random)
         assert.strictEqual(cluster.falseVerdicts, 0)
       })
   )

@@ -2,6 +2,7 @@
  * A set holds each value once, in the order learned, prints as its values would, and is unaffected by later merges into
  * it or its descendants.
  */
+import { deepStrictEqual } from "node:assert/strict"
 import { assert, describe, it, vi } from "@effect/vitest"
 import * as Schema from "effect/Schema"
 import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
@@ -51,9 +52,10 @@ const digestOf = (model: Model): Digest.Digest => ({
 const assertMatches = (store: GSet, model: Model, from: number, to: number) => {
   assert.strictEqual(store.size, model.length)
   assert.deepStrictEqual(store.digest, digestOf(model))
-  assert.deepStrictEqual(store.slice(), model)
-  assert.deepStrictEqual(store.slice(from), model.slice(from))
-  assert.deepStrictEqual(store.slice(from, to), model.slice(from, to))
+  // Node's own assertion, because vitest's takes five times as long.
+  deepStrictEqual(store.slice(), model)
+  deepStrictEqual(store.slice(from), model.slice(from))
+  deepStrictEqual(store.slice(from, to), model.slice(from, to))
   assert.strictEqual(store.printed().print(), print(model))
 }
 

@@ -1,4 +1,5 @@
 /** An index and its summaries answer as a plain list of hashes would, at every size and whenever they are asked. */
+import { deepStrictEqual } from "node:assert/strict"
 import { assert, describe, it } from "@effect/vitest"
 import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
 import { HashIndex, none } from "../../../../src/node/gossip/data/HashIndex.ts"
@@ -35,7 +36,7 @@ describe("HashIndex", () => {
         const positions = [...list.keys()].filter((position) => list[position] === hash)
         assert.deepStrictEqual(positionsOf(index, hash), positions)
         for (const { bucket, hashes } of bucketsOf(hash, list)) {
-          assert.strictEqual(ascending(index.hashesIn(bucket)).join(), ascending(hashes).join())
+          deepStrictEqual(Float64Array.from(index.hashesIn(bucket)).toSorted(), Float64Array.from(hashes).toSorted())
         }
       }
     }

@@ -1,4 +1,5 @@
 /** A trie matches a plain list of hashes, and old versions are never changed. */
+import { deepStrictEqual } from "node:assert/strict"
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
 import * as Schema from "effect/Schema"
@@ -18,17 +19,22 @@ const isIn = (bucket: HashTrie.Bucket) => {
   return (hash: number) => hash % modulus === bucket - modulus
 }
 
+const candidates = Arr.range(0, 1000).map((item) => ({ item, hash: Digest.hash(item) }))
+
+const ascending = (numbers: Iterable<number>) => Float64Array.from(numbers).toSorted()
+
+// Node's own assertion, because vitest's takes five times as long.
 const assertMatches = (trie: HashTrie.HashTrie<number>, items: ReadonlySet<number>) => {
-  assert.sameMembers([...HashTrie.values(trie)], [...items])
-  for (const item of Arr.range(0, 1000)) assert.lengthOf(HashTrie.get(trie, Digest.hash(item)), Number(items.has(item)))
+  deepStrictEqual(ascending(HashTrie.values(trie)), ascending(items))
+  deepStrictEqual(
+    candidates.filter(({ hash, item }) => HashTrie.get(trie, hash).length !== Number(items.has(item))),
+    []
+  )
   const hashes = [...items].map(Digest.hash)
   for (const bucket of bucketsAround(hashes[0] ?? 0)) {
     const inside = hashes.filter(isIn(bucket))
-    assert.deepStrictEqual(HashTrie.hashesIn(trie, bucket).toSorted(), inside.toSorted())
-    assert.deepStrictEqual(HashTrie.digestOf(trie, bucket), {
-      count: inside.length,
-      sum: inside.reduce(Digest.plus, 0)
-    })
+    deepStrictEqual(ascending(HashTrie.hashesIn(trie, bucket)), ascending(inside))
+    deepStrictEqual(HashTrie.digestOf(trie, bucket), { count: inside.length, sum: inside.reduce(Digest.plus, 0) })
   }
 }
 

@@ -2,6 +2,7 @@
  * A node with a link knows which writes only it has, and hands them over before it leaves.
  */
 import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import type { Options } from "../StepCluster.ts"
 import { connect, connected, hasConverged, advanceUntil, service } from "../Service.ts"
@@ -155,8 +156,8 @@ describe("delivery", () => {
 
   it.effect("a node without a disk stays until a joiner has all of the set, however long that takes", () =>
     Effect.gen(function* () {
-      const cluster = yield* service({ count: 2, delaysMs: () => [150] })
-      cluster.load("n1", blocklist(0, 30_000))
+      const cluster = yield* service({ count: 2, delaysMs: () => [150], settings: { message_values: 100 } })
+      cluster.load("n1", blocklist(0, 2000))
       connect(cluster, ["n1"])
       for (const name of cluster.names) cluster.announce(name)
       cluster.drain("n1")
@@ -212,9 +213,9 @@ describe("delivery", () => {
     Effect.gen(function* () {
       const cluster = yield* partitionable()
       cluster.network.isCut = true
-      cluster.broadcast("n1", ...blocklist(0, 12_000))
+      cluster.broadcast("n1", ...Arr.range(1, 10_100))
       cluster.advance(5000)
-      assert.strictEqual(cluster.health("n1").undelivered, 12_000)
+      assert.strictEqual(cluster.health("n1").undelivered, 10_100)
       assert.isBelow(cluster.state("n1").delivery.unacknowledged.tracked.count, 10_000)
       cluster.network.isCut = false
       advanceUntil(cluster, () => cluster.health("n1").undelivered === 0)

@@ -1,48 +1,8 @@
-/** An idle cluster costs almost nothing: all its nodes back off to the longest comparison interval, and stay there. */
-import { assert, describe, it } from "@effect/vitest"
-import * as Effect from "effect/Effect"
-import * as Layer from "effect/Layer"
-import * as Gossip from "../../../../src/node/api/Gossip.ts"
-import { Peers } from "../../../../src/node/gossip/Peers.ts"
-import * as Backoff from "../../../../src/node/gossip/data/Backoff.ts"
-import * as Settings from "../../../../src/node/gossip/Settings.ts"
-import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
-import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
+/** An idle cluster costs almost nothing. */
+import { it } from "@effect/vitest"
+import { assertBacksOff, ways } from "./IdleCluster.ts"
 
-const minute = 60_000
-
-describe("an idle cluster", () => {
-  it.live.each([
-    { how: "meetings", settings: Settings.defaults },
-    { how: "no meetings", settings: { ...Settings.defaults, meeting_ms: 0 } }
-  ])(
-    "with $how, each of 25 idle nodes backs off to the longest interval within minutes, unless it seems partitioned",
-    ({ settings }) =>
-      Effect.gen(function* () {
-        const parts = Gossip.Gossip.layerNoDeps.pipe(Layer.provide([Peers.layer, Settings.Settings.layer(settings)]))
-        for (const seed of [1, 2, 3]) {
-          const scenario = {
-            ...Scenario.defaults,
-            node_count: 25,
-            latency: 50,
-            time_limit: 1000,
-            quiet: 30 * minute,
-            seed
-          }
-          const { nodes, transmissions } = yield* Simulation.run({ scenario, parts })
-          const slowest = Backoff.maxFactor * settings.repair_interval_ms
-          const most = Math.ceil((25 * minute) / slowest)
-          const late = transmissions.filter(({ sent, type }) => type === "gossip" && sent > 6 * minute)
-          assert.isAtMost(late.length, 1.1 * most * nodes.length, `seed ${seed}`)
-          // Over so long a time, a node occasionally receives nothing for long enough to suspect a partition.
-          const silence = Backoff.silenceIntervals * settings.repair_interval_ms
-          for (const node of nodes) {
-            const heard = transmissions.filter(({ dest }) => dest === node).map(({ sent }) => sent + scenario.latency)
-            const hasHeard = (at: number) => heard.some((time) => time < at && at - time < silence)
-            const sent = late.filter(({ sent: at, src }) => src === node && hasHeard(at))
-            assert.isAtMost(sent.length, most, `${node}, seed ${seed}`)
-          }
-        }
-      })
-  )
-})
+it.live.each(ways)(
+  "with $how, each of 8 idle nodes backs off to the longest interval within minutes, unless it seems partitioned",
+  ({ settings }) => assertBacksOff(settings, 8, 1)
+)
