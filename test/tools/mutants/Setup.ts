@@ -1,0 +1,38 @@
+/**
+ * Runs inside vitest, before each test file. It skips the tests that are not selected, and records the outcome of the others.
+ */
+import { appendFileSync, existsSync, readFileSync } from "node:fs"
+import { beforeEach } from "vitest"
+import { outcomesFile, type Outcome, selectionFile } from "./Exchange.ts"
+
+const selected = existsSync(selectionFile) ? new Set(readFileSync(selectionFile, "utf8").split("\n")) : undefined
+
+/** For each mutant, how many tests of this file had begun when it was last reached. */
+const lastReached: Array<number> = []
+let begun = 0
+
+Object.assign(globalThis, {
+  reachMutant: (index: number, value: unknown) => {
+    lastReached[index] = begun
+    return value
+  }
+})
+
+const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000
+
+beforeEach(({ onTestFinished, skip, task }) => {
+  if (selected?.has(task.id) === false) skip()
+  const [number, beganMs] = [++begun, cpuMs()]
+  onTestFinished(() => {
+    const outcome: Outcome = {
+      id: task.id,
+      file: task.file.name,
+      name: task.name,
+      hasFailed: task.result?.state === "fail",
+      cpuMs: cpuMs() - beganMs,
+      // What the file has computed before its first test may serve any of them.
+      reached: lastReached.flatMap((last, index) => (last === 0 || last >= number ? [index] : []))
+    }
+    appendFileSync(outcomesFile, `${JSON.stringify(outcome)}\n`)
+  })
+})
