@@ -74,7 +74,7 @@ const scenario = (
   rows: () => [
     { id: "heap", label: "most heap after a full collection, MB" },
     { id: "resident", label: "most resident memory, MB" },
-    { id: "backlog", label: "seconds until a write is taken afterwards" }
+    { id: "backlog", label: "processor seconds until it takes a write afterwards" }
   ],
   run: Effect.fnUntraced(function* (options) {
     let heap = 0
@@ -82,9 +82,9 @@ const scenario = (
     const memory = Usage.trackMemory(node.pid)
     yield* Effect.scoped(Effect.andThen(Effect.all(loads(node)), Effect.sleep(options.seconds * 1000)))
     const write = statusOf(node.port, "PUT", "/v1/keys/large/9", Loads.values.text)
-    const endedMs = performance.now()
+    const cpuMs = Usage.cpuMs([node.pid])
     yield* poll(write, (status) => status === 200).pipe(within(300, "the node to take a write"))
-    return { heap, resident: memory.peakMiB(), backlog: (performance.now() - endedMs) / 1000 }
+    return { heap, resident: memory.peakMiB(), backlog: (Usage.cpuMs([node.pid]) - cpuMs) / 1000 }
   })
 })
 
