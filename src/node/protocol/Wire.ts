@@ -245,12 +245,11 @@ export const reader = (cases: Cases): ((line: Line) => Reading) => {
  * @since 0.1.0
  */
 export const encoder = <Body extends Tagged>(cases: Cases): ((body: Body) => WireBody) => {
-  const schemas = new Map(Object.entries(cases))
   let last: Body | undefined
   let encoded: WireBody = { type: "" }
   return (body) => {
     if (body === last) return encoded
-    const schema = schemas.get(body.type)
+    const schema = Object.hasOwn(cases, body.type) ? cases[body.type] : undefined
     if (schema === undefined) throw new Error(`a body of type "${body.type}" is not declared in \`sends\``)
     encoded = Compiled.encode(schema)(body)
     last = body

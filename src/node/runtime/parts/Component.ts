@@ -211,14 +211,21 @@ const toPart = <State, Request extends Tagged, Body extends Tagged, Reply extend
   const persistence = persistenceOf(component)
   const encodeBody = encoder<Body>(sends.cases)
   const encodeOutput = Output.encoder(encodeBody)
-  const encode = (output: Output.Output<Body> | Output.Call<Body>) =>
-    output._tag === "Call" ? toCalling(output) : encodeOutput(output)
+  const encodeAll = (outputs: Step<State, Body, Reply>[1]) => {
+    // An encoder keeps its last body alive, and one for peers may take many megabytes. So that for sends lasts one step.
+    let encodeSend: typeof encodeOutput | undefined
+    return outputs.map((output: Output.Output<Body> | Output.Call<Body>) => {
+      if (output._tag === "Call") return toCalling(output)
+      if (output._tag !== "Send") return encodeOutput(output)
+      return (encodeSend ??= Output.encoder(encoder<Body>(sends.cases)))(output)
+    })
+  }
   /** Runs a transition on this component's slice. */
   const lift = (slices: Slices.Slices, transition: (state: State) => Step<State, Body, Reply>): Stepped => {
     const before = Slices.get(slices, component)
     const [after, outputs] = transition(before)
     const next = after === before ? slices : Slices.set(slices, component, after)
-    return { _tag: "Stepped", slices: next, outputs: outputs.map(encode) }
+    return { _tag: "Stepped", slices: next, outputs: encodeAll(outputs) }
   }
   const run = (slices: Slices.Slices, input: Input<Request, Body, Reply>, env: Env): Stepped =>
     lift(slices, (state) => step(state, input, env))
