@@ -46,7 +46,7 @@ const maxBytesOf = (value: Value): number => {
   }
 }
 
-const sum = (values: ReadonlyArray<Value>, bytes: (value: Value) => number): number =>
+const sum = <A>(values: ReadonlyArray<A>, bytes: (value: A) => number): number =>
   values.reduce<number>((total, value) => total + bytes(value), 0)
 
 /** Splits values into batches within the bounds, in their order, reading no further than the next batch needs. */
@@ -75,12 +75,15 @@ export const chunk = <A extends Value>(values: ReadonlyArray<A>, bounds: Bounds)
 }
 
 /** As {@link chunk}. A character of a packed value takes at most three bytes in a message, so most values need not be printed again. */
-export const chunkPacked = (all: ReadonlyArray<Packed>, bounds: Bounds): ReadonlyArray<ReadonlyArray<Value>> => {
+export const chunkPacked = (
+  all: ReadonlyArray<{ readonly packed: Packed; readonly value?: Value }>,
+  bounds: Bounds
+): ReadonlyArray<ReadonlyArray<Value>> => {
   const maxBytes = sum(
     all,
-    (packed) => (typeof packed === "string" ? 3 * packed.length : maxNumberBytes) + separatorBytes
+    ({ packed }) => (typeof packed === "string" ? 3 * packed.length : maxNumberBytes) + separatorBytes
   )
-  const values = all.map(unpack)
+  const values = all.map(({ packed, value }) => value ?? unpack(packed))
   return values.length <= bounds.message_values && maxBytes <= roomBytes(bounds) ? [values] : chunk(values, bounds)
 }
 

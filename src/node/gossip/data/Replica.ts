@@ -17,6 +17,8 @@ export interface Item extends Digest {
   readonly hash: number
   /** It may be printed only when it is read, from a parsed value that takes much more memory. */
   readonly packed: Packed
+  /** That parsed value, if the item still has it. To send it then takes no second copy. */
+  readonly value?: Value
 }
 
 /** The item in a form that may be kept for long: with its text, and nothing else. */

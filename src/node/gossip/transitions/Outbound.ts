@@ -50,10 +50,7 @@ export const sendItems = (
   let state = before
   const outputs: Array<Output<Sent>> = []
   let from = 0
-  for (const values of Batches.chunkPacked(
-    items.map(({ packed }) => packed),
-    boundsOf(state)
-  )) {
+  for (const values of Batches.chunkPacked(items, boundsOf(state))) {
     const to = from + values.length
     const [next, body] = requestAck(state, bodyOf(values, to === items.length), items.slice(from, to), receivers, env)
     // Batch by batch, because a body that goes to many nodes in a row is encoded and printed once.

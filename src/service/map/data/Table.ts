@@ -46,18 +46,18 @@ class MergedDelta implements Item {
   readonly hash: number
   readonly count: number
   readonly sum: number
-  #content: Deltas.Delta | string
+  readonly value: Deltas.Delta
+  #text: string | undefined
 
   constructor(delta: Deltas.Delta, hash: number, { count, sum }: Digest.Digest) {
     this.hash = hash
     this.count = count
     this.sum = sum
-    this.#content = delta
+    this.value = delta
   }
 
   get packed(): string {
-    if (typeof this.#content !== "string") this.#content = printCompact(this.#content)
-    return this.#content
+    return (this.#text ??= printCompact(this.value))
   }
 }
 
