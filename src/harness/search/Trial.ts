@@ -15,7 +15,6 @@ import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
 import * as Terminal from "../report/Terminal.ts"
-import * as Crashes from "./Crashes.ts"
 import { durationOf, truncate } from "./Edits.ts"
 import * as Script from "./Script.ts"
 import * as Timing from "./Timing.ts"
@@ -114,10 +113,12 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
     .filter(({ invoked }) => invoked < (history.recovery?.since ?? history.lastRequestsAt))
   const times = [...named.map(({ completed }) => completed), ...(event ? [event.at] : [])]
   const failed = history.failures?.find(({ at, node }) => at === event?.at && node === event.node)
-  const stderr = failed?.cause === "exit" || failed?.cause === "signal" ? (history.logs?.[failed.node] ?? []) : []
-  const exception = Crashes.findException(stderr)
+  const exited = failed?.cause === "exit" || failed?.cause === "signal" ? failed.node : undefined
+  // Crashes have the same exit code, so only this tells them apart. The report has a note of it.
+  const exception = exited === undefined ? undefined : history.crashes?.[exited]
+  const stderr = exited === undefined || exception !== undefined ? [] : (history.logs?.[exited] ?? [])
   // Node.js ends every crash with its version.
-  const shown = exception ?? stderr.findLast((line) => !/^(Node\.js v.*)?$/.test(line))
+  const shown = stderr.findLast((line) => !/^(Node\.js v.*)?$/.test(line))
   const error = finding.category === "availability" && failed === undefined ? finding.text : exception
   return {
     kind: finding.kind,
