@@ -1,6 +1,6 @@
 /**
  * The phases of every run: `init`, the workload under the nemesis, a quiet period, and the final requests
- * with which {@link Recovery} ends it.
+ * with which {@link FinalPhases} ends it.
  *
  * The driver is independent of the kind of node (a {@link Backend} starts them) and of time (its caller advances the
  * clock, or waits).
@@ -23,7 +23,7 @@ import type { Time } from "../world/time/Time.ts"
 import * as SlotPicker from "../world/clients/SlotPicker.ts"
 import * as World from "../world/World.ts"
 import * as MessageLimit from "./MessageLimit.ts"
-import * as Recovery from "./Recovery.ts"
+import * as FinalPhases from "./FinalPhases.ts"
 import * as Requests from "./Requests.ts"
 import * as Scenarios from "./Scenario.ts"
 import * as Snapshot from "./Snapshot.ts"
@@ -65,7 +65,7 @@ export interface Backend<E> extends Pick<World.Options<Operation>, "start" | "ha
   /** The list to which the backend adds the defects of nodes. Default: it sees none. */
   readonly defects?: History["defects"]
   /** What the backend adds to the history. */
-  readonly diagnostics?: () => Pick<History, "failures" | "logs" | "unended">
+  readonly diagnostics?: () => Pick<History, "crashes" | "failures" | "logs" | "unended">
   /**
    * Called with the nodes that failed setup, at the start or after a restart. This must abort, because at the start the
    * workload then never begins. Default: the run continues.
@@ -136,7 +136,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   let isEnding = false
   const requests = yield* Requests.make(workload, scenario, nodes, clients)
   const limit = MessageLimit.make(scenario.max_messages, nodes, onEnd)
-  const recovery = Recovery.make({
+  const finalPhases = FinalPhases.make({
     scenario,
     workload,
     time,
@@ -148,7 +148,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   // Whoever reads again and again must get a fresh state at last: nodes in the quiet period, final polls, and probes.
   const mayBeStale = (): boolean =>
     isEnding
-      ? workload.converse === undefined && !recovery.hasFinalReads()
+      ? workload.converse === undefined && !finalPhases.hasFinalReads()
       : time.now < (begunAt ?? Infinity) + scenario.time_limit
 
   const backend = yield* makeBackend({ time, hasBegun: () => begunAt !== undefined, abort: onEnd })
@@ -158,12 +158,12 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     clients,
     settings: { ...scenario, request_timeout: requestTimeoutMs(options) },
     time,
-    session: recovery.session,
+    session: finalPhases.session,
     topologyScope: workload.topology ? topology : "nothing",
     onUnready: onUnready === undefined ? undefined : (unready) => onUnready([unready], history()),
     takesLateAnswers: scenario.allow_late_replies === true || workload.takesLateAnswers === true,
     services: scenario.stale_reads === true ? services.map((one) => withStaleReads(one, mayBeStale)) : services,
-    tap: recovery.tap,
+    tap: finalPhases.tap,
     start: backend.start,
     setClock: backend.setClock ?? constVoid,
     setMemoryLimit: backend.setMemoryLimit,
@@ -186,7 +186,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
   }
   const history = (): History<Op> => {
     const whole = limit.report({
-      ...recovery.amend(world.history()),
+      ...finalPhases.amend(world.history()),
       ...backend.diagnostics?.(),
       ...(begunAt !== undefined && {
         inputs: { begunAt, clients, faults, requests: requests.recorded(world.issued, begunAt), fates: world.fates }
@@ -195,7 +195,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
     return limit.isExceeded() ? Snapshot.withPending(workload, whole, time.now) : whole
   }
   const watch = yield* Snapshot.Watcher
-  watch(() => Snapshot.take(options, history(), time.now, recovery.hasFinalReads()))
+  watch(() => Snapshot.take(options, history(), time.now, finalPhases.hasFinalReads()))
 
   /** Runs the workload, and then waits until no scripted request has been sent for the quiet period. */
   const work = (until: number, scripted: ReadonlyArray<SlotRequest<Op>>) => {
@@ -212,7 +212,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation, T extends
         if (isOverdue) return
         if (time.now < quietSince + scenario.quiet) return finishWhenQuiet()
         isEnding = true
-        recovery.run(world, onEnd)
+        finalPhases.run(world, onEnd)
       })
     finishWhenQuiet()
   }

@@ -142,9 +142,13 @@ export const run = <Op extends Operation>(
     workload.mustSucceed !== true &&
     Arr.dedupe([...served].flatMap(({ node, type }) => (type === attempt.operation.f ? [node] : []))).length === 1
 
-  const attemptAll = (open: ReadonlyArray<Probe<Op>>, refusedTypes: ReadonlyArray<string>, attemptMs: number): void => {
+  const attemptAll = (
+    open: ReadonlyArray<Probe<Op>>,
+    refusedRequestTypes: ReadonlyArray<string>,
+    attemptMs: number
+  ): void => {
     // The leader may have changed, so a type of request that was refused goes to all nodes again.
-    const round = probes.filter((probe) => open.includes(probe) || refusedTypes.includes(probe.type))
+    const round = probes.filter((probe) => open.includes(probe) || refusedRequestTypes.includes(probe.type))
     const startedAt = time.now
     const attempts: Array<Attempt<Op>> = []
     const endRound = () => {

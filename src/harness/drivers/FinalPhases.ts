@@ -9,7 +9,7 @@ import type * as Random from "effect/Random"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import type { RawBody } from "../../node/protocol/Wire.ts"
 import { lagOf } from "../checker/Lag.ts"
-import type { History, Operation, Recovery as Recovered } from "../history/History.ts"
+import type { History, Operation, Recovery } from "../history/History.ts"
 import { bodyOf } from "../history/Transmissions.ts"
 import { timedOut } from "../history/Unanswered.ts"
 import type { Session, Workload } from "../workload/Workload.ts"
@@ -20,7 +20,7 @@ import * as Probes from "./Probes.ts"
 import type { Scenario } from "./Scenario.ts"
 
 /** The end of one run. */
-export interface Recovery<Op extends Operation> {
+export interface FinalPhases<Op extends Operation> {
   /** The session and the tap to give to the world. */
   readonly session: Session<Op>
   readonly tap: Tap | undefined
@@ -33,7 +33,7 @@ export interface Recovery<Op extends Operation> {
 }
 
 /** What the end of a run depends on. */
-export interface Options<Op extends Operation> extends Pick<Recovery<Op>, "session" | "tap"> {
+export interface Options<Op extends Operation> extends Pick<FinalPhases<Op>, "session" | "tap"> {
   readonly scenario: Pick<Scenario, "convergence_timeout" | "liveness_timeout" | "quiet">
   readonly workload: Workload<Op>
   readonly time: Time
@@ -45,7 +45,7 @@ export interface Options<Op extends Operation> extends Pick<Recovery<Op>, "sessi
 const roundsPerTimeout = 4
 
 /** Makes the end of a run. */
-export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> => {
+export const make = <Op extends Operation>(options: Options<Op>): FinalPhases<Op> => {
   const { random, scenario, session, tap, time, workload } = options
   const { convergence_timeout: convergenceMs, liveness_timeout: livenessMs, quiet } = scenario
   if (convergenceMs === undefined && livenessMs === undefined) {
@@ -57,7 +57,7 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
       amend: (history) => history
     }
   }
-  let record: Recovered | undefined
+  let record: Recovery | undefined
   let hasFinalReads = false
   let isProbing = false
   const probed = new Set<Operation>()
@@ -86,8 +86,8 @@ export const make = <Op extends Operation>(options: Options<Op>): Recovery<Op> =
     else then()
   }
 
-  const run: Recovery<Op>["run"] = (world, done) => {
-    const base: Recovered = { since: time.now, lateMs: undefined, hanging: [] }
+  const run: FinalPhases<Op>["run"] = (world, done) => {
+    const base: Recovery = { since: time.now, lateMs: undefined, hanging: [] }
     record = base
     const probe = (): void => {
       if (livenessMs === undefined) return done()
