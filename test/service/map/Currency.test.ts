@@ -67,6 +67,26 @@ describe("the lease", () => {
     )
   })
 
+  it("two nodes that agree with each other are not current while the writes of a third reach them late", () => {
+    const cluster = formed(..."abc")
+    const route: Array<readonly [atMs: number, Transit]> = []
+    cluster.filter = (transit) => {
+      if (transit.from === "a" && JSON.stringify(transit.request).includes("late/"))
+        route.push([cluster.nowMs + 8000, transit])
+      return transit.from !== "a" && transit.to !== "a"
+    }
+    for (let second = 0; second < 30; second++) {
+      cluster.put("a", `late/${second}`, 1)
+      cluster.advance(1000, () => {
+        while ((route[0]?.[0] ?? Infinity) <= cluster.nowMs) {
+          const [, { request, to }] = route.shift() ?? assert.fail()
+          cluster.ask(to, request, "a")
+        }
+      })
+      if (second >= 9) assert.notInclude([stateAt(cluster, "b"), stateAt(cluster, "c")], "current")
+    }
+  })
+
   it("a node with a backlog is neither current nor ready, though every digest that it reads is equal to its own", () => {
     const cluster = formed(..."abc")
     const backlog: Array<readonly [atMs: number, Transit]> = []

@@ -1,5 +1,5 @@
 /**
- * Puts a cluster into a random state: random names and ring, a partition, deaths, forgotten members, suspects, and old messages in flight.
+ * Puts a cluster into a random state: random names, ring and failure timeouts, a partition, deaths, forgotten members, suspects, and old messages in flight.
  */
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -17,6 +17,9 @@ export const assertConverges = Effect.fnUntraced(function* (seed: number) {
   const below = (bound: number) => randomInt(random, bound)
   const cluster = running(2 + below(19), (index) => `n${index}-${below(1e6)}`)
   const { names } = cluster
+
+  for (const name of names) if (below(4) === 0) cluster.describe(name, { timeout_ms: 600_000 })
+  cluster.advance(100)
 
   const sideCount = 1 + below(3)
   const sides = new Map(names.map((name) => [name, below(sideCount)]))
@@ -48,7 +51,10 @@ export const assertConverges = Effect.fnUntraced(function* (seed: number) {
 
   const live = cluster.names
   cluster.advance(16_000)
-  assert.deepStrictEqual([cluster.agrees, cluster.names], [true, live], `seed ${seed}`)
+  assert.deepStrictEqual(cluster.names, live, `seed ${seed}`)
+  // A dead member with a long failure timeout stays, but not on the ring.
+  for (const { state } of cluster.nodes) assert.sameMembers([...state.members.ring], [...live], `seed ${seed}`)
+  assert.strictEqual(new Set(cluster.nodes.map(({ state }) => state.members.digest)).size, 1, `seed ${seed}`)
   const { messages } = cluster.measure(() => cluster.advance(5000))
   assert.isAtMost(messages, 4 * 5 * live.length, `seed ${seed}`)
 })

@@ -90,13 +90,16 @@ describe("of two processes with one name", () => {
   it.each([
     { pauseMs: 8000, startMs: 5000, leaves: "the one that wakes after it was given up" },
     { pauseMs: 5100, startMs: 5000, leaves: "the one that wakes just after its replacement has started" },
-    { pauseMs: 30_000, startMs: 500, leaves: "the one that was replaced before it was given up" }
-  ])("$leaves leaves, and no peer takes it back", ({ pauseMs, startMs }) => {
+    { pauseMs: 30_000, startMs: 500, leaves: "the one that was replaced before it was given up" },
+    { pauseMs: 17_000, startMs: 5000, timeout_ms: 30_000, leaves: "the one that wakes within its failure timeout" }
+  ])("$leaves leaves, and no peer takes it back", ({ pauseMs, startMs, timeout_ms = 4500 }) => {
     const cluster = running(5)
+    cluster.describe(name, { timeout_ms })
+    cluster.advance(100)
     const old = cluster.node(name)
     cluster.pause(name, pauseMs)
     cluster.advance(startMs)
-    const replacement = cluster.join(name)
+    const replacement = cluster.join(name, { timeout_ms })
     cluster.advance(pauseMs - startMs - 1)
     const changeCount = cluster.changes.filter(({ at }) => at !== name).length
     cluster.advance(3000)

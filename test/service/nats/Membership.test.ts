@@ -167,6 +167,17 @@ describe("membership", () => {
     assert.deepStrictEqual([cluster.agrees, cluster.falseVerdicts], [true, 0])
   })
 
+  it.each([1900, 3000])(
+    "a node that runs for 20 ms between pauses of %i ms drops a dead peer within 14 s",
+    (pauseMs) => {
+      const cluster = running(3)
+      cluster.kill("node-0002")
+      for (const endMs = cluster.time.now + 14_000 - pauseMs; cluster.time.now < endMs; cluster.advance(pauseMs + 20))
+        cluster.pause(first, pauseMs)
+      assert.deepStrictEqual(summaryAt(cluster).nodes, [first, "node-0001"])
+    }
+  )
+
   it("a node that reconnects every two seconds drops a dead peer", () => {
     const cluster = running(3)
     cluster.kill("node-0002")
@@ -204,6 +215,7 @@ describe("membership", () => {
     for (const name of ["late-1", "late-2", "late-3"]) cluster.join(name)
     cluster.advance(15_000)
     assert.sameMembers([...summaryAt(cluster, witness).nodes], [...cluster.names, beacon])
+    assert.isFalse(summaryAt(cluster, witness).peers.get(beacon)?.current)
     const { messages } = cluster.measure(() => cluster.advance(20_000))
     assert.isAtMost(messages / cluster.names.length / 20, 4)
   })

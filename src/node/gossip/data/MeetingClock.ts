@@ -27,7 +27,7 @@ export const horizonMs = 253_402_300_800_000
 export const unread: MeetingClock = { leadMs: 0, timeMs: -Infinity }
 
 /** A clock that is further ahead is broken. */
-const maxSkewMs = 86_400_000
+export const maxSkewMs = 86_400_000
 
 /** The clock at a monotonic time and a wall time. It counts whole ms, so that no sum of its times is rounded. */
 export const read = (clock: MeetingClock, nowMs: number, wallMs = nowMs): MeetingClock => {

@@ -105,10 +105,10 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   if (!Schedule.repairs(state)) return [state, []]
   // A digest that has taken this long shows nothing, except that its sender's writes are late too. Clocks that are more than a day apart
   // never agree on a time. A pull needs none.
-  const isLate = theirs.up_to < state.clock.timeMs - Currency.leaseMs
+  const isLate = Currency.isLate(state, theirs.up_to)
   if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined && Legacy.isModern(state, peer)) {
     const target = { peer, upToMs: undefined, ackId: undefined, mayOffer: true }
-    return Pull.enqueue(isLate ? Currency.markBehind(state, peer, theirs.up_to) : state, target, env)
+    return Pull.enqueue(Currency.markIfLate(state, peer, theirs.up_to), target, env)
   }
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]

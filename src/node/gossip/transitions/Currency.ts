@@ -7,6 +7,7 @@
 import type { NodeId } from "../../protocol/Message.ts"
 import * as Readiness from "../../runtime/transport/Readiness.ts"
 import * as Digest from "../data/Digest.ts"
+import { maxSkewMs } from "../data/MeetingClock.ts"
 import { digestAsOf, type Lag, type State, updatePulls } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
 
@@ -35,6 +36,15 @@ export const markBehind = (state: State, peer: NodeId, upToMs: number): State =>
   }
   return state.link === undefined ? state : updatePulls(state, { lags: lags.set(peer, lag) })
 }
+
+/** Whether a message that was sent at this time of the meeting clock has taken longer than a lease lasts. */
+export const isLate = ({ clock }: State, sentMs: number): boolean => sentMs < clock.timeMs - leaseMs
+
+/** If a peer's message is late, so are its writes since then. The time of a clock that this node does not follow says nothing. */
+export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
+  isLate(state, sentMs)
+    ? markBehind(state, peer, sentMs < state.clock.timeMs - maxSkewMs ? state.clock.timeMs : sentMs)
+    : state
 
 /** This node has all that a peer had at a time. */
 export const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {

@@ -46,7 +46,10 @@ const onGossip = (state: State, message: Gossip, peer: NodeId, env: Env): Step =
   matchGossip(message, {
     forward: ({ until, values }) => Forwarding.relay(state, values, peer, env, until),
     arrival: (arrival) => Meetings.onArrival(state, arrival, peer, env),
-    list: (list) => Meetings.onList(Delivery.onList(state, list, peer, env), list, peer, env),
+    list: (list) => {
+      const marked = Currency.markIfLate(state, peer, list.meeting + list.wait)
+      return Meetings.onList(Delivery.onList(marked, list, peer, env), list, peer, env)
+    },
     compare: ({ confirmed }) =>
       AntiEntropy.onCompare(Meetings.observeClock(state, confirmed.up_to), confirmed, peer, env)
   })

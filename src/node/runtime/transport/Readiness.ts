@@ -26,7 +26,7 @@ export const stale = (reason: string): Readiness => ({ state: "isolated", reason
 export const unverified: Readiness = stale("no peer has lately confirmed its data, so its answers may be stale")
 
 /** The node hears none of its peers. It cannot tell whether it is cut off or the last survivor, so it goes on answering. */
-export const isolated: Readiness = stale("lost all its peers, so its answers may be stale")
+export const isolated: Readiness = stale("lost all its peers, so its answers may be stale until it hears any node")
 
 /** The node has not joined its cluster yet. It may be replaying its journal. */
 export const starting: Readiness = { state: "starting", reason: "starting" }

@@ -2,7 +2,7 @@
  * The failure detector, after SWIM and Rapid. A silent peer is probed in rounds, and is lost after a number of them.
  *
  * A round counts only when the server has answered a ping that was sent after it began. So a node judges others only while it could hear
- * them: not while it is paused or disconnected, nor while its server hangs. Only a sign of life takes a missed round back.
+ * them: not while it is disconnected, nor while its server hangs. Only a sign of life takes a missed round back.
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
@@ -38,6 +38,9 @@ export const misses = {
 }
 
 const rollCallSpacingMs = 2500
+
+/** The most rounds that a pause of this node stands for. The server may have been paused with it, so one pause alone must lose no peer. */
+const maxRoundsPerPause = 8
 
 /** Suspects peers of having missed at least this many rounds. */
 export const suspect = (state: State, names: ReadonlyArray<NodeId>, rounds: number, nowMs: number): State => ({
@@ -85,13 +88,16 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
   const late = deadlines(before).flatMap(([name, lateMs]) =>
     lateMs <= beganMs && !HashMap.has(before.suspects, name) ? [name] : []
   )
-  const suspects = HashMap.map(suspect(before, late, 0, nowMs).suspects, (rounds) => rounds + 1)
-  let state: State = { ...before, suspects, roundBeganMs: beganMs }
+  // A suspect that had been probed could have answered while this node was paused.
+  const elapsed = Math.min(maxRoundsPerPause, Math.max(1, Math.floor((beganMs - before.probedMs) / roundMs)))
+  const earlier = suspect(before, late, 0, nowMs).suspects
+  const suspects = HashMap.map(earlier, (rounds) => rounds + (rounds > misses.suspected ? elapsed : 1))
+  let state: State = { ...before, suspects, roundBeganMs: beganMs, probedMs: nowMs }
   const watched = Members.predecessors(before.members)
   const outputs: Array<Output> = []
   for (const [name, rounds] of suspects) {
     const peer = Members.get(before.members, name)
-    const isProbed = rounds < misses.silent ? watched.includes(name) || rounds > misses.suspected : rounds % 4 === 0
+    const isProbed = rounds < misses.silent ? watched.includes(name) || rounds > misses.suspected : rounds % 4 < elapsed
     if (heartbeatIntervalMs + rounds * roundMs >= failureTimeoutOf(peer)) {
       state = {
         ...drop(state, name),
@@ -106,7 +112,9 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
     }
   }
   const roundsOf = (name: NodeId): number => lookUp(suspects, name) ?? 0
-  const accused = watched.filter((name) => [misses.suspected, misses.repeated].includes(roundsOf(name)))
+  const accused = watched.filter((name) =>
+    [misses.suspected, misses.repeated].some((mark) => (lookUp(earlier, name) ?? 0) < mark && roundsOf(name) >= mark)
+  )
   outputs.push(...accused.map((node) => send(undefined, { type: "suspect", node })))
   // If all nodes that this one watches are down, nobody is left to watch the node before them on the ring.
   const hasBlindSpot =

@@ -6,12 +6,12 @@
  */
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
+import * as FailureTimeout from "../FailureTimeout.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import type { Here } from "./Messages.ts"
 import {
   broadcastHeartbeat,
-  failureTimeoutOf,
   heartbeatIntervalMs,
   heartbeatOf,
   lookUp,
@@ -24,12 +24,12 @@ import {
 /** Ages that differ by less than this may differ only by latency. */
 const ageToleranceMs = 2000
 
-/** A challenge is valid for this long. */
-const challengeMs = 4500
+/** A challenge is valid for this long, and a process that is silent for longer can be replaced. Its own failure timeout changes neither. */
+const silenceMs = FailureTimeout.defaultMs
 
 /** Whether a heartbeat responds to a recent challenge, which this node has sent at `sinceMs` or later. */
 const isResponse = ({ echo = NaN }: Here, nowMs: number, sinceMs = -Infinity): boolean =>
-  echo <= nowMs && echo >= Math.max(Math.floor(sinceMs), nowMs - challengeMs)
+  echo <= nowMs && echo >= Math.max(Math.floor(sinceMs), nowMs - silenceMs)
 
 const isFresh = (state: State, from: NodeId, heartbeat: Here, nowMs: number): boolean => {
   const { age, echo = nowMs, process, seq = 0 } = heartbeat
@@ -44,8 +44,7 @@ const isFresh = (state: State, from: NodeId, heartbeat: Here, nowMs: number): bo
 }
 
 /** Whether this node has heard no peer for so long that they may have given up on it. */
-const isCutOff = ({ heardMs, own }: State, nowMs: number): boolean =>
-  nowMs - heardMs > failureTimeoutOf(own) - heartbeatIntervalMs
+const isCutOff = ({ heardMs }: State, nowMs: number): boolean => nowMs - heardMs > silenceMs - heartbeatIntervalMs
 
 /** Records a sign of life. A new process under a known name counts as a change, because it may know less than its predecessor. */
 const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Transition => {
@@ -98,7 +97,7 @@ export const onHeartbeat = (before: State, from: NodeId, heartbeat: Here, nowMs:
 
 /**
  * Which of two live processes with one name leaves. It is the one that was away from its peers. Otherwise it is the younger, unless that has
- * had the name for longer than the other may be silent. Wall clocks only break ties between ages.
+ * had the name for several seconds. Wall clocks only break ties between ages.
  */
 const yieldsTo = (own: Here, rival: Here): boolean => {
   const { age = 0 } = own
@@ -106,14 +105,14 @@ const yieldsTo = (own: Here, rival: Here): boolean => {
   const isYounger = Math.abs(age - rivalAge) > ageToleranceMs ? age < rivalAge : own.process > rival.process
   if (Legacy.lacksHandshake(rival)) return isYounger
   if (own.away !== rival.away) return own.away === true
-  const hasYoungerTakenOver = Math.min(age, rivalAge) > Math.max(failureTimeoutOf(own), failureTimeoutOf(rival))
+  const hasYoungerTakenOver = Math.min(age, rivalAge) > silenceMs
   return hasYoungerTakenOver ? !isYounger : isYounger
 }
 
 /** This node's heartbeat for a process that has the same name. */
 export const claimOf = (state: State, nowMs: number): Here => ({
   ...heartbeatOf(state, nowMs),
-  away: isCutOff(state, nowMs) || nowMs - state.returnedMs < failureTimeoutOf(state.own)
+  away: isCutOff(state, nowMs) || nowMs - state.returnedMs < silenceMs
 })
 
 /** A heartbeat of another process with this node's name. */

@@ -52,6 +52,7 @@ export interface State {
   readonly returnedMs: number
   readonly broadcastMs: number
   readonly roundBeganMs: number
+  readonly probedMs: number
   readonly rollCallMs: number
   readonly resyncMs: number
 }

@@ -18,7 +18,10 @@ export interface Summary extends Required<Omit<Link, "all" | "connects" | "isCon
 /** Sums up a membership. */
 export const summarize = (state: State): Summary => {
   const { discovery, epoch, lost, members, own } = state
-  const peers = Members.peers(members)
+  // A silent peer is no source of anything, whatever it said last.
+  const peers = Members.peers(members).map(
+    ([name, peer]) => [name, members.silent.includes(name) ? { ...peer, current: false } : peer] as const
+  )
   const peersWithout = (own.components ?? []).flatMap((component) => {
     const others = peers.filter(([, peer]) => !Legacy.componentsOf(peer).includes(component))
     return others.length === 0 ? [] : [[component, new Set(others.map(([name]) => name))] as const]
