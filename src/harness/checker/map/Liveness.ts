@@ -30,9 +30,9 @@ export const knowsExactly = ({ reply }: Status, nodes: ReadonlyArray<NodeId>): b
 
 /**
  * The two states that rightly last. The last node stays ready but not current, unless its last peers have said goodbye while all was calm.
- * And where every node that is left has lost its disk, they may wait for one that had the data.
+ * And where every node that is left has lost its disk or has never caught up, they may wait for one that had the data.
  */
-const excusesOf = (history: History, live: ReadonlyArray<NodeId>, { delayMs, faults }: Disturbances) => {
+const excusesOf = (history: History<MapOperation>, live: ReadonlyArray<NodeId>, { delayMs, faults }: Disturbances) => {
   const departures = history.faults.filter(({ fault }) => descriptorOf(fault).isPermanent === true)
   const last = departures.toSorted((a, b) => a.from - b.from).at(-1)
   if (last === undefined) return { mayBeIsolated: false, mayWait: false }
@@ -48,7 +48,15 @@ const excusesOf = (history: History, live: ReadonlyArray<NodeId>, { delayMs, fau
     )
   const hasLostDisk = (node: NodeId): boolean =>
     faults.some(({ fault }) => descriptorOf(fault).lostMs !== undefined && descriptorOf(fault).nodes.includes(node))
-  return { mayBeIsolated: live.length === 1 && !hasSaidGoodbye, mayWait: live.every(hasLostDisk) }
+  const wasCurrent = (node: NodeId): boolean =>
+    history.operations.some(
+      (read) =>
+        read.node === node &&
+        (read.f === "map_get" || read.f === "map_list" || read.f === "gossip_status") &&
+        saysCurrent(read)
+    )
+  const mayWait = live.every((node) => hasLostDisk(node) || !wasCurrent(node))
+  return { mayBeIsolated: live.length === 1 && !hasSaidGoodbye, mayWait }
 }
 
 /** The anomaly of a cluster that receives more than idle traffic between the first and the last of each node's final statuses. */
