@@ -17,6 +17,9 @@ export const leaseMs = 5000
 /** A node whose proof is this old asks for a new one. In a cluster that publishes, digests come sooner. */
 export const renewAfterMs = 3000
 
+/** A peer that has shown that it is ahead counts as such for this long, because a congested route delivers in bursts. */
+const lagMemoryMs = 10_000
+
 const nowOf = ({ clock }: State): number => clock.timeMs - clock.leadMs
 
 /** When the lease runs out. A node without a ready peer has nothing to compare itself with. */
@@ -25,7 +28,7 @@ export const expiryMs = (state: State): number =>
 
 /** The peers that have lately shown that they are ahead. */
 const lagsOf = (state: State): ReadonlyArray<readonly [NodeId, Lag]> =>
-  [...state.pulls.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + leaseMs)
+  [...state.pulls.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + lagMemoryMs)
 
 /** This node may lack something that a peer had at a time of the meeting clock. */
 export const markBehind = (state: State, peer: NodeId, upToMs: number): State => {
@@ -68,7 +71,7 @@ export const verify = (state: State, peer: NodeId, theirs: Digest.AsOf | undefin
 /** When the readiness next changes by time alone. */
 export const dueMs = (state: State): number => {
   if (state.link === undefined) return Infinity
-  const times = [expiryMs(state), ...lagsOf(state).map(([, { shownMs }]) => shownMs + leaseMs)]
+  const times = [expiryMs(state), ...lagsOf(state).map(([, { shownMs }]) => shownMs + lagMemoryMs)]
   return Math.min(...times.filter((atMs) => atMs > nowOf(state)))
 }
 
