@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import { readValue } from "../../node/protocol/Literals.ts"
 import type { Value } from "../../node/protocol/Value.ts"
-import * as Budget from "./Budget.ts"
+import * as FifoSemaphore from "./FifoSemaphore.ts"
 import type { Exchange } from "./Connections.ts"
 import { limits } from "./Limits.ts"
 import { BadRequest, ExpectationFailed, type TooLarge, type Unavailable, UnsupportedEncoding } from "./Problems.ts"
@@ -71,7 +71,7 @@ export type WithValue = <A, E, R>(
 
 /** Makes the function that reads bodies, for the requests of one server. A body is parsed only when there is room for it. */
 export const make = Effect.map(Uploads.make, (receive): WithValue => {
-  const whenRoom = Budget.make(limits.parsedBytes)
+  const whenRoom = FifoSemaphore.make(limits.parsedBytes)
   return ({ incoming, outgoing }, maxBytes, write) => {
     if (Number(incoming.headers["content-length"]) > maxBytes) return Effect.fail(Uploads.tooLarge(maxBytes))
     // Only now, so that a client need not send a body that is refused anyway.

@@ -59,9 +59,20 @@ export interface Failure {
   readonly detail?: string | undefined
 }
 
+/** A detail may quote the request, and is written whole. */
+const maxDetailLength = 4096
+
+const shorten = (detail: string): string =>
+  detail.length > maxDetailLength
+    ? `${detail.slice(0, maxDetailLength / 2)}…${detail.slice(-maxDetailLength / 2)}`
+    : detail
+
 /** An error as problem details (RFC 9457). */
 export const problem = ({ detail, status, title = STATUS_CODES[status] }: Failure): Response<Content<string>> => ({
   status,
   headers: {},
-  content: { type: contentTypes.problem, body: JSON.stringify({ detail, type: "about:blank", status, title }) }
+  content: {
+    type: contentTypes.problem,
+    body: JSON.stringify({ detail: detail && shorten(detail), type: "about:blank", status, title })
+  }
 })

@@ -1,8 +1,8 @@
 /**
  * Receives the bodies of requests. Only so many large ones are received at a time, and the others wait in their sockets.
  *
- * While some wait, one that has stalled loses its turn, and the latest goes next. So clients that hang delay a new request by a second or two,
- * however many they are.
+ * They get their slots in the order of their arrival. But while some wait, one that has stalled loses its slot, and to the latest. So clients
+ * that hang delay a new request by a second or two, however many they are.
  */
 import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
@@ -10,7 +10,7 @@ import * as Latch from "effect/Latch"
 import { limits } from "./Limits.ts"
 import { TooLarge, Unavailable } from "./Problems.ts"
 
-/** Receives a body, which has its turn until `use` is done. If the client leaves before the end, its request is interrupted. */
+/** Receives a body, which keeps its slot until `use` is done. If the client leaves before the end, its request is interrupted. */
 export type Receive = <A, E, R>(
   incoming: IncomingMessage,
   maxBytes: number,
@@ -22,7 +22,7 @@ export const tooLarge = (maxBytes: number): TooLarge =>
   new TooLarge({ detail: `body: may have at most ${maxBytes} bytes` })
 
 const stalled = new Unavailable({
-  detail: "body: has stalled while other requests waited for their turn; nothing was written, so send it again"
+  detail: "body: has stalled while other uploads waited; nothing was written, so send it again"
 })
 
 /** An upload has stalled if less than a small body arrives in this time. */
@@ -54,17 +54,17 @@ export const make = Effect.gen(function* () {
   const waiting: Array<Upload> = []
   const someWait = Latch.makeUnsafe()
 
-  const askForTurn = (upload: Upload): void => {
+  const askForSlot = (upload: Upload): void => {
     if (active.size < limits.uploads) return void active.add(upload)
     upload.incoming.pause()
     waiting.push(upload)
     someWait.openUnsafe()
   }
 
-  const release = (upload: Upload): void => {
+  const release = (upload: Upload, hasStalled = false): void => {
     if (upload.bytes <= limits.smallBodyBytes) return
     if (waiting.includes(upload)) waiting.splice(waiting.indexOf(upload), 1)
-    const next = active.delete(upload) ? waiting.pop() : undefined
+    const next = !active.delete(upload) ? undefined : hasStalled ? waiting.pop() : waiting.shift()
     if (next === undefined) return
     active.add(next)
     next.incoming.resume()
@@ -72,9 +72,14 @@ export const make = Effect.gen(function* () {
 
   const check = (): void => {
     if (waiting.length === 0) return void someWait.closeUnsafe()
-    const slow = [...active].filter(({ bytes, checkedBytes }) => bytes - checkedBytes < limits.smallBodyBytes)
+    const slow = [...active].filter(
+      ({ abort, bytes, checkedBytes }) => abort !== undefined && bytes - checkedBytes < limits.smallBodyBytes
+    )
     for (const upload of active) upload.checkedBytes = upload.bytes
-    for (const { abort } of slow.slice(0, waiting.length)) abort?.()
+    for (const upload of slow.slice(0, waiting.length)) {
+      release(upload, true)
+      upload.abort?.()
+    }
   }
   yield* Effect.forkScoped(
     Effect.forever(Effect.andThen(someWait.await, Effect.delay(Effect.sync(check), checkInterval)))
@@ -96,7 +101,7 @@ export const make = Effect.gen(function* () {
         if (before + chunk.length > maxBytes) return finish(Effect.fail(tooLarge(maxBytes)))
         buffer = append(buffer, before, chunk, Number(incoming.headers["content-length"] ?? maxBytes))
         upload.bytes += chunk.length
-        if (before <= limits.smallBodyBytes && upload.bytes > limits.smallBodyBytes) askForTurn(upload)
+        if (before <= limits.smallBodyBytes && upload.bytes > limits.smallBodyBytes) askForSlot(upload)
       }
       upload.abort = () => finish(Effect.fail(stalled))
       incoming.on("data", onData).on("end", onEnd)

@@ -2,11 +2,11 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as TestClock from "effect/testing/TestClock"
-import * as Budget from "../../../src/service/http/Budget.ts"
+import * as FifoSemaphore from "../../../src/service/http/FifoSemaphore.ts"
 
 it.effect("takers run in their order as they fit, a heavy one alone, and one that is interrupted holds up nobody", () =>
   Effect.gen(function* () {
-    const whenRoom = Budget.make(10)
+    const whenRoom = FifoSemaphore.make(10)
     const started: Array<number> = []
     const work = (weight: number) =>
       Effect.andThen(
