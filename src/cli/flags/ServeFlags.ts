@@ -65,7 +65,7 @@ export const described = {
     "The name of this node, unique among the cluster's running nodes; by default the host name, or standalone"
   ),
   failureTimeout: {
-    ...text("failure-timeout", "time", "For how long this node may be silent before its peers give it up"),
+    ...text("failure-timeout", "time", "For how long this node may be silent before its peers declare it dead"),
     accepts: FailureTimeout.expected,
     defaultText: `${FailureTimeout.defaultMs / 1000}s`
   },

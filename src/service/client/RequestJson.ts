@@ -23,7 +23,7 @@ const withExponents =
         )
       : json
 
-/** Takes an integer for a float where it is exactly what `read` prints for that. Any other stays, and is refused. */
+/** Rewrites an unsafe integer in exponent form if `read` prints that float with the same digits. Any other stays, and is refused. */
 export const fromUser = withExponents(() => true)
 
 /** Keeps the output of `JSON.stringify` from showing a float as an integer that it is not. {@link fromUser} takes the result back. */

@@ -44,7 +44,7 @@ const explainTls = (code: string, text: string, { endpoint, options: { tls } }: 
     const host = endpoint.address.replaceAll(/[[\]]|:\d+$/g, "")
     const advice = endpoint.tlsNames.includes(host)
       ? ""
-      : "; it was advertised only before the TLS handshake, so if it is one of yours, add it to --nats or NATS_URL"
+      : "; its address came from an unencrypted INFO, so its certificate must be for a configured name: if the server is one of yours, add it to --nats or NATS_URL"
     return new WrongName(`the server's certificate is for another name: ${text}${advice}`)
   }
   if (/SELF_SIGNED|^UNABLE_TO_|^CERT_SIGNATURE/.test(code)) {
