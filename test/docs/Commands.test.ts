@@ -12,7 +12,7 @@ import lock from "../../package-lock.json" with { type: "json" }
 import manifest from "../../package.json" with { type: "json" }
 import { run } from "../cli/CommandLine.ts"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { emptyFolder, live, root, text } from "../process/Executable.ts"
+import { dist, emptyFolder, live, root, text } from "../process/Executable.ts"
 
 interface Shown {
   readonly args: ReadonlyArray<string>
@@ -87,6 +87,7 @@ describe("the README", () => {
       Effect.gen(function* () {
         const readme = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/README.md`))
         const lines = /^npm ci\nnpm link\n/m.exec(readme)?.[0] ?? assert.fail("the README does not say how")
+        yield* dist
         const [home, prefix] = [yield* emptyFolder, yield* emptyFolder]
         const shell = yield* ChildProcess.make(
           "sh",

@@ -2,4 +2,6 @@
 import { defineConfig } from "vitest/config"
 import base from "../../vitest.config.ts"
 
-export default defineConfig({ test: { ...base.test, include: ["test/nats/**/*.nats.ts"] } })
+export default defineConfig({
+  test: { ...base.test, include: ["test/nats/**/*.nats.ts"], globalSetup: "test/nats/Setup.ts" }
+})

@@ -11,7 +11,7 @@ import * as FileSystem from "effect/FileSystem"
 import * as Layer from "effect/Layer"
 import * as Path from "effect/Path"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { decode, dist, emptyFolder, init, request, root, text, writes } from "../process/Executable.ts"
+import { decode, dist, emptyFolder, init, lib, request, root, text, writes } from "../process/Executable.ts"
 import { npx } from "../examples/Bundles.ts"
 import { documentation, examples as examplesOf, publicModules } from "./Reference.ts"
 
@@ -85,7 +85,7 @@ class Project extends Context.Service<
     Effect.gen(function* () {
       const fs = yield* FileSystem.FileSystem
       const path = yield* Path.Path
-      yield* dist
+      yield* Effect.all([dist, lib])
       const folder = yield* fs.makeTempDirectoryScoped()
       const write = (name: string, content: string) => fs.writeFileString(path.join(folder, name), content)
       const link = Effect.fnUntraced(function* (name: string) {

@@ -16,22 +16,22 @@ import * as Schema from "effect/Schema"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as ChildProcess from "effect/process/ChildProcess"
+import * as Build from "./Build.ts"
 
 /** The root folder of the project. */
 export const root = new URL("../..", import.meta.url).pathname
 
 const fileName = "maelstrom-gossip.cjs"
 
-/** The folder of the built executable. */
-export const dist = Effect.gen(function* () {
-  const fs = yield* FileSystem.FileSystem
-  const path = yield* Path.Path
-  const folder = path.join(root, "dist")
-  if (!(yield* fs.exists(path.join(folder, fileName)))) {
-    return yield* Effect.die(`there is no dist/${fileName}: run "npm run build" before these tests`)
-  }
-  return folder
-})
+/** `dist`, once this file in it is known to be current. The check reads all of `src`, so each worker makes it only once. */
+const distWith = (output: string) =>
+  Effect.sync(() => Build.assertCurrent(root, output)).pipe(Effect.as(`${root}dist`), Effect.cached, Effect.runSync)
+
+/** The folder of the built executable. It dies if that is older than `src`. */
+export const dist = distWith(Build.executable)
+
+/** The folder of the built library. It dies if that is older than `src`. */
+export const lib = Effect.map(distWith(Build.library), (folder) => `${folder}/lib`)
 
 /** An empty folder, which is removed after the test. */
 export const emptyFolder = Effect.flatMap(FileSystem.FileSystem, (fs) => fs.makeTempDirectoryScoped())

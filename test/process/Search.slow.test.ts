@@ -1,17 +1,11 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import { execFile } from "node:child_process"
 import { assertMentions } from "../Mentions.ts"
 import * as Bugs from "../tools/search/Bugs.ts"
 import { emptyFolder, file, live, root, run } from "./Executable.ts"
 
-const exitCodeOf = (...args: ReadonlyArray<string>) =>
-  Effect.callback<unknown>((resume) => {
-    execFile(process.execPath, [`${root}/dist/maelstrom-gossip.cjs`, ...args], (error) =>
-      resume(Effect.succeed(error?.code ?? 0))
-    )
-  })
+const exitCodeOf = (...args: ReadonlyArray<string>) => Effect.map(run("", { args }), ({ exitCode }) => exitCode)
 
 it.live.each([
   "search -w broadcast --nemesis loss --node-count 2 --time-limit 2 --rate 10",

@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { dist, live, text } from "../../process/Executable.ts"
+import { lib, live, text } from "../../process/Executable.ts"
 
 const prelude = `
 const { map, close } = await (await import(process.argv[1])).join({ standalone: true })
@@ -35,7 +35,7 @@ it.live.each([
   live(
     Effect.gen(function* () {
       const code = `${prelude}\n${script}\nawait close()`
-      const args = ["--max-old-space-size=128", "--input-type=module", "-e", code, `${yield* dist}/lib/promises.js`]
+      const args = ["--max-old-space-size=128", "--input-type=module", "-e", code, `${yield* lib}/promises.js`]
       const child = yield* ChildProcess.make(process.execPath, args)
       const stderr = yield* text(child.stderr)
       assert.strictEqual(stderr, "")

@@ -13,7 +13,7 @@ import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import type { History } from "../../../../src/harness/history/History.ts"
 import { echo } from "../../../../src/harness/workload/Echo.ts"
 import { assertMentions } from "../../../Mentions.ts"
-import { live, root } from "../../../process/Executable.ts"
+import { dist, live, root } from "../../../process/Executable.ts"
 
 /** The folder of the nodes. */
 export const nodeFolder = `${root}test/harness/drivers/lockstep/nodes`
@@ -32,7 +32,13 @@ export const runEcho = (file: string, options: Options = {}) =>
     const nodes = Array.from({ length: scenario.node_count }, (_, index) => `n${index}`)
     const launch = yield* Launcher.make({ args, file, speaksLockstep })
     return yield* LockstepRun.run({ clients: nodes.length, launch, nodes, scenario, stepTimeoutMs, workload: echo })
-  }).pipe(Effect.provideService(Launcher.ShimFolder, `${root}dist/cli/shims`), live)
+  }).pipe(
+    Effect.provideServiceEffect(
+      Launcher.ShimFolder,
+      Effect.map(dist, (folder) => `${folder}/cli/shims`)
+    ),
+    live
+  )
 
 /** What the probes have observed, each with the virtual time of its reply. */
 export const observations = ({ transmissions }: History) => {
