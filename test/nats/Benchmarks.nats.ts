@@ -5,7 +5,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { live, root, text } from "../process/Executable.ts"
+import { dist, live, root, text } from "../process/Executable.ts"
 import { connectNats } from "../tools/service/Nodes.ts"
 import { natsServer, supervise } from "../tools/service/Processes.ts"
 import type { System } from "../tools/service/systems/System.ts"
@@ -14,9 +14,9 @@ import { throughput } from "../tools/service/Workloads.ts"
 
 /** Runs a benchmark, which must succeed. Returns the cells in the body of its table. */
 const tableOf = Effect.fnUntraced(function* (benchmark: string, flags: string) {
-  const child = yield* ChildProcess.make("npm", ["run", "--silent", "bench", "--", benchmark, ...flags.split(" ")], {
-    cwd: root
-  })
+  // Without `--dist`, it would rebuild the executable while other tests run it.
+  const args = ["run", "--silent", "bench", "--", benchmark, "--dist", yield* dist, ...flags.split(" ")]
+  const child = yield* ChildProcess.make("npm", args, { cwd: root })
   const [stdout, stderr, exitCode] = yield* Effect.all([text(child.stdout), text(child.stderr), child.exitCode], {
     concurrency: "unbounded"
   })
@@ -31,7 +31,7 @@ describe("the benchmarks of the service", () => {
   it.live("the benchmark service has a figure in every row for the set, the map, etcd and JetStream", () =>
     live(
       Effect.gen(function* () {
-        const rows = yield* tableOf("service", "--runs 1 --seconds 0.2 --only throughput,latency-5")
+        const rows = yield* tableOf("service", "--runs 1 --seconds 0.2 --warm-up 100 --only throughput,latency-5")
         assert.isNotEmpty(rows)
         for (const [label, ...cells] of rows) {
           for (const cell of cells.slice(0, 4)) assert.isAbove(numberOf(cell), 0, label)
@@ -90,7 +90,7 @@ describe("the benchmarks of the service", () => {
   it.live("the benchmark membership counts the messages of real and of simulated nodes", () =>
     live(
       Effect.gen(function* () {
-        const rows = yield* tableOf("membership", "--runs 1 --seconds 2 --only real-5,simulated-5")
+        const rows = yield* tableOf("membership", "--runs 1 --seconds 2 --settle 1 --only real-5,simulated-5")
         const count = rows.find((row) => row.some((cell) => cell.includes("messages")))
         assert.isAbove(numberOf(count?.at(-1)), 0)
         for (const row of rows) assert.isFinite(numberOf(row.at(-1)), row.join())

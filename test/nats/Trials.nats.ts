@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import { live } from "../process/Executable.ts"
 import * as Trials from "./Trials.ts"
 
-describe("recovery of a cluster on NATS", () => {
+describe.concurrent("recovery of a cluster on NATS", () => {
   it.live("a node that joins an idle cluster gets all values", () => live(Trials.joining(2000)))
 
   it.live("nothing is lost when the server is down while applications add values", () => live(Trials.serverAway(1500)))

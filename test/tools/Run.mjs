@@ -9,7 +9,7 @@ import process from "node:process"
  * @typedef {object} Tool
  * @property {string} about
  * @property {string} files The program, then those that it spawns; relative to this folder.
- * @property {boolean} [builds] Whether the executable is built first.
+ * @property {boolean} [builds] Whether the executable is built first, unless `--dist` names a build.
  */
 
 /** @type {Readonly<Record<string, Readonly<Record<string, Tool>>>>} */
@@ -53,7 +53,7 @@ if (tool === undefined) {
   process.exit(2)
 }
 
-if (tool.builds === true) {
+if (tool.builds === true && !args.some((argument) => /^--dist(=|$)/.test(argument))) {
   const { status } = spawnSync(node, [bundleAndRun, "src/build/Main.ts"], { stdio: "inherit" })
   if (status !== 0) process.exit(1)
 }

@@ -19,6 +19,7 @@ import * as Usage from "./Usage.ts"
 interface Options {
   readonly dist: string
   readonly seconds: number
+  readonly settleSeconds: number
   readonly hours: number
 }
 
@@ -32,9 +33,6 @@ const changeRows = [
   { id: "leave", label: "the same when one leaves" }
 ]
 
-/** By then the comparisons of digests have backed off. */
-const settleSeconds = 20
-
 const decodeCounters = Schema.decodeUnknownEffect(
   Schema.fromJsonString(Schema.Struct({ out_msgs: Schema.Int, out_bytes: Schema.Int }))
 )
@@ -42,7 +40,7 @@ const decodeCounters = Schema.decodeUnknownEffect(
 const real = (count: number): Benchmark.Scenario<Options> => ({
   name: `real-${count}`,
   rows: () => [...idleRows, { id: "cpuMs", label: "processor ms that it takes in a second" }, ...changeRows],
-  run: Effect.fnUntraced(function* ({ dist, seconds }) {
+  run: Effect.fnUntraced(function* ({ dist, seconds, settleSeconds }) {
     const { monitorUrl, url } = yield* natsServer()
     const [data, client, names] = [yield* emptyFolder, yield* Nodes.client(url), Nodes.nodeNames(count)]
     const announce = client.requester(Schema.Struct({ type: Schema.Literal("map_announce_ok") }))
@@ -142,6 +140,11 @@ const command = Command.make(
   "npm run bench -- membership",
   {
     ...Benchmark.flags,
+    settleSeconds: Benchmark.positive(
+      Flag.Finite("settle"),
+      20,
+      "Seconds for the comparisons of digests to back off, after a change"
+    ),
     hours: Benchmark.positive(Flag.Int("hours"), 10, "Simulated hours with faults, each with another seed"),
     scenarios: Benchmark.selection("only", [real(5), real(60), simulated(5), simulated(1000), faults(5), faults(50)])
   },
