@@ -3,21 +3,9 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import type * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import { decode, init, live, request, run, writes } from "./Executable.ts"
-
-const initOk = '{"src": "n1", "dest": "c0", "body": {"type": "init_ok", "in_reply_to": 1, "msg_id": 0}}'
-const broadcast = (id: number, message: Schema.Json) => request("c1", "n1", { type: "broadcast", msg_id: id, message })
-const read = (id: number) => request("c1", "n1", { type: "read", msg_id: id })
-
-/** The replies and the log of a single node that gets these lines after its `init`. */
-const exchange = Effect.fnUntraced(function* (...lines: ReadonlyArray<string>) {
-  const { exitCode, lines: answers, stderr } = yield* run([init("n1"), ...lines].map((line) => `${line}\n`).join(""))
-  assert.strictEqual(exitCode, 0)
-  assert.strictEqual(answers[0], initOk)
-  return { answers: answers.slice(1), stderr }
-})
+import { broadcast, exchange, read } from "./Exchange.ts"
 
 /** The bodies of these lines. */
 const bodies = (lines: ReadonlyArray<string>) =>
@@ -44,28 +32,6 @@ describe.concurrent("invalid lines", () => {
         )
         for (const [index, [line, reason]] of reasons.entries()) assert.match(skipped[index]?.[2] ?? "", reason, line)
         assert.deepStrictEqual(yield* bodies(answers), [{ type: "read_ok", messages: [], in_reply_to: 2, msg_id: 1 }])
-      })
-    )
-  )
-
-  it.live("a flood of 100,000 invalid lines is summarized on stderr, and the node still answers", () =>
-    live(
-      Effect.gen(function* () {
-        const flood = Stream.range(1, 1000).pipe(
-          Stream.map(() => "no JSON\n".repeat(100)),
-          Stream.encodeText
-        )
-        const { exitCode, lines, stderr } = yield* run(
-          writes(`${init("n1")}\n`).pipe(Stream.concat(flood), Stream.concat(writes(`${read(2)}\n`)))
-        )
-        assert.strictEqual(exitCode, 0)
-        assert.lengthOf(lines, 2)
-        const log = stderr.split("\n").slice(0, -1)
-        const logged = log.filter((line) => line.includes("skipped: not JSON"))
-        const summed = log.map((line) => Number(/(\d+) more lines were skipped/.exec(line)?.[1] ?? 0))
-        assert.strictEqual(logged.length + summed.reduce((sum, count) => sum + count, 0), 100_000)
-        assert.isBelow(log.length, 1000)
-        assert.include(stderr, "node_lines_skipped=100000")
       })
     )
   )
@@ -141,18 +107,6 @@ describe.concurrent("unusual lines", () => {
         assert.deepStrictEqual(yield* bodies(lines.slice(1)), [
           { type: "read_ok", messages: [], in_reply_to: 3, msg_id: 1 }
         ])
-      })
-    )
-  )
-
-  it.live("a line of 32 MiB is answered, and its value comes back intact", () =>
-    live(
-      Effect.gen(function* () {
-        const value = "0123456789abcdef".repeat(2 * 1024 * 1024)
-        const { answers } = yield* exchange(broadcast(2, value), read(3))
-        assert.lengthOf(answers, 2)
-        const expected = `{"src": "n1", "dest": "c1", "body": {"type": "read_ok", "messages": ["${value}"], "in_reply_to": 3, "msg_id": 2}}`
-        assert.isTrue(answers[1] === expected, "the reply has the entire value")
       })
     )
   )

@@ -36,6 +36,12 @@ export const lib = Effect.map(distWith(Build.library), (folder) => `${folder}/li
 /** An empty folder, which is removed after the test. */
 export const emptyFolder = Effect.flatMap(FileSystem.FileSystem, (fs) => fs.makeTempDirectoryScoped())
 
+/** Waits until this file or folder exists. */
+export const awaitPath = (name: string) =>
+  Effect.flatMap(FileSystem.FileSystem, (fs) =>
+    Effect.repeat(fs.exists(name), { until: (isThere) => isThere, schedule: Schedule.spaced(5) })
+  )
+
 /** The text of a file in a folder. */
 export const file = (folder: string, name: string) =>
   Effect.flatMap(FileSystem.FileSystem, (fs) => fs.readFileString(`${folder}/${name}`))

@@ -1,80 +1,15 @@
 /**
  * The client commands with `--url`, against a standalone node.
  */
-import { createServer, request } from "node:http"
-import { connect, createServer as createTcpServer } from "node:net"
-import * as Tls from "node:tls"
+import { createServer } from "node:http"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
-import * as Sink from "effect/Sink"
-import * as Stdio from "effect/Stdio"
-import * as Stream from "effect/Stream"
-import * as ChildProcess from "effect/process/ChildProcess"
 import { assertMentions } from "../../Mentions.ts"
 import { freePort } from "../../nats/Servers.ts"
-import { dist, emptyFolder, live, run as execute, start, text } from "../../process/Executable.ts"
+import { emptyFolder, live } from "../../process/Executable.ts"
 import { serve, standalone } from "../../service/http/Sidecar.ts"
-import { run } from "../CommandLine.ts"
-
-/** Runs a command in this process. */
-const ask = Effect.fnUntraced(function* (
-  url: string,
-  args: ReadonlyArray<string>,
-  { input = "", isTerminal = false } = {}
-) {
-  let printed = ""
-  const stdio = Stdio.layerTest({
-    stdin: Stream.encodeText(Stream.make(input)),
-    stdout: () => Sink.forEach((chunk) => Effect.sync(() => (printed += String(chunk)))),
-    stdoutIsTerminal: Effect.succeed(isTerminal)
-  })
-  const { exitCode, stderr, stdout } = yield* Effect.provide(run(args, { MAELSTROM_GOSSIP_URL: url }), stdio)
-  return { exitCode, stderr, stdout: printed + stdout }
-})
-
-/** The output of a command that must succeed. */
-const outputOf = (...args: Parameters<typeof ask>) =>
-  Effect.map(ask(...args), ({ exitCode, stderr, stdout }) => {
-    assert.strictEqual(exitCode, 0, stderr)
-    return stdout
-  })
-
-const jsonLines = (...values: ReadonlyArray<unknown>): string =>
-  values.map((value) => `${JSON.stringify(value)}\n`).join("")
-
-/** A proxy that answers the requests which 0.4.0 has added as a node of 0.3.0 does. Returns its URL. */
-const asReleased = Effect.fnUntraced(function* (port: number) {
-  const own = yield* freePort
-  const proxy = createServer((incoming, response) => {
-    const { headers, method, url: path = "" } = incoming
-    if (path === "/v1/status") return void response.writeHead(404).end()
-    if (method !== "GET" && /^\/v1\/keys(\?|$)/.test(path)) return void response.writeHead(405).end()
-    const forwarded = request({ host: "127.0.0.1", port, method, path, headers }, (answer) =>
-      answer.pipe(response.writeHead(answer.statusCode ?? 500, answer.headers))
-    )
-    incoming.pipe(forwarded.on("error", () => response.destroy()))
-  }).listen(own, "127.0.0.1")
-  yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close().closeAllConnections()))
-  return `http://127.0.0.1:${own}`
-})
-
-/** A relay to a port that counts its connections, and breaks one after it has carried `maxBytes` from the client. */
-const relay = Effect.fnUntraced(function* (port: number, maxBytes = Infinity) {
-  const own = yield* freePort
-  let connections = 0
-  const server = createTcpServer((near) => {
-    connections++
-    const far = connect(port, "127.0.0.1").on("error", () => near.destroy())
-    near.on("error", () => undefined).on("close", () => far.destroy())
-    near.on("data", (chunk) => (near.bytesRead > maxBytes ? near.destroy() : far.write(chunk)))
-    far.pipe(near)
-  }).listen(own, "127.0.0.1")
-  yield* Effect.addFinalizer(() => Effect.sync(() => server.close()))
-  return { url: `http://127.0.0.1:${own}`, connections: () => connections }
-})
-
-const numbered = (count: number) => Array.from({ length: count }, (_, index) => ({ key: `k/${index}`, value: index }))
+import { ask, jsonLines, numbered, outputOf } from "./Ask.ts"
 
 describe("the commands at a node's HTTP port", () => {
   it.live("any key and any text come back unaltered, and only a terminal gets escapes", () =>
@@ -96,18 +31,6 @@ describe("the commands at a node's HTTP port", () => {
         for (const args of [["get", "motd", "--raw"], ["read"]]) {
           assert.notMatch(yield* outputOf(url, args, { isTerminal: true }), /[^\P{Cc}\n]/u)
         }
-      })
-    )
-  )
-
-  it.live("a key or a text that looks like a flag from a web page, or like a command, stays as it is", () =>
-    live(
-      Effect.gen(function* () {
-        const { url } = yield* standalone()
-        yield* outputOf(url, ["put", "--text", "—hello", "–raw"])
-        yield* outputOf(url, ["put", "--text", "simulate", "--", "-x"])
-        assert.strictEqual(yield* outputOf(url, ["get", "--raw", "—hello"]), "–raw\n")
-        assert.strictEqual(yield* outputOf(url, ["get", "--raw", "simulate"]), "-x\n")
       })
     )
   )
@@ -145,30 +68,6 @@ describe("the commands at a node's HTTP port", () => {
     )
   )
 
-  it.live("https reaches a node behind a proxy, and an unknown CA is named with its variable", () =>
-    live(
-      Effect.gen(function* () {
-        const [node, cwd, port] = [yield* standalone(), yield* emptyFolder, yield* freePort]
-        const command =
-          "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=proxy " +
-          "-addext subjectAltName=IP:127.0.0.1 -keyout key.pem -out cert.pem"
-        yield* (yield* ChildProcess.make("openssl", command.split(" "), { cwd })).exitCode
-        const read = (name: string) => FileSystem.FileSystem.use((fs) => fs.readFileString(`${cwd}/${name}`))
-        const proxy = Tls.createServer({ cert: yield* read("cert.pem"), key: yield* read("key.pem") }, (near) => {
-          const far = connect(node.port, "127.0.0.1").on("error", () => near.destroy())
-          near.on("error", () => far.destroy()).pipe(far)
-          far.pipe(near)
-        }).listen(port, "127.0.0.1")
-        yield* Effect.addFinalizer(() => Effect.sync(() => proxy.close()))
-        const url = `https://127.0.0.1:${port}`
-        assertMentions((yield* ask(url, ["list"])).stderr, "not trusted", "NODE_EXTRA_CA_CERTS")
-        const env = { NODE_EXTRA_CA_CERTS: `${cwd}/cert.pem` }
-        const trusted = yield* execute("", { args: ["list", "--count", "--url", url], env })
-        assert.deepInclude(trusted, { exitCode: 0, stdout: "0\n" })
-      })
-    )
-  )
-
   it.live("import writes all or nothing, keeps times to live, and leaves out announced keys", () =>
     live(
       Effect.gen(function* () {
@@ -193,97 +92,6 @@ describe("the commands at a node's HTTP port", () => {
     )
   )
 
-  it.live(
-    "import uses one connection for more keys and bytes than a request takes, and the later of two entries wins",
-    () =>
-      live(
-        Effect.gen(function* () {
-          const node = yield* standalone()
-          const { connections, url } = yield* relay(node.port)
-          const large = ["a", "b", "c"].map((key) => ({ key, value: "é".repeat(200_000) }))
-          const input = `${jsonLines(...numbered(2500), ...large)}{"key":"k/7","value":1e20}\n`
-          assertMentions(yield* outputOf(url, ["import", "-"], { input }), "2503")
-          assert.strictEqual(connections(), 1)
-          assert.strictEqual(yield* outputOf(node.url, ["list", "--count"]), "2503\n")
-          assert.strictEqual(Number((yield* node.get("/v1/keys/k/7")).text), 1e20)
-        })
-      )
-  )
-
-  it.live("import loads a list of addresses, and loading it again renews those that it still has", () =>
-    live(
-      Effect.gen(function* () {
-        const { get, url } = yield* standalone()
-        const load = (input: string, ttl: string, ...more: ReadonlyArray<string>) =>
-          outputOf(url, ["import", "--prefix", "block/", "--value", '{"why":"drop"}', "--ttl", ttl, ...more, "-"], {
-            input
-          })
-        const hoursOf = (address: string) =>
-          Effect.map(get(`/v1/keys/block/${address}`), ({ headers }) =>
-            Math.round(Number(headers["gossip-ttl-ms"]) / 3_600_000)
-          )
-        assertMentions(yield* load("; list\n192.0.2.0/24 ; why\n2001:db8::1\n2001:db8::1\n", "1h"), "2 keys")
-        yield* load("2001:db8::1\n", "5h")
-        assertMentions(yield* load("2001:db8::1\n192.0.2.7\n", "9h", "--keep-existing"), "1 key")
-        assert.deepStrictEqual(yield* Effect.forEach(["192.0.2.0/24", "2001:db8::1", "192.0.2.7"], hoursOf), [1, 5, 9])
-        assert.strictEqual((yield* get("/v1/keys/block/192.0.2.7")).text, '{"why":"drop"}')
-        assertMentions((yield* ask(url, ["import", "-"], { input: "192.0.2.7\n" })).stderr, "--value")
-      })
-    )
-  )
-
-  it.live("import names the lines that the node refuses, and sets the other keys", () =>
-    live(
-      Effect.gen(function* () {
-        const { url } = yield* standalone("--max-memory-mb", "1")
-        const large = ["a", "b", "c"].map((key) => ({ key, value: "x".repeat(400_000) }))
-        const tooLarge = { key: "d", value: "é".repeat(600_000) }
-        const input = jsonLines(...numbered(2), tooLarge, ...large)
-        const { exitCode, stderr, stdout } = yield* ask(url, ["import", "-"], { input })
-        assert.strictEqual(exitCode, 1)
-        assertMentions(stderr, "line 3", '"d"', "413", "line 6", '"c"', "--max-memory-mb")
-        assertMentions(stdout, `${(yield* outputOf(url, ["list", "--count"])).trim()} keys`)
-        assert.strictEqual(yield* outputOf(url, ["get", "k/1"]), "1\n")
-      })
-    )
-  )
-
-  it.live("import stops when its connection breaks, and counts the keys that may be missing", () =>
-    live(
-      Effect.gen(function* () {
-        const node = yield* standalone()
-        const { connections, url } = yield* relay(node.port, 40_000)
-        const { exitCode, stderr, stdout } = yield* ask(url, ["import", "-"], { input: jsonLines(...numbered(2500)) })
-        assert.deepStrictEqual([exitCode, connections()], [1, 1])
-        assertMentions(stdout, "1000 keys")
-        assertMentions(stderr, "1500 keys", "may be missing")
-      })
-    )
-  )
-
-  it.live.each(["today", "0.3.0"])(
-    "import sets keys, remove counts them and names what stays, and status shows the node: %s",
-    (version) =>
-      live(
-        Effect.gen(function* () {
-          const node = yield* standalone()
-          const url = version === "today" ? node.url : yield* asReleased(node.port)
-          yield* outputOf(url, ["import", "-"], { input: jsonLines(...numbered(50), { key: "l", value: 1 }) })
-          assert.deepInclude(yield* ask(url, ["rm", "k/0"]), { exitCode: 0, stderr: "" })
-          const again = yield* ask(url, ["delete", "k/0"])
-          assert.strictEqual(again.exitCode, 0)
-          assertMentions(again.stderr, "no key", "k/0")
-          assert.strictEqual((yield* ask(url, ["get", "k/0"])).exitCode, 1)
-          assertMentions(yield* outputOf(url, ["remove", "--prefix", "k/"]), "49")
-          assert.match(yield* outputOf(url, ["status"]), /^standalone +0 +1 /m)
-          yield* (yield* node.announce("web", "1")).next
-          const all = yield* ask(url, ["remove", "--prefix", "", "--all"])
-          assert.strictEqual(all.exitCode, 1)
-          assertMentions(all.stdout + all.stderr, "1 key", "announced", "web")
-        })
-      )
-  )
-
   it.live("a missing token is named, and is no missing key", () =>
     live(
       Effect.gen(function* () {
@@ -298,41 +106,6 @@ describe("the commands at a node's HTTP port", () => {
         assert.strictEqual((yield* ask(url, ["get", "k", "--http-token-file", file])).exitCode, 1)
         yield* outputOf(url, ["import", "-", "--http-token-file", file], { input: jsonLines(...numbered(1)) })
         assert.strictEqual((yield* ask(`${url}/wrong`, ["get", "k", "--http-token-file", file])).exitCode, 3)
-      })
-    )
-  )
-
-  it.live("both kinds of watch outlive a restart of the node, and print only what differs", () =>
-    live(
-      Effect.gen(function* () {
-        const first = yield* standalone()
-        yield* first.put("k/old", "1")
-        yield* outputOf(first.url, ["broadcast", "-"], { input: "1\n2\n3\n" })
-        const keys = yield* start({ args: ["watch", "--url", first.url, "--prefix", "k/"] })
-        const values = yield* start({ args: ["watch", "--url", first.url] })
-        const nextChange = Effect.map(Effect.map(keys.next, JSON.parse), ({ key, type }) => `${type} ${key}`)
-        assert.strictEqual(yield* nextChange, "put k/old")
-        assert.deepStrictEqual(yield* Effect.replicateEffect(values.next, 3), ["1", "2", "3"])
-        yield* outputOf(first.url, ["broadcast", "4"])
-        assert.strictEqual(yield* values.next, "4")
-        yield* first.kill
-        const second = yield* serve(["--standalone"], { port: first.port })
-        assert.strictEqual(yield* nextChange, "remove k/old")
-        yield* second.put("k/new", "1")
-        yield* outputOf(second.url, ["broadcast", "-"], { input: "2\n5\n" })
-        assert.deepStrictEqual([yield* nextChange, yield* values.next], ["put k/new", "5"])
-      })
-    )
-  )
-
-  it.live("an argument that is not UTF-8 is refused, and one with a real U+FFFD is not", () =>
-    live(
-      Effect.gen(function* () {
-        const { url } = yield* standalone()
-        const put = (key: string) => `"$0" "$1/maelstrom-gossip.cjs" put --url ${url} "$(printf '${key}')" 1; echo $?`
-        const script = `${put(String.raw`caf\351`)}; ${put(String.raw`caf\357\277\275`)}`
-        const shell = yield* ChildProcess.make("sh", ["-c", script, process.execPath, yield* dist])
-        assert.strictEqual(yield* text(shell.stdout), process.platform === "linux" ? "2\n0\n" : "2\n2\n")
       })
     )
   )

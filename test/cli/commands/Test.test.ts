@@ -15,7 +15,8 @@ const understood = Effect.fnUntraced(function* (flags: string) {
   return /--bin \.\/missing (?<flags>.*)/.exec(stderr)?.groups?.["flags"]?.replace(/ ?--seed 1/, "")
 })
 
-describe("Maelstrom's command lines", () => {
+// Each run waits a moment for the failures of further nodes.
+describe.concurrent("Maelstrom's command lines", () => {
   it.live.each([
     ["-n a --node b -nc --node=d", "--nodes a,b,c,d"],
     ["-n c --nodes a,b", "--nodes a,b,c"],

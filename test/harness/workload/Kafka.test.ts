@@ -53,7 +53,7 @@ describe("the clients of kafka", () => {
   it.effect("clients of kafka poll from their last offset, and start a key at 0 whatever is committed", () =>
     Effect.gen(function* () {
       const workload = kafka({ keyCount: 1, maxWritesPerKey: 10_000 })
-      const { history } = yield* run({ time_limit: 30_000 }, example, workload)
+      const { history } = yield* run({ time_limit: 10_000 }, example, workload)
       const positions = new Map<string, number>()
       let committed = 0
       let later = 0

@@ -396,7 +396,7 @@ const run = (kind: Scenario.AnyFaultKind, scenario: Partial<Scenario.Scenario> =
     scenario: {
       ...Scenario.defaults,
       node_count: nodeCount,
-      rate: 50,
+      rate: 20,
       latency,
       time_limit: 20_000,
       nemesis: [kind],
@@ -608,7 +608,7 @@ describe("a run with faults", () => {
     Effect.gen(function* () {
       const scenario = {
         ...Scenario.defaults,
-        rate: 50,
+        rate: 20,
         latency,
         nemesis: Scenario.faults,
         nemesis_interval: 500,

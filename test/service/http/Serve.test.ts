@@ -1,80 +1,14 @@
 /**
  * `serve` with an HTTP port or standalone: its flags, durability and access control.
  */
-import { createServer } from "node:net"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as FileSystem from "effect/FileSystem"
 import { isLoopback } from "../../../src/service/http/Access.ts"
 import { freePort } from "../../nats/Servers.ts"
-import { assertRefused, dist, emptyFolder, live, run } from "../../process/Executable.ts"
-import { assertProblem, serve, standalone } from "./Sidecar.ts"
-
-/** A port that the test listens on. A node that got past its checks could not listen there. */
-const takenPort = Effect.gen(function* () {
-  const port = yield* freePort
-  const seen = { connections: 0 }
-  const server = createServer((socket) => {
-    seen.connections++
-    socket.destroy()
-  })
-  yield* Effect.acquireRelease(
-    Effect.callback<void>((resume) => void server.listen(port, "127.0.0.1", () => resume(Effect.void))),
-    () => Effect.sync(() => server.close())
-  )
-  return { port, seen }
-})
-
-const fileWith = Effect.fnUntraced(function* (text: string) {
-  const path = `${yield* emptyFolder}/token`
-  yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(path, text))
-  return path
-})
+import { emptyFolder, live } from "../../process/Executable.ts"
+import { assertProblem, serve, standalone, tokenFile } from "./Sidecar.ts"
 
 describe.concurrent("serve --standalone", () => {
-  it.live("a standalone node needs no NATS client, and ignores NATS_URL", () =>
-    live(
-      Effect.gen(function* () {
-        const fs = yield* FileSystem.FileSystem
-        const folder = yield* emptyFolder
-        yield* fs.copy(yield* dist, folder)
-        yield* fs.remove(`${folder}/cli/Nats.cjs`)
-        const { port, seen } = yield* takenPort
-        const { put } = yield* serve(["--standalone"], { folder, env: { NATS_URL: `nats://127.0.0.1:${port}` } })
-        assert.strictEqual((yield* put("a", "1")).status, 200)
-        assert.strictEqual(seen.connections, 0)
-      })
-    )
-  )
-
-  it.live("without --node the name is fixed, and a new journal beside another one is warned of", () =>
-    live(
-      Effect.gen(function* () {
-        const data = yield* emptyFolder
-        const logOf = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
-          const node = yield* standalone("--data", data, ...args)
-          yield* node.put("a", "1")
-          yield* node.signal("SIGTERM")
-          return yield* node.log
-        })
-        assert.notInclude(yield* logOf("--node", "old"), "--node")
-        assert.match(yield* logOf(), /old.*--node/)
-        assert.sameMembers(yield* FileSystem.FileSystem.use((fs) => fs.readDirectory(data)), ["old", "standalone"])
-      })
-    )
-  )
-
-  it.live("--standalone with --nats, neither of them, and --nats without --cluster are usage errors", () =>
-    live(
-      Effect.gen(function* () {
-        const nats = ["--nats", `nats://127.0.0.1:${(yield* takenPort).port}`]
-        assertRefused(yield* run("", { args: ["serve", "--standalone", ...nats] }), "--standalone", "--nats")
-        assertRefused(yield* run("", { args: ["serve", "--cluster", "shop"] }), "--nats", "--standalone")
-        assertRefused(yield* run("", { args: ["serve", ...nats] }), "--cluster")
-      })
-    )
-  )
-
   it.live("every write that was answered survives kill -9; announcements and cursors do not", () =>
     live(
       Effect.gen(function* () {
@@ -98,23 +32,6 @@ describe.concurrent("serve --standalone", () => {
         assert.notMatch(text, /announced|removed/)
         assert.deepStrictEqual((yield* get("/v1/values")).json, { values: [1, 2] })
         assertProblem(yield* get(`/v1/values?after=${next}`), 410)
-      })
-    )
-  )
-
-  it.live("a write that cannot reach the disk is not answered as done", () =>
-    live(
-      Effect.gen(function* () {
-        const data = yield* emptyFolder
-        const { exitCode, put } = yield* standalone("--data", data, "--node", "n1")
-        yield* put("a", "1")
-        yield* FileSystem.FileSystem.use((fs) => fs.remove(`${data}/n1/journal`))
-        const status = yield* Effect.catchDefect(
-          Effect.map(put("b", "1"), (response) => response.status),
-          () => Effect.succeed("closed")
-        )
-        assert.oneOf(status, [503, "closed"])
-        assert.strictEqual(yield* exitCode, 3)
       })
     )
   )
@@ -161,41 +78,6 @@ describe.concurrent("serve --standalone", () => {
         assert.deepStrictEqual((yield* send("DELETE", "/v1/keys?prefix=a/")).json, { removed: 2 })
         assert.deepStrictEqual((yield* send("DELETE", "/v1/keys?prefix=&all=true")).json, { removed: 2 })
         assert.deepStrictEqual([...((yield* get("/v1/keys")).text.match(/(?<="key":")[^"]*/g) ?? [])], ["a/held"])
-      })
-    )
-  )
-
-  it.live("a node without a terminal, as under nohup, outlives SIGHUP", () =>
-    live(
-      Effect.gen(function* () {
-        const { exitCode, put, signal } = yield* standalone()
-        yield* signal("SIGHUP")
-        for (const key of ["a", "b", "c"]) assert.strictEqual((yield* put(key, "1")).status, 200)
-        yield* signal("SIGTERM")
-        assert.strictEqual(yield* exitCode, 130)
-      })
-    )
-  )
-
-  it.live("variables stand in for flags, a flag wins, and a wrong variable is named in the log's format", () =>
-    live(
-      Effect.gen(function* () {
-        const env = {
-          MAELSTROM_GOSSIP_STANDALONE: "true",
-          MAELSTROM_GOSSIP_NODE: "from-variable",
-          MAELSTROM_GOSSIP_HTTP_PORT: "tcp://10.0.0.1:80",
-          MAELSTROM_GOSSIP_HTTP_TOKEN_FILE: yield* fileWith("t"),
-          MAELSTROM_GOSSIP_LOG_LEVEL: "NONE"
-        }
-        const { get } = yield* serve(["--log-level", "info"], { env, headers: { authorization: "Bearer t" } })
-        assert.strictEqual((yield* get("/v1/members")).json["node"], "from-variable")
-        assertProblem(yield* get("/v1/members", { authorization: "" }), 401)
-
-        const { exitCode, stderr } = yield* run("", { env, args: ["serve", "--log-format", "json"] })
-        assert.strictEqual(exitCode, 2)
-        assert.include(JSON.parse(stderr).message, "MAELSTROM_GOSSIP_HTTP_PORT")
-        assert.isEmpty((yield* run("no JSON\n", { env })).stderr)
-        assertRefused(yield* run("", { env: { MAELSTROM_GOSSIP_LOG_LEVEL: "loud" } }), "MAELSTROM_GOSSIP_LOG_LEVEL")
       })
     )
   )
@@ -246,7 +128,7 @@ describe.concurrent("access to the HTTP port", () => {
     live(
       Effect.gen(function* () {
         const token = "s3cr3t+/="
-        const args = ["--standalone", "--log-level", "all", "--http-token-file", yield* fileWith(`\uFEFF${token}\r\n`)]
+        const args = ["--standalone", "--log-level", "all", "--http-token-file", yield* tokenFile(`\uFEFF${token}\r\n`)]
         const { document, get, log, signal } = yield* serve(args, { headers: { authorization: `Bearer ${token}` } })
         for (const authorization of ["", "Bearer", token, `Basic ${token}`, `Bearer ${token}x`, "Bearer s3cr3t"]) {
           assertProblem(yield* get("/v1/keys", { authorization }), 401)
@@ -257,25 +139,6 @@ describe.concurrent("access to the HTTP port", () => {
         assert.deepStrictEqual(document.paths["/v1/keys"]?.get?.security, [{ bearer: [] }])
         yield* signal("SIGTERM")
         assert.notInclude(yield* log, "s3cr3t")
-      })
-    )
-  )
-
-  it.live("an open address without a token, a bad token file and a port that is taken are usage errors", () =>
-    live(
-      Effect.gen(function* () {
-        const { port } = yield* takenPort
-        const start = (...args: ReadonlyArray<string>) =>
-          run("", { args: ["serve", "--standalone", "--log-level", "warn", "--http-port", `${port}`, ...args] })
-        assertRefused(yield* start(), `--http-port ${port}`, "EADDRINUSE")
-        assertRefused(yield* start("--http-host", "0.0.0.0"), "--http-token-file")
-        assertRefused(yield* start("--http-host", "", "--http-token-file", yield* fileWith("t")), "--http-host")
-        assertRefused(yield* start("--http-token-file", yield* fileWith(" \r\n")), "empty")
-        assertRefused(yield* start("--http-token-file", `${yield* emptyFolder}/none`), "cannot be read")
-        const twoLines = yield* start("--http-token-file", yield* fileWith("s3cr3t\nother\n"))
-        assertRefused(twoLines, "one line")
-        assert.notInclude(twoLines.stderr, "s3cr3t")
-        assertRefused(yield* run("", { args: ["serve", "--standalone", "--http-host", "::1"] }), "--http-port")
       })
     )
   )

@@ -7,13 +7,14 @@ import { type IncomingHttpHeaders, type IncomingMessage, type OutgoingHttpHeader
 import { connect } from "node:net"
 import { assert } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
 import * as Queue from "effect/Queue"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Sse from "effect/encoding/Sse"
 import type { OpenAPISpec } from "effect/http-api/OpenApi"
 import { freePort, pollSchedule } from "../../nats/Servers.ts"
-import { type Options, start } from "../../process/Executable.ts"
+import { emptyFolder, type Options, start } from "../../process/Executable.ts"
 
 const host = "127.0.0.1"
 
@@ -198,3 +199,10 @@ export const bare = Effect.fnUntraced(function* (port: number) {
 /** The head of a request, for a bare connection. */
 export const head = (line: string, ...headers: ReadonlyArray<string>): string =>
   [`${line} HTTP/1.1`, "Host: localhost", ...headers, "", ""].join("\r\n")
+
+/** The path of a new file for `--http-token-file`. */
+export const tokenFile = Effect.fnUntraced(function* (text: string) {
+  const path = `${yield* emptyFolder}/token`
+  yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(path, text))
+  return path
+})

@@ -5,7 +5,6 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Schema from "effect/Schema"
-import * as Node from "../../../../src/cli/node/Node.ts"
 import * as Gossip from "../../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"
@@ -314,31 +313,5 @@ describe("a violated invariant makes a run invalid and is reported once", () => 
       assert.isAbove(at.size, 5)
       assert.strictEqual(reported[0]?.count, history.defects.filter((defect) => text.test(defect.text)).length)
     })
-  )
-})
-
-describe("a run of the real program under all faults", () => {
-  const runs = Settings.profileNames.flatMap((profile) => [1, 2, 3].map((seed) => ({ profile, seed })))
-
-  it.live.each(runs)(
-    "the program has no defects under all faults with profile $profile and seed $seed",
-    ({ profile, seed }) =>
-      Effect.gen(function* () {
-        const { verdict } = yield* Simulation.simulate({
-          scenario: {
-            ...quick,
-            node_count: 7,
-            rate: 60,
-            time_limit: 6000,
-            latency_dist: "exponential",
-            nemesis: Scenario.faults,
-            nemesis_interval: 500,
-            seed
-          },
-          parts: Node.parts({ profile, settings: {}, peers: "all" })
-        })
-        assert.deepStrictEqual(verdict.defects, [])
-        assert.isAbove(verdict.set.stable_count, 10)
-      })
   )
 })

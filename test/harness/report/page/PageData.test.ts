@@ -57,9 +57,10 @@ describe("the page data", () => {
       assert.isAbove(courses.byKey.size, 500)
       assert.isAbove(curves.after.length, 200)
       assert.isAtMost(curves.after.length, 401)
+      const coverage = Spread.coverageOf(courses, 9)
       for (const [index, after] of curves.after.entries()) {
         if (index % 20 === 0) {
-          assert.approximately(curves.mean[index] ?? -1, Spread.coverageOf(courses, 9)(after), 0.001)
+          assert.approximately(curves.mean[index] ?? -1, coverage(after), 0.001)
         }
         assert.isAtMost(curves.low[index] ?? 2, curves.high[index] ?? -1)
       }
