@@ -125,7 +125,8 @@ describe("these faults at random", () => {
         ["Restore", "Join", "Leave"]
       )
       assert.deepStrictEqual([verdict.defects, Forgotten.inexcusable(verdict.set.incomplete, forgotten)], [[], []])
-      assert.strictEqual(JSON.stringify(yield* Simulation.run({ scenario, parts })), JSON.stringify(history))
+      const again = yield* Simulation.simulate({ scenario, parts })
+      assert.strictEqual(JSON.stringify(again.history), JSON.stringify(history))
     })
   )
 
