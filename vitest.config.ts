@@ -17,9 +17,19 @@ if (!("groupBy" in Map)) {
 }
 
 /** Files that are small and take long. */
-const slow = ["planning/Forecast.slow", "gossip/Profiles.slow", "soak/Soak.slow"]
+const slow = [
+  "planning/Forecast.slow",
+  "map/Traps.slow",
+  "gossip/Profiles.slow",
+  "soak/Soak.slow",
+  "http/Timeouts.slow",
+  "process/LateReplies.slow",
+  "nats/Benchmarks.nats",
+  "nats/Trials.nats",
+  "nats/MapChecker.nats"
+]
 
-const isSlow = ({ moduleId }: TestSpecification): boolean => slow.some((name) => moduleId.endsWith(`/${name}.test.ts`))
+const isSlow = ({ moduleId }: TestSpecification): boolean => slow.some((name) => moduleId.includes(`/${name}.`))
 
 /**
  * Begins with the files that take long, so that no worker is left alone with one at the end. In a fresh clone, vitest knows no

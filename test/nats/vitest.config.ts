@@ -3,5 +3,11 @@ import { defineConfig } from "vitest/config"
 import base from "../../vitest.config.ts"
 
 export default defineConfig({
-  test: { ...base.test, include: ["test/nats/**/*.nats.ts"], globalSetup: "test/nats/Setup.ts" }
+  test: {
+    ...base.test,
+    include: ["test/nats/**/*.nats.ts"],
+    globalSetup: "test/nats/Setup.ts",
+    // These tests mostly wait for other processes.
+    maxWorkers: "150%"
+  }
 })
