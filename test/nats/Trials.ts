@@ -225,7 +225,7 @@ export const restarted = Effect.fnUntraced(function* (times: number) {
     const time = yield* timed(
       Effect.gen(function* () {
         current = yield* node(url, "c")
-        yield* caller.has("c", count)
+        yield* current.while(caller.has("c", count))
       })
     )
     longest = Math.max(longest, time)
