@@ -63,7 +63,10 @@ describe("a dead peer's announcement", () => {
 
 describe("recovery", () => {
   const fault = during(0, 5000, Fault.Split({ groups: [["n0"], ["n1", "n2"]] }))
-  const alone = (fields: object) => [status("n0", 40_000, { nodes: ["n0"], current: false, ...fields })]
+  const alone = (fields: object) => [
+    status("n0", 0),
+    status("n0", 40_000, { nodes: ["n0"], current: false, ...fields })
+  ]
   const [dies, leaves] = [
     (at: number) => during(at, 20_000, Fault.Die(n1)),
     (at: number) => during(at, 20_000, Fault.ScaleDown(n2))
@@ -98,6 +101,7 @@ describe("recovery", () => {
       alone({ ready: false }),
       onBroker(leaves(0), during(9000, 9990, Fault.Amnesia(n0)), dies(10_000))
     ],
+    ["so may one that has never caught up", [], alone({ ready: false }).slice(1), onBroker(leaves(0), dies(10_000))],
     ["an idle node may receive four heartbeats a second", [], idle(21), onBroker()],
     ["it must not receive more", ["not-idle"], idle(30), onBroker()],
     [
