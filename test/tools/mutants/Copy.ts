@@ -6,6 +6,7 @@ import { execFileSync, spawn } from "node:child_process"
 import * as Fs from "node:fs"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
+import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
 import { type Outcome, outcomesFile, selectionFile } from "./Exchange.ts"
 
@@ -52,11 +53,19 @@ const runVitest = Effect.fnUntraced(function* (copy: string, args: ReadonlyArray
 export const passingTests = (copy: string, filters: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Outcome>> =>
   Effect.map(runVitest(copy, filters, 3600), ({ outcomes }) => outcomes.filter(({ hasFailed }) => !hasFailed))
 
+const cpuMsOf = (tests: ReadonlyArray<Outcome>): number => tests.reduce((sum, { cpuMs }) => sum + cpuMs, 0)
+
+/** The files of these tests. Those whose tests are cheapest on average come first. */
+const filesOf = (tests: ReadonlyArray<Outcome>): ReadonlyArray<string> =>
+  Object.entries(Arr.groupBy(tests, ({ file }) => file))
+    .toSorted(([, a], [, b]) => cpuMsOf(a) / a.length - cpuMsOf(b) / b.length)
+    .map(([file]) => file)
+
 /** Runs these tests up to the first failure, and describes it. Undefined if all pass. */
 export const firstFailure = Effect.fnUntraced(function* (copy: string, tests: ReadonlyArray<Outcome>) {
   Fs.writeFileSync(join(copy, selectionFile), tests.map(({ id }) => id).join("\n"))
-  const expectedSeconds = tests.reduce((sum, { cpuMs }) => sum + cpuMs, 0) / 1000
-  const files = [...new Set(tests.map(({ file }) => file))]
+  const expectedSeconds = cpuMsOf(tests) / 1000
+  const files = filesOf(tests)
   const { hasPassed, outcomes } = yield* runVitest(
     copy,
     ["--bail=1", ...files],

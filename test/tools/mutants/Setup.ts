@@ -7,8 +7,8 @@ import { outcomesFile, type Outcome, selectionFile } from "./Exchange.ts"
 
 const selected = existsSync(selectionFile) ? new Set(readFileSync(selectionFile, "utf8").split("\n")) : undefined
 
-/** For each mutant, how many tests of this file had begun when it was last reached. */
-const lastReached: Array<number> = []
+/** For each mutant, how many tests of this file had begun when it was last reached; -1 if it never was. */
+const lastReached = new Int32Array(2 ** 15).fill(-1)
 let begun = 0
 
 Object.assign(globalThis, {
@@ -17,6 +17,13 @@ Object.assign(globalThis, {
     return value
   }
 })
+
+/** The mutants that a test has reached. What the file has computed before its first test may serve any of them. */
+const reachedSince = (number: number): ReadonlyArray<number> => {
+  const indices: Array<number> = []
+  lastReached.forEach((last, index) => (last === 0 || last >= number) && indices.push(index))
+  return indices
+}
 
 const cpuMs = () => (process.cpuUsage().user + process.cpuUsage().system) / 1000
 
@@ -30,8 +37,7 @@ beforeEach(({ onTestFinished, skip, task }) => {
       name: task.name,
       hasFailed: task.result?.state === "fail",
       cpuMs: cpuMs() - beganMs,
-      // What the file has computed before its first test may serve any of them.
-      reached: lastReached.flatMap((last, index) => (last === 0 || last >= number ? [index] : []))
+      reached: reachedSince(number)
     }
     appendFileSync(outcomesFile, `${JSON.stringify(outcome)}\n`)
   })
