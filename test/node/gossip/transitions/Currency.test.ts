@@ -1,0 +1,205 @@
+/**
+ * The lease by which a node is current, its renewal, and the comparisons that bring proofs.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import { assertMentions } from "../../../Mentions.ts"
+import { setOf } from "../Sets.ts"
+import { caughtUp, joining, leaving, only, outline, peers, ScriptedNode, times } from "./ScriptedNode.ts"
+
+const ready = peers({ n2: true, n3: true })
+
+/** The node's readiness after each of these waits. */
+const readinessAfter = (node: ScriptedNode, ...waitsMs: ReadonlyArray<number>) =>
+  waitsMs.map((waitMs) => (node.wait(waitMs), node.readiness))
+
+describe("the lease", () => {
+  it("a proof lasts five seconds from the time of its digest, and an older one does not shorten that", () => {
+    const node = caughtUp({}, ready)
+    node.wait(2000)
+    node.compare("n2", undefined, 500)
+    node.compare("n3", undefined, 1500)
+    assert.strictEqual(node.health.currentUntilMs, node.nowMs + 4500)
+    assert.deepStrictEqual(readinessAfter(node, 4499, 1), ["current", "isolated"])
+  })
+
+  it("a node without a ready peer needs no proof, and has a whole lease when one has become ready", () => {
+    const node = caughtUp({}, peers({ n2: false, n3: false }))
+    node.wait(60_000)
+    node.update(ready)
+    node.wait(1000)
+    node.update(ready)
+    assert.deepStrictEqual(readinessAfter(node, 3999, 1), ["current", "isolated"])
+  })
+
+  it("a node that has heard nobody is not current before it has a new proof", () => {
+    const node = caughtUp({}, ready)
+    node.update({ isIsolated: true, ...peers({}) }, ["n1"])
+    node.update({ isIsolated: false, ...ready }, ["n1", "n2", "n3"])
+    assert.strictEqual(node.readiness, "isolated")
+    node.compare("n2")
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it("a node without a proof is not ready for ten seconds after a peer has shown that it is ahead", () => {
+    const node = caughtUp({}, ready)
+    node.wait(6000)
+    node.compare("n3", 1)
+    assertMentions(node.health.notCurrent ?? "", "behind", "n3")
+    assert.deepStrictEqual(readinessAfter(node, 9999, 1), ["catching-up", "isolated"])
+  })
+
+  it.each([
+    { surplus: -1, readiness: "isolated" },
+    { surplus: 0, readiness: "catching-up" }
+  ])("a node without a proof whose peer differs by $surplus values is $readiness", ({ readiness, surplus }) => {
+    const node = caughtUp({ store: setOf([1]) }, ready)
+    node.wait(6000)
+    node.compare("n3", surplus)
+    assert.strictEqual(node.readiness, readiness)
+  })
+
+  it("a node that agrees with one peer is not current once another has been ahead for three seconds", () => {
+    const node = caughtUp({}, ready)
+    const after = (waitMs: number) => {
+      node.wait(waitMs)
+      node.compare("n3", 1)
+      node.compare("n2")
+      return node.readiness
+    }
+    assert.deepStrictEqual([0, 3000, 1].map(after), ["current", "current", "isolated"])
+    assertMentions(node.health.notCurrent ?? "", "n3", "link")
+    node.compare("n3")
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it("values that are too large are named for as long as their peer is ahead", () => {
+    const node = joining({}, ready)
+    node.page({ omitted: 1, omitted_labels: ["large"] })
+    node.compare("n3")
+    assertMentions(node.health.notCurrent ?? "", "n2", "max_payload")
+    node.compare("n2")
+    assert.isEmpty(node.state.pulls.tooLarge)
+  })
+
+  it.each([
+    { agoMs: 5000, sent: [], readiness: "isolated" },
+    { agoMs: 5001, sent: ["gossip_pull n2"], readiness: "catching-up" },
+    { agoMs: -2 * 86_400_000, sent: ["gossip_pull n2"], readiness: "isolated" }
+  ])("an equal digest of $agoMs ms ago proves nothing, causes $sent, and leaves the node $readiness", (given) => {
+    const node = caughtUp({}, ready)
+    node.wait(6000)
+    assert.deepStrictEqual(
+      [outline(node.compare("n2", undefined, given.agoMs)), node.readiness],
+      [given.sent, given.readiness]
+    )
+  })
+})
+
+describe("the renewal of the lease", () => {
+  const answer = (node: ScriptedNode, fields = {}) =>
+    node.receive("n3", {
+      type: "gossip_page",
+      id: 0,
+      covered: 0,
+      messages: [],
+      splits: [],
+      digest: node.digest(),
+      current: true,
+      ...fields
+    })
+
+  it("a node whose proof is three seconds old asks a ready peer, and each of its peers once a second at most", () => {
+    const node = caughtUp({}, peers({ n2: true, n3: true }))
+    node.update(peers({ n2: false, n3: true }))
+    assert.deepStrictEqual(times("renewal", node.wait(4000)), ["3000 n3", "3500 n3", "4000 n3"])
+  })
+
+  it("among many peers a node asks four times a second", () => {
+    const node = caughtUp({}, peers(Object.fromEntries([2, 3, 4, 5, 6, 7].map((index) => [`n${index}`, true]))))
+    assert.deepStrictEqual(times("renewal", node.wait(3500)), ["3000 n2", "3250 n2", "3500 n2"])
+  })
+
+  it("an equal answer renews the lease", () => {
+    const node = caughtUp({}, ready)
+    node.wait(3000)
+    assert.isEmpty(answer(node, { confirmed: node.digest() }))
+    assert.strictEqual(node.health.currentUntilMs, node.nowMs + 5000)
+  })
+
+  it.each(["another digest", "no digest"])("an answer with %s causes a pull, and then an offer", (what) => {
+    const node = caughtUp({}, ready)
+    const fields = what === "no digest" ? {} : { confirmed: { ...node.digest(), count: 1 } }
+    assert.deepStrictEqual(outline(answer(node, fields)), ["gossip_pull n3"])
+    assert.deepStrictEqual(outline(node.page({ digest: { count: 1, sum: 1 } })), ["gossip_offer n3"])
+  })
+
+  it("a node that is catching up, full or disconnected does not ask", () => {
+    const [full, disconnected] = [caughtUp({ options: { maxHeapBytes: 100 } }, ready), caughtUp({}, ready)]
+    full.receive("n2", { type: "gossip", kind: "forward", values: ["x".repeat(1000)] })
+    disconnected.update({ isConnected: false })
+    for (const node of [joining({}, ready), full, disconnected]) assert.isEmpty(only("renewal", node.wait(6000)))
+  })
+})
+
+describe("the comparisons of a node that publishes", () => {
+  it("the first node sends its digest to all at once, and then every two seconds, as of 550 ms before", () => {
+    const node = caughtUp()
+    const sent = node.wait(4000)
+    assert.deepStrictEqual(times("compare", sent), ["0 all", "2000 all", "4000 all"])
+    assert.deepStrictEqual(sent.at(-1)?.["confirmed"], node.digest(550))
+  })
+
+  it.each([
+    { random: 0, sent: ["313 all", "2813 all"] },
+    { random: 0.5, sent: ["516 all", "3266 all"] }
+  ])("any other node leaves the first one time to do it, with the random number $random", ({ random, sent }) => {
+    const node = new ScriptedNode()
+    node.random = random
+    node.update({}, ["n0", "n1"])
+    node.page()
+    assert.deepStrictEqual(times("compare", node.wait(3500)), sent)
+  })
+
+  it("an equal digest takes the place of the node's own", () => {
+    const node = caughtUp()
+    node.wait(1500)
+    node.compare("n2")
+    assert.deepStrictEqual(times("compare", node.wait(2000)), ["2000 all"])
+  })
+
+  it("a report of the transport causes a comparison unless its epoch and its state are the same", () => {
+    const node = caughtUp({}, { epoch: 1 })
+    const compares = (changes: object) => {
+      node.wait(10)
+      node.update(changes)
+      return only("compare", node.wait(10)).length
+    }
+    assert.deepStrictEqual([{ maxBytes: 5000 }, { epoch: 2 }, { isDiscovered: false }].map(compares), [0, 1, 1])
+    assert.strictEqual(node.state.link?.maxBytes, 5000)
+  })
+
+  it("a node that is alone, disconnected or in a transfer sends no digest", () => {
+    const [disconnected, transferring] = [caughtUp(), joining()]
+    disconnected.update({ isConnected: false })
+    transferring.page(leaving(1))
+    assert.isEmpty(transferring.compare("n3", -1))
+    for (const node of [joining({}, {}, ["n1"]), disconnected, transferring])
+      assert.isEmpty(only("compare", node.wait(2500)))
+  })
+
+  it("of two nodes that differ, the one with fewer values pulls", () => {
+    const sent = [-1, 0, 1].flatMap((surplus) => outline(caughtUp({ store: setOf([1]) }).compare("n2", surplus)))
+    assert.deepStrictEqual(sent, ["gossip_offer n2", "gossip_pull n2", "gossip_pull n2"])
+  })
+
+  it("with repair switched off, a node compares nothing, and pulls only what it is asked to acknowledge", () => {
+    const node = joining({ settings: { repair_interval_ms: 0 } }, ready)
+    assert.isEmpty([
+      ...node.wait(9000),
+      ...node.compare("n2", 1, 6000),
+      ...node.receive("n2", { type: "gossip_offer" })
+    ])
+    assert.strictEqual(node.readiness, "current")
+    assert.deepStrictEqual(outline(node.receive("n2", { type: "gossip_offer", ack: 1 })), ["gossip_pull n2"])
+  })
+})

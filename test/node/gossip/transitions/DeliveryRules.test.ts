@@ -1,0 +1,367 @@
+/**
+ * The rules by which writes are published, acknowledged, retransmitted and handed over.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
+import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
+import { setOf } from "../Sets.ts"
+import {
+  caughtUp,
+  joining,
+  leaving,
+  type Message,
+  only,
+  outline,
+  peers,
+  type ScriptedNode,
+  times
+} from "./ScriptedNode.ts"
+
+/** A peer acknowledges the node's last request or offer. */
+const acknowledge = (node: ScriptedNode, peer = "n2", durable = false) => {
+  const ack = node.sent.findLast((message) => "ack" in message)?.["ack"] ?? assert.fail("no ack was asked for")
+  const id = typeof ack === "object" && "id" in ack ? Number(ack["id"]) : Number(ack)
+  node.receive(peer, { type: "gossip_ack", id, durable })
+}
+
+const valuesOf = (messages: ReadonlyArray<Message>) => only("list", messages).map(({ values }) => values)
+
+/** Lets time pass until the node may leave, and returns how long that took. */
+const drainMs = (node: ScriptedNode) => {
+  const beganMs = node.nowMs
+  while (node.health.isDraining && node.nowMs < beganMs + 10_000) node.wait(50)
+  return node.nowMs - beganMs
+}
+
+describe("publishing", () => {
+  it("an idle node publishes a write at once, and asks one peer to acknowledge it", () => {
+    const node = caughtUp()
+    node.wait(27)
+    const [list] = node.write("a")
+    assert.deepInclude(list, {
+      to: "all",
+      values: ["a"],
+      meeting: node.wallMs - 7,
+      wait: 7,
+      ack: { id: node.nowMs, by: "n2" }
+    })
+    node.wait(100)
+    assert.isEmpty(node.write("a"))
+  })
+
+  it.each([
+    { last: 1, next: 50, lingerMs: 4 },
+    { last: 50, next: 2, lingerMs: 8 },
+    { last: 25, next: 25, lingerMs: 40 },
+    { last: 400, next: 400, lingerMs: 80 }
+  ])("after a publish of $last values, one of $next waits $lingerMs ms", ({ last, lingerMs, next }) => {
+    const node = caughtUp()
+    node.write(...Arr.range(1, last))
+    node.write(...Arr.range(-next, -1))
+    assert.deepStrictEqual(times("list", node.wait(100)), [`${lingerMs} all`])
+  })
+
+  it.each([true, false])("a batch goes as soon as it has 64 KiB: more input follows %s", (more) => {
+    const node = caughtUp()
+    node.write(0)
+    node.more = more
+    assert.isEmpty(node.write("x".repeat(32_742)))
+    assert.lengthOf(node.write("y".repeat(32_742)), 1)
+    assert.isEmpty(node.write("z".repeat(65_509)))
+  })
+
+  it("writes of one chunk of input share a publish, which the end of input does not wait for", () => {
+    const node = caughtUp()
+    node.more = true
+    assert.isEmpty([...node.write(1), ...node.write(2)])
+    assert.deepStrictEqual(valuesOf(node.apply(Protocol.onEnd)), [[1, 2]])
+  })
+
+  it("a derived write is published, but waits for no acknowledgement", () => {
+    const node = caughtUp()
+    assert.lengthOf(
+      node.apply((state, env) => Protocol.derive(state, [1], env)),
+      1
+    )
+    assert.strictEqual(node.health.undelivered, 0)
+  })
+
+  it.each([
+    { changes: { hosts: 2 }, sent: ["list all"] },
+    { changes: { fanout: 1 }, sent: ["forward n2"] },
+    { changes: { profile: "default" }, sent: ["forward n2", "forward n3"] }
+  ] as const)("after configure with $changes, a write causes $sent", ({ changes, sent }) => {
+    const node = caughtUp()
+    node.apply((state, env) => [Protocol.reconfigure(state, { type: "configure", ...changes }, env), []])
+    assert.deepStrictEqual(
+      outline(node.write(1)).map((line) => line.slice(0, 7)),
+      sent.map((line) => line.slice(0, 7))
+    )
+  })
+})
+
+describe("acknowledging", () => {
+  const forward = (node: ScriptedNode, by: string, value = "a") =>
+    only("gossip_ack", node.receive("n2", { type: "gossip", kind: "forward", values: [value], ack: { id: 7, by } }))
+
+  it("only the node that was asked acknowledges, and says whether it has a disk", () => {
+    assert.isEmpty(forward(caughtUp(), "n3"))
+    const acks = [false, true].flatMap((isDurable) => forward(caughtUp({ options: { isDurable } }), "n1"))
+    assert.deepStrictEqual(
+      acks.map(({ durable, id, to }) => [to, id, durable]),
+      [
+        ["n2", 7, undefined],
+        ["n2", 7, true]
+      ]
+    )
+  })
+
+  it("a node without room acknowledges nothing", () => {
+    assert.isEmpty(forward(caughtUp({ options: { maxHeapBytes: 100 } }), "n1", "x".repeat(1000)))
+  })
+
+  it.each([true, false])("a node that is leaving acknowledges and pulls only if it has a disk: %s", (isDurable) => {
+    const node = caughtUp()
+    node.drain(isDurable)
+    const sent = [...forward(node, "n1"), ...node.receive("n2", { type: "gossip_offer", ack: 1 })]
+    assert.deepStrictEqual(outline(sent), isDurable ? ["gossip_ack n2", "gossip_pull n2"] : [])
+  })
+})
+
+describe("retransmission", () => {
+  it("a write is retransmitted after a second, and then with a backoff of up to eight", () => {
+    const node = caughtUp()
+    node.write("a")
+    assert.deepStrictEqual(times("list", node.wait(24_000)), [
+      "1000 all",
+      "2000 all",
+      "4000 all",
+      "8000 all",
+      "16000 all",
+      "24000 all"
+    ])
+    assert.deepStrictEqual([node.lagMs, Protocol.unconfirmedCount(node.state)], [24_000, 1])
+    acknowledge(node)
+    assert.deepStrictEqual([only("list", node.wait(10_000)), node.lagMs], [[], 0])
+    node.write("b")
+    assert.deepStrictEqual(times("list", node.wait(4000)), ["1000 all", "2000 all", "4000 all"])
+  })
+
+  it("a node that does not publish first waits for a meeting, and then forwards the write to one peer", () => {
+    const node = caughtUp({ options: { publishes: false } })
+    node.write("a")
+    assert.deepStrictEqual(times("forward", node.wait(1200)), ["1150 n2"])
+  })
+
+  it("a write that is not overdue is not retransmitted with one that is", () => {
+    const node = caughtUp()
+    node.write("a")
+    node.wait(1)
+    node.write("b")
+    assert.deepStrictEqual(valuesOf(node.wait(2000)), [["b"], ["a"], ["a", "b"]])
+  })
+
+  it("an acknowledgement in time neither hastens a retransmission nor causes backoff", () => {
+    const node = caughtUp()
+    node.write("a")
+    node.nowMs += 500
+    const first = node.sent.at(-1)
+    node.write("b")
+    node.receive("n2", { type: "gossip_ack", id: node.nowMs - 500 })
+    assert.deepInclude(first, { ack: { id: node.nowMs - 500, by: "n2" } })
+    assert.deepStrictEqual(times("list", node.wait(2500)), ["1500 all", "2500 all"])
+  })
+
+  it("a retransmission has one page, and the next follows its acknowledgement at once", () => {
+    const node = caughtUp({ settings: { message_values: 2 } })
+    node.write(1, 2, 3, 4, 5)
+    assert.deepStrictEqual(valuesOf(node.wait(1000)), [[1, 2]])
+    acknowledge(node)
+    assert.deepStrictEqual([valuesOf(node.wait(999)), valuesOf(node.wait(1))], [[[3, 4]], [[3, 4]]])
+  })
+
+  it.each([
+    { length: 10_000, count: 14 },
+    { length: 200_000, count: 9 }
+  ])("a retransmission of values of $length bytes has $count of them", ({ count, length }) => {
+    const node = caughtUp()
+    node.write(...Arr.makeBy(15, (index) => `${index}`.padEnd(length)))
+    assert.lengthOf(valuesOf(node.wait(1000)).flat(), count)
+  })
+
+  it("nothing is retransmitted without a connection, and everything at once with a new one", () => {
+    const node = caughtUp()
+    node.write("a")
+    node.wait(4000)
+    node.update({ isConnected: false })
+    assert.isEmpty(node.wait(10_000))
+    node.update({ isConnected: true, connects: 2 })
+    assert.deepStrictEqual(times("list", node.wait(1000)), ["0 all", "1000 all"])
+  })
+
+  it("the writes of a node that is alone are offered to the next peer instead", () => {
+    const node = joining({}, {}, ["n1"])
+    node.write("a")
+    node.wait(5000)
+    assert.deepStrictEqual([node.health.undelivered, node.lagMs], [0, 0])
+    node.update({}, ["n1", "n2"])
+    const sent = node.wait(3000)
+    assert.deepStrictEqual([times("gossip_offer", sent), only("list", sent)], [["0 n2", "1000 n2", "3000 n2"], []])
+    assert.deepStrictEqual([node.health.undelivered, node.lagMs], [1, 3000])
+  })
+
+  it("what a node has replayed is offered only after its own pull, unless it is leaving", () => {
+    const [staying, draining] = [joining({ store: setOf([1]) }), joining({ store: setOf([1]) })]
+    assert.isEmpty(only("gossip_offer", staying.wait(500)))
+    staying.page()
+    assert.deepStrictEqual(times("gossip_offer", staying.wait(500)), ["500 n2"])
+    assert.deepStrictEqual(outline(draining.drain(true)), ["gossip_offer n2"])
+  })
+})
+
+describe("copies at peers without a disk", () => {
+  /** n2 has acknowledged two writes, one by one. */
+  const withCopies = (durable = false, nodes = ["n1", "n2", "n3"]) => {
+    const node = caughtUp({}, peers({ n2: true, n3: true }), nodes)
+    for (const value of ["a", "b"]) {
+      node.write(value)
+      acknowledge(node, "n2", durable)
+      node.wait(10)
+    }
+    assert.strictEqual(node.health.undelivered, 0)
+    return node
+  }
+
+  it.each([
+    { event: "stays", link: {}, nodes: ["n1", "n2"], undelivered: 0 },
+    { event: "leaves", link: {}, nodes: ["n1", "n3"], undelivered: 2 },
+    { event: "restarts", link: peers({ n2: true }, "second"), nodes: ["n1", "n2"], undelivered: 2 }
+  ])("if their holder $event, $undelivered writes are undelivered, and none if it has a disk", (given) => {
+    const counts = [false, true].map((durable) => {
+      const node = withCopies(durable)
+      node.update(given.link, given.nodes)
+      node.update()
+      return node.health.undelivered
+    })
+    assert.deepStrictEqual(counts, [given.undelivered, 0])
+  })
+
+  it.each([true, false])("the acknowledgement of a peer that has left counts only if it has a disk: %s", (durable) => {
+    const node = caughtUp()
+    node.write("a")
+    acknowledge(node, "gone", durable)
+    assert.strictEqual(node.health.undelivered, durable ? 0 : 1)
+  })
+
+  it.each([
+    { nodes: ["n1", "n2"], hasLostPeers: true, isLeaving: true, undelivered: 2 },
+    { nodes: ["n1", "n2"], hasLostPeers: true, isLeaving: false, undelivered: 0 },
+    { nodes: ["n1", "n2"], hasLostPeers: false, isLeaving: true, undelivered: 0 },
+    { nodes: ["n1", "n2", "n3"], hasLostPeers: true, isLeaving: true, undelivered: 0 }
+  ])(
+    "among $nodes (lost peers: $hasLostPeers), the offer of their holder (leaving: $isLeaving) makes $undelivered undelivered",
+    ({ hasLostPeers, isLeaving, nodes, undelivered }) => {
+      const node = withCopies(false, nodes)
+      node.update({ hasLostPeers })
+      node.receive("n2", { type: "gossip_offer", ack: 1, leaving: isLeaving })
+      assert.strictEqual(node.health.undelivered, undelivered)
+    }
+  )
+
+  it.each([true, false])("a node that is leaving misses a holder only if some peer is lost: %s", (hasLostPeers) => {
+    const node = withCopies()
+    node.drain()
+    node.update({ hasLostPeers }, ["n1", "n3"])
+    assert.strictEqual(node.health.undelivered, hasLostPeers ? 2 : 0)
+  })
+})
+
+describe("a drain", () => {
+  it.each([
+    { isDurable: false, timeoutMs: 3000 },
+    { isDurable: true, timeoutMs: 400 }
+  ])("a drain (disk: $isDurable) repeats a write four times a second, and gives up after $timeoutMs ms", (given) => {
+    const node = caughtUp()
+    node.write("a")
+    const sent = [...node.drain(given.isDurable), ...node.wait(250)]
+    assert.deepStrictEqual(times("list", sent), ["0 all", "250 all"])
+    assert.deepStrictEqual([250 + drainMs(node), node.readiness], [given.timeoutMs, "shutting-down"])
+    assert.isEmpty(only("list", node.wait(5000)))
+  })
+
+  it("a node without a disk offers its data even if all its writes are acknowledged, but does not wait long", () => {
+    const node = caughtUp({ store: setOf([1]) }, peers({ n2: true }))
+    assert.deepInclude(node.drain()[0], { is: "gossip_offer", leaving: true })
+    assert.deepStrictEqual(
+      [node.health.undelivered, times("gossip_offer", node.wait(250)), drainMs(node)],
+      [0, ["250 n2"], 150]
+    )
+  })
+
+  it("a node with a disk, without data or without a connection has nothing to offer, and leaves at once", () => {
+    const store = setOf([1])
+    const [durable, empty, disconnected] = [caughtUp({ store }), caughtUp(), caughtUp({ store })]
+    disconnected.update({ isConnected: false })
+    assert.isEmpty([...durable.drain(true), ...empty.drain(), ...disconnected.drain()])
+    assert.deepStrictEqual([durable, empty, disconnected].map(drainMs), [0, 0, 0])
+  })
+
+  it("all that a node has is undelivered if none of its peers has caught up, until one acknowledges its offer", () => {
+    const node = caughtUp({ store: setOf([1, 2]) }, peers({ n2: false }))
+    node.write(3)
+    acknowledge(node)
+    node.wait(10)
+    node.write(4)
+    const [list] = node.drain()
+    assert.strictEqual(node.health.undelivered, 4)
+    acknowledge(node)
+    assert.deepStrictEqual([node.health.undelivered, node.health.isDraining], [1, true])
+    node.receive("n2", { type: "gossip_ack", id: Number(Object(list?.["ack"]).id) })
+    assert.deepStrictEqual([node.health.undelivered, node.health.isDraining], [0, false])
+  })
+
+  it("a node that has not caught up does not take its data for the only copy", () => {
+    const node = joining({}, peers({ n2: false }))
+    node.page({ messages: [1], ...leaving(1) })
+    node.drain()
+    assert.strictEqual(node.health.undelivered, 0)
+  })
+
+  it.each([
+    { isDurable: false, buckets: [[1, 0, 0]], leftMs: 3000 },
+    { isDurable: false, buckets: [], leftMs: 2700 },
+    { isDurable: true, buckets: [[1, 0, 0]], leftMs: 100 }
+  ] as const)("a drain (disk: $isDurable) has $leftMs ms left after a pull of $buckets", (given) => {
+    const node = caughtUp()
+    node.write("a")
+    node.drain(given.isDurable)
+    node.wait(300)
+    node.receive("n2", { type: "gossip_pull", id: 1, buckets: given.buckets })
+    assert.strictEqual(drainMs(node), given.leftMs)
+  })
+
+  it("a drain that has given up does not begin again when a peer pulls", () => {
+    const node = caughtUp()
+    node.write("a")
+    node.drain()
+    drainMs(node)
+    node.receive("n2", { type: "gossip_pull", id: 1, buckets: [[1, 0, 0]] })
+    assert.isFalse(node.health.isDraining)
+  })
+
+  it.each([
+    { link: {}, undelivered: 0 },
+    { link: { hasLostPeers: true }, undelivered: 1 },
+    { link: { isDiscovered: false }, undelivered: 1 },
+    { link: { isConnected: false }, undelivered: 1 }
+  ])(
+    "a drain whose last peer is gone, with the link $link, leaves $undelivered undelivered",
+    ({ link, undelivered }) => {
+      const node = caughtUp()
+      node.write("a")
+      node.drain()
+      node.update(link, ["n1"])
+      assert.deepStrictEqual([node.health.undelivered, node.health.isDraining], [undelivered, undelivered > 0])
+    }
+  )
+})

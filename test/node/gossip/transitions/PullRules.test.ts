@@ -1,0 +1,430 @@
+/**
+ * The rules of a pull at the node that pulls: whom it asks, for how long it waits, and what the pages mean.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
+import { digestAsOf } from "../../../../src/node/gossip/State.ts"
+import { asTable, emptyTable } from "../../../../src/service/map/data/Table.ts"
+import { scan } from "../../../../src/service/map/data/Views.ts"
+import { assertMentions } from "../../../Mentions.ts"
+import { setOf } from "../Sets.ts"
+import {
+  caughtUp,
+  joining,
+  leaving,
+  only,
+  outline,
+  peers,
+  type ScriptedNode,
+  type Setup,
+  times
+} from "./ScriptedNode.ts"
+
+const offer = (node: ScriptedNode, peer: string, fields = {}) => node.receive(peer, { type: "gossip_offer", ...fields })
+
+/** A node that is current, has measured a round trip of this length, and has just asked n2 for a page. */
+const repairing = (setup: Setup = {}, roundTripMs = 0) => {
+  const node = joining(setup)
+  node.wait(roundTripMs)
+  node.page()
+  offer(node, "n2")
+  return node
+}
+
+const pulls = (node: ScriptedNode, durationMs: number) => times("gossip_pull", node.wait(durationMs))
+
+const other = { count: 99, sum: 1 }
+
+describe("the timeouts of a pull", () => {
+  it("a repair repeats its request twice with backoff, gives up, and is more patient the next time", () => {
+    const node = repairing()
+    assert.deepStrictEqual(pulls(node, 10_000), ["250 n2", "750 n2"])
+    offer(node, "n2")
+    assert.deepStrictEqual(pulls(node, 10_000), ["1000 n2", "3000 n2"])
+  })
+
+  it.each([
+    { roundTripMs: 100, messages: [], timeoutMs: 400 },
+    { roundTripMs: 900, messages: [], timeoutMs: 1000 },
+    { roundTripMs: 900, messages: ["item"], timeoutMs: 3600 },
+    { roundTripMs: 2500, messages: ["item"], timeoutMs: 8000 }
+  ])("after a page with $messages that took $roundTripMs ms, a request times out in $timeoutMs ms", (given) => {
+    const node = repairing({}, 900)
+    node.wait(given.roundTripMs)
+    node.page({ messages: given.messages, ...leaving(1) })
+    assert.strictEqual(pulls(node, 8000)[0], `${given.timeoutMs} n2`)
+  })
+
+  it("a repair begins with a timeout of a second at most, however slow the last transfer was", () => {
+    const node = joining()
+    node.wait(900)
+    node.page({ messages: ["item"] })
+    offer(node, "n2")
+    assert.deepStrictEqual(pulls(node, 1000), ["1000 n2"])
+  })
+
+  it("a joiner leaves a peer that does not answer at all, and gives each next one longer, up to eight seconds", () => {
+    assert.deepStrictEqual(pulls(joining(), 31_000), [
+      "1000 n3",
+      "3000 n2",
+      "7000 n3",
+      "15000 n2",
+      "23000 n3",
+      "31000 n2"
+    ])
+  })
+
+  it("a joiner waits at least a second for a further page, and asks three times before it changes the peer", () => {
+    const node = joining()
+    node.page(leaving(1))
+    assert.deepStrictEqual(pulls(node, 7000), ["1000 n2", "3000 n2", "7000 n3"])
+  })
+
+  it("a page of another peer, or for an earlier request, is ignored", () => {
+    const node = joining()
+    const first = Number(node.request["id"])
+    node.page(leaving(1))
+    const page = { type: "gossip_page", covered: 1, messages: [1], splits: [], digest: other, current: true } as const
+    node.receive("n2", { ...page, id: first })
+    node.receive("n3", { ...page, id: Number(node.request["id"]) })
+    assert.deepStrictEqual([node.state.store.size, node.readiness], [0, "catching-up"])
+  })
+
+  it("the ids of requests follow the clock, so that no page for an earlier process matches", () => {
+    const node = joining()
+    assert.strictEqual(node.request["id"], node.nowMs)
+  })
+})
+
+describe("the queue of pulls", () => {
+  const drainQueue = (node: ScriptedNode) => {
+    const asked = []
+    for (let next = only("gossip_pull", node.page()); next.length > 0; next = only("gossip_pull", node.page())) {
+      asked.push(node.request.to)
+    }
+    return asked
+  }
+
+  it("of the differences that show during a pull, only the latest is followed up", () => {
+    const node = repairing()
+    offer(node, "n2")
+    offer(node, "n3")
+    assert.deepStrictEqual(drainQueue(node), ["n3"])
+  })
+
+  it("each peer that waits for an acknowledgement gets one pull, however often it repeats its offer", () => {
+    const node = caughtUp()
+    for (const peer of ["n2", "n2", "n3", "n3"]) offer(node, peer, { ack: 7 })
+    offer(node, "n2")
+    assert.deepStrictEqual(drainQueue(node), ["n3", "n2"])
+    assert.deepStrictEqual(times("gossip_ack", node.sent), ["0 n2", "0 n3"])
+  })
+
+  it("a new offer of the peer that is being pulled from gets a pull of its own", () => {
+    const node = caughtUp()
+    for (const ack of [7, 8]) offer(node, "n2", { ack })
+    drainQueue(node)
+    assert.deepStrictEqual(
+      only("gossip_ack", node.sent).map(({ id }) => id),
+      [7, 8]
+    )
+  })
+
+  it("at most 64 pulls wait", () => {
+    const node = repairing()
+    for (const index of Arr.range(1, 70)) offer(node, `p${index}`, { ack: 1 })
+    assert.lengthOf(drainQueue(node), 64)
+  })
+
+  it("a peer that speaks takes the place of one that has missed its first request, but only once", () => {
+    const node = repairing()
+    assert.isEmpty(offer(node, "n3"))
+    node.wait(250)
+    assert.isEmpty(offer(node, "n2"))
+    assert.deepStrictEqual(outline(offer(node, "n3")), ["gossip_pull n3"])
+    assert.deepStrictEqual(pulls(node, 1000), ["1000 n3"])
+    assert.isEmpty(offer(node, "n2"))
+  })
+
+  it("a peer that has sent a page keeps its place, though a later request has timed out", () => {
+    const node = repairing()
+    node.page(leaving(1))
+    node.wait(250)
+    assert.isEmpty(offer(node, "n3"))
+  })
+
+  it("a peer that leaves is not waited for, and loses its place in the queue", () => {
+    const node = caughtUp({}, {}, ["n1", "n2", "n3", "n4"])
+    for (const peer of ["n2", "n3", "n4"]) offer(node, peer, { ack: 1 })
+    assert.isEmpty(node.update())
+    assert.deepStrictEqual(outline(node.update({}, ["n1", "n4"])), ["gossip_pull n4"])
+  })
+
+  it("a node without a connection pulls nothing, and catches up when it has one again", () => {
+    const node = repairing()
+    node.update({ isConnected: false })
+    assert.isEmpty([...offer(node, "n3"), ...node.wait(5000)])
+    assert.strictEqual(node.readiness, "disconnected")
+    assert.deepStrictEqual(outline(node.update({ isConnected: true, connects: 2 })), ["gossip_pull n3"])
+    assert.strictEqual(node.readiness, "catching-up")
+  })
+})
+
+describe("the pages of a pull", () => {
+  it("the first page checks the digests again, and ends the pull if they have become equal", () => {
+    const node = caughtUp()
+    node.compare("n3", 1)
+    assert.strictEqual(node.request["up_to"], node.wallMs)
+    assert.isEmpty(node.page({ ...leaving(1), confirmed: node.digest() }))
+    node.compare("n3", 1)
+    node.page({ ...leaving(1), confirmed: { ...node.digest(), sum: 1 } })
+    assert.deepInclude(node.request, { buckets: [[16, 0, 0]] })
+    assert.notProperty(node.request, "up_to")
+  })
+
+  it("a node that catches up does not let equal digests of the past end a pull", () => {
+    const node = joining()
+    offer(node, "n3", { up_to: node.wallMs })
+    node.page({ current: false })
+    assert.deepStrictEqual([node.request.to, node.request["up_to"]], ["n3", undefined])
+  })
+
+  it("a request names the size limit of the link, if there is one", () => {
+    const limits = [5000, Infinity].map((maxBytes) => joining({}, { maxBytes }).request["max_bytes"])
+    assert.deepStrictEqual(limits, [5000, undefined])
+  })
+
+  it("buckets that a page does not cover are asked for again, but every page counts for one", () => {
+    const node = repairing()
+    node.page(leaving(4))
+    node.page({ covered: 2 })
+    node.page({ covered: 0 })
+    assert.deepStrictEqual(node.request["buckets"], [[19, 0, 0]])
+  })
+
+  it.each([
+    { covered: 1, messages: ["new"], readiness: "catching-up" },
+    { covered: 1, messages: [], readiness: "current" },
+    { covered: 2, messages: ["new"], readiness: "current" }
+  ])("a node whose page with $messages covers $covered of two buckets is $readiness", ({ readiness, ...page }) => {
+    const node = repairing()
+    node.page(leaving(2))
+    node.page({ ...page, ...leaving(1) })
+    assert.strictEqual(node.readiness, readiness)
+  })
+
+  it.each([
+    { cause: "a digest", digest: other, sent: ["gossip_offer n2"] },
+    { cause: "a digest", digest: setOf([]).digest, sent: [] },
+    { cause: "an offer with a time", digest: other, sent: ["gossip_offer n2"] },
+    { cause: "an offer without a time", digest: other, sent: [] }
+  ])("a pull that $cause has caused and that ends at the digest $digest sends $sent", ({ cause, digest, sent }) => {
+    const node = caughtUp()
+    if (cause === "a digest") node.compare("n2", 1)
+    else offer(node, "n2", cause === "an offer with a time" ? { up_to: 0 } : {})
+    assert.deepStrictEqual(outline(node.page({ digest })), sent)
+  })
+
+  it("a joiner that has more than its peer offers it a pull", () => {
+    assert.deepStrictEqual(outline(joining().page({ digest: other })), ["gossip_offer n2"])
+  })
+
+  it("after new items were pulled, digests of the next two meetings are not compared", () => {
+    const node = repairing()
+    node.page({ messages: ["new"] })
+    const isKnown = (aheadMs: number) => digestAsOf(node.state, node.wallMs + aheadMs) !== undefined
+    assert.deepStrictEqual([299, 300].map(isKnown), [false, true])
+    node.wait(1000)
+    offer(node, "n2")
+    node.page({ messages: ["new"] })
+    assert.deepStrictEqual([isKnown(0), node.counts], [true, { gossip_duplicates_received: 1 }])
+  })
+
+  it("a pull that leaves values out is not acknowledged, and its warning names the first five", () => {
+    const node = caughtUp()
+    offer(node, "n2", { ack: 1 })
+    node.page({ omitted: 6, omitted_labels: ["a", "b", "c", "d", "e", "f"], ...leaving(1) })
+    assert.isEmpty(node.page())
+    assertMentions(node.notes[1] ?? "", "n2", "6", '"a"', '"e"', "max_payload")
+    assert.notInclude(node.notes[1], '"f"')
+    assert.deepStrictEqual([node.readiness, node.state.pulls.tooLarge.length], ["isolated", 6])
+  })
+
+  it("a node that is leaving without a disk does not acknowledge the pull that it had begun", () => {
+    const node = caughtUp()
+    offer(node, "n2", { ack: 1 })
+    node.drain()
+    assert.isEmpty(node.page())
+  })
+})
+
+describe("catching up", () => {
+  it("a joiner pulls from a ready peer first", () => {
+    assert.strictEqual(joining({}, peers({ n2: false, n3: true })).request.to, "n3")
+  })
+
+  it("a joiner has caught up with peers that have not caught up themselves only when it has pulled from all", () => {
+    const node = joining()
+    node.page({ current: false, ...leaving(1) })
+    assert.deepStrictEqual([outline(node.page()), node.readiness], [["gossip_pull n3"], "catching-up"])
+    assert.deepStrictEqual([outline(node.page({ current: false })), node.readiness], [[], "current"])
+  })
+
+  it("a node that knows no peer has not caught up before its discovery is complete", () => {
+    const node = joining({}, { isDiscovered: false }, ["n1"])
+    node.wait(10_000)
+    assertMentions(node.health.notCurrent ?? "", "looking for peers")
+    node.update({ isDiscovered: true })
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it.each([
+    { tookMs: 3000, followUps: [] },
+    { tookMs: 3001, followUps: ["gossip_pull n2"] }
+  ])("a catch-up that took $tookMs ms is followed by $followUps, and by no further pull", ({ followUps, tookMs }) => {
+    const node = joining()
+    node.page(leaving(1))
+    node.wait(tookMs)
+    assert.deepStrictEqual(outline(node.page()), followUps)
+    node.nowMs += 4000
+    assert.deepStrictEqual([node.page(), node.readiness], [[], "current"])
+  })
+
+  it("a long repair needs no follow-up", () => {
+    const node = repairing()
+    node.nowMs += 4000
+    assert.isEmpty(node.page())
+  })
+
+  it("with repair switched off, a joiner pulls nothing", () => {
+    const node = joining({ settings: { repair_interval_ms: 0 } })
+    assert.deepStrictEqual([node.sent, node.readiness], [[], "current"])
+  })
+
+  it.each([
+    { values: [], current: true, readiness: "catching-up" },
+    { values: [], current: false, readiness: "current" },
+    { values: ["own"], current: true, readiness: "current" }
+  ])(
+    "a node that began with $values and loses its source (current: $current) after a page is $readiness",
+    ({ current, readiness, values }) => {
+      const node = joining({ store: setOf(values) }, peers({ n2: true }), ["n1", "n2"])
+      node.page({ current, messages: ["part"], ...leaving(1) })
+      assertMentions(node.health.notCurrent ?? "", "catching up", "n2")
+      node.update(peers({}), ["n1"])
+      node.wait(5000)
+      assert.strictEqual(node.readiness, readiness)
+    }
+  )
+
+  it("a joiner that has all that its source had does not wait for it, though that has ceased to be current", () => {
+    const node = joining({}, peers({ n2: true, n3: false }))
+    node.page(leaving(1))
+    node.page({ current: false })
+    node.update(peers({ n3: false }), ["n1", "n3"])
+    node.page({ current: false })
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it("a joiner that has lost its source asks the peers that are left every two seconds", () => {
+    const node = joining({}, peers({ n2: true, n3: false }))
+    node.page(leaving(1))
+    node.update(peers({ n3: false }), ["n1", "n3"])
+    node.page({ current: false })
+    assertMentions(node.health.notCurrent ?? "", "lost n2")
+    assert.deepStrictEqual(pulls(node, 2000), ["2000 n3"])
+    node.update(peers({ n3: true }))
+    assertMentions(node.health.notCurrent ?? "", "catching up", "n3")
+  })
+
+  it("a set without room ends its pull at once, and pulls again only when it is asked to", () => {
+    const node = repairing({ options: { maxHeapBytes: 1000 } })
+    assert.isEmpty(node.page({ messages: ["x".repeat(2000)], ...leaving(1) }))
+    assert.deepStrictEqual([pulls(node, 10_000), node.readiness], [[], "out-of-memory"])
+    offer(node, "n3")
+    node.page()
+    assert.strictEqual(node.readiness, "current")
+  })
+})
+
+describe("a pull of a replica with removals", () => {
+  const put = (seq: number, key: string, value = "") => ({ put: ["w", seq, seq, key], value })
+  const removal = (from: number, to = from + 1) => ({ range: ["w", from, to] })
+  const store = emptyTable.merge([put(0, "a"), put(1, "b")], Infinity).replica
+  const keysAt = ({ state }: ScriptedNode) =>
+    [...scan(asTable(state.store).applyPendingRemovals(), "")].map(([key]) => key)
+  const large = put(5, "a", "x".repeat(20_000))
+  const small = { store, options: { maxHeapBytes: 5000 } }
+
+  it("removals are held back until the last page, and further pages are asked of the same snapshot", () => {
+    const node = repairing({ store })
+    assert.notProperty(node.request, "snapshot")
+    node.page({ messages: [removal(0), put(2, "c")], digest: other, ...leaving(1) })
+    assert.deepStrictEqual([keysAt(node), node.request["snapshot"]], [["a", "b", "c"], other])
+    node.page()
+    assert.deepStrictEqual(keysAt(node), ["b", "c"])
+  })
+
+  it("a set asks for no snapshot", () => {
+    const node = repairing()
+    node.page(leaving(1))
+    assert.notProperty(node.request, "snapshot")
+  })
+
+  it.each([0, 1, 2])("a pull whose page %i of three is torn removes nothing, and begins again", (tornPage) => {
+    const node = repairing({ store })
+    const pages = [{ messages: [removal(0)], ...leaving(2) }, { covered: 1 }, {}]
+    for (const [index, page] of pages.entries()) node.page({ ...page, torn: index === tornPage })
+    assert.deepStrictEqual(keysAt(node), ["a", "b"])
+    assert.deepNestedInclude(node.request, { "buckets[0][0]": 1 })
+    node.page({ messages: [removal(1)] })
+    assert.deepStrictEqual(keysAt(node), ["a"])
+  })
+
+  it("removals are merged a thousand a step, also after the peer has left, and a repeated page does not disturb that", () => {
+    const node = repairing({ store: emptyTable })
+    const messages = Arr.makeBy(2500, (index) => removal(2 * index))
+    node.page({ messages })
+    node.page({ messages })
+    node.update({}, ["n1", "n3"])
+    const counts = [0, 1, 1].map((durationMs) => (node.wait(durationMs), asTable(node.state.store).dots.rangeCount))
+    assert.deepStrictEqual(counts, [1000, 2000, 2500])
+  })
+
+  it.each([
+    { why: "has no room for", page: { messages: [large] } },
+    { why: "cannot be sent", page: { omitted: 1, omitted_labels: ["a"] } }
+  ])("a node keeps the old value of a key whose new one it $why, and applies the other removals", ({ page }) => {
+    const node = repairing(small)
+    node.page({ ...page, ...leaving(1) })
+    node.page({ messages: [removal(0, 2)] })
+    assert.deepStrictEqual(keysAt(node), ["a"])
+  })
+
+  it.each([
+    { pages: 1, restMs: 2000 },
+    { pages: 30, restMs: 3000 }
+  ])("a node without room after $pages pages ignores offers, and looks again in $restMs ms", ({ pages, restMs }) => {
+    const node = repairing(small)
+    offer(node, "n3")
+    for (let page = 1; page < pages; page++) node.page(leaving(1))
+    assert.isEmpty([...node.page({ messages: [large] }), ...offer(node, "n3"), ...node.update()])
+    assert.deepStrictEqual([pulls(node, restMs), node.readiness], [[`${restMs} n2`], "out-of-memory"])
+    assert.deepStrictEqual(
+      [outline(node.page({ current: false })), node.readiness],
+      [["gossip_pull n3"], "catching-up"]
+    )
+  })
+
+  it("a node without room whose peer does not answer rests before it asks again", () => {
+    const node = repairing(small)
+    node.page({ messages: [large] })
+    assert.deepStrictEqual(pulls(node, 5000), ["2000 n2", "5000 n2"])
+  })
+
+  it("a removal for which there is no room leaves the node out of memory", () => {
+    const node = repairing(small)
+    node.page({ messages: Arr.makeBy(100, (index) => removal(10 + 2 * index)) })
+    assert.strictEqual(node.readiness, "out-of-memory")
+  })
+})

@@ -1,0 +1,352 @@
+/**
+ * The rules of repair by IBLTs: under Maelstrom, and with peers before 0.3.0.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
+import * as Digest from "../../../../src/node/gossip/data/Digest.ts"
+import * as Iblt from "../../../../src/node/gossip/data/Iblt.ts"
+import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
+import type { Value } from "../../../../src/node/protocol/Value.ts"
+import { assertMentions } from "../../../Mentions.ts"
+import { setOf } from "../Sets.ts"
+import {
+  caughtUp,
+  joining,
+  leaving,
+  type Message,
+  only,
+  outline,
+  peers,
+  ScriptedNode,
+  type Setup,
+  times
+} from "./ScriptedNode.ts"
+
+const withoutLink = (values: ReadonlyArray<Value>, settings: Setup["settings"] = {}) => {
+  const node = new ScriptedNode({
+    store: setOf(values),
+    settings: { fanout: 0, ...settings },
+    options: { publishes: false }
+  })
+  node.nodes = ["n1", "n2", "n3", "n4"]
+  return node
+}
+
+/** A peer lists the hashes of all its values. */
+const listHashes = (node: ScriptedNode, peer: string, values: ReadonlyArray<Value>, fields = {}) =>
+  node.receive(peer, {
+    type: "gossip_sketch",
+    kind: "hashes",
+    part: 0,
+    parts: 1,
+    hashes: values.map(Digest.hash),
+    ...fields
+  })
+
+const repair = (node: ScriptedNode, peer: string, messages: ReadonlyArray<Value>, want: ReadonlyArray<Value> = []) =>
+  node.receive(peer, { type: "gossip_repair", messages, want: want.map(Digest.hash) })
+
+/** A host's list, with a digest that has so many more values than this node's, or an equal one. */
+const hostList = (node: ScriptedNode, host: string, surplus = 0) => {
+  const { count, sum } = node.state.store.digest
+  const earlier = { ago: 1000, count: count + surplus, sum: sum + surplus }
+  return node.receive(host, { type: "gossip", kind: "list", values: [], meeting: node.wallMs, wait: 0, earlier })
+}
+
+const repairsOf = (sent: ReadonlyArray<Message>) =>
+  only("gossip_repair", sent).map(({ messages, to, want }) => [to, messages, want])
+
+const isBroughtToMeeting = (node: ScriptedNode) => Protocol.unconfirmedCount(node.state) > 0
+
+const many = setOf(Arr.range(1, 10_001))
+
+describe("a comparison without a link", () => {
+  it("a different digest starts one reconciliation, and another one after 625 ms or a repair", () => {
+    const node = withoutLink([1])
+    assert.deepStrictEqual(outline(node.compare("n2", 1)), ["gossip_sketch n2"])
+    assertMentions(node.notes[0] ?? "", "from n2", "1", "2")
+    node.wait(624)
+    assert.isEmpty(node.compare("n3", 1))
+    node.wait(1)
+    assert.lengthOf(node.compare("n3", 1), 1)
+    repair(node, "n3", [])
+    assert.isEmpty(node.compare("n3", 1))
+    repair(node, "n3", [2])
+    node.wait(200)
+    assert.lengthOf(only("gossip_sketch", node.compare("n4", 1, 200)), 1)
+  })
+
+  it("an answer is expected sooner where hosts wait for a shorter time", () => {
+    const node = withoutLink([1])
+    node.receive("n2", { type: "gossip", kind: "list", values: [], meeting: node.wallMs, wait: 0, needed: 38 })
+    node.compare("n2", 1)
+    node.wait(100)
+    assert.lengthOf(node.compare("n2", 1), 1)
+  })
+
+  it("the first IBLT is a large one only if the counts show that a small one would not decode", () => {
+    const sizes = [1, -200].map((surplus) => withoutLink(Arr.range(1, 300)).compare("n2", surplus)[0]?.["kind"])
+    assert.deepStrictEqual(sizes, ["sketch", "hashes"])
+  })
+
+  it("a node compares with each peer in turn, and doubles its interval with each equal digest", () => {
+    const node = withoutLink([1])
+    const sent = only("compare", node.wait(3000))
+    assert.deepStrictEqual(
+      sent.map(({ at }) => at),
+      [1000, 2000, 3000]
+    )
+    assert.sameMembers(
+      sent.map(({ to }) => to),
+      ["n2", "n3", "n4"]
+    )
+    node.compare("n2")
+    node.compare("n2")
+    assert.deepStrictEqual(
+      node.wait(8000).map(({ at }) => at),
+      [4000, 8000]
+    )
+    listHashes(node, "n2", [1])
+    assert.deepStrictEqual(
+      node.wait(2000).map(({ at }) => at),
+      [1000, 2000]
+    )
+  })
+
+  it("a digest is as of the time whose lists have arrived, which is longer ago if hosts do not wait for all", () => {
+    const [node, hasty] = [withoutLink([]), withoutLink([], { attendance: 0.5 })]
+    node.receive("n2", { type: "gossip", kind: "list", values: [], meeting: node.wallMs, wait: 0, needed: 48 })
+    assert.deepStrictEqual(
+      [node.wait(1000)[0]?.["confirmed"], hasty.wait(1000)[0]?.["confirmed"]],
+      [node.digest(110), hasty.digest(2200)]
+    )
+  })
+
+  it("a host's list with an equal digest takes the place of the node's own comparison", () => {
+    const node = withoutLink([1])
+    node.wait(1500)
+    assert.isEmpty(hostList(node, "n2"))
+    assert.deepStrictEqual(
+      node.wait(1000).map(({ at }) => at),
+      [1000]
+    )
+  })
+
+  it("a digest from the far future, or any where repair is off, is not answered", () => {
+    const off = withoutLink([1], { repair_interval_ms: 0 })
+    assert.isEmpty([
+      ...withoutLink([1]).compare("n2", 1, -2 * 86_400_000),
+      ...off.compare("n2", 1),
+      ...hostList(off, "n2", 1)
+    ])
+  })
+
+  it("what the host with a different digest repairs was listed to all, so it goes to no meeting", () => {
+    const node = withoutLink([1])
+    assert.deepInclude(hostList(node, "n2", 1)[0], {
+      is: "gossip_sketch",
+      to: "n2",
+      pulls: true,
+      confirmed: node.digest(1000)
+    })
+    assertMentions(node.notes[0] ?? "", "host n2")
+    repair(node, "n2", [2])
+    assert.deepStrictEqual([isBroughtToMeeting(node), times("compare", node.wait(999))], [false, []])
+  })
+
+  it("what any other peer repairs goes to a meeting, and the next comparison comes early", () => {
+    const node = withoutLink([1])
+    node.compare("n2", 1)
+    repair(node, "n2", [1, 2])
+    assert.deepStrictEqual([isBroughtToMeeting(node), node.counts], [true, { gossip_duplicates_received: 1 }])
+    assert.deepStrictEqual(
+      only("compare", node.wait(999)).map(({ at }) => at),
+      [625]
+    )
+  })
+
+  it("without meetings, what a peer repairs is forwarded", () => {
+    const kinds = repair(withoutLink([1], { meeting_ms: 0 }), "n2", [2], [1]).map(({ is }) => is)
+    assert.deepStrictEqual(kinds, ["forward", "gossip_repair"])
+  })
+})
+
+describe("the answer to a summary", () => {
+  const [wanted] = [Digest.hash("theirs")]
+
+  it("a peer is sent what it lacks, and is asked for the rest in the last of those messages", () => {
+    const node = withoutLink([1, 2], { message_values: 1 })
+    const sent = listHashes(node, "n2", ["theirs"])
+    assert.sameDeepMembers(
+      sent.map(({ messages }) => messages),
+      [[1], [2]]
+    )
+    assert.deepStrictEqual([sent.map(({ want }) => want), node.state.statistics.gossipSent], [[[], [wanted]], 2])
+  })
+
+  it("a request that does not fit beside the values has a message of its own", () => {
+    const large = "x".repeat(3590)
+    assert.deepStrictEqual(repairsOf(listHashes(withoutLink([large], { message_bytes: 4000 }), "n2", ["theirs"])), [
+      ["n2", [large], []],
+      ["n2", [], [wanted]]
+    ])
+    assert.deepStrictEqual(repairsOf(listHashes(withoutLink([]), "n2", ["theirs"])), [["n2", [], [wanted]]])
+    assert.isEmpty(listHashes(withoutLink([1]), "n2", [1]))
+  })
+
+  it("values that wait for a meeting are not repaired", () => {
+    const node = withoutLink([])
+    node.write(1)
+    assert.isEmpty(listHashes(node, "n2", []))
+  })
+
+  it("a host reconciles with the first of the peers that have one digest, and serves the others with the result", () => {
+    const node = withoutLink(["ours"])
+    const confirmed = { up_to: node.wallMs - 500, count: 1, sum: wanted }
+    assert.deepStrictEqual(repairsOf(listHashes(node, "n2", ["theirs"], { confirmed })), [["n2", ["ours"], [wanted]]])
+    assert.deepStrictEqual(repairsOf(listHashes(node, "n3", ["theirs"], { confirmed })), [["n3", ["ours"], []]])
+    const sent = repair(node, "n2", ["theirs"], ["ours"])
+    assert.deepStrictEqual(outline(sent), ["gossip_repair n2", "gossip_repair n3", "list n4"])
+    assert.deepInclude(sent[2], { values: ["theirs"], meeting: confirmed.up_to, wait: 0 })
+    assert.deepStrictEqual([isBroughtToMeeting(node), repair(node, "n2", ["theirs"])], [false, []])
+  })
+
+  it.each([
+    { peer: "n3", afterMs: 624, count: 1, isAsked: false },
+    { peer: "n3", afterMs: 625, count: 1, isAsked: true },
+    { peer: "n3", afterMs: 0, count: 2, isAsked: true },
+    { peer: "n2", afterMs: 0, count: 1, isAsked: true }
+  ])("$peer with a count of $count, $afterMs ms after n2 with 1, is asked for its values: $isAsked", (given) => {
+    const node = withoutLink([])
+    const confirmed = { up_to: node.wallMs, count: 1, sum: wanted }
+    listHashes(node, "n2", ["theirs"], { confirmed })
+    listHashes(node, "n4", ["theirs"], { confirmed: { ...confirmed, count: 9 } })
+    node.wait(given.afterMs)
+    const sent = listHashes(node, given.peer, ["theirs"], { confirmed: { ...confirmed, count: given.count } })
+    assert.lengthOf(sent, Number(given.isAsked))
+  })
+
+  /** An IBLT of so many hashes that never decodes. */
+  const undecodable = (count: number, cellCount: number) => Iblt.make(Arr.range(-count, -1).map(Digest.hash), cellCount)
+
+  it.each([
+    { count: 9000, cellCount: Iblt.smallCellCount, pulls: true, sent: "gossip_offer" },
+    { count: 9001, cellCount: Iblt.smallCellCount, pulls: true, sent: "gossip_sketch" },
+    { count: 11_002, cellCount: Iblt.smallCellCount, pulls: true, sent: "gossip_pull" },
+    { count: 11_002, cellCount: Iblt.smallCellCount, pulls: undefined, sent: "gossip_sketch" },
+    { count: 10_000, cellCount: Iblt.largeCellCount, pulls: true, sent: "gossip_offer" },
+    { count: 10_001, cellCount: Iblt.largeCellCount, pulls: true, sent: "gossip_pull" }
+  ])(
+    "a node with 10,001 values answers $cellCount cells of $count others (pulls: $pulls) with a $sent",
+    ({ cellCount, count, pulls, sent }) => {
+      const summary = {
+        type: "gossip_sketch",
+        kind: "sketch",
+        part: 0,
+        parts: 1,
+        cells: undecodable(count, cellCount),
+        pulls
+      } as const
+      assert.deepStrictEqual(outline(new ScriptedNode({ store: many }).receive("n2", summary)), [`${sent} n2`])
+    }
+  )
+
+  it("a set of 10,000 values is repaired at once, and never by a pull", () => {
+    const sent = listHashes(withoutLink(Arr.range(1, 10_000)), "n2", [], { pulls: true })
+    assert.deepStrictEqual(outline(sent), ["gossip_repair n2"])
+  })
+
+  it("during a transfer a node answers only the summaries of parts", () => {
+    const node = caughtUp({ store: setOf(Arr.range(1, 20)) })
+    node.receive("n2", { type: "gossip_offer" })
+    node.page(leaving(1))
+    assert.deepStrictEqual(
+      [1, 2].map((parts) => listHashes(node, "n3", [], { parts }).length),
+      [0, 1]
+    )
+  })
+})
+
+describe("a peer before 0.3.0", () => {
+  const legacy = { legacyPeers: new Set(["n2"]) }
+  const pair = ["n1", "n2"]
+
+  it("a joiner prefers a newer peer to one before 0.3.0, and tells no digest until it has caught up", () => {
+    const node = joining({}, legacy)
+    assert.deepStrictEqual([node.request.to, only("compare", node.wait(500))], ["n3", []])
+    assert.isEmpty(node.compare("n2", 1))
+    node.page()
+    assert.deepStrictEqual(
+      [outline(node.compare("n2", 1)), node.compare("n2", undefined, 6000)],
+      [["gossip_sketch n2"], []]
+    )
+    assert.isNotEmpty(only("compare", node.wait(2000)))
+  })
+
+  it("a joiner draws an IBLT from a peer before 0.3.0, and has caught up when a whole one shows nothing new", () => {
+    const node = joining({}, legacy, pair)
+    assert.deepInclude(node.sent[0], { to: "n2", confirmed: { up_to: node.wallMs, count: 0, sum: -1 } })
+    listHashes(node, "n2", [], { parts: 2 })
+    listHashes(node, "n3", [])
+    listHashes(node, "n2", ["theirs"])
+    repair(node, "n2", ["theirs"])
+    assert.deepStrictEqual([node.readiness, isBroughtToMeeting(node)], ["catching-up", false])
+    listHashes(node, "n2", ["theirs"])
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it("an IBLT of a newer peer does not end a pull from one before 0.3.0", () => {
+    const node = joining()
+    listHashes(node, "n2", [])
+    assert.strictEqual(node.readiness, "catching-up")
+  })
+
+  it("a whole IBLT that lacks nothing acknowledges what the node has replayed", () => {
+    const node = joining({ store: setOf([1]) }, legacy, pair)
+    const after = (values: ReadonlyArray<Value>, parts: number) => (
+      listHashes(node, "n2", values, { parts }),
+      node.health.undelivered
+    )
+    assert.deepStrictEqual([after([], 1), after([1], 2), after([1], 1)], [1, 1, 0])
+  })
+
+  it.each([
+    { host: "n2", undelivered: 0 },
+    { host: "n3", undelivered: 1 }
+  ])(
+    "a peer before 0.3.0 is asked for no acknowledgement, and a list of $host leaves $undelivered undelivered",
+    ({ host, undelivered }) => {
+      const node = joining({}, legacy, pair)
+      assert.notProperty(node.write("a")[0], "ack")
+      assert.deepStrictEqual(times("arrival", node.wait(1000)), ["1000 n2"])
+      node.nodes = ["n1", "n2", "n3"]
+      node.receive(host, { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs, wait: 0 })
+      assert.strictEqual(node.health.undelivered, undelivered)
+    }
+  )
+
+  it.each([true, false])(
+    "a node hands its data to a peer before 0.3.0 only if that has not caught up: caught up %s",
+    (isEqual) => {
+      const node = joining({ store: setOf([1]) }, {}, ["n1"])
+      node.update({ ...legacy, ...peers({ n2: false }) }, pair)
+      if (isEqual) node.compare("n2")
+      node.wait(1)
+      node.update()
+      const probes = [...node.drain(), ...node.wait(2000)].filter(({ to }) => to === "n2")
+      assert.deepStrictEqual(times("compare", probes), isEqual ? [] : ["0 n2", "1000 n2", "2000 n2"])
+    }
+  )
+
+  it("large differences are pushed to peers before 0.3.0 in turns, a page every 20 ms, and each value once", () => {
+    const node = new ScriptedNode({ store: many, settings: { message_bytes: 25_000 } })
+    assert.isEmpty(["n2", "n3", "n2"].flatMap((peer) => listHashes(node, peer, [])))
+    const pages = only("gossip_repair", node.wait(500))
+    assert.deepStrictEqual(
+      [...new Set(times("gossip_repair", pages))],
+      ["0 n2", "20 n3", "40 n2", "60 n3", "80 n2", "100 n3"]
+    )
+    assert.strictEqual(pages.flatMap(({ messages }) => messages).length, 2 * many.size)
+    assert.strictEqual(node.state.statistics.gossipSent, pages.length)
+  })
+})
