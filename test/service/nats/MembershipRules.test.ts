@@ -1,0 +1,470 @@
+/**
+ * The rules of the membership at one node: what it sends when, whom it believes, and what it tells its parts.
+ *
+ * The ring is g, f, c, b, e, a, d. So g is the beacon, and e watches b, c and f.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import * as Members from "../../../src/service/nats/membership/Members.ts"
+import * as Membership from "../../../src/service/nats/membership/Membership.ts"
+import { among, ScriptedMember, timesOf, versions } from "./ScriptedMember.ts"
+
+const others = ["a", "b", "c", "d", "f", "g"]
+const except = (...dead: ReadonlyArray<string>) => others.filter((name) => !dead.includes(name))
+const connect = (member: ScriptedMember) => member.apply(Membership.onConnect(member.state, member.nowMs))
+const redescribe = (member: ScriptedMember) =>
+  member.apply([Membership.describe(member.state, { max_bytes: 1 }, member.nowMs), []])
+
+describe("the ring", () => {
+  it("the order of the ring and its digest are those of version 0.4.0", () => {
+    const alone = Members.alone("a", { process: "p", seq: 0 })
+    const members = [..."bcdefg"].reduce((all, name) => Members.set(all, name, { process: "p", seq: 1 }), alone)
+    assert.deepStrictEqual([members.ring.join(""), members.digest], ["gfcbead", 1_870_665_655])
+    assert.strictEqual(Members.set(alone, "old", { process: "q" }).digest, -1_215_316_921)
+  })
+
+  it("names with the same hash stand in the same order at every node", () => {
+    const ringAt = (self: string, peer: string) => among(self, [peer]).state.members.ring
+    assert.deepStrictEqual(
+      [ringAt("liquid", "costarring"), ringAt("costarring", "liquid")],
+      [
+        ["costarring", "liquid"],
+        ["costarring", "liquid"]
+      ]
+    )
+  })
+
+  it("a peer before 0.4.0 counts in the view without standing on the ring, and leaves no trace", () => {
+    const member = among("e", ["b"])
+    const { digest } = member.state.members
+    for (const name of ["a", "old"]) member.hear(name, versions["0.3.0"])
+    member.receive("a", { type: "gone", process: "first" })
+    member.receive("b", { type: "probe" })
+    assert.deepNestedInclude(member.lastSent, { "view[0]": 3 })
+    member.receive("old", { type: "gone", process: "first" })
+    assert.deepInclude(member.state.members, { ring: ["b", "e"], offRing: [], silent: [], digest })
+  })
+})
+
+describe("heartbeats", () => {
+  it("a node sends a heartbeat a second to its three successors, and the beacon to all", () => {
+    assert.deepStrictEqual(
+      among("e", others).wait(1999, others),
+      ["a", "d", "g"].map((to) => `1000 heartbeat to ${to}`)
+    )
+    assert.deepStrictEqual(among("g", ["e"]).wait(2000, ["e"]), ["1000 heartbeat to all", "2000 heartbeat to all"])
+  })
+
+  it("a change goes to all at once, changes within 50 ms share a heartbeat, and the regular ones keep their times", () => {
+    const member = among("e", ["b"])
+    member.wait(100)
+    redescribe(member)
+    assert.deepStrictEqual(member.wait(10), ["0 heartbeat to all"])
+    redescribe(member)
+    redescribe(member)
+    assert.deepStrictEqual(member.wait(890), ["40 heartbeat to all", "890 heartbeat to b"])
+    assert.deepInclude(member.lastSent, { seq: 111, age: 1000, max_bytes: 1 })
+  })
+
+  it("among peers before 0.4.0, a node sends to all as often as those expect", () => {
+    const timelineAmong = (count: number) => {
+      const member = among("e", ["b"])
+      for (let index = 0; index < count; index++) member.hear(`old${index}`, versions["0.3.0"])
+      return timesOf("heartbeat to all", member.wait(4000, ["b"]))
+    }
+    assert.deepStrictEqual([1, 198].map(timelineAmong), [
+      [1000, 2000, 3000, 4000],
+      [1000, 3000]
+    ])
+  })
+
+  it("a node answers a probe directly, an accusation and a question of an earlier version to all, and a starting node not at all", () => {
+    const member = among("e", ["b"])
+    assert.deepStrictEqual(member.receive("b", { type: "probe" }), ["heartbeat to b"])
+    assert.deepStrictEqual(member.receive("b", { type: "suspect", node: "e" }), ["heartbeat to all"])
+    assert.isEmpty([...member.receive("b", { type: "who", starting: true }), ...member.wait(100)])
+    assert.deepStrictEqual([...member.receive("b", { type: "who" }), ...member.wait(100)], ["0 heartbeat to all"])
+  })
+})
+
+describe("failure detection", () => {
+  it("a watcher probes a silent peer four times a second, accuses it twice, and drops it after 4.5 s", () => {
+    const member = among("e", others)
+    const timeline = member.wait(6000, except("b"))
+    assert.deepStrictEqual(
+      timesOf("challenge to b", timeline),
+      Array.from({ length: 13 }, (_, round) => 1250 + 250 * round)
+    )
+    assert.deepStrictEqual([timesOf("suspect b", timeline), timesOf("b lost", timeline)], [[2000, 2500], [4500]])
+    assert.isEmpty(timesOf("roll_call to all", timeline))
+  })
+
+  it("a node that hears an accusation probes from the next round on, and accuses nobody itself", () => {
+    const member = among("e", others)
+    member.wait(100, others)
+    for (const node of ["a", "stranger"]) member.receive("b", { type: "suspect", node })
+    const timeline = member.wait(600, except("a"))
+    member.receive("b", { type: "suspect", node: "a" })
+    assert.deepStrictEqual(timeline, ["250 challenge to a", "500 challenge to a"])
+    const rest = member.wait(3000, except("a")).filter((entry) => !/heartbeat|challenge/.test(entry))
+    assert.deepStrictEqual(rest, ["1900 a lost"])
+  })
+
+  it("a peer of 0.4.0 gets probes, and an older one is dropped without any", () => {
+    const member = among("e", [])
+    member.hear("b", versions["0.4.0"])
+    member.hear("old", versions["0.3.0"])
+    const timeline = member.wait(5000)
+    assert.deepStrictEqual(
+      [timesOf("probe to b", timeline)[0], timesOf("to old", timeline), timesOf("old lost", timeline)],
+      [1250, [], [4500]]
+    )
+  })
+
+  it("a peer with a longer timeout leaves the ring after 4.5 s, is probed once a second, and is back with a heartbeat", () => {
+    const member = among("e", ["c"])
+    member.meet("b", { timeout_ms: 30_000 })
+    member.wait(4499, ["c"])
+    assert.include(member.state.members.ring, "b")
+    const timeline = member.wait(1, ["c"])
+    assert.deepStrictEqual(
+      [member.state.members.ring, member.summary.nodes],
+      [
+        ["c", "e"],
+        ["b", "c", "e"]
+      ]
+    )
+    assert.deepStrictEqual(timesOf("challenge to b", [...timeline, ...member.wait(2500, ["c"])]), [500, 1500, 2500])
+    assert.deepStrictEqual([member.hear("b"), member.state.members.ring], [[], ["c", "b", "e"]])
+  })
+
+  it.each([
+    { peers: ["b", "c", "f", "g"], calls: [2000, 2500] },
+    { peers: ["b", "c", "f"], calls: [] }
+  ])("a node among $peers that hears none of those it watches calls the roll at $calls", ({ calls, peers }) => {
+    const timeline = among("e", peers).wait(4000, peers.slice(3))
+    assert.deepStrictEqual(
+      [timesOf("roll_call to all", timeline), timesOf("heartbeat to all", timeline)],
+      [calls, calls.slice(0, 1)]
+    )
+  })
+
+  it("a node answers a roll call at most every 2.5 s, and drops those who do not", () => {
+    const member = among("e", others)
+    const call = (waitMs: number) => {
+      member.receive("b", { type: "roll_call" })
+      return member.wait(waitMs, except("a")).filter((entry) => /to all|lost/.test(entry))
+    }
+    assert.deepStrictEqual([2499, 1, 1].map(call), [["0 heartbeat to all"], ["1 a lost"], ["0 heartbeat to all"]])
+  })
+
+  it("a node is isolated when all its peers have been silent for 3.25 s, and asks all when it hears one again", () => {
+    const member = among("e", ["b", "c"])
+    const { epoch } = member.summary
+    member.wait(3249)
+    assert.deepInclude(member.summary, { isIsolated: false, epoch })
+    member.wait(1)
+    assert.deepInclude(member.summary, { isIsolated: true, epoch: epoch + 1 })
+    assert.deepStrictEqual(member.hear("b"), ["who to all"])
+    assert.deepInclude(member.summary, { isIsolated: false, isDiscovered: false, epoch: epoch + 2 })
+  })
+
+  it("after a connect, a peer has 1.5 s more to answer, and only its watchers probe it before it is suspect", () => {
+    const member = among("e", others)
+    member.wait(100, others)
+    assert.deepStrictEqual(connect(member), ["who to all"])
+    const timeline = member.wait(6000, except("a", "b"))
+    const firstProbes = ["b", "a"].map((name) => timesOf(`challenge to ${name}`, timeline)[0])
+    assert.deepStrictEqual(
+      [firstProbes, timesOf("lost", timeline)],
+      [
+        [250, 2750],
+        [5000, 5000]
+      ]
+    )
+  })
+
+  it("a loss is forgotten when a peer was heard a minute after it, which is a change for the node's parts", () => {
+    const member = among("e", ["b", "c"])
+    const { epoch } = member.summary
+    member.wait(64_999, ["c"])
+    assert.deepInclude(member.summary, { hasLostPeers: true, epoch: epoch + 1 })
+    member.wait(1, ["c"])
+    assert.deepInclude(member.summary, { hasLostPeers: false, epoch: epoch + 2 })
+  })
+
+  it("a goodbye ends the loss of its sender, and of others only if that was the last peer", () => {
+    const member = among("e", ["b", "c", "f", "g"])
+    member.wait(5000, ["f", "g"])
+    const after = (peer: string) => [
+      ...member.receive(peer, { type: "gone", process: "first" }),
+      member.summary.hasLostPeers
+    ]
+    assert.deepStrictEqual(["g", "b", "f"].map(after), [
+      ["g left", true],
+      ["b left", true],
+      ["f left", false]
+    ])
+  })
+})
+
+describe("the handshake", () => {
+  it("a stranger is challenged, and a member is answered only if it asks", () => {
+    const member = among("e", ["b"])
+    assert.deepStrictEqual([member.hear("a"), member.hear("b")], [["challenge to a"], []])
+    assert.deepStrictEqual(member.hear("b", { ask: 7 }), ["response to b"])
+    assert.deepNestedInclude(member.lastSent, { echo: 7, "view[0]": 2 })
+    assert.deepStrictEqual(member.receive("a", { type: "who", from: member.heartbeatOf() }), [
+      "challenge and response to a"
+    ])
+    assert.deepNestedInclude(member.lastSent, { ask: member.nowMs, "view[0]": 3 })
+  })
+
+  it.each([
+    { agoMs: -1, outputs: [] },
+    { agoMs: 4500, outputs: ["a joined"] },
+    { agoMs: 4501, outputs: [] }
+  ])("a response to a challenge of $agoMs ms ago causes $outputs", ({ agoMs, outputs }) => {
+    const member = among("e", [])
+    assert.deepStrictEqual(member.hear("a", { echo: member.nowMs - agoMs }), outputs)
+  })
+
+  it.each([
+    { fields: { age: 1000, seq: 5 }, isBelieved: true },
+    { fields: { age: 999, seq: 5 }, isBelieved: false },
+    { fields: { age: 1000, seq: 4 }, isBelieved: false },
+    { fields: { age: 0, seq: 0, echo: 101_000 }, isBelieved: true },
+    { fields: { age: 0, seq: 0, echo: 100_999 }, isBelieved: false }
+  ])("after a heartbeat of age 1000 and seq 5 at 101000, one with $fields is believed: $isBelieved", (given) => {
+    const member = among("e", ["b"])
+    member.wait(1000)
+    member.hear("b", { seq: 5 })
+    member.hear("b", { ...given.fields, current: false })
+    assert.strictEqual(member.summary.hasCurrentPeer, !given.isBelieved)
+  })
+
+  it.each([
+    { age: 999, outputs: ["b restarted"] },
+    { age: 1000, outputs: [] }
+  ])("a second after a peer's start, another process of age $age causes $outputs", ({ age, outputs }) => {
+    const member = among("e", ["b"])
+    member.wait(1000)
+    // This heartbeat was delayed, which must not make its process look younger.
+    member.hear("b", { age: 500 })
+    assert.deepStrictEqual(member.meet("b", { process: "second", age }), outputs)
+    assert.strictEqual(member.summary.peers.get("b")?.process, outputs.length > 0 ? "second" : "first")
+  })
+
+  it("a process that has replaced another is not replaced by one between them", () => {
+    const member = among("e", ["b"])
+    member.wait(1000)
+    member.meet("b", { process: "third", age: 0 })
+    assert.isEmpty(member.meet("b", { process: "second", age: 500 }))
+  })
+
+  it("the epoch changes with a peer's process or readiness, but not with the rest of its description", () => {
+    const member = among("e", ["b"])
+    member.wait(100)
+    const changes = [
+      { seq: 1, max_bytes: 7 },
+      { seq: 2, current: false },
+      { process: "second", age: 0, current: false }
+    ]
+    const { epoch } = member.summary
+    const seen = changes.map(
+      (fields) => (member.meet("b", fields), [member.summary.epoch - epoch, member.summary.sharedMaxBytes])
+    )
+    assert.deepStrictEqual(seen, [
+      [0, 7],
+      [1, Infinity],
+      [2, Infinity]
+    ])
+  })
+})
+
+describe("a view that differs", () => {
+  /** When the node asks all, while a peer sends a heartbeat with a view every 100 ms. */
+  const resyncTimes = (
+    peer: string,
+    viewAt: (atMs: number, digest: number) => readonly [number, number] | undefined
+  ) => {
+    const member = among("e", others)
+    const times = Array.from({ length: 70 }, (_, index) => 100 * index)
+    return times.filter((atMs) => {
+      const outputs = member.hear(peer, { view: viewAt(atMs, member.state.members.digest) })
+      member.wait(100, except(peer))
+      return outputs.includes("who to all")
+    })
+  }
+
+  it.each([
+    { peer: "b", role: "a watched peer", times: [900, 5900] },
+    { peer: "g", role: "the beacon", times: [1900, 6900] },
+    { peer: "a", role: "any other peer", times: [] }
+  ])("a node that keeps hearing another digest from $role resyncs at $times", ({ peer, times }) => {
+    assert.deepStrictEqual(
+      resyncTimes(peer, () => [7, 1]),
+      times
+    )
+  })
+
+  it("an equal digest, or none, causes no resync", () => {
+    assert.isEmpty([...resyncTimes("b", (_, digest) => [7, digest]), ...resyncTimes("g", () => undefined)])
+  })
+
+  it.each([
+    { peer: "g", size: 8, times: [1900, 6900] },
+    { peer: "g", size: 7, times: [] },
+    { peer: "b", size: 8, times: [] }
+  ])("digests of $size members that keep changing at $peer cause resyncs at $times", ({ peer, size, times }) => {
+    assert.deepStrictEqual(
+      resyncTimes(peer, (atMs) => [size, atMs]),
+      times
+    )
+  })
+
+  it.each([true, false])("a resync comes with a heartbeat only if a peer before 0.4.0 needs one: %s", (hasOld) => {
+    const member = among("e", ["b"])
+    if (hasOld) member.hear("old", versions["0.3.0"])
+    connect(member)
+    assert.deepStrictEqual(member.wait(10), hasOld ? ["0 heartbeat to all"] : [])
+  })
+})
+
+describe("discovery", () => {
+  const joiner = () => {
+    const member = new ScriptedMember("e")
+    connect(member)
+    return member
+  }
+
+  /** How long discovery still takes. */
+  const remainingMs = (member: ScriptedMember, live: ReadonlyArray<string> = []) => {
+    const beganMs = member.nowMs
+    while (!member.summary.isDiscovered && member.nowMs < beganMs + 10_000) member.wait(250, live)
+    return member.nowMs - beganMs
+  }
+
+  it("a node that hears nobody asks in every round, for five seconds, and tells no view meanwhile", () => {
+    const member = joiner()
+    assert.deepStrictEqual(timesOf("who to all", member.wait(750)), [250, 500, 750])
+    assert.notNestedProperty(member.lastSent, "from.view")
+    assert.deepStrictEqual([remainingMs(member), timesOf("who to all", member.wait(1000))], [4250, []])
+  })
+
+  it.each([
+    { fields: { view: [2, 0] }, expectedMs: 0 },
+    { fields: { view: [3, 0] }, expectedMs: 1500 },
+    { fields: { view: [2, 0], current: false }, expectedMs: 1500 }
+  ] as const)("after one answer with $fields, discovery takes $expectedMs ms", ({ expectedMs, fields }) => {
+    const member = joiner()
+    member.meet("b", fields)
+    assert.strictEqual(remainingMs(member, ["b"]), expectedMs)
+    assert.isEmpty(member.outputs.slice(1).filter((output) => output._tag === "Send" && output.message.type === "who"))
+  })
+
+  it("the size of the cluster is taken only from a heartbeat that is believed", () => {
+    const member = joiner()
+    member.hear("a", { view: [1, 0] })
+    member.meet("b", { view: [3, 0] })
+    assert.isFalse(member.summary.isDiscovered)
+    member.meet("c", { current: false })
+    assert.isTrue(member.summary.isDiscovered)
+  })
+
+  it.each([500, 750])("the server's word that nobody listens counts from the third round on: after %i ms", (waitMs) => {
+    const member = joiner()
+    member.wait(waitMs)
+    member.apply(Membership.onNoResponders(member.state, member.nowMs))
+    assert.strictEqual(member.summary.isDiscovered, waitMs === 750)
+  })
+
+  it("a node that is starting is asked again and waited for, until five seconds after its last word", () => {
+    const member = joiner()
+    member.wait(500)
+    member.receive("a", { type: "starting" })
+    member.meet("b", { view: [2, 0] })
+    assert.deepStrictEqual([timesOf("who to all", member.wait(250)), remainingMs(member, ["b"])], [[250], 4750])
+  })
+})
+
+describe("two processes with one name", () => {
+  /** A node that has run among peers for this long. */
+  const aged = (ageMs: number, description = {}) => {
+    const member = among("e", ["b"], description)
+    member.wait(ageMs, ["b"])
+    return member
+  }
+
+  it.each([
+    { own: 3000, rival: { age: 999, process: "a" }, leaves: false },
+    { own: 3000, rival: { age: 1000, process: "a" }, leaves: true },
+    { own: 1000, rival: { age: 3000, process: "z" }, leaves: false },
+    { own: 1000, rival: { age: 3001, process: "z" }, leaves: true },
+    { own: 1000, rival: { age: 3001, away: true }, leaves: false },
+    { own: 9000, rival: { age: 4500 }, leaves: false },
+    { own: 9000, rival: { age: 4501 }, leaves: true },
+    { own: 9000, rival: { age: 4501, timeout_ms: 30_000 }, leaves: true },
+    { own: 9000, rival: { age: 4501, ...versions["0.4.0"] }, leaves: false }
+  ])("a process of age $own beside one with $rival leaves: $leaves", ({ leaves, own, rival }) => {
+    assert.strictEqual(
+      aged(own)
+        .meet("e", { away: false, ...rival })
+        .includes("name taken"),
+      leaves
+    )
+  })
+
+  it("a process counts as away from 3.5 s after it has last heard a peer, until 4.5 s after it has heard one again", () => {
+    const member = aged(0)
+    const isAwayAfter = (waitMs: number, live: ReadonlyArray<string>) => {
+      member.nowMs += waitMs
+      member.receive("e", { type: "who", starting: true, ask: 7 })
+      for (const peer of live) member.hear(peer)
+      assert.deepInclude(member.lastSent, { echo: 7 })
+      return "away" in member.lastSent && member.lastSent.away
+    }
+    const claims = [
+      isAwayAfter(3500, []),
+      isAwayAfter(1, ["b"]),
+      isAwayAfter(3000, ["b"]),
+      isAwayAfter(1499, []),
+      isAwayAfter(1, [])
+    ]
+    assert.deepStrictEqual(claims, [false, true, true, true, false])
+  })
+
+  it("a rival is challenged before it is believed, and a node's own heartbeat is none", () => {
+    const member = aged(1000)
+    const older = member.heartbeatOf({ age: 9000 })
+    const answers = [older, { type: "who", from: older }, { ...older, process: "own" }] as const
+    assert.deepStrictEqual(
+      answers.map((message) => member.receive("e", message)),
+      [["challenge to e"], ["challenge to e"], []]
+    )
+  })
+
+  it.each([
+    { message: { type: "gone", process: "other" }, timeline: ["0 heartbeat to all"] },
+    { message: { type: "who" }, timeline: ["0 heartbeat to all"] },
+    { message: { type: "here", process: "z", seq: 0 }, timeline: ["0 heartbeat to all"] },
+    { message: { type: "starting" }, timeline: [] }
+  ] as const)("$message under a node's own name causes $timeline", ({ message, timeline }) => {
+    const member = aged(100)
+    assert.deepStrictEqual([...member.receive("e", message), ...member.wait(100)], [...timeline])
+  })
+})
+
+it("the summary says which peers are ready, which lack a component, and how large a message to all may be", () => {
+  const member = among("e", [], { components: ["gossip", "map"], max_bytes: 900 })
+  member.meet("b", { components: ["gossip", "map"], max_bytes: 1000, current: false })
+  assert.deepInclude(member.summary, { peersWithout: new Map(), sharedMaxBytes: 900, hasCurrentPeer: false })
+  member.meet("c", { components: ["gossip"], max_bytes: 800 })
+  member.hear("old", { ...versions["0.3.0"], current: undefined })
+  assert.deepInclude(member.summary, {
+    nodes: ["b", "c", "e", "old"],
+    peersWithout: new Map([["map", new Set(["c", "old"])]]),
+    legacyPeers: new Set(["old"]),
+    sharedMaxBytes: 800,
+    hasCurrentPeer: true
+  })
+})
