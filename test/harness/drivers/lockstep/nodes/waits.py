@@ -182,6 +182,48 @@ def database100():
     assert holder.execute("select x from t order by rowid desc").fetchone() == (2,)
 
 
+def two_connections(journal_mode):
+    """The first is in a read transaction."""
+    import sqlite3
+
+    reader, writer = (sqlite3.connect(f"{journal_mode}.db", isolation_level=None, check_same_thread=False) for _ in "rw")
+    writer.executescript(f"pragma synchronous = off; pragma journal_mode = {journal_mode}; create table if not exists t(x)")
+    reader.execute("begin")
+    reader.execute("select count(*) from t").fetchall()
+    return reader, writer
+
+
+def database_upgrade():
+    import sqlite3
+
+    for journal_mode, statement in ("wal", "insert into t values (1)"), ("wal", "begin immediate"), ("delete", "begin immediate"):
+        reader, writer = two_connections(journal_mode)
+        writer.execute(statement)
+        try:
+            reader.execute("insert into t values (2)")
+            raise AssertionError("the upgrade succeeded")
+        except sqlite3.OperationalError:
+            reader.close()
+            writer.close()
+
+
+def database_commit100():
+    reader, writer = two_connections("delete")
+    writer.execute("begin")
+    writer.execute("insert into t values (1)")
+    later(reader.commit)
+    writer.execute("COMMIT")
+
+
+def database_wal100():
+    holder, waiter = two_connections("wal")
+    holder.execute("insert into t values (1)")
+    later(holder.commit)
+    waiter.execute("begin")
+    waiter.execute("insert into t values (2)")
+    waiter.commit()
+
+
 def endless_child():
     subprocess.Popen(["cat"], stdin=subprocess.PIPE, stdout=subprocess.PIPE).stdout.read()
 

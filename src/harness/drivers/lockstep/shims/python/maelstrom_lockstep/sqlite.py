@@ -2,14 +2,18 @@
 
 from __future__ import annotations
 
+import re
 import time
 from collections.abc import Callable
+from functools import partial
 from types import ModuleType
 
 from .channel import Channel
 from .imports import on_import
 
 RETRY_INTERVAL_S = 0.005
+
+COMMIT = re.compile(r"\s*(commit|end|release)\b", re.IGNORECASE)
 
 
 def _patch(module: ModuleType, channel: Channel) -> None:
@@ -18,23 +22,34 @@ def _patch(module: ModuleType, channel: Channel) -> None:
     def is_locked(error: Exception) -> bool:
         return isinstance(error, module.OperationalError) and str(error) == "database is locked"
 
-    def retry(timeout_s: float, call: Callable[..., object], *args: object) -> object:
+    def holds_lock(connection: object) -> bool:
+        """Whether it has begun to read or write its only database. Python does not tell, but a checkpoint is refused just then."""
+        cursor = module.Cursor(connection)
+        try:
+            if len(cursor.execute("pragma database_list").fetchall()) == 1:
+                cursor.execute("pragma wal_checkpoint").fetchall()
+        except module.Error as error:
+            return str(error) == "database table is locked"
+        return False
+
+    def retry(connection: object, timeout_s: float, sql: str, call: Callable[[], object]) -> object:
         for _ in range(int(timeout_s / RETRY_INTERVAL_S)):
             try:
-                return call(*args)
+                return call()
             except module.Error as error:
-                if not is_locked(error):
+                # SQLite never waits to upgrade a read transaction: that could deadlock, or its snapshot is stale.
+                if not is_locked(error) or (not COMMIT.match(sql) and holds_lock(connection)):
                     raise
             time.sleep(RETRY_INTERVAL_S)
-        return call(*args)
+        return call()
 
     def connect(database: object, timeout: float = 5.0, *args: object, **kwargs: object) -> object:
         class Cursor(module.Cursor):
-            def execute(self, *args: object) -> object:
-                return retry(timeout, super().execute, *args)
+            def execute(self, sql: str, *args: object) -> object:
+                return retry(self.connection, timeout, sql, partial(super().execute, sql, *args))
 
             def executemany(self, sql: str, rows: object) -> object:
-                return retry(timeout, super().executemany, sql, list(rows))
+                return retry(self.connection, timeout, sql, partial(super().executemany, sql, list(rows)))
 
             def executescript(self, script: str) -> object:
                 try:
@@ -59,7 +74,7 @@ def _patch(module: ModuleType, channel: Channel) -> None:
                 return self.cursor().executescript(script)
 
             def commit(self) -> None:
-                retry(timeout, super().commit)
+                retry(self, timeout, "commit", super().commit)
 
             def __exit__(self, kind: object, *rest: object) -> object:
                 if kind is None:
