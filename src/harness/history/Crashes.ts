@@ -144,6 +144,9 @@ export const describeLast = (log: string): string | undefined => {
   const error = lines.findLastIndex(
     (line, index) => errorLine.test(line) || (/^[\w.]+: /.test(line) && isFrame(lines[index + 1]))
   )
-  const start = traceback === -1 ? error : traceback
+  // An error right below the frames belongs to a traceback. Any other shows that the program outlived the traceback.
+  const above = lines.slice(0, error).findLast((line) => !line.startsWith(" ")) ?? ""
+  const start =
+    traceback > error || (traceback !== -1 && /^(?:Traceback|Exception ignored) /.test(above)) ? traceback : error
   return start === -1 ? undefined : describe(lines.slice(start))
 }

@@ -78,6 +78,9 @@ describe("a crash in a log", () => {
       `${traceback("old.py", "Logged")}${traceback("a.py", "KeyError: 1")}\nDuring handling of the above exception, another exception occurred:\n\n` +
         `${traceback("b.py", "Failed")}Exception ignored in: <f>\n${traceback("c.py", "RuntimeError: closed")}`
     ],
+    ["Error: the log is corrupt", `${traceback("old.py", "KeyError: 1")}Error: the log is corrupt\n`],
+    ["ValueError: no (a.py:3)", `Error: logged\n${traceback("a.py", "ValueError: no")}bye\n`],
+    ["KeyError: 1 (a.py:3)", `${traceback("a.py", "KeyError: 1")}Exception ignored in: <f>\nBrokenPipeError: closed\n`],
     [
       "ValueError: inner (a.py:3)",
       '  + Exception Group Traceback (most recent call last):\n  |   File "a.py", line 9\n  | ExceptionGroup: g\n  +-+------ 1 ------\n' +
