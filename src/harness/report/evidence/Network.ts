@@ -93,13 +93,19 @@ export const noteSilence = (found: Case): void => {
 export const noteLocalReplies = (found: Case): void => {
   const { operations, run } = found
   if (new Set(operations.map(({ node }) => node)).size < 2 || found.messages.size === 0) return
-  if (!run.history.transmissions.some(betweenServers(run.history))) {
+  const messages = run.history.transmissions.filter(betweenServers(run.history))
+  if (messages.length === 0) {
     found.notes.push(
       "no node sent a message to another node or to a service in this run: each knows only its own requests"
     )
     return
   }
-  const alone = operations.filter((one) => one.ending === "ok" && found.serverMessagesOf(one).length === 0)
+  // The attribution of messages is a guess if requests overlap, so the node must have sent none at all meanwhile.
+  const wasSilent = ({ completed, invoked, node }: Operation) =>
+    !messages.some(({ sent, src }) => src === node && invoked <= sent && sent <= completed)
+  const alone = operations.filter(
+    (one) => one.ending === "ok" && found.serverMessagesOf(one).length === 0 && wasSilent(one)
+  )
   const byNode = Object.entries(Arr.groupBy(alone, ({ node }) => node)).slice(0, maxNotes)
   const clauses = byNode.map(([node, same]) => `${node} answered ${list(same.map((one) => found.cite(one)))}`)
   if (clauses.length > 0) found.notes.push(`${list(clauses)} without a message to another node or to a service`)

@@ -156,6 +156,16 @@ describe("the evidence for other workloads", () => {
     )
   })
 
+  it("a node is not said to have answered alone if its message may belong to either of two requests", () => {
+    const script = new Script()
+      .ask("n0", write(1), writeOk, [10, 15])
+      .ask("n0", write(2), writeOk, [40, 45])
+      .ask("n1", { type: "read", key: 0 }, readOk(2), [69, 80])
+      .ask("n1", { type: "read", key: 0 }, readOk(1), [70, 75])
+      .call("n1", "seq-kv", { type: "read", key: 0 }, readOk(1), 72)
+    assert.notInclude(evidenceOf(script.report(linKv), "nonlinearizable").notes.join(), "n1 answered")
+  })
+
   it("one offset for two messages is traced to a write that overwrote another", () => {
     const sending = (script: Script, node: string, msg: number, at: number) =>
       script
