@@ -86,8 +86,8 @@ export class RealWork {
 
   #findAwaited(): string | undefined {
     // An unreferenced worker is left alone, unless the program listens to it, and so may be waiting for its result.
-    const isHeard = [...this.#workers].some((worker) => worker.listenerCount("message") > 0)
-    if (isHeard || this.#workerHandles.some((handle) => handle.hasRef())) return "Worker"
+    const hasMessageListener = [...this.#workers].some((worker) => worker.listenerCount("message") > 0)
+    if (hasMessageListener || this.#workerHandles.some((handle) => handle.hasRef())) return "Worker"
     return process.getActiveResourcesInfo().find((name) => !listeners.has(name))
   }
 }
