@@ -87,3 +87,15 @@ it.live("a run that is far from its end when the budget is spent is judged as fa
     })
   )
 )
+
+it.live("a program that fails only with the node names of test fails a search", () =>
+  live(
+    Effect.gen(function* () {
+      const [bin, out] = [`${root}/test/harness/drivers/lockstep/nodes/breaks.cjs`, yield* emptyFolder]
+      const flags = "-w echo --concurrency 1 --rate 5 --time-limit 1 --runs 4 --jobs 1 --json".split(" ")
+      const { stdout } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out, "--", "needs-n0"] })
+      const found = JSON.parse(stdout)
+      assert.deepStrictEqual([found.run, found.script?.nodes], [4, ["n1"]])
+    })
+  )
+)

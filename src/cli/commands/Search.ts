@@ -26,6 +26,7 @@ import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
+import * as NodeNameFlags from "../flags/NodeNameFlags.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import { described } from "../flags/SearchFlags.ts"
 import * as TestFlags from "../flags/TestFlags.ts"
@@ -131,6 +132,14 @@ const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
   return { fixed, nemesis, seed, clientsPerNode: clients?.isPerNode === true ? clients.count : undefined }
 }
 
+/** The script of the run with this index. A program may compute with its name, so a run of `test` has the names of `test`. */
+const drawScript = ({ bin, node_count, workload }: ParsedFlags, space: Swarm.Space<Faults.Kind>, index: number) => {
+  const scenario = Swarm.draw(space, index)
+  return bin !== undefined && node_count === undefined && Swarm.usesTestDefaults(index)
+    ? Script.fromScenario(workload, scenario, NodeNameFlags.defaultNames.slice(0, scenario.node_count))
+    : Script.fromScenario(workload, scenario)
+}
+
 /** What one search of a subject needs beside the flags. */
 interface Stage extends Pick<Searches.Options, "from" | "onProgress"> {
   readonly space: Swarm.Space<Faults.Kind>
@@ -141,7 +150,7 @@ interface Stage extends Pick<Searches.Options, "from" | "onProgress"> {
 /** Searches a subject in what is left of the budget, and prints the result. */
 const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: Searches.Subject<E, R>, stage: Stage) {
   const { defaultJobs, space, startedAt, ...progress } = stage
-  const { budget, json, runs, workload } = given
+  const { budget, json, runs } = given
   const { clientsPerNode, fixed } = space
   const printTally = (tally: Tally) =>
     Console.log(
@@ -150,7 +159,7 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
   const budgetMs = budget === undefined ? (runs === undefined ? Searches.defaultBudgetMs : Infinity) : 1000 * budget
   const tally = yield* Searches.execute(subject, {
     ...progress,
-    scriptOf: (index) => Script.fromScenario(workload, Swarm.draw(space, index)),
+    scriptOf: (index) => drawScript(given, space, index),
     fixedOf: ({ nodes }) =>
       clientsPerNode === undefined ? fixed : { ...fixed, concurrency: clientsPerNode * nodes.length },
     budget: { runs: runs ?? Infinity, timeMs: startedAt + budgetMs - (yield* Clock.currentTimeMillis) },

@@ -14,7 +14,9 @@ import * as Flags from "./Flags.ts"
 import * as Process from "../Process.ts"
 import type { FlagValues } from "./ScenarioFlags.ts"
 
-const defaultNodes = "n1,n2,n3,n4,n5"
+/** The nodes of `test`, unless a flag names or counts them. */
+export const defaultNames: ReadonlyArray<NodeId> = ["n1", "n2", "n3", "n4", "n5"]
+const defaultNodes = defaultNames.join()
 const countRange = Scenario.ranges.node_count
 
 const nodeCount = (): Flags.Described<Option.Option<number>> => {
@@ -86,7 +88,7 @@ export const resolve = Effect.fnUntraced(function* ({ node, node_count, nodes, n
       `--nodes: there are ${Range.format(given.length)}; the limit is ${Range.format(countRange.maximum)}`
     )
   }
-  const names = given.length === 0 ? split(defaultNodes) : given
+  const names = given.length === 0 ? defaultNames : given
   yield* Effect.mapError(NodeNames.validate(names, serviceNames), ({ message }) => refuse(`--${message}`))
   const flags: FlagValues = names.join() === defaultNodes ? [] : [["nodes", names.join()]]
   return { names, flags }

@@ -253,7 +253,7 @@ const baselineSettings = (fixed: Settings) => {
 }
 
 /** Whether the run with this index is the one that `test` makes with the same flags: every eighth, from the fourth. */
-const isRunOfTest = (index: number): boolean => index % smallRuns === runsPerDoubling - 1
+export const usesTestDefaults = (index: number): boolean => index % smallRuns === runsPerDoubling - 1
 
 /** The defaults of `test`. Only its minute is cut down to the size that the run may have. */
 const settingsOfTest = (fixed: Settings, index: number) => ({
@@ -282,25 +282,25 @@ export const draw = <Kind extends Faults.Kind>(
   const random = new KeyedRng(seed, "swarm")
   const shape = fixed.publish === true && index % 2 === 1 ? "ring" : pick(random, shapes)
   const kinds = index === 0 ? [] : [...new Set(allowed)]
-  const isOfTest = isRunOfTest(index)
+  const isLikeTest = usesTestDefaults(index)
   const settings = {
     ...Scenario.defaults,
     ...(index === 0
       ? baselineSettings(fixed)
-      : isOfTest
+      : isLikeTest
         ? settingsOfTest(fixed, index)
         : drawSettings(random, shape, fixed, index))
   }
   // A backoff that has doubled throughout the workload may take as long again.
   const patienceMs = Math.max(minPatienceMs, settings.time_limit)
   // Nodes must keep up with the load of `test`, as Maelstrom demands. With a load that the search has chosen, they may be late.
-  const mayBeLate = !isOfTest && !(index === 0 && fixed.rate !== undefined)
+  const mayBeLate = !isLikeTest && !(index === 0 && fixed.rate !== undefined)
   const scenario = {
     liveness_timeout: patienceMs,
     ...(mayBeLate && { convergence_timeout: patienceMs, allow_late_replies: true }),
     ...settings,
     ...(clientsPerNode !== undefined && { concurrency: clientsPerNode * settings.node_count }),
-    ...(isOfTest ? { nemesis: kinds } : drawFaults(random, kinds, shape, settings)),
+    ...(isLikeTest ? { nemesis: kinds } : drawFaults(random, kinds, shape, settings)),
     seed
   }
   return { max_messages: messageLimit(scenario), ...scenario }

@@ -1,5 +1,6 @@
 #!/usr/bin/env node
-// An echo node that does what virtual time refuses, or that crashes: one way with a peer, and another way alone.
+// An echo node that does what virtual time refuses, or that crashes: one way with a peer, another way alone, and a third
+// if the names begin with n1.
 // Given a file, a node that is alone writes its process id there, and hangs.
 const [, , mode, pidFile] = process.argv
 let nodeCount = 0
@@ -13,6 +14,7 @@ require("node:readline")
       require("node:fs").writeFileSync(pidFile, String(process.pid))
       for (;;);
     } else if (mode === "crashes") throw new Error(nodeCount > 1 ? `planted in ${dest} at ${Date.now()}` : "alone")
+    else if (mode === "needs-n0" && dest === `n${nodeCount}`) throw new Error("the last name is out of range")
     else if (mode === "unsuited")
       require("node:fs/promises")
         .open("/dev/stdin")
