@@ -10,7 +10,7 @@ import * as Snapshot from "../../harness/drivers/Snapshot.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import { type Script, toScenario } from "../../harness/search/Script.ts"
 import { type Shrunk, simplifierOf } from "../../harness/search/Shrinker.ts"
-import { outcomeOf, type Watch } from "../../harness/search/Trial.ts"
+import { type Monitor, outcomeOf } from "../../harness/search/Trial.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Bin from "../input/Bin.ts"
@@ -44,24 +44,24 @@ export const make = (
   /** The failing runs in real time, by their scripts. Another run for the files might pass. */
   const failed = new WeakMap<Script, Logged>()
 
-  /** Runs a script, and lets `watch` judge it while it is in progress. */
-  const run = (script: Script, watch: Watch | undefined, observers?: Program.Observers) =>
+  /** Runs a script, and lets `monitor` judge it while it is in progress. */
+  const run = (script: Script, monitor: Monitor | undefined, observers?: Program.Observers) =>
     Effect.provideService(Program.run(program, runOf(script), observers), Snapshot.Watcher, (take) =>
-      watch?.(() => {
+      monitor?.(() => {
         const { judged, report } = take()
         return outcomeOf(report, judged)
       })
     )
 
-  const runInVirtualTime = (script: Script, watch?: Watch) =>
-    Effect.tap(run(script, watch), ({ history }) => history.unsupported ?? Effect.void)
+  const runInVirtualTime = (script: Script, monitor?: Monitor) =>
+    Effect.tap(run(script, monitor), ({ history }) => history.unsupported ?? Effect.void)
 
-  const runInRealTime = Effect.fnUntraced(function* (script: Script, onStarted: () => void, watch?: Watch) {
+  const runInRealTime = Effect.fnUntraced(function* (script: Script, onStarted: () => void, monitor?: Monitor) {
     const chunks: Array<Logged["chunks"][number]> = []
     const cap = (node: NodeId) =>
       new CappedLog(maxLogBytes / script.nodes.length, (bytes) => chunks.push([node, bytes]))
     const logs = new Map(script.nodes.map((node) => [node, cap(node)]))
-    const report = yield* run(script, watch, {
+    const report = yield* run(script, monitor, {
       log: (node, bytes) => logs.get(node)?.add(bytes),
       progress: ({ at }) => (at > 0 ? Effect.sync(onStarted) : Effect.void)
     })
@@ -77,8 +77,8 @@ export const make = (
       requestTimeoutMs({ scenario: toScenario(script), workload: makeOne(options) })
     )
 
-  const runTwice = Effect.fnUntraced(function* (script: Script, watch?: Watch) {
-    const first = yield* runInVirtualTime(script, watch)
+  const runTwice = Effect.fnUntraced(function* (script: Script, monitor?: Monitor) {
+    const first = yield* runInVirtualTime(script, monitor)
     const divergence = yield* Program.findDivergence(program, runOf(script), first.history)
     return { outcome: outcomeOf(first), warning: divergence === undefined ? [] : Divergence.explain(divergence) }
   })
@@ -91,7 +91,7 @@ export const make = (
             guard
           }))
         : Effect.succeed({
-            trial: (script, watch) => Effect.map(runInVirtualTime(script, watch), (report) => outcomeOf(report)),
+            trial: (script, monitor) => Effect.map(runInVirtualTime(script, monitor), (report) => outcomeOf(report)),
             runTwice
           }),
     simplify: Workloads.workloads[workload]((makeOne) => simplifierOf(makeOne(options))),

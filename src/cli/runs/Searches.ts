@@ -12,8 +12,8 @@ import { Unsupported } from "../../harness/drivers/lockstep/Unsupported.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
 import * as Exploration from "../../harness/search/Exploration.ts"
+import * as Lateness from "../../harness/search/Lateness.ts"
 import type { Guard } from "../../harness/search/LoadGuard.ts"
-import * as Patience from "../../harness/search/Patience.ts"
 import * as Preference from "../../harness/search/Preference.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
@@ -24,9 +24,9 @@ import {
   type Failure,
   isConfirmed,
   isSame,
+  type Monitor,
   type Outcome,
-  type Trial,
-  type Watch
+  type Trial
 } from "../../harness/search/Trial.ts"
 import { number, plural } from "../../node/text/Words.ts"
 import * as Folder from "../output/Folder.ts"
@@ -46,7 +46,7 @@ export interface Repeated {
 export interface Workers<E, R> {
   readonly trial: Trial<E | Unsupported, R>
   /** Runs a script twice, to check that the nodes are deterministic. Default: that is not checked. */
-  readonly runTwice?: (script: Script.Script, watch?: Watch) => Effect.Effect<Repeated, E | Unsupported, R>
+  readonly runTwice?: (script: Script.Script, monitor?: Monitor) => Effect.Effect<Repeated, E | Unsupported, R>
   /** Present if the runs are in real time. */
   readonly guard?: Guard<E, R>
 }
@@ -218,15 +218,18 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       )
     )
     let hasDiverged = false
-    const trialOfFirst = Effect.fnUntraced(function* (script: Script.Script, watch?: Watch) {
-      if (runTwice === undefined) return yield* trial(script, watch)
-      const { outcome, warning } = yield* runTwice(script, watch)
+    const trialOfFirst = Effect.fnUntraced(function* (script: Script.Script, monitor?: Monitor) {
+      if (runTwice === undefined) return yield* trial(script, monitor)
+      const { outcome, warning } = yield* runTwice(script, monitor)
       if (warning.length > 0 && !hasDiverged) yield* Effect.andThen(line.clear, Console.error(warning.join("\n")))
       hasDiverged ||= warning.length > 0
       return outcome
     })
     yield* Exploration.explore({
-      run: (index, watch) => Patience.attempt(index === 0 ? trialOfFirst : trial, scriptOf(index), watch),
+      run: (index, monitor) =>
+        Lateness.runAndSettle(index === 0 ? trialOfFirst : trial, scriptOf(index), monitor, {
+          isRealTime: guard !== undefined
+        }),
       ...(guard === undefined
         ? { preference: Preference.earliest, maxBudgetShare }
         : {
@@ -278,7 +281,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
                 runs: Shrinker.defaultRuns,
                 timeMs: shrinkMs + Math.max(0, Math.min(shrinkMs / 2, yield* remainingMs))
               },
-              onProgress: (soFar) => (found = { ...first, shrunk: { ...soFar, ending: "interrupted" } })
+              onProgress: (partial) => (found = { ...first, shrunk: { ...partial, ending: "interrupted" } })
             },
             jobs
           )
@@ -294,10 +297,10 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     return command
   })
   yield* Effect.onInterrupt(findAndShrink, () => {
-    const soFar = current()
+    const partial = current()
     const printError = ({ message }: Error) => Console.error(message)
-    if (soFar === undefined) return Effect.catch(endWithoutFinding, printError)
-    return Effect.andThen(Process.markFailed, Effect.catch(print(soFar), printError))
+    if (partial === undefined) return Effect.catch(endWithoutFinding, printError)
+    return Effect.andThen(Process.markFailed, Effect.catch(print(partial), printError))
   })
 
   const result = current()

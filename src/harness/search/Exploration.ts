@@ -6,7 +6,7 @@
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import { earliest, type FailedRun, type Preference } from "./Preference.ts"
-import { type Failure, isConfirmed, isSame, type Outcome, type Watch } from "./Trial.ts"
+import { type Failure, isConfirmed, isSame, type Monitor, type Outcome } from "./Trial.ts"
 
 /** No run begins after this many, or when the time is over. Settling the runs that have gone wrong may take as long again. */
 export interface Budget {
@@ -33,7 +33,7 @@ export interface Tally {
   /** How many runs could not be judged: too few requests succeeded, or the nodes sent too much during a fault. */
   readonly inconclusive: number
   /**
-   * How many runs went wrong in a way that a lack of time may explain, and were neither confirmed nor cleared.
+   * How many runs went wrong and are still in doubt: a lack of time may explain them, and no replay has settled that.
    *
    * @since 0.4.0
    */
@@ -62,7 +62,7 @@ const count = (tally: Tally, outcome: Outcome): Tally => {
     ...tally,
     runs: tally.runs + 1,
     inconclusive: tally.inconclusive + Number(outcome.isInconclusive),
-    late: tally.late + Number(outcome.lateMs !== undefined && outcome.failure === undefined),
+    late: tally.late + Number(outcome.lateness !== undefined && outcome.failure === undefined),
     requests: tally.requests + outcome.requestCount,
     succeeded: tally.succeeded + outcome.succeededCount,
     node_counts: [...new Set([...tally.node_counts, outcome.nodeCount])].toSorted((a, b) => a - b),
@@ -93,7 +93,7 @@ export const initial: State = {
 
 /** Options for an exploration. */
 export interface Options<E, R> {
-  readonly run: (index: number, watch: Watch) => Effect.Effect<Outcome, E, R>
+  readonly run: (index: number, monitor: Monitor) => Effect.Effect<Outcome, E, R>
   /** Chooses among the failures of concurrent runs. Default: the earliest run. */
   readonly preference?: Preference | undefined
   /** For real time: replays a run whose failure is in doubt, while no other runs. Returns the failure that confirms it. */
@@ -115,6 +115,14 @@ const waitUntil = Effect.fnUntraced(function* (condition: () => boolean) {
   while (!condition()) yield* Effect.sleep("100 millis")
 })
 
+/** The status of a run that has begun and has not passed. */
+type Status =
+  | { readonly _tag: "Running"; readonly getPartialOutcome?: () => Outcome }
+  /** It had shown nothing wrong, and may begin again. */
+  | { readonly _tag: "Stopped" }
+  /** An open failure halts the search: it is confirmed, or awaits its recheck. Any other stays in doubt, and is only reported. */
+  | { readonly _tag: "Failed"; readonly failure: Failure; readonly isOpen: boolean }
+
 /** Makes the run of each index, from 0. */
 export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
   const { budget, concurrency, from = initial, maxBudgetShare = 1, preference = earliest, recheck, run } = options
@@ -122,79 +130,77 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
   const startedAt = clock.currentTimeMillisUnsafe()
   const elapsedMs = (): number => clock.currentTimeMillisUnsafe() - startedAt
   const overtimeLeftMs = (): number => 2 * budget.timeMs - elapsedMs()
-  let { begun, failures, tally } = from
+  let { begun, tally } = from
   let firstRunMs = Infinity
-  const unfinished = new Set(from.unfinished)
-  /** What each run in progress has shown so far. */
-  const watched = new Map<number, () => Outcome>()
-  /** The failures in doubt that get no recheck, or have had it. They are still reported, but the search goes on. */
-  const setAside = new Set<Failure>()
+  const statuses = new Map<number, Status>(from.unfinished.map((index) => [index, { _tag: "Stopped" }]))
+  const fail = (index: number, failure: Failure, canRecheck: boolean) =>
+    statuses.set(index, { _tag: "Failed", failure, isOpen: isConfirmed(failure) || (canRecheck && !!recheck) })
+  for (const { failure, index } of from.failures) fail(index, failure, false)
 
-  const open = (): ReadonlyArray<FailedRun> =>
-    failures.filter(({ failure }) => isConfirmed(failure) || (recheck !== undefined && !setAside.has(failure)))
+  const failures = () =>
+    preference.rank([...statuses].flatMap(([index, one]) => (one._tag === "Failed" ? [{ ...one, index }] : [])))
+  const open = (): ReadonlyArray<FailedRun> => failures().filter(({ isOpen }) => isOpen)
+  const unfinished = (): Array<number> => [...statuses].flatMap(([index, { _tag }]) => (_tag === "Failed" ? [] : index))
+  const hasConfirmed = (): boolean => open().some(({ failure }) => isConfirmed(failure))
   const isSuperfluous = (index: number): boolean => open().length > 0 && !preference.isAwaited(index, open())
   const state = (): State => {
-    const unconfirmed = failures.filter(({ failure }) => !isConfirmed(failure)).length
-    return {
-      tally: { ...tally, unconfirmed, unfinished: unfinished.size },
-      failures,
-      begun,
-      unfinished: [...unfinished]
-    }
-  }
-  const addFailure = (index: number, failure: Failure | undefined): void => {
-    if (failure) failures = preference.rank([...failures.filter((other) => other.index !== index), { index, failure }])
-    options.onProgress?.(state())
+    const unconfirmed = failures().filter(({ failure }) => !isConfirmed(failure)).length
+    const counts = { unconfirmed, unfinished: unfinished().length }
+    return { tally: { ...tally, ...counts }, failures: failures(), begun, unfinished: unfinished() }
   }
   /** Records the outcome of a run. Without one, the run stays unfinished. */
   const record = (index: number, outcome: Outcome | undefined): void => {
-    watched.delete(index)
-    if (outcome !== undefined) {
-      unfinished.delete(index)
-      tally = count(tally, outcome)
-    }
-    addFailure(index, outcome?.failure)
+    if (outcome === undefined) statuses.set(index, { _tag: "Stopped" })
+    else if (outcome.failure === undefined) statuses.delete(index)
+    // A recheck has no longer quiet period, so it could blame nodes that are only late.
+    else fail(index, outcome.failure, outcome.lateness === undefined)
+    if (outcome !== undefined) tally = count(tally, outcome)
+    options.onProgress?.(state())
   }
-  /** The outcome so far of a run in progress, if it has gone wrong. A replay of so much could blame nodes that are only late. */
-  const wrongSoFar = (index: number): Outcome | undefined => {
-    const outcome = failures.some(({ failure }) => isConfirmed(failure)) ? undefined : watched.get(index)?.()
-    if (outcome?.failure === undefined) return undefined
-    setAside.add(outcome.failure)
-    return outcome
+  /** The outcome so far of a run in progress, if it has gone wrong and no other failure is confirmed. */
+  const getFailingOutcome = (index: number): Outcome | undefined => {
+    const status = statuses.get(index)
+    const outcome = status?._tag === "Running" && !hasConfirmed() ? status.getPartialOutcome?.() : undefined
+    return outcome?.failure && outcome
   }
 
-  /** Ends when a run is to be stopped. */
+  /** Ends when a run is to be stopped. One that has gone wrong goes on, also if another awaits its recheck. */
   const supervise = Effect.fnUntraced(function* (index: number) {
     const sinceMs = elapsedMs()
     const isHog = () => elapsedMs() - sinceMs >= Math.max(maxBudgetShare * budget.timeMs, firstRunFactor * firstRunMs)
     yield* waitUntil(() => elapsedMs() >= budget.timeMs || isHog() || isSuperfluous(index))
-    const outcome = wrongSoFar(index)
-    if (outcome?.failure === undefined || isConfirmed(outcome.failure) || isSuperfluous(index)) return outcome
-    yield* waitUntil(() => overtimeLeftMs() <= 0 || isSuperfluous(index))
-    return wrongSoFar(index)
+    const outcome = getFailingOutcome(index)
+    if (outcome?.failure === undefined || isConfirmed(outcome.failure)) return outcome
+    yield* waitUntil(() => overtimeLeftMs() <= 0 || (hasConfirmed() && isSuperfluous(index)))
+    return getFailingOutcome(index)
   })
 
   /** Begins runs until one goes wrong, or none is left. Those that an earlier batch has stopped come first. */
   const runBatch = Effect.suspend(() => {
-    const resumed = [...unfinished]
+    const resumed = unfinished()
     const worker = Effect.gen(function* () {
       while (open().length === 0 && elapsedMs() < budget.timeMs && (resumed.length > 0 || begun < budget.runs)) {
         const index = resumed.shift() ?? begun++
-        unfinished.add(index)
-        const watch: Watch = (soFar) => void watched.set(index, soFar)
-        record(index, yield* Effect.raceFirst(run(index, watch), supervise(index)))
+        statuses.set(index, { _tag: "Running" })
+        const monitor: Monitor = (getPartialOutcome) => void statuses.set(index, { _tag: "Running", getPartialOutcome })
+        record(index, yield* Effect.raceFirst(run(index, monitor), supervise(index)))
         if (index === 0) firstRunMs = elapsedMs()
       }
     })
     return Effect.replicateEffect(worker, concurrency, { concurrency, discard: true })
-  }).pipe(Effect.onInterrupt(() => Effect.sync(() => unfinished.forEach((index) => record(index, wrongSoFar(index))))))
+  }).pipe(
+    Effect.onInterrupt(() =>
+      Effect.sync(() => unfinished().forEach((index) => record(index, getFailingOutcome(index))))
+    )
+  )
 
   yield* runBatch
   for (let [best] = open(); best && !isConfirmed(best.failure); [best] = open()) {
     const confirmed = recheck && (yield* within(overtimeLeftMs(), recheck(best)))
     // One run stands for all that have failed in the same way.
-    for (const { failure } of failures) if (isSame(failure, best.failure)) setAside.add(failure)
-    addFailure(best.index, confirmed)
+    for (const { failure, index } of open()) if (isSame(failure, best.failure)) fail(index, failure, false)
+    if (confirmed !== undefined) fail(best.index, confirmed, false)
+    options.onProgress?.(state())
     yield* runBatch
   }
   return state()

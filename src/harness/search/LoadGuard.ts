@@ -11,13 +11,10 @@ import * as Machine from "../drivers/process/Machine.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import { withQuiet } from "./Edits.ts"
 import { type Script, toScenario } from "./Script.ts"
-import { doubt, type Failure, isConfirmed, type Outcome, type Trial, type Watch } from "./Trial.ts"
+import { doubt, type Failure, isConfirmed, type Monitor, type Outcome, realTimeReplays, type Trial } from "./Trial.ts"
 
 /** Nodes mostly wait, so a core bears many runs. */
 export const defaultJobs = (): number => Math.min(48, 12 * availableParallelism())
-
-/** A failure may be a race, which not every replay repeats. */
-const maxReplays = 3
 
 /** Other programs may keep the machine crowded for good. This many nodes for each core run all the same. */
 const minNodesPerCore = 20
@@ -40,7 +37,7 @@ const mayBeLoad = ({ category }: Failure, { stallMs, wasCrowded }: Machine.Load)
 /** Options for the guard. */
 export interface Options<E, R> {
   /** Runs a script, and calls `onStarted` once its nodes are ready. */
-  readonly run: (script: Script, onStarted: () => void, watch?: Watch) => Effect.Effect<Outcome, E, R>
+  readonly run: (script: Script, onStarted: () => void, monitor?: Monitor) => Effect.Effect<Outcome, E, R>
   /** How long the clients of a script wait for a reply. */
   readonly timeoutMsOf: (script: Script) => number
   /** The most runs at a time. */
@@ -86,7 +83,7 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
       !machine.isFull() &&
       (isBelowFloor() || !machine.isCrowded()))
 
-  const admitAndRun = (script: Script, watch?: Watch) =>
+  const admitAndRun = (script: Script, monitor?: Monitor) =>
     Effect.suspend(() => {
       // The same script may run several times at once.
       const ticket = { ...script }
@@ -98,14 +95,14 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
       return queue
         .withPermit(admit)
         .pipe(
-          Effect.andThen(machine.measure(run(script, () => starting.delete(ticket), watch))),
+          Effect.andThen(machine.measure(run(script, () => starting.delete(ticket), monitor))),
           Effect.ensuring(Effect.sync(() => [running, starting].forEach((tickets) => tickets.delete(ticket))))
         )
     })
 
   const guard: Guard<E, R> = {
-    trial: (script, watch) =>
-      Effect.map(admitAndRun(script, watch), ([outcome, load]) =>
+    trial: (script, monitor) =>
+      Effect.map(admitAndRun(script, monitor), ([outcome, load]) =>
         outcome.failure !== undefined && mayBeLoad(outcome.failure, load) ? doubt(outcome) : outcome
       ),
     recheck: Effect.fnUntraced(function* (script, doubted) {
@@ -113,7 +110,7 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
       // The measurement is a stall itself.
       yield* Effect.sleep(2 * pollMs)
       const stretched = stretch(script, slowdown, doubted.cause === "timeout" ? initTimeoutMs : timeoutMsOf(script))
-      for (let left = maxReplays; left > 0; left--) {
+      for (let left = realTimeReplays; left > 0; left--) {
         const [{ failure }, { stallMs }] = yield* admitAndRun(stretched)
         if (failure === undefined || !isConfirmed(failure)) continue
         const isRepeated = failure.category === doubted.category && stallMs <= slowdown * maxStallMs

@@ -233,7 +233,7 @@ export const fixStaleReads: Pass = firstOf((script, { usesSeqKv }) =>
 const guessedSeeds = 15
 
 /**
- * Guesses that the failure hangs on the choices of seq-kv, which change with every request that is removed. So it tries a few
+ * Guesses that the failure depends on the choices of seq-kv, which change with every request that is removed. So it tries a few
  * updates of the suspects' key, without faults, and with stale reads or under other seeds.
  */
 export const guessStaleReads: Pass = firstOf((script, best) => {

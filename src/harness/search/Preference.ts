@@ -18,7 +18,7 @@ export interface Preference {
   /** Whether a run in progress may still fail in a better way than these have, and so is waited for. */
   readonly isAwaited: (index: number, failures: ReadonlyArray<FailedRun>) => boolean
   /** Sorts failures, the best first. */
-  readonly rank: (failures: ReadonlyArray<FailedRun>) => ReadonlyArray<FailedRun>
+  readonly rank: <Run extends FailedRun>(failures: ReadonlyArray<Run>) => ReadonlyArray<Run>
 }
 
 /** For virtual time: the lowest index, so that the result does not depend on the concurrency. */

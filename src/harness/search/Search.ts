@@ -16,7 +16,7 @@ import type { Operation } from "../history/History.ts"
 import type { Workload } from "../workload/Workload.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 import * as Exploration from "./Exploration.ts"
-import * as Patience from "./Patience.ts"
+import * as Lateness from "./Lateness.ts"
 import * as Script from "./Script.ts"
 import * as SearchText from "./SearchText.ts"
 import * as Shrinker from "./Shrinker.ts"
@@ -76,6 +76,8 @@ const counterexample = (heading: string, failure: Failure): Counterexample => {
   return new Counterexample({ kind, script, message: [...lines, Script.format(script)].join("\n") })
 }
 
+const unconfirmed = "went wrong in a way that a lack of time may explain, and no replay has settled that."
+
 const trialOf = <A, E, R, Op extends Operation>({ parts, workload }: Subject<A, E, R, Op>) =>
   Effect.fnUntraced(function* (script: Script.Script) {
     const scenario = yield* Validation.toSimulated(script)
@@ -83,7 +85,8 @@ const trialOf = <A, E, R, Op extends Operation>({ parts, workload }: Subject<A, 
   })
 
 /**
- * Searches for a failing run. Succeeds with what it has tried if there is none, and otherwise fails with the shrunk run.
+ * Searches for a failing run. Succeeds with what it has tried if no run went wrong, and otherwise fails with the shrunk run. A run
+ * whose failure stays in doubt is not shrunk.
  *
  * @example
  * ```ts
@@ -114,13 +117,18 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
   }
   const trial = trialOf(options)
   const { failures, tally } = yield* Exploration.explore({
-    run: (index, watch) =>
-      Patience.attempt(trial, Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index)), watch),
+    run: (index, monitor) =>
+      Lateness.runAndSettle(
+        trial,
+        Script.fromScenario(workload.name, Swarm.draw({ fixed, nemesis, seed }, index)),
+        monitor
+      ),
     budget: { runs, timeMs: Infinity },
     concurrency: 1
   })
-  const found = failures.find(({ failure }) => isConfirmed(failure))
+  const found = failures.find(({ failure }) => isConfirmed(failure)) ?? failures[0]
   if (found === undefined) return tally
+  if (!isConfirmed(found.failure)) return yield* counterexample(`Run ${found.index + 1} ${unconfirmed}`, found.failure)
   const shrunk = yield* Shrinker.shrink({
     failure: found.failure,
     trial,
@@ -141,6 +149,11 @@ export const replay = Effect.fnUntraced(function* <A, E, R, Op extends Operation
   options: Subject<A, E, R, Op> & { readonly script: Script.Script }
 ) {
   yield* Validation.validate(options.script, options.workload)
-  const { failure } = yield* trialOf(options)(options.script)
-  if (failure !== undefined && isConfirmed(failure)) return yield* counterexample("The script fails.", failure)
+  const trial = trialOf(options)
+  const first = yield* trial(options.script)
+  // The script's own `convergence_timeout` allows this.
+  if (first.lateness?._tag === "CaughtUp") return
+  const { failure } = yield* Lateness.settle(trial, options.script, first)
+  if (failure === undefined) return
+  return yield* counterexample(isConfirmed(failure) ? "The script fails." : `The run ${unconfirmed}`, failure)
 })

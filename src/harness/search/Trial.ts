@@ -54,6 +54,12 @@ export interface Failure {
   readonly digest: number
 }
 
+/**
+ * Why a failure may be mere lateness: the final reads were right when they were repeated, or the run could not wait for that.
+ * The final polls of kafka cannot be repeated, and the limit on messages may end a run while it waits.
+ */
+export type Lateness = { readonly _tag: "CaughtUp"; readonly afterMs: number } | { readonly _tag: "NotAwaited" }
+
 /** The outcome of a run. */
 export interface Outcome {
   readonly failure: Failure | undefined
@@ -62,17 +68,20 @@ export interface Outcome {
   readonly nodeCount: number
   readonly requestCount: number
   readonly succeededCount: number
-  /** Set if the final reads may only have been late: how long they took to become right, or 0 if they cannot be repeated. */
-  readonly lateMs: number | undefined
+  /** Set if the nodes may only have been late. Without a failure, replays have shown that they were. */
+  readonly lateness: Lateness | undefined
   /** The kind of each fault that was injected. */
   readonly faults: ReadonlyArray<string>
 }
 
-/** Takes the function that tells what a run in progress has shown so far. */
-export type Watch = (soFar: () => Outcome) => void
+/** Receives the function that judges a run in progress as far as it has got. */
+export type Monitor = (getPartialOutcome: () => Outcome) => void
 
 /** Runs a script, and checks the history. */
-export type Trial<E, R> = (script: Script.Script, watch?: Watch) => Effect.Effect<Outcome, E, R>
+export type Trial<E, R> = (script: Script.Script, monitor?: Monitor) => Effect.Effect<Outcome, E, R>
+
+/** In real time a failure may be a race, which not every replay repeats. */
+export const realTimeReplays = 3
 
 const fatesOf = ({ inputs, transmissions }: History): ReadonlyArray<MessageFate> => [
   ...(inputs?.fates ?? []),
@@ -178,17 +187,26 @@ export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>
   const { findings = [] } = verdict
   // Correct nodes may retry for as long as a fault lasts, so only a healthy network shows that they never stop.
   const isCutShort = faults.length > 0 && findings[0]?.category === "message-limit"
+  const finalReads = operations.filter(({ invoked }) => invoked >= (recovery?.since ?? Infinity))
   const counted: ReadonlyArray<Category | undefined> | undefined = isCutShort
-    ? ["safety", ...(recovery === undefined ? [] : (["convergence", "liveness"] as const))]
+    ? ["safety", "liveness", ...(finalReads.length === 0 ? [] : (["convergence"] as const))]
     : judged
   const finding = blame(findings.filter(({ category, fails }) => fails && counted?.includes(category) !== false))
-  const supersededReads = operations.filter(({ final, invoked }) => !final && invoked >= (recovery?.since ?? Infinity))
-  const [late] = reportFindings("late", recovery?.lateMs === undefined || finding ? [] : [recovery.lateMs], (ms) => ({
+  const supersededReads = finalReads.filter(({ final }) => !final)
+  const afterMs = recovery?.lateMs
+  // Only wrong reads are repeated, and a run that is stopped during the next round has no other trace of them.
+  const wasWrong = afterMs !== undefined || (counted !== undefined && supersededReads.length > 0)
+  const sequel = afterMs === undefined ? "the run was stopped" : `were right ${number(afterMs)} ms later`
+  const [late] = reportFindings("late", wasWrong && finding === undefined ? [sequel] : [], () => ({
     category: "convergence",
-    text: `the final reads were wrong, and were right when they were repeated ${number(ms)} ms later`,
+    text: `the final reads were wrong, and ${sequel} when they were repeated`,
     operations: supersededReads.slice(0, nodes.length)
   }))
-  const hasNotWaited = scenario.convergence_timeout !== undefined && supersededReads.length === 0 && !counted
+  const isNotAwaited =
+    scenario.convergence_timeout !== undefined &&
+    (finding?.category === "convergence" || finding?.category === "liveness") &&
+    (isCutShort || (finding.category === "convergence" && supersededReads.length === 0))
+  const lateness: Lateness = afterMs === undefined ? { _tag: "NotAwaited" } : { _tag: "CaughtUp", afterMs }
   const blamed = finding ?? late
   const outcome: Outcome = {
     failure: blamed && failureOf(report, blamed),
@@ -197,8 +215,8 @@ export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>
     nodeCount: nodes.length,
     requestCount: operations.length,
     succeededCount: operations.filter(({ ending }) => ending === "ok").length,
-    lateMs: late ? recovery?.lateMs : hasNotWaited && finding?.category === "convergence" ? 0 : undefined,
+    lateness: late === undefined ? (isNotAwaited ? { _tag: "NotAwaited" } : undefined) : lateness,
     faults: faults.map(({ fault }) => descriptorOf(fault).name)
   }
-  return late || counted ? doubt(outcome) : outcome
+  return outcome.lateness || counted ? doubt(outcome) : outcome
 }

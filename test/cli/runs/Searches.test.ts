@@ -80,8 +80,8 @@ it.effect("in real time, a failure that is not the one to be shrunk is shown too
 it.effect("a search that is interrupted shows and saves a run in progress that has gone wrong", () =>
   Effect.gen(function* () {
     const isWrong = yield* Deferred.make<void>()
-    const trial: Trial<never, never> = (_script, watch) => {
-      watch?.(() => outcomeOf({ ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }))
+    const trial: Trial<never, never> = (_script, monitor) => {
+      monitor?.(() => outcomeOf({ ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }))
       return Effect.andThen(Deferred.succeed(isWrong, undefined), Effect.never)
     }
     const { saved } = yield* search({ trial }, Infinity, Deferred.await(isWrong))

@@ -9,7 +9,7 @@ import * as Snapshot from "../../../src/harness/drivers/Snapshot.ts"
 import * as VirtualRun from "../../../src/harness/drivers/VirtualRun.ts"
 import { Fault } from "../../../src/harness/faults/Fault.ts"
 import type { Operation } from "../../../src/harness/history/History.ts"
-import * as Patience from "../../../src/harness/search/Patience.ts"
+import * as Lateness from "../../../src/harness/search/Lateness.ts"
 import { type Script, toScenario } from "../../../src/harness/search/Script.ts"
 import { outcomeOf } from "../../../src/harness/search/Trial.ts"
 import { gCounter } from "../../../src/harness/workload/Counter.ts"
@@ -79,7 +79,11 @@ const failureAt = Effect.fnUntraced(function* <Op extends Operation>(
 /** The failure that a search would report for this script. */
 const failureOf = <Op extends Operation>(workload: Workload<Op>, node: Node, script: Script) =>
   Effect.map(
-    Patience.attempt((one) => Effect.map(run(workload, node, one), (report) => outcomeOf(report)), script, constVoid),
+    Lateness.runAndSettle(
+      (one) => Effect.map(run(workload, node, one), (report) => outcomeOf(report)),
+      script,
+      constVoid
+    ),
     ({ failure }) => failure
   )
 
@@ -316,12 +320,12 @@ describe("late is not lost", () => {
       const firsts = yield* Effect.forEach(seeds, (seed) =>
         Effect.map(trial(oneAdd(seed)), (first) => ({ first, seed }))
       )
-      const late = firsts.filter(({ first }) => first.lateMs !== undefined)
+      const late = firsts.filter(({ first }) => first.lateness !== undefined)
       assert.isNotEmpty(late)
       for (const { seed } of late) {
         const meanwhile: Array<boolean | undefined> = []
-        const { failure } = yield* Patience.attempt(trial, oneAdd(seed), (soFar) =>
-          meanwhile.push(soFar().failure?.isDoubtful)
+        const { failure } = yield* Lateness.runAndSettle(trial, oneAdd(seed), (getPartialOutcome) =>
+          meanwhile.push(getPartialOutcome().failure?.isDoubtful)
         )
         assert.deepStrictEqual([meanwhile, failure?.kind, failure?.script.stale_reads], [[true], "wrong-sum", true])
       }

@@ -13,7 +13,7 @@ import { failure, outcomeOf, timed } from "./Outcomes.ts"
 type Options = Exploration.Options<never, never>
 
 /** How long a run takes, how it fails in the end, and how it looks if it is judged before that. */
-type Run = readonly [ms: number, end?: Failure | undefined, soFar?: Failure]
+type Run = readonly [ms: number, end?: Failure | undefined, partial?: Failure]
 
 const doubted: Failure = { ...failure, isDoubtful: true }
 
@@ -25,9 +25,9 @@ const sized = (kind: string, size: number, base = failure): Failure => ({
 
 const runOf =
   (runAt: (index: number) => Run): Options["run"] =>
-  (index, watch) => {
-    const [ms, end, soFar] = runAt(index)
-    watch(() => outcomeOf(soFar))
+  (index, monitor) => {
+    const [ms, end, partial] = runAt(index)
+    monitor(() => outcomeOf(partial))
     return Effect.delay(Effect.succeed(outcomeOf(end)), ms)
   }
 
@@ -117,9 +117,9 @@ it.effect("a continued exploration makes the unfinished runs again, and counts e
 it.effect.each([
   [undefined, { elapsedMs: 12_000, runs: 2, unfinished: 1, confirmed: [] }],
   [failure, { elapsedMs: 11_000, confirmed: [1] }]
-] as const)("a run that takes much of the budget is stopped, and judged as far as it got (%#)", ([soFar, expected]) =>
+] as const)("a run that takes much of the budget is stopped, and judged as far as it got (%#)", ([partial, expected]) =>
   Effect.map(
-    explore((index) => (index === 1 ? (soFar ? [70_000, undefined, soFar] : [70_000]) : [1000]), {
+    explore((index) => (index === 1 ? (partial ? [70_000, undefined, partial] : [70_000]) : [1000]), {
       budget: { runs: 3, timeMs: 80_000 },
       maxBudgetShare: 1 / 8,
       concurrency: 1
@@ -196,14 +196,21 @@ describe("in real time", () => {
     })
   )
 
-  it.effect("a run that is stopped for a recheck stays in doubt if it has gone wrong, and is not replayed", () =>
+  it.effect.each([
+    { name: "fails", end: failure, expected: { confirmed: [9], inDoubt: [1] } },
+    { name: "comes right", end: undefined, expected: { confirmed: [], inDoubt: [1], runs: 12 } }
+  ])("a run that has gone wrong is not stopped for the recheck of another, and $name", ({ end, expected }) =>
+    Effect.map(
+      exploreTwelve({ 1: [1000, sized("timeout", 10, doubted)], 9: [50_000, end, doubted] }, () => Effect.undefined),
+      (result) => assert.deepInclude<object>(result, expected)
+    )
+  )
+
+  it.effect("a run that may only have been late stays in doubt, because a recheck would give it no more time", () =>
     Effect.gen(function* () {
-      const calls: Array<ReadonlyArray<number>> = []
-      const result = yield* exploreTwelve(
-        { 1: [1000, sized("stuck", 10, doubted)], 9: [50_000, undefined, doubted] },
-        ({ index }) => Effect.map(Clock.currentTimeMillis, (now) => void calls.push([index, now]))
-      )
-      assert.deepStrictEqual([calls, result.inDoubt], [[[1, 20_000]], [1, 9]])
+      const run = () => Effect.succeed({ ...outcomeOf(doubted), lateness: { _tag: "NotAwaited" } as const })
+      const options = { run, budget: { runs: 1, timeMs: 5000 }, recheck: () => Effect.succeed(failure) }
+      assert.deepInclude(yield* explore(() => [0], options), { confirmed: [], inDoubt: [0], late: 0 })
     })
   )
 

@@ -48,7 +48,7 @@ export const outcomeOf = (found?: Failure): Outcome => ({
   nodeCount: 1,
   requestCount: 2,
   succeededCount: 1,
-  lateMs: undefined,
+  lateness: undefined,
   faults: []
 })
 

@@ -40,7 +40,7 @@ describe("shrinking in real time", () => {
     })
   )
 
-  it.effect("stretches a failure that hangs on milliseconds, with the fates of its messages", () =>
+  it.effect("stretches a failure that depends on milliseconds, with the fates of its messages", () =>
     Effect.gen(function* () {
       const copy = { fate: "twice", cause: 20, src: "n0", dest: "n1", type: "pass", delay: 5 } as const
       const start = {
