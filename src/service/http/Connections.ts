@@ -127,6 +127,7 @@ const makeConnection = (socket: Socket, isSurplus: boolean, app: App, fork: Fork
 
 /** Serves an app until the scope closes. */
 export const listen = Effect.fnUntraced(function* (
+  name: ListenError["server"],
   { host, port }: { readonly host: string; readonly port: number },
   app: App
 ) {
@@ -187,7 +188,7 @@ export const listen = Effect.fnUntraced(function* (
 
   yield* Effect.acquireRelease(
     Effect.callback<void, ListenError>((resume) => {
-      server.on("error", ({ message }) => resume(Effect.fail(new ListenError({ server: "http", port, message }))))
+      server.on("error", ({ message }) => resume(Effect.fail(new ListenError({ server: name, port, message }))))
       server.listen(port, host, () => resume(Effect.void))
     }),
     () => close

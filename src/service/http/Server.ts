@@ -148,7 +148,7 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
 
 /** Serves the node that this is a part of, until the scope closes. */
 export const serve = Effect.fnUntraced(function* (options: Options) {
-  yield* Connections.listen(options, yield* makeApp(options)).pipe(
+  yield* Connections.listen("http", options, yield* makeApp(options)).pipe(
     Effect.provideService(SharesSteps, true),
     Effect.provideService(GivesUpValues, true)
   )

@@ -1,13 +1,14 @@
 /**
  * The metrics port: `/metrics` for Prometheus, `/healthz` and `/readyz` for probes.
  */
-import { createServer } from "node:http"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
 import * as PrometheusMetrics from "effect/observability/PrometheusMetrics"
+import type * as Scope from "effect/Scope"
 import { isReady, type Readiness } from "../../node/runtime/transport/Readiness.ts"
-import { ListenError } from "../ListenError.ts"
+import * as Connections from "../http/Connections.ts"
+import type { ListenError } from "../ListenError.ts"
 import { Renamed } from "./Names.ts"
 
 /** What is served, and where. */
@@ -54,23 +55,17 @@ const respond = (
   }
 }
 
-/** Listens until the scope closes. */
-export const serve = Effect.fnUntraced(function* (options: Options) {
-  const { host, port } = options
-  const server = createServer(({ method, url }, response) => {
-    const { body, headers, status } = respond(options, method, url?.replace(/^https?:\/\/[^/]*|\?.*/gi, ""))
-    // Node leaves out the body for HEAD.
-    response.writeHead(status, { "content-type": "text/plain; charset=utf-8", ...headers }).end(body)
-  })
-  yield* Effect.acquireRelease(
-    Effect.callback<void, ListenError>((resume) => {
-      server.once("error", ({ message }) => resume(Effect.fail(new ListenError({ server: "metrics", port, message }))))
-      server.listen(port, host, () => resume(Effect.void))
-    }),
-    () =>
+const contentType = { "content-type": "text/plain; charset=utf-8" }
+
+/** Listens until the scope closes. Its connections are bounded like those of the HTTP port. */
+export const serve = (options: Options): Effect.Effect<void, ListenError, Scope.Scope> =>
+  Connections.listen("metrics", options, {
+    handle: ({ incoming: { method, url }, outgoing, startNext }) =>
       Effect.sync(() => {
-        server.close()
-        server.closeAllConnections()
-      })
-  )
-})
+        const { body, headers, status } = respond(options, method, url?.replace(/^https?:\/\/[^/]*|\?.*/gi, ""))
+        // Node leaves out the body for HEAD.
+        outgoing.writeHead(status, { ...contentType, ...headers }).end(body)
+        startNext()
+      }),
+    refuse: ({ detail = "" }) => ({ headers: contentType, body: `${detail}\n` })
+  })

@@ -2,6 +2,7 @@
  * What a node exports: its probes, and its metrics as OpenTelemetry's variables say.
  */
 import { createServer, type IncomingHttpHeaders } from "node:http"
+import { connect } from "node:net"
 import { gunzipSync } from "node:zlib"
 import { assert, describe, it } from "@effect/vitest"
 import * as ConfigProvider from "effect/ConfigProvider"
@@ -137,6 +138,21 @@ describe("the probes of a node", () => {
       assert.deepStrictEqual(yield* probe("/readyz", "OPTIONS"), [200, "ok\n"])
       assert.deepStrictEqual(yield* probe("/metrics", "HEAD"), [200, ""])
       assert.strictEqual((yield* probe("/readyz", "POST"))[0], 405)
+    })
+  )
+
+  it.live("a client that pipelines requests and reads nothing is not answered beyond its buffers", () =>
+    Effect.gen(function* () {
+      const [port, requests] = [yield* freePort, 300]
+      let answered = 0
+      const getReadiness = () => (answered++, Readiness.catchingUp("x".repeat(500_000)))
+      yield* Endpoint.serve({ host: "127.0.0.1", port, metrics: new Map(), getReadiness })
+      const socket = connect(port, "127.0.0.1").on("error", () => undefined)
+      yield* Effect.addFinalizer(() => Effect.sync(() => socket.destroy()))
+      socket.write("GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(requests))
+      yield* Effect.repeat(Effect.sleep("50 millis"), { until: () => answered > 0 })
+      assert.strictEqual((yield* Effect.promise(() => fetch(`http://127.0.0.1:${port}/healthz`))).status, 200)
+      assert.isBelow(answered, requests / 3)
     })
   )
 })
