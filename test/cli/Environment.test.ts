@@ -51,6 +51,8 @@ describe("settings as people have them", () => {
     ["shop\n", "line end"],
     ["shop\r", "line end"],
     ['"shop"', "quotes"],
+    ['shop"', "quotes"],
+    [String.raw`shop\n`, "line end"],
     ["shop ", "white space"],
     ["sh\u200Bop", "invisible"],
     ["shop # live", "comment"],

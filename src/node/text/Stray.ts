@@ -8,9 +8,9 @@ const quoted = /^["'“”‘’](.*)["'“”‘’]$/s
 export const strip = (text: string): string => text.trim().replace(quoted, "$1").trim()
 
 const kinds: ReadonlyArray<readonly [RegExp, string]> = [
-  [/[\r\n]/, "a line end"],
+  [/[\r\n]|\\[rn]$/, "a line end"],
   [/^\s|\s$/, "white space at one end"],
-  [/^["'“”‘’]/, "quotes"],
+  [/^["'“”‘’]|["'“”‘’]$/, "quotes"],
   [/\p{C}/u, "an invisible character"],
   [/\s#/, "a comment"],
   [/\$[({]\w+[)}]/, "a variable that was not expanded"]

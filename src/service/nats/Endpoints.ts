@@ -2,6 +2,7 @@
  * The servers that a connection may dial: those of the URLs, and those that their cluster advertises.
  */
 import * as Result from "effect/Result"
+import * as Stray from "../../node/text/Stray.ts"
 import { NatsError } from "./NatsError.ts"
 import type { Options } from "./Options.ts"
 import type { Advertised } from "./Session.ts"
@@ -55,7 +56,8 @@ const flawOf = (url: string): string | undefined => {
   // Without its slashes, a scheme would be taken for the user, and the login would go in the clear.
   const lacksSlashes = /^(tls|wss?|https?):(?!\/\/)[^@]*:[^@]*@/i.test(url)
   if (!lacksSlashes && parseUrl(url) !== undefined) return undefined
-  return "is not valid; write nats://host:4222 or tls://user:password@host, and percent-encode , / ? # % in a password"
+  const stray = Stray.describe(url)
+  return `${stray === undefined ? "is not valid" : `has ${stray}`}; write nats://host:4222 or tls://user:password@host, with commas between several, and percent-encode , / ? # % in a password`
 }
 
 const refuse = (reason: string) => Result.fail(new NatsError({ message: `cannot connect to NATS: ${reason}` }))

@@ -1,7 +1,9 @@
-/** What an advertised server must prove before it gets a login. */
+/** Which URLs are refused, and what an advertised server must prove before it gets a login. */
 import { assert, describe, it } from "@effect/vitest"
-import { type Endpoint, withAdvertised } from "../../../src/service/nats/Endpoints.ts"
+import * as Result from "effect/Result"
+import { type Endpoint, parse, withAdvertised } from "../../../src/service/nats/Endpoints.ts"
 import type { Advertised } from "../../../src/service/nats/Session.ts"
+import { assertMentions } from "../../Mentions.ts"
 
 const a: Endpoint = { address: "a:4222", tlsNames: ["a"], requiresTls: false, login: { user: "ann", password: "x" } }
 
@@ -18,4 +20,14 @@ describe("advertised servers", () => {
     assert.deepStrictEqual(learn("before-tls", learn("tls"))[1]?.tlsNames, ["b", "a"])
     assert.deepStrictEqual(learn("before-tls", learn("plain"))[1]?.tlsNames, ["a"])
   })
+})
+
+it.each([
+  ["nats://app:secret@m1:4222 # broker", "comment"],
+  ["nats://app:secret@m1:4222\nnats://m2:4222", "line end"],
+  ['"nats://app:secret@m1:4222","nats://m2:4222"', "quotes"]
+])("the NATS URL %j is refused with its cause, and without its password", (servers, cause) => {
+  const { message } = Result.getOrThrow(Result.flip(parse({ servers })))
+  assertMentions(message, cause)
+  assert.notInclude(message, "secret")
 })
