@@ -45,6 +45,7 @@ describe("a list of addresses", () => {
     ["comments without a space", lines((address) => `${address}#why`)],
     ["indentation and counts", lines((address) => `  ${address}\t7 `)],
     ["CSV with a header", `"IP Address","Reason"\n${lines((address) => `"${address}","spam, mostly"`)}\n,\n`],
+    ["Excel's first line", `sep=;\r\nip;reason\r\n${lines((address) => `${address};spam`)}`],
     ["semicolons", `ip;reason\n${lines((address) => `${address};spam`)}`]
   ])("a list with %s gives its addresses", ([, input]) =>
     Effect.map(read(input, template), (found) =>
@@ -58,6 +59,7 @@ describe("a list of addresses", () => {
   it.effect.each([
     ["<html>", "<html>"],
     ["oops", "oops"],
+    [",spamhaus.org", "address"],
     ["203.0.113.999", "203.0.113.999"],
     ["203.0.113.0/33", "/33"],
     ["203.0.113.9:8080", "8080"],

@@ -31,13 +31,13 @@ const isAddress = (text: string): boolean => isNetwork(text) || name.test(text)
 /** The name of a column. A mistyped address has a dot or a colon. */
 const heading = /^\p{L}[\p{L}\p{N}_-]*$/u
 
-/** The first two columns of a line, without their quotes; none if it is blank or a comment. */
+/** The first two columns of a line, without their quotes. They are empty for a blank line, a comment, or Excel's `sep=;`. */
 const columnsOf = (line: string): ReadonlyArray<string> =>
   line
-    .replace(/^[\s"']*(?:[;!]|\/\/).*|(?:#|\s;|\s\/\/).*/s, "")
+    .replace(/^[\s"']*(?:[;!]|\/\/|sep=).*|(?:#|\s;|\s\/\/).*/s, "")
     .split(/[\s,;|]+/)
     .map((column) => column.replaceAll(/^["']|["']$/g, ""))
-    .filter((column, index) => column !== "" && (index === 0 || column !== "-"))
+    .filter((column, index) => index === 0 || (column !== "" && column !== "-"))
     .slice(0, 2)
 
 const flawOf = (first: string, second = ""): string | undefined => {
@@ -86,8 +86,8 @@ export class AddressList implements Splitter {
 
   #onLine(line: string): ReadonlyArray<Item> {
     const place = `line ${++this.#lineCount}`
-    const [first, second] = columnsOf(line.trim())
-    if (first === undefined) return []
+    const [first = "", second] = columnsOf(line.trim())
+    if (first === "" && second === undefined) return []
     const { prefix, value } = this.#template
     const flaw = flawOf(first, second)
     const item = {
