@@ -269,7 +269,7 @@ describe("servers that a NATS cluster advertises", () => {
         const second = yield* mock("127.0.0.2", path("second"))
         const log = yield* loseFirst(path, { clear: listing(second.address) })
         yield* eventually(() => log.some((line) => line.includes(second.address)))
-        assertMentions(log.join("\n"), "certificate", "advertised", "NATS_URL")
+        assertMentions(log.join("\n"), "certificate", "INFO", "NATS_URL")
       })
     )
   )
