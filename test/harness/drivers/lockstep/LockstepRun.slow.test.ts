@@ -14,8 +14,8 @@ describe("a run in lock-step", () => {
 
   waysOfWaiting(
     `${nodeFolder}/waits.cjs`,
-    "gzip brotli streams webStreams digest pbkdf2 files lookup import wasm ports signal server notify childSync " +
-      "child daemon worker idleWorker connection datagram watch watchFile wait100 waitAsync100 abort100 context100",
+    "gzip brotli streams webStreams digest pbkdf2 files blob lookup import wasm ports signal server notify " +
+      "childSync child daemon worker idleWorker connection datagram watch watchFile wait100 waitAsync100 abort100 context100",
     { endlessChild: "child process", endlessWorker: "worker", endlessConnection: "TCP", stdinHandle: "standard input" }
   )
 

@@ -32,6 +32,10 @@ const ways = {
     await promisify(fs.appendFile)("file", data)
     for await (const { name } of await fs.promises.opendir(".")) await fs.promises.readFile(name)
   },
+  blob: async () => {
+    fs.writeFileSync("blob", data)
+    await (await fs.openAsBlob("blob")).text()
+  },
   lookup: () => require("node:dns/promises").lookup("localhost"),
   import: () => import(`data:text/javascript,export default ${Math.random()}`),
   wasm: () => WebAssembly.instantiate(emptyModule),

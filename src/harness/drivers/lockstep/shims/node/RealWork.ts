@@ -16,15 +16,16 @@ import type { Channel } from "./Channel.ts"
 const { access } = fs
 const [realSetImmediate, realSetTimeout, realNowNs] = [setImmediate, setTimeout, process.hrtime.bigint]
 
-/** The active resources that only listen, and so never end. Any other is awaited. */
-const listeners = new Set([
+/** The active resources that never end, because they only listen or are kept for reuse. Any other is awaited. */
+const permanent = new Set([
   "MessagePort",
   "PipeWrap",
   "TTYWrap",
   "TCPServerWrap",
   "UDPWrap",
   "FSEventWrap",
-  "StatWatcher"
+  "StatWatcher",
+  "FileHandleReadWrap"
 ])
 
 /** What users call the resources that may never end. */
@@ -88,6 +89,6 @@ export class RealWork {
     // An unreferenced worker is left alone, unless the program listens to it, and so may be waiting for its result.
     const hasMessageListener = [...this.#workers].some((worker) => worker.listenerCount("message") > 0)
     if (hasMessageListener || this.#workerHandles.some((handle) => handle.hasRef())) return "Worker"
-    return process.getActiveResourcesInfo().find((name) => !listeners.has(name))
+    return process.getActiveResourcesInfo().find((name) => !permanent.has(name))
   }
 }
