@@ -8,7 +8,7 @@ type Lines = ReadonlyArray<string>
 
 /** How a runtime begins to report an error that nothing caught. Often only a thread or a task has ended, and the process lives. */
 export const uncaught =
-  /thread '[^'\n]{0,200}'(?: \(\d+\))? (?:panicked at|has overflowed)|^(?:panic: |fatal error: |Exception in thread |Unhandled exception\. |#<Thread:)|Task exception was never retrieved/m
+  /thread '[^'\n]{0,200}'(?: \(\d+\))? (?:panicked at|has overflowed)|^(?:panic: |fatal error: |Exception in thread |Unhandled exception\. |#<Thread:)|Task exception was never retrieved|Exception in callback |The application panicked \(crashed\)/m
 
 // oxlint-disable-next-line no-control-regex -- the escape character begins them
 const colourCodes = /\x1b\[[\d;]*m/g
@@ -40,6 +40,16 @@ const describePanic = ([header = "", ...rest]: Lines): string => {
   // The thread's id differs from run to run.
   const head = header.slice(header.indexOf("thread '")).replace(/' \(\d+\) /, "' ")
   return head.endsWith(":") ? `${head} ${joinRust(rest)}` : joinRust([head, ...rest])
+}
+
+/** color-eyre prints a panic as labelled lines. */
+const describeLabelledPanic = ([header = "", ...rest]: Lines): string => {
+  const find = (label: string) =>
+    rest
+      .find((line) => line.startsWith(label))
+      ?.slice(label.length)
+      .trim()
+  return format(find("Message:") ?? header, undefined, find("Location:"))
 }
 
 /** eyre gives a location, and anyhow may give a backtrace. */
@@ -107,6 +117,7 @@ const describeStack = (all: Lines): string => {
 const describe = (lines: Lines): string => {
   const [header = "", second] = lines
   if (header.includes("thread '") && uncaught.test(header)) return describePanic(lines)
+  if (header.startsWith("The application panicked")) return describeLabelledPanic(lines)
   if (/^(?:panic|fatal error): /.test(header)) return describeGo(lines)
   if (header.startsWith("#<Thread:")) return second ?? header
   // A thread's name, or a task's, comes first.

@@ -46,6 +46,14 @@ describe("a crash in a log", () => {
       `ERROR:asyncio:Task exception was never retrieved\nfuture: <Task>\n${traceback("a.py", "Stale")}`
     ],
     [
+      "KeyError: 2 (a.py:3)",
+      `Exception in callback gossip()\nhandle: <TimerHandle when=1 gossip()>\n${traceback("a.py", "KeyError: 2")}`
+    ],
+    [
+      "no topology (src/main.rs:12)",
+      "\x1b[31mThe application panicked (crashed).\x1b[0m\nMessage:  \x1b[36mno topology\x1b[0m\nLocation: \x1b[35msrc/main.rs\x1b[0m:12\n"
+    ],
+    [
       'Exception in thread "t" Failed: x, caused by Stale: 3 (at Main.f(Main.java:4))',
       'Exception in thread "t" Failed: x\n\tat Main.main(Main.java:9)\nCaused by: Stale: 3\n\tat java.base/List.get(List.java:1)\n\tat Main.f(Main.java:4)\n'
     ],
