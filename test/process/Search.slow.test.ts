@@ -99,3 +99,20 @@ it.live("a program that fails only with the node names of test fails a search", 
     })
   )
 )
+
+it.live.each([
+  { rate: "150", exitCode: 1, says: "no cas succeeded" },
+  { rate: "50", exitCode: 3, says: "no run could be judged" }
+])(
+  "a program in which no cas succeeds does not pass a search of short runs at rate $rate",
+  ({ exitCode, rate, says }) =>
+    live(
+      Effect.gen(function* () {
+        const [bin, out] = [`${root}/test/harness/drivers/process/nodes/never-swaps.cjs`, yield* emptyFolder]
+        const flags = "-w lin-kv --node-count 1 --concurrency 2 --time-limit 1 --runs 4 --jobs 1".split(" ")
+        const result = yield* run("", { args: ["search", "--bin", bin, ...flags, "--rate", rate, "--out", out] })
+        assert.strictEqual(result.exitCode, exitCode, result.stderr)
+        assertMentions(result.stdout + result.stderr, says)
+      })
+    )
+)

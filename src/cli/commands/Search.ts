@@ -132,12 +132,16 @@ const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
   return { fixed, nemesis, seed, clientsPerNode: clients?.isPerNode === true ? clients.count : undefined }
 }
 
-/** The script of the run with this index. A program may compute with its name, so a run of `test` has the names of `test`. */
+/** The script of the run with this index. */
 const drawScript = ({ bin, node_count, workload }: ParsedFlags, space: Swarm.Space<Faults.Kind>, index: number) => {
   const scenario = Swarm.draw(space, index)
-  return bin !== undefined && node_count === undefined && Swarm.usesTestDefaults(index)
-    ? Script.fromScenario(workload, scenario, NodeNameFlags.defaultNames.slice(0, scenario.node_count))
-    : Script.fromScenario(workload, scenario)
+  if (bin === undefined || !Swarm.usesTestDefaults(index)) return Script.fromScenario(workload, scenario)
+  // Like `test`, its run demands that each type of request succeeds, unless it is cut short or chance would decide.
+  const isCut = scenario.time_limit < (space.fixed.time_limit ?? TestFlags.defaultTimeLimitMs)
+  const allow_inconclusive = isCut || Swarm.hasFewRequests(scenario)
+  // A program may compute with its name, so the run has the names of `test`.
+  const names = node_count === undefined ? NodeNameFlags.defaultNames.slice(0, scenario.node_count) : undefined
+  return Script.fromScenario(workload, { ...scenario, allow_inconclusive }, names)
 }
 
 /** What one search of a subject needs beside the flags. */
@@ -177,6 +181,11 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
   if (tally.succeeded === 0) {
     return yield* new Process.NoResult({
       message: "no request succeeded in any run; test with the same flags shows why"
+    })
+  }
+  if (given.bin !== undefined && tally.inconclusive === tally.runs) {
+    return yield* new Process.NoResult({
+      message: "no run could be judged in full; test with the same flags shows why"
     })
   }
 })

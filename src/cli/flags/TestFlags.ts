@@ -16,7 +16,8 @@ const { defaults } = Scenario
 const { shared } = ScenarioFlags
 
 const defaultWorkload = "lin-kv"
-const defaultTimeLimitMs = 60_000
+/** How long the workload of `test` lasts. */
+export const defaultTimeLimitMs = 60_000
 const defaultMaxWrites = 16
 const defaultModel = "strict-serializable"
 

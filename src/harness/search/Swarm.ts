@@ -241,15 +241,17 @@ const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, inde
   }
 }
 
-/**
- * The first run has no faults, and Maelstrom's own verdict: every type of request must succeed, unless the run is fixed too small
- * for that. The other runs cannot demand it, so they would let a node pass that answers nothing.
- */
+const baselineSize = { rate: 15, time_limit: 10_000 }
+
+/** Whether a run has so few requests that correct nodes may well fail all those of one type. */
+export const hasFewRequests = ({ rate, time_limit }: typeof baselineSize): boolean =>
+  rate * time_limit < baselineSize.rate * baselineSize.time_limit
+
+/** The first run has no faults, and Maelstrom's own verdict: every type of request must succeed, unless it is fixed too small. */
 const baselineSettings = (fixed: Settings) => {
-  const size = { rate: 15, time_limit: 10_000 }
-  const { node_count = Math.min(3, fixed.concurrency ?? 3), rate = size.rate, time_limit = size.time_limit } = fixed
-  const allow_inconclusive = time_limit < size.time_limit || rate * time_limit < size.rate * size.time_limit
-  return { node_count, concurrency: 2 * node_count, ...size, allow_inconclusive, ...fixed }
+  const given = { node_count: Math.min(3, fixed.concurrency ?? 3), ...baselineSize, ...fixed }
+  const allow_inconclusive = given.time_limit < baselineSize.time_limit || hasFewRequests(given)
+  return { concurrency: 2 * given.node_count, allow_inconclusive, ...given }
 }
 
 /** Whether the run with this index is the one that `test` makes with the same flags: every eighth, from the fourth. */
