@@ -150,6 +150,33 @@ describe("what a key shows", () => {
     )
   })
 
+  it("a mask follows the latest removed version, in whatever order they are removed, and hides no later one", () => {
+    const table = tableOf(put(0, "k"), put(1, "k"), put(2, "k"), put(4, "k"), gone(4), gone(0))
+    const rising = tableOf(put(0, "k"), put(1, "k"), gone(1), put(2, "k"), put(3, "k"), gone(3))
+    assert.deepStrictEqual([shown(table), shown(rising)], [[], []])
+    assert.deepStrictEqual(shown(tableOf(put(0, "k"), put(1, "k"), put(2, "k"), gone(1))), [2, 0])
+  })
+
+  it("the withdrawal of an announced version hides no stored one", () => {
+    const announced = versionOf(put(9, "k"), "n2")
+    const table = tableOf(put(0, "k")).replaceAnnounced([], [announced])
+    assert.deepStrictEqual(shown(table.replaceAnnounced([announced], [])), [0])
+  })
+
+  it("keys expire in the order of their deadlines, and each is hidden once", () => {
+    const table = tableOf(put(0, "late", { ttl: 20 }), put(1, "early", { ttl: 10 }))
+    const hidden = table.at(10).hideExpired()
+    assert.deepStrictEqual(changesOf(table, hidden), ["expire early"])
+    assert.deepStrictEqual([table.keys.nextDeadlineMs, merge(hidden, put(2, "k")).keys.nextDeadlineMs], [10, 20])
+  })
+
+  it("a range with more versions than a step may remove is finished by later steps", () => {
+    let table = tableOf(...Array.from({ length: 6 }, (_, seq) => put(seq, `k${seq}`)), range(0, 6))
+    const counts: Array<number> = []
+    while (table.hasPendingRemovals) counts.push((table = table.applyPendingRemovals(3)).keys.counts.shown)
+    assert.deepStrictEqual(counts, [4, 3, 2, 1, 0])
+  })
+
   it("watchers hear of an expiry as such, whether this node's countdown or another's has ended", () => {
     const table = tableOf(put(0, "a", { ttl: 10 }), put(1, "b", { ttl: 10 }), put(2, "c", { ttl: 11 }), put(3, "d"))
     const later = merge(table.at(10).hideExpired(), { expired: [["w", 2, 3]] }, gone(3), gone(0))
@@ -206,6 +233,7 @@ describe("deltas and versions", () => {
     const table = tableOf(put(0, "k", { ttl: 100 }))
     const ttls = [30, 200].map((uptimeMs) => [...table.at(uptimeMs).deltas()][0]?.ttl)
     assert.deepStrictEqual([ttls, Views.ttlMsOf(versionOf(put(0, "k", { ttl: 100 })), 200)], [[70, 0], 0])
+    assert.strictEqual(Views.ttlMsOf(versionOf(put(0, "k", { ttl: 101 })), 30), 70)
     assert.propertyVal(table.at(30).removals.rewindTo(table), "uptimeMs", 30)
   })
 
