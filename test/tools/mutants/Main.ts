@@ -55,11 +55,14 @@ const flags = {
 /** Most mutants fail a test that takes less than this. */
 const cheapMs = 50
 
+/** Tests that take longer are left out. They are few, and would take half of the time that a survivor costs. */
+const maxCpuMs = 1000
+
 /** The tests that reach a mutant, in the order in which it faces them: the nearest cheap ones, the other near ones, and the rest. */
 const roundsOf = (mutant: Mutants.Mutant, all: ReadonlyArray<Mutants.Mutant>, tests: ReadonlyArray<Outcome>) => {
   const reaching = (matches: (other: Mutants.Mutant) => boolean) => {
     const isMatch = all.map(matches)
-    return tests.filter(({ reached }) => reached.some((index) => isMatch[index]))
+    return tests.filter(({ cpuMs, reached }) => cpuMs <= maxCpuMs && reached.some((index) => isMatch[index]))
   }
   // A constant may matter to any test of its file. If that has no functions, it may matter to any test of its folder.
   const hasFunctions = all.some(({ file, isInFunction }) => file === mutant.file && isInFunction)

@@ -86,7 +86,9 @@ export const find = (file: string, source: string): ReadonlyArray<Mutant> => {
         isStatement: type.endsWith("Statement"),
         isInFunction
       }))
-      return [...own, ...visit(node, isInFunction || type.includes("Function"))]
+      // A callback that fills a table runs where it stands.
+      const fillsTable = parent.type === "CallExpression" && source.startsWith("Array.from(", parent.start)
+      return [...own, ...visit(node, isInFunction || (type.includes("Function") && !fillsTable))]
     })
   return visit(parseSync(file, source).program, false)
 }
