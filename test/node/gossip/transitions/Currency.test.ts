@@ -72,6 +72,15 @@ describe("the lease", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
+  it.each([
+    { agoMs: 86_400_000, readiness: "isolated" },
+    { agoMs: 86_400_001, readiness: "current" }
+  ])("a publish of $agoMs ms ago leaves a node $readiness, because more than a day means a broken clock", (given) => {
+    const node = caughtUp({}, ready)
+    node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - given.agoMs, wait: 0 })
+    assert.strictEqual(node.readiness, given.readiness)
+  })
+
   it("values that are too large are named for as long as their peer is ahead", () => {
     const node = joining({}, ready)
     node.page({ omitted: 1, omitted_labels: ["large"] })

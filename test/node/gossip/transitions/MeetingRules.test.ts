@@ -194,6 +194,20 @@ describe("the guest of a meeting", () => {
     assert.deepStrictEqual(times("arrival", node.wait(900)), ["900 n2"])
   })
 
+  it("at the end of input, a guest does not bring a value again, though no list has named it", () => {
+    const node = waiting(100, hostedBy("n2"))
+    node.write("a")
+    assert.lengthOf(node.wait(1000), 1)
+    node.nowMs += 1500
+    assert.isEmpty(node.apply(Protocol.onEnd))
+  })
+
+  it("meetings take place even at the shortest interval", () => {
+    const node = hostedBy("n2", { meeting_ms: 1 })
+    node.write("a")
+    assert.deepStrictEqual(times("arrival", node.wait(1)), ["1 n2"])
+  })
+
   it("a node that is alone keeps nothing for a meeting", () => {
     const node = hostedBy("n1")
     node.nodes = ["n1"]

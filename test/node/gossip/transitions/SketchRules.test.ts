@@ -338,6 +338,23 @@ describe("a peer before 0.3.0", () => {
     }
   )
 
+  it.each([
+    { isEqual: true, undelivered: 0 },
+    { isEqual: false, undelivered: 1 }
+  ])(
+    "if a new peer before 0.3.0 has shown an equal digest ($isEqual), a drain has $undelivered undelivered",
+    (given) => {
+      const node = caughtUp()
+      node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs, wait: 0 })
+      node.update({}, ["n1"])
+      node.wait(1000)
+      node.update({ ...legacy, ...peers({ n2: false }) }, pair)
+      if (given.isEqual) node.compare("n2")
+      node.drain()
+      assert.strictEqual(node.health.undelivered, given.undelivered)
+    }
+  )
+
   it("large differences are pushed to peers before 0.3.0 in turns, a page every 20 ms, and each value once", () => {
     const node = new ScriptedNode({ store: many, settings: { message_bytes: 25_000 } })
     assert.isEmpty(["n2", "n3", "n2"].flatMap((peer) => listHashes(node, peer, [])))
