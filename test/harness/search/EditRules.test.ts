@@ -103,6 +103,11 @@ it("fixed settings come back where an edit has changed them, and each rate limit
   })
 })
 
+it("a setting that a caller has fixed as undefined stays as the edit has left it", () => {
+  const script = scriptOf([], { latency: 0 })
+  assert.deepStrictEqual(Edits.restoreSettings(script, { latency: undefined } as never), script)
+})
+
 describe("edits of nodes and clients", () => {
   const offset = { _tag: "Offset", offset: 1 } as const
 

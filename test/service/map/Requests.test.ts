@@ -330,6 +330,15 @@ describe("a long poll", () => {
     assert.deepStrictEqual([reply?.["changes"].length, rest?.["changes"].length], [first, 1])
   })
 
+  it("once a step has answered with 2 MiB, even a poll without news waits for the next tick", () => {
+    const map = linked()
+    const [old, level] = [cursorAt(map), (map.learn(put(0, "k", "x".repeat(800_000))), cursorAt(map))]
+    map.more = true
+    for (const cursor of [old, old, old, level]) map.receive("client", { type: "map_watch", cursor })
+    map.more = false
+    assert.deepStrictEqual(answered(map.wait(1)), ["0 client", "0 client", "0 client", "1 client"])
+  })
+
   it("a change that no message can carry ends a poll, which names its key", () => {
     const map = linked({ maxBytes: 2000 })
     watch(map)

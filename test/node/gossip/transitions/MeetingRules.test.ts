@@ -245,6 +245,14 @@ describe("forwarding", () => {
     assert.deepStrictEqual(fieldOf("values", "forward", forward(node, "n2", "b", { until: beginMs })), [["a"]])
   })
 
+  it("a batch draws its peers once, so that batches of two values still go to each peer in turn", () => {
+    const node = new ScriptedNode({ settings: { fanout: 1 }, options: { publishes: false } })
+    const sent = ["ab", "cd"].flatMap((batch) =>
+      [...batch].flatMap((value, index) => ((node.more = index === 0), node.write(value)))
+    )
+    assert.sameMembers([...outline(sent)], ["forward n2", "forward n3"])
+  })
+
   it("batches leave in the order in which their values came", () => {
     const node = forwarding()
     node.more = true
