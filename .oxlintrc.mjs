@@ -21,7 +21,7 @@ const layers = {
   "service/journal": ["runtime", "protocol"],
   "service/map": ["api", "gossip", "runtime", "protocol", "text"],
   "service/http": ["map", "api", "gossip", "runtime", "protocol"],
-  "service/metrics": ["map", "api", "gossip", "runtime", "protocol", "text"],
+  "service/metrics": ["http", "map", "api", "gossip", "runtime", "protocol", "text"],
   "service/client": ["http", "nats", "map", "api", "gossip", "runtime", "protocol", "text"],
   "service/promises": ["nats", "journal", "map", "api", "gossip", "runtime", "protocol", "text"],
   "harness/faults": ["protocol", "text"],
