@@ -3,6 +3,7 @@
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as Scenario from "../../src/harness/drivers/Scenario.ts"
 import * as Programs from "../../src/harness/programs/Programs.ts"
 import * as MapSweep from "../tools/soak/MapSweep.ts"
 
@@ -20,5 +21,23 @@ it.live.each(seeds(1, 4))("the map keeps its promises by meetings among members 
     const node = { profile: "default", settings: {}, peers: "all" } as const
     const { verdict } = yield* Programs.simulate("map", { ...scenario, nemesis, publish: true }, node)
     assert.deepStrictEqual(verdict.problems, [])
+  })
+)
+
+it.live("frequent reads find no fault while the views heal after a partition", () =>
+  Effect.gen(function* () {
+    const scenario = {
+      ...Scenario.defaults,
+      seed: 4,
+      node_count: 10,
+      time_limit: 30_000,
+      latency: 5,
+      nemesis: ["partition"],
+      nemesis_interval: 10_000,
+      publish: true,
+      random_names: true
+    } as const
+    const node = { profile: "default", settings: {}, peers: "all", publish: true } as const
+    assert.deepStrictEqual((yield* Programs.simulate("map", scenario, node)).verdict.problems, [])
   })
 )

@@ -234,7 +234,11 @@ const stableFingerprintOf = (
   nodes: ReadonlyArray<NodeId> | undefined
 ): string | undefined => {
   if (read.ending !== "ok" || !saysCurrent(read)) return undefined
-  if (read.f === "gossip_status") return nodes === undefined || Liveness.knowsExactly(read, nodes) ? "" : undefined
+  if (read.f === "gossip_status") {
+    // A node that still retransmits its backlog is not yet idle.
+    const isSettled = read.reply.unconfirmed === 0 && (nodes === undefined || Liveness.knowsExactly(read, nodes))
+    return isSettled ? "" : undefined
+  }
   if (read.f === "map_get" && hidesVersions(read.reply)) return undefined
   const entries = read.f === "map_get" ? entriesOf(read.reply) : read.reply.entries
   return entries.some(({ ttl_ms = Infinity }) => ttl_ms <= maxTtlMs) ? undefined : fingerprintOf(entries)

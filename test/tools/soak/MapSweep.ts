@@ -46,7 +46,9 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
   // With so few values in a message, even a small pull takes many pages.
   const settings = pick({}, { message_values: 2 }, { message_values: 8 })
   const node: Parts.Options = { profile, settings, peers: "all", ...(publish && { publish }) }
-  return { scenario, node }
+  // A state that lasts for a second or two, as after a partition, shows only if reads are frequent.
+  const isBusy = random.nextDoubleUnsafe() < 0.1
+  return { scenario: isBusy ? { ...scenario, rate: Math.max(scenario.rate, 100) } : scenario, node }
 })
 
 /** Runs a seed, and returns its problems followed by the command that repeats it; nothing if it passes. */

@@ -17,7 +17,7 @@ import {
   saysCurrent,
   type Withdraw
 } from "./KeyHistory.ts"
-import { detectionMs, heartbeatIntervalMs, missedHeartbeats } from "./Membership.ts"
+import { detectionMs, healMs, heartbeatIntervalMs, missedHeartbeats } from "./Membership.ts"
 import { firstIndexWhere } from "./Periods.ts"
 
 /** Without a broker there is no membership. A node then holds a lease on the keys of each peer, and checks it at this interval. */
@@ -69,22 +69,25 @@ const lifetimesOf = (
   })
 }
 
-/** Whether a reader should have learned of a change at the owner: at once if no message was lost since, or else within `recoveryMs`. */
+/**
+ * Whether a reader should have learned of a change at the owner: at once if no message was lost since, or else within `recoveryMs`. On a
+ * broker, what was lost comes back with the views of the membership.
+ */
 const isOverdue = (
   { read }: Observation,
   owner: NodeId,
   change: { readonly fromMs: number; readonly toMs: number; readonly recoveryMs: number },
   isOwnerHeard: (sinceMs: number) => boolean,
-  { disturbances, nodeCount }: Context
+  { disturbances }: Context
 ): boolean => {
   const isCalm = (sinceMs: number) =>
     isOwnerHeard(sinceMs) &&
     disturbances.wasReliable(owner, read.node, sinceMs, read.completed) &&
     disturbances.wasRunning(read.node, sinceMs, read.completed)
   const ageMs = read.invoked - change.toMs
-  if (ageMs > change.recoveryMs) return isCalm(read.invoked - change.recoveryMs)
-  // After a fault, the two nodes are members for each other only from the next heartbeat on.
-  const rejoinMs = disturbances.hasBroker ? heartbeatIntervalMs(nodeCount) + 3 * disturbances.delayMs : 0
+  const rejoinMs = disturbances.hasBroker ? healMs + 6 * disturbances.delayMs : 0
+  const recoveryMs = Math.max(rejoinMs, change.recoveryMs)
+  if (ageMs > recoveryMs) return isCalm(read.invoked - recoveryMs)
   return ageMs > 2 * disturbances.delayMs && isCalm(change.fromMs - rejoinMs)
 }
 

@@ -10,3 +10,6 @@ export const missedHeartbeats = 4
 
 /** A node has noticed a peer's silence by then: it looks once an interval, and takes a moment to tell its parts. */
 export const detectionMs = (nodeCount: number): number => (missedHeartbeats + 2) * heartbeatIntervalMs(nodeCount)
+
+/** Two nodes know each other again this long after a fault: 5 s between two resyncs, and three heartbeats that show the same difference. */
+export const healMs = 8000

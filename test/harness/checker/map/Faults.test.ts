@@ -182,6 +182,18 @@ describe("announcements when the broker is in trouble", () => {
       [web, get("n1", 5300, [])],
       reconnected
     ],
+    [
+      "an announcement may be missing while the views heal",
+      [],
+      [web, get("n1", 16_000, [])],
+      onBroker(during(0, 9000, Fault.Split(isolateN1)))
+    ],
+    [
+      "an announcement must be back 8 s after a split",
+      ["missing-announcement"],
+      [web, get("n1", 19_000, [])],
+      onBroker(during(0, 9000, Fault.Split(isolateN1)))
+    ],
     ["a node that is catching up may lack an announcement", [], [web, stale(get("n1", 5300, []))], reconnected]
   ])
 })
