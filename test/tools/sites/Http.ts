@@ -5,7 +5,10 @@ import { connect, type Socket } from "node:net"
 import * as Effect from "effect/Effect"
 import { bare, head } from "../../service/http/Sidecar.ts"
 import { isComplete } from "../http/Client.ts"
-import { loopback, RunFailed } from "../service/Processes.ts"
+import { loopback, poll, RunFailed, within } from "../service/Processes.ts"
+
+/** The first event of a watch, at the map and at etcd. */
+const opened = /synced|created/
 
 const format = (line: string, body: string): string => head(line, `Content-Length: ${body.length}`) + body
 
@@ -39,8 +42,12 @@ export const make = Effect.fnUntraced(function* (port: number) {
       return Effect.sync(() => socket.off("close", finish).destroy())
     })
   const stream = Effect.fnUntraced(function* (line: string, body: string, onChunk: (text: string) => void) {
-    const { read, socket, write } = yield* bare(port)
-    yield* Effect.andThen(write(format(line, body)), read(/synced|created/))
+    // After the saturation, idle connections may have taken all that a node allows. It then refuses another until it has seen them close.
+    for (const unused of idle.splice(0)) unused.destroy()
+    const open = Effect.tap(bare(port), ({ read, write }) =>
+      Effect.filterOrFail(Effect.andThen(write(format(line, body)), read(opened)), (text) => opened.test(text))
+    )
+    const { socket } = yield* within(10, line)(poll(open))
     socket.on("data", (chunk: Buffer) => onChunk(chunk.toString("latin1"))).resume()
   })
   return { request, stream }

@@ -35,12 +35,12 @@ const value = JSON.stringify({ host: "host-1.example", port: 8080, healthy: true
 
 const numberAfter = (pattern: RegExp) => (response: string) => Number(pattern.exec(response)?.[1])
 
-/** Finds the keys in a stream of lines. */
+/** Finds the keys in a stream of JSON lines. A chunk of HTTP may end anywhere, also within a key. */
 const keysIn = (pattern: RegExp, onKey: (key: string) => void) => {
   let rest = ""
   return (chunk: string) => {
-    const text = rest + chunk
-    const end = text.lastIndexOf("\n") + 1
+    const text = (rest + chunk).replaceAll(/\r\n[\da-f]+\r\n/g, "")
+    const end = text.lastIndexOf("}\n") + 1
     rest = text.slice(end)
     for (const [, key = ""] of text.slice(0, end).matchAll(pattern)) onKey(key)
   }
