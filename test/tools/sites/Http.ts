@@ -44,10 +44,12 @@ export const make = Effect.fnUntraced(function* (port: number) {
   const stream = Effect.fnUntraced(function* (line: string, body: string, onChunk: (text: string) => void) {
     // After the saturation, idle connections may have taken all that a node allows. It then refuses another until it has seen them close.
     for (const unused of idle.splice(0)) unused.destroy()
-    const open = Effect.tap(bare(port), ({ read, write }) =>
-      Effect.filterOrFail(Effect.andThen(write(format(line, body)), read(opened)), (text) => opened.test(text))
-    )
-    const { socket } = yield* within(10, line)(poll(open))
+    const open = Effect.gen(function* () {
+      const { read, socket, write } = yield* bare(port)
+      yield* write(format(line, body))
+      return { socket, response: yield* read(opened) }
+    })
+    const { socket } = yield* within(10, line)(poll(open, ({ response }) => opened.test(response)))
     socket.on("data", (chunk: Buffer) => onChunk(chunk.toString("latin1"))).resume()
   })
   return { request, stream }
