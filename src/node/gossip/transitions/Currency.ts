@@ -49,9 +49,10 @@ export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
     ? markBehind(state, peer, sentMs < state.clock.timeMs - maxSkewMs ? state.clock.timeMs : sentMs)
     : state
 
-/** This node has all that a peer had at a time. */
+/** This node has all that a peer had at a time. A proof that has run out says nothing of what the peer has written since. */
 export const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
-  const lags = new Map(lagsOf(state).filter(([other]) => other !== peer))
+  const hasRunOut = asOfMs < nowOf(state) - leaseMs
+  const lags = new Map(lagsOf(state).filter(([other]) => other !== peer || hasRunOut))
   const { tooLarge, verifiedMs } = state.pulls
   return updatePulls(state, { verifiedMs: Math.max(verifiedMs, asOfMs), lags, tooLarge: lags.size > 0 ? tooLarge : [] })
 }

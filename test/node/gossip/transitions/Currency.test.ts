@@ -72,6 +72,32 @@ describe("the lease", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
+  it("a late publish whose digest is equal does not make a node current, and a recent digest of its sender does", () => {
+    const node = caughtUp({}, ready)
+    node.wait(30_000)
+    node.compare("n2")
+    const { count, sum } = node.state.store.digest
+    const earlier = { ago: 100, count, sum }
+    node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 20_000, wait: 0, earlier })
+    assert.strictEqual(node.readiness, "isolated")
+    node.compare("n3")
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it.each([
+    { tookMs: 5000, readiness: "current" },
+    { tookMs: 5001, readiness: "isolated" }
+  ])("a pull of $tookMs ms from a peer whose writes have come late leaves a node $readiness", (given) => {
+    const node = caughtUp({}, ready)
+    node.receive("n3", { type: "gossip_offer" })
+    // The node does not get to its timers, so the pull does not time out.
+    node.nowMs += given.tookMs
+    node.compare("n2")
+    node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 30_000, wait: 0 })
+    node.page()
+    assert.strictEqual(node.readiness, given.readiness)
+  })
+
   it.each([
     { agoMs: 86_400_000, readiness: "isolated" },
     { agoMs: 86_400_001, readiness: "current" }
