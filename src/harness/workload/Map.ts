@@ -76,6 +76,7 @@ interface Final {
 
 interface State {
   readonly nodeCount: number
+  readonly hasBroker: boolean
   readonly pool: ReadonlyArray<Slot>
   /** How many shared keys and values were used. */
   readonly keyCount: number
@@ -184,6 +185,8 @@ const drawAnnouncement = (
     : [{ type: "map_announce", key, value }, next]
 }
 
+const status: Request = { type: "gossip_status" }
+
 const drawRead = (state: State, turn: Workload.Turn, random: Random.Random): Request => {
   const drawn = random.nextDoubleUnsafe()
   if (drawn < 0.5) return { type: "map_get", key: sharedKey(drawKeyNumber(state, random)) }
@@ -192,6 +195,7 @@ const drawRead = (state: State, turn: Workload.Turn, random: Random.Random): Req
   if (drawn < 0.68) return { type: "map_list", prefix: flagPrefix }
   if (drawn < 0.76) return { type: "map_get", key: announcedKey(randomInt(random, state.nodeCount), random) }
   if (drawn < 0.84) return { type: "map_list", prefix: "service/" }
+  if (drawn < 0.88 && state.hasBroker) return status
   return watch(state, turn, watchedPrefixes[randomInt(random, watchedPrefixes.length)])
 }
 
@@ -203,9 +207,7 @@ const next = (state: State, turn: Workload.Turn, random: Random.Random): readonl
   return [drawRead(state, turn, random), state]
 }
 
-const status: Request = { type: "gossip_status" }
-
-const startFinal = ({ versions }: State, { now, survivors }: Workload.Turn, hasBroker: boolean): Final => {
+const startFinal = ({ hasBroker, versions }: State, { now, survivors }: Workload.Turn): Final => {
   const keys = [...HashMap.keys(versions)].filter((key) => !key.startsWith(flagPrefix)).toSorted()
   const gets = keys.map((key): Request => ({ type: "map_get", key }))
   const whileIdle = Array.from({ length: hasBroker ? 1 + Liveness.idleMs / statusIntervalMs : 0 }, () => status)
@@ -218,15 +220,13 @@ const startFinal = ({ versions }: State, { now, survivors }: Workload.Turn, hasB
   }
 }
 
-const last =
-  (hasBroker: boolean) =>
-  (state: State, turn: Workload.Turn): readonly [Request | undefined, State] => {
-    const final = state.final ?? startFinal(state, turn, hasBroker)
-    const read = final.reads[final.index]
-    if (read !== undefined) return [read, { ...state, final }]
-    const [probe, ...unproven] = state.unproven
-    return [probe, { ...state, unproven, final }]
-  }
+const last = (state: State, turn: Workload.Turn): readonly [Request | undefined, State] => {
+  const final = state.final ?? startFinal(state, turn)
+  const read = final.reads[final.index]
+  if (read !== undefined) return [read, { ...state, final }]
+  const [probe, ...unproven] = state.unproven
+  return [probe, { ...state, unproven, final }]
+}
 
 /** Equal at nodes that agree; undefined if the answer is about to change. A script may set a time to live that is too long to wait for. */
 const stableFingerprintOf = (
@@ -329,6 +329,7 @@ export const map = (options?: MapChecker.Options) =>
     requests: {
       initial: ({ nodes }): State => ({
         nodeCount: nodes,
+        hasBroker: options?.brokerLatencyMs !== undefined,
         pool: Array.from({ length: poolSize }, () => ({ number: 0, writesLeft: 0 })),
         keyCount: 0,
         valueCount: 0,
@@ -339,7 +340,7 @@ export const map = (options?: MapChecker.Options) =>
         final: undefined
       }),
       next,
-      last: last(options?.brokerLatencyMs !== undefined),
+      last,
       learn,
       replay
     },

@@ -35,7 +35,7 @@ export const knowsExactly = ({ reply }: Status, nodes: ReadonlyArray<NodeId>): b
 const excusesOf = (history: History<MapOperation>, live: ReadonlyArray<NodeId>, { delayMs, faults }: Disturbances) => {
   const departures = history.faults.filter(({ fault }) => descriptorOf(fault).isPermanent === true)
   const last = departures.toSorted((a, b) => a.from - b.from).at(-1)
-  if (last === undefined) return { mayBeIsolated: false, mayWait: false }
+  if (last === undefined) return { mayBeIsolated: false, mayMapWait: false, mayNodeWait: false }
   const calmSinceMs = last.from - detectionMs(history.nodes.length) - 10 * delayMs
   const hasSaidGoodbye =
     last.fault._tag === "ScaleDown" &&
@@ -48,15 +48,17 @@ const excusesOf = (history: History<MapOperation>, live: ReadonlyArray<NodeId>, 
     )
   const hasLostDisk = (node: NodeId): boolean =>
     faults.some(({ fault }) => descriptorOf(fault).lostMs !== undefined && descriptorOf(fault).nodes.includes(node))
-  const wasCurrent = (node: NodeId): boolean =>
-    history.operations.some(
-      (read) =>
-        read.node === node &&
-        (read.f === "map_get" || read.f === "map_list" || read.f === "gossip_status") &&
-        saysCurrent(read)
-    )
-  const mayWait = live.every((node) => hasLostDisk(node) || !wasCurrent(node))
-  return { mayBeIsolated: live.length === 1 && !hasSaidGoodbye, mayWait }
+  const currentReads = history.operations.filter(
+    (read) => (read.f === "map_get" || read.f === "map_list" || read.f === "gossip_status") && saysCurrent(read)
+  )
+  const mayWait = (reads: ReadonlyArray<MapOperation>): boolean =>
+    live.every((node) => hasLostDisk(node) || !reads.some((read) => read.node === node))
+  return {
+    mayBeIsolated: live.length === 1 && !hasSaidGoodbye,
+    mayMapWait: mayWait(currentReads),
+    // A node's set catches up apart from its map, and only a status speaks for both.
+    mayNodeWait: mayWait(currentReads.filter((read) => read.f === "gossip_status"))
+  }
 }
 
 /** The anomaly of a cluster that receives more than idle traffic between the first and the last of each node's final statuses. */
@@ -96,7 +98,7 @@ export const check = (
 ): ReadonlyArray<Anomaly> => {
   const { delayMs, hasBroker } = disturbances
   const live = survivors(history.nodes, history.faults)
-  const { mayBeIsolated, mayWait } = excusesOf(history, live, disturbances)
+  const { mayBeIsolated, mayMapWait, mayNodeWait } = excusesOf(history, live, disturbances)
   const calmSinceMs = history.faults.reduce((max, { to }) => Math.max(max, to), 0)
   const finalReads = history.operations.filter(({ ending, final }) => final && ending === "ok")
   const statuses = finalReads.filter((read) => read.f === "gossip_status")
@@ -110,7 +112,7 @@ export const check = (
       return { name: "wrong-members", text, requests: [status] }
     })
   const isExcused = (read: (typeof statuses | typeof lists)[number]): boolean =>
-    mayWait || (mayBeIsolated && (read.f === "map_list" || read.reply?.ready === true))
+    read.f === "map_list" ? mayMapWait || mayBeIsolated : mayNodeWait || (mayBeIsolated && read.reply?.ready === true)
   const notCurrent = [
     ...statuses.filter(({ invoked }) => invoked > calmSinceMs + recoveryMs + (10 + keyCount) * delayMs),
     // The workload has given the nodes their time before it goes on from a list.
@@ -129,7 +131,8 @@ export const check = (
     [...wrongViews, ...notCurrent],
     (a, b) => a.name === b.name && a.requests[0]?.node === b.requests[0]?.node
   )
-  if (broken.length > 0 || !hasBroker || mayWait) return broken
+  const isWaiting = mayNodeWait && statuses.at(-1)?.reply?.ready === false
+  if (broken.length > 0 || !hasBroker || isWaiting) return broken
   const idleSinceMs = lists.at(-1)?.completed ?? Infinity
   const watched = Object.values(
     Arr.groupBy(

@@ -102,6 +102,18 @@ describe("recovery", () => {
       onBroker(leaves(0), during(9000, 9990, Fault.Amnesia(n0)), dies(10_000))
     ],
     ["so may one that has never caught up", [], alone({ ready: false }).slice(1), onBroker(leaves(0), dies(10_000))],
+    [
+      "so may one whose map has caught up, because its set may not have",
+      [],
+      [list("n0", 100, []), ...alone({ ready: false }).slice(1)],
+      onBroker(leaves(0), dies(10_000))
+    ],
+    [
+      "the map must then be current if the last peer has said goodbye",
+      ["not-current"],
+      [list("n0", 100, []), final(stale(list("n0", 40_000, [])))],
+      onBroker(dies(0), leaves(10_000))
+    ],
     ["an idle node may receive four heartbeats a second", [], idle(21), onBroker()],
     ["it must not receive more", ["not-idle"], idle(30), onBroker()],
     [
