@@ -49,10 +49,13 @@ export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
     ? markBehind(state, peer, sentMs < state.clock.timeMs - maxSkewMs ? state.clock.timeMs : sentMs)
     : state
 
-/** This node has all that a peer had at a time. A proof that has run out says nothing of what the peer has written since. */
+/**
+ * This node has all that a peer had at a time. Only a recent proof also ends the lag behind that peer: on a congested route, a late
+ * message would otherwise clear the lag that it has just shown.
+ */
 export const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
-  const hasRunOut = asOfMs < nowOf(state) - leaseMs
-  const lags = new Map(lagsOf(state).filter(([other]) => other !== peer || hasRunOut))
+  const lags = new Map(lagsOf(state))
+  if (nowOf(state) - asOfMs <= renewAfterMs) lags.delete(peer)
   const { tooLarge, verifiedMs } = state.pulls
   return updatePulls(state, { verifiedMs: Math.max(verifiedMs, asOfMs), lags, tooLarge: lags.size > 0 ? tooLarge : [] })
 }

@@ -85,8 +85,8 @@ describe("the lease", () => {
   })
 
   it.each([
-    { tookMs: 5000, readiness: "current" },
-    { tookMs: 5001, readiness: "isolated" }
+    { tookMs: 3000, readiness: "current" },
+    { tookMs: 3001, readiness: "isolated" }
   ])("a pull of $tookMs ms from a peer whose writes have come late leaves a node $readiness", (given) => {
     const node = caughtUp({}, ready)
     node.receive("n3", { type: "gossip_offer" })
