@@ -53,7 +53,7 @@ const watchedPrefixes = ["", "service/"]
 /** For how long keys are read again in the end. It is longer than the longest backoff of any profile. */
 const settleTimeoutMs = 120_000
 
-/** The time between two requests for a node's status. */
+/** The time between two final requests for a node's status. */
 const statusIntervalMs = 1000
 
 /** A shared key that is in use. */
@@ -195,6 +195,7 @@ const drawRead = (state: State, turn: Workload.Turn, random: Random.Random): Req
   if (drawn < 0.68) return { type: "map_list", prefix: flagPrefix }
   if (drawn < 0.76) return { type: "map_get", key: announcedKey(randomInt(random, state.nodeCount), random) }
   if (drawn < 0.84) return { type: "map_list", prefix: "service/" }
+  // It tells the checker that a node's set has caught up too. Only a node on a broker can wait for a lost peer.
   if (drawn < 0.88 && state.hasBroker) return status
   return watch(state, turn, watchedPrefixes[randomInt(random, watchedPrefixes.length)])
 }

@@ -56,7 +56,7 @@ const excusesOf = (history: History<MapOperation>, live: ReadonlyArray<NodeId>, 
   return {
     mayBeIsolated: live.length === 1 && !hasSaidGoodbye,
     mayMapWait: mayWait(currentReads),
-    // A node's set catches up apart from its map, and only a status speaks for both.
+    // A node's set and map catch up separately. Only a status reports on both.
     mayNodeWait: mayWait(currentReads.filter((read) => read.f === "gossip_status"))
   }
 }
@@ -111,8 +111,11 @@ export const check = (
       const text = `${late(status)}, ${status.node} knows ${shortList(status.reply?.nodes ?? [])} at #1, but the nodes are ${shortList(live)}`
       return { name: "wrong-members", text, requests: [status] }
     })
-  const isExcused = (read: (typeof statuses | typeof lists)[number]): boolean =>
-    read.f === "map_list" ? mayMapWait || mayBeIsolated : mayNodeWait || (mayBeIsolated && read.reply?.ready === true)
+  const isExcused = (read: (typeof statuses | typeof lists)[number]): boolean => {
+    if (read.f === "map_list") return mayMapWait || mayBeIsolated
+    // An isolated node is ready. One that waits for lost data is not.
+    return read.reply?.ready === true ? mayBeIsolated : mayNodeWait
+  }
   const notCurrent = [
     ...statuses.filter(({ invoked }) => invoked > calmSinceMs + recoveryMs + (10 + keyCount) * delayMs),
     // The workload has given the nodes their time before it goes on from a list.
@@ -131,7 +134,9 @@ export const check = (
     [...wrongViews, ...notCurrent],
     (a, b) => a.name === b.name && a.requests[0]?.node === b.requests[0]?.node
   )
-  const isWaiting = mayNodeWait && statuses.at(-1)?.reply?.ready === false
+  const lastStatuses = new Map(statuses.map((status) => [status.node, status])).values()
+  // Nodes that wait for lost data go on asking each other for it.
+  const isWaiting = mayNodeWait && [...lastStatuses].some(({ reply }) => reply?.ready === false)
   if (broken.length > 0 || !hasBroker || isWaiting) return broken
   const idleSinceMs = lists.at(-1)?.completed ?? Infinity
   const watched = Object.values(

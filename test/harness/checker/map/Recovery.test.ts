@@ -71,10 +71,10 @@ describe("recovery", () => {
     (at: number) => during(at, 20_000, Fault.Die(n1)),
     (at: number) => during(at, 20_000, Fault.ScaleDown(n2))
   ]
-  const idle = (received: number) => [
+  const idle = (received: number, fields: object = {}) => [
     final(list("n0", 30_000, [])),
-    status("n0", 31_000),
-    status("n0", 36_000, { counters: { gossip_membership_messages: received } })
+    status("n0", 31_000, fields),
+    status("n0", 36_000, { ...fields, counters: { gossip_membership_messages: received } })
   ]
 
   checkCases([
@@ -113,6 +113,18 @@ describe("recovery", () => {
       ["not-current"],
       [list("n0", 100, []), final(stale(list("n0", 40_000, [])))],
       onBroker(dies(0), leaves(10_000))
+    ],
+    [
+      "a node that is ready waits for nothing, so it must be current then",
+      ["not-current"],
+      alone({}).slice(1),
+      onBroker(dies(0), leaves(10_000))
+    ],
+    [
+      "nodes that wait need not be idle",
+      [],
+      idle(30, { nodes: ["n0"], current: false, ready: false }),
+      onBroker(leaves(0), dies(10_000))
     ],
     ["an idle node may receive four heartbeats a second", [], idle(21), onBroker()],
     ["it must not receive more", ["not-idle"], idle(30), onBroker()],
