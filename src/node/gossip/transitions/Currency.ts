@@ -30,6 +30,10 @@ export const expiryMs = (state: State): number =>
 const lagsOf = (state: State): ReadonlyArray<readonly [NodeId, Lag]> =>
   [...state.pulls.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + lagMemoryMs)
 
+/** The peers that have been ahead for so long that this node is not current. */
+export const peersAhead = (state: State): ReadonlyArray<NodeId> =>
+  lagsOf(state).flatMap(([peer, { shownMs, sinceMs }]) => (shownMs - sinceMs > renewAfterMs ? [peer] : []))
+
 /** This node may lack something that a peer had at a time of the meeting clock. */
 export const markBehind = (state: State, peer: NodeId, upToMs: number): State => {
   const lags = new Map(lagsOf(state))
@@ -57,7 +61,12 @@ export const markVerified = (state: State, peer: NodeId, asOfMs: number): State 
   const lags = new Map(lagsOf(state))
   if (nowOf(state) - asOfMs <= renewAfterMs) lags.delete(peer)
   const { tooLarge, verifiedMs } = state.pulls
-  return updatePulls(state, { verifiedMs: Math.max(verifiedMs, asOfMs), lags, tooLarge: lags.size > 0 ? tooLarge : [] })
+  // A proof from before the clock was set back would otherwise last for as long as that step.
+  return updatePulls(state, {
+    verifiedMs: Math.max(verifiedMs, Math.min(asOfMs, nowOf(state))),
+    lags,
+    tooLarge: lags.size > 0 ? tooLarge : []
+  })
 }
 
 /** This node's digest as of a time of the meeting clock equals a peer's. */
@@ -102,11 +111,11 @@ export const readiness = (state: State): Readiness.Readiness => {
   if (isFull) return Readiness.outOfMemory
   if (pulls.catchUp !== undefined) return Readiness.catchingUp(whileCatchingUp(state))
   if (link?.isIsolated === true) return Readiness.isolated
-  const lags = lagsOf(state)
   if (nowOf(state) >= expiryMs(state)) {
-    return lags[0] === undefined ? Readiness.unverified : Readiness.catchingUp(`fallen behind ${lags[0][0]}`)
+    const [lag] = lagsOf(state)
+    return lag === undefined ? Readiness.unverified : Readiness.catchingUp(`fallen behind ${lag[0]}`)
   }
-  const [ahead] = lags.find(([, { shownMs, sinceMs }]) => shownMs - sinceMs > renewAfterMs) ?? []
+  const [ahead] = peersAhead(state)
   if (ahead === undefined) return Readiness.current
   const advice = pulls.tooLarge.length > 0 ? "raise max_payload of the NATS servers" : "look at the link between them"
   return Readiness.stale(`cannot get all that ${ahead} has: ${advice}`)

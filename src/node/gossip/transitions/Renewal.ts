@@ -1,6 +1,8 @@
 /**
  * Renews the lease of a node that hears no equal digest in time: the one that publishes the digests, for one. It asks a random ready peer for
  * its digest, and pulls if that differs. The request is a pull of no buckets, which needs no state at either end and holds up no repair.
+ *
+ * A node also asks the peers that it takes to be ahead. After its own pause it may have all their writes, but a quiet peer would not prove that.
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
@@ -16,19 +18,25 @@ export const requestId = 0
 /** The least time between two requests, so that a few dead peers cost no lease. Each peer gets one a second at most, on average. */
 const minIntervalMs = 250
 
+const leaseDueMs = (state: State): number => Currency.expiryMs(state) - Currency.leaseMs + Currency.renewAfterMs
+
 /** When the next request is due, in ms of `Env.now`. */
 export const dueMs = (state: State): number => {
   const { isFull, link, pulls } = state
   if (link?.isConnected !== true || isFull || pulls.catchUp !== undefined) return Infinity
   const intervalMs = Math.max(minIntervalMs, 1000 / (link.peers?.size || 1))
-  return Math.max(Currency.expiryMs(state) - Currency.leaseMs + Currency.renewAfterMs, pulls.askedMs + intervalMs)
+  return Math.max(Currency.peersAhead(state).length > 0 ? -Infinity : leaseDueMs(state), pulls.askedMs + intervalMs)
 }
 
 /** Asks a peer, if that is due. */
 export const onTick = (state: State, env: Env): Step => {
   if (dueMs(state) > env.now) return [state, []]
-  const ready = Outbound.peersOf(env).filter((peer) => state.link?.peers?.get(peer)?.current === true)
-  const peer = Outbound.choosePeer(state, ready, env)
+  // The lease comes first, or a peer that does not answer would cost it.
+  const ahead = Currency.peersAhead(state)
+  const candidates = Outbound.peersOf(env).filter((peer) =>
+    leaseDueMs(state) <= env.now ? state.link?.peers?.get(peer)?.current === true : ahead.includes(peer)
+  )
+  const peer = Outbound.choosePeer(state, candidates, env)
   const request = { type: "gossip_pull", id: requestId, buckets: [], up_to: state.clock.timeMs } as const
   return [updatePulls(state, { askedMs: env.now }), peer === undefined ? [] : [send(peer, request)]]
 }

@@ -154,6 +154,26 @@ describe("the renewal of the lease", () => {
     assert.deepStrictEqual(times("renewal", node.wait(3500)), ["3000 n2", "3250 n2", "3500 n2"])
   })
 
+  it("a node asks the peers whose writes have come late, and is current again once they agree", () => {
+    const node = caughtUp({}, ready)
+    node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 7000, wait: 0 })
+    assert.deepStrictEqual([times("renewal", node.wait(600)), node.readiness], [["0 n3", "500 n3"], "isolated"])
+    answer(node, { confirmed: node.digest() })
+    assert.deepStrictEqual([times("renewal", node.wait(1000)), node.readiness], [[], "current"])
+  })
+
+  it("a node whose lease is due asks any ready peer, and not only one that is ahead", () => {
+    const node = caughtUp({}, ready)
+    node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 7000, wait: 0 })
+    assert.deepStrictEqual(times("renewal", node.wait(3000)).slice(-2), ["2500 n3", "3000 n2"])
+  })
+
+  it("an answer that is dated in the future gives no longer a lease than any other", () => {
+    const node = caughtUp({}, ready)
+    answer(node, { confirmed: node.digest(-2 * 86_400_000) })
+    assert.strictEqual(node.health.currentUntilMs, node.nowMs + 5000)
+  })
+
   it("an equal answer renews the lease", () => {
     const node = caughtUp({}, ready)
     node.wait(3000)
