@@ -401,6 +401,14 @@ describe("a pull of a replica with removals", () => {
     assert.deepStrictEqual(keysAt(node), ["a"])
   })
 
+  it("a node also keeps an old value that comes during the pull, after it has dropped the new one", () => {
+    const node = repairing(small)
+    node.page({ messages: [put(5, "c", "x".repeat(20_000))], ...leaving(1) })
+    node.receive("n3", { type: "gossip", kind: "forward", values: [put(2, "c")] })
+    node.page({ messages: [removal(1, 3)] })
+    assert.deepStrictEqual(keysAt(node), ["a", "c"])
+  })
+
   it.each([
     { pages: 1, restMs: 2000 },
     { pages: 30, restMs: 3000 }
