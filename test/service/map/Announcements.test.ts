@@ -334,6 +334,13 @@ describe("announcements with a lease", () => {
     }
   )
 
+  it("entries that find no room renew the lease of those that a node has", () => {
+    const map = withLease(linked(withPeer("old"), { maxHeapBytes: 1000 }))
+    map.wait(3000)
+    tell(map, 2, { entries: [entry(1, "a"), [2, 2, "b", "x".repeat(2000)]] })
+    assert.deepStrictEqual([asks(map.wait(3000)), map.shown], [[], { a: 1 }])
+  })
+
   it("a node stays current if it has no room for the entries of a lease", () => {
     const map = linked(withPeer("old"), { maxHeapBytes: 100 })
     assert.deepStrictEqual([withLease(map).shown, map.readiness], [{}, "current"])
