@@ -93,7 +93,13 @@ export class Disturbances {
     this.faults = faults
     this.#holds = new Periods(withTag(history.faults, ...holdsMessages))
     this.hasBroker = brokerLatencyMs !== undefined
-    this.delayMs = Math.max(maxTransitMs(history, this.#holds), brokerLatencyMs ?? 0) + maxStallMs
+    // The transits leave out all messages during a hold, and so may lack the jitter of that time.
+    const jitterMs = faults.reduce(
+      (max, { fault }) => (fault._tag === "Reorder" ? Math.max(max, fault.jitter) : max),
+      0
+    )
+    const brokerMs = brokerLatencyMs === undefined ? 0 : brokerLatencyMs + jitterMs
+    this.delayMs = Math.max(maxTransitMs(history, this.#holds), brokerMs) + maxStallMs
     this.#startMs = delaysPerStart * this.delayMs + (this.hasBroker ? nameCheckMs : 0)
     this.#cuts = new Periods(withTag(faults, ...cutsPeers))
     this.#limits = new Periods(withTag(faults, ...setsLimits))

@@ -90,12 +90,8 @@ const findBusy = (
   })
 }
 
-/** The anomalies of a cluster that has not recovered. `keyCount` bounds the pages of a pull. */
-export const check = (
-  history: History<MapOperation>,
-  disturbances: Disturbances,
-  keyCount: number
-): ReadonlyArray<Anomaly> => {
+/** The anomalies of a cluster that has not recovered. */
+export const check = (history: History<MapOperation>, disturbances: Disturbances): ReadonlyArray<Anomaly> => {
   const { delayMs, hasBroker } = disturbances
   const live = survivors(history.nodes, history.faults)
   const { mayBeIsolated, mayMapWait, mayNodeWait } = excusesOf(history, live, disturbances)
@@ -116,8 +112,10 @@ export const check = (
     // An isolated node is ready. One that waits for lost data is not.
     return read.reply?.ready === true ? mayBeIsolated : mayNodeWait
   }
+  // Each write leaves one version or range of removals at most, and each of these may take a page, which is a round trip.
+  const pullMs = 2 * delayMs * history.operations.filter(({ f }) => f === "map_put" || f === "map_remove").length
   const notCurrent = [
-    ...statuses.filter(({ invoked }) => invoked > calmSinceMs + recoveryMs + (10 + keyCount) * delayMs),
+    ...statuses.filter(({ invoked }) => invoked > calmSinceMs + recoveryMs + 10 * delayMs + pullMs),
     // The workload has given the nodes their time before it goes on from a list.
     ...new Map(lists.map((list) => [list.node, list])).values()
   ]

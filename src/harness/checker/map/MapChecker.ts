@@ -115,10 +115,7 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
     ...keys.flatMap(checkKey),
     ...Currency.findFalseClaims(history, disturbances)
   ])
-  const unsettled = [
-    ...keys.flatMap((key) => Convergence.check(key) ?? []),
-    ...Liveness.check(history, disturbances, keys.length)
-  ]
+  const unsettled = [...keys.flatMap((key) => Convergence.check(key) ?? []), ...Liveness.check(history, disturbances)]
   const left = survivors(nodes, history.faults)
   const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, left)))]
   const failedReads = operations.filter(({ ending }) => ending !== "ok")

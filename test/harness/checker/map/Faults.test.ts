@@ -194,6 +194,12 @@ describe("announcements when the broker is in trouble", () => {
       [web, get("n1", 19_000, [])],
       onBroker(during(0, 9000, Fault.Split(isolateN1)))
     ],
+    [
+      "an announcement may come late by the jitter, also if no other message shows that",
+      [],
+      [announce("n0", 20_000, 1), get("n1", 20_500, [])],
+      onBroker(during(19_000, 21_000, Fault.Reorder({ jitter: 800 })))
+    ],
     ["a node that is catching up may lack an announcement", [], [web, stale(get("n1", 5300, []))], reconnected]
   ])
 })
