@@ -7,12 +7,27 @@ import type { State } from "../../../src/node/runtime/step/State.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
 import { actionsOf, assemble, lines, message, names } from "../runtime/Cluster.ts"
 import { seeded } from "./Seeded.ts"
+import { connected } from "./transitions/ScriptedNode.ts"
 
 const members = (...nodes: ReadonlyArray<string>) => ({ _tag: "Members", identity: { self: "n1", nodes } }) as const
 
 const node = assemble(Gossip.layer)
 
 describe("gossip with a changing membership", () => {
+  it.effect.each([
+    { journal: "no records", awake: undefined, readiness: "catching-up" },
+    { journal: "records of another component", awake: 0, readiness: "isolated" }
+  ])("an empty set that loses its only peer is $readiness, if the node's journal had $journal", (given) =>
+    Effect.gen(function* () {
+      const { after, initial } = yield* node
+      const linked = (link: object, ...nodes: ReadonlyArray<string>) =>
+        ({ _tag: "Members", identity: { self: "n1", nodes, link: { ...connected, ...link } } }) as const
+      const replayed = { ...initial, awake: given.awake }
+      const state = yield* after(replayed, linked({}, "n1", "n2"), linked({ isIsolated: true }, "n1"))
+      assert.strictEqual(state.health?.readiness?.state, given.readiness)
+    })
+  )
+
   it.effect("a node compares digests as soon as a peer joins or leaves, and not again at once", () =>
     Effect.gen(function* () {
       const { after, initial, step } = yield* node

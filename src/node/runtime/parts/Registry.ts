@@ -68,6 +68,12 @@ export interface Env {
    * @since 0.3.0
    */
   readonly link?: Link | undefined
+  /**
+   * At the first membership update: whether the node has started from a journal that had records of any component. Default: false.
+   *
+   * @since 0.5.0
+   */
+  readonly hasStoredData?: boolean
 }
 
 /**

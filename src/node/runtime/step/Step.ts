@@ -296,7 +296,9 @@ const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, en
       const partEnv = envForParts(identity, env)
       if (input._tag === "Tick" || input._tag === "Ended") return unasked.step(slices, input, partEnv)
       const stepped =
-        input._tag === "Drain" ? unasked.drain?.(slices, partEnv, input.isDurable) : unasked.members?.(slices, partEnv)
+        input._tag === "Drain"
+          ? unasked.drain?.(slices, partEnv, input.isDurable)
+          : unasked.members?.(slices, { ...partEnv, hasStoredData: env.hasStoredData === true })
       return stepped ?? { slices, outputs: [] }
     })
     if (defect !== undefined) suspend(next, part, defect)
@@ -344,11 +346,14 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
   switch (input._tag) {
     case "Lines":
       return onLines(next, input.lines, env)
-    case "Members":
+    case "Members": {
       next.log("Debug", `nodes: ${input.identity.nodes.join()}`)
+      // Only the records of a journal wake a node that has no identity yet.
+      const hasStoredData = state.identity === undefined && state.awake !== undefined
       state.awake = awakeSince(state) ?? env.now
       state.identity = input.identity
-      return notifyComponents(next, input, env)
+      return notifyComponents(next, input, { ...env, hasStoredData })
+    }
     case "Drain":
       return notifyComponents(next, input, env)
     case "Done":
