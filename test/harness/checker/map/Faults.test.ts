@@ -200,6 +200,18 @@ describe("announcements when the broker is in trouble", () => {
       [announce("n0", 20_000, 1), get("n1", 20_500, [])],
       onBroker(during(19_000, 21_000, Fault.Reorder({ jitter: 800 })))
     ],
+    [
+      "under loss, the announcement of a node that shuts down may last through its drain and a timeout",
+      [],
+      [web, stale(get("n1", 9000, [web]))],
+      onBroker(during(1500, 20_000, Fault.Loss({ share: 0.7 })), during(2000, 20_000, Fault.Join(n0)))
+    ],
+    [
+      "it must not last longer",
+      ["ghost"],
+      [web, stale(get("n1", 12_000, [web]))],
+      onBroker(during(1500, 20_000, Fault.Loss({ share: 0.7 })), during(2000, 20_000, Fault.Join(n0)))
+    ],
     ["a node that is catching up may lack an announcement", [], [web, stale(get("n1", 5300, []))], reconnected]
   ])
 })
