@@ -45,11 +45,9 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
   const profile = publish ? "default" : pick(...Settings.profileNames)
   // With so few values in a message, even a small pull takes many pages.
   const settings = pick({}, { message_values: 2 }, { message_values: 8 })
+  const node: Parts.Options = { profile, settings, peers: "all", ...(publish && { publish }) }
   // A state that lasts for a second or two, as after a partition, shows only if reads are frequent.
   const isBusy = random.nextDoubleUnsafe() < 0.1
-  // Two at a time, the writes of a busy run may take longer to pull than the two minutes for which the workload waits.
-  const bounded = isBusy && "message_values" in settings ? { message_values: 8 } : settings
-  const node: Parts.Options = { profile, settings: bounded, peers: "all", ...(publish && { publish }) }
   return { scenario: isBusy ? { ...scenario, rate: Math.max(scenario.rate, 100) } : scenario, node }
 })
 
