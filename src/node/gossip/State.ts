@@ -16,7 +16,7 @@ import * as Listed from "./data/Listed.ts"
 import * as Digest from "./data/Digest.ts"
 import type { Bucket } from "./data/HashTrie.ts"
 import * as MeetingClock from "./data/MeetingClock.ts"
-import type { Item, Removals, Replica } from "./data/Replica.ts"
+import type { Item, Replica } from "./data/Replica.ts"
 import * as Unacknowledged from "./data/Unacknowledged.ts"
 import * as Unlisted from "./data/Unlisted.ts"
 import type { Sent } from "./Messages.ts"
@@ -170,8 +170,11 @@ export interface Pull extends PullTarget {
   readonly isTorn: boolean
   /** The removals among the pages. They are merged last, and only if all pages have come. */
   readonly removals: Chunk.Chunk<Value>
-  /** What the node held when the pull began. If items are missing, nothing else is removed: an older version of one may have come since. */
-  readonly held: Removals | undefined
+  /**
+   * This node's replica when the pull began. If the pull lacks items, its removals apply only to what this has: an item that has come since
+   * may be the predecessor of one that is lacking.
+   */
+  readonly baseline: Replica
   /** The labels of items that this node has to do without, and whose predecessors the removals must spare. */
   readonly missing: Chunk.Chunk<string>
   /** How many items the peer has left out, because no message can carry them. */

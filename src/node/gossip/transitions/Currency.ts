@@ -61,7 +61,7 @@ export const markVerified = (state: State, peer: NodeId, asOfMs: number): State 
   const lags = new Map(lagsOf(state))
   if (nowOf(state) - asOfMs <= renewAfterMs) lags.delete(peer)
   const { tooLarge, verifiedMs } = state.pulls
-  // A proof from before the clock was set back would otherwise last for as long as that step.
+  // After a clock was set back, a proof may be dated in the future. It must not give a longer lease.
   return updatePulls(state, {
     verifiedMs: Math.max(verifiedMs, Math.min(asOfMs, nowOf(state))),
     lags,

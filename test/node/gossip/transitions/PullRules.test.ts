@@ -290,6 +290,13 @@ describe("catching up", () => {
     assert.deepStrictEqual([node.page(), node.readiness], [[], "current"])
   })
 
+  it("a long pull from a peer that has not caught up is followed by one from the next peer", () => {
+    const node = joining()
+    node.page({ current: false, ...leaving(1) })
+    node.nowMs += 4000
+    assert.deepStrictEqual(outline(node.page({ current: false })), ["gossip_pull n3"])
+  })
+
   it("a long repair needs no follow-up", () => {
     const node = repairing()
     node.nowMs += 4000
