@@ -23,9 +23,6 @@ import { firstIndexWhere } from "./Periods.ts"
 /** Without a broker there is no membership. A node then holds a lease on the keys of each peer, and checks it at this interval. */
 const checkIntervalMs = 250
 
-/** A node that shuts down stays a member for this long, if its last writes are not acknowledged. Its withdrawals may then be lost too. */
-const drainMs = 3000
-
 /** What the check needs besides the history of a key. */
 export interface Context {
   readonly nodeCount: number
@@ -132,7 +129,7 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
   // A peer times out whatever the network does, in the time in which the reader runs. A pause or a broker may hold up its last words.
   const isKilled = disturbances.wasKilled(owner, processEndMs, processEndMs)
   const silentSinceMs = disturbances.heldUntil(
-    isKilled ? processEndMs : Math.max(processEndMs + drainMs, read.invoked - recoveryMs)
+    isKilled ? processEndMs : Math.max(disturbances.drainEnd(owner, processEndMs), read.invoked - recoveryMs)
   )
   const isOwnerSilent = isKilled || !wasPaused(owner, silentSinceMs)
   const hasListenedSince = (sinceMs: number): boolean =>

@@ -5,7 +5,7 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { Fault, FaultPeriod, History } from "../../history/History.ts"
 import * as Faults from "./Faults.ts"
-import { type Period, Periods } from "./Periods.ts"
+import { firstIndexWhere, type Period, Periods } from "./Periods.ts"
 
 /** What a history does not show of its run. */
 export interface Timing {
@@ -86,6 +86,8 @@ export class Disturbances {
   readonly #limits: Periods
   readonly #holds: Periods
   readonly #nodes: ReadonlyMap<NodeId, NodeFaults>
+  /** When each node has sent messages to its peers, in order. */
+  readonly #sentMs: ReadonlyMap<NodeId, ReadonlyArray<number>>
 
   constructor(history: History, { brokerLatencyMs, maxStallMs }: Timing) {
     const { nodes } = history
@@ -108,6 +110,9 @@ export class Disturbances {
       if ("nodes" in period.fault) for (const node of period.fault.nodes) byNode.get(node)?.push(period)
     }
     this.#nodes = new Map([...byNode].map(([node, own]) => [node, this.#index(own)]))
+    const sentMs = new Map(nodes.map((node): [NodeId, Array<number>] => [node, []]))
+    for (const { dest, sent, src } of history.transmissions) if (sentMs.has(dest)) sentMs.get(src)?.push(sent)
+    this.#sentMs = sentMs
   }
 
   #index(faults: ReadonlyArray<FaultPeriod>): NodeFaults {
@@ -157,6 +162,13 @@ export class Disturbances {
   /** When the process that a node has at this time is told to end; infinite if it never is. At a restart, that is the old one. */
   processEnd(node: NodeId, atMs: number): number {
     return this.#of(node).outages.nextStart(atMs)
+  }
+
+  /** When a process that was told to shut down at this time has sent its last message. It stays a member until then. */
+  drainEnd(node: NodeId, toldMs: number): number {
+    const sentMs = this.#sentMs.get(node) ?? []
+    const restartMs = this.#of(node).outages.overlapping(toldMs, toldMs).at(0)?.to ?? toldMs
+    return Math.max(toldMs, sentMs[firstIndexWhere(sentMs, (ms) => ms >= restartMs) - 1] ?? toldMs)
   }
 
   /** Whether a node may have been killed in an interval, and so could not finish what it was sending. */

@@ -11,6 +11,7 @@ import {
   during,
   final,
   get,
+  gossip,
   list,
   nodes,
   put,
@@ -152,6 +153,11 @@ describe("watchers", () => {
 })
 
 describe("announcements when the broker is in trouble", () => {
+  /** n0 is told to shut down at 2 s, and its next process sends from 20 s on. */
+  const drainingUntil = (lastSentMs: number): World => ({
+    ...onBroker(during(1500, 20_000, Fault.Loss({ share: 0.7 })), during(2000, 20_000, Fault.Join(n0))),
+    messages: [gossip("n0", "n2", lastSentMs, true), gossip("n0", "n2", 20_100)]
+  })
   const web = announce("n0", 1000, 1)
   const dropped = [web, get("n1", 1500, [web]), stale(get("n1", 9000, []))]
   const [vanished, early] = [["vanished-announcement"], ["current-too-early"]]
@@ -203,15 +209,10 @@ describe("announcements when the broker is in trouble", () => {
     [
       "under loss, the announcement of a node that shuts down may last through its drain and a timeout",
       [],
-      [web, stale(get("n1", 9000, [web]))],
-      onBroker(during(1500, 20_000, Fault.Loss({ share: 0.7 })), during(2000, 20_000, Fault.Join(n0)))
+      [web, stale(get("n1", 13_000, [web]))],
+      drainingUntil(8000)
     ],
-    [
-      "it must not last longer",
-      ["ghost"],
-      [web, stale(get("n1", 12_000, [web]))],
-      onBroker(during(1500, 20_000, Fault.Loss({ share: 0.7 })), during(2000, 20_000, Fault.Join(n0)))
-    ],
+    ["it must not last longer", ["ghost"], [web, stale(get("n1", 13_000, [web]))], drainingUntil(5000)],
     ["a node that is catching up may lack an announcement", [], [web, stale(get("n1", 5300, []))], reconnected]
   ])
 })
