@@ -11,6 +11,8 @@ import type { Operation } from "../history/History.ts"
 import type * as Report from "../checker/Report.ts"
 import type { Judgement } from "../checker/Verdict.ts"
 import type { Gossip } from "../../node/api/Gossip.ts"
+import * as Pages from "../../node/gossip/data/Pages.ts"
+import * as Settings from "../../node/gossip/Settings.ts"
 import * as Parts from "../../node/api/Parts.ts"
 import type { Provided } from "../../node/runtime/loop/Node.ts"
 import * as Counter from "../workload/Counter.ts"
@@ -64,12 +66,18 @@ const maxNodesWithFullTopology = 1000
 /** The longest chain of fsyncs and timers that a node waits for: that of opening its journal. */
 const maxWaitsInARow = 10
 
-/** The map workload, with time limits that allow for the disks and timers of a scenario. */
-export const mapWorkload = ({ latency, publish, sync_time = 0, timer_lateness }: Scenario.Scenario) =>
-  MapWorkload.map({
+/** The map workload, with time limits that allow for the network, disks and timers of a scenario, and for the size of its nodes' pages. */
+export const mapWorkload = (
+  { latency, publish, sync_time = 0, timer_lateness }: Scenario.Scenario,
+  { profile = "default", settings }: Parts.Options
+) => {
+  const { message_values } = Pages.boundsOf(Settings.change(Settings.profiles[profile], settings))
+  return MapWorkload.map({
     maxStallMs: Math.max(50, maxWaitsInARow * (sync_time + timer_lateness)),
-    brokerLatencyMs: publish === true ? latency : undefined
+    brokerLatencyMs: publish === true ? latency : undefined,
+    pullMsPerWrite: (2 * (latency + sync_time + timer_lateness)) / message_values
   })
+}
 
 /** The simulation of each workload, by name. */
 const simulations = {
@@ -88,7 +96,7 @@ const simulations = {
   "txn-rw-register": standalone(registers, txnRwRegister({ consistencyModels: [registerModel] })),
   map: (scenario: Scenario.Scenario, node: Parts.Options, options: ProgressOptions) => {
     const parts = Layer.merge(Parts.parts(node), Layer.provide(LimitedMap.layer, Parts.configuration(node)))
-    return Simulation.simulate({ ...options, scenario, parts, workload: mapWorkload(scenario) })
+    return Simulation.simulate({ ...options, scenario, parts, workload: mapWorkload(scenario, node) })
   }
 }
 

@@ -21,6 +21,7 @@ import {
   entriesOf,
   type Get,
   isRead,
+  isWrite,
   type List,
   type MapOperation,
   saysCurrent,
@@ -50,7 +51,7 @@ const reannounceMs = 12_000
 /** Each client watches both. The changes of all keys come thick and fast, so only a quieter prefix tells when each of them happened. */
 const watchedPrefixes = ["", "service/"]
 
-/** For how long keys are read again in the end. It is longer than the longest backoff of any profile. */
+/** For how long keys are read again in the end, besides the time of a pull. It is longer than the longest backoff of any profile. */
 const settleTimeoutMs = 120_000
 
 /** The time between two final requests for a node's status. */
@@ -77,10 +78,13 @@ interface Final {
 interface State {
   readonly nodeCount: number
   readonly hasBroker: boolean
+  readonly pullMsPerWrite: number
   readonly pool: ReadonlyArray<Slot>
   /** How many shared keys and values were used. */
   readonly keyCount: number
   readonly valueCount: number
+  /** How many puts and removals have ended, drawn or replayed. */
+  readonly writeCount: number
   /** Every key that was updated, with the versions that a client has last seen of it. */
   readonly versions: HashMap.HashMap<string, ReadonlyArray<string>>
   /** The cursor of each watcher, by {@link watcherOf}. */
@@ -208,7 +212,10 @@ const next = (state: State, turn: Workload.Turn, random: Random.Random): readonl
   return [drawRead(state, turn, random), state]
 }
 
-const startFinal = ({ hasBroker, versions }: State, { now, survivors }: Workload.Turn): Final => {
+const startFinal = (
+  { hasBroker, pullMsPerWrite, versions, writeCount }: State,
+  { now, survivors }: Workload.Turn
+): Final => {
   const keys = [...HashMap.keys(versions)].filter((key) => !key.startsWith(flagPrefix)).toSorted()
   const gets = keys.map((key): Request => ({ type: "map_get", key }))
   const whileIdle = Array.from({ length: hasBroker ? 1 + Liveness.idleMs / statusIntervalMs : 0 }, () => status)
@@ -216,7 +223,7 @@ const startFinal = ({ hasBroker, versions }: State, { now, survivors }: Workload
     reads: [status, ...gets, { type: "map_list" }, ...whileIdle],
     index: 0,
     answers: HashMap.empty(),
-    deadlineMs: now + settleTimeoutMs,
+    deadlineMs: now + settleTimeoutMs + pullMsPerWrite * writeCount,
     nodes: survivors
   }
 }
@@ -295,6 +302,7 @@ const replay = (state: State, turn: Workload.Turn, request: Request): Request =>
 
 const learn = (state: State, operation: MapOperation): State => ({
   ...state,
+  writeCount: state.writeCount + Number(isWrite(operation)),
   versions: learnVersions(state.versions, operation),
   cursors: learnCursors(state.cursors, operation),
   unproven: operation.ending === "ok" ? state.unproven.filter(({ type }) => type !== operation.f) : state.unproven,
@@ -331,9 +339,11 @@ export const map = (options?: MapChecker.Options) =>
       initial: ({ nodes }): State => ({
         nodeCount: nodes,
         hasBroker: options?.brokerLatencyMs !== undefined,
+        pullMsPerWrite: options?.pullMsPerWrite ?? 0,
         pool: Array.from({ length: poolSize }, () => ({ number: 0, writesLeft: 0 })),
         keyCount: 0,
         valueCount: 0,
+        writeCount: 0,
         versions: HashMap.empty(),
         cursors: HashMap.empty(),
         announcedMs: HashMap.empty(),

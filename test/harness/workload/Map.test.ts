@@ -3,6 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
+import * as Predicate from "effect/Predicate"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import * as Programs from "../../../src/harness/programs/Programs.ts"
 import { Fault } from "../../../src/harness/history/History.ts"
@@ -12,7 +13,7 @@ const run = (changes: Partial<Scenario.Scenario>, settings = {}) =>
   Programs.simulate(
     "map",
     { ...Scenario.defaults, node_count: 3, latency: 20, ...changes },
-    { profile: "default", settings, peers: "all" }
+    { profile: "default", settings, peers: "all", publish: changes.publish }
   )
 
 describe("the map workload", () => {
@@ -43,6 +44,34 @@ describe("the map workload", () => {
       const faults = [{ from: 0, to: 10_000, fault: Fault.Loss({ share: 1 }) }]
       const { verdict } = yield* run({ faults }, { repair_interval_ms: 0 })
       assert.deepStrictEqual([verdict.valid, verdict.signature], [true, ["divergent-key"]])
+    })
+  )
+
+  it.live("the final reads wait for a pull that takes minutes, because its pages are small", () =>
+    Effect.gen(function* () {
+      const faults = [{ from: 9000, to: 10_000, fault: Fault.Amnesia({ nodes: ["n1"] }) }]
+      const scenario = { node_count: 2, publish: true, latency: 1000, rate: 100, faults }
+      const { history, verdict } = yield* run(scenario, { message_values: 1 })
+      assert.deepStrictEqual(verdict.signature, [])
+      const stale = history.operations.findLast(
+        ({ reply }) => Predicate.hasProperty(reply, "current") && !reply.current
+      )
+      assert.isAbove(stale?.invoked ?? 0, 150_000)
+    })
+  )
+
+  it.live.each([
+    { restart: Fault.Crash, journal: "a map and no set", ready: true },
+    { restart: Fault.Amnesia, journal: "nothing", ready: false }
+  ])("a node that replays $journal, and whose only peer dies before the first page, says ready: $ready", (given) =>
+    Effect.gen(function* () {
+      const faults = [
+        { from: 3000, to: 4000, fault: given.restart({ nodes: ["n1"] }) },
+        { from: 5000, to: 6000, fault: Fault.Die({ nodes: ["n0"] }) }
+      ]
+      const { history } = yield* run({ node_count: 2, publish: true, latency: 200, time_limit: 6000, faults })
+      const { reply } = history.operations.findLast(({ f }) => f === "gossip_status") ?? {}
+      assert.deepInclude<unknown>(reply, { nodes: ["n1"], ready: given.ready })
     })
   )
 

@@ -84,7 +84,8 @@ interface Draft extends KeyHistory {
 const maxVersions = 256
 
 /** Whether an update is a put or a removal. */
-export const isWrite = (update: Update): update is Write => update.f === "map_put" || update.f === "map_remove"
+export const isWrite = (operation: MapOperation): operation is Write =>
+  operation.f === "map_put" || operation.f === "map_remove"
 
 /** Whether an operation changes a key. */
 export const isUpdate = (operation: MapOperation): operation is Update => !operation.isQuery

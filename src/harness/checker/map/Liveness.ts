@@ -9,7 +9,7 @@ import { descriptorOf, survivors } from "../../faults/Fault.ts"
 import type { History } from "../../history/History.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { Disturbances } from "./Disturbances.ts"
-import { type MapOperation, saysCurrent, type Status } from "./KeyHistory.ts"
+import { isWrite, type MapOperation, saysCurrent, type Status } from "./KeyHistory.ts"
 import { detectionMs } from "./Membership.ts"
 
 /** The time that a cluster has to recover, besides that of its messages. */
@@ -30,7 +30,7 @@ export const knowsExactly = ({ reply }: Status, nodes: ReadonlyArray<NodeId>): b
 
 /**
  * The two states that rightly last. The last node stays ready but not current, unless its last peers have said goodbye while all was calm.
- * And where every node that is left has lost its disk or has never caught up, they may wait for one that had the data.
+ * And where every node that is left has started without data or has never caught up, they may wait for one that had the data.
  */
 const excusesOf = (history: History<MapOperation>, live: ReadonlyArray<NodeId>, { delayMs, faults }: Disturbances) => {
   const departures = history.faults.filter(({ fault }) => descriptorOf(fault).isPermanent === true)
@@ -46,13 +46,18 @@ const excusesOf = (history: History<MapOperation>, live: ReadonlyArray<NodeId>, 
     history.faults.every(
       (other) => other === last || (departures.includes(other) ? other.from : other.to) < calmSinceMs
     )
-  const hasLostDisk = (node: NodeId): boolean =>
-    faults.some(({ fault }) => descriptorOf(fault).lostMs !== undefined && descriptorOf(fault).nodes.includes(node))
+  const acknowledgedPuts = history.operations.filter(({ ending, f }) => f === "map_put" && ending === "ok")
+  const mayHaveStartedEmpty = (node: NodeId): boolean =>
+    faults.some(({ fault, from }) => {
+      const { lostMs, nodes } = descriptorOf(fault)
+      if (lostMs === undefined || !nodes.includes(node)) return false
+      return lostMs > 0 || !acknowledgedPuts.some((put) => put.node === node && put.completed < from)
+    })
   const currentReads = history.operations.filter(
     (read) => (read.f === "map_get" || read.f === "map_list" || read.f === "gossip_status") && saysCurrent(read)
   )
   const mayWait = (reads: ReadonlyArray<MapOperation>): boolean =>
-    live.every((node) => hasLostDisk(node) || !reads.some((read) => read.node === node))
+    live.every((node) => mayHaveStartedEmpty(node) || !reads.some((read) => read.node === node))
   return {
     mayBeIsolated: live.length === 1 && !hasSaidGoodbye,
     mayMapWait: mayWait(currentReads),
@@ -90,8 +95,12 @@ const findBusy = (
   })
 }
 
-/** The anomalies of a cluster that has not recovered. */
-export const check = (history: History<MapOperation>, disturbances: Disturbances): ReadonlyArray<Anomaly> => {
+/** The anomalies of a cluster that has not recovered. It gets the time to pull each write once. */
+export const check = (
+  history: History<MapOperation>,
+  disturbances: Disturbances,
+  pullMsPerWrite: number
+): ReadonlyArray<Anomaly> => {
   const { delayMs, hasBroker } = disturbances
   const live = survivors(history.nodes, history.faults)
   const { mayBeIsolated, mayMapWait, mayNodeWait } = excusesOf(history, live, disturbances)
@@ -112,8 +121,7 @@ export const check = (history: History<MapOperation>, disturbances: Disturbances
     // An isolated node is ready. One that waits for lost data is not.
     return read.reply?.ready === true ? mayBeIsolated : mayNodeWait
   }
-  // Each write leaves one version or range of removals at most, and each of these may take a page, which is a round trip.
-  const pullMs = 2 * delayMs * history.operations.filter(({ f }) => f === "map_put" || f === "map_remove").length
+  const pullMs = pullMsPerWrite * history.operations.filter(isWrite).length
   const notCurrent = [
     ...statuses.filter(({ invoked }) => invoked > calmSinceMs + recoveryMs + 10 * delayMs + pullMs),
     // The workload has given the nodes their time before it goes on from a list.

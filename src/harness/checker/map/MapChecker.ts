@@ -30,6 +30,8 @@ export interface Options {
   readonly brokerLatencyMs?: number | undefined
   /** Whether the history lists the messages between nodes. Without them, any write may have seen all earlier ones. Default: true. */
   readonly hasMessages?: boolean
+  /** How long a pull takes for each write, in ms: the mean round trip, divided by the number of values in a page. Default: 0. */
+  readonly pullMsPerWrite?: number
 }
 
 /** The anomalies of the puts and removals of one key. */
@@ -82,7 +84,7 @@ const figuresOf = (keys: ReadonlyArray<KeyHistory>): Judgement["figures"] => {
 
 /** Checks a history of the map workload. It is valid if no promise was broken, and complete if the cluster has recovered in the end. */
 export const check = (history: History<MapOperation>, options: Options = {}): Judgement => {
-  const { brokerLatencyMs, hasMessages = true, maxStallMs = 100 } = options
+  const { brokerLatencyMs, hasMessages = true, maxStallMs = 100, pullMsPerWrite = 0 } = options
   const { nodes, operations } = history
   const { anomalies: unexpected, keys } = split(history)
   const disturbances = new Disturbances(history, { maxStallMs, brokerLatencyMs })
@@ -115,7 +117,10 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
     ...keys.flatMap(checkKey),
     ...Currency.findFalseClaims(history, disturbances)
   ])
-  const unsettled = [...keys.flatMap((key) => Convergence.check(key) ?? []), ...Liveness.check(history, disturbances)]
+  const unsettled = [
+    ...keys.flatMap((key) => Convergence.check(key) ?? []),
+    ...Liveness.check(history, disturbances, pullMsPerWrite)
+  ]
   const left = survivors(nodes, history.faults)
   const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, left)))]
   const failedReads = operations.filter(({ ending }) => ending !== "ok")

@@ -63,6 +63,7 @@ describe("a dead peer's announcement", () => {
 
 describe("recovery", () => {
   const fault = during(0, 5000, Fault.Split({ groups: [["n0"], ["n1", "n2"]] }))
+  const withSlowPulls: World = { faults: [fault], options: { brokerLatencyMs: 0, pullMsPerWrite: 1000 } }
   const alone = (fields: object) => [
     status("n0", 0),
     status("n0", 40_000, { nodes: ["n0"], current: false, ...fields })
@@ -87,6 +88,18 @@ describe("recovery", () => {
     ["it must not for longer", ["wrong-members"], [status("n0", 22_000, { nodes: ["n0"] })], onBroker(fault)],
     ["it must not keep a dead one", ["wrong-members"], [status("n0", 40_000)], onBroker(dies(0))],
     ["it must be current by then", ["not-current"], [status("n0", 22_000, { current: false })], onBroker(fault)],
+    [
+      "it gets the time that a pull of all writes takes",
+      [],
+      [put("n0", 100, 1), put("n0", 200, 2), status("n0", 22_000, { current: false })],
+      withSlowPulls
+    ],
+    [
+      "it gets no more",
+      ["not-current"],
+      [put("n0", 100, 1), put("n0", 200, 2), status("n0", 24_000, { current: false })],
+      withSlowPulls
+    ],
     ["the last node may be isolated if its last peer has died", [], alone({}), onBroker(leaves(0), dies(10_000))],
     ["it must be ready then", ["not-current"], alone({ ready: false }), onBroker(leaves(0), dies(10_000))],
     [
@@ -100,6 +113,18 @@ describe("recovery", () => {
       [],
       alone({ ready: false }),
       onBroker(leaves(0), during(9000, 9990, Fault.Amnesia(n0)), dies(10_000))
+    ],
+    [
+      "one that has restarted with a write in its journal must not",
+      ["not-current"],
+      [put("n0", 100, 1), ...alone({ ready: false })],
+      onBroker(leaves(0), during(9000, 9990, Fault.Crash(n0)), dies(10_000))
+    ],
+    [
+      "one whose journal may be empty may wait",
+      [],
+      alone({ ready: false }),
+      onBroker(leaves(0), during(9000, 9990, Fault.Crash(n0)), dies(10_000))
     ],
     ["so may one that has never caught up", [], alone({ ready: false }).slice(1), onBroker(leaves(0), dies(10_000))],
     [

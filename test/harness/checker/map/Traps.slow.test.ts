@@ -62,7 +62,7 @@ for (const [what, trap, kind, changes] of cases) {
     Effect.gen(function* () {
       for (let seed = 1; seed <= maxSeeds; seed++) {
         const scenario = { ...base, publish: true, ...changes, seed }
-        const workload = Programs.mapWorkload(scenario)
+        const workload = Programs.mapWorkload(scenario, node)
         const { verdict } = yield* Simulation.simulate({ scenario, workload, parts: Traps.partsWith(trap, node) })
         assert.deepStrictEqual(verdict.defects, [])
         if (verdict.signature?.includes(kind) !== true) continue
