@@ -252,7 +252,7 @@ const stableFingerprintOf = (
   return entries.some(({ ttl_ms = Infinity }) => ttl_ms <= maxTtlMs) ? undefined : fingerprintOf(entries)
 }
 
-/** Goes on to the next read when all nodes agree on this one, or have had their time. */
+/** Goes on to the next read when all nodes agree on this one, or have had their time. A list may take several pages. */
 const learnFinal = (final: Final, nodeCount: number, operation: MapOperation): Final => {
   if (operation.f !== "map_get" && operation.f !== "map_list" && operation.f !== "gossip_status") return final
   if (!Equal.equals(operation.request, final.reads[final.index])) return final
@@ -260,7 +260,11 @@ const learnFinal = (final: Final, nodeCount: number, operation: MapOperation): F
   if (HashMap.size(answers) < (final.nodes?.length ?? nodeCount)) return { ...final, answers }
   const distinct = new Set(HashMap.values(answers))
   const isDone = (distinct.size === 1 && !distinct.has(undefined)) || operation.completed > final.deadlineMs
-  return isDone ? { ...final, index: final.index + 1, answers: HashMap.empty() } : { ...final, answers }
+  if (!isDone) return { ...final, answers }
+  const index = final.index + 1
+  const after = operation.f === "map_list" ? operation.reply?.next : undefined
+  const reads = after === undefined ? final.reads : final.reads.toSpliced(index, 0, { type: "map_list", after })
+  return { ...final, reads, index, answers: HashMap.empty() }
 }
 
 const learnVersions = (versions: State["versions"], operation: MapOperation): State["versions"] => {

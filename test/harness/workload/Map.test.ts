@@ -47,6 +47,14 @@ describe("the map workload", () => {
     })
   )
 
+  it.live("the final list is read to its end, if it takes several replies", () =>
+    Effect.gen(function* () {
+      const { history, verdict } = yield* run({ rate: 100, time_limit: 5000 }, { message_bytes: 4000 })
+      assert.isTrue(verdict.complete)
+      assert.isTrue(history.operations.some(({ final, request }) => final && "after" in request))
+    })
+  )
+
   it.live("the final reads wait for a pull that takes minutes, because its pages are small", () =>
     Effect.gen(function* () {
       const faults = [{ from: 9000, to: 10_000, fault: Fault.Amnesia({ nodes: ["n1"] }) }]
