@@ -153,8 +153,6 @@ export interface PullTarget {
   readonly mayOffer: boolean
   /** Whether it has preempted a pull that got no answer. */
   readonly hasPreempted?: boolean
-  /** Whether it fetches what has come during a long pull from the same peer. */
-  readonly isFollowUp?: boolean
 }
 
 /** A pull in progress. One request at a time is outstanding. */
@@ -172,7 +170,7 @@ export interface Pull extends PullTarget {
   readonly removals: Chunk.Chunk<Value>
   /**
    * This node's replica when the pull began. If the pull lacks items, its removals apply only to what this has: an item that has come since
-   * may be the predecessor of one that is lacking.
+   * may be the predecessor of one that is lacking. It keeps replaced items in memory until the pull ends.
    */
   readonly baseline: Replica
   /** The labels of items that this node has to do without, and whose predecessors the removals must spare. */

@@ -117,6 +117,7 @@ export const readiness = (state: State): Readiness.Readiness => {
   }
   const [ahead] = peersAhead(state)
   if (ahead === undefined) return Readiness.current
-  const advice = pulls.tooLarge.length > 0 ? "raise max_payload of the NATS servers" : "look at the link between them"
-  return Readiness.stale(`cannot get all that ${ahead} has: ${advice}`)
+  const advice =
+    pulls.tooLarge.length > 0 ? "raise max_payload of the NATS servers" : "if that lasts, look at the link between them"
+  return Readiness.stale(`lacks some of what ${ahead} has: ${advice}`)
 }

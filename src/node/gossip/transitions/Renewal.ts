@@ -9,30 +9,38 @@ import type { Env } from "../../runtime/parts/Component.ts"
 import { type GossipPage, send } from "../Messages.ts"
 import { type State, type Step, updatePulls } from "../State.ts"
 import * as Currency from "./Currency.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
+import * as Schedule from "./Schedule.ts"
 
 /** The id of the request, which no pull has. */
 export const requestId = 0
 
-/** The least time between two requests, so that a few dead peers cost no lease. Each peer gets one a second at most, on average. */
+/** The least time between two requests, so that a few dead peers cost no lease. A peer that is not ahead gets one a second at most, on average. */
 const minIntervalMs = 250
 
 const leaseDueMs = (state: State): number => Currency.expiryMs(state) - Currency.leaseMs + Currency.renewAfterMs
+
+/** The peers that may only seem to be ahead. No digest agrees while a value is too large, and a legacy peer cannot answer. */
+const peersToRecheck = (state: State): ReadonlyArray<NodeId> =>
+  Schedule.repairs(state) && state.pulls.tooLarge.length === 0
+    ? Currency.peersAhead(state).filter((peer) => Legacy.isModern(state, peer))
+    : []
 
 /** When the next request is due, in ms of `Env.now`. */
 export const dueMs = (state: State): number => {
   const { isFull, link, pulls } = state
   if (link?.isConnected !== true || isFull || pulls.catchUp !== undefined) return Infinity
   const intervalMs = Math.max(minIntervalMs, 1000 / (link.peers?.size || 1))
-  return Math.max(Currency.peersAhead(state).length > 0 ? -Infinity : leaseDueMs(state), pulls.askedMs + intervalMs)
+  return Math.max(peersToRecheck(state).length > 0 ? -Infinity : leaseDueMs(state), pulls.askedMs + intervalMs)
 }
 
 /** Asks a peer, if that is due. */
 export const onTick = (state: State, env: Env): Step => {
   if (dueMs(state) > env.now) return [state, []]
   // The lease comes first, or a peer that does not answer would cost it.
-  const ahead = Currency.peersAhead(state)
+  const ahead = peersToRecheck(state)
   const candidates = Outbound.peersOf(env).filter((peer) =>
     leaseDueMs(state) <= env.now ? state.link?.peers?.get(peer)?.current === true : ahead.includes(peer)
   )

@@ -348,7 +348,7 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
       return onLines(next, input.lines, env)
     case "Members": {
       next.log("Debug", `nodes: ${input.identity.nodes.join()}`)
-      // Only the records of a journal wake a node that has no identity yet.
+      // A node is awake before it has an identity only if it has restarted from a journal or a saved state.
       const hasStoredData = state.identity === undefined && state.awake !== undefined
       state.awake = awakeSince(state) ?? env.now
       state.identity = input.identity

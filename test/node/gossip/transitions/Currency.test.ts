@@ -162,6 +162,22 @@ describe("the renewal of the lease", () => {
     assert.deepStrictEqual([times("renewal", node.wait(1000)), node.readiness], [[], "current"])
   })
 
+  it.each([
+    { reason: "it cannot pull", setup: {}, link: { legacyPeers: new Set(["n3"]) } },
+    { reason: "repair is off", setup: { settings: { repair_interval_ms: 0 } }, link: {} }
+  ])("a node does not ask a peer whose writes have come late if $reason", ({ link, setup }) => {
+    const node = joining(setup, { ...ready, ...link })
+    if (node.state.pulls.active !== undefined) node.page()
+    node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 7000, wait: 0 })
+    assert.isEmpty(times("renewal", node.wait(2000)))
+  })
+
+  it("a node does not ask a peer whose value no message can carry", () => {
+    const node = joining({}, ready)
+    node.page({ omitted: 1, omitted_labels: ["large"] })
+    assert.isEmpty(times("renewal", node.wait(2000)))
+  })
+
   it("a node whose lease is due asks any ready peer, and not only one that is ahead", () => {
     const node = caughtUp({}, ready)
     node.receive("n3", { type: "gossip", kind: "list", values: ["a"], meeting: node.wallMs - 7000, wait: 0 })

@@ -202,15 +202,15 @@ describe("the pages of a pull", () => {
     assert.deepStrictEqual(node.request["buckets"], [[19, 0, 0]])
   })
 
-  it.each([
-    { covered: 1, messages: ["new"], readiness: "catching-up" },
-    { covered: 1, messages: [], readiness: "current" },
-    { covered: 2, messages: ["new"], readiness: "current" }
-  ])("a node whose page with $messages covers $covered of two buckets is $readiness", ({ readiness, ...page }) => {
-    const node = repairing()
-    node.page(leaving(2))
-    node.page({ ...page, ...leaving(1) })
-    assert.strictEqual(node.readiness, readiness)
+  it("a node is not ready for as long as a transfer brings news after its lease has run out", () => {
+    const node = caughtUp({}, peers({ n2: true }), ["n1", "n2"])
+    offer(node, "n2")
+    const states = Arr.makeBy(100, (index) => {
+      node.wait(200)
+      node.page({ covered: 1, messages: [index], ...leaving(1) })
+      return node.readiness
+    })
+    assert.deepStrictEqual(Arr.dedupeAdjacent(states), ["current", "isolated", "catching-up"])
   })
 
   it.each([
@@ -278,29 +278,19 @@ describe("catching up", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
-  it.each([
-    { tookMs: 3000, followUps: [] },
-    { tookMs: 3001, followUps: ["gossip_pull n2"] }
-  ])("a catch-up that took $tookMs ms is followed by $followUps, and by no further pull", ({ followUps, tookMs }) => {
-    const node = joining()
-    node.page(leaving(1))
-    node.wait(tookMs)
-    assert.deepStrictEqual(outline(node.page()), followUps)
-    node.nowMs += 4000
-    assert.deepStrictEqual([node.page(), node.readiness], [[], "current"])
-  })
-
-  it("a long pull from a peer that has not caught up is followed by one from the next peer", () => {
-    const node = joining()
-    node.page({ current: false, ...leaving(1) })
-    node.nowMs += 4000
-    assert.deepStrictEqual(outline(node.page({ current: false })), ["gossip_pull n3"])
-  })
-
-  it("a long repair needs no follow-up", () => {
-    const node = repairing()
-    node.nowMs += 4000
-    assert.isEmpty(node.page())
+  it("after a long transfer, a joiner is ready once it has a fresh proof, or once its source has gone", () => {
+    const afterTransfer = () => {
+      const node = joining({}, peers({ n2: true }), ["n1", "n2"])
+      node.page({ messages: ["part"], ...leaving(1) })
+      node.nowMs += 6000
+      node.page()
+      assert.deepStrictEqual([node.readiness, times("renewal", node.wait(1))], ["catching-up", ["0 n2"]])
+      return node
+    }
+    const [proven, left] = [afterTransfer(), afterTransfer()]
+    proven.page({ id: 0, confirmed: proven.digest() })
+    left.update(peers({}), ["n1"])
+    assert.deepStrictEqual([proven.readiness, left.readiness], ["current", "current"])
   })
 
   it("with repair switched off, a joiner pulls nothing", () => {
