@@ -19,7 +19,7 @@ import { isReady } from "../../node/runtime/transport/Readiness.ts"
 import type { Identity } from "../../node/runtime/step/State.ts"
 import type { Connection, Message } from "./ConnectionShape.ts"
 import * as MemberLog from "./MemberLog.ts"
-import { roundDueMs } from "./membership/FailureDetector.ts"
+import { isOverdue, roundDueMs } from "./membership/FailureDetector.ts"
 import * as Members from "./membership/Members.ts"
 import * as Membership from "./membership/Membership.ts"
 import * as Messages from "./membership/Messages.ts"
@@ -96,7 +96,7 @@ export const make = Effect.fnUntraced(function* (
     { process, current: false, components: [], timeout_ms: failureTimeoutMs },
     nowMs()
   )
-  let summary = summarize(state)
+  let summary = summarize(state, nowMs())
   let [hasJoined, connects] = [false, 0]
   let onServing: (isServing: boolean) => void = constVoid
 
@@ -128,9 +128,10 @@ export const make = Effect.fnUntraced(function* (
     // A node that takes itself for alone closes without handing over its writes, so its first peer is not debounced.
     const isFirstPeer =
       before.discovery === undefined && Members.size(before.members) === 1 && Members.size(next.members) > 1
+    const hasChanged = next.epoch !== before.epoch || next.members !== before.members
     if (isFirstPeer || (next.discovery === undefined) !== (before.discovery === undefined))
       Queue.offerUnsafe(linkChanged, undefined)
-    else if (next.epoch !== before.epoch || next.members !== before.members) Queue.offerUnsafe(changed, undefined)
+    else if (hasChanged || isOverdue(next, nowMs()) !== summary.isViewStale) Queue.offerUnsafe(changed, undefined)
     heartbeats.onChange()
     rounds.onChange()
   }
@@ -187,7 +188,7 @@ export const make = Effect.fnUntraced(function* (
   yield* Effect.raceAllFirst([checkName, Deferred.await(nameTaken), connection.refused])
 
   const identity = Effect.sync((): Identity => {
-    summary = summarize(state)
+    summary = summarize(state, nowMs())
     updateServing()
     const { nodes, ...ofMembers } = summary
     // Before it joins, a node does not subscribe to its own subjects.

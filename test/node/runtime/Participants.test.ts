@@ -17,7 +17,8 @@ const { nodes: members, ...summary } = summarize(
   Object.entries(heartbeats).reduce(
     (before, [name, heartbeat]) => Membership.onMessage(before, name, { type: "here", ...heartbeat }, 0)[0],
     Membership.initial("self", { process: "0", components: ["gossip", "map"] }, 0)
-  )
+  ),
+  0
 )
 
 /** The members that a component sees, and the receivers of its publish. */

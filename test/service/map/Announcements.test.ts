@@ -142,6 +142,14 @@ const tell = (map: ScriptedMap, revision: number, fields: Fields = {}, owner = "
   map.receive(owner, { type: "gossip_announced", process: "p", revision, ...fields })
 
 describe("announcements whose revision is in the membership", () => {
+  it("a node that cannot tell whether its members live is ready, but not current", () => {
+    const map = linked()
+    map.update({ isViewStale: true })
+    assert.strictEqual(map.readiness, "isolated")
+    map.update({ isViewStale: false })
+    assert.strictEqual(map.readiness, "current")
+  })
+
   /** A node that has the entry `a` of n2. */
   const following = (options = {}) => {
     const map = linked(withPeer("p", 1), options)

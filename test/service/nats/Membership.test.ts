@@ -8,7 +8,7 @@ import { seeded } from "../../node/gossip/Seeded.ts"
 import { type MembershipCluster, type Outgoing, running } from "./MembershipCluster.ts"
 
 const first = "node-0000"
-const summaryAt = (cluster: MembershipCluster, name = first) => summarize(cluster.node(name).state)
+const summaryAt = (cluster: MembershipCluster, name = first) => summarize(cluster.node(name).state, cluster.time.now)
 
 describe("membership", () => {
   it("an idle node among 200 receives no more than twice the messages and bytes of one among 5", () => {
@@ -297,9 +297,9 @@ describe("membership", () => {
     const [joining] = Membership.onMessage(alone, "b", { type: "here", process: "p", current: false }, 0)
     const [mixed] = Membership.onMessage(joining, "c", { type: "here", process: "q" }, 0)
     const [current] = Membership.onMessage(mixed, "d", { type: "here", process: "r", current: true }, 0)
-    assert.deepStrictEqual([...summarize(mixed).legacyPeers], ["c"])
+    assert.deepStrictEqual([...summarize(mixed, 0).legacyPeers], ["c"])
     assert.deepStrictEqual(
-      [mixed, current].map((state) => summarize(state).hasCurrentPeer),
+      [mixed, current].map((state) => summarize(state, 0).hasCurrentPeer),
       [false, true]
     )
   })
@@ -309,7 +309,7 @@ describe("discovery", () => {
   const alone = Membership.onConnect(Membership.initial("a", { process: "a", timeout_ms: 4500 }, 0), 0)[0]
   const afterRounds = (state: typeof alone, count: number, nowMs = 0) =>
     Array.from({ length: count }).reduce<typeof alone>((before) => Membership.onRound(before, nowMs, nowMs)[0], state)
-  const isDiscovered = (state: typeof alone) => summarize(state).isDiscovered
+  const isDiscovered = (state: typeof alone) => summarize(state, 0).isDiscovered
 
   it("having no responders just after a connect does not make a node the first: others may be reconnecting", () => {
     const told = [2, 3].map((rounds) => Membership.onNoResponders(afterRounds(alone, rounds), 0)[0])

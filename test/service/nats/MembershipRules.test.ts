@@ -157,6 +157,41 @@ describe("failure detection", () => {
     assert.deepStrictEqual([2499, 1, 1].map(call), [["0 heartbeat to all"], ["1 a lost"], ["0 heartbeat to all"]])
   })
 
+  /** The node has just heard that a is a suspect. Returns its members after each of these round trips to the server. */
+  const afterPings = (...roundTripsMs: ReadonlyArray<number>) => {
+    const member = among("e", others)
+    member.receive("b", { type: "suspect", node: "a" })
+    return roundTripsMs.map((roundTripMs) => {
+      const beganMs = member.nowMs
+      member.nowMs += roundTripMs
+      for (const peer of except("a")) member.hear(peer)
+      member.apply(Membership.onRound(member.state, beganMs, member.nowMs))
+      return member.summary.nodes.includes("a")
+    })
+  }
+
+  it("on a slow link, the time of the pings counts against a suspect that was probed", () => {
+    assert.deepStrictEqual(afterPings(1000, 1000, 1000, 1000), [true, true, true, false])
+    assert.deepStrictEqual(afterPings(9000, 9000, 9000), [true, true, false])
+  })
+
+  it("a server that hangs once costs a suspect one round", () => {
+    assert.deepStrictEqual(afterPings(250, 250, 9000, 250, 250), [true, true, true, true, true])
+  })
+
+  it("a node's view is stale while it has a suspect, and no answer to a ping of the last 3.5 s", () => {
+    const member = among("e", others)
+    const isStaleAfter = (waitMs: number) => {
+      member.nowMs += waitMs
+      return member.summary.isViewStale
+    }
+    assert.isFalse(isStaleAfter(60_000))
+    member.receive("b", { type: "suspect", node: "a" })
+    assert.deepStrictEqual([3500, 1].map(isStaleAfter), [false, true])
+    member.hear("a")
+    assert.isFalse(member.summary.isViewStale)
+  })
+
   it("a node is isolated when all its peers have been silent for 3.25 s, and asks all when it hears one again", () => {
     const member = among("e", ["b", "c"])
     const { epoch } = member.summary

@@ -46,7 +46,7 @@ export class ScriptedMember {
   }
 
   get summary() {
-    return summarize(this.state)
+    return summarize(this.state, this.nowMs)
   }
 
   /** The last message that it has sent. */

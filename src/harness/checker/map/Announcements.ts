@@ -19,6 +19,7 @@ import {
 } from "./KeyHistory.ts"
 import { detectionMs, healMs, heartbeatIntervalMs, missedHeartbeats } from "./Membership.ts"
 import { firstIndexWhere } from "./Periods.ts"
+import { boundMs } from "./Staleness.ts"
 
 /** Without a broker there is no membership. A node then holds a lease on the keys of each peer, and checks it at this interval. */
 const checkIntervalMs = 250
@@ -139,7 +140,13 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
     silentSinceMs < read.invoked &&
     isOwnerSilent &&
     [silentSinceMs, Math.max(silentSinceMs, read.invoked - recoveryMs - instantMs)].some(hasListenedSince)
-  if (hasTimedOut || isOverdueSince(processEndMs, processEndMs)) {
+  // The reader's own faults are no excuse for saying that it is current.
+  const isBeyondBound =
+    isKilled &&
+    saysCurrent(read) &&
+    read.invoked > processEndMs + recoveryMs + boundMs &&
+    disturbances.wereOthersCalm(owner, read.node, processEndMs - recoveryMs, read.completed)
+  if (hasTimedOut || isBeyondBound || isOverdueSince(processEndMs, processEndMs)) {
     const text = `${describe(announce)}; its process ended at ${number(processEndMs)} ms, and ${read.node} still shows it ${number(read.invoked - processEndMs)} ms later, at #2`
     return { name: "ghost", text, requests: [announce, read], value: request.value }
   }

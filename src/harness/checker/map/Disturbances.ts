@@ -216,6 +216,17 @@ export class Disturbances {
     return isLinked && !this.#cuts.overlaps(fromMs, toMs) && !this.#limits.overlaps(fromMs, toMs)
   }
 
+  /** Whether a node had peers besides a dead one in an interval, and nothing went wrong but that death and the node's own slowness or pauses. */
+  wereOthersCalm(dead: NodeId, node: NodeId, fromMs: number, toMs: number): boolean {
+    const isAllowed = ({ fault, from, to }: FaultPeriod): boolean => {
+      if (to < fromMs || from > toMs) return true
+      const { lostMs, nodes } = descriptorOf(fault)
+      const victim = lostMs !== undefined ? dead : fault._tag === "Slow" || fault._tag === "Pause" ? node : undefined
+      return victim !== undefined && nodes.every((name) => name === victim)
+    }
+    return this.#nodes.size > 2 && this.faults.every(isAllowed)
+  }
+
   /**
    * Whether a live `peer` may have seemed dead to a node in an interval, because it was silent while the node's own link worked. A broker
    * that fails for both at once is no such reason.

@@ -11,7 +11,7 @@ import { formatPut, type KeyHistory, type Observation, type Put, roundingMs, say
 import { Periods } from "./Periods.ts"
 
 /** How far a node that is current may be behind. */
-const boundMs = 10_000
+export const boundMs = 10_000
 
 /** Whether a fault may keep what `peer` sends from `node`, or keep `node` from telling whether it lacks any of that. */
 const excuses = (fault: Fault, peer: NodeId, node: NodeId): boolean => {

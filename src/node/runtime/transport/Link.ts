@@ -44,6 +44,12 @@ export interface Link {
    */
   readonly isIsolated?: boolean
   /**
+   * Whether the members may include a node that the others have dropped, because the link is too slow to tell. Default: false.
+   *
+   * @since 0.5.0
+   */
+  readonly isViewStale?: boolean
+  /**
    * What each peer says about itself. Default: unknown.
    *
    * @since 0.4.0

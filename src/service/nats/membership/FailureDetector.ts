@@ -39,8 +39,8 @@ export const misses = {
 
 const rollCallSpacingMs = 2500
 
-/** The most rounds that a pause of this node stands for. The server may have been paused with it, so one pause alone must lose no peer. */
-const maxRoundsPerPause = 8
+/** The most rounds that one pause or slow ping stands for. The server may have been paused too, so one alone must lose no peer. */
+const maxRoundsAtOnce = 8
 
 /** Suspects peers of having missed at least this many rounds. */
 export const suspect = (state: State, names: ReadonlyArray<NodeId>, rounds: number, nowMs: number): State => ({
@@ -66,6 +66,10 @@ export const isIsolated = ({ lost, members, suspects }: State): boolean =>
     : HashMap.size(suspects) === Members.size(members) - 1 &&
       HashMap.every(suspects, (rounds) => rounds >= misses.unreachable)
 
+/** Whether a suspect would be lost by now, had the server answered in time. Other nodes may have dropped it. */
+export const isOverdue = ({ roundBeganMs, suspects }: State, nowMs: number): boolean =>
+  !HashMap.isEmpty(suspects) && nowMs - roundBeganMs > misses.silent * roundMs
+
 /** The peers whose heartbeats this node expects, each with the time at which its first round of probes begins. */
 const deadlines = ({ contacts, members }: State): ReadonlyArray<readonly [name: NodeId, lateMs: number]> => {
   const after = (silenceMs: number) => (name: NodeId) =>
@@ -88,8 +92,13 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
   const late = deadlines(before).flatMap(([name, lateMs]) =>
     lateMs <= beganMs && !HashMap.has(before.suspects, name) ? [name] : []
   )
-  // A suspect that had been probed could have answered while this node was paused.
-  const elapsed = Math.min(maxRoundsPerPause, Math.max(1, Math.floor((beganMs - before.probedMs) / roundMs)))
+  // A suspect that had been probed could have answered while this node was paused, or while its slow link carried the ping. One slow ping
+  // may mean that the server has hung, so the shorter of the last two counts.
+  const roundTripMs = Math.min(nowMs - beganMs, Math.max(0, before.probedMs - before.roundBeganMs))
+  const elapsed = Math.min(
+    maxRoundsAtOnce,
+    Math.max(1, Math.floor((beganMs - before.probedMs + roundTripMs) / roundMs))
+  )
   const earlier = suspect(before, late, 0, nowMs).suspects
   const suspects = HashMap.map(earlier, (rounds) => rounds + (rounds > misses.suspected ? elapsed : 1))
   let state: State = { ...before, suspects, roundBeganMs: beganMs, probedMs: nowMs }

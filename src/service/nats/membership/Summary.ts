@@ -4,7 +4,7 @@
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Link } from "../../../node/runtime/transport/Link.ts"
-import { isIsolated } from "./FailureDetector.ts"
+import { isIsolated, isOverdue } from "./FailureDetector.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import type { State } from "./State.ts"
@@ -16,7 +16,7 @@ export interface Summary extends Required<Omit<Link, "all" | "connects" | "isCon
 }
 
 /** Sums up a membership. */
-export const summarize = (state: State): Summary => {
+export const summarize = (state: State, nowMs: number): Summary => {
   const { discovery, epoch, lost, members, own } = state
   // A silent peer is no source of anything, whatever it said last.
   const peers = Members.peers(members).map(
@@ -31,6 +31,7 @@ export const summarize = (state: State): Summary => {
     epoch,
     isDiscovered: discovery === undefined,
     isIsolated: isIsolated(state),
+    isViewStale: isOverdue(state, nowMs),
     hasLostPeers: !HashMap.isEmpty(lost),
     hasCurrentPeer: peers.some(([, { current }]) => current === true),
     legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),

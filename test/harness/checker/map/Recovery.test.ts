@@ -53,11 +53,17 @@ describe("the bound of current", () => {
 describe("a dead peer's announcement", () => {
   const announced = announce("n0", 100, 1)
   const faults = [during(200, 300, Fault.Die(n0)), during(0, 30_000, Fault.Stutter({ ...n1, pause: 3000, run: 2000 }))]
+  const slow = (victims: typeof n1) =>
+    onBroker(during(200, 300, Fault.Die(n0)), during(0, 30_000, Fault.Slow({ ...victims, each: 200 })))
   const shownAt = (atMs: number) => [announced, stale(get("n1", atMs, [announced]))]
 
   checkCases([
     ["may show at a node that has hardly run since", [], shownAt(14_000), onBroker(...faults)],
-    ["must go once the times between its pauses add up", ["ghost"], shownAt(24_000), onBroker(...faults)]
+    ["must go once the times between its pauses add up", ["ghost"], shownAt(24_000), onBroker(...faults)],
+    ["may show for long at a slow node that does not say that it is current", [], shownAt(24_000), slow(n1)],
+    ["may show for 10 s more at one that does", [], [announced, get("n1", 16_000, [announced])], slow(n1)],
+    ["must go then", ["ghost"], [announced, get("n1", 24_000, [announced])], slow(n1)],
+    ["may stay if no peer is faster", [], [announced, get("n1", 24_000, [announced])], slow({ nodes: ["n1", "n2"] })]
   ])
 })
 
