@@ -75,7 +75,7 @@ export const mapWorkload = (
   return MapWorkload.map({
     maxStallMs: Math.max(50, maxWaitsInARow * (sync_time + timer_lateness)),
     brokerLatencyMs: publish === true ? latency : undefined,
-    pullMsPerWrite: (2 * (latency + sync_time + timer_lateness)) / message_values
+    pullSpeed: { roundTripMs: 2 * (latency + sync_time + timer_lateness), valuesPerPage: message_values }
   })
 }
 

@@ -15,11 +15,28 @@ import { detectionMs } from "./Membership.ts"
 /** The time that a cluster has to recover, besides that of its messages. */
 const recoveryMs = 15_000
 
+/** What decides how long pulls take. */
+export interface PullSpeed {
+  /** The mean round trip between two nodes, with their disks and timers. */
+  readonly roundTripMs: number
+  readonly valuesPerPage: number
+}
+
+/** A pull of a few items descends this many levels of the hash trie. */
+const roundTripsPerPull = 3
+
+/** The time that a node may need for pulls: one from each peer, as when none has caught up, in which each write comes once. */
+export const pullMs = (speed: PullSpeed | undefined, nodeCount: number, writeCount: number): number =>
+  speed === undefined ? 0 : speed.roundTripMs * (roundTripsPerPull * (nodeCount - 1) + writeCount / speed.valuesPerPage)
+
 /** The counter of the messages that a node's membership has received. */
 const membershipCounter = "gossip_membership_messages"
 
 /** How many messages an idle node receives in a second at most, on average: heartbeats, and those by which replicas compare. */
 const idleRates = { membership: 4, replicas: 3 }
+
+/** With a longer round trip, a digest comes too late to keep the other nodes from sending theirs, so idle traffic grows with the cluster. */
+const maxIdleRoundTripMs = 500
 
 /** For how long the workload watches a cluster that should be idle. */
 export const idleMs = 5000
@@ -95,23 +112,26 @@ const findBusy = (
   })
 }
 
-/** The anomalies of a cluster that has not recovered. It gets the time to pull each write once. */
+/** The anomalies of a cluster that has not recovered. */
 export const check = (
   history: History<MapOperation>,
   disturbances: Disturbances,
-  pullMsPerWrite: number
+  speed: PullSpeed | undefined
 ): ReadonlyArray<Anomaly> => {
   const { delayMs, hasBroker } = disturbances
   const live = survivors(history.nodes, history.faults)
   const { mayBeIsolated, mayMapWait, mayNodeWait } = excusesOf(history, live, disturbances)
   const calmSinceMs = history.faults.reduce((max, { to }) => Math.max(max, to), 0)
+  // Views wait for pulls too: a node that leaves stays a member while a peer pulls from it.
+  const writeCount = history.operations.filter(isWrite).length
+  const deadlineMs = calmSinceMs + recoveryMs + 10 * delayMs + pullMs(speed, history.nodes.length, writeCount)
   const finalReads = history.operations.filter(({ ending, final }) => final && ending === "ok")
   const statuses = finalReads.filter((read) => read.f === "gossip_status")
   const lists = finalReads.filter((read) => read.f === "map_list")
   const late = ({ invoked }: MapOperation): string => `${number(invoked - calmSinceMs)} ms after the last fault`
 
   const wrongViews = statuses
-    .filter((status) => status.invoked > calmSinceMs + recoveryMs + 10 * delayMs && !knowsExactly(status, live))
+    .filter((status) => status.invoked > deadlineMs && !knowsExactly(status, live))
     .map((status): Anomaly => {
       const text = `${late(status)}, ${status.node} knows ${shortList(status.reply?.nodes ?? [])} at #1, but the nodes are ${shortList(live)}`
       return { name: "wrong-members", text, requests: [status] }
@@ -121,9 +141,8 @@ export const check = (
     // An isolated node is ready. One that waits for lost data is not.
     return read.reply?.ready === true ? mayBeIsolated : mayNodeWait
   }
-  const pullMs = pullMsPerWrite * history.operations.filter(isWrite).length
   const notCurrent = [
-    ...statuses.filter(({ invoked }) => invoked > calmSinceMs + recoveryMs + 10 * delayMs + pullMs),
+    ...statuses.filter(({ invoked }) => invoked > deadlineMs),
     // The workload has given the nodes their time before it goes on from a list.
     ...new Map(lists.map((list) => [list.node, list])).values()
   ]
@@ -143,7 +162,7 @@ export const check = (
   const lastStatuses = new Map(statuses.map((status) => [status.node, status])).values()
   // Nodes that wait for lost data go on asking each other for it.
   const isWaiting = mayNodeWait && [...lastStatuses].some(({ reply }) => reply?.ready === false)
-  if (broken.length > 0 || !hasBroker || isWaiting) return broken
+  if (broken.length > 0 || !hasBroker || isWaiting || (speed?.roundTripMs ?? 0) > maxIdleRoundTripMs) return broken
   const idleSinceMs = lists.at(-1)?.completed ?? Infinity
   const watched = Object.values(
     Arr.groupBy(

@@ -30,8 +30,8 @@ export interface Options {
   readonly brokerLatencyMs?: number | undefined
   /** Whether the history lists the messages between nodes. Without them, any write may have seen all earlier ones. Default: true. */
   readonly hasMessages?: boolean
-  /** How long a pull takes for each write, in ms: the mean round trip, divided by the number of values in a page. Default: 0. */
-  readonly pullMsPerWrite?: number
+  /** The time to recover allows for pulls at this speed. Default: they take no time. */
+  readonly pullSpeed?: Liveness.PullSpeed
 }
 
 /** The anomalies of the puts and removals of one key. */
@@ -84,7 +84,7 @@ const figuresOf = (keys: ReadonlyArray<KeyHistory>): Judgement["figures"] => {
 
 /** Checks a history of the map workload. It is valid if no promise was broken, and complete if the cluster has recovered in the end. */
 export const check = (history: History<MapOperation>, options: Options = {}): Judgement => {
-  const { brokerLatencyMs, hasMessages = true, maxStallMs = 100, pullMsPerWrite = 0 } = options
+  const { brokerLatencyMs, hasMessages = true, maxStallMs = 100, pullSpeed } = options
   const { nodes, operations } = history
   const { anomalies: unexpected, keys } = split(history)
   const disturbances = new Disturbances(history, { maxStallMs, brokerLatencyMs })
@@ -119,7 +119,7 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
   ])
   const unsettled = [
     ...keys.flatMap((key) => Convergence.check(key) ?? []),
-    ...Liveness.check(history, disturbances, pullMsPerWrite)
+    ...Liveness.check(history, disturbances, pullSpeed)
   ]
   const left = survivors(nodes, history.faults)
   const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, left)))]

@@ -69,7 +69,10 @@ describe("a dead peer's announcement", () => {
 
 describe("recovery", () => {
   const fault = during(0, 5000, Fault.Split({ groups: [["n0"], ["n1", "n2"]] }))
-  const withSlowPulls: World = { faults: [fault], options: { brokerLatencyMs: 0, pullMsPerWrite: 1000 } }
+  const withSlowPulls: World = {
+    faults: [fault],
+    options: { brokerLatencyMs: 0, pullSpeed: { roundTripMs: 1000, valuesPerPage: 1 } }
+  }
   const alone = (fields: object) => [
     status("n0", 0),
     status("n0", 40_000, { nodes: ["n0"], current: false, ...fields })
@@ -95,15 +98,15 @@ describe("recovery", () => {
     ["it must not keep a dead one", ["wrong-members"], [status("n0", 40_000)], onBroker(dies(0))],
     ["it must be current by then", ["not-current"], [status("n0", 22_000, { current: false })], onBroker(fault)],
     [
-      "it gets the time that a pull of all writes takes",
+      "it gets three round trips for each peer, and one for each page of all writes",
       [],
-      [put("n0", 100, 1), put("n0", 200, 2), status("n0", 22_000, { current: false })],
+      [put("n0", 100, 1), put("n0", 200, 2), status("n0", 28_500, { current: false })],
       withSlowPulls
     ],
     [
       "it gets no more",
       ["not-current"],
-      [put("n0", 100, 1), put("n0", 200, 2), status("n0", 24_000, { current: false })],
+      [put("n0", 100, 1), put("n0", 200, 2), status("n0", 29_500, { current: false })],
       withSlowPulls
     ],
     ["the last node may be isolated if its last peer has died", [], alone({}), onBroker(leaves(0), dies(10_000))],
@@ -159,6 +162,7 @@ describe("recovery", () => {
     ],
     ["an idle node may receive four heartbeats a second", [], idle(21), onBroker()],
     ["it must not receive more", ["not-idle"], idle(30), onBroker()],
+    ["it may if a round trip takes a second", [], idle(30), withSlowPulls],
     [
       "its replicas must be quiet too",
       ["not-idle"],
