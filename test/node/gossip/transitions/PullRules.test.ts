@@ -293,6 +293,21 @@ describe("catching up", () => {
     assert.deepStrictEqual([proven.readiness, left.readiness], ["current", "current"])
   })
 
+  it.each([
+    { tookMs: 3000, readiness: "current" },
+    { tookMs: 3001, readiness: "catching-up" }
+  ])("a joiner whose pull took $tookMs ms is $readiness, and current with the digest of any peer", (given) => {
+    const node = joining({}, peers({ n2: true, n3: true }))
+    node.page({ messages: ["first"], ...leaving(1) })
+    node.nowMs += given.tookMs
+    node.page({ messages: ["second"], ...leaving(1) })
+    node.page()
+    assert.strictEqual(node.readiness, given.readiness)
+    node.nowMs += 1000
+    node.compare("n3")
+    assert.strictEqual(node.readiness, "current")
+  })
+
   it("with repair switched off, a joiner pulls nothing", () => {
     const node = joining({ settings: { repair_interval_ms: 0 } })
     assert.deepStrictEqual([node.sent, node.readiness], [[], "current"])
