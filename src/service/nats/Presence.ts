@@ -19,7 +19,7 @@ import { isReady } from "../../node/runtime/transport/Readiness.ts"
 import type { Identity } from "../../node/runtime/step/State.ts"
 import type { Connection, Message } from "./ConnectionShape.ts"
 import * as MemberLog from "./MemberLog.ts"
-import { isOverdue, roundDueMs } from "./membership/FailureDetector.ts"
+import { isViewStale, roundDueMs } from "./membership/FailureDetector.ts"
 import * as Members from "./membership/Members.ts"
 import * as Membership from "./membership/Membership.ts"
 import * as Messages from "./membership/Messages.ts"
@@ -131,7 +131,7 @@ export const make = Effect.fnUntraced(function* (
     const hasChanged = next.epoch !== before.epoch || next.members !== before.members
     if (isFirstPeer || (next.discovery === undefined) !== (before.discovery === undefined))
       Queue.offerUnsafe(linkChanged, undefined)
-    else if (hasChanged || isOverdue(next, nowMs()) !== summary.isViewStale) Queue.offerUnsafe(changed, undefined)
+    else if (hasChanged || isViewStale(next, nowMs()) !== summary.isViewStale) Queue.offerUnsafe(changed, undefined)
     heartbeats.onChange()
     rounds.onChange()
   }

@@ -179,17 +179,24 @@ describe("failure detection", () => {
     assert.deepStrictEqual(afterPings(250, 250, 9000, 250, 250), [true, true, true, true, true])
   })
 
-  it("a node's view is stale while it has a suspect, and no answer to a ping of the last 3.5 s", () => {
-    const member = among("e", others)
-    const isStaleAfter = (waitMs: number) => {
-      member.nowMs += waitMs
-      return member.summary.isViewStale
+  it.each([4500, 60_000])(
+    "a view is stale once a suspect has outlasted its timeout of %i ms by a second",
+    (timeout_ms) => {
+      const member = among("e", others)
+      const isStaleAfter = (waitMs: number) => {
+        member.nowMs += waitMs
+        member.receive("b", { type: "suspect", node: "a" })
+        return member.summary.isViewStale
+      }
+      member.hear("a", { timeout_ms, seq: 1 })
+      assert.deepStrictEqual([90_000, timeout_ms + 1000, 1].map(isStaleAfter), [false, false, true])
+      member.hear("a", { timeout_ms, seq: 1 })
+      assert.isFalse(member.summary.isViewStale)
     }
-    assert.isFalse(isStaleAfter(60_000))
-    member.receive("b", { type: "suspect", node: "a" })
-    assert.deepStrictEqual([3500, 1].map(isStaleAfter), [false, true])
-    member.hear("a")
-    assert.isFalse(member.summary.isViewStale)
+  )
+
+  it("round trips that are no multiple of a round count in full", () => {
+    assert.strictEqual(afterPings(...Array.from({ length: 12 }, () => 490)).indexOf(false), 5)
   })
 
   it("a node is isolated when all its peers have been silent for 3.25 s, and asks all when it hears one again", () => {

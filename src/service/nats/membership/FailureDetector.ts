@@ -46,10 +46,10 @@ const maxRoundsAtOnce = 8
 export const suspect = (state: State, names: ReadonlyArray<NodeId>, rounds: number, nowMs: number): State => ({
   ...state,
   roundBeganMs: HashMap.isEmpty(state.suspects) && state.discovery === undefined ? nowMs : state.roundBeganMs,
-  suspects: names.reduce(
-    (suspects, name) => HashMap.set(suspects, name, Math.max(rounds, lookUp(suspects, name) ?? rounds)),
-    state.suspects
-  )
+  suspects: names.reduce((suspects, name) => {
+    const earlier = lookUp(suspects, name) ?? { rounds, sinceMs: nowMs }
+    return HashMap.set(suspects, name, { ...earlier, rounds: Math.max(rounds, earlier.rounds) })
+  }, state.suspects)
 })
 
 /** Suspects every node on the ring, and refutes the same suspicion at the others. */
@@ -64,11 +64,14 @@ export const isIsolated = ({ lost, members, suspects }: State): boolean =>
   Members.size(members) === 1
     ? !HashMap.isEmpty(lost)
     : HashMap.size(suspects) === Members.size(members) - 1 &&
-      HashMap.every(suspects, (rounds) => rounds >= misses.unreachable)
+      HashMap.every(suspects, ({ rounds }) => rounds >= misses.unreachable)
 
-/** Whether a suspect would be lost by now, had the server answered in time. Other nodes may have dropped it. */
-export const isOverdue = ({ roundBeganMs, suspects }: State, nowMs: number): boolean =>
-  !HashMap.isEmpty(suspects) && nowMs - roundBeganMs > misses.silent * roundMs
+/** Whether rounds are so slow that a suspect has outlasted its failure timeout by the clock. Other nodes may have dropped it. */
+export const isViewStale = ({ members, suspects }: State, nowMs: number): boolean =>
+  HashMap.some(
+    suspects,
+    ({ sinceMs }, name) => nowMs - sinceMs > failureTimeoutOf(Members.get(members, name)) + heartbeatIntervalMs
+  )
 
 /** The peers whose heartbeats this node expects, each with the time at which its first round of probes begins. */
 const deadlines = ({ contacts, members }: State): ReadonlyArray<readonly [name: NodeId, lateMs: number]> => {
@@ -87,24 +90,31 @@ export const roundDueMs = (state: State): number => {
   return Math.max(state.roundBeganMs + roundMs, lateMs)
 }
 
+/**
+ * How many rounds a ping stands for, against a suspect that had been probed. That could have answered while this node was paused, or while a
+ * slow link carried the ping. One slow ping may mean that the server has hung, so the shorter of the last two round trips counts.
+ */
+const roundsElapsed = ({ probedMs, roundBeganMs }: State, beganMs: number, nowMs: number): number => {
+  const previousRoundTripMs = Math.max(0, probedMs - roundBeganMs)
+  const elapsedMs = beganMs - probedMs + Math.min(nowMs - beganMs, previousRoundTripMs)
+  return Math.min(maxRoundsAtOnce, Math.max(1, elapsedMs / roundMs))
+}
+
 /** The server has answered a ping that was sent at `beganMs`, so all that it had for this node until then has arrived. */
 export const onRound = (before: State, beganMs: number, nowMs: number): Transition => {
   const late = deadlines(before).flatMap(([name, lateMs]) =>
     lateMs <= beganMs && !HashMap.has(before.suspects, name) ? [name] : []
   )
-  // A suspect that had been probed could have answered while this node was paused, or while its slow link carried the ping. One slow ping
-  // may mean that the server has hung, so the shorter of the last two counts.
-  const roundTripMs = Math.min(nowMs - beganMs, Math.max(0, before.probedMs - before.roundBeganMs))
-  const elapsed = Math.min(
-    maxRoundsAtOnce,
-    Math.max(1, Math.floor((beganMs - before.probedMs + roundTripMs) / roundMs))
-  )
+  const elapsed = roundsElapsed(before, beganMs, nowMs)
   const earlier = suspect(before, late, 0, nowMs).suspects
-  const suspects = HashMap.map(earlier, (rounds) => rounds + (rounds > misses.suspected ? elapsed : 1))
+  const suspects = HashMap.map(earlier, ({ rounds, sinceMs }) => ({
+    rounds: rounds + (rounds > misses.suspected ? elapsed : 1),
+    sinceMs
+  }))
   let state: State = { ...before, suspects, roundBeganMs: beganMs, probedMs: nowMs }
   const watched = Members.predecessors(before.members)
   const outputs: Array<Output> = []
-  for (const [name, rounds] of suspects) {
+  for (const [name, { rounds }] of suspects) {
     const peer = Members.get(before.members, name)
     const isProbed = rounds < misses.silent ? watched.includes(name) || rounds > misses.suspected : rounds % 4 < elapsed
     if (heartbeatIntervalMs + rounds * roundMs >= failureTimeoutOf(peer)) {
@@ -120,9 +130,11 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
       outputs.push(send(name, Legacy.lacksHandshake(peer) ? { type: "probe" } : challengeOf(before, nowMs)))
     }
   }
-  const roundsOf = (name: NodeId): number => lookUp(suspects, name) ?? 0
+  const roundsOf = (name: NodeId): number => lookUp(suspects, name)?.rounds ?? 0
   const accused = watched.filter((name) =>
-    [misses.suspected, misses.repeated].some((mark) => (lookUp(earlier, name) ?? 0) < mark && roundsOf(name) >= mark)
+    [misses.suspected, misses.repeated].some(
+      (mark) => (lookUp(earlier, name)?.rounds ?? 0) < mark && roundsOf(name) >= mark
+    )
   )
   outputs.push(...accused.map((node) => send(undefined, { type: "suspect", node })))
   // If all nodes that this one watches are down, nobody is left to watch the node before them on the ring.

@@ -30,14 +30,20 @@ export interface Contact {
   readonly differenceAgeMs: number
 }
 
+/** A peer that owes a sign of life. */
+export interface Suspect {
+  /** How many rounds of probes it has missed. */
+  readonly rounds: number
+  readonly sinceMs: number
+}
+
 /** The state of the protocol at one node. */
 export interface State {
   readonly members: Members.Members
   readonly own: Description
   readonly startedMs: number
   readonly contacts: HashMap.HashMap<NodeId, Contact>
-  /** The peers that owe a sign of life, each with the rounds of probes that it has missed. */
-  readonly suspects: HashMap.HashMap<NodeId, number>
+  readonly suspects: HashMap.HashMap<NodeId, Suspect>
   /** The peers that have recently failed without a goodbye, and not returned. */
   readonly lost: HashMap.HashMap<NodeId, { readonly process: string; readonly atMs: number }>
   /** Undefined once the node may assume that it knows its peers. */

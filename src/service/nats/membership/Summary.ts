@@ -4,7 +4,7 @@
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Link } from "../../../node/runtime/transport/Link.ts"
-import { isIsolated, isOverdue } from "./FailureDetector.ts"
+import { isIsolated, isViewStale } from "./FailureDetector.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import type { State } from "./State.ts"
@@ -31,7 +31,7 @@ export const summarize = (state: State, nowMs: number): Summary => {
     epoch,
     isDiscovered: discovery === undefined,
     isIsolated: isIsolated(state),
-    isViewStale: isOverdue(state, nowMs),
+    isViewStale: isViewStale(state, nowMs),
     hasLostPeers: !HashMap.isEmpty(lost),
     hasCurrentPeer: peers.some(([, { current }]) => current === true),
     legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
