@@ -17,7 +17,7 @@ import {
   saysCurrent,
   type Withdraw
 } from "./KeyHistory.ts"
-import { detectionMs, healMs, heartbeatIntervalMs, missedHeartbeats } from "./Membership.ts"
+import { detectionMs, healMs, heartbeatIntervalMs, missedHeartbeats, watcherCount } from "./Membership.ts"
 import { firstIndexWhere } from "./Periods.ts"
 import { boundMs } from "./Staleness.ts"
 
@@ -127,18 +127,25 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
   const isOverdueSince = (fromMs: number, toMs: number) =>
     isOverdue(observation, owner, { fromMs, toMs, recoveryMs }, isOwnerHeard, context)
 
-  // A peer times out whatever the network does, in the time in which the reader runs. A pause or a broker may hold up its last words.
+  // A peer times out in the time in which the reader runs. A pause or a broker may hold up its last words.
   const isKilled = disturbances.wasKilled(owner, processEndMs, processEndMs)
   const silentSinceMs = disturbances.heldUntil(
     isKilled ? processEndMs : Math.max(disturbances.drainEnd(owner, processEndMs), read.invoked - recoveryMs)
   )
   const isOwnerSilent = isKilled || !wasPaused(owner, silentSinceMs)
+  // A reader that does not watch the owner hears of its silence from the watchers, and a partition or loss may keep that from it.
+  // Then its view has to heal first.
+  const mayHaveMissedNews =
+    disturbances.hasBroker &&
+    context.nodeCount > watcherCount + 1 &&
+    disturbances.wasCut(Math.max(silentSinceMs, read.invoked - healMs - recoveryMs), read.completed)
   const hasListenedSince = (sinceMs: number): boolean =>
     [owner, read.node].every((node) => disturbances.wasLinked(node, sinceMs, read.completed)) &&
     disturbances.runningMs(read.node, sinceMs, read.invoked, settleMs(context)) >= recoveryMs
   const hasTimedOut =
     silentSinceMs < read.invoked &&
     isOwnerSilent &&
+    !mayHaveMissedNews &&
     [silentSinceMs, Math.max(silentSinceMs, read.invoked - recoveryMs - instantMs)].some(hasListenedSince)
   // The reader's own faults are no excuse for saying that it is current.
   const isBeyondBound =

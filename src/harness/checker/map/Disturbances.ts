@@ -210,10 +210,15 @@ export class Disturbances {
     return !this.#of(node).links.overlaps(fromMs, toMs)
   }
 
+  /** Whether a partition or loss may have kept any message from arriving in an interval. */
+  wasCut(fromMs: number, toMs: number): boolean {
+    return this.#cuts.overlaps(fromMs, toMs)
+  }
+
   /** Whether every message between two nodes arrived in an interval, and found room. */
   wasReliable(one: NodeId, other: NodeId, fromMs: number, toMs: number): boolean {
     const isLinked = this.wasLinked(one, fromMs, toMs) && this.wasLinked(other, fromMs, toMs)
-    return isLinked && !this.#cuts.overlaps(fromMs, toMs) && !this.#limits.overlaps(fromMs, toMs)
+    return isLinked && !this.wasCut(fromMs, toMs) && !this.#limits.overlaps(fromMs, toMs)
   }
 
   /** Whether a node had peers besides a dead one in an interval, and nothing went wrong but that death and the node's own slowness or pauses. */
@@ -235,7 +240,7 @@ export class Disturbances {
     const isShared = ({ fault }: FaultPeriod) =>
       (fault._tag === "Hang" || fault._tag === "Disconnect") && fault.nodes.includes(node)
     const isUnlinked = !this.#of(peer).links.overlapping(fromMs, toMs).every(isShared)
-    return isUnlinked || this.#cuts.overlaps(fromMs, toMs) || this.wasPaused(peer, fromMs, toMs)
+    return isUnlinked || this.wasCut(fromMs, toMs) || this.wasPaused(peer, fromMs, toMs)
   }
 
   /** A time from which a node has listened for at least `durationMs` until `atMs`: it was neither paused nor without its link. */

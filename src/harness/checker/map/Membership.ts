@@ -8,6 +8,9 @@ export const heartbeatIntervalMs = (nodeCount: number): number => Math.max(1000,
 /** After this many intervals of silence a peer has failed. */
 export const missedHeartbeats = 4
 
+/** How many nodes get each node's heartbeats. */
+export const watcherCount = 3
+
 /** A node has noticed a peer's silence by then: it looks once an interval, and takes a moment to tell its parts. */
 export const detectionMs = (nodeCount: number): number => (missedHeartbeats + 2) * heartbeatIntervalMs(nodeCount)
 

@@ -113,15 +113,19 @@ export const request = ({ client, f, invoked, node }: MapOperation, read: number
 export const during = (from: number, to: number, fault: Fault) => ({ fault, from, to })
 
 export interface World {
+  readonly nodes?: ReadonlyArray<string>
   readonly messages?: ReadonlyArray<Transmission>
   readonly faults?: History["faults"]
   readonly options?: MapChecker.Options
 }
 
-export const check = (operations: ReadonlyArray<MapOperation>, { faults = [], messages = [], options }: World = {}) =>
+export const check = (
+  operations: ReadonlyArray<MapOperation>,
+  { faults = [], messages = [], nodes: all = nodes, options }: World = {}
+) =>
   MapChecker.check(
     {
-      nodes,
+      nodes: all,
       services: [],
       operations: operations.toSorted((a, b) => a.invoked - b.invoked),
       transmissions: messages,

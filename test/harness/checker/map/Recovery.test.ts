@@ -55,11 +55,18 @@ describe("a dead peer's announcement", () => {
   const faults = [during(200, 300, Fault.Die(n0)), during(0, 30_000, Fault.Stutter({ ...n1, pause: 3000, run: 2000 }))]
   const slow = (victims: typeof n1) =>
     onBroker(during(200, 300, Fault.Die(n0)), during(0, 30_000, Fault.Slow({ ...victims, each: 200 })))
+  const underLoss = (count: number): World => ({
+    ...onBroker(during(200, 300, Fault.Die(n0)), during(0, 9000, Fault.Loss({ share: 0.5 }))),
+    nodes: Arr.makeBy(count, (index) => `n${index}`)
+  })
   const shownAt = (atMs: number) => [announced, stale(get("n1", atMs, [announced]))]
 
   checkCases([
     ["may show at a node that has hardly run since", [], shownAt(14_000), onBroker(...faults)],
     ["must go once the times between its pauses add up", ["ghost"], shownAt(24_000), onBroker(...faults)],
+    ["must go under loss too, if every node watches every other", ["ghost"], shownAt(8000), underLoss(4)],
+    ["may stay at a node that has missed the word of the watchers", [], shownAt(8000), underLoss(5)],
+    ["must go there once the views have healed", ["ghost"], shownAt(24_000), underLoss(5)],
     ["may show for long at a slow node that does not say that it is current", [], shownAt(24_000), slow(n1)],
     ["may show for 10 s more at one that does", [], [announced, get("n1", 16_000, [announced])], slow(n1)],
     ["must go then", ["ghost"], [announced, get("n1", 24_000, [announced])], slow(n1)],
