@@ -135,7 +135,7 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
   const isOwnerSilent = isKilled || !wasPaused(owner, silentSinceMs)
   // A reader that does not watch the owner hears of its silence from the watchers, and a partition or loss may keep that from it.
   // Then its view has to heal first.
-  const mayHaveMissedNews =
+  const mayHaveMissedSuspicion =
     disturbances.hasBroker &&
     context.nodeCount > watcherCount + 1 &&
     disturbances.wasCut(Math.max(silentSinceMs, read.invoked - healMs - recoveryMs), read.completed)
@@ -145,7 +145,7 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
   const hasTimedOut =
     silentSinceMs < read.invoked &&
     isOwnerSilent &&
-    !mayHaveMissedNews &&
+    !mayHaveMissedSuspicion &&
     [silentSinceMs, Math.max(silentSinceMs, read.invoked - recoveryMs - instantMs)].some(hasListenedSince)
   // The reader's own faults are no excuse for saying that it is current.
   const isBeyondBound =

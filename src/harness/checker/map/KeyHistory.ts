@@ -83,7 +83,7 @@ interface Draft extends KeyHistory {
 /** A `map_get` lists at most this many versions, so one with as many may leave some out. */
 const maxVersions = 256
 
-/** Whether an update is a put or a removal. */
+/** Whether an operation is a put or a removal. */
 export const isWrite = (operation: MapOperation): operation is Write =>
   operation.f === "map_put" || operation.f === "map_remove"
 

@@ -122,8 +122,8 @@ export const check = (
   const live = survivors(history.nodes, history.faults)
   const { mayBeIsolated, mayMapWait, mayNodeWait } = excusesOf(history, live, disturbances)
   const calmSinceMs = history.faults.reduce((max, { to }) => Math.max(max, to), 0)
-  // Views wait for pulls too: a node that leaves stays a member while a peer pulls from it.
   const writeCount = history.operations.filter(isWrite).length
+  // Views get the time of pulls too: a node that leaves stays a member while a peer pulls from it.
   const deadlineMs = calmSinceMs + recoveryMs + 10 * delayMs + pullMs(speed, history.nodes.length, writeCount)
   const finalReads = history.operations.filter(({ ending, final }) => final && ending === "ok")
   const statuses = finalReads.filter((read) => read.f === "gossip_status")

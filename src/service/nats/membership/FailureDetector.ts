@@ -91,7 +91,7 @@ export const roundDueMs = (state: State): number => {
 }
 
 /**
- * How many rounds a ping stands for, against a suspect that had been probed. That could have answered while this node was paused, or while a
+ * How many rounds a ping stands for, against a suspect that had been probed. The suspect could have answered while this node was paused, or while a
  * slow link carried the ping. One slow ping may mean that the server has hung, so the shorter of the last two round trips counts.
  */
 const roundsElapsed = ({ probedMs, roundBeganMs }: State, beganMs: number, nowMs: number): number => {

@@ -32,8 +32,9 @@ export interface Contact {
 
 /** A peer that owes a sign of life. */
 export interface Suspect {
-  /** How many rounds of probes it has missed. */
+  /** How many rounds of probes it has missed. A pause or a slow link adds fractions. */
   readonly rounds: number
+  /** When this node began to suspect it. */
   readonly sinceMs: number
 }
 
