@@ -49,6 +49,8 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   node: Schema.String,
   /** All nodes of the cluster, as far as it knows. */
   nodes: Schema.Array(Schema.String),
+  /** Those of them that it knows to be silent, if any. They are members only because of their long failure timeouts. */
+  silent: Schema.optionalKey(Schema.Array(Schema.String)),
   /** Counters since the node started: the first two of `gossip_stats`, and every metric that is a counter. */
   counters: Schema.Record(Schema.String, Schema.Finite),
   settings: Schema.Struct(Settings.fields),
@@ -100,10 +102,12 @@ const statusOf = (
   const { maxHeapBytes } = state.options
   // A server's max_payload may be below the range of the setting, which clients check.
   const bounds = boundsOf(state)
+  const silent = [...(state.link?.peers ?? [])].flatMap(([name, { isSilent }]) => (isSilent === true ? [name] : []))
   return {
     type: "gossip_status_ok",
     node: node.identity?.self ?? "",
     nodes: node.identity?.nodes ?? [],
+    ...(silent.length > 0 && { silent: silent.toSorted() }),
     counters: counted,
     settings: {
       ...state.settings,

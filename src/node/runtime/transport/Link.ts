@@ -70,6 +70,8 @@ export interface Peer {
   readonly process: string
   /** Whether it is ready. Nodes before 0.3.0 do not say. */
   readonly current?: boolean
+  /** Whether it has not been heard for seconds, and is a member only because of its long failure timeout. Default: false. */
+  readonly isSilent?: boolean
   /** The size limit of a message to it. Nodes before 0.4.0 do not say. */
   readonly maxBytes?: number | undefined
   /** The `revisions` of its health. Nodes before 0.4.0 have none. */

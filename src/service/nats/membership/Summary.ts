@@ -20,7 +20,8 @@ export const summarize = (state: State, nowMs: number): Summary => {
   const { discovery, epoch, lost, members, own } = state
   // A silent peer is no source of anything, whatever it said last.
   const peers = Members.peers(members).map(
-    ([name, peer]) => [name, members.silent.includes(name) ? { ...peer, current: false } : peer] as const
+    ([name, peer]) =>
+      [name, members.silent.includes(name) ? { ...peer, current: false, isSilent: true } : peer] as const
   )
   const peersWithout = (own.components ?? []).flatMap((component) => {
     const others = peers.filter(([, peer]) => !Legacy.componentsOf(peer).includes(component))
