@@ -15,6 +15,7 @@ import { flagOf } from "../../harness/playground/Flags.ts"
 import { applyScript } from "../../harness/playground/Script.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Validation from "../../harness/drivers/Validation.ts"
+import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as Folder from "../output/Folder.ts"
@@ -65,6 +66,13 @@ export const described = {
   publish: Flags.toggle(
     "publish",
     "Spreads values as serve does over NATS: each is published once to all, and under faults may reach only some nodes"
+  ),
+  failure_timeout: Flags.numeric(
+    "failure-timeout",
+    "With --publish: for how long a node may be silent before its peers give it up, in seconds",
+    Range.number(FailureTimeout.range.minimum / 1000, FailureTimeout.range.maximum / 1000),
+    FailureTimeout.defaultMs / 1000,
+    1000
   ),
   nemesis: ScenarioFlags.nemesis(Scenario.allFaults),
   nemesis_interval: shared.nemesis_interval,
@@ -221,6 +229,7 @@ export const simulate = Command.make(
       json,
       node,
       out,
+      failure_timeout,
       publish,
       random_names,
       runs,
@@ -236,6 +245,7 @@ export const simulate = Command.make(
         const changed = yield* ScenarioFlags.changed(described, {
           workload: name,
           ...given,
+          failure_timeout,
           publish,
           random_names,
           runs
@@ -256,6 +266,7 @@ export const simulate = Command.make(
         ...given,
         ...(publish && { publish }),
         ...(random_names && { random_names }),
+        ...(failure_timeout !== FailureTimeout.defaultMs && { failure_timeout }),
         request_timeout,
         quiet,
         faults: []

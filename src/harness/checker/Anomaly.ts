@@ -83,7 +83,7 @@ export const formatOperations = (all: ReadonlyArray<Operation>, contentOf = form
 
 /** Formats an anomaly and its operations as one line. */
 const formatAnomaly = (anomaly: Anomaly): string =>
-  `${anomaly.name}: ${anomaly.text}; ${formatOperations(anomaly.requests).join("; ")}`
+  [`${anomaly.name}: ${anomaly.text}`, ...formatOperations(anomaly.requests)].join("; ")
 
 /** Reports the first anomalies of each name as findings of that kind. */
 export const toFindings = (

@@ -65,7 +65,7 @@ export interface Backend<E> extends Pick<World.Options<Operation>, "start" | "ha
   /** The list to which the backend adds the defects of nodes. Default: it sees none. */
   readonly defects?: History["defects"]
   /** What the backend adds to the history. */
-  readonly diagnostics?: () => Pick<History, "crashes" | "failures" | "logs" | "unended">
+  readonly diagnostics?: () => Pick<History, "crashes" | "failures" | "logs" | "readiness" | "unended">
   /**
    * Called with the nodes that failed setup, at the start or after a restart. This must abort, because at the start the
    * workload then never begins. Default: the run continues.

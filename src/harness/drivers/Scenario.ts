@@ -17,6 +17,7 @@ import * as Latency from "../world/network/Latency.ts"
 import * as NodeNames from "../world/nodes/NodeNames.ts"
 import * as Topologies from "../world/network/Topology.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Range from "../../node/text/Range.ts"
 
 export type { Cause, ClientRequest, MessageFate, MessageName, TimedFault, TimedRequest } from "../history/Inputs.ts"
@@ -175,6 +176,12 @@ export const Scenario = Schema.Struct({
    * Faults apply to each copy of a publish separately, so it may reach only some nodes. Default: false.
    */
   publish: Schema.optionalKey(Schema.Boolean),
+  /**
+   * With `publish`: for how long a node may be silent before its peers give it up. Default: 4,500, as in `serve`.
+   *
+   * @since 0.6.0
+   */
+  failure_timeout: Schema.optionalKey(Range.schema(FailureTimeout.range)),
   /** The maximum lateness of a node's timers. Each fires late by a uniform time from 0 to this. */
   timer_lateness: numbers.timer_lateness,
   /** The maximum constant clock skew. Each node's clock is ahead or behind by a uniform time up to this. */

@@ -64,6 +64,8 @@ export interface BrokerControl {
   readonly hold: (isHeld: Cut) => Undo
   /** Lets a node have one message every `eachMs`, and queues the others. */
   readonly throttle: (node: NodeId, eachMs: number) => Undo
+  /** Keeps a process that starts from joining, as the replay of a long journal does. */
+  readonly delayJoin: (node: NodeId) => Undo
 }
 
 /** The fault primitives. Each returns a function that undoes it. */
@@ -76,6 +78,8 @@ export interface Injector {
   readonly delay: (jitter: number) => Undo
   readonly pause: (node: NodeId) => Undo
   readonly crash: (node: NodeId, remembers: boolean) => Undo
+  /** Crashes a node and restarts it. It replays its journal until this is undone. */
+  readonly replay: (node: NodeId) => Undo
   readonly restore: (node: NodeId, ageMs: number) => Undo
   readonly leave: (node: NodeId, remembers: boolean) => Undo
   readonly setClock: (node: NodeId, error: ClockOffset) => Undo
@@ -144,6 +148,13 @@ export const make = (
     crash: (node, remembers) => {
       nodes.crash(node)
       return () => nodes.restart(node, remembers)
+    },
+    replay: (node) => {
+      nodes.crash(node)
+      if (broker === undefined) return () => nodes.restart(node, true)
+      const undo = broker.delayJoin(node)
+      nodes.restart(node, true)
+      return undo
     },
     restore: (node, ageMs) => {
       nodes.crash(node)

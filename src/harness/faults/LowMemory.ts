@@ -1,12 +1,12 @@
 /**
- * Low memory: the maps of some nodes have a smaller limit, as `--max-memory-mb` sets it. They keep what they hold, but have no room for more.
+ * Low memory: the maps of some or all nodes have a smaller limit, as `--max-memory-mb` sets it. They keep what they hold, but have no room for more.
  */
 import * as Schema from "effect/Schema"
 import { number } from "../../node/text/Words.ts"
 import { type Descriptor, formatNodes, type TypeOf } from "./Descriptor.ts"
 import * as Impact from "./Impact.ts"
 import { undoAll } from "./Injector.ts"
-import { type Draw, logUniformInt, sampleTargets } from "./Sampling.ts"
+import { type Draw, logUniformInt, sampleAllOrTargets } from "./Sampling.ts"
 
 export const LowMemory = Schema.TaggedStruct("LowMemory", {
   nodes: Schema.Array(Schema.String),
@@ -26,4 +26,4 @@ export const descriptor = ({ bytes, nodes }: LowMemory): Descriptor => ({
 
 /** The limit ranges from a few keys to what a busy run holds. */
 export const draw: Draw<LowMemory> = (random, nodes) =>
-  LowMemory.make({ nodes: sampleTargets(random, nodes), bytes: logUniformInt(random, 1000, 32_000) })
+  LowMemory.make({ nodes: sampleAllOrTargets(random, nodes), bytes: logUniformInt(random, 1000, 32_000) })

@@ -12,6 +12,7 @@ export interface Severity {
   readonly duplicate_rate: number
   readonly clock_offset: number
   readonly reorder_jitter?: number
+  readonly publish?: boolean
 }
 
 /** Generates a random fault for a cluster, at a time in ms since the start of its run. */

@@ -149,7 +149,8 @@ export const ClockError = Data.taggedEnum<ClockError>()
  * - `Loss`, `Duplicate`: each message between nodes is lost, or delivered twice, with probability `share`.
  * - `Reorder`: each message between nodes gets an extra delay of up to `jitter` ms, so later ones can overtake it.
  * - `Pause`: the `nodes` are frozen until the fault ends.
- * - `Crash`: the `nodes` are killed, and restart with what their disks held.
+ * - `Crash`: the `nodes` are killed, and restart with what their disks held. With `slow_replay`, they restart at once, and replay
+ *   their journals until the fault ends.
  * - `Amnesia`: the same, but they restart without state. With `disks`, they are executables whose files stay.
  * - `Restore`: the same, but they restart with their disks as these were `age` ms before the fault.
  * - `Leave`: the `nodes` shut down gracefully and stop being members. They come back with their disks.
@@ -274,6 +275,20 @@ export interface Recovery {
 }
 
 /**
+ * From this time on, a node had this readiness, for as long as its process ran.
+ *
+ * @category models
+ * @since 0.6.0
+ */
+export interface ReadinessChange {
+  readonly node: NodeId
+  readonly at: number
+  readonly isReady: boolean
+  /** Why it was not current; undefined if it was. */
+  readonly reason: string | undefined
+}
+
+/**
  * The complete record of a run.
  *
  * @category models
@@ -317,6 +332,12 @@ export interface History<Op extends Operation = Operation> {
    * @since 0.4.0
    */
   readonly recovery?: Recovery
+  /**
+   * In order of time. Absent unless the nodes were on a broker.
+   *
+   * @since 0.6.0
+   */
+  readonly readiness?: ReadonlyArray<ReadinessChange>
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

@@ -8,6 +8,7 @@ import * as Schema from "effect/Schema"
 import { type Options, peerChoices } from "../../node/api/Parts.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Issue from "../../node/protocol/Issue.ts"
+import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Scenario from "../drivers/Scenario.ts"
 import { InvalidOptions } from "../world/ClusterError.ts"
 
@@ -18,13 +19,18 @@ export type Flags = Readonly<Record<string, string>>
 export const flagOf = (name: string): string => name.replaceAll("_", "-")
 
 /** Scenarios have their times in ms; these flags take seconds. */
-export const msPerUnit: Readonly<Record<string, number>> = { time_limit: 1000, nemesis_interval: 1000 }
+export const msPerUnit: Readonly<Record<string, number>> = {
+  time_limit: 1000,
+  nemesis_interval: 1000,
+  failure_timeout: 1000
+}
 
 const defaults: Readonly<Record<string, unknown>> = {
   ...Scenario.defaults,
   ...Settings.defaults,
   publish: false,
   random_names: false,
+  failure_timeout: FailureTimeout.defaultMs,
   profile: "default",
   peers: "all"
 }

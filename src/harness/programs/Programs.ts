@@ -68,13 +68,14 @@ const maxWaitsInARow = 10
 
 /** The map workload, with time limits that allow for the network, disks and timers of a scenario, and for the size of its nodes' pages. */
 export const mapWorkload = (
-  { latency, publish, sync_time = 0, timer_lateness }: Scenario.Scenario,
+  { failure_timeout, latency, publish, sync_time = 0, timer_lateness }: Scenario.Scenario,
   { profile = "default", settings }: Parts.Options
 ) => {
   const { message_values } = Pages.boundsOf(Settings.change(Settings.profiles[profile], settings))
   return MapWorkload.map({
     maxStallMs: Math.max(50, maxWaitsInARow * (sync_time + timer_lateness)),
     brokerLatencyMs: publish === true ? latency : undefined,
+    failureTimeoutMs: publish === true ? failure_timeout : undefined,
     pullSpeed: { roundTripMs: 2 * (latency + sync_time + timer_lateness), valuesPerPage: message_values }
   })
 }

@@ -385,7 +385,7 @@ export const narrowFaults: Pass = untilUnchanged(
 export const removeSettings: Pass = firstOf((script) => {
   const renumbered = Edits.renumberClients(script)
   const plain = Struct.omit(renumbered, ["node_seeds", "topology", "sync_time"])
-  return [Struct.omit(plain, ["stale_reads"]), plain, renumbered]
+  return [Struct.omit(plain, ["failure_timeout", "stale_reads"]), plain, renumbered]
 })
 
 /** Removes the limit on messages, which guards the other passes against endless runs. */

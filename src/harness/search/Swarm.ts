@@ -84,7 +84,8 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         rate: pick(random, [3, 10]),
         node_count: pick(random, [3, 4, 7, 10, 15]),
         nemesis_interval: pick(random, [3000, 10_000, 20_000]),
-        random_names: true
+        random_names: true,
+        ...pick(random, [{}, {}, { failure_timeout: 60_000 }])
       }
     // For consensus: the smallest cluster whose minority has a peer to talk to, and time for several elections.
     case "quorum":

@@ -51,7 +51,7 @@ const reannounceMs = 12_000
 /** Each client watches both. The changes of all keys come thick and fast, so only a quieter prefix tells when each of them happened. */
 const watchedPrefixes = ["", "service/"]
 
-/** For how long keys are read again in the end, besides the time of pulls. It is longer than the longest backoff of any profile. */
+/** For how long keys are read again in the end, besides the failure timeout and the time of pulls. It is longer than the longest backoff of any profile. */
 const settleTimeoutMs = 120_000
 
 /** The time between two final requests for a node's status. */
@@ -78,6 +78,7 @@ interface Final {
 interface State {
   readonly nodeCount: number
   readonly hasBroker: boolean
+  readonly failureTimeoutMs: number
   readonly pullSpeed: Liveness.PullSpeed | undefined
   readonly pool: ReadonlyArray<Slot>
   /** How many shared keys and values were used. */
@@ -213,7 +214,7 @@ const next = (state: State, turn: Workload.Turn, random: Random.Random): readonl
 }
 
 const startFinal = (
-  { hasBroker, nodeCount, pullSpeed, versions, writeCount }: State,
+  { failureTimeoutMs, hasBroker, nodeCount, pullSpeed, versions, writeCount }: State,
   { now, survivors }: Workload.Turn
 ): Final => {
   const keys = [...HashMap.keys(versions)].filter((key) => !key.startsWith(flagPrefix)).toSorted()
@@ -223,7 +224,7 @@ const startFinal = (
     reads: [status, ...gets, { type: "map_list" }, ...whileIdle],
     index: 0,
     answers: HashMap.empty(),
-    deadlineMs: now + settleTimeoutMs + Liveness.pullMs(pullSpeed, nodeCount, writeCount),
+    deadlineMs: now + settleTimeoutMs + failureTimeoutMs + Liveness.pullMs(pullSpeed, nodeCount, writeCount),
     nodes: survivors
   }
 }
@@ -343,6 +344,7 @@ export const map = (options?: MapChecker.Options) =>
       initial: ({ nodes }): State => ({
         nodeCount: nodes,
         hasBroker: options?.brokerLatencyMs !== undefined,
+        failureTimeoutMs: options?.failureTimeoutMs ?? 0,
         pullSpeed: options?.pullSpeed,
         pool: Array.from({ length: poolSize }, () => ({ number: 0, writesLeft: 0 })),
         keyCount: 0,

@@ -220,6 +220,7 @@ describe("the nemesis", () => {
       flap: affect,
       limitPayload: affect,
       throttle: affect,
+      delayJoin: affect,
       split: () => affect("n0"),
       hold: () => affect("n0")
     }

@@ -48,7 +48,8 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
   const node: Parts.Options = { profile, settings, peers: "all", ...(publish && { publish }) }
   // A state that lasts for a second or two, as after a partition, shows only if reads are frequent.
   const isBusy = random.nextDoubleUnsafe() < 0.1
-  return { scenario: isBusy ? { ...scenario, rate: Math.max(scenario.rate, 100) } : scenario, node }
+  const timeout = publish ? pick({}, {}, {}, {}, { failure_timeout: 15_000 }, { failure_timeout: 60_000 }) : {}
+  return { scenario: { ...scenario, ...timeout, ...(isBusy && { rate: Math.max(scenario.rate, 100) }) }, node }
 })
 
 /** Runs a seed, and returns its problems followed by the command that repeats it; nothing if it passes. */

@@ -92,10 +92,9 @@ const isOverdue = (
   return ageMs > 2 * disturbances.delayMs && isCalm(change.fromMs - rejoinMs)
 }
 
-/** For how long a node may show the announcements of a peer that has fallen silent. */
+/** For how long a node may show the announcements of a peer that has fallen silent, with the default failure timeout. */
 const timeoutMs = ({ disturbances: { delayMs, hasBroker }, nodeCount }: Context): number =>
-  (hasBroker ? detectionMs(nodeCount) : missedHeartbeats * heartbeatIntervalMs(nodeCount) + checkIntervalMs) +
-  3 * delayMs
+  (hasBroker ? detectionMs : missedHeartbeats * heartbeatIntervalMs(nodeCount) + checkIntervalMs) + 3 * delayMs
 
 /** How much of a node's time after a pause may go by before it listens. Without a broker, a pause renews all leases. */
 const settleMs = ({ disturbances: { delayMs, hasBroker } }: Context): number =>
@@ -118,14 +117,14 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
   const { disturbances } = context
   const { read } = observation
   const { node: owner, request } = announce
-  const recoveryMs = timeoutMs(context)
+  const recoveryMs = timeoutMs(context) + disturbances.extraTimeoutMs
   const wasPaused = (node: NodeId, sinceMs: number) => disturbances.wasPaused(node, sinceMs, read.completed)
   const isOwnerHeard = (sinceMs: number) =>
     !wasPaused(owner, sinceMs - disturbances.delayMs) &&
     !disturbances.wasKilled(owner, sinceMs - disturbances.delayMs, read.completed) &&
     disturbances.wasRunning(owner, sinceMs, Math.min(sinceMs, processEndMs - instantMs))
-  const isOverdueSince = (fromMs: number, toMs: number) =>
-    isOverdue(observation, owner, { fromMs, toMs, recoveryMs }, isOwnerHeard, context)
+  const isOverdueSince = (fromMs: number, toMs: number, allowedMs = recoveryMs) =>
+    isOverdue(observation, owner, { fromMs, toMs, recoveryMs: allowedMs }, isOwnerHeard, context)
 
   // A peer times out in the time in which the reader runs. A pause or a broker may hold up its last words.
   const isKilled = disturbances.wasKilled(owner, processEndMs, processEndMs)
@@ -157,7 +156,7 @@ const findGhost = (observation: Observation, lifetime: Lifetime, context: Contex
     const text = `${describe(announce)}; its process ended at ${number(processEndMs)} ms, and ${read.node} still shows it ${number(read.invoked - processEndMs)} ms later, at #2`
     return { name: "ghost", text, requests: [announce, read], value: request.value }
   }
-  if (endedBy === undefined || !isOverdueSince(endedBy.invoked, endedBy.completed)) return undefined
+  if (endedBy === undefined || !isOverdueSince(endedBy.invoked, endedBy.completed, timeoutMs(context))) return undefined
   const text = `${describe(announce)}, and ended that by #2; ${read.node} still shows it ${number(read.invoked - endedBy.completed)} ms later, at #3`
   return { name: "stale-announcement", text, requests: [announce, endedBy, read], value: request.value }
 }
@@ -195,7 +194,7 @@ const findVanished = (read: Read, shownMs: number, lifetime: Lifetime, context: 
   const { disturbances } = context
   const { completed, node } = read
   if (minEndMs <= completed || mayTimeOut(context) || disturbances.processEnd(node, shownMs) <= completed) return []
-  const silentSinceMs = disturbances.listeningSince(node, shownMs, timeoutMs(context))
+  const silentSinceMs = disturbances.listeningSince(node, shownMs, timeoutMs(context) + disturbances.extraTimeoutMs)
   if (node !== announce.node && disturbances.maySeemDead(announce.node, node, silentSinceMs, completed)) return []
   const what = read.f === "map_watch" ? "tells a watcher that it went" : "no longer shows it"
   const text = `${describe(announce)}; it still runs, and has not been silent while ${node} could hear, but ${node} ${what} at #2`

@@ -33,7 +33,7 @@ export const findFalseClaims = (history: History<MapOperation>, disturbances: Di
     if (check(read, "had no connection", isolation.unlinkedSince(node, "Disconnect", completed), 0)) continue
     if (check(read, "had no answer from its broker", isolation.unlinkedSince(node, "Hang", completed), giveUpMs))
       continue
-    check(read, "heard none of its peers", isolation.aloneSince(node, completed), detectionMs(history.nodes.length))
+    check(read, "heard none of its peers", isolation.aloneSince(node, completed), detectionMs)
   }
   return [...found.values()]
 }

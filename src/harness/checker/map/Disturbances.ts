@@ -5,6 +5,7 @@ import type { NodeId } from "../../../node/protocol/Message.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
 import type { Fault, FaultPeriod, History } from "../../history/History.ts"
 import * as Faults from "./Faults.ts"
+import { defaultFailureTimeoutMs } from "./Membership.ts"
 import { firstIndexWhere, type Period, Periods } from "./Periods.ts"
 
 /** What a history does not show of its run. */
@@ -13,6 +14,8 @@ export interface Timing {
   readonly maxStallMs: number
   /** How long a message of the membership takes; undefined if the nodes have no broker. */
   readonly brokerLatencyMs: number | undefined
+  /** The failure timeout of the nodes; undefined if it is the default. */
+  readonly failureTimeoutMs: number | undefined
 }
 
 /** A time in which a node's process was ended and another one started. */
@@ -69,6 +72,7 @@ interface NodeFaults {
   readonly outages: Periods<Outage>
   readonly kills: Periods
   readonly pauses: Periods
+  readonly limits: Periods
   /** The faults of its link to the broker, each until the node has reconnected. */
   readonly links: Periods<FaultPeriod>
 }
@@ -78,6 +82,8 @@ export class Disturbances {
   /** The longest time from an event at one running node until its message is handled at another. */
   readonly delayMs: number
   readonly hasBroker: boolean
+  /** For how much longer than by default a silent node stays a member. */
+  readonly extraTimeoutMs: number
   /** The faults of the run, as simple ones. */
   readonly faults: ReadonlyArray<FaultPeriod>
   /** The longest time from the start of a process until it takes part. */
@@ -89,12 +95,13 @@ export class Disturbances {
   /** When each node has sent messages to its peers, in order. */
   readonly #sentMs: ReadonlyMap<NodeId, ReadonlyArray<number>>
 
-  constructor(history: History, { brokerLatencyMs, maxStallMs }: Timing) {
+  constructor(history: History, { brokerLatencyMs, failureTimeoutMs = defaultFailureTimeoutMs, maxStallMs }: Timing) {
     const { nodes } = history
     const faults = Faults.simplify(history.faults)
     this.faults = faults
     this.#holds = new Periods(withTag(history.faults, ...holdsMessages))
     this.hasBroker = brokerLatencyMs !== undefined
+    this.extraTimeoutMs = failureTimeoutMs - defaultFailureTimeoutMs
     // The transits leave out all messages during a hold, and so may lack the jitter of that time.
     const jitterMs = faults.reduce(
       (max, { fault }) => (fault._tag === "Reorder" ? Math.max(max, fault.jitter) : max),
@@ -117,13 +124,20 @@ export class Disturbances {
 
   #index(faults: ReadonlyArray<FaultPeriod>): NodeFaults {
     const outages = faults.flatMap(outageOf)
+    const holds = new Periods(withTag(faults, "Hang", "Slow"))
+    // A process opens its journal only when the broker has answered its name check. Until then, another one may be counting.
+    const answeredMs = (askedMs: number): number => {
+      const untilMs = holds.overlapping(askedMs, askedMs + this.#startMs).at(-1)?.to ?? askedMs
+      return untilMs > askedMs ? answeredMs(untilMs) : askedMs
+    }
     // A backup takes the countdowns back to its time. What was wiped has none.
     const stoppedMs = ({ from, keptUntilMs, to }: Outage) =>
-      to - (Number.isFinite(keptUntilMs) ? keptUntilMs : from) + checkpointIntervalMs + this.#startMs
+      answeredMs(to) - (Number.isFinite(keptUntilMs) ? keptUntilMs : from) + checkpointIntervalMs + this.#startMs
     return {
       outages: new Periods(outages, stoppedMs),
       kills: new Periods(outages.map(({ from, isGraceful, to }) => ({ from: isGraceful ? to : from, to }))),
       pauses: new Periods(withTag(faults, "Pause")),
+      limits: new Periods(withTag(faults, ...setsLimits)),
       links: new Periods(withTag(faults, ...breaksLinks).map((period) => ({ ...period, to: period.to + reconnectMs })))
     }
   }
@@ -151,12 +165,10 @@ export class Disturbances {
 
   /** By how much a node's countdowns may have been put off in an interval. */
   stoppedMs(node: NodeId, fromMs: number, toMs: number): number {
-    const { links, outages, pauses } = this.#of(node)
+    const { outages, pauses } = this.#of(node)
     if (!outages.overlaps(fromMs, toMs)) return 0
-    // Countdowns run on in a pause, but the journal does not learn of it. A broker that hangs may hold up a start.
-    const hangs = links.overlapping(fromMs, toMs).filter(({ fault }) => fault._tag === "Hang")
-    const heldUpMs = hangs.reduce((sum, { from, to }) => sum + to - from, 0)
-    return outages.weight(fromMs, toMs) + pauses.weight(fromMs - this.delayMs, toMs) + heldUpMs
+    // Countdowns run on in a pause, but the journal does not learn of it.
+    return outages.weight(fromMs, toMs) + pauses.weight(fromMs - this.delayMs, toMs)
   }
 
   /** When the process that a node has at this time is told to end; infinite if it never is. At a restart, that is the old one. */
@@ -208,6 +220,11 @@ export class Disturbances {
   /** Whether a node's link to the broker worked throughout an interval. */
   wasLinked(node: NodeId, fromMs: number, toMs: number): boolean {
     return !this.#of(node).links.overlaps(fromMs, toMs)
+  }
+
+  /** Whether a node had a lower limit of its memory or of its messages in an interval. */
+  wasLimited(node: NodeId, fromMs: number, toMs: number): boolean {
+    return this.#of(node).limits.overlaps(fromMs, toMs)
   }
 
   /** Whether a partition or loss may have kept any message from arriving in an interval. */

@@ -49,11 +49,15 @@ export const knowsExactly = ({ reply }: Status, nodes: ReadonlyArray<NodeId>): b
  * The two states that rightly last. The last node stays ready but not current, unless its last peers have said goodbye while all was calm.
  * And where every node that is left has started without data or has never caught up, they may wait for one that had the data.
  */
-const excusesOf = (history: History<MapOperation>, live: ReadonlyArray<NodeId>, { delayMs, faults }: Disturbances) => {
+const excusesOf = (
+  history: History<MapOperation>,
+  live: ReadonlyArray<NodeId>,
+  { delayMs, extraTimeoutMs, faults }: Disturbances
+) => {
   const departures = history.faults.filter(({ fault }) => descriptorOf(fault).isPermanent === true)
   const last = departures.toSorted((a, b) => a.from - b.from).at(-1)
   if (last === undefined) return { mayBeIsolated: false, mayMapWait: false, mayNodeWait: false }
-  const calmSinceMs = last.from - detectionMs(history.nodes.length) - 10 * delayMs
+  const calmSinceMs = last.from - detectionMs - extraTimeoutMs - 10 * delayMs
   const hasSaidGoodbye =
     last.fault._tag === "ScaleDown" &&
     survivors(
@@ -118,13 +122,14 @@ export const check = (
   disturbances: Disturbances,
   speed: PullSpeed | undefined
 ): ReadonlyArray<Anomaly> => {
-  const { delayMs, hasBroker } = disturbances
+  const { delayMs, extraTimeoutMs, hasBroker } = disturbances
   const live = survivors(history.nodes, history.faults)
   const { mayBeIsolated, mayMapWait, mayNodeWait } = excusesOf(history, live, disturbances)
   const calmSinceMs = history.faults.reduce((max, { to }) => Math.max(max, to), 0)
   const writeCount = history.operations.filter(isWrite).length
+  const dropMs = live.length < history.nodes.length ? extraTimeoutMs : 0
   // Views get the time of pulls too: a node that leaves stays a member while a peer pulls from it.
-  const deadlineMs = calmSinceMs + recoveryMs + 10 * delayMs + pullMs(speed, history.nodes.length, writeCount)
+  const deadlineMs = calmSinceMs + dropMs + recoveryMs + 10 * delayMs + pullMs(speed, history.nodes.length, writeCount)
   const finalReads = history.operations.filter(({ ending, final }) => final && ending === "ok")
   const statuses = finalReads.filter((read) => read.f === "gossip_status")
   const lists = finalReads.filter((read) => read.f === "map_list")

@@ -11,6 +11,7 @@ import * as Failures from "../Failures.ts"
 import type { Judgement } from "../Verdict.ts"
 import * as Absences from "./Absences.ts"
 import * as Announcements from "./Announcements.ts"
+import * as Availability from "./Availability.ts"
 import * as Causality from "./Causality.ts"
 import * as Convergence from "./Convergence.ts"
 import * as Currency from "./Currency.ts"
@@ -28,6 +29,8 @@ export interface Options {
   readonly maxStallMs?: number
   /** For nodes on a broker: how long a message of their membership takes, in ms. Default: they have none. */
   readonly brokerLatencyMs?: number | undefined
+  /** For nodes on a broker: their failure timeout, in ms. Default: 4,500. */
+  readonly failureTimeoutMs?: number | undefined
   /** Whether the history lists the messages between nodes. Without them, any write may have seen all earlier ones. Default: true. */
   readonly hasMessages?: boolean
   /** The time to recover allows for pulls at this speed. Default: they take no time. */
@@ -84,10 +87,10 @@ const figuresOf = (keys: ReadonlyArray<KeyHistory>): Judgement["figures"] => {
 
 /** Checks a history of the map workload. It is valid if no promise was broken, and complete if the cluster has recovered in the end. */
 export const check = (history: History<MapOperation>, options: Options = {}): Judgement => {
-  const { brokerLatencyMs, hasMessages = true, maxStallMs = 100, pullSpeed } = options
+  const { brokerLatencyMs, failureTimeoutMs, hasMessages = true, maxStallMs = 100, pullSpeed } = options
   const { nodes, operations } = history
   const { anomalies: unexpected, keys } = split(history)
-  const disturbances = new Disturbances(history, { maxStallMs, brokerLatencyMs })
+  const disturbances = new Disturbances(history, { maxStallMs, brokerLatencyMs, failureTimeoutMs })
   const deadlineOf = Causality.deadlines(history)
   const seenUntil = hasMessages ? Causality.seenByMessages(history, keys, deadlineOf) : deadlineOf
   const wasRepaired = hasMessages ? repairsOf(history) : constTrue
@@ -115,7 +118,8 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
     ...unexpected,
     ...Versions.check(keys),
     ...keys.flatMap(checkKey),
-    ...Currency.findFalseClaims(history, disturbances)
+    ...Currency.findFalseClaims(history, disturbances),
+    ...Availability.check(history, disturbances)
   ])
   const unsettled = [
     ...keys.flatMap((key) => Convergence.check(key) ?? []),

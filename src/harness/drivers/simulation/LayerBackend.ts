@@ -6,10 +6,11 @@ import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Result from "effect/Result"
 import { stackOf, textOf } from "../../../node/runtime/step/Defect.ts"
+import { isReady } from "../../../node/runtime/transport/Readiness.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../../node/kv/Services.ts"
 import { allAddress } from "../../../service/nats/Subjects.ts"
-import type { Defect } from "../../history/History.ts"
+import type { Defect, ReadinessChange } from "../../history/History.ts"
 import * as Disks from "../../world/nodes/Disks.ts"
 import * as Invariants from "../../world/nodes/Invariants.ts"
 import { nodeSeed } from "../../world/network/MessageNames.ts"
@@ -30,13 +31,22 @@ export interface Options<A, E, R> {
 
 const describeThrown = (thrown: unknown) => ({ text: textOf(thrown), stack: stackOf(thrown) })
 
-/** Records the exceptions of nodes, and the invariants that their steps violate. */
-const observeSteps = (nodes: ReadonlyArray<NodeId>, time: VirtualTime, defects: Array<Defect>): LayerNodes.Observe => {
+/** Records the exceptions of nodes, the invariants that their steps violate, and the changes of their readiness. */
+const observeSteps = (
+  nodes: ReadonlyArray<NodeId>,
+  time: VirtualTime,
+  defects: Array<Defect>,
+  changes: Array<ReadinessChange>
+): LayerNodes.Observe => {
   const known = new Set([...nodes, ...serviceNames, allAddress])
   return (node, hasHeardFrom) => {
     const mayWriteTo = (name: NodeId) => known.has(name) || hasHeardFrom(name)
     const record = (defect: Omit<Defect, "node" | "at">) => defects.push({ node, at: time.now, ...defect })
     return (before, turn, after, resolved) => {
+      const readiness = after.health?.readiness
+      if (readiness !== undefined && (before.health === undefined || readiness.reason !== before.health.notCurrent)) {
+        changes.push({ node, at: time.now, isReady: isReady(readiness), reason: readiness.reason })
+      }
       for (const action of turn.actions) {
         if (action._tag === "Defect")
           record({ where: action.what, from: action.from, ...describeThrown(action.thrown) })
@@ -58,6 +68,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
 ) {
   const { seed, sync_time: maxSyncMs = 0 } = scenario
   const defects: Array<Defect> = []
+  const readiness: Array<ReadinessChange> = []
   const memoryLimits = new Map<NodeId, number>()
   const clocks = new Map<NodeId, NodeClock>()
   for (const [index, node] of nodes.entries()) {
@@ -72,7 +83,8 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     nodeSeeds: scenario.node_seeds,
     time,
     memoryLimitBytes: (node) => memoryLimits.get(node) ?? Infinity,
-    observe: observeSteps(nodes, time, defects),
+    failureTimeoutMs: scenario.failure_timeout,
+    observe: observeSteps(nodes, time, defects, readiness),
     clock: (node, gate) => clocks.get(node)?.service(gate),
     disks: hasDisks
       ? yield* Disks.make({ nodes, seed, nodeSeeds: scenario.node_seeds, time, maxSyncMs, onError })
@@ -84,6 +96,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(
     setMemoryLimit: (node, bytes) => void memoryLimits.set(node, bytes),
     hasBroker: scenario.publish === true,
     defects,
+    diagnostics: () => (scenario.publish === true ? { readiness } : {}),
     failure
   }
   return backend

@@ -171,6 +171,10 @@ export class Broker implements BrokerControl {
     return this.linkOf(node).limitPayload(bytes)
   }
 
+  delayJoin(node: NodeId): Undo {
+    return this.linkOf(node).delayJoin(true)
+  }
+
   split(isCut: Cut): Undo {
     const sets = [this.#splits, this.#options.conditions.cuts]
     for (const set of sets) set.add(isCut)

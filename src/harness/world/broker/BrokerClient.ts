@@ -3,6 +3,7 @@
  * again after a backoff, and keeps its subscriptions.
  */
 import * as Effect from "effect/Effect"
+import * as Latch from "effect/Latch"
 import * as PubSub from "effect/PubSub"
 import * as Stream from "effect/Stream"
 import { byteLength } from "../../../node/protocol/JsonText.ts"
@@ -27,6 +28,7 @@ export class BrokerClient {
   readonly #link: BrokerLink
   readonly #gate: Gate
   readonly #changes = Effect.runSync(PubSub.sliding<void>({ capacity: 1, replay: 1 }))
+  readonly #replayed = Latch.makeUnsafe()
   readonly #unsubscribes = new Set<() => void>()
   /** For each ping without an answer, what waits for it. */
   readonly #pings = new Set<() => void>()
@@ -47,6 +49,9 @@ export class BrokerClient {
     this.#link.onChange = () => this.#onLinkChange()
     if (this.#link.isUp) this.#connect()
   }
+
+  /** Waits for as long as a fault lets the replay of the journal last. */
+  readonly awaitReplay = Effect.suspend(() => (this.#link.isReplaying ? this.#replayed.await : Effect.void))
 
   readonly connection: Connection = {
     maxBytes: () => this.#maxBytes,
@@ -108,7 +113,8 @@ export class BrokerClient {
   }
 
   #onLinkChange(): void {
-    const { isHung, isUp, maxBytes } = this.#link
+    const { isHung, isReplaying, isUp, maxBytes } = this.#link
+    if (!isReplaying) this.#gate(() => this.#replayed.openUnsafe())
     if (this.#wasConnected && !this.#isConnected) {
       this.#wasConnected = false
       for (const done of this.#pings) this.#gate(done)

@@ -27,6 +27,8 @@ export class BrokerLink {
   session: Session | undefined
   maxBytes = defaultMaxBytes
   isHung = false
+  /** Whether a process that has not joined yet is still replaying its journal. */
+  isReplaying = false
   /** Tells the node's process that a fault has begun or ended. */
   onChange: (() => void) | undefined
   readonly #time: Time
@@ -70,6 +72,11 @@ export class BrokerLink {
 
   readonly limitPayload: (bytes: number) => Undo = overlapping(defaultMaxBytes, (bytes) => {
     this.maxBytes = bytes
+    this.onChange?.()
+  })
+
+  readonly delayJoin: (isReplaying: true) => Undo = overlapping<boolean>(false, (isReplaying) => {
+    this.isReplaying = isReplaying
     this.onChange?.()
   })
 

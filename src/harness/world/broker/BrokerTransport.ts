@@ -31,15 +31,17 @@ export interface Options {
   /** Fails when the process is killed. */
   readonly killed: Deferred.Deferred<never, OutputClosed>
   readonly setup: BrokerSetup
+  /** Default: that of `serve`. */
+  readonly failureTimeoutMs: number | undefined
 }
 
 /** Makes the transport. The node says goodbye when the scope closes. */
 export const make = Effect.fnUntraced(function* (options: Options) {
-  const { client, direct, isNode, killed, self, setup } = options
+  const { client, direct, failureTimeoutMs = FailureTimeout.defaultMs, isNode, killed, self, setup } = options
   const { connection } = client
   const scope = yield* Effect.scope
   const presence = yield* Effect.raceFirst(
-    Effect.orDie(Presence.make(connection, cluster, self, FailureTimeout.defaultMs)),
+    Effect.tap(Effect.orDie(Presence.make(connection, cluster, self, failureTimeoutMs)), client.awaitReplay),
     Deferred.await(killed)
   )
   // The messages of the node's parts come over the network. So only those of the membership reach these subscriptions.

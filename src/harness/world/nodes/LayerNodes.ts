@@ -93,6 +93,8 @@ export interface Options<A, E, R> {
   readonly observe: Observe
   /** How many bytes the map of a node may take at present. Default: no limit. */
   readonly memoryLimitBytes?: (node: NodeId) => number
+  /** The failure timeout of nodes on a broker. Default: that of `serve`. */
+  readonly failureTimeoutMs?: number | undefined
   /** The clock of a node. Default: the clock of the calling fiber. */
   readonly clock?: (node: NodeId, gate: Gate) => Clock.Clock | undefined
   /** The disks of the nodes. Default: none, and state survives a crash in full. */
@@ -201,6 +203,7 @@ export const make = Effect.fnUntraced(function* <A, E, R>(options: Options<A, E,
       const connection = broker && {
         self: node,
         client: new BrokerClient(broker, node, gate),
+        failureTimeoutMs: options.failureTimeoutMs,
         isNode: (name: NodeId) => records.has(name),
         killed: Deferred.makeUnsafe<never, OutputClosed>(),
         setup: new BrokerSetup(send, record.starts === 0)
