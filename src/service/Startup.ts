@@ -18,7 +18,7 @@ export type Timeouts = Partial<Readonly<Record<Readiness.Readiness["state"], num
 
 /** Only pages count: the replica also changes by expiry, and by what peers publish. */
 const progressOf = (node: State): string =>
-  [readiness(node).state, ...[setIn(node), mapIn(node)].map((state) => state?.pulls.active?.pages ?? 0)].join()
+  [readiness(node).state, ...[setIn(node), mapIn(node)].map((state) => state?.pulls.active?.transfer.pages ?? 0)].join()
 
 /** Waits until the node is ready or stuck, and returns its readiness. */
 export const awaitReadyOrStuck = Effect.fnUntraced(function* (

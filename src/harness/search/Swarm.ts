@@ -35,7 +35,10 @@ const logUniform = (random: Random.Random, minimum: number, maximum: number): nu
 
 /** The kinds of run, each as often as it is drawn. */
 const shapes = ["light", "light", "overlap", "burst", "burst", "long", "busy", "busy", "quorum", "quorum"] as const
-type Shape = (typeof shapes)[number] | "ring"
+type Shape = (typeof shapes)[number] | "ring" | "sick"
+
+/** On a broker, runs take these shapes in turn. The first is drawn. */
+const brokerShapes: ReadonlyArray<Shape | undefined> = [undefined, "ring", "sick", "ring"]
 
 /** What a kind of run prescribes. The other settings are drawn alike for all. */
 const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenario.Scenario, "rate" | "time_limit"> => {
@@ -87,6 +90,14 @@ const drawShape = (random: Random.Random, shape: Shape): Settings & Pick<Scenari
         random_names: true,
         ...pick(random, [{}, {}, { failure_timeout: 60_000 }])
       }
+    // For a service: one fault that lasts, so that a backlog builds up, or the other nodes meet a second fault without these.
+    case "sick":
+      return {
+        time_limit: 40_000,
+        rate: pick(random, [10, 25]),
+        node_count: pick(random, [3, 4, 5]),
+        nemesis_interval: 10_000
+      }
     // For consensus: the smallest cluster whose minority has a peer to talk to, and time for several elections.
     case "quorum":
       return {
@@ -116,7 +127,7 @@ const limitSize = (
   const [maxRequests, maxMs] = [25 * scale, 3000 * scale]
   const { nemesis_interval, node_count, rate } = settings
   // Some shapes are about their duration, and the others about their rate.
-  const keepsRate = shape !== "long" && shape !== "quorum" && shape !== "ring"
+  const keepsRate = !["long", "quorum", "ring", "sick"].includes(shape)
   const time_limit = Math.ceil(Math.min(settings.time_limit, maxMs, keepsRate ? (1000 * maxRequests) / rate : Infinity))
   return {
     ...settings,
@@ -199,6 +210,13 @@ const drawFaults = <Kind extends Faults.Kind>(
     const others = shuffle(random, kinds).filter((kind) => kind !== "partition")
     return { nemesis: others.slice(0, pick(random, [0, 1])), faults: drawSplits(random, nodes, settings) }
   }
+  if (shape === "sick") {
+    const [lasting, ...others] = shuffle(random, kinds)
+    const [from, to] = [Math.floor(settings.time_limit / 10), settings.time_limit]
+    const faults =
+      lasting === undefined ? [] : [{ from, to, fault: Faults.draw(lasting, random, nodes, settings, from) }]
+    return { nemesis: others.slice(0, pick(random, [0, 1, 1])), faults }
+  }
   // A copy does harm only if it is late. The nemesis would have both faults active for only a quarter of the time.
   const steady = kinds
     .filter((kind) => shape === "overlap" && lossless.includes(kind))
@@ -214,7 +232,8 @@ const clientsPerNodeOf: Readonly<Record<Shape, readonly [number, ...Array<number
   burst: [2, 4, 8],
   busy: [2, 2, 4, 8],
   quorum: [1, 1, 2],
-  ring: [1]
+  ring: [1],
+  sick: [2]
 }
 
 const drawSettings = (random: Random.Random, shape: Shape, fixed: Settings, index: number) => {
@@ -283,7 +302,7 @@ export const draw = <Kind extends Faults.Kind>(
 ): Omit<Scenario.Scenario, "nemesis"> & { readonly nemesis: ReadonlyArray<Kind> } => {
   const seed = firstSeed + index
   const random = new KeyedRng(seed, "swarm")
-  const shape = fixed.publish === true && index % 2 === 1 ? "ring" : pick(random, shapes)
+  const shape = (fixed.publish === true ? brokerShapes[index % brokerShapes.length] : undefined) ?? pick(random, shapes)
   const kinds = index === 0 ? [] : [...new Set(allowed)]
   const isLikeTest = usesTestDefaults(index)
   const settings = {

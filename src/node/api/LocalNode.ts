@@ -1,4 +1,5 @@
 /** A program's view of its own node: connection, readiness and contents. */
+import * as Clock from "effect/Clock"
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -78,7 +79,7 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
         const { nowMs } = yield* running(self, "LocalNode.status")
         const node = yield* Ref.get(ref)
         const { identity, time } = node
-        const readiness = readinessOf(node, nowMs?.())
+        const readiness = readinessOf(node, nowMs?.(), yield* Clock.currentTimeMillis)
         const map = mapIn(node)?.store
         // Read after the readiness, because this waits for the fsync of everything that the readiness covers.
         const state = yield* getState

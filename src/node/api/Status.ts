@@ -3,6 +3,7 @@
  *
  * The counters are Effect metrics, which only an Effect can read. So this is a handler, and it reads the state of the component beside it.
  */
+import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Record from "effect/Record"
@@ -134,7 +135,7 @@ export const report = Effect.fnUntraced(function* (
   const node = yield* Ref.get(yield* NodeState)
   const state = yield* Effect.orDie(Effect.fromNullishOr(setIn(node)))
   yield* (yield* Journal).synced
-  return statusOf(node, state, found ?? readiness(node), yield* counters)
+  return statusOf(node, state, found ?? readiness(node, node.time, yield* Clock.currentTimeMillis), yield* counters)
 })
 
 /** Adds the handler of `gossip_status` to a node. */

@@ -6,6 +6,7 @@ import * as Schema from "effect/Schema"
 import { ErrorCode } from "../protocol/Message.ts"
 import { byteLength, print } from "../protocol/JsonText.ts"
 import type { Note } from "../runtime/parts/Output.ts"
+import type { Readiness } from "../runtime/transport/Readiness.ts"
 import * as Batches from "./data/Batches.ts"
 import { type Packed, textOf, unpack } from "./data/Packed.ts"
 import { mebibyte } from "./Options.ts"
@@ -60,6 +61,22 @@ export const checkSize = (state: State, packed: Packed, maxBytes: number): Refus
 export const notesOn = ({ kind, text }: Refusal): ReadonlyArray<Note> =>
   kind === "no-room" ? [{ _tag: "Note", level: "Warn", topic: "no room", text: `a write was refused: ${text}` }] : []
 
+const formatMb = (bytes: number): string => `${(bytes / mebibyte).toFixed(1)} MB`
+
+/** How to make room. */
+const adviceFor = ({ store: { conflictBytes = 0 } }: State): string => {
+  const raise = "raise --max-memory-mb (maxMemoryMb)"
+  if (conflictBytes === 0) return raise
+  const amount = conflictBytes < mebibyte / 10 ? "less than 0.1 MB" : formatMb(conflictBytes)
+  return `conflicts take ${amount}, which writing their keys once, at one node, frees; or ${raise}`
+}
+
+/** The readiness of a node that has dropped values of its peers. */
+export const outOfMemory = (state: State): Readiness => ({
+  state: "out-of-memory",
+  reason: `no room for its peers' values: ${adviceFor(state)}`
+})
+
 /** Why an item that would add `addedBytes` to the replica is refused; undefined if it is not. */
 export const refusalOf = (state: State, packed: Packed, addedBytes: number): Refusal | undefined => {
   const { delivery, options, store } = state
@@ -67,7 +84,7 @@ export const refusalOf = (state: State, packed: Packed, addedBytes: number): Ref
   const tooLarge = checkSize(state, packed, Batches.roomBytes({ message_bytes: maxSharedBytes(state) }))
   if (tooLarge !== undefined) return tooLarge
   if (addedBytes <= 0 || store.heapBytes + addedBytes <= options.maxHeapBytes) return undefined
-  const [held, limit] = [store.heapBytes, options.maxHeapBytes].map((bytes) => (bytes / mebibyte).toFixed(1))
-  const text = `no room for this value: the node holds ${held} MB, and its limit is ${limit} MB; raise --max-memory-mb (maxMemoryMb)`
+  const [held, limit] = [store.heapBytes, options.maxHeapBytes].map(formatMb)
+  const text = `no room for this value: the node holds ${held}, and its limit is ${limit}; ${adviceFor(state)}`
   return refusal("no-room", text)
 }

@@ -5,7 +5,6 @@
  */
 import * as Chunk from "effect/Chunk"
 import * as HashMap from "effect/HashMap"
-import type { Value } from "../protocol/Value.ts"
 import type * as Component from "../runtime/parts/Component.ts"
 import type { Link } from "../runtime/transport/Link.ts"
 import type { NodeId } from "../protocol/Message.ts"
@@ -14,9 +13,9 @@ import type { Backoff } from "./data/Backoff.ts"
 import type { Bounds } from "./data/Batches.ts"
 import * as Listed from "./data/Listed.ts"
 import * as Digest from "./data/Digest.ts"
-import type { Bucket } from "./data/HashTrie.ts"
 import * as MeetingClock from "./data/MeetingClock.ts"
 import type { Item, Replica } from "./data/Replica.ts"
+import type { Transfer } from "./data/Transfer.ts"
 import * as Unacknowledged from "./data/Unacknowledged.ts"
 import * as Unlisted from "./data/Unlisted.ts"
 import type { Sent } from "./Messages.ts"
@@ -155,54 +154,14 @@ export interface PullTarget {
   readonly hasPreempted?: boolean
 }
 
-/** A pull in progress. One request at a time is outstanding. */
+/** A pull in progress. Times are in ms of `Env.now`. */
 export interface Pull extends PullTarget {
-  /** In ms of `Env.now`. */
   readonly beganMs: number
-  readonly requestId: number
-  /** The buckets that are left, those of the outstanding request first. */
-  readonly buckets: ReadonlyArray<Bucket>
-  readonly pages: number
-  /** The digest of the peer's state that the pages come from, and whether the peer has lost that state on the way. */
-  readonly snapshot: Digest.Digest | undefined
-  readonly isTorn: boolean
-  /** The removals among the pages. They are merged last, and only if all pages have come. */
-  readonly removals: Chunk.Chunk<Value>
-  /**
-   * This node's replica when the pull began. If the pull lacks items, its removals apply only to what this has: an item that has come since
-   * may be the predecessor of one that is lacking. It keeps replaced items in memory until the pull ends.
-   */
-  readonly baseline: Replica
-  /** The labels of items that this node has to do without, and whose predecessors the removals must spare. */
-  readonly missing: Chunk.Chunk<string>
-  /** How many items the peer has left out, because no message can carry them. */
-  readonly omitted: number
-  readonly omittedLabels: ReadonlyArray<string>
-  /** Whether this node has dropped items for lack of memory. */
-  readonly hasDropped: boolean
-  /** Whether the peer had caught up at every page. */
-  readonly isPeerCaughtUp: boolean
-  /** How many times the request has timed out. */
-  readonly timeouts: number
-  /** When it was first sent, and when it times out next, in ms of `Env.now`. */
-  readonly sentMs: number
-  readonly deadlineMs: number
-}
-
-/** The progress of a node that has joined or reconnected, and has not caught up yet. */
-export interface CatchUp {
-  /** Peers from which it has pulled everything, but which were not current themselves. */
-  readonly pulled: ReadonlyArray<NodeId>
-  /** Whether it has started without data, and never caught up. */
-  readonly isFirst: boolean
-  /** The peer that had caught up, and of whose data it has only a part. */
-  readonly source: NodeId | undefined
-}
-
-/** Since when a peer has been ahead of this node, and when it last showed that, in ms of `Env.now`. */
-export interface Lag {
-  readonly sinceMs: number
-  readonly shownMs: number
+  readonly transfer: Transfer
+  /** The one request that is outstanding. `roundTripMs` is how long the page before it took; 0 if that is no guide. */
+  readonly request: Readonly<Record<"id" | "sentMs" | "retries" | "roundTripMs", number>>
+  /** When the request times out, or the next removals are merged. */
+  readonly dueMs: number
 }
 
 /** The state of repair by pull. */
@@ -210,22 +169,40 @@ export interface Pulls {
   readonly active: Pull | undefined
   readonly queue: ReadonlyArray<PullTarget>
   readonly lastRequestId: number
-  /** The retransmission timeout, which follows the round-trip time. */
-  readonly timeoutMs: number
-  /** Undefined once the node has caught up, and always without a link. */
-  readonly catchUp: CatchUp | undefined
-  /**
-   * The node has everything that some peer had at this time, in ms of `Env.now`, as a pull or an equal digest has
-   * shown.
-   */
+  /** A full node does not look for room before this time, in ms of `Env.now`. */
+  readonly restUntilMs: number
+}
+
+/** The progress of a node that has joined or reconnected, and has not caught up yet. */
+export interface CatchUp {
+  /** Peers from which it has pulled everything, but which were not current themselves. */
+  readonly pulled: ReadonlyArray<NodeId>
+  /** Peers that have sent no page since a pull from them timed out, and how many pulls in a row have. */
+  readonly unanswered: ReadonlyArray<NodeId>
+  readonly failures: number
+  /** Whether the process has started without data. */
+  readonly startedEmpty: boolean
+  /** The peer that was current, and of whose data it has only a part. */
+  readonly source: NodeId | undefined
+  /** It begins no pull before this time, in ms of `Env.now`. */
+  readonly retryMs: number
+}
+
+/** When repair should have brought what a peer has, and when the peer last showed that it is ahead. */
+export interface Lag {
+  readonly overdueMs: number
+  readonly shownMs: number
+}
+
+/** The evidence of whether a node is current. Times are in ms of `Env.now`. */
+export interface Lease {
+  /** The node has everything that some peer had at this time, as a pull or an equal digest has shown. */
   readonly verifiedMs: number
   /** When it last asked a peer for such a proof. */
   readonly askedMs: number
   readonly lags: ReadonlyMap<NodeId, Lag>
   /** The labels of the items that the last pull could not bring, because no message can carry them. */
   readonly tooLarge: ReadonlyArray<string>
-  /** The node begins no pull of its own accord before this time, in ms of `Env.now`. */
-  readonly retryMs: number
 }
 
 /** The state of the replica from which a peer is pulling. */
@@ -315,6 +292,9 @@ export interface State {
   readonly repair: Repair
   readonly pushes: ReadonlyArray<Push>
   readonly pulls: Pulls
+  /** Undefined once the node has caught up, and always without a link. */
+  readonly catchUp: CatchUp | undefined
+  readonly lease: Lease
   /** The least recently used first. */
   readonly snapshots: ReadonlyArray<Snapshot>
   readonly delivery: Delivery
@@ -370,18 +350,9 @@ export const initial = (
   meetings: noMeetings,
   repair: noRepair,
   pushes: [],
-  pulls: {
-    active: undefined,
-    queue: [],
-    lastRequestId: 0,
-    timeoutMs: initialTimeoutMs,
-    catchUp: undefined,
-    verifiedMs: -Infinity,
-    askedMs: -Infinity,
-    lags: new Map(),
-    tooLarge: [],
-    retryMs: -Infinity
-  },
+  pulls: { active: undefined, queue: [], lastRequestId: 0, restUntilMs: 0 },
+  catchUp: undefined,
+  lease: { verifiedMs: -Infinity, askedMs: -Infinity, lags: new Map(), tooLarge: [] },
   snapshots: [],
   delivery: {
     unacknowledged: Unacknowledged.none,
@@ -419,6 +390,8 @@ const copy = (state: State): State => ({
   repair: state.repair,
   pushes: state.pushes,
   pulls: state.pulls,
+  catchUp: state.catchUp,
+  lease: state.lease,
   snapshots: state.snapshots,
   delivery: state.delivery,
   readers: state.readers
@@ -439,6 +412,10 @@ export const updateRepair = (state: State, changes: Partial<Repair>): State => {
 /** The state with fields of its pulls replaced. */
 export const updatePulls = (state: State, changes: Partial<Pulls>): State =>
   update(state, { pulls: { ...state.pulls, ...changes } })
+
+/** The state with fields of its lease replaced. */
+export const updateLease = (state: State, changes: Partial<Lease>): State =>
+  update(state, { lease: { ...state.lease, ...changes } })
 
 /** Counts messages that were sent to spread values. */
 export const countSent = (state: State, messages: number): State => {

@@ -1,6 +1,7 @@
 /**
  * Reads the map of this node as it is stored, for those in this process who copy or print it. It shows nothing before it is on disk.
  */
+import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import * as Stream from "effect/Stream"
@@ -24,7 +25,7 @@ export interface Reader {
 
 /** Makes a reader for the node that this is a part of. */
 export const make = Effect.gen(function* () {
-  const [self, node, journal] = [yield* Self, yield* NodeState, yield* Journal]
+  const [self, node, journal, clock] = [yield* Self, yield* NodeState, yield* Journal, yield* Clock.Clock]
   let nowMs: (() => number) | undefined
   const started = Effect.map(running(self, "a read of the map"), (found) => (nowMs = found.nowMs))
 
@@ -37,7 +38,7 @@ export const make = Effect.gen(function* () {
   }
   const getView = (): Watchers.View => ({
     snapshot: getSnapshot(),
-    current: isCurrent(readiness(Ref.getUnsafe(node), nowMs?.()))
+    current: isCurrent(readiness(Ref.getUnsafe(node), nowMs?.(), clock.currentTimeMillisUnsafe()))
   })
   const follow = yield* Watchers.make(getView, changesOf(self), journal.synced)
 

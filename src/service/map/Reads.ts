@@ -49,7 +49,7 @@ class Page<A extends { readonly key: string }> {
   /** Names the keys that exist, but whose values cannot reach this node, as far as there is room. */
   addUnreachable(matches: (key: string) => boolean): void {
     const table = tableOf(this.#state)
-    for (const key of this.#state.gossip.pulls.tooLarge) {
+    for (const key of this.#state.gossip.lease.tooLarge) {
       if (!matches(key) || Views.visibleVersions(table, key).length > 0) continue
       this.#leftBytes -= byteLength(JSON.stringify(key)) + 2
       if (this.#leftBytes >= 0) this.#tooLarge.push(key)

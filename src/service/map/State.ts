@@ -50,8 +50,12 @@ export interface Announcements {
   readonly askMs: number
   /** Since when this node has lacked some; infinite if it has all. */
   readonly missingSinceMs: number
-  /** Whether it has lacked some ever since it connected. */
-  readonly isAfterConnect: boolean
+  /** Until when the entries that it has lacked ever since it connected are part of its catch-up. */
+  readonly catchUpUntilMs: number
+  /** The silent members' processes whose keys this node shows. The membership carries them with the revision. */
+  readonly silent: ReadonlyArray<string>
+  /** The last processes whose announcements have ended here. */
+  readonly ended: ReadonlyArray<string>
   /** Whether entries were dropped for lack of memory. */
   readonly isFull: boolean
   /** When leases were last checked; infinite if there are none. */
@@ -101,7 +105,9 @@ export const initial = (gossip: Gossip.State): State => ({
     ofPeers: new Map(),
     askMs: Infinity,
     missingSinceMs: Infinity,
-    isAfterConnect: false,
+    catchUpUntilMs: -Infinity,
+    silent: [],
+    ended: [],
     isFull: false,
     checkedMs: Infinity
   },

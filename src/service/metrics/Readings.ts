@@ -5,6 +5,7 @@
  * need not count.
  */
 import type * as Context from "effect/Context"
+import * as Clock from "effect/Clock"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import { constVoid } from "effect/Function"
@@ -19,8 +20,8 @@ import { isCurrent } from "../../node/runtime/transport/Readiness.ts"
 import { asTable, type Table } from "../map/data/Table.ts"
 import { repairsSent } from "../../node/gossip/transitions/Ingest.ts"
 
-/** Reads a metric. `nowMs` is the node's monotonic time. */
-type Read = (state: State, node: Node, nowMs: number) => number
+/** Reads a metric. `nowMs` is the node's monotonic time, and `wallMs` that of its wall clock. */
+type Read = (state: State, node: Node, nowMs: number, wallMs: number) => number
 
 /** A metric that is read from the state of the protocol at each scrape. */
 type Reading = readonly [name: string, description: string, read: Read]
@@ -38,7 +39,7 @@ const gauges: ReadonlyArray<Reading> = [
   [
     "gossip_current",
     "1 if the node has caught up with its cluster and hears its peers",
-    (_, node, nowMs) => Number(isCurrent(readiness(node, nowMs)))
+    (_, node, nowMs, wallMs) => Number(isCurrent(readiness(node, nowMs, wallMs)))
   ],
   ["gossip_memory_bytes", "Heap that the values take", ({ store }) => store.heapBytes],
   ["gossip_memory_limit_bytes", "Beyond this, clients' values are refused", ({ options }) => options.maxHeapBytes]
@@ -88,13 +89,13 @@ const registerReadings = Effect.fnUntraced(function* (
   readings: Readonly<Record<"gauges" | "counters", ReadonlyArray<Reading>>>
 ) {
   const context = yield* Effect.context<never>()
-  const ref = yield* NodeState
+  const [ref, clock] = [yield* NodeState, yield* Clock.Clock]
   let nowMs: (() => number) | undefined
   yield* Effect.forkScoped(Effect.map(Deferred.await((yield* Self).awake), (running) => (nowMs = running.nowMs)))
   const scrape = (read: Read): number => {
     const node = Ref.getUnsafe(ref)
     const state = stateOf(node)
-    return state === undefined ? 0 : read(state, node, nowMs?.() ?? node.time)
+    return state === undefined ? 0 : read(state, node, nowMs?.() ?? node.time, clock.currentTimeMillisUnsafe())
   }
   const readOnly = { update: constVoid, modify: constVoid }
   const registrations = [

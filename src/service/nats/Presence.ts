@@ -15,7 +15,7 @@ import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import { type Health, readinessOf } from "../../node/runtime/transport/Link.ts"
-import { isReady } from "../../node/runtime/transport/Readiness.ts"
+import { isCurrent, isReady } from "../../node/runtime/transport/Readiness.ts"
 import type { Identity } from "../../node/runtime/step/State.ts"
 import type { Connection, Message } from "./ConnectionShape.ts"
 import * as MemberLog from "./MemberLog.ts"
@@ -228,13 +228,15 @@ export const make = Effect.fnUntraced(function* (
     onHealth: (health, components) => {
       const { revisions = {} } = health
       const current = isReady(readinessOf(health))
+      const stale = current && !isCurrent(readinessOf(health))
       const { own } = state
       const isSame =
         own.current === current &&
+        own.stale === stale &&
         own.components === components &&
         components.every((name) => own.revisions?.[name] === revisions[name])
       if (isSame) return
-      describe({ current, components, revisions })
+      describe({ current, stale, components, revisions })
       updateServing()
     },
     intercept: (message) => {

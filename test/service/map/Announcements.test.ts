@@ -165,6 +165,48 @@ describe("announcements whose revision is in the membership", () => {
     assert.deepStrictEqual([map.readiness, map.dueMs, map.shown], ["current", Infinity, { a: 1 }])
   })
 
+  it("a catch-up waits four seconds for the entries of a member that does not answer, and not for a silent one", () => {
+    const map = linked(withPeer("p", 1))
+    const after = (waitMs: number) => (map.wait(waitMs), map.readiness)
+    assert.deepStrictEqual([3999, 1].map(after), ["catching-up", "isolated"])
+    assert.strictEqual(linked(withPeer("p", 1, { isSilent: true })).readiness, "isolated")
+  })
+
+  it("a node tells its peers of a silent member whose keys it shows, unless its view is stale", () => {
+    const map = following()
+    const silentOf = (link: object) => (map.update(link), map.health.revisions?.["map"]?.split(" ").slice(2))
+    const links = [
+      withPeer("p", 1, { isSilent: true }),
+      { isViewStale: true },
+      { isViewStale: false },
+      withPeer("p", 1)
+    ]
+    assert.deepStrictEqual(links.map(silentOf), [["p"], [], ["p"], []])
+    tell(map, 2, { entries: [] })
+    assert.isEmpty(silentOf(withPeer("p", 2, { isSilent: true })))
+  })
+
+  /** A link whose only peer shows the keys of a silent process. */
+  const showing = (silent: string, more = {}) =>
+    withPeer("q", undefined, { revisions: { map: `q 0 ${silent}` }, ...more })
+
+  it("a joiner is ready but not current while a peer shows the keys of a silent member that it has never known", () => {
+    const map = linked({ ...showing("p"), isDiscovered: false })
+    map.update({ isDiscovered: true })
+    assert.deepStrictEqual([map.readiness, map.wait(5000), map.readiness], ["isolated", [], "isolated"])
+    map.update(withPeer("q", 0))
+    assert.strictEqual(map.readiness, "current")
+  })
+
+  it("a peer's word of a silent member does not count if that is this node or has said goodbye here, or the peer is silent", () => {
+    const [own, departed, outdated] = [linked(), following(), linked()]
+    own.update(showing(own.state.process?.id ?? ""))
+    departed.update(showing("p"))
+    outdated.update(showing("p", { isSilent: true }))
+    for (const map of [own, departed, outdated])
+      assert.strictEqual((map.wait(5000), map.update(), map.readiness), "current")
+  })
+
   it("a node that lacks a later revision is current for four more seconds", () => {
     const map = following()
     map.update(withPeer("p", 2))
@@ -181,7 +223,7 @@ describe("announcements whose revision is in the membership", () => {
     assert.isEmpty([...map.update({ isConnected: false, ...withPeer("p", 2) }), ...map.wait(2000)])
     map.update({ isConnected: true, connects: 2, isDiscovered: false })
     tell(map, 2, { entries: [] })
-    assert.isTrue(map.state.announcements.isAfterConnect)
+    assert.strictEqual(map.readiness, "catching-up")
     map.update({ isDiscovered: true })
     assert.strictEqual(map.readiness, "current")
   })

@@ -3,6 +3,7 @@
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Arr from "effect/Array"
+import * as NodeState from "../../../src/node/runtime/step/State.ts"
 import { MapCluster, type Transit } from "./MapCluster.ts"
 
 const stateAt = (cluster: MapCluster, name: string) => cluster.health(name).readiness?.state
@@ -107,6 +108,18 @@ describe("the lease", () => {
     const cluster = formed("a", "b")
     assert.isAtMost(cluster.health("b").currentUntilMs ?? Infinity, cluster.nowMs + 5000)
     cluster.nowMs += 5000
+    assert.include(cluster.ask("b", { type: "map_get", key: "k" }), { current: false })
+  })
+
+  it("a node that wakes from a suspension is not current, before its first step and in it", () => {
+    const cluster = formed("a", "b")
+    const { nowMs } = cluster
+    const node = { ...NodeState.initial, time: nowMs, health: cluster.health("b") }
+    assert.deepStrictEqual(
+      [0, 20_000].map((sleptMs) => NodeState.readiness(node, nowMs, nowMs + sleptMs).state),
+      ["current", "isolated"]
+    )
+    cluster.node("b").wallLeadMs += 20_000
     assert.include(cluster.ask("b", { type: "map_get", key: "k" }), { current: false })
   })
 

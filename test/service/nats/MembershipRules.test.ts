@@ -210,6 +210,22 @@ describe("failure detection", () => {
     assert.deepInclude(member.summary, { isIsolated: false, isDiscovered: false, epoch: epoch + 2 })
   })
 
+  it("a peer with a long failure timeout is silent after 4.5 s, and the node's parts are told when it is heard again", () => {
+    const member = among("e", ["c"])
+    member.meet("b", { timeout_ms: 600_000 })
+    const { epoch } = member.summary
+    const seen = () => [
+      member.summary.peers.get("b")?.isSilent,
+      [...member.summary.currentPeers],
+      member.summary.epoch - epoch
+    ]
+    member.wait(4500, ["c"])
+    assert.deepStrictEqual(seen(), [true, ["c"], 1])
+    member.hear("c", { seq: 1, stale: true })
+    member.hear("b", { timeout_ms: 600_000 })
+    assert.deepStrictEqual(seen(), [undefined, ["b"], 2])
+  })
+
   it("after a connect, a peer has 1.5 s more to answer, and only its watchers probe it before it is suspect", () => {
     const member = among("e", others)
     member.wait(100, others)
@@ -424,8 +440,36 @@ describe("discovery", () => {
     const member = joiner()
     member.wait(500)
     member.receive("a", { type: "starting" })
+    member.meet("b", { current: false })
+    const asked = timesOf("who to all", member.wait(250))
+    while (!member.summary.isDiscovered) (member.hear("b", { current: false }), member.wait(250))
+    assert.deepStrictEqual([asked, member.nowMs - ScriptedMember.startMs], [[250], 5500])
+  })
+
+  it("a joiner does not wait for a node that is starting once a ready peer has answered", () => {
+    const member = joiner()
+    member.receive("a", { type: "starting" })
     member.meet("b", { view: [2, 0] })
-    assert.deepStrictEqual([timesOf("who to all", member.wait(250)), remainingMs(member, ["b"])], [[250], 4750])
+    assert.isTrue(member.summary.isDiscovered)
+  })
+
+  it("after a reconnect, a node that has been ready does not wait for one that is starting", () => {
+    const member = among("e", ["b"])
+    for (const current of [true, false]) member.state = Membership.describe(member.state, { current }, member.nowMs)
+    connect(member)
+    member.receive("a", { type: "starting" })
+    member.meet("b", { current: false })
+    member.wait(1500)
+    assert.deepInclude(member.summary, { isDiscovered: true, hasBeenReady: true })
+  })
+
+  it("after a reconnect, the members of before do not count as having answered", () => {
+    const member = among("e", ["b", "c"])
+    connect(member)
+    member.meet("b", { view: [3, 0] })
+    assert.isFalse(member.summary.isDiscovered)
+    member.meet("c")
+    assert.isTrue(member.summary.isDiscovered)
   })
 })
 

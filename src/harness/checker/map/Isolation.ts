@@ -11,7 +11,7 @@ import { Periods } from "./Periods.ts"
 const isGoodbye = ({ _tag }: Fault): boolean => _tag === "Leave" || _tag === "Join"
 
 /** Whether a fault lets nothing from `peer` reach `node`. */
-const silences = (fault: Fault, peer: NodeId, node: NodeId): boolean => {
+export const silences = (fault: Fault, peer: NodeId, node: NodeId): boolean => {
   switch (fault._tag) {
     case "Partition":
     case "Split":

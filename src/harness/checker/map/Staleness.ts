@@ -7,6 +7,7 @@ import { number } from "../../../node/text/Words.ts"
 import type { Fault } from "../../history/History.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import type { Disturbances } from "./Disturbances.ts"
+import { silences } from "./Isolation.ts"
 import { formatPut, type KeyHistory, type Observation, type Put, roundingMs, saysCurrent } from "./KeyHistory.ts"
 import { Periods } from "./Periods.ts"
 
@@ -18,6 +19,11 @@ const excuses = (fault: Fault, peer: NodeId, node: NodeId): boolean => {
   switch (fault._tag) {
     case "Duplicate":
       return false
+    case "Partition":
+    case "MajoritiesRing":
+    case "Split":
+    case "Stall":
+      return silences(fault, peer, node) || silences(fault, node, peer)
     // A node that agrees with some peers cannot tell whether another, which never answers, has more or only less.
     case "OneWay":
       return fault.deaf.includes(node) || fault.others.some((other) => other !== node)

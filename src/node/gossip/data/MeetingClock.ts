@@ -15,6 +15,9 @@ export interface MeetingClock {
   /** How far it is ahead of `Env.now`. */
   readonly leadMs: number
   readonly timeMs: number
+  /** How far the wall clock is ahead of `Env.now`, give or take {@link minJumpMs}, and when it last jumped forward, in ms of `Env.now`. */
+  readonly wallLeadMs: number
+  readonly jumpedMs: number
 }
 
 /**
@@ -24,21 +27,30 @@ export interface MeetingClock {
 export const horizonMs = 253_402_300_800_000
 
 /** A clock that was never read. */
-export const unread: MeetingClock = { leadMs: 0, timeMs: -Infinity }
+export const unread: MeetingClock = { leadMs: 0, timeMs: -Infinity, wallLeadMs: horizonMs, jumpedMs: -Infinity }
 
 /** A clock that is further ahead is broken. */
 export const maxSkewMs = 86_400_000
+
+/** A smaller change of the wall clock is no jump. */
+const minJumpMs = 1000
 
 /** The clock at a monotonic time and a wall time. It counts whole ms, so that no sum of its times is rounded. */
 export const read = (clock: MeetingClock, nowMs: number, wallMs = nowMs): MeetingClock => {
   const wallLeadMs = Math.round(wallMs - nowMs)
   const leadMs = wallLeadMs > clock.leadMs || wallLeadMs < clock.leadMs - maxSkewMs ? wallLeadMs : clock.leadMs
   const timeMs = Math.floor(nowMs) + leadMs
-  return timeMs === clock.timeMs && leadMs === clock.leadMs ? clock : { leadMs, timeMs }
+  const jumpMs = wallLeadMs - clock.wallLeadMs
+  if (Math.abs(jumpMs) >= minJumpMs)
+    return { leadMs, timeMs, wallLeadMs, jumpedMs: jumpMs > 0 ? Math.floor(nowMs) : clock.jumpedMs }
+  if (timeMs === clock.timeMs && leadMs === clock.leadMs) return clock
+  return { leadMs, timeMs, wallLeadMs: clock.wallLeadMs, jumpedMs: clock.jumpedMs }
 }
 
 /** The clock after a message that a peer sent at this time or later. */
 export const observe = (clock: MeetingClock, sentMs: number): MeetingClock => {
   const skewMs = Math.ceil(sentMs) - clock.timeMs
-  return skewMs > 0 && skewMs <= maxSkewMs ? { leadMs: clock.leadMs + skewMs, timeMs: clock.timeMs + skewMs } : clock
+  return skewMs > 0 && skewMs <= maxSkewMs
+    ? { ...clock, leadMs: clock.leadMs + skewMs, timeMs: clock.timeMs + skewMs }
+    : clock
 }

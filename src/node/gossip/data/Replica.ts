@@ -56,6 +56,8 @@ export interface Replica {
   readonly size: number
   /** How much of the heap it takes. */
   readonly heapBytes: number
+  /** How much of that is taken by items that lose against concurrent ones. Default: 0. */
+  readonly conflictBytes?: number
   /** The union of the digests of all items merged. It only grows, and does not depend on their order. */
   readonly digest: Digest
   /** Whether it has merged removals that it has not applied yet, so that its items are not up to date. */

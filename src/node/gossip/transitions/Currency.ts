@@ -5,10 +5,11 @@
  * Times are in ms of `Env.now`.
  */
 import type { NodeId } from "../../protocol/Message.ts"
+import type { Link } from "../../runtime/transport/Link.ts"
 import * as Readiness from "../../runtime/transport/Readiness.ts"
 import * as Digest from "../data/Digest.ts"
 import { maxSkewMs } from "../data/MeetingClock.ts"
-import { digestAsOf, type Lag, type State, updatePulls } from "../State.ts"
+import { digestAsOf, type Lag, type Pull, type State, updateLease } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
 
 /** For how long a proof lasts. */
@@ -22,26 +23,31 @@ const lagMemoryMs = 10_000
 
 const nowOf = ({ clock }: State): number => clock.timeMs - clock.leadMs
 
-/** When the lease runs out. A node without a ready peer has nothing to compare itself with. */
-export const expiryMs = (state: State): number =>
-  state.link?.hasCurrentPeer === true && Schedule.repairs(state) ? state.pulls.verifiedMs + leaseMs : Infinity
+/**
+ * When the lease runs out. A node without a ready peer has nothing to compare itself with. A jump of the wall clock voids the proofs before
+ * it: the machine may have been suspended, and its monotonic clock with it.
+ */
+export const expiryMs = (state: State): number => {
+  const { clock, lease, link } = state
+  if (link?.hasCurrentPeer !== true || !Schedule.repairs(state)) return Infinity
+  return lease.verifiedMs < clock.jumpedMs ? -Infinity : lease.verifiedMs + leaseMs
+}
 
 /** The peers that have lately shown that they are ahead. */
 const lagsOf = (state: State): ReadonlyArray<readonly [NodeId, Lag]> =>
-  [...state.pulls.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + lagMemoryMs)
+  [...state.lease.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + lagMemoryMs)
 
 /** The peers that have been ahead for so long that this node is not current. */
 export const peersAhead = (state: State): ReadonlyArray<NodeId> =>
-  lagsOf(state).flatMap(([peer, { shownMs, sinceMs }]) => (shownMs - sinceMs > renewAfterMs ? [peer] : []))
+  lagsOf(state).flatMap(([peer, { overdueMs, shownMs }]) => (shownMs >= overdueMs ? [peer] : []))
 
-/** This node may lack something that a peer had at a time of the meeting clock. */
-export const markBehind = (state: State, peer: NodeId, upToMs: number): State => {
+/** This node may lack something that a peer had at a time of the meeting clock. Repair has `graceMs` from then to bring it. */
+export const markBehind = (state: State, peer: NodeId, upToMs: number, graceMs = renewAfterMs): State => {
   const lags = new Map(lagsOf(state))
-  const lag = {
-    sinceMs: Math.min(upToMs - state.clock.leadMs, lags.get(peer)?.sinceMs ?? Infinity),
-    shownMs: nowOf(state)
-  }
-  return state.link === undefined ? state : updatePulls(state, { lags: lags.set(peer, lag) })
+  const overdueMs = Math.min(upToMs - state.clock.leadMs + graceMs, lags.get(peer)?.overdueMs ?? Infinity)
+  return state.link === undefined
+    ? state
+    : updateLease(state, { lags: lags.set(peer, { overdueMs, shownMs: nowOf(state) }) })
 }
 
 /** Whether a message that was sent at this time of the meeting clock has taken longer than a lease lasts. */
@@ -57,12 +63,12 @@ export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
  * This node has all that a peer had at a time. Only a recent proof also ends the lag behind that peer: on a congested route, a late
  * message would otherwise clear the lag that it has just shown.
  */
-export const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
+const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
   const lags = new Map(lagsOf(state))
   if (nowOf(state) - asOfMs <= renewAfterMs) lags.delete(peer)
-  const { tooLarge, verifiedMs } = state.pulls
+  const { tooLarge, verifiedMs } = state.lease
   // After a clock was set back, a proof may be dated in the future. It must not give a longer lease.
-  return updatePulls(state, {
+  return updateLease(state, {
     verifiedMs: Math.max(verifiedMs, Math.min(asOfMs, nowOf(state))),
     lags,
     tooLarge: lags.size > 0 ? tooLarge : []
@@ -76,9 +82,23 @@ export const markEqual = (state: State, peer: NodeId, { up_to }: Digest.AsOf): S
 /** The state with a renewed lease, if a peer's digest equals this node's as of the same time. */
 export const verify = (state: State, peer: NodeId, theirs: Digest.AsOf | undefined): State | undefined => {
   const ours = theirs && digestAsOf(state, theirs.up_to)
-  return ours !== undefined && theirs !== undefined && Digest.equals(ours, theirs)
-    ? markEqual(state, peer, ours)
-    : undefined
+  return ours && theirs && Digest.equals(ours, theirs) ? markEqual(state, peer, ours) : undefined
+}
+
+/** A pull is complete. The proof of a long catch-up is about to run out, so the node counts as behind until it has a new one. */
+export const onPulled = (before: State, { beganMs, peer, transfer }: Pull): State => {
+  const { timeMs } = before.clock
+  const isLong = before.catchUp !== undefined && nowOf(before) - beganMs > renewAfterMs
+  const state = isLong ? markBehind(before, peer, timeMs) : markVerified(before, peer, beganMs)
+  if (transfer.omitted === undefined) return state
+  return updateLease(markBehind(state, peer, timeMs, 0), { tooLarge: transfer.omitted })
+}
+
+/** A node that was current without a proof has a whole lease in which to get one. One that hears nobody needs a new one. */
+export const onMembers = (state: State, previous: Link): State => {
+  if (state.link?.isIsolated === true) return updateLease(state, { verifiedMs: -Infinity })
+  const wasExempt = previous.hasCurrentPeer === false && previous.isIsolated !== true && state.catchUp === undefined
+  return wasExempt && state.link?.hasCurrentPeer === true ? updateLease(state, { verifiedMs: nowOf(state) }) : state
 }
 
 /** When the readiness next changes by time alone. */
@@ -88,36 +108,16 @@ export const dueMs = (state: State): number => {
   return Math.min(...times.filter((atMs) => atMs > nowOf(state)))
 }
 
-/** Whether a node that has started without data has lost the peer that had it. Only an operator can know whether that will return. */
-export const hasLostSource = ({ link, pulls: { catchUp } }: State): boolean =>
-  catchUp?.isFirst === true &&
-  (link?.isIsolated === true || (catchUp.source !== undefined && link?.peers?.has(catchUp.source) !== true))
-
-const whileCatchingUp = (state: State): string => {
-  const { active, catchUp } = state.pulls
-  if (hasLostSource(state) && state.link?.hasCurrentPeer !== true) {
-    return `lost ${catchUp?.source ?? "its peers"} before it had all data: start that again, or start any other node to go on with the data that is left`
-  }
-  return active === undefined ? "looking for peers" : `catching up with ${active.peer}`
-}
-
-/**
- * Whether this node may lack something that its cluster has, and why. It ceases to be ready only if it knows that it is behind and agrees
- * with no peer. So one sick node cannot take the others out of service.
- */
-export const readiness = (state: State): Readiness.Readiness => {
-  const { isFull, link, pulls } = state
-  if (link?.isConnected === false) return Readiness.disconnected
-  if (isFull) return Readiness.outOfMemory
-  if (pulls.catchUp !== undefined) return Readiness.catchingUp(whileCatchingUp(state))
-  if (link?.isIsolated === true) return Readiness.isolated
+/** Whether a node that has caught up is still current. It has fallen behind if a peer is ahead, and it agrees with none. */
+export const assess = (state: State): Readiness.Readiness => {
+  if (state.link?.isIsolated === true) return Readiness.isolated
   if (nowOf(state) >= expiryMs(state)) {
     const [lag] = lagsOf(state)
     return lag === undefined ? Readiness.unverified : Readiness.catchingUp(`fallen behind ${lag[0]}`)
   }
   const [ahead] = peersAhead(state)
   if (ahead === undefined) return Readiness.current
-  const advice =
-    pulls.tooLarge.length > 0 ? "raise max_payload of the NATS servers" : "if that lasts, look at the link between them"
+  const isTooLarge = state.lease.tooLarge.length > 0
+  const advice = isTooLarge ? "raise max_payload of the NATS servers" : "if that lasts, look at the link between them"
   return Readiness.stale(`lacks some of what ${ahead} has: ${advice}`)
 }

@@ -290,7 +290,7 @@ const rescheduleRetry = (before: State, env: Env): State => {
 
 /** Whether this node has caught up and none of its peers has. */
 const holdsOnlyCopy = (state: State): boolean =>
-  state.pulls.catchUp === undefined && state.link?.hasCurrentPeer === false && !Legacy.hasCaughtUpPeer(state)
+  state.catchUp === undefined && state.link?.hasCurrentPeer === false && !Legacy.hasCaughtUpPeer(state)
 
 /**
  * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the

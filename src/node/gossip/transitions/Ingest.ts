@@ -76,6 +76,17 @@ export const storeListed = (
   return [resetBackoff(update(state, { unlisted })), merged, newly]
 }
 
+/**
+ * Stores pulled items as listed long ago. Some may really be in flight, and other nodes will date those later. So digests as of the
+ * next moments would differ for no loss, and each pull would set off the next one.
+ */
+export const storePulled = (before: State, items: ReadonlyArray<Value>): Stored => {
+  const [state, merged] = merge(before, items, "peer")
+  if (merged.fresh.length === 0) return [state, merged]
+  const untilMs = state.clock.timeMs + 2 * state.settings.meeting_ms
+  return [updateMeetings(state, { listed: Listed.invalidateBefore(state.meetings.listed, untilMs) }), merged]
+}
+
 /** Values from peers that were known already. */
 export const duplicatesReceived = Metric.counter("gossip_duplicates_received", {
   description: "Values from peers that were known already",

@@ -20,12 +20,6 @@ export const isModern = ({ link }: State, peer: NodeId): boolean => link?.legacy
 
 const hasLegacyPeers = ({ link }: State): boolean => (link?.legacyPeers.size ?? 0) > 0
 
-/** The peers that pull and acknowledge; all if none does. */
-export const preferModern = (state: State, peers: ReadonlyArray<NodeId>): ReadonlyArray<NodeId> => {
-  const modern = hasLegacyPeers(state) ? peers.filter((peer) => isModern(state, peer)) : peers
-  return modern.length > 0 ? modern : peers
-}
-
 /**
  * Sends a request to pull, or an offer. A legacy peer is made to send an IBLT instead, which shows what either side lacks. It answers only
  * a digest that differs from its own, so this one matches no set.
@@ -54,11 +48,11 @@ export const acknowledgedBy = (state: State, { values }: List, host: NodeId): Re
   isModern(state, host) ? [] : values.map(Digest.hash)
 
 /** Whether this node must not send its digest: every legacy peer would push all that a joiner lacks. */
-export const forbidsComparison = (state: State): boolean => state.pulls.catchUp !== undefined && hasLegacyPeers(state)
+export const forbidsComparison = (state: State): boolean => state.catchUp !== undefined && hasLegacyPeers(state)
 
 /** Whether a legacy peer has caught up, as an equal digest or a pull has shown. */
 export const hasCaughtUpPeer = (state: State): boolean =>
-  hasLegacyPeers(state) && state.pulls.verifiedMs >= (state.delivery.hasPeersSinceMs ?? -Infinity)
+  hasLegacyPeers(state) && state.lease.verifiedMs >= (state.delivery.hasPeersSinceMs ?? -Infinity)
 
 /** The time between two pages of a push: 6 MB a second, which a legacy peer keeps up with. */
 const pushIntervalMs = 20

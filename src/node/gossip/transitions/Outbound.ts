@@ -15,9 +15,17 @@ import * as Legacy from "./Legacy.ts"
 /** All other nodes. */
 export const peersOf = ({ nodes, self }: Env): ReadonlyArray<NodeId> => nodes.filter((node) => node !== self)
 
+/** Whether a member has not been heard for seconds. */
+export const isSilent = ({ link }: State, peer: NodeId): boolean => link?.peers?.get(peer)?.isSilent === true
+
+/** The peers that satisfy a condition; all if none does. */
+export const prefer = (peers: ReadonlyArray<NodeId>, holds: (peer: NodeId) => boolean): ReadonlyArray<NodeId> =>
+  peers.some(holds) ? peers.filter(holds) : peers
+
 /** Chooses a random peer for a pull or an acknowledgement. */
 export const choosePeer = (state: State, peers: ReadonlyArray<NodeId>, { random }: Env): NodeId | undefined => {
-  const candidates = Legacy.preferModern(state, peers)
+  const heard = prefer(peers, (peer) => !isSilent(state, peer))
+  const candidates = prefer(heard, (peer) => Legacy.isModern(state, peer))
   return candidates[Math.floor(random.nextDoubleUnsafe() * candidates.length)]
 }
 

@@ -3,7 +3,6 @@
  */
 import type { Env } from "../../runtime/parts/Component.ts"
 import { type Health, healthOf, type Link } from "../../runtime/transport/Link.ts"
-import * as Readiness from "../../runtime/transport/Readiness.ts"
 import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"
@@ -12,6 +11,7 @@ import { type Configure, type Gossip, matchGossip, PeerMessage } from "../Messag
 import * as Settings from "../Settings.ts"
 import { andThen, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
+import * as Availability from "./Availability.ts"
 import * as Currency from "./Currency.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Forwarding from "./Forwarding.ts"
@@ -161,18 +161,15 @@ export const dueMs = (state: State, awakeMs: number): number => {
   return Math.ceil(Math.min(byMeetingClock - leadMs, Math.max(own, timeMs - leadMs)))
 }
 
-/** Whether the replica has caught up. */
-export const readiness = (state: State): Readiness.Readiness =>
-  state.delivery.drain === undefined ? Currency.readiness(state) : Readiness.shuttingDown
-
 /** Whether the replica has caught up, and what a shutdown would lose. */
-export const health = (state: State, own = readiness(state), revisions?: Health["revisions"]): Health =>
+export const health = (state: State, own = Availability.decide(state), revisions?: Health["revisions"]): Health =>
   healthOf(
     own,
     Delivery.pendingCount(state),
     state.delivery.drain?.deadlineMs !== undefined,
     revisions,
-    Currency.expiryMs(state)
+    Currency.expiryMs(state),
+    Currency.expiryMs(state) + state.clock.wallLeadMs
   )
 
 /** How many items may not have left this node: no host has listed them, or no peer has acknowledged them. */

@@ -16,7 +16,7 @@ import * as Pages from "../data/Pages.ts"
 import type { Replica } from "../data/Replica.ts"
 import { type GossipPull, send } from "../Messages.ts"
 import { countSent, digestAsOf, maxMessageBytes, type State, type Step, update } from "../State.ts"
-import * as Currency from "./Currency.ts"
+import * as Availability from "./Availability.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Ingest from "./Ingest.ts"
 
@@ -49,7 +49,7 @@ export const onRequest = (before: State, request: typeof GossipPull.Type, peer: 
     ...(omitted.length === 0 ? {} : { omitted: omitted.length, omitted_labels: omitted }),
     digest: store.digest,
     ...(found === undefined ? { torn: true } : {}),
-    current: isCurrent(Currency.readiness(before)) && store.hasPendingRemovals !== true,
+    current: isCurrent(Availability.assess(before)) && store.hasPendingRemovals !== true,
     ...(confirmed === undefined ? {} : { confirmed })
   })
   const isOnlyPage = snapshot === undefined && splits.length === 0

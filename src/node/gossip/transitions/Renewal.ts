@@ -7,7 +7,7 @@
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import { type GossipPage, send } from "../Messages.ts"
-import { type State, type Step, updatePulls } from "../State.ts"
+import { type State, type Step, updateLease } from "../State.ts"
 import * as Currency from "./Currency.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
@@ -24,16 +24,16 @@ const leaseDueMs = (state: State): number => Currency.expiryMs(state) - Currency
 
 /** The peers that may only seem to be ahead. No digest agrees while a value is too large, and a legacy peer cannot answer. */
 const peersToRecheck = (state: State): ReadonlyArray<NodeId> =>
-  Schedule.repairs(state) && state.pulls.tooLarge.length === 0
+  Schedule.repairs(state) && state.lease.tooLarge.length === 0
     ? Currency.peersAhead(state).filter((peer) => Legacy.isModern(state, peer))
     : []
 
 /** When the next request is due, in ms of `Env.now`. */
 export const dueMs = (state: State): number => {
-  const { isFull, link, pulls } = state
-  if (link?.isConnected !== true || isFull || pulls.catchUp !== undefined) return Infinity
+  const { catchUp, isFull, lease, link } = state
+  if (link?.isConnected !== true || isFull || catchUp !== undefined) return Infinity
   const intervalMs = Math.max(minIntervalMs, 1000 / (link.peers?.size || 1))
-  return Math.max(peersToRecheck(state).length > 0 ? -Infinity : leaseDueMs(state), pulls.askedMs + intervalMs)
+  return Math.max(peersToRecheck(state).length > 0 ? -Infinity : leaseDueMs(state), lease.askedMs + intervalMs)
 }
 
 /** Asks a peer, if that is due. */
@@ -46,7 +46,7 @@ export const onTick = (state: State, env: Env): Step => {
   )
   const peer = Outbound.choosePeer(state, candidates, env)
   const request = { type: "gossip_pull", id: requestId, buckets: [], up_to: state.clock.timeMs } as const
-  return [updatePulls(state, { askedMs: env.now }), peer === undefined ? [] : [send(peer, request)]]
+  return [updateLease(state, { askedMs: env.now }), peer === undefined ? [] : [send(peer, request)]]
 }
 
 /** The answer of a peer. */

@@ -216,7 +216,7 @@ const listToOthers = (
  */
 export const onRepair = (before: State, { messages, want }: typeof GossipRepair.Type, peer: NodeId, env: Env): Step => {
   const sendWanted = (state: State): Step => repairGroup(state, peer, want, [], env)
-  const isCatchingUp = before.pulls.catchUp !== undefined
+  const isCatchingUp = before.catchUp !== undefined
   if (!isCatchingUp && !Schedule.meets(before, env))
     return andThen(Forwarding.relay(before, messages, peer, env), sendWanted)
   const group = groupOf(before, peer)

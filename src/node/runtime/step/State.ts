@@ -154,14 +154,19 @@ export const recover = ({ awake, nextId, slices, time }: State): State =>
   update(initial, { nextId, slices, time, ...(awake === undefined ? {} : { awake }) })
 
 /**
- * The readiness of a node at a time in ms of `Env.now`; by default that of its last step. Without a link, as under Maelstrom, it is current as soon as it knows its identity.
+ * The readiness of a node at a time in ms of `Env.now`, by default that of its last step, and at a time of the wall clock, if that is
+ * given. Without a link, as under Maelstrom, it is current as soon as it knows its identity.
  *
  * @category accessors
  * @since 0.4.0
  */
-export const readiness = ({ health, identity, time }: State, nowMs: number = time): Readiness.Readiness => {
+export const readiness = (
+  { health, identity, time }: State,
+  nowMs: number = time,
+  wallMs: number = 0
+): Readiness.Readiness => {
   if (health === undefined) return identity === undefined ? Readiness.starting : Readiness.current
-  const hasExpired = nowMs >= (health.currentUntilMs ?? Infinity)
+  const hasExpired = nowMs >= (health.currentUntilMs ?? Infinity) || wallMs >= (health.currentUntilWallMs ?? Infinity)
   return hasExpired ? Readiness.worse(readinessOf(health), Readiness.unverified) : readinessOf(health)
 }
 

@@ -390,7 +390,7 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
   let undelivered = 0
   let isDraining = false
   let revisions: Health["revisions"]
-  let currentUntilMs = Infinity
+  let [currentUntilMs, currentUntilWallMs] = [Infinity, Infinity]
   for (const { name, unasked } of parts) {
     try {
       const own = unasked?.health?.(slices)
@@ -399,6 +399,7 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
       undelivered += own.undelivered
       isDraining ||= own.isDraining
       currentUntilMs = Math.min(currentUntilMs, own.currentUntilMs ?? Infinity)
+      currentUntilWallMs = Math.min(currentUntilWallMs, own.currentUntilWallMs ?? Infinity)
       if (own.revisions !== undefined)
         revisions = revisions === undefined ? own.revisions : { ...revisions, ...own.revisions }
     } catch (thrown) {
@@ -410,9 +411,10 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
     health.notCurrent === readiness.reason &&
     health.isDraining === isDraining &&
     health.revisions === revisions &&
-    health.currentUntilMs === currentUntilMs
+    health.currentUntilMs === currentUntilMs &&
+    health.currentUntilWallMs === currentUntilWallMs
   if (isSame) return
-  next.state.health = healthOf(readiness, undelivered, isDraining, revisions, currentUntilMs)
+  next.state.health = healthOf(readiness, undelivered, isDraining, revisions, currentUntilMs, currentUntilWallMs)
   const before = health?.readiness ?? Readiness.starting
   const log = (level: "Warn" | "Info", text: string) =>
     next.actions.push({ _tag: "Log", level, text, topic: `readiness ${level}` })

@@ -23,6 +23,18 @@ export interface Link {
   readonly hasLostPeers: boolean
   /** Whether some peer says that it is ready: it has caught up with its cluster, though it may be cut off from it. Default: unknown. */
   readonly hasCurrentPeer?: boolean
+  /**
+   * The peers that say that they are current, and not merely ready. Default: unknown, and a node that is behind assumes that some are.
+   *
+   * @since 0.6.0
+   */
+  readonly currentPeers?: ReadonlySet<NodeId>
+  /**
+   * Whether this process has ever been ready. Default: false.
+   *
+   * @since 0.6.0
+   */
+  readonly hasBeenReady?: boolean
   /** The peers that run a version before 0.3.0. */
   readonly legacyPeers: ReadonlySet<NodeId>
   /** For each component of this node that has a `health`, the peers that do not run it. No entry: all do. */
@@ -110,6 +122,12 @@ export interface Health {
    * @since 0.5.0
    */
   readonly currentUntilMs?: number
+  /**
+   * The same by the wall clock, which goes on while a machine is suspended. Default: never.
+   *
+   * @since 0.6.0
+   */
+  readonly currentUntilWallMs?: number
 }
 
 /** The health of a part with this readiness. */
@@ -118,14 +136,16 @@ export const healthOf = (
   undelivered: number,
   isDraining: boolean,
   revisions?: Health["revisions"],
-  currentUntilMs = Infinity
+  currentUntilMs = Infinity,
+  currentUntilWallMs = Infinity
 ): Health => ({
   notCurrent: readiness.reason,
   readiness,
   undelivered,
   isDraining,
   revisions,
-  currentUntilMs
+  currentUntilMs,
+  currentUntilWallMs
 })
 
 /** The readiness of a part with this health. */

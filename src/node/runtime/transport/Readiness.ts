@@ -4,7 +4,8 @@
 
 /**
  * Whether a node has caught up with its cluster. Programs branch on `state`; `reason` is for people. A node that is `current` or
- * `isolated` is *ready*: it should be sent requests. An isolated node has lost its peers, or cannot compare its data with theirs.
+ * `isolated` is *ready*: it should be sent requests. An isolated node may be behind, but knows of no other that does better: it has lost
+ * its peers, cannot compare its data with theirs, or they are all full or catching up too.
  *
  * @category models
  * @since 0.4.0
@@ -33,12 +34,6 @@ export const starting: Readiness = { state: "starting", reason: "starting" }
 
 /** The transport has no connection. */
 export const disconnected: Readiness = { state: "disconnected", reason: "not connected" }
-
-/** The node has dropped values of its peers. */
-export const outOfMemory: Readiness = {
-  state: "out-of-memory",
-  reason: "no room for its peers' values: raise --max-memory-mb (maxMemoryMb)"
-}
 
 /** The node refuses writes, and hands over those that only it has. */
 export const shuttingDown: Readiness = { state: "shutting-down", reason: "shutting down" }

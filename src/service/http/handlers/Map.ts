@@ -94,7 +94,7 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp, withValue: Bo
     Effect.flatMap(reader.snapshot, (snapshot) => {
       const versions = Views.visibleVersions(snapshot, key)
       if (versions.length > 0) return Effect.succeed(respond(versions, snapshot))
-      if (mapIn(Ref.getUnsafe(state))?.pulls.tooLarge.includes(key) !== true) return Effect.succeed(noSuchKey)
+      if (mapIn(Ref.getUnsafe(state))?.lease.tooLarge.includes(key) !== true) return Effect.succeed(noSuchKey)
       const detail = "the key's value is too large to reach this node: raise max_payload of the NATS servers"
       return Effect.fail(new Problems.Unavailable({ detail }))
     })

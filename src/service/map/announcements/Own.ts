@@ -110,14 +110,17 @@ export const withdraw = (state: State, { key, version }: Omit<typeof Withdraw.Ty
   return rest.length === versions.length ? state : replaceOwn(state, rest, env)
 }
 
-/** Hands the revision to the membership. */
-export const markSent = (state: State): State => {
-  const { revision } = state.announcements.own
+/** Hands the membership the revision that was last sent, and the silent processes whose keys this node shows. */
+export const advertise = (state: State): State => {
+  const { sentRevision, silent } = state.announcements
   return updateAnnouncements(state, {
-    sentRevision: revision,
-    revisions: { [mapName]: `${state.process?.id} ${revision}` }
+    revisions: { [mapName]: [state.process?.id, sentRevision, ...silent].join(" ") }
   })
 }
+
+/** The present entries have been sent to all. */
+export const markSent = (state: State): State =>
+  advertise(updateAnnouncements(state, { sentRevision: state.announcements.own.revision }))
 
 /** Sends the entries if they have changed, and else a heartbeat for the peers that hold leases. */
 const sendToAll = (before: State, env: Env): Step => {

@@ -46,6 +46,14 @@ const overheadBytes = 280
 export const heapBytesOf = ({ key, packed }: Pick<Version, "key" | "packed">): number =>
   overheadBytes + Packed.textHeapBytes(key) + Packed.heapBytes(packed)
 
+const conflictBytesOf = (versions: ReadonlyArray<Version>): number =>
+  versions.length < 2
+    ? 0
+    : versions
+        .filter(({ owner }) => owner === undefined)
+        .slice(1)
+        .reduce((sum, version) => sum + heapBytesOf(version), 0)
+
 /** What a mask takes in the heap besides its key: itself, and the slot that it keeps alive. */
 const maskOverheadBytes = 200
 
@@ -65,6 +73,8 @@ export interface Counts {
   shown: number
   /** Keys with concurrent versions. */
   conflicts: number
+  /** The heap of the replicated versions that are not the first of their keys. */
+  conflictBytes: number
   /** How many times a key has expired. */
   expiries: number
   heapBytes: number
@@ -102,6 +112,7 @@ export class Keys {
     this.masks = from?.masks.clone() ?? SortedMap.make(compareMasks)
     this.changes = new ChangeLog(from?.changes)
     const {
+      conflictBytes = 0,
       conflicts = 0,
       expiries = 0,
       heapBytes = 0,
@@ -109,7 +120,7 @@ export class Keys {
       shown = 0,
       textBytes = 0
     } = from?.counts ?? {}
-    this.counts = { shown, conflicts, expiries, heapBytes, releasedBytes, textBytes }
+    this.counts = { shown, conflicts, conflictBytes, expiries, heapBytes, releasedBytes, textBytes }
   }
 
   /** Adds and removes versions of a key, and logs what that changes for readers. */
@@ -135,6 +146,7 @@ export class Keys {
     for (const version of removed) this.#account(version, -1)
     if (added !== undefined) this.#account(added, 1)
     this.counts.conflicts += Number(versions.length > 1) - Number((before?.versions.length ?? 0) > 1)
+    this.counts.conflictBytes += conflictBytesOf(versions) - conflictBytesOf(before?.versions ?? [])
     this.counts.shown += Number(shown !== undefined) - Number(before?.shown !== undefined)
 
     if (shown === before?.shown) return

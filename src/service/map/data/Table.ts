@@ -94,6 +94,10 @@ export class Table implements Replica {
     return heapBytes(this.#parts)
   }
 
+  get conflictBytes(): number {
+    return this.keys.counts.conflictBytes
+  }
+
   /** About how many bytes all deltas have as JSON. */
   get textBytes(): number {
     return this.keys.counts.textBytes + rangeBytes.text * (this.dots.rangeCount + this.#parts.pendingRemovals.size)

@@ -24,7 +24,9 @@ export const start: Discovery = { rounds: 0, clusterSize: Infinity, starting: ne
 export const onNoResponders = (discovery: Discovery): Discovery =>
   discovery.rounds < roundsFor.reconnect ? discovery : { ...discovery, clusterSize: 1 }
 
-const awaitsStart = ({ rounds, starting }: Discovery, members: Members.Members): boolean =>
+/** A starting node is awaited only if no ready peer has answered, as in the cold start of a whole cluster. */
+const awaitsStart = ({ clusterSize, rounds, starting }: Discovery, members: Members.Members): boolean =>
+  clusterSize === Infinity &&
   [...starting].some(([node, round]) => Members.get(members, node) === undefined && rounds - round < roundsFor.stall)
 
 /** Whether the node asks all others again in each round. */

@@ -125,7 +125,8 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
       outputs.push({ _tag: "Change", peer: name, change: "lost" })
       continue
     }
-    if (rounds >= misses.silent) state = { ...state, members: Members.markSilent(state.members, name) }
+    const members = rounds >= misses.silent ? Members.markSilent(state.members, name) : state.members
+    if (members !== state.members) state = { ...state, members, epoch: state.epoch + 1 }
     if (isProbed && peer?.seq !== undefined) {
       outputs.push(send(name, Legacy.lacksHandshake(peer) ? { type: "probe" } : challengeOf(before, nowMs)))
     }

@@ -51,11 +51,8 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
   const { age: ageMs = 0, ask: _ask, away: _away, echo: _echo, type: _type, view, ...description } = heartbeat
   const known = Members.get(state.members, peer)
   const isNew = known?.process !== description.process
-  const hasChanged =
-    isNew ||
-    description.seq !== known.seq ||
-    description.current !== known.current ||
-    state.members.silent.includes(peer)
+  const isNews = isNew || description.current !== known.current || state.members.silent.includes(peer)
+  const hasChanged = isNews || description.seq !== known?.seq
   const members = hasChanged ? Members.set(state.members, peer, description) : state.members
   const earlier = isNew ? undefined : lookUp(state.contacts, peer)
   const [size, digest] = view ?? [0, members.digest]
@@ -72,7 +69,7 @@ const hear = (state: State, peer: NodeId, heartbeat: Here, nowMs: number): Trans
     }),
     suspects: HashMap.remove(state.suspects, peer),
     lost: HashMap.remove(state.lost, peer),
-    epoch: state.epoch + Number(isNew || known.current !== description.current),
+    epoch: state.epoch + Number(isNews),
     heardMs: nowMs,
     returnedMs: state.heardMs > -Infinity && isCutOff(state, nowMs) ? nowMs : state.returnedMs
   }

@@ -11,6 +11,8 @@ export const Description = Schema.Struct({
   seq: Schema.optionalKey(Schema.Natural),
   /** Whether it is ready: current, or isolated. Nodes before 0.3.0 do not say. */
   current: Schema.optionalKey(Schema.Boolean),
+  /** Whether it is ready, but not current. Nodes before 0.6.0 do not say. */
+  stale: Schema.optionalKey(Schema.Boolean),
   /** Its replicated components. */
   components: Schema.optionalKey(Schema.Array(Schema.String)),
   /** The `max_payload` of its server. */

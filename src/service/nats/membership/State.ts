@@ -42,6 +42,7 @@ export interface Suspect {
 export interface State {
   readonly members: Members.Members
   readonly own: Description
+  readonly hasBeenReady: boolean
   readonly startedMs: number
   readonly contacts: HashMap.HashMap<NodeId, Contact>
   readonly suspects: HashMap.HashMap<NodeId, Suspect>
@@ -49,7 +50,7 @@ export interface State {
   readonly lost: HashMap.HashMap<NodeId, { readonly process: string; readonly atMs: number }>
   /** Undefined once the node may assume that it knows its peers. */
   readonly discovery: Discovery | undefined
-  /** Grows when a process joins or leaves, when its readiness changes, and when this node may have missed messages. */
+  /** Grows when a process joins or leaves, falls silent or is heard again, when its readiness changes, and when this node may have missed messages. */
   readonly epoch: number
   /** When the next heartbeat is due, and when the next one to all is; infinite if none is wanted. */
   readonly heartbeatDueMs: number

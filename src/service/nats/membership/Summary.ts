@@ -17,7 +17,7 @@ export interface Summary extends Required<Omit<Link, "all" | "connects" | "isCon
 
 /** Sums up a membership. */
 export const summarize = (state: State, nowMs: number): Summary => {
-  const { discovery, epoch, lost, members, own } = state
+  const { discovery, epoch, hasBeenReady, lost, members, own } = state
   // A silent peer is no source of anything, whatever it said last.
   const peers = Members.peers(members).map(
     ([name, peer]) =>
@@ -35,6 +35,10 @@ export const summarize = (state: State, nowMs: number): Summary => {
     isViewStale: isViewStale(state, nowMs),
     hasLostPeers: !HashMap.isEmpty(lost),
     hasCurrentPeer: peers.some(([, { current }]) => current === true),
+    currentPeers: new Set(
+      peers.flatMap(([name, { current, stale }]) => (current === false || stale === true ? [] : [name]))
+    ),
+    hasBeenReady,
     legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
     peersWithout: new Map(peersWithout),
     peers: new Map(peers.map(([name, peer]) => [name, { ...peer, maxBytes: peer.max_bytes }])),

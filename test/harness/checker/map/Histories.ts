@@ -116,12 +116,13 @@ export interface World {
   readonly nodes?: ReadonlyArray<string>
   readonly messages?: ReadonlyArray<Transmission>
   readonly faults?: History["faults"]
+  readonly readiness?: History["readiness"]
   readonly options?: MapChecker.Options
 }
 
 export const check = (
   operations: ReadonlyArray<MapOperation>,
-  { faults = [], messages = [], nodes: all = nodes, options }: World = {}
+  { faults = [], messages = [], nodes: all = nodes, options, readiness = [] }: World = {}
 ) =>
   MapChecker.check(
     {
@@ -131,6 +132,7 @@ export const check = (
       transmissions: messages,
       faults,
       defects: [],
+      readiness,
       lastRequestsAt: 0
     },
     options

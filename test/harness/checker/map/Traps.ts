@@ -8,13 +8,14 @@ import * as Options from "../../../../src/node/gossip/Options.ts"
 import * as Parts from "../../../../src/node/api/Parts.ts"
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import { Settings } from "../../../../src/node/gossip/Settings.ts"
+import { updateLease } from "../../../../src/node/gossip/State.ts"
 import { component } from "../../../../src/service/map/Component.ts"
 import { decodeVersion, encodeRange } from "../../../../src/service/map/data/Deltas.ts"
 import { isRange } from "../../../../src/service/map/data/Dots.ts"
 import { emptyTable, type Table } from "../../../../src/service/map/data/Table.ts"
 import { type Dot, type DotRange, rangeOf } from "../../../../src/service/map/data/Version.ts"
 import { send } from "../../../../src/service/map/Messages.ts"
-import { type State, tableOf, withTable } from "../../../../src/service/map/State.ts"
+import { type State, type Step, tableOf, withTable } from "../../../../src/service/map/State.ts"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
 
 type MapComponent = ReturnType<typeof component>
@@ -214,3 +215,22 @@ export const lastSurvivor: Trap = () => (map) => {
     members: (state, env) => map.members?.(state, hide(env)) ?? [state, []]
   }
 }
+
+/** Changes the state before and after every transition. */
+export const holding =
+  (change: (state: State) => State): Trap =>
+  () =>
+  (map) => {
+    const changed = ([state, outputs]: Step): Step => [change(state), outputs]
+    return {
+      ...map,
+      step: (state, input, env) => changed(map.step(change(state), input, env)),
+      members: (state, env) => changed(map.members?.(change(state), env) ?? [state, []])
+    }
+  }
+
+/** A node that has caught up stays current for as long as it hears a peer: it has no lease, and no peer counts as ahead. */
+export const noLease = holding((state) => ({
+  ...state,
+  gossip: updateLease(state.gossip, { verifiedMs: Infinity, lags: new Map() })
+}))

@@ -31,6 +31,29 @@ describe("the lease", () => {
     assert.deepStrictEqual(readinessAfter(node, 3999, 1), ["current", "isolated"])
   })
 
+  it.each([
+    { jumpMs: 999, readiness: "current" },
+    { jumpMs: 1000, readiness: "isolated" },
+    { jumpMs: -20_000, readiness: "current" }
+  ])("after its wall clock has jumped by $jumpMs ms, a node is $readiness, and current with a new proof", (given) => {
+    const node = caughtUp({}, ready)
+    node.nowMs += 10
+    node.wallLeadMs += given.jumpMs
+    node.update()
+    assert.strictEqual(node.readiness, given.readiness)
+    node.compare("n2", undefined, node.wallMs - node.state.clock.timeMs)
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it("a pull that began before the machine was suspended is no proof after it", () => {
+    const node = caughtUp({}, ready)
+    node.receive("n2", { type: "gossip_offer" })
+    node.nowMs += 10
+    node.wallLeadMs += 20_000
+    node.page()
+    assert.strictEqual(node.readiness, "isolated")
+  })
+
   it("a node that has heard nobody is not current before it has a new proof", () => {
     const node = caughtUp({}, ready)
     node.update({ isIsolated: true, ...peers({}) }, ["n1"])
@@ -66,7 +89,7 @@ describe("the lease", () => {
       node.compare("n2")
       return node.readiness
     }
-    assert.deepStrictEqual([0, 3000, 1].map(after), ["current", "current", "isolated"])
+    assert.deepStrictEqual([0, 2999, 1].map(after), ["current", "current", "isolated"])
     assertMentions(node.health.notCurrent ?? "", "n3", "link")
     node.compare("n3")
     assert.strictEqual(node.readiness, "current")
@@ -113,7 +136,7 @@ describe("the lease", () => {
     node.compare("n3")
     assertMentions(node.health.notCurrent ?? "", "n2", "max_payload")
     node.compare("n2")
-    assert.isEmpty(node.state.pulls.tooLarge)
+    assert.isEmpty(node.state.lease.tooLarge)
   })
 
   it.each([

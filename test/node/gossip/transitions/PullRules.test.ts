@@ -36,15 +36,12 @@ const pulls = (node: ScriptedNode, durationMs: number) => times("gossip_pull", n
 const other = { count: 99, sum: 1 }
 
 describe("the timeouts of a pull", () => {
-  it("a repair repeats its request twice with backoff, gives up, and is more patient the next time", () => {
-    const node = repairing()
-    assert.deepStrictEqual(pulls(node, 10_000), ["250 n2", "750 n2"])
-    offer(node, "n2")
-    assert.deepStrictEqual(pulls(node, 10_000), ["1000 n2", "3000 n2"])
+  it("a repair repeats its request twice with backoff, and gives up", () => {
+    assert.deepStrictEqual(pulls(repairing(), 20_000), ["1000 n2", "3000 n2"])
   })
 
   it.each([
-    { roundTripMs: 100, messages: [], timeoutMs: 400 },
+    { roundTripMs: 100, messages: ["item"], timeoutMs: 1000 },
     { roundTripMs: 900, messages: [], timeoutMs: 1000 },
     { roundTripMs: 900, messages: ["item"], timeoutMs: 3600 },
     { roundTripMs: 2500, messages: ["item"], timeoutMs: 8000 }
@@ -55,7 +52,7 @@ describe("the timeouts of a pull", () => {
     assert.strictEqual(pulls(node, 8000)[0], `${given.timeoutMs} n2`)
   })
 
-  it("a repair begins with a timeout of a second at most, however slow the last transfer was", () => {
+  it("a repair begins with a timeout of a second, however slow the last transfer was", () => {
     const node = joining()
     node.wait(900)
     node.page({ messages: ["item"] })
@@ -139,7 +136,7 @@ describe("the queue of pulls", () => {
   it("a peer that speaks takes the place of one that has missed its first request, but only once", () => {
     const node = repairing()
     assert.isEmpty(offer(node, "n3"))
-    node.wait(250)
+    node.wait(1000)
     assert.isEmpty(offer(node, "n2"))
     assert.deepStrictEqual(outline(offer(node, "n3")), ["gossip_pull n3"])
     assert.deepStrictEqual(pulls(node, 1000), ["1000 n3"])
@@ -149,7 +146,7 @@ describe("the queue of pulls", () => {
   it("a peer that has sent a page keeps its place, though a later request has timed out", () => {
     const node = repairing()
     node.page(leaving(1))
-    node.wait(250)
+    node.wait(1000)
     assert.isEmpty(offer(node, "n3"))
   })
 
@@ -247,7 +244,7 @@ describe("the pages of a pull", () => {
     assert.isEmpty(node.page())
     assertMentions(node.notes[1] ?? "", "n2", "6", '"a"', '"e"', "max_payload")
     assert.notInclude(node.notes[1], '"f"')
-    assert.deepStrictEqual([node.readiness, node.state.pulls.tooLarge.length], ["isolated", 6])
+    assert.deepStrictEqual([node.readiness, node.state.lease.tooLarge.length], ["isolated", 6])
   })
 
   it("a node that is leaving without a disk does not acknowledge the pull that it had begun", () => {
@@ -259,8 +256,8 @@ describe("the pages of a pull", () => {
 })
 
 describe("catching up", () => {
-  it("a joiner pulls from a ready peer first", () => {
-    assert.strictEqual(joining({}, peers({ n2: false, n3: true })).request.to, "n3")
+  it("a joiner pulls from a current peer first", () => {
+    assert.strictEqual(joining({}, peers({ n2: "stale", n3: true })).request.to, "n3")
   })
 
   it("a joiner has caught up with peers that have not caught up themselves only when it has pulled from all", () => {
@@ -268,6 +265,22 @@ describe("catching up", () => {
     node.page({ current: false, ...leaving(1) })
     assert.deepStrictEqual([outline(node.page()), node.readiness], [["gossip_pull n3"], "catching-up"])
     assert.deepStrictEqual([outline(node.page({ current: false })), node.readiness], [[], "current"])
+  })
+
+  it("a catch-up leaves out a member that is silent, and does not wait for one that falls silent", () => {
+    const node = joining({}, peers({ n2: "silent", n3: false, n4: false }), ["n1", "n2", "n3", "n4"])
+    assert.deepStrictEqual([node.request.to, outline(node.page({ current: false }))], ["n3", ["gossip_pull n4"]])
+    node.update(peers({ n2: "silent", n3: false, n4: "silent" }))
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it("a joiner whose source falls silent does not settle for a part of the data", () => {
+    const node = joining({}, peers({ n2: true, n3: false }))
+    node.page({ messages: ["part"], ...leaving(1) })
+    node.update(peers({ n2: "silent", n3: false }))
+    node.page({ current: false })
+    assertMentions(node.health.notCurrent ?? "", "lost n2")
+    assert.strictEqual(node.readiness, "catching-up")
   })
 
   it("a node that knows no peer has not caught up before its discovery is complete", () => {

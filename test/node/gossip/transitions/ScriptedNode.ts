@@ -10,6 +10,7 @@ import type { GossipPage, PeerMessage } from "../../../../src/node/gossip/Messag
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"
 import * as State from "../../../../src/node/gossip/State.ts"
+import * as Availability from "../../../../src/node/gossip/transitions/Availability.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"
@@ -45,6 +46,7 @@ export const connected: Link = {
 export class ScriptedNode {
   state: State.State
   nowMs = 50_000
+  wallLeadMs = 1_450_000
   nodes: ReadonlyArray<string> = ["n1", "n2", "n3"]
   /** Every random number. With 0, the node chooses the first of its candidates. */
   random = 0
@@ -61,11 +63,11 @@ export class ScriptedNode {
   }
 
   get wallMs(): number {
-    return this.nowMs + 1_450_000
+    return this.nowMs + this.wallLeadMs
   }
 
   get readiness(): string {
-    return Protocol.readiness(this.state).state
+    return Availability.decide(this.state).state
   }
 
   get health() {
@@ -169,11 +171,21 @@ export const caughtUp = (setup: Setup = {}, link: Partial<Link> = {}, nodes?: Re
   return node
 }
 
-/** What a link says of peers: whether each is ready. */
-export const peers = (ready: Readonly<Record<string, boolean>>, process = "first"): Partial<Link> => ({
-  peers: new Map(Object.entries(ready).map(([name, current]): [string, Peer] => [name, { process, current }])),
-  hasCurrentPeer: Object.values(ready).includes(true)
-})
+/** What a link says of peers: whether each is current, or else only ready (`stale`), or `silent`. */
+export const peers = (
+  said: Readonly<Record<string, boolean | "stale" | "silent">>,
+  process = "first"
+): Partial<Link> => {
+  const all = Object.entries(said).map(([name, state]): [string, Peer] => [
+    name,
+    { process, current: state === true || state === "stale", isSilent: state === "silent" }
+  ])
+  return {
+    peers: new Map(all),
+    hasCurrentPeer: all.some(([, { current }]) => current),
+    currentPeers: new Set(Object.keys(said).filter((name) => said[name] === true))
+  }
+}
 
 /** The part of a first page which says that so many buckets are left to pull. */
 export const leaving = (bucketCount: number): Partial<Page> => ({

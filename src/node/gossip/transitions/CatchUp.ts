@@ -1,0 +1,78 @@
+/**
+ * Catch-up: after every connect, a node pulls from one peer that is current, or else from all peers. Silent members are left out.
+ */
+import type { NodeId } from "../../protocol/Message.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import { type CatchUp, type Pull, type State, update } from "../State.ts"
+import * as Outbound from "./Outbound.ts"
+import * as Schedule from "./Schedule.ts"
+
+/** A node without a peer to pull from looks again after this time. */
+const retryIntervalMs = 2000
+
+const start: CatchUp = { pulled: [], unanswered: [], failures: 0, startedEmpty: false, source: undefined, retryMs: 0 }
+
+/** Replaces fields of the catch-up, if one is under way. */
+export const change = (state: State, changes: Partial<CatchUp>): State =>
+  state.catchUp === undefined ? state : update(state, { catchUp: { ...state.catchUp, ...changes } })
+
+/** Begins a catch-up, or the one under way anew. */
+export const restart = (state: State, changes?: Partial<CatchUp>): State =>
+  update(state, { catchUp: { ...start, ...state.catchUp, pulled: [], retryMs: 0, ...changes } })
+
+/** The connection has broken or is new. `isFirst` says whether the process has just started. */
+export const onConnect = (state: State, isFirst: boolean, env: Env): State => {
+  const startedEmpty = state.store.digest.count === 0 && env.hasStoredData !== true
+  return restart(state, { unanswered: [], failures: 0, ...(isFirst && { startedEmpty }) })
+}
+
+/** Whether a node that has never had the data has lost the peer that had it. Only an operator can know whether that will return. */
+export const hasLostSource = ({ catchUp, link }: State): boolean => {
+  if (catchUp?.startedEmpty !== true || link?.hasBeenReady === true) return false
+  const isHeard = (peer: NodeId): boolean => link?.peers?.has(peer) === true && link.peers.get(peer)?.isSilent !== true
+  return link?.isIsolated === true || (catchUp.source !== undefined && !isHeard(catchUp.source))
+}
+
+/** The peer to pull from next; undefined if none is left. `failed` is one that has just not answered. */
+export const choosePeer = (state: State, env: Env, failed?: NodeId): NodeId | undefined => {
+  const peers = Schedule.repairs(state) || state.isFull ? Outbound.peersOf(env) : []
+  const left = peers.filter((peer) => state.catchUp?.pulled.includes(peer) !== true && !Outbound.isSilent(state, peer))
+  const others = Outbound.prefer(left, (peer) => peer !== failed)
+  const best = Outbound.prefer(others, (peer) => state.link?.currentPeers?.has(peer) === true)
+  return Outbound.choosePeer(state, best, env)
+}
+
+/** No peer is left to pull from, so the node has all that it can get. But one that had no data does not settle for a part of it. */
+export const conclude = (state: State, env: Env): State => {
+  const retryMs = env.now + retryIntervalMs
+  if (state.link?.isDiscovered === false) return change(state, { retryMs })
+  const withRoom = update(state, { isFull: false })
+  return hasLostSource(state) ? restart(withRoom, { retryMs }) : update(withRoom, { catchUp: undefined })
+}
+
+/** A peer has sent a page. */
+export const onPage = (state: State, peer: NodeId, isCurrent: boolean): State => {
+  const unanswered = state.catchUp?.unanswered.filter((other) => other !== peer) ?? []
+  return change(state, { unanswered, failures: 0, ...(isCurrent && { source: peer }) })
+}
+
+/** A pull has timed out. */
+export const onTimeout = (state: State, peer: NodeId): State => {
+  const { failures, unanswered } = state.catchUp ?? start
+  return change(state, { unanswered: [...new Set([...unanswered, peer])], failures: failures + 1 })
+}
+
+/** A pull is complete. */
+export const onPulled = (state: State, { peer, transfer }: Pull): State => {
+  const { pulled, source } = state.catchUp ?? start
+  if (transfer.isPeerCurrent) return update(state, { catchUp: undefined })
+  return change(state, { pulled: [...pulled, peer], source: source === peer ? undefined : source })
+}
+
+/** What the node is doing, for operators. */
+export const describe = (state: State): string => {
+  if (hasLostSource(state) && state.link?.hasCurrentPeer !== true) {
+    return `lost ${state.catchUp?.source ?? "its peers"} before it had all data: start that again, or start any other node to go on with the data that is left`
+  }
+  return state.pulls.active === undefined ? "looking for peers" : `catching up with ${state.pulls.active.peer}`
+}

@@ -1,0 +1,103 @@
+/**
+ * A node leaves service for a reason of its own, or when another can do better. The state `isolated` is ready, but not current.
+ */
+import { assert, describe, it } from "@effect/vitest"
+import { emptyTable } from "../../../../src/service/map/data/Table.ts"
+import { assertMentions } from "../../../Mentions.ts"
+import { caughtUp, joining, leaving, peers, type ScriptedNode, times } from "./ScriptedNode.ts"
+
+const current = peers({ n2: true, n3: true })
+const stale = peers({ n2: "stale", n3: false })
+const small = { store: emptyTable, options: { maxHeapBytes: 5000 } }
+const large = { put: ["w", 0, 0, "large"], value: "x".repeat(20_000) }
+
+const inService = (setup = {}) => caughtUp(setup, { ...current, hasBeenReady: true })
+
+/** The ways in which a node that has been in service finds that it is behind. */
+const ways: Readonly<Record<string, () => ScriptedNode>> = {
+  "has reconnected": () => {
+    const node = inService()
+    node.update({ connects: 2 })
+    return node
+  },
+  "is full": () => {
+    const node = inService(small)
+    node.receive("n2", { type: "gossip", kind: "forward", values: [large] })
+    return node
+  },
+  "has fallen behind": () => {
+    const node = inService()
+    node.wait(6000)
+    node.compare("n3", 1)
+    return node
+  }
+}
+
+describe("a node that is behind", () => {
+  it.each(Object.entries(ways))("a node that %s is out of service only while a peer is current", (_, make) => {
+    const node = make()
+    const reason = node.health.notCurrent
+    assert.include(["catching-up", "out-of-memory"], node.readiness)
+    node.update(stale)
+    assert.deepStrictEqual([node.readiness, node.health.notCurrent], ["isolated", reason])
+    node.update(peers({ n2: "stale", n3: true }))
+    assert.include(["catching-up", "out-of-memory"], node.readiness)
+  })
+
+  it("after a reconnect, a node is out of service until it has heard whether a peer is current", () => {
+    const node = inService()
+    node.update({ ...stale, connects: 2, isDiscovered: false })
+    assert.strictEqual(node.readiness, "catching-up")
+    node.update({ isDiscovered: true })
+    assert.strictEqual(node.readiness, "isolated")
+  })
+
+  it("a peer that says that it is current, but answers no pull, keeps a node out of service only until that times out", () => {
+    const node = inService()
+    node.update({ ...peers({ n2: true }), connects: 2 }, ["n1", "n2"])
+    const after = (waitMs: number) => (node.wait(waitMs), node.readiness)
+    assert.deepStrictEqual([999, 1, 60_000].map(after), ["catching-up", "isolated", "isolated"])
+    node.page(leaving(1))
+    assert.strictEqual(node.readiness, "catching-up")
+  })
+
+  it("a node asks for acknowledgements and proofs only of members that are not silent", () => {
+    const node = caughtUp({}, peers({ n2: "silent", n3: true }))
+    assert.deepNestedInclude(node.write("a")[0], { "ack.by": "n3" })
+    assert.isNotEmpty(times("renewal", node.wait(3000)))
+    assert.isEmpty(node.sent.filter(({ to }) => to === "n2"))
+  })
+})
+
+describe("the reasons of its own", () => {
+  it("a node in its first catch-up is out of service though no peer does better", () => {
+    const node = joining({}, stale)
+    node.wait(60_000)
+    assert.strictEqual(node.readiness, "catching-up")
+  })
+
+  it("a node without a connection, or that shuts down, is out of service though no peer does better", () => {
+    const [disconnected, draining] = [inService(), inService()]
+    disconnected.update({ ...stale, isConnected: false })
+    draining.update(stale)
+    draining.drain()
+    assert.deepStrictEqual([disconnected.readiness, draining.readiness], ["disconnected", "shutting-down"])
+  })
+
+  it("a node that starts among full peers is ready once it is full too, and stays so when they die", () => {
+    const node = joining(small, stale)
+    node.page({ messages: [large], current: false })
+    assert.strictEqual(node.readiness, "isolated")
+    node.update({ ...peers({}), hasBeenReady: true, isIsolated: true }, ["n1"])
+    node.wait(10_000)
+    assert.strictEqual(node.readiness, "isolated")
+  })
+
+  it("a joiner that is full and loses the only node with all data stays out of service", () => {
+    const node = joining(small, peers({ n2: true, n3: false }))
+    node.page({ messages: [large] })
+    node.update(peers({ n3: false }), ["n1", "n3"])
+    assert.strictEqual(node.readiness, "catching-up")
+    assertMentions(node.health.notCurrent ?? "", "lost n2")
+  })
+})
