@@ -52,6 +52,12 @@ const cases: ReadonlyArray<readonly [what: string, trap: Traps.Trap, kind: strin
     "false-current",
     { nemesis: ["split"], nemesis_interval: 15_000, node_count: 2 }
   ],
+  [
+    "a node without a lease",
+    Traps.noLease,
+    "stale-current",
+    { nemesis: ["slow"], nemesis_interval: 20_000, time_limit: 30_000, rate: 25, node_count: 3 }
+  ],
   ["last write wins", Traps.lastWriteWins, "lost-put", { nemesis: ["partition"] }],
   ["a journal without uptime", Traps.renewedCountdowns, "expired-late", { nemesis: ["crash"], node_count: 1 }],
   ["not asking for announcements", Traps.unaskedAnnouncements, "missing-announcement", { nemesis: ["crash"] }]

@@ -15,7 +15,7 @@ import { isRange } from "../../../../src/service/map/data/Dots.ts"
 import { emptyTable, type Table } from "../../../../src/service/map/data/Table.ts"
 import { type Dot, type DotRange, rangeOf } from "../../../../src/service/map/data/Version.ts"
 import { send } from "../../../../src/service/map/Messages.ts"
-import { type State, type Step, tableOf, withTable } from "../../../../src/service/map/State.ts"
+import { type State, tableOf, withTable } from "../../../../src/service/map/State.ts"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
 
 type MapComponent = ReturnType<typeof component>
@@ -216,21 +216,16 @@ export const lastSurvivor: Trap = () => (map) => {
   }
 }
 
-/** Changes the state before and after every transition. */
-export const holding =
-  (change: (state: State) => State): Trap =>
-  () =>
-  (map) => {
-    const changed = ([state, outputs]: Step): Step => [change(state), outputs]
-    return {
-      ...map,
-      step: (state, input, env) => changed(map.step(change(state), input, env)),
-      members: (state, env) => changed(map.members?.(change(state), env) ?? [state, []])
-    }
-  }
-
-/** A node that has caught up stays current for as long as it hears a peer: it has no lease, and no peer counts as ahead. */
-export const noLease = holding((state) => ({
+const withoutLease = (state: State): State => ({
   ...state,
   gossip: updateLease(state.gossip, { verifiedMs: Infinity, lags: new Map() })
-}))
+})
+
+/** A node that has caught up stays current for as long as it hears a peer: it has no lease, and no peer counts as ahead. */
+export const noLease: Trap = () => (map) => ({
+  ...map,
+  step: (before, input, env) => {
+    const [after, outputs] = map.step(withoutLease(before), input, env)
+    return [withoutLease(after), outputs]
+  }
+})

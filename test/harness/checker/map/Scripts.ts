@@ -1,0 +1,114 @@
+/**
+ * Small runs in which the map breaks a promise if one rule is taken out of it. `simulate --script FILE` replays one.
+ */
+import * as Fs from "node:fs"
+import * as Effect from "effect/Effect"
+import * as Programs from "../../../../src/harness/programs/Programs.ts"
+import * as Script from "../../../../src/harness/search/Script.ts"
+import { toSimulated } from "../../../../src/harness/search/Validation.ts"
+import type * as Settings from "../../../../src/node/gossip/Settings.ts"
+
+/** Replaces a text that occurs once in a file of `src/`. */
+export type Edit = readonly [file: string, text: string, replacement: string]
+
+export interface Case {
+  readonly name: string
+  readonly promise: string
+  readonly settings?: Settings.Changes
+  /** Takes the rule that keeps the promise out of the source. */
+  readonly withoutRule: ReadonlyArray<Edit>
+  /** What the checker then finds. */
+  readonly kind: string
+}
+
+const [gossip, membership] = ["node/gossip/transitions", "service/nats/membership"]
+
+const alwaysOutdone: Edit = [`${gossip}/Availability.ts`, "isFirstCatchUp || hasBetterPeer(state)", "true"]
+
+export const cases: ReadonlyArray<Case> = [
+  {
+    name: "broken-catch-up",
+    promise: "a pull that breaks half way makes no overwritten key vanish",
+    settings: { message_values: 2 },
+    withoutRule: [["node/gossip/data/Transfer.ts", "baseline.removals?.isRemoval(item) === true", "false"]],
+    kind: "vanished-key"
+  },
+  {
+    name: "frozen-broker",
+    promise: "a broker that freezes ends no announcement",
+    withoutRule: [["service/nats/Presence.ts", "yield* connection.flush\n", "\n"]],
+    kind: "vanished-announcement"
+  },
+  {
+    name: "expired-rival",
+    promise: "a lasting put shows when a concurrent one has expired",
+    withoutRule: [["service/map/data/Keys.ts", 'cause === "removal" ? removed', "cause !== undefined ? removed"]],
+    kind: "vanished-key"
+  },
+  {
+    name: "lost-peers",
+    promise: "a node that has lost all its peers does not say that it is current",
+    withoutRule: [[`${gossip}/Currency.ts`, "return Readiness.isolated", "return Readiness.current"]],
+    kind: "false-current"
+  },
+  {
+    name: "healed-partition",
+    promise: "all nodes know each other again after a partition",
+    withoutRule: [[`${membership}/Membership.ts`, "!keepsDiffering(state, from)", "true"]],
+    kind: "wrong-members"
+  },
+  {
+    name: "survivors",
+    promise: "nodes that have had the data do not wait for a peer that dies while they pull from it",
+    settings: { message_values: 2 },
+    withoutRule: [
+      [`${gossip}/CatchUp.ts`, "catchUp?.startedEmpty !== true || link?.hasBeenReady === true", "catchUp === undefined"]
+    ],
+    kind: "not-current"
+  },
+  {
+    name: "old-crash",
+    promise: "the last node stays current after a goodbye, though another was killed earlier",
+    withoutRule: [[`${membership}/Membership.ts`, "isLast ? HashMap.empty()", "false ? HashMap.empty()"]],
+    kind: "not-current"
+  },
+  {
+    name: "backlog",
+    promise: "a node with a backlog does not say that it is current",
+    withoutRule: [
+      [`${gossip}/Currency.ts`, "if (nowOf(state) >= expiryMs(state))", "if (false)"],
+      [`${gossip}/Currency.ts`, "if (ahead === undefined)", "if (true)"]
+    ],
+    kind: "stale-current"
+  },
+  {
+    name: "stutter",
+    promise: "a peer that pauses again and again does not keep a node from dropping a dead one's announcements",
+    withoutRule: [[`${membership}/FailureDetector.ts`, "Math.max(rounds, earlier.rounds)", "rounds"]],
+    kind: "ghost"
+  },
+  {
+    name: "silent-member",
+    promise: "after a reconnect, a node does not wait for a dead peer with a long failure timeout",
+    withoutRule: [alwaysOutdone, [`${gossip}/Outbound.ts`, "link?.peers?.get(peer)?.isSilent === true", "false"]],
+    kind: "unavailable"
+  },
+  {
+    name: "slow-replay",
+    promise: "after a reconnect, a node does not wait for a peer that replays its journal",
+    withoutRule: [[`${membership}/Membership.ts`, "if (state.hasBeenReady)", "if (false)"]],
+    kind: "unavailable"
+  },
+  { name: "all-full", promise: "nodes that are all full stay ready", withoutRule: [alwaysOutdone], kind: "unavailable" }
+]
+
+/** Replays the text of a script. */
+export const replay = (text: string, settings: Settings.Changes = {}) =>
+  Effect.gen(function* () {
+    const script = yield* Script.parse(text)
+    const node = { profile: "default", settings, peers: "all", publish: true } as const
+    const { verdict } = yield* Programs.simulate("map", yield* toSimulated(script), node, { nodes: script.nodes })
+    return verdict
+  })
+
+export const read = (name: string): string => Fs.readFileSync(new URL(`scripts/${name}.json`, import.meta.url), "utf8")
