@@ -301,6 +301,9 @@ export const GossipPage = Message.body("gossip_page", {
   confirmed: Schema.optionalKey(ListedDigest)
 })
 
+/** A page as it is received. */
+export type Page = typeof GossipPage.Type
+
 /** A page as it is sent. Its values are stored as text, and go out without being parsed. */
 const PrintedPage = Schema.Struct({ ...GossipPage.fields, messages: Schema.instanceOf(Printed) })
 

@@ -145,9 +145,9 @@ export interface Push {
 export interface PullTarget {
   readonly peer: NodeId
   /** Set if digests as of this time differed. That may have been a false alarm, so the first page checks it again. */
-  readonly upToMs: number | undefined
+  readonly upToMs?: number | undefined
   /** Set if the peer waits for an acknowledgement of the complete pull. */
-  readonly ackId: number | undefined
+  readonly ackId?: number | undefined
   /** Whether this node then invites the peer to pull in turn, if their digests still differ. */
   readonly mayOffer: boolean
   /** Whether it has preempted a pull that got no answer. */
@@ -177,7 +177,7 @@ export interface Pulls {
 export interface CatchUp {
   /** Peers from which it has pulled everything, but which were not current themselves. */
   readonly pulled: ReadonlyArray<NodeId>
-  /** Peers that have sent no page since a pull from them timed out, and how many pulls in a row have. */
+  /** Peers that have sent no page since a pull from them timed out, the latest last, and how many pulls in a row have. */
   readonly unanswered: ReadonlyArray<NodeId>
   readonly failures: number
   /** Whether the process has started without data. */

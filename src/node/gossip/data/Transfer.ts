@@ -6,14 +6,11 @@
  */
 import * as Chunk from "effect/Chunk"
 import type { Value } from "../../protocol/Value.ts"
-import type { GossipPage } from "../Messages.ts"
+import type { Page } from "../Messages.ts"
 import type { Digest } from "./Digest.ts"
 import * as HashTrie from "./HashTrie.ts"
 import * as Pages from "./Pages.ts"
 import type { Merged, Replica } from "./Replica.ts"
-
-/** The answer to a request. */
-export type Page = typeof GossipPage.Type
 
 /** A transfer in progress. */
 export interface Transfer {

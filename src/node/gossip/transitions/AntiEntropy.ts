@@ -86,7 +86,7 @@ const startRepair = (
         : Sketches.begin(state, peer, Math.abs(ours.count - theirs.count))
     }
     if (ours.count > theirs.count) return [state, [send(peer, { type: "gossip_offer", up_to: ours.up_to })]]
-    return Pull.enqueue(state, { peer, upToMs: ours.up_to, ackId: undefined, mayOffer: true }, env)
+    return Pull.enqueue(state, { peer, upToMs: ours.up_to, mayOffer: true }, env)
   }
   return andThen(started(), (next) => [next, [note]])
 }
@@ -107,8 +107,7 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   // never agree on a time. A pull needs none.
   const isLate = Currency.isLate(state, theirs.up_to)
   if ((isLate || theirs.up_to > state.clock.timeMs) && state.link !== undefined && Legacy.isModern(state, peer)) {
-    const target = { peer, upToMs: undefined, ackId: undefined, mayOffer: true }
-    return Pull.enqueue(Currency.markIfLate(state, peer, theirs.up_to), target, env)
+    return Pull.enqueue(Currency.markIfLate(state, peer, theirs.up_to), { peer, mayOffer: true }, env)
   }
   const ours = counterpartOf(state, theirs)
   if (ours === undefined) return [state, []]

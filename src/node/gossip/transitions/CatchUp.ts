@@ -7,9 +7,6 @@ import { type CatchUp, type Pull, type State, update } from "../State.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
-/** A node without a peer to pull from looks again after this time. */
-const retryIntervalMs = 2000
-
 const start: CatchUp = { pulled: [], unanswered: [], failures: 0, startedEmpty: false, source: undefined, retryMs: 0 }
 
 /** Replaces fields of the catch-up, if one is under way. */
@@ -33,18 +30,18 @@ export const hasLostSource = ({ catchUp, link }: State): boolean => {
   return link?.isIsolated === true || (catchUp.source !== undefined && !isHeard(catchUp.source))
 }
 
-/** The peer to pull from next; undefined if none is left. `failed` is one that has just not answered. */
-export const choosePeer = (state: State, env: Env, failed?: NodeId): NodeId | undefined => {
-  const peers = Schedule.repairs(state) || state.isFull ? Outbound.peersOf(env) : []
-  const left = peers.filter((peer) => state.catchUp?.pulled.includes(peer) !== true && !Outbound.isSilent(state, peer))
-  const others = Outbound.prefer(left, (peer) => peer !== failed)
+/** The peer to pull from next: not one that has just failed, and a current one, as far as there is a choice. Undefined if none is left. */
+export const choosePeer = (state: State, env: Env): NodeId | undefined => {
+  const { failures, pulled, unanswered } = state.catchUp ?? start
+  const left = Outbound.peersOf(env).filter((peer) => !pulled.includes(peer) && !Outbound.isSilent(state, peer))
+  const others = Outbound.prefer(left, (peer) => failures === 0 || peer !== unanswered.at(-1))
   const best = Outbound.prefer(others, (peer) => state.link?.currentPeers?.has(peer) === true)
-  return Outbound.choosePeer(state, best, env)
+  return Schedule.repairs(state) || state.isFull ? Outbound.choosePeer(state, best, env) : undefined
 }
 
-/** No peer is left to pull from, so the node has all that it can get. But one that had no data does not settle for a part of it. */
+/** No peer is left to pull from, so the node has all that it can get. But one that had no data does not settle for a part of it: it looks again. */
 export const conclude = (state: State, env: Env): State => {
-  const retryMs = env.now + retryIntervalMs
+  const retryMs = env.now + 2000
   if (state.link?.isDiscovered === false) return change(state, { retryMs })
   const withRoom = update(state, { isFull: false })
   return hasLostSource(state) ? restart(withRoom, { retryMs }) : update(withRoom, { catchUp: undefined })
@@ -59,7 +56,7 @@ export const onPage = (state: State, peer: NodeId, isCurrent: boolean): State =>
 /** A pull has timed out. */
 export const onTimeout = (state: State, peer: NodeId): State => {
   const { failures, unanswered } = state.catchUp ?? start
-  return change(state, { unanswered: [...new Set([...unanswered, peer])], failures: failures + 1 })
+  return change(state, { unanswered: [...unanswered.filter((other) => other !== peer), peer], failures: failures + 1 })
 }
 
 /** A pull is complete. */

@@ -1,7 +1,6 @@
 /**
  * Whether a node with a link is current. That is a lease, which a proof renews: an equal digest, or a complete pull. A proof counts from
  * when it was made and not from when it is handled, so a backlog, a pause and a link that only sends all let the lease run out.
- *
  * Times are in ms of `Env.now`.
  */
 import type { NodeId } from "../../protocol/Message.ts"
@@ -43,11 +42,10 @@ export const peersAhead = (state: State): ReadonlyArray<NodeId> =>
 
 /** This node may lack something that a peer had at a time of the meeting clock. Repair has `graceMs` from then to bring it. */
 export const markBehind = (state: State, peer: NodeId, upToMs: number, graceMs = renewAfterMs): State => {
+  if (state.link === undefined) return state
   const lags = new Map(lagsOf(state))
   const overdueMs = Math.min(upToMs - state.clock.leadMs + graceMs, lags.get(peer)?.overdueMs ?? Infinity)
-  return state.link === undefined
-    ? state
-    : updateLease(state, { lags: lags.set(peer, { overdueMs, shownMs: nowOf(state) }) })
+  return updateLease(state, { lags: lags.set(peer, { overdueMs, shownMs: nowOf(state) }) })
 }
 
 /** Whether a message that was sent at this time of the meeting clock has taken longer than a lease lasts. */
@@ -66,13 +64,9 @@ export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
 const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
   const lags = new Map(lagsOf(state))
   if (nowOf(state) - asOfMs <= renewAfterMs) lags.delete(peer)
-  const { tooLarge, verifiedMs } = state.lease
   // After a clock was set back, a proof may be dated in the future. It must not give a longer lease.
-  return updateLease(state, {
-    verifiedMs: Math.max(verifiedMs, Math.min(asOfMs, nowOf(state))),
-    lags,
-    tooLarge: lags.size > 0 ? tooLarge : []
-  })
+  const verifiedMs = Math.max(state.lease.verifiedMs, Math.min(asOfMs, nowOf(state)))
+  return updateLease(state, { verifiedMs, lags, tooLarge: lags.size > 0 ? state.lease.tooLarge : [] })
 }
 
 /** This node's digest as of a time of the meeting clock equals a peer's. */

@@ -6,7 +6,7 @@
  */
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
-import { type GossipPage, send } from "../Messages.ts"
+import { type Page, send } from "../Messages.ts"
 import { type State, type Step, updateLease } from "../State.ts"
 import * as Currency from "./Currency.ts"
 import * as Legacy from "./Legacy.ts"
@@ -50,8 +50,8 @@ export const onTick = (state: State, env: Env): Step => {
 }
 
 /** The answer of a peer. */
-export const onAnswer = (state: State, { confirmed }: typeof GossipPage.Type, peer: NodeId, env: Env): Step => {
+export const onAnswer = (state: State, { confirmed }: Page, peer: NodeId, env: Env): Step => {
   const verified = Currency.verify(state, peer, confirmed)
   if (verified !== undefined) return [verified, []]
-  return Pull.enqueue(state, { peer, upToMs: confirmed?.up_to, ackId: undefined, mayOffer: true }, env)
+  return Pull.enqueue(state, { peer, upToMs: confirmed?.up_to, mayOffer: true }, env)
 }

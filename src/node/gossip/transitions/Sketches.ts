@@ -133,7 +133,7 @@ const isComplete = ({ parts }: Reconciliation.Summary): boolean => parts === 1
 /** Leaves a difference to a pull, by the node that has fewer values. */
 const switchToPull = (state: State, summary: Reconciliation.Summary, peer: NodeId, env: Env): Step =>
   Reconciliation.hashCount(summary) >= state.store.size
-    ? Pull.enqueue(state, { peer, upToMs: undefined, ackId: undefined, mayOffer: true }, env)
+    ? Pull.enqueue(state, { peer, mayOffer: true }, env)
     : [state, [send(peer, { type: "gossip_offer" })]]
 
 /** `gossip_sketch`: the peer is sent what it lacks and asked for the rest, or it gets summaries that show more. */

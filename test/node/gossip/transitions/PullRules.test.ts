@@ -449,10 +449,10 @@ describe("a pull of a replica with removals", () => {
     )
   })
 
-  it("a node without room whose peer does not answer rests before it asks again", () => {
+  it("a node without room whose peer does not answer rests before it asks another", () => {
     const node = repairing(small)
     node.page({ messages: [large] })
-    assert.deepStrictEqual(pulls(node, 5000), ["2000 n2", "5000 n2"])
+    assert.deepStrictEqual(pulls(node, 5000), ["2000 n2", "5000 n3"])
   })
 
   it("a removal for which there is no room leaves the node out of memory", () => {
