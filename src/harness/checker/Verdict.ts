@@ -25,7 +25,7 @@ import {
   type Transmission
 } from "../history/History.ts"
 import { timedOut } from "../history/Unanswered.ts"
-import { number, percent } from "../../node/text/Words.ts"
+import { number } from "../../node/text/Words.ts"
 
 export type { Category, Finding, OperationRef } from "./Finding.ts"
 export type { IneffectiveFault } from "./IneffectiveFaults.ts"
@@ -187,6 +187,9 @@ export type Verdict<Judged extends Judgement = Judgement> = Judged & General
 /** How soon after the last update a cluster should stop sending messages. */
 const quietAfterMs = 3000
 
+/** All that a 64-bit float holds of a percentage. */
+const maxDecimals = 14
+
 const traffic = (transmissions: ReadonlyArray<Transmission>, ops: number): Traffic => {
   let bytes = 0
   for (const transmission of transmissions) bytes += transmission.bytes
@@ -204,6 +207,12 @@ const dedupKey = ({ stack, text, where }: Defect): string =>
 const deduplicate = (defects: ReadonlyArray<Defect>): ReadonlyArray<DistinctDefect> =>
   Object.values(Arr.groupBy(defects, dedupKey)).map((same) => ({ ...same[0], count: same.length }))
 
+/** Formats two different fractions with as many decimals as it takes to tell them apart. */
+const distinctPercents = (low: number, high: number, decimals = 1): ReadonlyArray<string> => {
+  const texts = [low, high].map((fraction) => `${number(100 * fraction, decimals)} %`)
+  return texts[0] === texts[1] && decimals < maxDecimals ? distinctPercents(low, high, decimals + 1) : texts
+}
+
 /**
  * Reports too low an availability: one problem if the fraction of successful requests is below `demanded`, otherwise
  * none.
@@ -214,13 +223,11 @@ const deduplicate = (defects: ReadonlyArray<Defect>): ReadonlyArray<DistinctDefe
 export const unavailability = (
   { availability, ops }: Pick<General, "availability" | "ops">,
   demanded: number
-): ReadonlyArray<string> =>
-  availability >= demanded
-    ? []
-    : [
-        `${number(availability * ops)} of ${number(ops)} requests succeeded, ${percent(availability)}, ` +
-          `but ${percent(demanded)} must`
-      ]
+): ReadonlyArray<string> => {
+  if (availability >= demanded) return []
+  const [reached, wanted] = distinctPercents(availability, demanded)
+  return [`${number(availability * ops)} of ${number(ops)} requests succeeded, ${reached}, but ${wanted} must`]
+}
 
 /** The share of requests that succeeded. */
 const successRate = (operations: ReadonlyArray<Operation>): number =>

@@ -14,8 +14,9 @@ export const capitalize = (text: string): string => text.slice(0, 1).toUpperCase
 export const plural = (count: number, one: string, many: string): string =>
   `${number(count)} ${count === 1 ? one : many}`
 
-/** Formats a fraction as a percentage with one decimal. */
-export const percent = (fraction: number): string => `${number(100 * fraction, 1)} %`
+/** Formats a fraction as a percentage with one decimal. Less than all is never rounded up to 100 %. */
+export const percent = (fraction: number): string =>
+  `${number(fraction < 1 ? Math.min(100 * fraction, 99.9) : 100 * fraction, 1)} %`
 
 /** Formats ms as seconds with one decimal. */
 export const seconds = (ms: number): string => number(ms / 1000, 1)

@@ -5,6 +5,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Schema from "effect/Schema"
 import * as Failures from "../../../src/harness/checker/Failures.ts"
+import { unavailability } from "../../../src/harness/checker/Verdict.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
@@ -31,6 +32,14 @@ describe("requests that did not succeed", () => {
       assertEachMentions(verdict.problems, ["generate", "n0", "generate_ok", given.why])
     })
   )
+
+  it("an availability that falls just short is not rounded up to the one that is demanded", () => {
+    assertEachMentions(unavailability({ ops: 11_034, availability: 11_029 / 11_034 }, 1), [
+      "11,029",
+      "99.95 %",
+      "100.00 %"
+    ])
+  })
 
   it("a type of request that succeeded at least once is no problem", () => {
     const read = { type: "read" }

@@ -12,6 +12,7 @@ describe("numbers", () => {
   it("numbers have thousands separators and the requested decimals", () => {
     assert.deepStrictEqual([Words.number(1234.5678), Words.number(1234.5678, 2)], ["1,235", "1,234.57"])
     assert.strictEqual(Words.percent(0.12345), "12.3 %")
+    assert.deepStrictEqual([0.9999, 1].map(Words.percent), ["99.9 %", "100.0 %"])
     assert.strictEqual(Words.seconds(61_250), "61.3")
   })
 })
