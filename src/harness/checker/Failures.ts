@@ -25,7 +25,7 @@ export const causeOf = ({ reason = "" }: Operation): Cause => {
 const ms = (time: number): string => `${Words.number(time)} ms`
 
 /** Describes an operation that did not succeed as #1: its node, its time and its cause. */
-const describe = (operation: Operation): string => {
+export const describe = (operation: Operation): string => {
   const { completed, f, invoked, node, reason } = operation
   const outcome: Record<Cause, string> = {
     timeout: `got no reply within ${ms(completed - invoked)}`,
@@ -184,6 +184,9 @@ export const explainFailedFinalReads = (
 /** The kind of finding for a node that was never sent its final read. */
 export const noFinalRead = "no-final-read"
 
+/** The name of the findings for final reads that showed nothing. Their kinds add the cause. */
+export const finalReadFailed = "final-read-failed"
+
 /** Reports that the final reads of these nodes did not succeed. */
 export const findFailedFinalReads = (
   nodes: ReadonlyArray<string>,
@@ -192,7 +195,7 @@ export const findFailedFinalReads = (
   const finals = new Map(operations.flatMap((one) => (one.final ? [[one.node, one] as const] : [])))
   return Finding.reportByKind(
     nodes.map((node) => ({ node, read: finals.get(node) })),
-    ({ read }) => (read === undefined ? noFinalRead : `final-read-failed: ${causeOf(read)}`),
+    ({ read }) => (read === undefined ? noFinalRead : `${finalReadFailed}: ${causeOf(read)}`),
     ({ node, read }) =>
       read === undefined
         ? { text: `the last read of ${node} was never made` }

@@ -338,6 +338,12 @@ export interface History<Op extends Operation = Operation> {
    * @since 0.6.0
    */
   readonly readiness?: ReadonlyArray<ReadinessChange>
+  /**
+   * For a run in real time on an overloaded machine: a sentence that says so.
+   *
+   * @since 0.6.0
+   */
+  readonly overload?: string
   /** When the final requests began. */
   readonly lastRequestsAt: number
 }

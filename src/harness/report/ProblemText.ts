@@ -2,6 +2,7 @@
  * Formats what a checker found for the terminal: its problems, and the evidence for the first of them.
  */
 import { plural } from "../../node/text/Words.ts"
+import type { Report } from "../checker/Report.ts"
 import type { Finding, Judgement } from "../checker/Verdict.ts"
 import type { History } from "../history/History.ts"
 import * as Evidence from "./evidence/Evidence.ts"
@@ -23,6 +24,12 @@ export const format = (problems: ReadonlyArray<string>): ReadonlyArray<string> =
   ]
 }
 
+/** The warnings about the run itself, not about its nodes: faults without an effect, and an overloaded machine. */
+export const caveats = ({ history, verdict }: Report): ReadonlyArray<string> => [
+  ...(verdict.ineffective_faults ?? []).map(({ text }) => text),
+  ...(history.overload === undefined ? [] : [history.overload])
+]
+
 /** The problems that are not anomalies. Those are shown with their evidence instead. */
 export const withoutAnomalies = ({ anomalies = [], problems }: Judgement): ReadonlyArray<string> => {
   const prefixes = [...new Set(anomalies.map(({ name }) => `${name}: `))]
@@ -33,11 +40,12 @@ export const withoutAnomalies = ({ anomalies = [], problems }: Judgement): Reado
 export const isAnomaly = ({ anomalies = [] }: Judgement, { kind }: Finding): boolean =>
   anomalies.some(({ name }) => name === kind)
 
-/** Formats the evidence for the first findings. One that has nothing but its sentence is among the problems already. */
+/** Whether evidence has more than the sentence of its finding, which is among the problems already. */
+export const isWorthShowing = (judgement: Judgement, { finding, notes, requests, steps }: Evidence.Evidence): boolean =>
+  isAnomaly(judgement, finding) || notes.length + requests.length + steps.length > 0
+
+/** Formats the evidence for the first findings. */
 export const evidence = (history: History, judgement: Judgement): ReadonlyArray<string> =>
   EvidenceText.format(
-    Evidence.collect(history, judgement.findings ?? [], maxEvidence).filter(
-      ({ finding, notes, requests, steps }) =>
-        isAnomaly(judgement, finding) || notes.length + requests.length + steps.length > 0
-    )
+    Evidence.collect(history, judgement.findings ?? [], maxEvidence).filter((one) => isWorthShowing(judgement, one))
   )

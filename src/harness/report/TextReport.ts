@@ -11,6 +11,7 @@ import { key, type Value } from "../../node/protocol/Value.ts"
 import { started } from "../checker/propagation/Propagation.ts"
 import * as Failures from "../checker/Failures.ts"
 import * as Forgotten from "../checker/set/Forgotten.ts"
+import * as SetFindings from "../checker/set/SetFindings.ts"
 import * as Report from "../checker/Report.ts"
 import type { Quantiles } from "../checker/Quantiles.ts"
 import * as Verdict from "../checker/Verdict.ts"
@@ -102,13 +103,14 @@ const propagationTable = (
   ]
 }
 
-const missing = ({ verdict }: Report.BroadcastReport, { flags = false }: Options): ReadonlyArray<string> => {
-  const { duplicated, duplicated_count, incomplete, incomplete_count } = verdict.set
+const missing = ({ history, verdict }: Report.BroadcastReport, { flags = false }: Options): ReadonlyArray<string> => {
+  const { duplicated, duplicated_count } = verdict.set
+  const { incomplete } = SetFindings.proven(history, verdict.set)
   const [first] = incomplete
   if (first === undefined) return []
   return entry(
     "missing       ",
-    `${plural(incomplete_count, "value is", "values are")} missing at some nodes` +
+    `${plural(incomplete.length, "value is", "values are")} missing at some nodes` +
       `${duplicated_count === 0 ? "" : `, or shown twice (${formatValues(duplicated)})`}; the first is ` +
       `${key(first.value)}, at ${Words.abbreviate(first.nodes)}` +
       (flags ? ` (--explain ${key(first.value)} shows why)` : "")
@@ -222,6 +224,7 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
   const { spread, verdict } = report
   const { set } = verdict
   const latencies = set.stable_latencies
+  const { lost } = SetFindings.proven(report.history, set)
   return [
     `coverage      ${percent(spread.coverage)} of the nodes learned a value`,
     ...spreadTime(report),
@@ -237,12 +240,12 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
     ...healingLines(report),
     ...missing(report, options),
     ...forgottenLines(report),
-    ...(set.lost_count === 0
+    ...(lost.length === 0
       ? []
       : entry(
           "lost          ",
-          `${plural(set.lost_count, "value was", "values were")} known, but the newest reads no longer show ` +
-            `${set.lost_count === 1 ? "it" : "them"}: ${formatValues(set.lost)}`
+          `${plural(lost.length, "value was", "values were")} known, but the newest reads no longer show ` +
+            `${lost.length === 1 ? "it" : "them"}: ${formatValues(lost)}`
         )),
     ...(set.unexpected.length === 0
       ? []
@@ -356,7 +359,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
     ...evidence(report, options),
     ...logs(report, options),
     "",
-    ...(verdict.ineffective_faults ?? []).flatMap(({ text }) => entry("warning       ", formatAdvice(text, options))),
+    ...ProblemText.caveats(report).flatMap((text) => entry("warning       ", formatAdvice(text, options))),
     ...entry(
       "verdict       ",
       verdictOf(verdict.valid, verdict.complete) + (verdict.valid === "unknown" ? `: ${whyUnknown(report)}` : "")

@@ -6,6 +6,7 @@ import { key as canonical } from "../../../node/protocol/Value.ts"
 import type { Operation } from "../../history/History.ts"
 import * as Words from "../../../node/text/Words.ts"
 import * as Anomaly from "../Anomaly.ts"
+import * as FinalPolls from "./FinalPolls.ts"
 import { type Log, type LogOperation, type Message, formatMessage, inferLog } from "./LogOrder.ts"
 import type { Judgement } from "../Verdict.ts"
 
@@ -42,10 +43,11 @@ const furthestPolled = ({ messages }: Log): Message | undefined => {
 
 /**
  * Finds anomalies of single messages: duplicates, unseen and lost writes, aborted reads (G1a), and polls that precede
- * the send.
+ * the send. `isCutShort` says that the final polls may not have come to the end of the log.
  */
-const findMessageAnomalies = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
+const findMessageAnomalies = (log: Log, isCutShort: boolean) => {
   const anomalies: Array<Anomaly.Anomaly> = []
+  const unreached: Array<FinalPolls.Unreached> = []
   const furthest = furthestPolled(log)
   for (const message of log.messages.values()) {
     const { offsets, poll, sends } = message
@@ -61,7 +63,10 @@ const findMessageAnomalies = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
       )
     }
     const acknowledged = sends.find(({ ending }) => ending === "ok")
-    if (poll === undefined && acknowledged !== undefined) {
+    const passing = furthest !== undefined && message.last <= furthest.first ? furthest : undefined
+    if (poll === undefined && acknowledged !== undefined && passing === undefined && isCutShort) {
+      unreached.push({ what: what(), send: acknowledged })
+    } else if (poll === undefined && acknowledged !== undefined) {
       // A later poll may still show it.
       const category = "convergence"
       anomalies.push({
@@ -70,9 +75,9 @@ const findMessageAnomalies = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
         text: `#1 sent ${what()}, but no poll ever showed it`,
         requests: [acknowledged]
       })
-      if (furthest?.poll !== undefined && message.last <= furthest.first) {
-        const text = `#1 sent ${what()}, but polls skipped it, though #2 went on to ${formatMessage(furthest)}`
-        anomalies.push({ name: "lost-write", category, text, requests: [acknowledged, furthest.poll] })
+      if (passing?.poll !== undefined) {
+        const text = `#1 sent ${what()}, but polls skipped it, though #2 went on to ${formatMessage(passing)}`
+        anomalies.push({ name: "lost-write", category, text, requests: [acknowledged, passing.poll] })
       }
     }
     if (poll === undefined) continue
@@ -83,7 +88,7 @@ const findMessageAnomalies = (log: Log): ReadonlyArray<Anomaly.Anomaly> => {
       add("G1c-realtime", `#1 polled ${what()} before #2 sent it`, poll, first)
     }
   }
-  return anomalies
+  return { anomalies, unreached }
 }
 
 /** The difference between the log indices of two messages; 1 (adjacent) if either is unknown. */
@@ -186,19 +191,16 @@ const groupByLog = (operations: ReadonlyArray<LogOperation>): ReadonlyMap<string
 }
 
 /** Checks one log and counts its messages. */
-const checkLog = (key: string, requests: ReadonlyArray<LogOperation>) => {
+const checkLog = (key: string, requests: ReadonlyArray<LogOperation>, isCutShort: boolean) => {
   const log = inferLog(key, requests)
+  const { anomalies, unreached } = findMessageAnomalies(log, isCutShort)
   const messages = [...log.messages.values()]
   return {
     messages: messages.length,
     acknowledged: messages.filter(({ sends }) => sends.some(({ ending }) => ending === "ok")).length,
     polled: messages.filter(({ poll }) => poll !== undefined).length,
-    anomalies: [
-      ...findUnsent(log),
-      ...findInconsistentOffsets(log),
-      ...findMessageAnomalies(log),
-      ...findOrderAnomalies(log)
-    ]
+    unreached,
+    anomalies: [...findUnsent(log), ...findInconsistentOffsets(log), ...anomalies, ...findOrderAnomalies(log)]
   }
 }
 
@@ -257,13 +259,18 @@ const findEmptyGraph = (
  */
 export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
   const logs = groupByLog(operations)
-  const found = Array.from(logs, ([key, requests]) => checkLog(key, requests))
+  const obstacle = FinalPolls.findObstacle(operations)
+  const found = Array.from(logs, ([key, requests]) => checkLog(key, requests, obstacle !== undefined))
   const answered = operations.filter(isOkSendOrPoll)
-  const anomalies = [
+  const proven = [
     ...found.flatMap((one) => one.anomalies),
     ...findUnseenInLastPoll(answered, logs),
     ...findEmptyGraph(operations, answered)
   ]
+  const unreached = found.flatMap((one) => one.unreached)
+  const anomalies = [...proven, ...unreached.map(FinalPolls.toUnseen)]
+  const { findings, problems } = Anomaly.summarize(proven, "safety")
+  const ofFinalPolls = obstacle === undefined ? [] : FinalPolls.report(obstacle, unreached)
   const has = (name: string) => anomalies.some((anomaly) => anomaly.name === name)
   const sum = (figure: "messages" | "acknowledged" | "polled") => found.reduce((all, one) => all + one[figure], 0)
   return {
@@ -275,6 +282,8 @@ export const check = (operations: ReadonlyArray<LogOperation>): Judgement => {
       polled: sum("polled"),
       anomalies: anomalies.length
     },
-    ...Anomaly.summarize(anomalies, "safety")
+    anomalies: Anomaly.summarize(anomalies).anomalies,
+    findings: [...findings, ...ofFinalPolls],
+    problems: [...problems, ...ofFinalPolls.map(({ text }) => text)]
   }
 }

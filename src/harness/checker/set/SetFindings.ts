@@ -4,8 +4,9 @@
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import * as Words from "../../../node/text/Words.ts"
-import type { Operation } from "../../history/History.ts"
+import type { History, Operation } from "../../history/History.ts"
 import type { ListView } from "../../history/Replies.ts"
+import { nodesWithoutFinalRead } from "../Failures.ts"
 import * as Finding from "../Finding.ts"
 
 /** A value, with the invocation times of the last read that shows it and of the last that misses it. */
@@ -28,6 +29,30 @@ interface Violations {
 interface Accessors<Op> {
   readonly added: (operation: Op) => Value | undefined
   readonly shown: (operation: Op) => ReadonlyArray<Value> | ListView<Value> | undefined
+}
+
+/** The values that Maelstrom's rules count against a set. */
+interface Counted<Lost> {
+  readonly lost: ReadonlyArray<Lost>
+  readonly incomplete: Violations["missing"]
+}
+
+/**
+ * Keeps what answered reads prove. A final read that did not succeed says nothing about the values of its node. If none succeeded, a
+ * value counts as lost only because some read during the workload came too early for it.
+ */
+export const proven = <Lost>(
+  history: Pick<History, "nodes" | "operations">,
+  { incomplete, lost }: Counted<Lost>
+): Counted<Lost> => {
+  const unread = new Set(nodesWithoutFinalRead(history))
+  return {
+    lost: unread.size === history.nodes.length && history.operations.some(({ final }) => final) ? [] : lost,
+    incomplete: incomplete.flatMap(({ nodes: all, value }) => {
+      const nodes = all.filter((node) => !unread.has(node))
+      return nodes.length === 0 ? [] : [{ value, nodes }]
+    })
+  }
 }
 
 /** Numbers the clauses whose operation exists, and joins them into one occurrence. */

@@ -332,13 +332,17 @@ export const check = <Op extends Operation>(
     unexpected: unexpected.map(valueOf),
     stable_latencies: quantiles(latencies)
   }
+  const proven = SetFindings.proven({ nodes, operations }, { lost, incomplete })
   return {
     valid: lost.length > 0 ? false : stable.length === 0 ? "unknown" : true,
     complete: incomplete.length === 0 && unread.length === 0,
-    problems: formatProblems(figures, Failures.explainFailedFinalReads(unread, operations)),
+    problems: formatProblems(
+      { ...figures, ...proven, lost: proven.lost.map(valueOf) },
+      Failures.explainFailedFinalReads(unread, operations)
+    ),
     findings: [
       ...SetFindings.find(operations, set, {
-        lost,
+        lost: proven.lost,
         unexpected,
         duplicated: [...duplicated].map(([{ value }, read]) => ({ value, read })),
         missing: incomplete.length === 0 ? [] : absentFrom(finalReads, added),

@@ -6,6 +6,7 @@
  */
 import { type Courses, started } from "../../checker/propagation/Propagation.ts"
 import { betweenServers, type History } from "../../history/History.ts"
+import * as SetFindings from "../../checker/set/SetFindings.ts"
 import * as Report from "../../checker/Report.ts"
 import type { Spread } from "../../checker/propagation/Spread.ts"
 import type { SetFigures } from "../../checker/set/SetFull.ts"
@@ -261,6 +262,6 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
   return {
     ...general,
     charts: { curves: curves(courses, history), ...charts },
-    values: { spread, set, problems: problems(set) }
+    values: { spread, set, problems: problems({ ...set, ...SetFindings.proven(history, set) }) }
   }
 }

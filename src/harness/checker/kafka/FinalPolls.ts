@@ -1,0 +1,59 @@
+/**
+ * Tells final polls that did not get to the end of the logs from messages that are gone.
+ *
+ * Jepsen calls every acknowledged message that no poll shows `unseen`, and so does the verdict. But a poll that timed out proves
+ * only that its node is slow, so the finding is then about that poll.
+ */
+import { number } from "../../../node/text/Words.ts"
+import type { Operation } from "../../history/History.ts"
+import type { Anomaly } from "../Anomaly.ts"
+import * as Failures from "../Failures.ts"
+import * as Finding from "../Finding.ts"
+import type { LogOperation } from "./LogOrder.ts"
+
+/** An acknowledged message beyond the point that polls have reached. */
+export interface Unreached {
+  /** Names the message and its key. */
+  readonly what: string
+  readonly send: Operation
+}
+
+const durationMs = ({ completed, invoked }: Operation): number => completed - invoked
+
+/**
+ * The final poll that best shows why clients may not have come to the end: the first that did not succeed, or else the slowest.
+ * Undefined if there was none, or if a node has answered one with no messages, and so has said that it has no more.
+ */
+export const findObstacle = (operations: ReadonlyArray<LogOperation>): Operation | undefined => {
+  const polls = operations.filter((one) => one.f === "poll").filter(({ final }) => final)
+  if (polls.some(({ reply }) => reply !== undefined && Object.values(reply.msgs).flat().length === 0)) return undefined
+  return polls.find(({ ending }) => ending !== "ok") ?? polls.toSorted((a, b) => durationMs(b) - durationMs(a))[0]
+}
+
+/** Jepsen's anomaly for such a message. */
+export const toUnseen = ({ send, what }: Unreached): Anomaly => ({
+  name: "unseen",
+  category: "convergence",
+  text: `#1 sent ${what}, and the final polls did not get as far as that`,
+  requests: [send]
+})
+
+/** Reports the final polls, if they have left messages unread. The finding counts the messages. */
+export const report = (poll: Operation, unreached: ReadonlyArray<Unreached>): ReadonlyArray<Finding.Finding> => {
+  const cause = poll.ending === "ok" ? "timeout" : Failures.causeOf(poll)
+  const why =
+    poll.ending === "ok"
+      ? `#1, the slowest, took ${number(durationMs(poll))} ms at ${poll.node}`
+      : Failures.describe(poll)
+  return Finding.report(
+    `${Failures.finalReadFailed}: ${cause}`,
+    unreached,
+    ({ what }) => ({
+      // These polls cannot be repeated. With this category, a search tries whether the nodes only had a backlog.
+      category: "convergence",
+      text: `the final polls ${cause === "timeout" ? "were too slow" : "failed"} to reach ${what}: ${why}`,
+      operations: [poll]
+    }),
+    1
+  )
+}

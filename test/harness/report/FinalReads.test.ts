@@ -1,0 +1,76 @@
+/**
+ * What reports say when final reads get no answer in time: that the nodes are slow, never that something is lost.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Report from "../../../src/harness/checker/Report.ts"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import type { History } from "../../../src/harness/history/History.ts"
+import { account } from "../../../src/harness/report/TextReport.ts"
+import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
+import { gSet } from "../../../src/harness/workload/GSet.ts"
+import { kafka } from "../../../src/harness/workload/Kafka.ts"
+import { assertMentions } from "../../Mentions.ts"
+import { Script } from "./evidence/Script.ts"
+
+const textOf = (report: Report.Report) => account(report, { evidence: true }).join("\n")
+
+const assertOnlySlow = (report: Report.Report) => {
+  assert.deepStrictEqual([report.verdict.valid, report.verdict.signature], [false, ["final-read-failed: timeout"]])
+  assert.notMatch(textOf(report), /is lost|^lost +1 value|missing|not exactly once|unseen/m)
+}
+
+/** A read during the workload comes too early for a value, and the final reads time out. */
+const slowSet = (add: { type: string }, field: string) =>
+  new Script()
+    .ask("n0", add, { type: `${add.type}_ok` }, [10, 11])
+    .ask("n0", { type: "read" }, { type: "read_ok", [field]: [7] }, [12, 13])
+    .ask("n1", { type: "read" }, { type: "read_ok", [field]: [] }, [14, 15])
+    .ask("n0", { type: "read" }, undefined, [900, 5900])
+    .ask("n1", { type: "read" }, undefined, [900, 5900])
+
+const nodes = ["n0", "n1"]
+
+it("a set whose final reads time out has lost nothing", () => {
+  const add = { type: "add", element: 7 }
+  assertOnlySlow(slowSet(add, "value").report(gSet, { nodes }))
+})
+
+it("a broadcast whose final reads time out has no missing value", () => {
+  const add = { type: "broadcast", message: 7 }
+  const history = slowSet(add, "messages").history({ nodes }) as History<Report.BroadcastOperation>
+  assertOnlySlow(Report.assessBroadcast(Scenario.defaults, broadcast, history))
+})
+
+const poll = (offset: number) => ({ type: "poll", offsets: { k: offset } })
+const polled = (...offsets: ReadonlyArray<number>) => ({
+  type: "poll_ok",
+  msgs: { k: offsets.map((offset) => [offset, offset]) }
+})
+
+/** Two messages are sent, and a poll during the workload shows the first. */
+const log = () =>
+  new Script()
+    .ask("n0", { type: "send", key: "k", msg: 0 }, { type: "send_ok", offset: 0 }, [10, 11])
+    .ask("n0", poll(0), polled(0), [12, 13])
+    .ask("n0", { type: "send", key: "k", msg: 1 }, { type: "send_ok", offset: 1 }, [14, 15])
+
+it("a log whose final polls time out has no unseen message, except among Jepsen's anomalies", () => {
+  const report = log().ask("n1", poll(0), undefined, [900, 5900]).report(kafka())
+  assertOnlySlow(report)
+  assertMentions(textOf(report), "n1", "5,000 ms")
+  assert.deepStrictEqual(
+    report.verdict.anomalies?.map(({ name }) => name),
+    ["unseen"]
+  )
+})
+
+it("a log whose final polls are answered, but too slowly to reach its end, has no unseen message", () => {
+  const report = log().ask("n1", poll(0), polled(0), [900, 4900]).report(kafka())
+  assertOnlySlow(report)
+  assertMentions(textOf(report), "4,000 ms")
+})
+
+it("a message is unseen if one node says that it has no more, although another times out", () => {
+  const script = log().ask("n1", poll(0), undefined, [900, 5900]).ask("n0", poll(1), polled(), [900, 901])
+  assert.deepStrictEqual(script.report(kafka()).verdict.signature, ["unseen"])
+})
