@@ -6,6 +6,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Schema from "effect/Schema"
+import { assertMentions } from "../Mentions.ts"
 import { assertRefused, awaitExit, emptyFolder, file, live, root, run, start } from "./Executable.ts"
 
 const nodes = `${root}/test/harness/drivers/process/nodes`
@@ -34,6 +35,19 @@ describe("the test command", () => {
         assert.match(stdout, /\nverdict +valid, complete\n$/)
         assert.strictEqual(stderr, "")
         assert.strictEqual(exitCode, 0)
+      })
+    )
+  )
+
+  it.live("a run during which the tester is held up warns of an overloaded machine", () =>
+    live(
+      Effect.gen(function* () {
+        const bin = `${nodes}/echo.cjs`
+        const flags = "-w echo --node-count 1 --time-limit 2 --log-net-send".split(" ")
+        const command = yield* start({ args: ["test", "--bin", bin, ...flags] })
+        yield* command.nextLog
+        yield* Effect.all([command.signal("SIGSTOP"), Effect.sleep(500), command.signal("SIGCONT")])
+        assertMentions((yield* command.rest).lines.join("\n"), "warning", "overloaded", "held up", "verdict")
       })
     )
   )

@@ -10,6 +10,7 @@ import type * as Driver from "../../harness/drivers/Driver.ts"
 import * as Launcher from "../../harness/drivers/lockstep/Launcher.ts"
 import * as LockstepRun from "../../harness/drivers/lockstep/LockstepRun.ts"
 import type { Launch } from "../../harness/drivers/lockstep/SteppedProcess.ts"
+import * as Machine from "../../harness/drivers/process/Machine.ts"
 import * as ProcessRun from "../../harness/drivers/process/ProcessRun.ts"
 import { clientCount } from "../../harness/drivers/Requests.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
@@ -93,7 +94,10 @@ export const runOf = (script: Script, workload: Workloads.Name, options: Workloa
 }
 
 /** Who watches a run. Default: nobody. */
-export type Observers = Partial<Pick<ProcessRun.Options<never>, "log" | "progress" | "tap">>
+export interface Observers extends Partial<Pick<ProcessRun.Options<never>, "log" | "progress" | "tap">> {
+  /** For real time: tells how busy the machine is. Default: it is watched for this run alone. */
+  readonly machine?: Machine.Machine
+}
 
 const historyOf = Effect.fnUntraced(
   function* <Op extends Operation>(program: Program, spec: Run, workload: Workload<Op>, observers: Observers) {
@@ -101,7 +105,10 @@ const historyOf = Effect.fnUntraced(
     const options = { ...spec, log: constVoid, ...observers, workload }
     if (launch !== undefined) return yield* LockstepRun.run({ ...options, launch })
     const folder = yield* FileSystem.FileSystem.use((fs) => fs.makeTempDirectoryScoped({ prefix: "maelstrom-gossip-" }))
-    return yield* ProcessRun.run({ ...options, args, file, folder })
+    const machine = observers.machine ?? (yield* Machine.watch)
+    const [history, load] = yield* machine.measure(ProcessRun.run({ ...options, args, file, folder }))
+    const overload = Machine.explainOverload(load)
+    return overload === undefined ? history : { ...history, overload }
   },
   Effect.scoped,
   Effect.orDie

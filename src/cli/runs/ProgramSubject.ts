@@ -6,6 +6,7 @@ import type * as FileSystem from "effect/FileSystem"
 import type * as Path from "effect/Path"
 import { requestTimeoutMs } from "../../harness/drivers/Driver.ts"
 import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
+import * as Machine from "../../harness/drivers/process/Machine.ts"
 import * as Snapshot from "../../harness/drivers/Snapshot.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import { type Script, toScenario } from "../../harness/search/Script.ts"
@@ -56,12 +57,18 @@ export const make = (
   const runInVirtualTime = (script: Script, monitor?: Monitor) =>
     Effect.tap(run(script, monitor), ({ history }) => history.unsupported ?? Effect.void)
 
-  const runInRealTime = Effect.fnUntraced(function* (script: Script, onStarted: () => void, monitor?: Monitor) {
+  const runInRealTime = Effect.fnUntraced(function* (
+    machine: Machine.Machine,
+    script: Script,
+    onStarted: () => void,
+    monitor?: Monitor
+  ) {
     const chunks: Array<Logged["chunks"][number]> = []
     const cap = (node: NodeId) =>
       new CappedLog(maxLogBytes / script.nodes.length, (bytes) => chunks.push([node, bytes]))
     const logs = new Map(script.nodes.map((node) => [node, cap(node)]))
     const report = yield* run(script, monitor, {
+      machine,
       log: (node, bytes) => logs.get(node)?.add(bytes),
       progress: ({ at }) => (at > 0 ? Effect.sync(onStarted) : Effect.void)
     })
@@ -83,13 +90,21 @@ export const make = (
     return { outcome: outcomeOf(first), warning: divergence === undefined ? [] : Divergence.explain(divergence) }
   })
 
+  const startInRealTime = Effect.fnUntraced(function* (jobs: number) {
+    const machine = yield* Machine.watch
+    const guard = yield* LoadGuard.make({
+      run: (...args) => runInRealTime(machine, ...args),
+      timeoutMsOf,
+      jobs,
+      machine
+    })
+    return { trial: guard.trial, guard }
+  })
+
   return {
     start: (_count, jobs) =>
       program.launch === undefined
-        ? Effect.map(LoadGuard.make({ run: runInRealTime, timeoutMsOf, jobs }), (guard) => ({
-            trial: guard.trial,
-            guard
-          }))
+        ? startInRealTime(jobs)
         : Effect.succeed({
             trial: (script, monitor) => Effect.map(runInVirtualTime(script, monitor), (report) => outcomeOf(report)),
             runTwice

@@ -5,11 +5,12 @@ import * as Predicate from "effect/Predicate"
 import * as Report from "../checker/Report.ts"
 import { mean } from "../checker/propagation/Spread.ts"
 
-const generalOutline = ({ history: { crashes = {} }, scenario, verdict, workload }: Report.Report) => ({
+const generalOutline = ({ history: { crashes = {}, overload }, scenario, verdict, workload }: Report.Report) => ({
   seed: scenario.seed,
   workload,
   ...verdict,
-  ...(Object.keys(crashes).length === 0 ? {} : { crashes })
+  ...(Object.keys(crashes).length === 0 ? {} : { crashes }),
+  ...(overload === undefined ? {} : { overload })
 })
 
 const broadcastOutline = (report: Report.BroadcastReport) => {

@@ -19,9 +19,6 @@ export const defaultJobs = (): number => Math.min(48, 12 * availableParallelism(
 /** Other programs may keep the machine crowded for good. This many nodes for each core run all the same. */
 const minNodesPerCore = 20
 
-/** A longer stall of the harness may have fired a timeout within a node. */
-const maxStallMs = 250
-
 const maxSlowdown = 10
 
 /** Maelstrom's timeout for `init`. A longer timeout for requests replaces it. */
@@ -30,9 +27,9 @@ const initTimeoutMs = 10_000
 const pollMs = 50
 
 /** Nothing explains a violation of safety. A single timeout takes less load than can be measured. The rest takes a busy machine. */
-const mayBeLoad = ({ category }: Failure, { stallMs, wasCrowded }: Machine.Load): boolean =>
+const mayBeLoad = ({ category }: Failure, load: Machine.Load): boolean =>
   category !== "safety" &&
-  (category === "availability" || category === "inconclusive" || wasCrowded || stallMs > maxStallMs)
+  (category === "availability" || category === "inconclusive" || Machine.explainOverload(load) !== undefined)
 
 /** Options for the guard. */
 export interface Options<E, R> {
@@ -113,7 +110,7 @@ export const make = Effect.fnUntraced(function* <E, R>(options: Options<E, R>) {
       for (let left = realTimeReplays; left > 0; left--) {
         const [{ failure }, { stallMs }] = yield* admitAndRun(stretched)
         if (failure === undefined || !isConfirmed(failure)) continue
-        const isRepeated = failure.category === doubted.category && stallMs <= slowdown * maxStallMs
+        const isRepeated = failure.category === doubted.category && stallMs <= slowdown * Machine.maxStallMs
         if (isRepeated || failure.category === "safety") return failure
       }
       maxRunning = Math.ceil(maxRunning / 2)

@@ -7,6 +7,7 @@ import { performance } from "node:perf_hooks"
 import { availableMemory, cpuUsage, platform } from "node:process"
 import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
+import { list, number } from "../../../node/text/Words.ts"
 
 const sampleMs = 50
 
@@ -38,6 +39,21 @@ export interface Load {
   readonly stallMs: number
   /** Whether the machine was crowded for a good part of the time. */
   readonly wasCrowded: boolean
+}
+
+/** A longer stall of the harness may have fired a timeout within a node. */
+export const maxStallMs = 250
+
+/** The warning for a run under this load; undefined if the machine was not overloaded. */
+export const explainOverload = ({ stallMs, wasCrowded }: Load): string | undefined => {
+  const signs = [
+    ...(wasCrowded ? [`more than ${maxThreadsPerCore} threads waited for each core`] : []),
+    ...(stallMs > maxStallMs ? [`the tester was held up for ${number(stallMs)} ms`] : [])
+  ]
+  return signs.length === 0
+    ? undefined
+    : `the machine was overloaded during this run, by the nodes or by other programs: ${list(signs)}. ` +
+        "That may explain timeouts and high latencies; try an idle machine, a lower --rate, or virtual time"
 }
 
 /** The state of the machine. */
