@@ -6,14 +6,16 @@ import * as Hash from "effect/Hash"
 import * as Struct from "effect/Struct"
 import * as SeqKv from "../../node/kv/SeqKv.ts"
 import { number } from "../../node/text/Words.ts"
+import { stuck } from "../checker/Failures.ts"
 import { type Category, type Finding, patternFor, report as reportFindings } from "../checker/Finding.ts"
 import type { Report } from "../checker/Report.ts"
 import type { Told } from "../drivers/Scenario.ts"
 import { descriptorOf } from "../faults/Fault.ts"
-import type { Failure as NodeFailure, History } from "../history/History.ts"
+import { betweenServers, type Failure as NodeFailure, type History } from "../history/History.ts"
 import { type Cause, defaultId, type MessageFate } from "../history/Inputs.ts"
 import * as EvidenceText from "../report/EvidenceText.ts"
 import * as Evidence from "../report/evidence/Evidence.ts"
+import { caveats, isWorthShowing } from "../report/ProblemText.ts"
 import * as Terminal from "../report/Terminal.ts"
 import { durationOf, truncate } from "./Edits.ts"
 import * as Script from "./Script.ts"
@@ -28,11 +30,13 @@ export interface Failure {
   readonly cause?: NodeFailure["cause"] | undefined
   /** The exception that ended a node, or the error that made it unavailable, with numbers, node names and values masked. */
   readonly exception: string | undefined
+  /** Whether a node was ignored after it wrote to a name that nobody has. That explains most of what follows. Default: false. */
+  readonly hasSilence?: boolean
   /** How often the run has that kind of finding. */
   readonly count: number
   /** Whether correct nodes might have shown it too, for lack of time. Default: false. */
   readonly isDoubtful?: boolean
-  /** That finding with its requests and likely causes, as lines. */
+  /** That finding with its likely causes and requests, and then the other findings and warnings that `test` shows, as lines. */
   readonly evidence: ReadonlyArray<string>
   readonly script: Script.Script
   /** When the workload began, in ms since the start of the run. */
@@ -44,6 +48,8 @@ export interface Failure {
   /** The types of request that change nothing. */
   readonly queries: ReadonlyArray<string>
   readonly usesSeqKv: boolean
+  /** Whether any node wrote to another, or to a service. */
+  readonly hasServerMessages: boolean
   /** When the last suspect completed, or the event of the finding happened, in ms since the start of the workload. */
   readonly provenAt: number | undefined
   /** What faults and fates did to single messages. */
@@ -112,11 +118,15 @@ const scriptOf = (report: Report<Told>, { category, event }: Finding): Script.Sc
     : checked
 }
 
-const failureOf = (report: Report<Told>, finding: Finding): Failure => {
-  const { history } = report
+const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray<Finding>): Failure => {
+  const { history, verdict } = report
   const { event } = finding
   const { begunAt = 0, requests = [] } = history.inputs ?? {}
-  const evidence = Evidence.collect(history, [finding]).map((all) => ({ ...all, steps: [], omitted: 0 }))
+  const script = scriptOf(report, finding)
+  // Only a script that probes its nodes shows again that they are stuck.
+  const repeated = others.filter(({ kind }) => kind !== stuck || script.liveness_timeout !== undefined)
+  const all = Evidence.collect(history, [finding, ...repeated], 1)
+  const [evidence, further] = [all.slice(0, 1), all.slice(1).filter((one) => isWorthShowing(verdict, one))]
   const named = evidence
     .flatMap(({ operations }) => operations)
     .filter(({ invoked }) => invoked < (history.recovery?.since ?? history.lastRequestsAt))
@@ -135,14 +145,18 @@ const failureOf = (report: Report<Told>, finding: Finding): Failure => {
     cause: failed?.cause,
     exception: error && patternFor(history.nodes)(error),
     evidence: [
-      ...EvidenceText.format(evidence).slice(1),
-      ...(shown === undefined ? [] : Terminal.entry("  stderr: ", shown))
+      ...EvidenceText.format(evidence, { isBrief: true }).slice(1),
+      ...(shown === undefined ? [] : Terminal.entry("  stderr: ", shown)),
+      ...EvidenceText.format(further, { isBrief: true }),
+      ...caveats(report).flatMap((text) => ["", ...Terminal.paragraph(`warning: ${text}`)])
     ],
+    hasSilence: (history.silences ?? []).length > 0,
     begunAt,
-    script: scriptOf(report, finding),
+    script,
     count: finding.count,
     queries: [...new Set(history.operations.flatMap(({ f, isQuery }) => (isQuery ? [f] : [])))],
     usesSeqKv: history.transmissions.some(({ dest }) => dest === SeqKv.service.name),
+    hasServerMessages: history.transmissions.some(betweenServers(history)),
     hasRun: (history.failures ?? []).every(({ hasRun }) => hasRun),
     suspects: named.flatMap(({ invoked, node }) => {
       const at = invoked - begunAt
@@ -172,7 +186,7 @@ export const doubt = ({ failure, ...rest }: Outcome): Outcome => ({
 
 /** Whether two runs fail for the same reason. */
 export const isSame = (a: Failure, b: Failure): boolean =>
-  a.kind === b.kind && a.category === b.category && a.exception === b.exception
+  a.kind === b.kind && a.category === b.category && a.exception === b.exception && a.hasSilence === b.hasSilence
 
 /** A process that fails leaves half a history, and otherwise the surest finding counts. */
 const blame = (failing: ReadonlyArray<Finding>): Finding | undefined =>
@@ -191,7 +205,8 @@ export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>
   const counted: ReadonlyArray<Category | undefined> | undefined = isCutShort
     ? ["safety", "liveness", ...(finalReads.length === 0 ? [] : (["convergence"] as const))]
     : judged
-  const finding = blame(findings.filter(({ category, fails }) => fails && counted?.includes(category) !== false))
+  const meaningful = findings.filter(({ category, fails }) => !fails || counted?.includes(category) !== false)
+  const finding = blame(meaningful.filter(({ fails }) => fails))
   const supersededReads = finalReads.filter(({ final }) => !final)
   const afterMs = recovery?.lateMs
   // Only wrong reads are repeated, and a run that is stopped during the next round has no other trace of them.
@@ -209,7 +224,7 @@ export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>
   const lateness: Lateness = afterMs === undefined ? { _tag: "NotAwaited" } : { _tag: "CaughtUp", afterMs }
   const blamed = finding ?? late
   const outcome: Outcome = {
-    failure: blamed && failureOf(report, blamed),
+    failure: blamed && failureOf(report, blamed, meaningful),
     isInconclusive:
       blamed === undefined && (isCutShort || findings.some(({ category }) => category === "inconclusive")),
     nodeCount: nodes.length,

@@ -35,6 +35,7 @@ export const failure: Failure = {
   suspects: [],
   queries: ["read"],
   usesSeqKv: false,
+  hasServerMessages: true,
   provenAt: undefined,
   fates: [],
   timing: { arrivals: new Map(), fates: [], departures: new Map() },

@@ -76,7 +76,10 @@ const analyze = (found: Case): void => {
 
 const gather = (run: Run, finding: Finding.Finding, isFirst: boolean): Evidence => {
   const found = new Case(run, finding)
-  if (isFirst && finding.fails) Logs.noteCrashes(found)
+  if (isFirst && finding.fails) {
+    Logs.noteCrashes(found)
+    Network.noteIgnoredNode(found)
+  }
   analyze(found)
   const { notes, operations } = found
   const text = shortenSentence(finding.text)

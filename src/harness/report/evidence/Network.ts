@@ -2,9 +2,11 @@
  * What the network did to the messages of an operation: which arrived twice, and which never did.
  */
 import * as Arr from "effect/Array"
+import type { NodeId } from "../../../node/protocol/Message.ts"
 import { key } from "../../../node/protocol/Value.ts"
 import { list } from "../../../node/text/Words.ts"
 import { causeOf } from "../../checker/Failures.ts"
+import { formatSilence } from "../../checker/NodeFailures.ts"
 import { betweenServers, type Operation, type Transmission } from "../../history/History.ts"
 import { endedAt, readAt } from "../../history/Transmissions.ts"
 import type { Case } from "./Case.ts"
@@ -78,12 +80,23 @@ export const noteDrops = (found: Case): void => {
     found.notes.push(describeDrop(found, drop, found.cite(operation)))
 }
 
+/** Whether the network had ceased to read a node by then. Its messages do not show what it wrote since. */
+const wasIgnored = ({ run }: Case, node: NodeId, at: number): boolean =>
+  (run.history.silences ?? []).some((silence) => silence.node === node && silence.at <= at)
+
+/** Notes the first node that was no longer read. Whatever fails after that most likely follows from it. */
+export const noteIgnoredNode = ({ notes, run: { history } }: Case): void => {
+  const [first] = history.silences ?? []
+  if (first !== undefined) notes.push(formatSilence(history.operations, first))
+}
+
 /** Notes the requests that timed out although their node read them, and did nothing that the network shows. */
 export const noteSilence = (found: Case): void => {
   for (const operation of found.operations.filter((one) => causeOf(one) === "timeout").slice(0, maxNotes)) {
     const [request, ...others] = found.messagesOf(operation)
     const at = request && readAt(request)
     if (request === undefined || at === undefined || others.length > 0) continue
+    if (wasIgnored(found, operation.node, operation.completed)) continue
     found.highlight(request, "never answered")
     found.notes.push(`${operation.node} received ${found.cite(operation)} at ${ms(at)}, and sent nothing in response`)
   }
@@ -94,6 +107,7 @@ export const noteLocalReplies = (found: Case): void => {
   const { operations, run } = found
   if (new Set(operations.map(({ node }) => node)).size < 2 || found.messages.size === 0) return
   const messages = run.history.transmissions.filter(betweenServers(run.history))
+  if ((run.history.silences ?? []).length > 0) return
   if (messages.length === 0) {
     found.notes.push(
       "no node sent a message to another node or to a service in this run: each knows only its own requests"

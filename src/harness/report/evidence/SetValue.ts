@@ -156,6 +156,8 @@ const noteUnreached = (found: Case, id: string, nodes: ReadonlyArray<NodeId>, { 
     )
   }
   if (attempts.length > maxNodes) found.notes.push(`likewise ${number(attempts.length - maxNodes)} more nodes`)
+  // The messages do not show what a node wrote after it was silenced.
+  if ((found.run.history.silences ?? []).length > 0) return
   const ignored = nodes.filter((node) => !byNode.has(node))
   if (deliveries.size + drops.length === 0 && nodes.length > 0)
     found.notes.push(`no message between nodes mentions ${id}`)

@@ -1,0 +1,53 @@
+/**
+ * What a search shows of a failing run, beside the report of `test`.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Report from "../../../src/harness/checker/Report.ts"
+import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
+import type { History } from "../../../src/harness/history/History.ts"
+import { account } from "../../../src/harness/report/TextReport.ts"
+import { isSame, outcomeOf } from "../../../src/harness/search/Trial.ts"
+import { gSet } from "../../../src/harness/workload/GSet.ts"
+import { assertMentions } from "../../Mentions.ts"
+import { evidenceOf, Script } from "../report/evidence/Script.ts"
+
+/** A value never leaves n0, and n1 answers nothing. */
+const reportOf = (rest: Partial<History>) =>
+  new Script()
+    .ask("n0", { type: "add", element: 7 }, { type: "add_ok" }, [10, 11])
+    .send("n2", "n1", { type: "hello" }, 15)
+    .ask("n1", { type: "read" }, undefined, [900, 5900])
+    .ask("n2", { type: "read" }, { type: "read_ok", value: [] }, [901, 902])
+    .report(gSet, rest)
+
+const silences = [{ node: "n1", at: 20, dest: "n9", type: "share" }]
+
+it("a search shows every warning that test shows", () => {
+  const plain = reportOf({ silences, overload: "the machine was overloaded" })
+  const scenario = { ...Scenario.defaults, nemesis: ["partition"] }
+  const report = Report.assess(scenario, { name: "g-set", check: () => plain.verdict }, plain.history)
+  const warnings = ["misaddressed", "unresponsive-node", "partition", "overloaded"]
+  assertMentions(account(report, { evidence: true }).join("\n"), ...warnings)
+  assertMentions(outcomeOf(report).failure?.evidence.join("\n"), ...warnings)
+})
+
+it("a node that is ignored for writing to an unknown name is the first note, and is not said to have sent nothing", () => {
+  const report = reportOf({ silences })
+  assertMentions(outcomeOf(report).failure?.evidence[1], "n1", "n9")
+  assert.lengthOf(evidenceOf(report, "lost").notes, 1)
+  assert.isEmpty(evidenceOf(report, "final-read-failed").notes)
+  assert.isNotEmpty(evidenceOf(reportOf({}), "final-read-failed").notes)
+})
+
+it("a search does not call slow nodes stuck beside a failure whose script does not probe them", () => {
+  const hanging = reportOf({}).history.operations.filter(({ node }) => node === "n1")
+  const report = reportOf({ recovery: { since: 900, lateMs: undefined, hanging } })
+  assert.include(report.verdict.signature ?? [], "stuck")
+  assert.notInclude(outcomeOf(report).failure?.evidence.join("\n"), "stuck")
+})
+
+it("a run in which a node is ignored does not fail for the same reason as one in which none is", () => {
+  const [ignored, heard] = [reportOf({ silences }), reportOf({})].map((report) => outcomeOf(report).failure)
+  assert.strictEqual(ignored?.kind, heard?.kind)
+  assert.isFalse(ignored && heard && isSame(ignored, heard))
+})
