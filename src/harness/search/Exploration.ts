@@ -22,6 +22,11 @@ export const within = <A, E, R>(timeMs: number, effect: Effect.Effect<A, E, R>):
       ? Effect.undefined
       : Effect.timeoutOrElse(effect, { duration: timeMs, orElse: () => Effect.undefined })
 
+// Literals of `Tally` that were written for 0.4.0 lack two fields, which programs for 0.5.0 read as numbers. Only `any` allows both:
+// every other type of an optional field is read with `undefined`.
+// oxlint-disable-next-line typescript/no-explicit-any -- see above
+type OptionalCount = any
+
 /**
  * What a search has tried.
  *
@@ -38,10 +43,18 @@ export interface Tally {
    * @since 0.4.0
    */
   readonly unconfirmed: number
-  /** How many runs had wrong final reads, but passed with a longer quiet period. */
-  readonly late: number
-  /** How many more runs were stopped early. */
-  readonly unfinished: number
+  /**
+   * How many runs had wrong final reads, but passed with a longer quiet period. A search always gives this number.
+   *
+   * @since 0.5.0
+   */
+  readonly late?: OptionalCount
+  /**
+   * How many more runs were stopped early. A search always gives this number.
+   *
+   * @since 0.5.0
+   */
+  readonly unfinished?: OptionalCount
   readonly requests: number
   /**
    * How many of the requests succeeded.
@@ -55,7 +68,18 @@ export interface Tally {
   readonly faults: Readonly<Record<string, number>>
 }
 
-const count = (tally: Tally, outcome: Outcome): Tally => {
+/**
+ * A {@link Tally} as a search returns it, with all counts.
+ *
+ * @category models
+ * @since 0.6.0
+ */
+export interface FullTally extends Tally {
+  readonly late: number
+  readonly unfinished: number
+}
+
+const count = (tally: FullTally, outcome: Outcome): FullTally => {
   const faults = { ...tally.faults }
   for (const kind of outcome.faults) faults[kind] = (faults[kind] ?? 0) + 1
   return {
@@ -72,7 +96,7 @@ const count = (tally: Tally, outcome: Outcome): Tally => {
 
 /** The state of an exploration. */
 export interface State {
-  readonly tally: Tally
+  readonly tally: FullTally
   /** All runs that went wrong: confirmed or in doubt, the preferred one first. */
   readonly failures: ReadonlyArray<FailedRun>
   /** How many runs have begun. */

@@ -24,7 +24,7 @@ import * as Swarm from "./Swarm.ts"
 import { type Failure, isConfirmed, outcomeOf } from "./Trial.ts"
 import * as Validation from "./Validation.ts"
 
-export type { Tally } from "./Exploration.ts"
+export type { FullTally, Tally } from "./Exploration.ts"
 
 /**
  * The nodes and the workload under test.

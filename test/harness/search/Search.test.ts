@@ -1,4 +1,4 @@
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, expectTypeOf, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Parts from "../../../src/node/api/Parts.ts"
@@ -59,6 +59,12 @@ describe("a search", () => {
       assert.deepStrictEqual([tried.runs, tried.node_counts, Object.keys(tried.faults)], [6, [2], ["loss"]])
     })
   )
+
+  it("a tally may lack the counts that came with 0.5.0, and they are still read as numbers", () => {
+    const counts = { runs: 0, inconclusive: 0, unconfirmed: 0, requests: 0, succeeded: 0 }
+    expectTypeOf({ ...counts, node_counts: [1], faults: {} }).toExtend<Search.Tally>()
+    expectTypeOf(({ late, unfinished }: Search.Tally): number => late + unfinished).returns.toBeNumber()
+  })
 
   it.effect("shrinking keeps the settings that are fixed", () =>
     Effect.gen(function* () {
