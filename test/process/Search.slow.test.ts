@@ -88,14 +88,25 @@ it.live("a run that is far from its end when the budget is spent is judged as fa
   )
 )
 
-it.live("a program that fails only with the node names of test fails a search", () =>
+it.live("every run of a search has a node n0, also the one that is like that of test", () =>
   live(
     Effect.gen(function* () {
       const [bin, out] = [`${root}/test/harness/drivers/lockstep/nodes/breaks.cjs`, yield* emptyFolder]
       const flags = "-w echo --concurrency 1 --rate 5 --time-limit 1 --runs 4 --jobs 1 --json".split(" ")
       const { stdout } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out, "--", "needs-n0"] })
-      const found = JSON.parse(stdout)
-      assert.deepStrictEqual([found.run, found.script?.nodes], [4, ["n1"]])
+      assert.include(JSON.parse(stdout), { found: false, runs: 4 })
+    })
+  )
+)
+
+it.live("a search says first that a program fails only with more nodes than its challenge has", () =>
+  live(
+    Effect.gen(function* () {
+      const [bin, out] = [`${root}/test/harness/drivers/process/nodes/three.cjs`, yield* emptyFolder]
+      const flags = "-w unique-ids --rate 20 --time-limit 1 --runs 4 --jobs 1".split(" ")
+      const { exitCode, lines } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out] })
+      assert.strictEqual(exitCode, 1)
+      assertMentions(lines.slice(0, 3).join("\n"), "5 nodes", "--node-count 3", "duplicate-id")
     })
   )
 )

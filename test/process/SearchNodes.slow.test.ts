@@ -12,7 +12,7 @@ describe("search --bin", () => {
     live(
       Effect.gen(function* () {
         const [folder, other] = [yield* emptyFolder, yield* emptyFolder]
-        const flags = ["-w", "echo", "--jobs", "1", "--json", "--out", folder]
+        const flags = ["-w", "unique-ids", "--jobs", "1", "--json", "--out", folder]
         const command = yield* start({ args: ["search", "--bin", bin, ...flags, "--", "crashes", `${other}/pid`] })
         const pid = yield* file(other, "pid").pipe(
           Effect.filterOrFail((text) => text !== ""),

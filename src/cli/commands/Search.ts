@@ -17,7 +17,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import { unsupportedReason } from "../../harness/drivers/Validation.ts"
 import * as Faults from "../../harness/faults/Fault.ts"
 import { flagOf } from "../../harness/playground/Flags.ts"
-import type { State, Tally } from "../../harness/search/Exploration.ts"
+import type { FullTally, State } from "../../harness/search/Exploration.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
@@ -26,7 +26,6 @@ import * as Workloads from "../../harness/workload/Workloads.ts"
 import * as Settings from "../../node/gossip/Settings.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
-import * as NodeNameFlags from "../flags/NodeNameFlags.ts"
 import * as ScenarioFlags from "../flags/ScenarioFlags.ts"
 import { described } from "../flags/SearchFlags.ts"
 import * as TestFlags from "../flags/TestFlags.ts"
@@ -133,15 +132,13 @@ const spaceOf = (given: ParsedFlags): Swarm.Space<Faults.Kind> => {
 }
 
 /** The script of the run with this index. */
-const drawScript = ({ bin, node_count, workload }: ParsedFlags, space: Swarm.Space<Faults.Kind>, index: number) => {
+const drawScript = ({ bin, workload }: ParsedFlags, space: Swarm.Space<Faults.Kind>, index: number) => {
   const scenario = Swarm.draw(space, index)
   if (bin === undefined || !Swarm.usesTestDefaults(index)) return Script.fromScenario(workload, scenario)
   // Like `test`, its run demands that each type of request succeeds, unless it is cut short or chance would decide.
   const isCut = scenario.time_limit < (space.fixed.time_limit ?? TestFlags.defaultTimeLimitMs)
   const allow_inconclusive = isCut || Swarm.hasFewRequests(scenario)
-  // A program may compute with its name, so the run has the names of `test`.
-  const names = node_count === undefined ? NodeNameFlags.defaultNames.slice(0, scenario.node_count) : undefined
-  return Script.fromScenario(workload, { ...scenario, allow_inconclusive }, names)
+  return Script.fromScenario(workload, { ...scenario, allow_inconclusive })
 }
 
 /** What one search of a subject needs beside the flags. */
@@ -156,7 +153,7 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
   const { defaultJobs, space, startedAt, ...progress } = stage
   const { budget, json, runs } = given
   const { clientsPerNode, fixed } = space
-  const printTally = (tally: Tally) =>
+  const printTally = (tally: FullTally) =>
     Console.log(
       json ? JSON.stringify({ found: false, ...tally }) : SearchText.formatTally(tally, space.nemesis).join("\n")
     )
@@ -164,6 +161,11 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
   const tally = yield* Searches.execute(subject, {
     ...progress,
     scriptOf: (index) => drawScript(given, space, index),
+    conditions: (index) => ({
+      fixed: { ...fixed, clientsPerNode },
+      draw: ({ clientsPerNode: perNode, ...settings }) =>
+        drawScript(given, { ...space, fixed: settings, clientsPerNode: perNode }, index)
+    }),
     fixedOf: ({ nodes }) =>
       clientsPerNode === undefined ? fixed : { ...fixed, concurrency: clientsPerNode * nodes.length },
     budget: { runs: runs ?? Infinity, timeMs: startedAt + budgetMs - (yield* Clock.currentTimeMillis) },

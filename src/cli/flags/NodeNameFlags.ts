@@ -15,7 +15,7 @@ import * as Process from "../Process.ts"
 import type { FlagValues } from "./ScenarioFlags.ts"
 
 /** The nodes of `test`, unless a flag names or counts them. */
-export const defaultNames: ReadonlyArray<NodeId> = ["n1", "n2", "n3", "n4", "n5"]
+const defaultNames: ReadonlyArray<NodeId> = ["n1", "n2", "n3", "n4", "n5"]
 const defaultNodes = defaultNames.join()
 const countRange = Scenario.ranges.node_count
 

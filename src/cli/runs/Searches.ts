@@ -9,8 +9,8 @@ import * as FileSystem from "effect/FileSystem"
 import * as Path from "effect/Path"
 import type * as Scope from "effect/Scope"
 import { Unsupported } from "../../harness/drivers/lockstep/Unsupported.ts"
-import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
+import * as Conditions from "../../harness/search/Conditions.ts"
 import * as Exploration from "../../harness/search/Exploration.ts"
 import * as Lateness from "../../harness/search/Lateness.ts"
 import type { Guard } from "../../harness/search/LoadGuard.ts"
@@ -69,6 +69,8 @@ export interface Options {
   readonly scriptOf: (index: number) => Script.Script
   /** The settings that the shrinking of a script must keep. */
   readonly fixedOf: (script: Script.Script) => Settings
+  /** How the run with this index is drawn under other conditions. Default: the user has chosen them all. */
+  readonly conditions?: (index: number) => Pick<Conditions.Options<never, never>, "draw" | "fixed">
   readonly budget: Exploration.Budget
   /** The limit on the time of shrinking. What the search has left of its budget is added: up to half as much. */
   readonly shrinkMs: number
@@ -84,7 +86,7 @@ export interface Options {
   /** Called whenever a run of the search has ended. */
   readonly onProgress?: (state: Exploration.State) => void
   /** Prints what was tried, if the search ends or is interrupted without a confirmed failure. Default: nothing. */
-  readonly printTally?: (tally: Exploration.Tally) => Effect.Effect<void>
+  readonly printTally?: (tally: Exploration.FullTally) => Effect.Effect<void>
 }
 
 /** The default limit on the time of a search, and on that of a shrink. */
@@ -107,13 +109,17 @@ const writeScript = Effect.fnUntraced(
 /** A failing run, before and after shrinking. */
 interface Found extends Preference.FailedRun {
   readonly shrunk: Shrinker.Shrunk
+  /** The sentence that names the condition which the failure needs, if there is one. */
+  readonly cause?: string | undefined
 }
 
-/** Whether the final reads were wrong in a run that did not wait for its nodes. */
-const mayBeLate = ({ category, script }: Failure): boolean =>
-  category === "convergence" && Script.toScenario(script).quiet <= Scenario.defaults.quiet
+/** What is wrong with a run. It is printed first, because a reader may get no further. */
+const formatWhy = (cause: string | undefined, { evidence }: Failure): ReadonlyArray<string> => [
+  ...(cause === undefined ? [] : Terminal.wrap(cause, Terminal.terminalWidth)),
+  ...evidence
+]
 
-const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson: boolean): string => {
+const formatFound = ({ cause, failure, index, shrunk }: Found, command: string, isJson: boolean): string => {
   const { ending, repeats, runs, smallest } = shrunk
   const { seed } = failure.script
   if (isJson) {
@@ -123,6 +129,7 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
       run: index + 1,
       seed,
       kind,
+      cause,
       evidence,
       shrink_runs: runs,
       ending,
@@ -133,12 +140,10 @@ const formatFound = ({ failure, index, shrunk }: Found, command: string, isJson:
   }
   const origin = `Run ${number(index + 1)} (seed ${seed}) fails: ${SearchText.formatSize(failure.script)}.`
   return [
-    ...Terminal.wrap(`${origin} ${SearchText.formatEnding(shrunk)}`, Terminal.terminalWidth),
+    ...formatWhy(cause, smallest),
     "",
-    ...SearchText.formatFailure(smallest),
-    ...(mayBeLate(smallest)
-      ? Terminal.paragraph("The run has only the quiet period of test, so the nodes may just be too slow for it.")
-      : []),
+    ...Terminal.wrap(`${origin} ${SearchText.formatEnding(shrunk)}`, Terminal.terminalWidth),
+    ...SearchText.formatRun(smallest),
     "",
     `This ${ending === "not-deterministic" ? "tries again" : "repeats it"}:`,
     `  ${command}`
@@ -149,17 +154,17 @@ const formatDoubted = ({ failure, index }: Preference.FailedRun, command: string
   [
     `run ${number(index + 1)} (seed ${failure.script.seed}) went wrong in a way that a lack of time may explain, and no ` +
       "replay has confirmed it. Raise --budget, or search on an idle machine.",
-    ...SearchText.formatFailure(failure),
+    ...SearchText.formatRun(failure),
     "This tries it again:",
     `  ${command}`
   ].join("\n")
 
 const formatOther = ({ failure, index }: Preference.FailedRun): string =>
   [
+    "",
     `Run ${number(index + 1)} (seed ${failure.script.seed}) shows a further failure, ` +
       (isConfirmed(failure) ? "which is not shrunk:" : "which a lack of time may explain:"),
-    ...failure.evidence,
-    ""
+    ...failure.evidence
   ].join("\n")
 
 const formatSearching = (runs: number, failed: Preference.FailedRun | undefined, elapsedMs: number): string =>
@@ -169,37 +174,32 @@ const formatSearching = (runs: number, failed: Preference.FailedRun | undefined,
 const formatShrinking = ({ shrunk: { runs, smallest } }: Found): string =>
   `shrinking, run ${number(runs)}: ${SearchText.formatSize(smallest.script)}`
 
-/** Shrinks a failure. A candidate that virtual time cannot run is rejected. */
-const shrink = <E, R>(
-  { guard, trial }: Workers<E, R>,
-  options: Omit<Shrinker.Options<never, never>, "realTimeJobs" | "trial">,
-  jobs: number
-) =>
-  guard === undefined
-    ? Shrinker.shrink({
-        ...options,
-        trial: (script) =>
-          Effect.catchIf(
-            trial(script),
-            (error) => error instanceof Unsupported,
-            () => Effect.succeed({ failure: undefined })
-          )
-      })
-    : Shrinker.shrink({ ...options, trial, realTimeJobs: jobs })
+/** Makes the runs that follow the search. One that virtual time cannot make shows nothing. */
+const runnerOf = <E, R>({ guard, trial }: Workers<E, R>): Conditions.Runner<E | Unsupported, R> => ({
+  isRealTime: guard !== undefined,
+  trial: (script) =>
+    Effect.catchIf(
+      trial(script),
+      (error) => guard === undefined && error instanceof Unsupported,
+      () => Effect.succeed({ failure: undefined, isInconclusive: true })
+    )
+})
 
 /** Searches. Fails after printing the run that went wrong if there is one, and otherwise returns what was tried. */
 export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>, options: Options) {
-  const { budget, fixedOf, folder, from = Exploration.initial, isJson, jobs, scriptOf, shrinkMs } = options
+  const { budget, conditions, fixedOf, folder, from = Exploration.initial, isJson, jobs, scriptOf, shrinkMs } = options
   const startedAt = yield* Clock.currentTimeMillis
   const remainingMs = Effect.map(Clock.currentTimeMillis, (now) => startedAt + budget.timeMs - now)
   let state = from
   let found: Found | undefined
   let others: ReadonlyArray<Preference.FailedRun> = []
+  let causeOfDoubted: string | undefined
   const current = (): Found | undefined => found
 
   const endWithoutFinding = Effect.gen(function* () {
-    yield* options.printTally?.(state.tally) ?? Effect.void
     const [doubted] = state.failures
+    if (doubted !== undefined) yield* Console.error([...formatWhy(causeOfDoubted, doubted.failure), ""].join("\n"))
+    yield* options.printTally?.(state.tally) ?? Effect.void
     if (doubted === undefined) return
     const command = subject.replayCommand(yield* writeScript(doubted.failure.script, folder), undefined)
     return yield* new Process.NoResult({ message: formatDoubted(doubted, command) })
@@ -209,12 +209,14 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     const concurrency = Math.min(options.searchJobs ?? jobs, budget.runs)
     const workers = yield* subject.start(concurrency, jobs)
     const { guard, runTwice, trial } = workers
-    let isShrinking = false
+    let phase: "searching" | "explaining" | "shrinking" = "searching"
     const line = yield* Progress.showOrLogLine(
       Effect.map(Clock.currentTimeMillis, (now) =>
-        isShrinking && found !== undefined
-          ? formatShrinking(found)
-          : formatSearching(state.tally.runs, state.failures[0], now - startedAt)
+        phase === "explaining"
+          ? "trying the run under other conditions"
+          : phase === "shrinking" && found !== undefined
+            ? formatShrinking(found)
+            : formatSearching(state.tally.runs, state.failures[0], now - startedAt)
       )
     )
     let hasDiverged = false
@@ -257,43 +259,68 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
         () => Effect.void
       )
     )
+    phase = "explaining"
+    const runner = runnerOf(workers)
+    const findCause = ({ failure, index }: Preference.FailedRun, shrunk?: Script.Script) =>
+      // Of the nodes that do not start, only one that exits may have been told something that it did not expect.
+      conditions === undefined || (!failure.hasRun && failure.cause !== "exit")
+        ? Effect.undefined
+        : Exploration.within(shrinkMs, Conditions.findCause({ ...runner, ...conditions(index), failure }, shrunk))
     const first = current()
-    if (first === undefined) return
+    if (first === undefined) {
+      // A run that is slow under some condition takes long to confirm, so it is often still in doubt by now.
+      const [doubted] = state.failures
+      causeOfDoubted = doubted && (yield* findCause(doubted))?.text
+      return
+    }
     const { failure, index } = first
+    const timeMs = shrinkMs + Math.max(0, Math.min(shrinkMs / 2, yield* remainingMs))
+    // This comes first, so that it is known even if shrinking is interrupted.
+    const cause = yield* findCause(first)
     // If even the first run cannot be made, the program is the cause, and no script would help.
     if (!failure.hasRun && (index === 0 || state.tally.requests === 0)) {
       const hint = yield* subject.adviseOnStart ?? Effect.undefined
       return yield* new Process.NoResult({
-        message: [...failure.evidence, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
+        message: [...formatWhy(cause?.text, failure), ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
       })
     }
-    isShrinking = true
-    const shrunk: Shrinker.Shrunk =
-      hasDiverged || !failure.hasRun
-        ? { smallest: failure, runs: 0, ending: hasDiverged ? "not-deterministic" : "cannot-run" }
-        : yield* shrink(
-            workers,
-            {
-              failure,
-              simplify: subject.simplify,
-              fixed: fixedOf(failure.script),
-              budget: {
-                runs: Shrinker.defaultRuns,
-                timeMs: shrinkMs + Math.max(0, Math.min(shrinkMs / 2, yield* remainingMs))
-              },
-              onProgress: (partial) => (found = { ...first, shrunk: { ...partial, ending: "interrupted" } })
-            },
-            jobs
-          )
-    found = { ...first, shrunk }
+    if (hasDiverged || !failure.hasRun) {
+      const ending = hasDiverged ? "not-deterministic" : "cannot-run"
+      found = { ...first, cause: cause?.text, shrunk: { ...first.shrunk, ending } }
+      return
+    }
+    const explain = (shrunk: Shrinker.Shrunk): Found => ({
+      ...first,
+      shrunk,
+      cause: cause?.isIn(shrunk.smallest.script) === true ? cause.text : undefined
+    })
+    found = explain(first.shrunk)
+    phase = "shrinking"
+    const shrunk = yield* Shrinker.shrink({
+      failure,
+      trial: runner.trial,
+      simplify: subject.simplify,
+      fixed: fixedOf(failure.script),
+      budget: { runs: Shrinker.defaultRuns, timeMs },
+      realTimeJobs: runner.isRealTime ? jobs : undefined,
+      onProgress: (partial) => (found = explain({ ...partial, ending: "interrupted" }))
+    })
+    found = explain(shrunk)
+    if (found.cause !== undefined) return
+    phase = "explaining"
+    const other = cause && (yield* findCause(first, shrunk.smallest.script))
+    found = {
+      ...found,
+      cause: other?.text ?? (yield* Exploration.within(shrinkMs, Conditions.explainSlowness(runner, shrunk)))
+    }
   }).pipe(Effect.scoped)
 
   const print = Effect.fnUntraced(function* (result: Found) {
     const { repeats, smallest } = result.shrunk
     const command = subject.replayCommand(yield* writeScript(smallest.script, folder), repeats)
+    yield* Console.log(formatFound(result, command, isJson))
     for (const other of Arr.dedupeWith([result, ...others], (a, b) => isSame(a.failure, b.failure)).slice(1))
       yield* Console.error(formatOther(other))
-    yield* Console.log(formatFound(result, command, isJson))
     return command
   })
   yield* Effect.onInterrupt(findAndShrink, () => {

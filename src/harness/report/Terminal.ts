@@ -6,8 +6,8 @@ import { printable } from "./PlainText.ts"
 /** The maximum line length, so that a terminal does not wrap the output itself. */
 export const terminalWidth = 80
 
-/** Where a line may be broken: not between a number and its unit, and not before a separating `·`. */
-const betweenWords = / (?!(?:ms|s|[kMG]?B|%)(?:\W|$)|·)/
+/** Where a line may be broken: not between a number and its unit, not before a separating `·`, and not in `(--flag value)`. */
+const betweenWords = / (?!(?:ms|s|[kMG]?B|%)(?:\W|$)|·|(?<=--[a-z-]+ )\w+(?:\)| --))/
 
 /** Escapes the control characters of a text, line feeds included, so that it stays one line of plain text. */
 export const line = (text: string): string => printable(text).replaceAll("\n", "\\n")

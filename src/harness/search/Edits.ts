@@ -1,5 +1,5 @@
 /**
- * Edits of a script. None shortens the quiet period or moves a fault into it, so correct nodes pass the result.
+ * Edits of a script. None that is kept shortens the quiet period or moves a fault into it, so correct nodes pass the result.
  */
 import * as Struct from "effect/Struct"
 import type { NodeId } from "../../node/protocol/Message.ts"
@@ -50,6 +50,19 @@ export const withQuiet = (script: Script, quietMs: number): Script => {
     ...script,
     quiet: Math.ceil(quietMs),
     ...(max_messages !== undefined && { max_messages: Math.min(1e9, Math.ceil(max_messages * growth)) })
+  }
+}
+
+/** In real time, candidates wait no longer for their nodes than Maelstrom does. A result is confirmed with the full waits. */
+export const shortenWaits = (script: Script): Script => {
+  const { convergence_timeout, liveness_timeout } = script
+  const quiet = Math.min(toScenario(script).quiet, Scenario.defaults.quiet)
+  const maxWaitMs = Math.max(3000, Scenario.defaults.quiet - quiet)
+  return {
+    ...script,
+    quiet,
+    ...(convergence_timeout !== undefined && { convergence_timeout: Math.min(convergence_timeout, maxWaitMs) }),
+    ...(liveness_timeout !== undefined && { liveness_timeout: Math.min(liveness_timeout, maxWaitMs) })
   }
 }
 

@@ -5,7 +5,7 @@ import * as Words from "../../node/text/Words.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import type { MessageFate } from "../history/Inputs.ts"
 import * as Terminal from "../report/Terminal.ts"
-import type { Tally } from "./Exploration.ts"
+import type { FullTally } from "./Exploration.ts"
 import type { Script } from "./Script.ts"
 import type { Ending, Shrunk } from "./Shrinker.ts"
 import type { Failure } from "./Trial.ts"
@@ -67,16 +67,15 @@ const formatEvents = ({ begunAt, script: { fates, faults, requests } }: Failure)
   ]
 }
 
-/** A failing run: its size, what happens in it, and what is wrong. */
-export const formatFailure = (failure: Failure): ReadonlyArray<string> => {
+/** A failing run: its size, and what happens in it. */
+export const formatRun = (failure: Failure): ReadonlyArray<string> => {
   const { latency = 0, latency_dist } = failure.script
   const network = latency === 0 ? "" : `, ${latency_dist ?? "constant"} latency of ${number(latency)} ms`
-  return [
-    ...Terminal.paragraph(`${formatSize(failure.script)}${network}:`),
-    ...formatEvents(failure),
-    ...failure.evidence
-  ]
+  return [...Terminal.paragraph(`${formatSize(failure.script)}${network}:`), ...formatEvents(failure)]
 }
+
+/** A failing run, and what is wrong with it. */
+export const formatFailure = (failure: Failure): ReadonlyArray<string> => [...formatRun(failure), ...failure.evidence]
 
 const endings: Readonly<Record<Ending, (runs: string) => string>> = {
   done: (runs) => `Shrunk in ${runs}.`,
@@ -94,7 +93,7 @@ export const formatEnding = ({ ending, repeats, runs }: Shrunk): string =>
   (repeats === undefined ? "" : ` The result failed in ${repeats.failed} of ${repeats.of} further runs.`)
 
 /** What a search without a failure has tried. It also names the kinds of fault that it never injected. */
-export const formatTally = (tally: Tally, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
+export const formatTally = (tally: FullTally, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
   const { faults, inconclusive, late, node_counts, requests, runs, succeeded, unconfirmed, unfinished } = tally
   if (runs === 0)
     return Terminal.paragraph(

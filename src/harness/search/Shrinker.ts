@@ -6,14 +6,13 @@ import { identity } from "effect/Function"
 import * as Result from "effect/Result"
 import type { WireBody } from "../../node/protocol/Message.ts"
 import * as Requests from "../drivers/Requests.ts"
-import * as Scenario from "../drivers/Scenario.ts"
 import type { Operation } from "../history/History.ts"
 import type { Workload } from "../workload/Workload.ts"
 import { descend } from "./Descent.ts"
-import { roundTimes } from "./Edits.ts"
+import { roundTimes, shortenWaits } from "./Edits.ts"
 import { type Budget, within } from "./Exploration.ts"
 import * as Passes from "./Passes.ts"
-import { type Script, toScenario } from "./Script.ts"
+import type { Script } from "./Script.ts"
 import type { Settings } from "./Swarm.ts"
 import { dependsOnSize, type Failure, isSame, type Outcome } from "./Trial.ts"
 
@@ -114,19 +113,6 @@ const lengthOf = ({ script: { fates, requests } }: Failure): number =>
 /** The shortest first, and then the one with the fewest other parts; among equals, the latest. */
 const bySize = (failures: ReadonlyArray<Failure>): ReadonlyArray<Failure> =>
   failures.toReversed().toSorted((a, b) => lengthOf(a) - lengthOf(b) || restOf(a) - restOf(b))
-
-/** In real time, candidates wait no longer for their nodes than Maelstrom does. The result is confirmed with the full waits. */
-const shortenWaits = (script: Script): Script => {
-  const { convergence_timeout, liveness_timeout } = script
-  const quiet = Math.min(toScenario(script).quiet, Scenario.defaults.quiet)
-  const maxWaitMs = Math.max(3000, Scenario.defaults.quiet - quiet)
-  return {
-    ...script,
-    quiet,
-    ...(convergence_timeout !== undefined && { convergence_timeout: Math.min(convergence_timeout, maxWaitMs) }),
-    ...(liveness_timeout !== undefined && { liveness_timeout: Math.min(liveness_timeout, maxWaitMs) })
-  }
-}
 
 /** In real time, an accepted candidate gets this many more runs, because its failure may have been luck. */
 const confirmations = 3

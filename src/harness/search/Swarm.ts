@@ -286,7 +286,7 @@ const settingsOfTest = (fixed: Settings, index: number) => ({
 })
 
 /** The least time without progress for which a search waits before it blames the nodes. */
-const minPatienceMs = 20_000
+export const minPatienceMs = 20_000
 
 /** For each pair of nodes, this allows ten messages per request, and a timer of 5 ms. */
 const messageLimit = (scenario: Omit<Scenario.Scenario, "nemesis">): number => {

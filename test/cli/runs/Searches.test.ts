@@ -7,7 +7,7 @@ import * as TestClock from "effect/testing/TestClock"
 import * as TestConsole from "effect/testing/TestConsole"
 import * as Searches from "../../../src/cli/runs/Searches.ts"
 import { Unsupported } from "../../../src/harness/drivers/lockstep/Unsupported.ts"
-import { parse, type Script } from "../../../src/harness/search/Script.ts"
+import { parse, type Script, toScenario } from "../../../src/harness/search/Script.ts"
 import type { Trial } from "../../../src/harness/search/Trial.ts"
 import { failure, outcomeOf, script } from "../../harness/search/Outcomes.ts"
 
@@ -16,7 +16,8 @@ const search = Effect.fnUntraced(
   function* (
     workers: Searches.Workers<never, never>,
     timeMs: number,
-    interruption: Effect.Effect<void> = Effect.never
+    interruption: Effect.Effect<void> = Effect.never,
+    more: Partial<Searches.Options> = {}
   ) {
     const subject: Searches.Subject<never, never> = {
       start: () => Effect.succeed(workers),
@@ -34,7 +35,8 @@ const search = Effect.fnUntraced(
         shrinkMs: 200,
         jobs: 3,
         folder,
-        isJson: true
+        isJson: true,
+        ...more
       })
     )
     const error = yield* Effect.raceFirst(failed, Effect.as(interruption, undefined))
@@ -61,8 +63,28 @@ it.effect.each([
     const trial = () => Effect.succeed(outcomeOf({ ...failure, isDoubtful: true, evidence: ["value 7 is lost"] }))
     const { error, saved } = yield* search({ trial, guard: { trial, recheck: () => recheck } }, 200)
     assert.strictEqual(error?._tag, "NoResult")
-    assert.include(error?.message, "value 7 is lost")
+    assert.include((yield* TestConsole.errorLines).join(), "value 7 is lost")
     assert.deepStrictEqual(saved, script)
+  })
+)
+
+it.effect("a search whose failure stays in doubt still names the condition that it needs", () =>
+  Effect.gen(function* () {
+    const draw = ({ latency = 50 }): Script => ({ ...script, workload: "kafka", nodes: ["n0", "n1"], latency })
+    const trial = (one: Script) =>
+      Effect.succeed(outcomeOf(one.latency === 0 ? undefined : { ...failure, script: one, isDoubtful: true }))
+    const { error } = yield* search(
+      { trial, guard: { trial, recheck: () => Effect.undefined } },
+      10_000,
+      Effect.never,
+      {
+        scriptOf: () => draw({}),
+        conditions: () => ({ fixed: {}, draw }),
+        shrinkMs: 10_000
+      }
+    )
+    assert.strictEqual(error?._tag, "NoResult")
+    assert.include((yield* TestConsole.errorLines).join(), "--latency 0")
   })
 )
 
@@ -91,11 +113,12 @@ it.effect("a search that is interrupted shows and saves a run in progress that h
 )
 
 it.effect.each([
-  [10_000, true],
-  [30_000, false]
-] as const)("a value that is missing after %i ms of quiet is said to be perhaps only late: %s", ([quiet, isSaid]) =>
+  [15_000, true],
+  [Infinity, false]
+] as const)("nodes that need %d ms of quiet for a value are said to be only slow: %s", ([neededMs, isSaid]) =>
   Effect.gen(function* () {
-    const trial = (one: Script) => Effect.succeed(outcomeOf({ ...failure, script: { ...one, quiet } }))
+    const trial = (one: Script) =>
+      Effect.succeed(outcomeOf(toScenario(one).quiet < neededMs ? { ...failure, script: one } : undefined))
     const fs = yield* FileSystem.FileSystem
     const subject = {
       start: () => Effect.succeed({ trial }),

@@ -1,0 +1,243 @@
+/**
+ * Finds the condition that a failure needs: a setting that the search has drawn, and that the workload's challenge does not have.
+ *
+ * The failing run is drawn again as flags would fix it. If it passes with all settings of the challenge, the cause is the setting in
+ * which a failing and a passing run differ. Another size or load makes another run, which a rare bug passes by chance. So every run
+ * is tried with several seeds, and such a setting is blamed only if all of them fail with it, and none without.
+ */
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Stream from "effect/Stream"
+import * as Struct from "effect/Struct"
+import { number, plural } from "../../node/text/Words.ts"
+import { clientCount } from "../drivers/Requests.ts"
+import * as Scenario from "../drivers/Scenario.ts"
+import { candidatesFor, type Challenge } from "./Challenges.ts"
+import { durationOf, shortenWaits, truncate, withQuiet } from "./Edits.ts"
+import { type Script, toScenario } from "./Script.ts"
+import type { Shrunk } from "./Shrinker.ts"
+import { minPatienceMs, type Settings } from "./Swarm.ts"
+import { type Failure, isConfirmed, type Outcome } from "./Trial.ts"
+
+/** What the flags of a search fix. */
+export interface Fixed extends Settings {
+  readonly clientsPerNode?: number | undefined
+}
+
+/** The settings of a run or of a challenge. */
+type Values = Omit<Challenge, "name">
+
+/** A setting that a search draws. */
+interface Condition {
+  readonly name: keyof Values
+  readonly flag: string
+  /** Whether a run goes beyond a challenge. Less latency or load does not. */
+  readonly differs: (run: Values, challenge: Values) => boolean
+  /** Follows "It fails with". */
+  readonly describe: (run: Values) => string
+  /** Whether the run keeps its requests and faults when this changes, so that one seed shows its effect. Default: false. */
+  readonly isPaired?: boolean
+}
+
+/** The most telling come first. */
+const conditions: ReadonlyArray<Condition> = [
+  {
+    name: "latency",
+    flag: "--latency",
+    differs: (run, challenge) => run.latency > challenge.latency,
+    describe: ({ latency }) => `a latency of ${number(latency)} ms`,
+    isPaired: true
+  },
+  {
+    name: "latency_dist",
+    flag: "--latency-dist",
+    differs: (run, challenge) => run.latency > 0 && run.latency_dist !== challenge.latency_dist,
+    describe: ({ latency_dist }) => `${latency_dist} latency`,
+    isPaired: true
+  },
+  {
+    name: "topology",
+    flag: "--topology",
+    differs: (run, challenge) => run.node_count > 2 && run.topology !== challenge.topology,
+    describe: ({ topology }) => `the topology ${topology}`,
+    isPaired: true
+  },
+  {
+    name: "node_count",
+    flag: "--node-count",
+    differs: (run, challenge) => run.node_count !== challenge.node_count,
+    describe: ({ node_count }) => plural(node_count, "node", "nodes")
+  },
+  {
+    name: "clientsPerNode",
+    flag: "--concurrency",
+    differs: (run, challenge) => run.clientsPerNode > challenge.clientsPerNode,
+    describe: ({ clientsPerNode }) => `${number(clientsPerNode)} clients for each node`
+  },
+  {
+    name: "rate",
+    flag: "--rate",
+    differs: (run, challenge) => run.rate > challenge.rate,
+    describe: ({ rate }) => `${number(rate)} requests a second`
+  },
+  {
+    name: "time_limit",
+    flag: "--time-limit",
+    differs: (run, challenge) => run.time_limit > challenge.time_limit,
+    describe: ({ time_limit }) => `${number(time_limit / 1000)} s of requests`
+  }
+]
+
+/** The settings of a drawn or a shrunk script. */
+const valuesOf = (script: Script): Values => {
+  const scenario = toScenario(script)
+  return {
+    ...scenario,
+    // Shrinking may have turned the latency into the delays of single messages.
+    latency: script.fates.reduce((most, { delay = 0 }) => Math.max(most, delay), scenario.latency),
+    // Only the nodes of broadcast are sent a topology.
+    topology: script.workload === "broadcast" ? scenario.topology : Scenario.defaults.topology,
+    clientsPerNode: clientCount(scenario) / scenario.node_count,
+    rate: script.rate ?? (1000 * script.requests.length) / scenario.time_limit
+  }
+}
+
+/** A fixed number of clients fits only so many nodes. */
+const isFixed = ({ name }: Condition, fixed: Fixed): boolean =>
+  fixed[name] !== undefined || (fixed.concurrency !== undefined && (name === "node_count" || name === "clientsPerNode"))
+
+/** Gives these conditions the values of a challenge. At a lower rate the run lasts longer, so that it keeps its requests if it can. */
+const takeBack = (some: ReadonlyArray<Condition>, run: Values, challenge: Values, fixed: Fixed): Fixed => {
+  const names = some.map(({ name }) => name)
+  const time_limit = Math.min(challenge.time_limit, Math.ceil((run.time_limit * run.rate) / challenge.rate))
+  return { ...(names.includes("rate") && { time_limit }), ...Struct.pick(challenge, names), ...fixed }
+}
+
+const formatCause = ({ describe, flag, name }: Condition, run: Values, challenge: Challenge): string => {
+  const value = name === "time_limit" ? challenge.time_limit / 1000 : challenge[name]
+  const fix = `${flag} ${value}${name === "clientsPerNode" ? "n" : ""}`
+  return `It fails with ${describe(run)}, and passes with ${value}, which ${challenge.name} uses (${fix}).`
+}
+
+type RunResult = Pick<Outcome, "failure" | "isInconclusive">
+
+/** Makes the runs of an experiment. */
+export interface Runner<E, R> {
+  readonly trial: (script: Script) => Effect.Effect<RunResult, E, R>
+  /** If so, the runs are made at once. */
+  readonly isRealTime: boolean
+}
+
+const seedCount = 3
+
+const concurrencyOf = ({ isRealTime }: { readonly isRealTime: boolean }) => (isRealTime ? "unbounded" : 1)
+
+/** Whether a script has such an outcome with its own seed and the next ones. The first other outcome ends the runs. */
+const always =
+  (isExpected: (outcome: RunResult) => boolean) =>
+  <E, R>(runner: Runner<E, R>, script: Script): Effect.Effect<boolean, E, R> =>
+    Stream.range(0, seedCount - 1).pipe(
+      Stream.mapEffect((offset) => runner.trial({ ...script, seed: toScenario(script).seed + offset }), {
+        concurrency: concurrencyOf(runner),
+        unordered: true
+      }),
+      Stream.filter((outcome) => !isExpected(outcome)),
+      Stream.runHead,
+      Effect.map(Option.isNone)
+    )
+
+const alwaysPasses = always(({ failure, isInconclusive }) => failure === undefined && !isInconclusive)
+const neverFails = always(({ failure }) => failure === undefined)
+
+/** What explains a failure. */
+export interface Cause {
+  /** One sentence, with the flag that makes the run pass. */
+  readonly text: string
+  /** Whether a script still has the condition. If shrinking could remove it, it was not the cause. */
+  readonly isIn: (script: Script) => boolean
+}
+
+/** Options for {@link findCause}. */
+export interface Options<E, R> extends Runner<E, R> {
+  readonly failure: Failure
+  /** The settings that the user has chosen. They are never blamed. */
+  readonly fixed: Fixed
+  /** Draws the failing run again, with these settings fixed. */
+  readonly draw: (fixed: Fixed) => Script
+}
+
+/** The settings with which a failing script ends its run. */
+const endSettings = ["convergence_timeout", "liveness_timeout", "stale_reads"] as const
+
+/** A run with fewer requests passes or fails mostly by chance. It is made longer, up to the default duration. */
+const minRequests = 30
+
+/** Gives a drawn script the end of the failing one, and a duration that shows something at little cost. */
+const prepare = <E, R>(drawn: Script, { failure, fixed, isRealTime }: Options<E, R>): Script => {
+  const { rate, time_limit } = toScenario(drawn)
+  const durationMs =
+    fixed.time_limit === undefined
+      ? Math.max(time_limit, Math.min(Scenario.defaults.time_limit, Math.ceil((1000 * minRequests) / rate)))
+      : // A user may fix a duration of hours, of which a run that was stopped has needed little.
+        Math.min(time_limit, Math.max(1000, durationOf(failure.script)))
+  const script = {
+    ...withQuiet(truncate(Struct.omit(drawn, endSettings), durationMs), toScenario(failure.script).quiet),
+    ...Struct.pick(failure.script, endSettings)
+  }
+  return isRealTime ? shortenWaits(script) : script
+}
+
+/**
+ * Finds the most telling cause. There is none if the run also fails as its challenge would make it. With `shrunk`, only the
+ * conditions that this script still has are suspects.
+ */
+export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, R>, shrunk?: Script) {
+  const { draw, failure, fixed, isRealTime } = options
+  const drawAlike = (settings: Fixed): Script => prepare(draw(settings), options)
+  const original = drawAlike(fixed)
+  const run = valuesOf(original)
+  const concurrency = concurrencyOf(options)
+  // On a busy machine any run may fail, so failures that are all in doubt show nothing.
+  const alwaysFails = always(({ failure: again }) => again !== undefined && [failure, again].some(isConfirmed))
+  const failsAtAll = yield* Effect.cached(Effect.map(neverFails(options, original), (isSo) => !isSo))
+  const failsReliably = yield* Effect.cached(alwaysFails(options, original))
+  for (const challenge of candidatesFor(failure, fixed)) {
+    const differing = conditions.filter((one) => one.differs(run, challenge) && !isFixed(one, fixed))
+    const without = (some: ReadonlyArray<Condition>) => drawAlike(takeBack(some, run, challenge, fixed))
+    if (differing.length === 0 || !(yield* alwaysPasses(options, without(differing)))) continue
+    const isNecessary = (one: Condition) =>
+      Effect.zipWith(
+        differing.length === 1 ? Effect.succeed(true) : alwaysPasses(options, without([one])),
+        one.isPaired === true ? failsAtAll : failsReliably,
+        (passes, fails) => passes && fails,
+        { concurrent: isRealTime }
+      )
+    const isSufficient = (one: Condition) => alwaysFails(options, without(differing.filter((other) => other !== one)))
+    const isIn = (one: Condition, script: Script) => one.differs(valuesOf(script), challenge)
+    const suspects = Stream.fromIterable(differing.filter((one) => shrunk === undefined || isIn(one, shrunk)))
+    // Of nodes that rely on several conditions, none is necessary for the failure, and each is sufficient.
+    return yield* Stream.make(isNecessary, isSufficient).pipe(
+      Stream.flatMap((test) =>
+        Stream.mapEffect(suspects, (one) => Effect.map(test(one), (isSo) => (isSo ? [one] : [])), { concurrency })
+      ),
+      Stream.flattenIterable,
+      Stream.map((one): Cause => ({ text: formatCause(one, run, challenge), isIn: (script) => isIn(one, script) })),
+      Stream.runHead,
+      Effect.map(Option.getOrUndefined)
+    )
+  }
+  return undefined
+})
+
+/** Says so if a shrunk run has wrong final reads only because it waits no longer than `test` does. */
+export const explainSlowness = Effect.fnUntraced(function* <E, R>(runner: Runner<E, R>, shrunk: Shrunk) {
+  const { ending, repeats, smallest } = shrunk
+  const { quiet } = toScenario(smallest.script)
+  const isReliable = ending !== "not-deterministic" && repeats?.failed === repeats?.of
+  if (smallest.category !== "convergence" || quiet > Scenario.defaults.quiet || !isReliable) return undefined
+  const longerMs = quiet + minPatienceMs
+  return (yield* alwaysPasses(runner, withQuiet(smallest.script, longerMs)))
+    ? `It fails with a quiet period of ${number(quiet / 1000)} s before the final reads, and passes with ` +
+        `${number(longerMs / 1000)} s: the nodes lose nothing, but are too slow.`
+    : undefined
+})

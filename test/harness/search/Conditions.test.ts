@@ -1,0 +1,152 @@
+/**
+ * Which condition a failure is blamed on, with made-up nodes that fail under known conditions.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import { clientCount } from "../../../src/harness/drivers/Requests.ts"
+import { Fault } from "../../../src/harness/faults/Fault.ts"
+import * as Conditions from "../../../src/harness/search/Conditions.ts"
+import { fromScenario, type Script, toScenario } from "../../../src/harness/search/Script.ts"
+import * as Swarm from "../../../src/harness/search/Swarm.ts"
+import type { Failure } from "../../../src/harness/search/Trial.ts"
+import { assertMentions } from "../../Mentions.ts"
+import { failure, outcomeOf, script } from "./Outcomes.ts"
+
+type Run = ReturnType<typeof toScenario>
+
+/** A run that differs from every challenge in every condition. */
+const drawn = {
+  node_count: 4,
+  clientsPerNode: 4,
+  latency: 50,
+  latency_dist: "uniform",
+  topology: "line",
+  rate: 200,
+  time_limit: 30_000
+} as const
+
+interface Given {
+  readonly workload?: string
+  readonly fixed?: Conditions.Fixed
+  /** Replaces some of the drawn settings. */
+  readonly settings?: Conditions.Fixed
+  readonly found?: Partial<Failure>
+  readonly faults?: Script["faults"]
+  readonly shrunk?: Script
+  readonly isRealTime?: boolean
+}
+
+const causeOf = (fails: (run: Run) => boolean, given: Given = {}) => {
+  const { faults = [], fixed = {}, found, isRealTime = false, shrunk, workload = "broadcast" } = given
+  const draw = (flags: Conditions.Fixed): Script => {
+    const { clientsPerNode, ...settings } = { ...drawn, ...given.settings, ...flags }
+    return fromScenario(workload, Swarm.draw({ fixed: settings, clientsPerNode, nemesis: [], seed: 0 }, 1))
+  }
+  const trial = (one: Script) =>
+    Effect.succeed(outcomeOf(fails(toScenario({ ...one, nemesis: [] })) ? { ...failure, ...found } : undefined))
+  const failed = { ...failure, script: { ...draw(fixed), faults }, ...found }
+  return Conditions.findCause({ draw, fixed, isRealTime, trial, failure: failed }, shrunk)
+}
+
+const textOf = (...args: Parameters<typeof causeOf>) => Effect.map(causeOf(...args), (cause) => cause?.text)
+
+const loss = [{ from: 0, to: 1, fault: Fault.Loss({ share: 1 }) }]
+
+const needs: ReadonlyArray<{ flags: string; fails: (run: Run) => boolean; has: string; given?: Given }> = [
+  { flags: "--latency 0", has: "50 ms", fails: (run) => run.latency > 0 },
+  { flags: "--latency 0", has: "50 ms", fails: (run) => run.latency > 0, given: { isRealTime: true } },
+  {
+    flags: "--latency-dist constant",
+    has: "uniform",
+    fails: (run) => run.latency_dist !== "constant",
+    given: { fixed: { latency: 50 } }
+  },
+  { flags: "--topology grid", has: "line", fails: (run) => run.topology === "line" },
+  { flags: "--node-count 5", has: "4 nodes", fails: (run) => run.node_count < 5 },
+  { flags: "--node-count 25", has: "4 nodes", fails: (run) => run.node_count !== 25 },
+  {
+    flags: "--node-count 25",
+    has: "4 nodes",
+    fails: (run) => run.node_count !== 25,
+    given: { faults: loss, found: { hasSilence: true } }
+  },
+  {
+    flags: "--node-count 5",
+    has: "4 nodes",
+    fails: (run) => run.node_count < 5 && (run.seed === 1 || run.rate * run.time_limit >= 20_000),
+    given: { settings: { rate: 10, time_limit: 300 } }
+  },
+  { flags: "--node-count 2", has: "4 nodes", fails: (run) => run.node_count > 2, given: { workload: "kafka" } },
+  {
+    flags: "--node-count 1",
+    has: "4 nodes",
+    fails: (run) => run.node_count > 1,
+    given: { found: { hasServerMessages: false } }
+  },
+  { flags: "--concurrency 1n", has: "4 clients", fails: (run) => clientCount(run) > run.node_count },
+  { flags: "--rate 100", has: "200", fails: (run) => run.rate > 100, given: { workload: "g-counter" } },
+  { flags: "--time-limit 20", has: "30 s", fails: (run) => run.time_limit > 20_000, given: { workload: "kafka" } }
+]
+
+it.effect.each(needs)("nodes that need $flags are told that, and no other flag", ({ fails, flags, given, has }) =>
+  Effect.map(textOf(fails, given), (text) => assertMentions(text, has, `(${flags})`))
+)
+
+it.effect("nodes that rely on two conditions are told the more telling one", () =>
+  Effect.map(
+    textOf((run) => run.latency > 0 || run.node_count !== 5),
+    (text) => assertMentions(text, "(--latency 0)")
+  )
+)
+
+it.effect("the latency is blamed for a failure that only one seed shows, because the run is otherwise the same", () =>
+  Effect.map(
+    textOf((run) => run.latency > 0 && run.seed === 1),
+    (text) => assertMentions(text, "(--latency 0)")
+  )
+)
+
+const blameless: ReadonlyArray<{ what: string; fails: (run: Run) => boolean; given?: Given }> = [
+  { what: "also shows in the challenge", fails: () => true },
+  { what: "shows in the challenge with another seed", fails: (run) => run.latency > 0 || run.seed === 3 },
+  { what: "is rare, and gone by chance at another size", fails: (run) => run.node_count === 4 && run.seed === 1 },
+  { what: "needs what the user has fixed", fails: (run) => run.latency > 0, given: { fixed: { latency: 50 } } },
+  { what: "needs two nodes that work together", fails: (run) => run.node_count > 1 },
+  {
+    what: "may need a fault, which 25 nodes mask",
+    fails: (run) => run.node_count !== 25,
+    given: { faults: loss }
+  },
+  {
+    what: "load may explain, in every run with a high rate",
+    fails: (run) => run.rate > 10,
+    given: { found: { isDoubtful: true } }
+  },
+  { what: "is of a workload without a challenge", fails: (run) => run.latency > 0, given: { workload: "map" } }
+]
+
+it.effect.each(blameless)("no condition is blamed for a failure that $what", ({ fails, given }) =>
+  Effect.map(textOf(fails, given), (text) => assert.isUndefined(text))
+)
+
+it.effect("a run that was stopped early is tried under other conditions only for as long as it lasted", () =>
+  Effect.gen(function* () {
+    const durations = new Set<number>()
+    const fails = (run: Run) => durations.add(run.time_limit).size > 0
+    yield* causeOf(fails, { fixed: { time_limit: 600_000 }, found: { script: { ...script, workload: "kafka" } } })
+    assert.deepStrictEqual([...durations], [script.time_limit])
+  })
+)
+
+it.effect("a condition that shrinking has removed gives way to one that is left", () =>
+  Effect.gen(function* () {
+    const isRace = (run: Run) => run.latency > 0 && clientCount(run) > run.node_count
+    const shrunk: Script = { ...script, concurrency: 2 }
+    const first = yield* causeOf(isRace, { workload: "g-counter" })
+    assertMentions(first?.text, "--latency 0")
+    assert.isFalse(first?.isIn(shrunk))
+    const fate = { fate: "late", cause: 0, src: "n0", dest: "seq-kv", type: "read", delay: 40 } as const
+    assert.isTrue(first?.isIn({ ...shrunk, fates: [fate] }))
+    assertMentions(yield* textOf(isRace, { workload: "g-counter", shrunk }), "(--concurrency 1n)")
+  })
+)
