@@ -115,8 +115,9 @@ export const onCompare = (state: State, theirs: Digest.AsOf, peer: NodeId, env: 
   const { backoff } = state.repair
   if (backoff === undefined) return [state, []]
   const [nowMs, baseMs] = [state.clock.timeMs, Schedule.comparisonIntervalMs(state)]
-  const next =
-    publishAddress(state) === undefined ? Backoff.increase(backoff, nowMs, baseMs) : Backoff.afterPublish(nowMs, baseMs)
+  // The first node keeps its pace. If it put its digest off by the latency of another's, the leases of all would fall due at once.
+  const published = env.nodes[0] === env.self ? backoff : Backoff.afterPublish(nowMs, baseMs)
+  const next = publishAddress(state) === undefined ? Backoff.increase(backoff, nowMs, baseMs) : published
   return [updateRepair(markEqual(state, ours, peer, env), { backoff: next }), []]
 }
 

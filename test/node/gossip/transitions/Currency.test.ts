@@ -254,11 +254,14 @@ describe("the comparisons of a node that publishes", () => {
     assert.deepStrictEqual(times("compare", node.wait(3500)), sent)
   })
 
-  it("an equal digest takes the place of the node's own", () => {
-    const node = caughtUp()
+  it.each([
+    { nodes: ["n0", "n1", "n2"], sent: ["2500 all"] },
+    { nodes: ["n1", "n2"], sent: ["500 all", "2500 all"] }
+  ])("an equal digest takes the place of a node's own, unless that is the first of $nodes", ({ nodes, sent }) => {
+    const node = caughtUp({}, {}, nodes)
     node.wait(1500)
     node.compare("n2")
-    assert.deepStrictEqual(times("compare", node.wait(2000)), ["2000 all"])
+    assert.deepStrictEqual(times("compare", node.wait(2500)), sent)
   })
 
   it("a report of the transport causes a comparison unless its epoch and its state are the same", () => {
