@@ -4,9 +4,15 @@
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Queue from "effect/Queue"
+import * as Schema from "effect/Schema"
+import { BroadcastOk } from "../../src/node/protocol/Broadcast.ts"
+import * as Message from "../../src/node/protocol/Message.ts"
+import * as Node from "../../src/node/runtime/loop/Node.ts"
+import * as Handler from "../../src/node/runtime/parts/Handler.ts"
 import * as Connection from "../../src/service/nats/Connection.ts"
+import * as NatsTransport from "../../src/service/nats/NatsTransport.ts"
 import { live, run as runExecutable, start } from "../process/Executable.ts"
-import { client, cluster, node, run, server } from "./Servers.ts"
+import { client, cluster, node, pollSchedule, run, server } from "./Servers.ts"
 
 const broadcastLines = (url: string, input: string) =>
   runExecutable(input, { args: ["broadcast", "--nats", url, "--cluster", cluster, "-"] })
@@ -80,6 +86,29 @@ describe.concurrent("broadcast, read and watch", () => {
         yield* Effect.andThen(adding.send("2"), adding.end)
         assert.strictEqual(yield* adding.exitCode, 0)
         assert.deepStrictEqual(yield* requests.known("b"), [2])
+      })
+    )
+  )
+
+  it.live("broadcast reaches a program that has its own handler and no status, once", () =>
+    live(
+      Effect.gen(function* () {
+        const { url } = yield* server()
+        const handled: Array<number> = []
+        const handler = Handler.layer({
+          request: Message.body("broadcast", { message: Schema.Int }),
+          sends: [BroadcastOk],
+          handle: ({ message }, { reply }) => {
+            handled.push(message)
+            return Effect.as(Effect.sleep("1 second"), [reply({ type: "broadcast_ok" })])
+          }
+        })
+        const transport = NatsTransport.layer({ servers: url, cluster, node: "app" })
+        yield* Effect.forkScoped(Effect.provide(Node.run(handler), transport))
+        const { connection } = yield* client(url)
+        yield* Effect.retry(connection.request(`gossip.${cluster}.@any.test`, '{"type":"x"}', "1 second"), pollSchedule)
+        assert.strictEqual((yield* run(url, "broadcast", "7")).exitCode, 0)
+        assert.deepStrictEqual(handled, [7])
       })
     )
   )

@@ -1,5 +1,5 @@
 /**
- * The certificates and permissions of docs/OPERATIONS.md, with a real server.
+ * The certificates and permissions of docs/OPERATIONS.md, and narrower ones, with a real server.
  */
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
@@ -7,8 +7,8 @@ import * as FileSystem from "effect/FileSystem"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { join } from "../../src/promises.ts"
 import * as Connection from "../../src/service/nats/Connection.ts"
-import { emptyFolder, live } from "../process/Executable.ts"
-import { node, pollSchedule, run, server } from "./Servers.ts"
+import { emptyFolder, live, run as runExecutable } from "../process/Executable.ts"
+import { client, cluster, node, pollSchedule, run, server } from "./Servers.ts"
 
 /** The code block on the page that contains this text. */
 const block = (page: string, has: string): string => {
@@ -83,3 +83,30 @@ describe("the permissions in the manual", () => {
     )
   )
 })
+
+it.live("commands work for users who may not publish to all subjects of the cluster", () =>
+  live(
+    Effect.gen(function* () {
+      const allowed = { feed: ["@any"], reader: ["@any", "a", "b"] }
+      const users = Object.entries(allowed).map(([user, addresses]) => ({
+        user,
+        password: "secret",
+        permissions: { publish: addresses.map((to) => `gossip.${cluster}.${to}.cli`), subscribe: "_INBOX.>" }
+      }))
+      const authorization = { users: [{ user: "node", password: "secret" }, ...users], timeout: 60 }
+      const file = `${yield* emptyFolder}/nats.conf`
+      yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, JSON.stringify({ authorization })))
+      const { url } = yield* server("-c", file)
+      const as = (user: string) => url.replace("//", `//${user}:secret@`)
+      yield* Effect.forEach(["a", "b"], (name) => node(as("node"), name))
+      const { has, joined } = yield* client(as("node"))
+      yield* Effect.all([joined("a", "a", "b"), joined("b", "a", "b")])
+
+      assert.strictEqual((yield* run(as("feed"), "broadcast", "1")).exitCode, 0)
+      const args = ["broadcast", "--nats", as("reader"), "--cluster", cluster, "-"]
+      assert.strictEqual((yield* runExecutable("2", { args })).exitCode, 0)
+      yield* Effect.all([has("a", 2), has("b", 2)])
+      assert.sameMembers([...(yield* run(as("reader"), "read")).lines], ["1", "2"])
+    })
+  )
+)

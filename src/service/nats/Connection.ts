@@ -13,7 +13,7 @@ import * as Stream from "effect/Stream"
 import * as RunningTime from "../../node/runtime/environment/RunningTime.ts"
 import type { Connection } from "./ConnectionShape.ts"
 import * as Endpoints from "./Endpoints.ts"
-import { NatsError, NoResponders, reasonOf } from "./NatsError.ts"
+import { NatsError, NoResponders, PublishDenied, reasonOf } from "./NatsError.ts"
 import type { Options } from "./Options.ts"
 import * as Reconnect from "./Reconnect.ts"
 import type { Message, Session, Subscription } from "./Session.ts"
@@ -41,8 +41,13 @@ const timedOut = "the request timed out"
 const isNoResponders = (error: unknown): boolean =>
   Predicate.isError(error) && (error.name === "NoResponders" || isNoResponders(error.cause))
 
+const isPublishDenied = (error: unknown): boolean =>
+  Predicate.isError(error) &&
+  ((Predicate.hasProperty(error, "operation") && error.operation === "publish") || isPublishDenied(error.cause))
+
 const requestError = (error: unknown): NatsError => {
   if (isNoResponders(error)) return new NoResponders({ message: "no responders (nothing subscribes to its subject)" })
+  if (isPublishDenied(error)) return new PublishDenied({ message: reasonOf(error) })
   const isTimeout = Predicate.isError(error) && error.name === "TimeoutError"
   return new NatsError({ message: isTimeout ? timedOut : reasonOf(error) })
 }

@@ -13,6 +13,9 @@ export class NatsError extends Data.TaggedError("NatsError")<{ readonly message:
 /** Nobody subscribes to the subject of a request, so it definitely did not take effect. */
 export class NoResponders extends NatsError {}
 
+/** The server does not let this user publish to the subject of a request, so it definitely did not take effect. */
+export class PublishDenied extends NatsError {}
+
 /** Describes an error. For network errors, often only the cause has a useful message. */
 export const reasonOf = (error: unknown): string => {
   if (!Predicate.isError(error)) return String(error)

@@ -9,7 +9,7 @@ import type { BodySchema, NodeId, Tagged, WireBody } from "../../node/protocol/M
 import { envelope } from "../../node/protocol/Wire.ts"
 import type { Connection } from "./Connection.ts"
 import * as Codec from "./Codec.ts"
-import { NatsError, NoResponders } from "./NatsError.ts"
+import { NatsError, NoResponders, PublishDenied } from "./NatsError.ts"
 import * as Subjects from "./Subjects.ts"
 
 /** A request, and the schema of its reply. */
@@ -58,6 +58,7 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
         node === undefined
           ? `no node of the cluster ${cluster} answers: ${error.message}`
           : `the node ${node} of the cluster ${cluster} does not answer: ${error.message}`
+      if (error instanceof PublishDenied) return new PublishDenied({ message })
       return error instanceof NoResponders ? new NoResponders({ message }) : new NatsError({ message })
     }
   return {

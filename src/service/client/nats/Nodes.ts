@@ -45,16 +45,21 @@ export const watch = (
 /** The request for a node's status. */
 export const getStatus = { request: { type: "gossip_status" }, reply: GossipStatusOk }
 
+/** What a status says about the members. */
+interface View {
+  readonly node: string
+  readonly nodes?: ReadonlyArray<string>
+}
+
 /** The nodes that others know, and that have sent no status. */
-export const unanswered = (found: ReadonlyArray<StatusOk>): ReadonlyArray<string> => {
-  const names = new Set(found.flatMap(({ nodes }) => nodes))
+export const unanswered = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
+  const names = new Set(found.flatMap(({ nodes = [] }) => nodes))
   for (const { node } of found) names.delete(node)
   return [...names]
 }
 
 /** Whether all nodes have answered, which spares a timeout. One without the set answers with an error. */
-export const isComplete = ({ errors, replies }: Answers<StatusOk>): boolean =>
-  unanswered(replies).length <= errors.length
+export const isComplete = ({ errors, replies }: Answers<View>): boolean => unanswered(replies).length <= errors.length
 
 /** The nodes that can be asked. */
 export interface MapNodes {

@@ -8,38 +8,18 @@ import * as Stream from "effect/Stream"
 import { BroadcastOk } from "../../../node/protocol/Broadcast.ts"
 import * as Message from "../../../node/protocol/Message.ts"
 import { type Value, Values } from "../../../node/protocol/Value.ts"
-import type { Requests } from "../../nats/Requests.ts"
-import { type Client, makeStaleWarning, type Outcome, reportsReady, writeAll } from "../Client.ts"
+import type { Call, Requests } from "../../nats/Requests.ts"
+import { type Client, makeStaleWarning, type Outcome, writeAll } from "../Client.ts"
 import * as LongPoll from "../LongPoll.ts"
 import { forRequest } from "../RequestJson.ts"
-import { isRefusal } from "./Nodes.ts"
+import * as AnyNode from "./AnyNode.ts"
+import { type Failure, isRefusal } from "./Nodes.ts"
 
-const getStatus = {
-  request: { type: "gossip_status" },
-  reply: Message.body("gossip_status_ok", {
-    node: Schema.String,
-    nodes: Schema.optionalKey(Schema.Array(Schema.String)),
-    current: Schema.optionalKey(Schema.Boolean),
-    ready: Schema.optionalKey(Schema.Boolean),
-    reason: Schema.optionalKey(Schema.String)
-  })
-}
-
-/**
- * The status of the given node, or of the first that is ready. All are asked, because the server would also hand a request for any node to one
- * that hangs, for minutes after the cluster has given it up.
- */
-const statusOf = ({ ask, askAll }: Requests, given: string | undefined) =>
-  given === undefined
-    ? askAll(
-        getStatus,
-        ({ errors, replies }) =>
-          replies.some(reportsReady) ||
-          replies.every(({ nodes = [] }) => replies.length + errors.length >= nodes.length)
-      ).pipe(
-        Effect.flatMap(({ replies }) => Effect.orDie(Effect.fromNullishOr(replies.find(reportsReady) ?? replies[0])))
-      )
-    : ask(given, getStatus)
+const askGivenOrAny = <Reply extends Message.Tagged>(
+  requests: Requests,
+  given: string | undefined,
+  call: Call<Reply>
+): Effect.Effect<Reply, Failure> => (given === undefined ? AnyNode.ask(requests, call) : requests.ask(given, call))
 
 const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
 
@@ -79,7 +59,7 @@ const maxRetries = 2
 
 const makeAddAll = (requests: Requests, given: string | undefined): Client["addAll"] => {
   let node: string | undefined
-  const pick = Effect.map(statusOf(requests, given), (status) => (node = status.node))
+  const pick = Effect.map(askGivenOrAny(requests, given, AnyNode.getStatus), (status) => (node = status.node))
   const addAt = Effect.fnUntraced(function* (
     name: string,
     values: ReadonlyArray<Value>,
@@ -104,14 +84,12 @@ export const make = (
   given: string | undefined
 ): Pick<Client, "add" | "addAll" | "values" | "watchValues"> => {
   const warnIfStale = makeStaleWarning()
-  const pick = Effect.flatMap(statusOf(requests, given), (status) =>
+  const pick = Effect.flatMap(askGivenOrAny(requests, given, AnyNode.getStatus), (status) =>
     Effect.as(warnIfStale(status.node, status), status.node)
   )
   const followAny = Stream.unwrap(Effect.map(pick, (node) => follow(requests, node)))
   return {
-    add: Effect.fnUntraced(function* (value) {
-      yield* requests.ask(given ?? (yield* statusOf(requests, given)).node, broadcast(value))
-    }),
+    add: (value) => Effect.asVoid(askGivenOrAny(requests, given, broadcast(value))),
     addAll: makeAddAll(requests, given),
     values: Stream.unwrap(Effect.map(pick, (node) => pages(requests, node))),
     // An unreachable cluster is an error only at the start; later failures are retried.

@@ -13,7 +13,7 @@ import * as Schedule from "effect/Schedule"
 import type { WireBody } from "../../../node/protocol/Message.ts"
 import * as Words from "../../../node/text/Words.ts"
 import { type GetOk, limits, PutOk, RemoveOk, RemovePrefixOk } from "../../map/Messages.ts"
-import { NoResponders } from "../../nats/NatsError.ts"
+import { NoResponders, PublishDenied } from "../../nats/NatsError.ts"
 import type { Requests } from "../../nats/Requests.ts"
 import { ClientError, type Puts, type Removal, withWindow, type Write, writeAll } from "../Client.ts"
 import { forRequest } from "../RequestJson.ts"
@@ -257,7 +257,7 @@ const maxRemovalsInFlight = 32
 
 /**
  * Has one node remove the keys with a prefix that it shows, a page a request, and adds them to `removed`. Returns the last of them. It stops
- * at a node that definitely cannot, such as one before 0.5.0.
+ * at a node that definitely cannot, such as one before 0.5.0, or one that this user may not ask.
  */
 const removePages = Effect.fnUntraced(function* (session: Session, prefix: string, removed: Set<string>) {
   const [node = ""] = session.nodes
@@ -267,7 +267,8 @@ const removePages = Effect.fnUntraced(function* (session: Session, prefix: strin
     const page = yield* Effect.result(session.requests.ask(node, { request, reply: RemovePrefixOk, isFollowUp: true }))
     if (Result.isFailure(page)) {
       const error = page.failure
-      if (error instanceof NoResponders || ("definite" in error && error.definite)) return last
+      const isUndelivered = error instanceof NoResponders || error instanceof PublishDenied
+      if (isUndelivered || ("definite" in error && error.definite)) return last
       return yield* error
     }
     for (const key of page.success.keys) removed.add(key)

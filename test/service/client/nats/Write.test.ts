@@ -8,7 +8,7 @@ import * as TestClock from "effect/testing/TestClock"
 import type { Puts } from "../../../../src/service/client/Client.ts"
 import * as Write from "../../../../src/service/client/nats/Write.ts"
 import { Abort, Crash, NotSupported, TemporarilyUnavailable } from "../../../../src/node/runtime/parts/CallError.ts"
-import { NatsError, NoResponders } from "../../../../src/service/nats/NatsError.ts"
+import { NatsError, NoResponders, PublishDenied } from "../../../../src/service/nats/NatsError.ts"
 import { assertEachMentions, assertMentions } from "../../../Mentions.ts"
 import { StubCluster } from "./Stub.ts"
 
@@ -180,6 +180,16 @@ describe("the commands that write a key", () => {
       assert.isEmpty(keys.flatMap((key) => [...a.values(key), ...b.values(key)]))
       assert.deepStrictEqual(a.values("k/announced"), [1])
       if (version !== "0.4.0") assert.isBelow(requests, 50)
+    })
+  )
+
+  it.effect("a prefix is removed although the user may not ask the node that is tried first", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      for (const node of Object.values(cluster.nodes)) node.put("k", 1)
+      let forbidden: string | undefined
+      cluster.intercept = (name) => (name === (forbidden ??= name) ? new PublishDenied({ message: "no" }) : undefined)
+      assert.strictEqual(yield* finish(yield* begin(cluster, Write.removePrefix(cluster.client, undefined, "k"))), 1)
     })
   )
 

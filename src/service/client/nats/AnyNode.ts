@@ -1,0 +1,62 @@
+/**
+ * Asks any node of a cluster, by a hedged request.
+ *
+ * The request goes to the queue group, which takes no other permission and no other handler. But the server also hands it to a node that
+ * hangs, for minutes after the cluster has given that up. So if no answer comes soon, it is also sent to a node that has just told its status.
+ */
+import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
+import * as Result from "effect/Result"
+import * as Schema from "effect/Schema"
+import * as Message from "../../../node/protocol/Message.ts"
+import type { Call, Requests } from "../../nats/Requests.ts"
+import { reportsReady } from "../Client.ts"
+import { type Failure, isComplete } from "./Nodes.ts"
+
+/** The request for a node's status, of which it reads only what is needed to choose a node. */
+export const getStatus = {
+  request: { type: "gossip_status" },
+  reply: Message.body("gossip_status_ok", {
+    node: Schema.String,
+    nodes: Schema.optionalKey(Schema.Array(Schema.String)),
+    current: Schema.optionalKey(Schema.Boolean),
+    ready: Schema.optionalKey(Schema.Boolean),
+    reason: Schema.optionalKey(Schema.String)
+  })
+}
+
+/** A healthy node answers well within this time, so that the second request is rare. */
+const hedgeDelay = "500 millis"
+
+/** The first node that says that it is ready, or else any that answers. */
+const findResponsive = ({ askAll }: Requests): Effect.Effect<string | undefined, Failure> =>
+  Effect.map(
+    askAll(getStatus, (answers) => answers.replies.some(reportsReady) || isComplete(answers)),
+    ({ replies }) => (replies.find(reportsReady) ?? replies[0])?.node
+  )
+
+/** Whether a failure says nothing about the request itself, so that another node may do better. */
+const isOfRoute = ({ _tag }: Failure): boolean =>
+  _tag === "NatsError" || _tag === "NotSupported" || _tag === "TemporarilyUnavailable"
+
+/** Succeeds with a node's answer, even if that is an error, and fails if the request has reached no node that handles it. */
+const toAnswer = <A>(asked: Effect.Effect<A, Failure>): Effect.Effect<Result.Result<A, Failure>, Failure> =>
+  Effect.matchEffect(asked, {
+    onSuccess: (reply) => Effect.succeed(Result.succeed(reply)),
+    onFailure: (error) => (isOfRoute(error) ? Effect.fail(error) : Effect.succeed(Result.fail(error)))
+  })
+
+/** Sends an idempotent request. The first answer counts. If there is none, the error is that of the queue group. */
+export const ask = Effect.fnUntraced(function* <Reply extends Message.Tagged>(
+  requests: Requests,
+  call: Call<Reply>
+): Effect.fn.Return<Reply, Failure> {
+  const first = yield* Effect.forkChild(toAnswer(requests.ask(undefined, call)))
+  const hedge = Effect.flip(Fiber.join(first)).pipe(
+    Effect.timeoutOption(hedgeDelay),
+    Effect.andThen(findResponsive(requests)),
+    Effect.flatMap((node) => toAnswer(requests.ask(node, call)))
+  )
+  const answer = yield* Effect.catch(Effect.race(Fiber.join(first), hedge), () => Fiber.join(first))
+  return yield* Effect.ensuring(Effect.fromResult(answer), Fiber.interrupt(first))
+})
