@@ -70,8 +70,9 @@ export type WithValue = <A, E, R>(
 ) => Effect.Effect<A, BadRequest | E | TooLarge | Unavailable, R>
 
 /** Makes the function that reads bodies, for the requests of one server. A body is parsed only when there is room for it. */
-export const make = Effect.map(Uploads.make, (receive): WithValue => {
-  const whenRoom = FifoSemaphore.make(limits.parsedBytes)
+export const make = (): WithValue => {
+  const receive = Uploads.make()
+  const whenRoom = FifoSemaphore.make(limits.parsedBytes).run
   return ({ incoming, outgoing }, maxBytes, write) => {
     if (Number(incoming.headers["content-length"]) > maxBytes) return Effect.fail(Uploads.tooLarge(maxBytes))
     // Only now, so that a client need not send a body that is refused anyway.
@@ -88,4 +89,4 @@ export const make = Effect.map(Uploads.make, (receive): WithValue => {
       )
     )
   }
-})
+}

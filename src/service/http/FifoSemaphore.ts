@@ -3,8 +3,12 @@
  */
 import * as Effect from "effect/Effect"
 
-/** Runs an effect once its weight fits beside those that are running. One that is heavier than the whole capacity runs alone. */
-export type FifoSemaphore = <A, E, R>(weight: number, effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+/** A semaphore. */
+export interface FifoSemaphore {
+  /** Runs an effect once its weight fits beside those that are running. One that is heavier than the whole capacity runs alone. */
+  readonly run: <A, E, R>(weight: number, effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+  readonly hasWaiters: () => boolean
+}
 
 interface Waiter {
   readonly weight: number
@@ -26,7 +30,7 @@ export const make = (capacity: number): FifoSemaphore => {
     }
   }
 
-  return (weight, effect) =>
+  const run: FifoSemaphore["run"] = (weight, effect) =>
     Effect.uninterruptibleMask((restore) => {
       let start = (): void => undefined
       const waiter: Waiter = { weight, start: () => start() }
@@ -46,4 +50,6 @@ export const make = (capacity: number): FifoSemaphore => {
       })
       return Effect.ensuring(restore(Effect.andThen(turn, effect)), leave)
     })
+
+  return { run, hasWaiters: () => waiting.size > 0 }
 }

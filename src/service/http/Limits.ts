@@ -6,10 +6,10 @@
 export const limits = {
   /** No message carries more by default. The node refuses a value that comes too close. A page has no more either, so that it can be posted. */
   bodyBytes: 1024 * 1024,
-  /** Any number of bodies of up to this size are received at once. */
+  /** A body of up to this size never waits for others. */
   smallBodyBytes: 16 * 1024,
-  /** How many larger ones are. */
-  uploads: 32,
+  /** Bodies are received freely until they hold this much together. Those that then take turns may reserve as much again. */
+  uploadBytes: 32 * 1024 * 1024,
   /** The heap of the parsed bodies whose writes are not done. */
   parsedBytes: 16 * 1024 * 1024,
   /** Slow clients may keep this much of replaced values alive, even if the map has no room left. */

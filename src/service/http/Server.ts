@@ -73,7 +73,7 @@ const responseToCause = (cause: Cause.Cause<Problem>): Effect.Effect<Response> =
 
 const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
   const [clock, catchUp] = [yield* Clock.Clock, yield* CatchUp.make]
-  const [withValue, trackSlowClient] = [yield* Body.make, yield* SlowClients.make]
+  const [withValue, trackSlowClient] = [Body.make(), yield* SlowClients.make]
   const router = Router.make({
     ...(yield* MapHandlers.make(catchUp, withValue)),
     ...(yield* SetHandlers.make(withValue)),

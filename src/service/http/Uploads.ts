@@ -1,16 +1,16 @@
 /**
- * Receives the bodies of requests. Only so many large ones are received at a time, and the others wait in their sockets.
+ * Receives the bodies of requests, in a bounded number of bytes.
  *
- * They get their slots in the order of their arrival. But while some wait, one that has stalled loses its slot, and to the latest. So clients
- * that hang delay a new request by a second or two, however many they are.
+ * Bodies are read as they come until together they hold the limit. Beyond it, large ones wait in their sockets and take turns. A turn
+ * reserves all that its body still lacks, because half-read bodies could otherwise wait for each other for ever.
  */
 import type { IncomingMessage } from "node:http"
 import * as Effect from "effect/Effect"
-import * as Latch from "effect/Latch"
+import * as FifoSemaphore from "./FifoSemaphore.ts"
 import { limits } from "./Limits.ts"
 import { TooLarge, Unavailable } from "./Problems.ts"
 
-/** Receives a body, which keeps its slot until `use` is done. If the client leaves before the end, its request is interrupted. */
+/** Receives a body, whose bytes count until `use` is done. If the client leaves before the end, its request is interrupted. */
 export type Receive = <A, E, R>(
   incoming: IncomingMessage,
   maxBytes: number,
@@ -25,17 +25,8 @@ const stalled = new Unavailable({
   detail: "body: has stalled while other uploads waited; nothing was written, so send it again"
 })
 
-/** An upload has stalled if less than a small body arrives in this time. */
-const checkInterval = "1 second"
-
-interface Upload {
-  readonly incoming: IncomingMessage
-  bytes: number
-  /** Its `bytes` at the last check. */
-  checkedBytes: number
-  /** Undefined once it is complete. */
-  abort: (() => void) | undefined
-}
+/** An upload has stalled after a second without a byte. Ticks are counted, so that a pause of this process is not held against the client. */
+const stall = { tickMs: 250, ticks: 4 }
 
 /** Copies a chunk into a buffer, which grows by doubling. A list of chunks would take hundreds of bytes for each, however short. */
 const append = (buffer: Uint8Array, used: number, chunk: Uint8Array, maxBytes: number): Uint8Array => {
@@ -48,70 +39,57 @@ const append = (buffer: Uint8Array, used: number, chunk: Uint8Array, maxBytes: n
 }
 
 /** Makes the function that receives a body, for the requests of one server. */
-export const make = Effect.gen(function* () {
-  const active = new Set<Upload>()
-  /** The latest last. */
-  const waiting: Array<Upload> = []
-  const someWait = Latch.makeUnsafe()
+export const make = (): Receive => {
+  const turns = FifoSemaphore.make(limits.uploadBytes)
+  let heldBytes = 0
 
-  const askForSlot = (upload: Upload): void => {
-    if (active.size < limits.uploads) return void active.add(upload)
-    upload.incoming.pause()
-    waiting.push(upload)
-    someWait.openUnsafe()
-  }
+  return (incoming, maxBytes, use) => {
+    const length = Number(incoming.headers["content-length"] ?? maxBytes)
+    let buffer: Uint8Array = new Uint8Array()
+    let bytes = 0
 
-  const release = (upload: Upload, hasStalled = false): void => {
-    if (upload.bytes <= limits.smallBodyBytes) return
-    if (waiting.includes(upload)) waiting.splice(waiting.indexOf(upload), 1)
-    const next = !active.delete(upload) ? undefined : hasStalled ? waiting.pop() : waiting.shift()
-    if (next === undefined) return
-    active.add(next)
-    next.incoming.resume()
-  }
+    /** Reads to the end of the body, or until it must wait for its turn. Returns whether it is complete. */
+    const read = (hasTurn: boolean): Effect.Effect<boolean, TooLarge> =>
+      Effect.callback((resume) => {
+        // An idle connection keeps its last request alive, and with it these listeners.
+        const stop = (): void => void incoming.off("data", onData).off("end", onEnd)
+        const finish = (result: Effect.Effect<boolean, TooLarge>): void => {
+          stop()
+          resume(result)
+        }
+        const onEnd = (): void => finish(Effect.succeed(true))
+        const onData = (chunk: Uint8Array): void => {
+          if (bytes + chunk.length > maxBytes) return finish(Effect.fail(tooLarge(maxBytes)))
+          buffer = append(buffer, bytes, chunk, length)
+          bytes += chunk.length
+          heldBytes += chunk.length
+          if (hasTurn || bytes <= limits.smallBodyBytes || heldBytes <= limits.uploadBytes) return
+          incoming.pause()
+          finish(Effect.succeed(false))
+        }
+        // A stream that was paused at its last chunk has ended all the same.
+        if (incoming.readableEnded) onEnd()
+        else incoming.on("data", onData).on("end", onEnd).resume()
+        return Effect.sync(stop)
+      })
 
-  const check = (): void => {
-    if (waiting.length === 0) return void someWait.closeUnsafe()
-    const slow = [...active].filter(
-      ({ abort, bytes, checkedBytes }) => abort !== undefined && bytes - checkedBytes < limits.smallBodyBytes
-    )
-    for (const upload of active) upload.checkedBytes = upload.bytes
-    for (const upload of slow.slice(0, waiting.length)) {
-      release(upload, true)
-      upload.abort?.()
-    }
-  }
-  yield* Effect.forkScoped(
-    Effect.forever(Effect.andThen(someWait.await, Effect.delay(Effect.sync(check), checkInterval)))
-  )
-
-  const receive = (upload: Upload, maxBytes: number): Effect.Effect<Uint8Array, TooLarge | Unavailable> =>
-    Effect.callback((resume) => {
-      const { incoming } = upload
-      let buffer: Uint8Array = new Uint8Array()
-      // An idle connection keeps its last request alive, and with it these listeners.
-      const finish = (result: Effect.Effect<Uint8Array, TooLarge | Unavailable>): void => {
-        incoming.off("data", onData).off("end", onEnd)
-        upload.abort = undefined
-        resume(result)
+    const failOnStall = Effect.fnUntraced(function* () {
+      for (let silentTicks = 0; silentTicks < stall.ticks || !turns.hasWaiters();) {
+        const before = bytes
+        yield* Effect.sleep(stall.tickMs)
+        silentTicks = bytes === before ? silentTicks + 1 : 0
       }
-      const onEnd = () => finish(Effect.succeed(buffer.subarray(0, upload.bytes)))
-      const onData = (chunk: Uint8Array): void => {
-        const before = upload.bytes
-        if (before + chunk.length > maxBytes) return finish(Effect.fail(tooLarge(maxBytes)))
-        buffer = append(buffer, before, chunk, Number(incoming.headers["content-length"] ?? maxBytes))
-        upload.bytes += chunk.length
-        if (before <= limits.smallBodyBytes && upload.bytes > limits.smallBodyBytes) askForSlot(upload)
-      }
-      upload.abort = () => finish(Effect.fail(stalled))
-      incoming.on("data", onData).on("end", onEnd)
+      return yield* stalled
     })
 
-  return ((incoming, maxBytes, use) => {
-    const upload: Upload = { incoming, bytes: 0, checkedBytes: -Infinity, abort: undefined }
-    return Effect.ensuring(
-      Effect.flatMap(receive(upload, maxBytes), use),
-      Effect.sync(() => release(upload))
+    const useBody = () => use(buffer.subarray(0, bytes))
+    return read(false).pipe(
+      Effect.flatMap((isComplete) =>
+        isComplete
+          ? useBody()
+          : turns.run(length - bytes, Effect.flatMap(Effect.raceFirst(read(true), failOnStall()), useBody))
+      ),
+      Effect.ensuring(Effect.sync(() => (heldBytes -= bytes)))
     )
-  }) satisfies Receive
-})
+  }
+}

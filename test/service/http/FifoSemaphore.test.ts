@@ -6,7 +6,7 @@ import * as FifoSemaphore from "../../../src/service/http/FifoSemaphore.ts"
 
 it.effect("takers run in their order as they fit, a heavy one alone, and one that is interrupted holds up nobody", () =>
   Effect.gen(function* () {
-    const whenRoom = FifoSemaphore.make(10)
+    const whenRoom = FifoSemaphore.make(10).run
     const started: Array<number> = []
     const work = (weight: number) =>
       Effect.andThen(

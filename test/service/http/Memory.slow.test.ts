@@ -97,12 +97,12 @@ it.live("uploads that hang, and clients that pipeline without reading, keep no o
   live(
     Effect.gen(function* () {
       const { get, port, put } = yield* smallNode
-      const hanging = head("PUT /v1/keys/never", "Content-Length: 1000000") + "x".repeat(100_000)
-      const [first] = yield* clients(port, 5 * limits.uploads, hanging)
+      const hanging = head("PUT /v1/keys/never", "Content-Length: 1000000") + "x".repeat(900_000)
+      const uploads = yield* clients(port, (3 * limits.uploadBytes) / 1_000_000, hanging)
       yield* clients(port, 100, head("GET /openapi.json").repeat(1400))
       // Sooner than the timeout of those requests.
       assert.strictEqual((yield* Effect.timeout(put("k", large), limits.requestTimeoutMs - 5000)).status, 200)
-      assert.match(yield* first?.read(/}$/) ?? Effect.succeed(""), /^HTTP\/1.1 503 .*stalled/s)
+      assert.match(yield* Effect.raceAll(uploads.map(({ read }) => read(/}$/))), /^HTTP\/1.1 503 .*stalled/s)
       assert.strictEqual((yield* get("/v1/keys/never")).status, 404)
     })
   )
