@@ -19,6 +19,7 @@ export const getStatus = {
   reply: Message.body("gossip_status_ok", {
     node: Schema.String,
     nodes: Schema.optionalKey(Schema.Array(Schema.String)),
+    silent: Schema.optionalKey(Schema.Array(Schema.String)),
     current: Schema.optionalKey(Schema.Boolean),
     ready: Schema.optionalKey(Schema.Boolean),
     reason: Schema.optionalKey(Schema.String)

@@ -49,6 +49,7 @@ export const getStatus = { request: { type: "gossip_status" }, reply: GossipStat
 interface View {
   readonly node: string
   readonly nodes?: ReadonlyArray<string>
+  readonly silent?: ReadonlyArray<string>
 }
 
 /** The nodes that others know, and that have sent no status. */
@@ -58,8 +59,14 @@ export const unanswered = (found: ReadonlyArray<View>): ReadonlyArray<string> =>
   return [...names]
 }
 
-/** Whether all nodes have answered, which spares a timeout. One without the set answers with an error. */
-export const isComplete = ({ errors, replies }: Answers<View>): boolean => unanswered(replies).length <= errors.length
+/** Those of them that no node knows to be silent. A silent one stays a member until its failure timeout, which may be an hour. */
+const awaited = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
+  const knownSilent = new Set(found.flatMap(({ silent = [] }) => silent))
+  return unanswered(found).filter((node) => !knownSilent.has(node))
+}
+
+/** Whether all nodes have answered that are expected to, which spares a timeout. One without the set answers with an error. */
+export const isComplete = ({ errors, replies }: Answers<View>): boolean => awaited(replies).length <= errors.length
 
 /** The nodes that can be asked. */
 export interface MapNodes {
@@ -83,9 +90,9 @@ const hasReadyMap = (status: StatusOk): boolean => status.map !== undefined && r
 
 const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<StatusOk>) {
   const namesOf = (matches: (status: StatusOk) => boolean) => replies.filter(matches).map(({ node }) => node)
-  const others = unanswered(replies)
   // A node without the set has no status, but it may have a map. Its error does not say who it is.
-  const [unknown, silent] = errors.length > 0 ? [others, []] : [[], others]
+  const unknown = errors.length > 0 ? awaited(replies) : []
+  const silent = unanswered(replies).filter((node) => !unknown.includes(node))
   const ready = [
     ...(yield* Random.shuffle(namesOf((status) => hasReadyMap(status) && status.current !== false))),
     ...namesOf((status) => hasReadyMap(status) && status.current === false),

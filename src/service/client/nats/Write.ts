@@ -2,8 +2,8 @@
  * Read-your-writes for shell scripts: the next command sees a write, whichever nodes answer the two.
  *
  * A write first asks all nodes for the versions of its key, and names them as replaced. Afterwards it waits until those
- * nodes have it. A node that does not answer delays the write by some seconds, and is named in a warning. One that
- * answers with an error does not prevent the write either, but fails the command.
+ * nodes have it. A node that does not answer is named in a warning, and delays the write by some seconds unless its peers
+ * know it to be silent. One that answers with an error does not prevent the write either, but fails the command.
  */
 import * as Arr from "effect/Array"
 import * as Effect from "effect/Effect"
