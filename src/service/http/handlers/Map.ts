@@ -65,7 +65,8 @@ function* shownVersions(snapshot: Views.Snapshot, prefix: string, after: string 
 
 const snapshotBytes = ({ snapshot }: Watchers.View): number => snapshot.keys.counts.heapBytes + ChangeLog.capacity.bytes
 
-const eventsOf = (advance: Watchers.Advance, prefix: string): Texts.Text => {
+/** The events of an advance, and what they keep alive of the map until a watcher has read them. */
+export const eventsOf = (advance: Watchers.Advance, prefix: string): Texts.Text => {
   const { from, to } = advance
   return {
     *parts() {
