@@ -10,14 +10,14 @@ import * as ChildProcess from "effect/process/ChildProcess"
 import * as Connection from "../../src/service/nats/Connection.ts"
 import { assertMentions } from "../Mentions.ts"
 import { emptyFolder, live, run } from "../process/Executable.ts"
-import { freePort, node, pollSchedule, server } from "./Servers.ts"
+import { freePort, node, pollSchedule, server, serverAt } from "./Servers.ts"
 
 const script = String.raw`
 new="openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes"
 $new -subj /CN=ca -keyout ca.key -out ca.pem
 $new -subj /CN=other -keyout other.key -out other.pem
 for name in server client; do
-  $new -subj /CN=$name -addext subjectAltName=IP:127.0.0.1 -addext basicConstraints=CA:FALSE \
+  $new -subj /CN=$name -addext subjectAltName=IP:127.0.0.1,DNS:localhost -addext basicConstraints=CA:FALSE \
     -CA ca.pem -CAkey ca.key -keyout $name.key -out $name.pem
 done
 $new -subj /CN=second -addext subjectAltName=IP:127.0.0.2 -addext basicConstraints=CA:FALSE \
@@ -240,6 +240,59 @@ describe("servers that a NATS cluster advertises", () => {
     )
   )
 
+  it.live("a connection warns at once if the other server's certificate leaves it no failover, and only then", () =>
+    live(
+      Effect.gen(function* () {
+        const path = yield* certificates
+        const [fs, folder] = [yield* FileSystem.FileSystem, yield* emptyFolder]
+        const routes = yield* Effect.replicateEffect(
+          Effect.map(freePort, (port) => `nats://127.0.0.1:${port}`),
+          3
+        )
+        const member = Effect.fnUntraced(function* (index: number, host: string, certificate: string) {
+          const file = `${folder}/${index}.conf`
+          const tls = tlsBlock((name) => path(name.replace("server", certificate)))
+          yield* fs.writeFileString(file, `${tls}authorization { user: ann, password: secret, timeout: 60 }`)
+          const route = ["--cluster_name", "test", "--cluster", routes[index] ?? "", "--routes", routes.join()]
+          return (yield* serverAt(host, "-c", file, ...route)).url
+        })
+        const open = Effect.fnUntraced(function* (servers: string) {
+          const log: Array<string> = []
+          const connection = yield* Effect.provide(
+            Connection.open({ servers, user: "ann", password: "secret", tls: { ca: path("ca.pem") } }),
+            Logger.layer([Logger.make(({ message }) => log.push(String(message)))])
+          )
+          return { ...connection, log }
+        })
+        /** Waits until a new connection to the first server would find the other in its greeting. */
+        const untilJoined = Effect.fnUntraced(function* (url: string) {
+          const [near, far] = [yield* open(first), yield* open(url)]
+          far.subscribe(url.slice(-5), ({ reply = "" }) => far.publish(reply, ""))
+          yield* Effect.retry(near.request(url.slice(-5), "", "1 second"), pollSchedule)
+        }, Effect.scoped)
+
+        const first = yield* member(0, "127.0.0.1", "server")
+        // It learns of the second server through TLS, and so accepts a certificate for that server's own name.
+        const early = yield* open(first)
+        const second = yield* member(1, "127.0.0.2", "second")
+        yield* untilJoined(second)
+        const listed = yield* open(`${first},${second}`)
+        // By this name, the first server's own address is among the advertised ones, and has a good certificate.
+        for (const url of [first, first.replace("127.0.0.1", "localhost")]) {
+          const { log } = yield* open(url)
+          yield* eventually(() => log.length > 0)
+          assertMentions(log.join(), "failover", new URL(second).host, "certificate", "NATS_URL")
+        }
+        yield* untilJoined(yield* member(2, "127.0.0.1", "server"))
+        const shared = yield* open(first)
+        // A connection that begins later has warned by then.
+        const { log } = yield* open(second)
+        yield* eventually(() => log.length > 0)
+        assert.isEmpty([early, listed, shared].flatMap((quiet) => quiet.log))
+      })
+    )
+  )
+
   it.live.each([
     ["in the greeting", listing],
     [
@@ -268,7 +321,7 @@ describe("servers that a NATS cluster advertises", () => {
         const path = yield* certificates
         const second = yield* mock("127.0.0.2", path("second"))
         const log = yield* loseFirst(path, { clear: listing(second.address) })
-        yield* eventually(() => log.some((line) => line.includes(second.address)))
+        yield* eventually(() => log.some((line) => line.includes(`connect to NATS at ${second.address}`)))
         assertMentions(log.join("\n"), "certificate", "INFO", "NATS_URL")
       })
     )

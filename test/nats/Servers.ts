@@ -49,12 +49,12 @@ const whileRunning =
       )
     )
 
-/** Starts a server. It can be killed and started again at the same address. */
-export const server = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
+/** Starts a server at an address of loopback. It can be killed and started again there. */
+export const serverAt = Effect.fnUntraced(function* (host: string, ...args: ReadonlyArray<string>) {
   const port = yield* freePort
-  const url = `nats://${address}:${port}`
+  const url = `nats://${host}:${port}`
   const begin = Effect.gen(function* () {
-    const child = yield* ChildProcess.make("nats-server", ["-a", address, "-p", String(port), ...args], {
+    const child = yield* ChildProcess.make("nats-server", ["-a", host, "-p", String(port), ...args], {
       forceKillAfter: "1 second"
     })
     const log = yield* linesOf(child.stderr)
@@ -80,6 +80,9 @@ export const server = Effect.fnUntraced(function* (...args: ReadonlyArray<string
     })
   }
 })
+
+/** Starts a server at 127.0.0.1. */
+export const server = (...args: ReadonlyArray<string>) => serverAt(address, ...args)
 
 /** A process that answers every request on a subject with the same bytes, as fast as it can. */
 export const echo = Effect.fnUntraced(function* (url: string, subject: string) {

@@ -19,8 +19,9 @@ import * as Diagnosis from "./Diagnosis.ts"
 import type { Endpoint, Login } from "./Endpoints.ts"
 import * as Greeting from "./Greeting.ts"
 import type { Options } from "./Options.ts"
-import type { Session } from "./Session.ts"
+import type { Session, Trust } from "./Session.ts"
 import * as Sockets from "./Sockets.ts"
+import * as TlsCheck from "./TlsCheck.ts"
 
 export { isMisconfiguration } from "./Diagnosis.ts"
 
@@ -74,7 +75,38 @@ const isNoResponders = (message: Msg): boolean => {
   }
 }
 
-const toSession = (connection: NatsConnection, socket: Socket | undefined, began: Greeting.Handshake): Session => {
+const hostAndPortOf = ({ address }: Endpoint): { readonly host: string; readonly port: number } => {
+  const { hostname: name, port } = new URL(`nats://${address}`)
+  return { host: name.replaceAll(/[[\]]/g, ""), port: Number(port) }
+}
+
+const checkOther = async (
+  endpoint: Endpoint,
+  options: Options,
+  ownId: unknown,
+  signal: AbortSignal
+): Promise<Trust> => {
+  // A session that begins with TLS may go through a proxy, which then has the certificate and sees to failover.
+  if (options.tlsFirst === true) return { _tag: "Unknown" }
+  try {
+    const tls = { ...(await readTlsFiles(options.tls ?? {})), ...identityOptions(endpoint) }
+    const greeting = await TlsCheck.shakeHands(hostAndPortOf(endpoint), tls, signal)
+    // A server also advertises itself, perhaps at another address than the configured one.
+    return { _tag: greeting?.["server_id"] === ownId ? "Unknown" : "Trusted" }
+  } catch (error) {
+    const cause = Diagnosis.explain(error, { endpoint, options, bytesRead: undefined })
+    return cause instanceof Diagnosis.Misconfiguration
+      ? { _tag: "Refused", reason: cause.message }
+      : { _tag: "Unknown" }
+  }
+}
+
+const toSession = (
+  connection: NatsConnection,
+  socket: Socket | undefined,
+  options: Options,
+  began: Greeting.Handshake
+): Session => {
   // The client leaves a flush pending for ever when the connection ends.
   const pendingPings = new Set<() => void>()
   void connection.closed().then(() => pendingPings.forEach((resolve) => resolve()))
@@ -130,6 +162,7 @@ const toSession = (connection: NatsConnection, socket: Socket | undefined, began
     // On a runtime that does not expose the socket, fall back to counting complete messages and pongs.
     bytesReceived: () => socket?.bytesRead ?? connection.stats().inBytes + pongs,
     bytesSent: () => connection.stats().outBytes,
+    checkOther: (endpoint, signal) => checkOther(endpoint, options, info?.server_id, signal),
     close: async () => {
       // The client writes what was just published in a microtask.
       await Promise.resolve()
@@ -140,9 +173,8 @@ const toSession = (connection: NatsConnection, socket: Socket | undefined, began
 }
 
 /** Begins with TLS, on a socket of our own: Node 20 does not announce one that `tls.connect` opens. */
-const connectTlsFirst = ({ address }: Endpoint, options: ConnectionOptions): Promise<NatsConnection> => {
-  const { hostname: name, port } = new URL(`nats://${address}`)
-  const socket = createConnection({ host: name.replaceAll(/[[\]]/g, ""), port: Number(port), noDelay: true })
+const connectTlsFirst = (endpoint: Endpoint, options: ConnectionOptions): Promise<NatsConnection> => {
+  const socket = createConnection({ ...hostAndPortOf(endpoint), noDelay: true })
   // The TLS socket reports the same errors, once the client has made it.
   const tls = { ...options.tls, handshakeFirst: true, socket: socket.on("error", () => undefined) }
   return connect({ ...options, resolve: false, tls })
@@ -174,7 +206,7 @@ const handshake = async (endpoint: Endpoint, options: Options, signal: AbortSign
     if (signal.aborted) await connection.close()
     const { tls_available, tls_required } = greeting ?? connection.info ?? {}
     const isEncrypted = endpoint.requiresTls || Boolean(tls_required) || tls_available === true
-    return toSession(connection, socket, { greeting, isEncrypted, isTlsFirst })
+    return toSession(connection, socket, options, { greeting, isEncrypted, isTlsFirst })
   } catch (error) {
     const bytesRead = isAccepted ? socket?.bytesRead : undefined
     abort()

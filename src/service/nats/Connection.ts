@@ -142,6 +142,13 @@ const startTimeoutMs = 1000
 /** An attempt during which this process was paused for `minMs` proves nothing about the server, unless it has run for `excusedMs` in all. */
 const pause = { minMs: 500, excusedMs: 5000 }
 
+/** How a connection begins. */
+interface Startup {
+  readonly waitForServer?: boolean | undefined
+  /** Whether a connection with one URL dials the advertised servers, to warn if none of them would do. Default: true. */
+  readonly checksFailover?: boolean
+}
+
 /**
  * Connects, and closes the connection with the scope. It fails if the first attempt at every server has failed.
  *
@@ -150,7 +157,7 @@ const pause = { minMs: 500, excusedMs: 5000 }
  */
 export const open = Effect.fnUntraced(function* (
   options: Options,
-  { waitForServer = true }: { readonly waitForServer?: boolean | undefined } = {}
+  { checksFailover = true, waitForServer = true }: Startup = {}
 ): Effect.fn.Return<Connection, NatsError, Scope.Scope> {
   const endpoints = yield* Effect.fromResult(Endpoints.parse(options))
   const Client = yield* client
@@ -175,7 +182,9 @@ export const open = Effect.fnUntraced(function* (
     )
   })
   const loop = yield* Effect.forkScoped(
-    Effect.catchDefect(Reconnect.run(state, endpoints, attempt), (defect) => Deferred.die(state.refusal, defect))
+    Effect.catchDefect(Reconnect.run(state, endpoints, attempt, checksFailover), (defect) =>
+      Deferred.die(state.refusal, defect)
+    )
   )
   yield* Effect.raceAllFirst([
     state.connected.await,

@@ -5,7 +5,6 @@ import * as Result from "effect/Result"
 import * as Stray from "../../node/text/Stray.ts"
 import { NatsError } from "./NatsError.ts"
 import type { Options } from "./Options.ts"
-import type { Advertised } from "./Session.ts"
 
 /** The part of a URL before the `@`. Without a password, the user is a token. */
 export interface Login {
@@ -21,6 +20,14 @@ export interface Endpoint {
   readonly tlsNames: ReadonlyArray<string>
   readonly requiresTls: boolean
   readonly login: Login | undefined
+}
+
+/** The servers of its cluster that a server has listed. */
+export interface Advertised {
+  /** Each as `host:port`. */
+  readonly addresses: ReadonlyArray<string>
+  /** How the list came: in a session without TLS, in the clear before the handshake, or from the verified server. */
+  readonly channel: "plain" | "before-tls" | "tls"
 }
 
 const defaultPort = "4222"

@@ -8,7 +8,7 @@
 import type { Socket } from "node:net"
 import { isDeepStrictEqual } from "node:util"
 import type { ServerInfo } from "@nats-io/transport-node"
-import type { Advertised } from "./Session.ts"
+import type { Advertised } from "./Endpoints.ts"
 
 /** The fields of an `INFO`. */
 export type Greeting = Readonly<Record<string, unknown>>

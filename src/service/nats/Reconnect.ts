@@ -7,11 +7,13 @@ import * as Effect from "effect/Effect"
 import * as Fiber from "effect/Fiber"
 import * as Latch from "effect/Latch"
 import * as PubSub from "effect/PubSub"
+import * as Queue from "effect/Queue"
 import * as Random from "effect/Random"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import * as Dialer from "./Dialer.ts"
 import * as Endpoints from "./Endpoints.ts"
+import * as Failover from "./Failover.ts"
 import * as Keepalive from "./Keepalive.ts"
 import { type NatsError, reasonOf } from "./NatsError.ts"
 import type { Session, Subscription } from "./Session.ts"
@@ -65,7 +67,12 @@ export interface Failure {
 }
 
 /** Makes a session the active one, until it ends or its link is dead. */
-const runSession = Effect.fnUntraced(function* (state: State, session: Session, canFailOver: () => boolean) {
+const runSession = Effect.fnUntraced(function* (
+  state: State,
+  session: Session,
+  canFailOver: () => boolean,
+  onInfo: Effect.Effect<unknown>
+) {
   const keepalive = Keepalive.make(session, canFailOver)
   const notify = PubSub.publish(state.changes, undefined)
   // Subscriptions go first on the wire, so that no reply to a publish can miss them.
@@ -89,7 +96,7 @@ const runSession = Effect.fnUntraced(function* (state: State, session: Session, 
     if (event._tag === "Info") {
       const before = state.maxBytes
       state.maxBytes = session.info().maxBytes
-      return state.maxBytes === before ? Effect.void : notify
+      return Effect.andThen(onInfo, state.maxBytes === before ? Effect.void : notify)
     }
     // Further errors are likely the same, and a denied subscription is reported by `refused`.
     if (hasLoggedError || Deferred.isDoneUnsafe(state.refusal)) return Effect.void
@@ -102,7 +109,8 @@ const runSession = Effect.fnUntraced(function* (state: State, session: Session, 
 export const run = Effect.fnUntraced(function* (
   state: State,
   configured: ReadonlyArray<Endpoints.Endpoint>,
-  attempt: (endpoint: Endpoints.Endpoint) => Effect.Effect<Session, Failure, Scope.Scope>
+  attempt: (endpoint: Endpoints.Endpoint) => Effect.Effect<Session, Failure, Scope.Scope>,
+  checksFailover: boolean
 ) {
   let endpoints = yield* Random.shuffle(configured)
   /** The misconfigurations that were logged since the last session. */
@@ -121,7 +129,11 @@ export const run = Effect.fnUntraced(function* (
     if (state.hasLoggedOutage) yield* Effect.logInfo(`connected to NATS at ${endpoint.address}`)
     logged.clear()
     const known = () => Endpoints.withAdvertised(configured, endpoint, session.info().advertised, endpoints)
-    yield* runSession(state, session, () => known().length > 1)
+    const infos = yield* Queue.sliding<void>(1)
+    if (checksFailover && configured.length === 1) {
+      yield* Effect.forkScoped(Failover.warnIfLost(session, () => known().slice(1), Stream.fromQueue(infos)))
+    }
+    yield* runSession(state, session, () => known().length > 1, Queue.offer(infos, undefined))
     const next = yield* Random.shuffle(known())
     // The server that was just lost is the least likely to answer.
     endpoints = next.toSorted((a, b) => Number(a.address === endpoint.address) - Number(b.address === endpoint.address))

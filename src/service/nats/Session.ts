@@ -4,6 +4,7 @@
  * Only plain values and promises cross this interface, because the executable keeps `Client`, which implements it, in a bundle
  * without Effect.
  */
+import type { Advertised, Endpoint } from "./Endpoints.ts"
 
 /** A message that has arrived. */
 export interface Message {
@@ -24,14 +25,6 @@ export interface Subscription {
   readonly onDenied: (error: Error) => void
 }
 
-/** The servers of its cluster that a server has listed. */
-export interface Advertised {
-  /** Each as `host:port`. */
-  readonly addresses: ReadonlyArray<string>
-  /** How the list came: in a session without TLS, in the clear before the handshake, or from the verified server. */
-  readonly channel: "plain" | "before-tls" | "tls"
-}
-
 /** The server's latest `INFO`. */
 export interface ServerInfo {
   readonly maxBytes: number
@@ -40,6 +33,9 @@ export interface ServerInfo {
 
 /** A notification from the server other than a message. */
 export type ServerEvent = { readonly _tag: "Info" } | { readonly _tag: "Error"; readonly error: Error }
+
+/** Whether another server's certificate would be accepted. Nothing is known of one that cannot be reached. */
+export type Trust = { readonly _tag: "Trusted" | "Unknown" } | { readonly _tag: "Refused"; readonly reason: string }
 
 /** An established connection. */
 export interface Session {
@@ -59,6 +55,8 @@ export interface Session {
   readonly bytesReceived: () => number
   /** The payload bytes that were handed over for sending. */
   readonly bytesSent: () => number
+  /** Checks the certificate of a server that this one has advertised, without logging in there. */
+  readonly checkOther: (endpoint: Endpoint, signal: AbortSignal) => Promise<Trust>
   /** Ends the session at once. */
   readonly close: () => Promise<void>
 }

@@ -1,8 +1,7 @@
 /** Which URLs are refused, and what an advertised server must prove before it gets a login. */
 import { assert, describe, it } from "@effect/vitest"
 import * as Result from "effect/Result"
-import { type Endpoint, parse, withAdvertised } from "../../../src/service/nats/Endpoints.ts"
-import type { Advertised } from "../../../src/service/nats/Session.ts"
+import { type Advertised, type Endpoint, parse, withAdvertised } from "../../../src/service/nats/Endpoints.ts"
 import { assertMentions } from "../../Mentions.ts"
 
 const a: Endpoint = { address: "a:4222", tlsNames: ["a"], requiresTls: false, login: { user: "ann", password: "x" } }

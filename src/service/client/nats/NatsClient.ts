@@ -65,11 +65,12 @@ export const make = (requests: Requests.Requests, given: string | undefined, max
 /** The sender's name in the subjects, to which NATS permissions refer. */
 const self = "cli"
 
-/** Connects until the scope closes. */
+/** Connects until the scope closes. A command would mostly end before a check of failover does. */
 export const connect = (
   { cluster, ...options }: Connection.Options & { readonly cluster: string },
   node: string | undefined
 ): Effect.Effect<Client, Connection.NatsError, Scope.Scope> =>
-  Effect.map(Connection.open({ ...options, name: `maelstrom-gossip ${cluster}` }), (connection) =>
-    make(Requests.make(connection, cluster, self), node, connection.maxBytes())
+  Effect.map(
+    Connection.open({ ...options, name: `maelstrom-gossip ${cluster}` }, { checksFailover: false }),
+    (connection) => make(Requests.make(connection, cluster, self), node, connection.maxBytes())
   )
