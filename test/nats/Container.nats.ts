@@ -38,68 +38,86 @@ const untilStatus = (status: number, url: string) =>
     pollSchedule
   )
 
-it.live("the manual's container starts as another user, passes its probes, logs JSON, and keeps its volume", () =>
-  live(
-    Effect.gen(function* () {
-      const page = yield* file(root, "docs/OPERATIONS.md")
-      const [folder, nats] = [yield* files, yield* server("--user", "app", "--pass", "s3cr3t")]
-      const [httpPort, metricsPort] = [yield* freePort, yield* freePort]
-      // What Kubernetes would fill in, and what differs on this machine.
-      const local: Readonly<Record<string, string>> = {
-        "metadata.name": "shop-0",
-        "status.podIP": hasIpv6 ? "::1" : "127.0.0.1",
-        password: "s3cr3t",
-        "nats://nats:4222": nats.url,
-        "/data": `${folder}/data`,
-        8080: `${httpPort}`,
-        9464: `${metricsPort}`
-      }
-      const env = Object.fromEntries(
-        [...page.matchAll(/- \{ name: ([A-Z_]+), .*: "?([^"\s]+)"?(?: \})+$/gm)].map(([, name = "", value = ""]) => [
-          name,
-          local[value] ?? value
-        ])
-      )
-      const [program, script, ...args]: ReadonlyArray<string> = JSON.parse(/^ENTRYPOINT (.*)$/m.exec(page)?.[1] ?? "")
-      const probe = (kind: string) => {
-        const [, path, port = ""] = new RegExp(`${kind}Probe: .*path: (\\S+), port: (\\d+)`).exec(page) ?? []
-        return `http://${hasIpv6 ? "[::1]" : "127.0.0.1"}:${local[port]}${path}`
-      }
+it.live(
+  "the manual's container starts as another user, logs JSON, keeps its volume, and stays in service without NATS if it has the data",
+  () =>
+    live(
+      Effect.gen(function* () {
+        const page = yield* file(root, "docs/OPERATIONS.md")
+        const [folder, nats] = [yield* files, yield* server("--user", "app", "--pass", "s3cr3t")]
+        const [httpPort, metricsPort] = [yield* freePort, yield* freePort]
+        // What Kubernetes would fill in, and what differs on this machine.
+        const local: Readonly<Record<string, string>> = {
+          "metadata.name": "shop-0",
+          "status.podIP": hasIpv6 ? "::1" : "127.0.0.1",
+          password: "s3cr3t",
+          "nats://nats:4222": nats.url,
+          "/data": `${folder}/data`,
+          8080: `${httpPort}`,
+          9464: `${metricsPort}`
+        }
+        const env = Object.fromEntries(
+          [...page.matchAll(/- \{ name: ([A-Z_]+), .*: "?([^"\s]+)"?(?: \})+$/gm)].map(([, name = "", value = ""]) => [
+            name,
+            local[value] ?? value
+          ])
+        )
+        const [program, script, ...args]: ReadonlyArray<string> = JSON.parse(/^ENTRYPOINT (.*)$/m.exec(page)?.[1] ?? "")
+        const probe = (kind: string) => {
+          const [, path, port = ""] = new RegExp(`${kind}Probe: .*path: (\\S+), port: (\\d+)`).exec(page) ?? []
+          return `http://${hasIpv6 ? "[::1]" : "127.0.0.1"}:${local[port]}${path}`
+        }
 
-      const start = Effect.gen(function* () {
-        const child = yield* Effect.acquireRelease(
-          Effect.sync(() => spawn(`${folder}/${program}`, [`${folder}${script}`, ...args], { env, cwd: "/", ...user })),
-          (started) => Effect.sync(() => started.kill("SIGKILL"))
-        )
-        const ended = Promise.all([new Promise((resolve) => child.once("exit", resolve)), text(child.stderr)])
-        const failIfEnded = Effect.flatMap(
-          Effect.promise(() => ended),
-          ([, log]) => Effect.die(log)
-        )
-        yield* Effect.raceFirst(untilStatus(200, probe("startup")), failIfEnded)
-        const stop = Effect.promise(() => {
-          child.kill("SIGTERM")
-          return ended
+        const start = Effect.gen(function* () {
+          const child = yield* Effect.acquireRelease(
+            Effect.sync(() =>
+              spawn(`${folder}/${program}`, [`${folder}${script}`, ...args], { env, cwd: "/", ...user })
+            ),
+            (started) => Effect.sync(() => started.kill("SIGKILL"))
+          )
+          const ended = Promise.all([new Promise((resolve) => child.once("exit", resolve)), text(child.stderr)])
+          const failIfEnded = Effect.flatMap(
+            Effect.promise(() => ended),
+            ([, log]) => Effect.die(log)
+          )
+          yield* Effect.raceFirst(untilStatus(200, probe("startup")), failIfEnded)
+          const stop = Effect.promise(() => {
+            child.kill("SIGTERM")
+            return ended
+          })
+          return { stop }
         })
-        return { stop }
+
+        const key = `http://127.0.0.1:${httpPort}/v1/keys/k`
+        const { stop } = yield* start
+        yield* untilStatus(200, probe("readiness"))
+        assert.strictEqual((yield* request(key, { method: "PUT", body: "1" })).status, 200)
+        yield* nats.kill
+        yield* untilStatus(503, new URL("/readyz", probe("readiness")).href)
+        assert.strictEqual((yield* request(probe("readiness"))).status, 200)
+        assert.strictEqual((yield* request(probe("liveness"))).status, 200)
+        const [exitCode, log] = yield* stop
+        assert.strictEqual(exitCode, 130)
+        assert.notInclude(log, "s3cr3t")
+        for (const line of log.trimEnd().split("\n"))
+          assert.containsAllKeys(JSON.parse(line), ["timestamp", "level", "message"])
+
+        // NATS is still away.
+        const restarted = yield* start
+        yield* untilStatus(200, probe("readiness"))
+        assert.strictEqual((yield* request(key)).body, "1")
+        const fs = yield* FileSystem.FileSystem
+        assert.deepStrictEqual(yield* fs.readDirectory(`${folder}/data`), ["shop-0"])
+
+        // A pod with a new volume stays out of service until it has caught up.
+        yield* restarted.stop
+        yield* fs.remove(`${folder}/data/shop-0`, { recursive: true })
+        yield* start
+        yield* untilStatus(404, key)
+        for (const url of [probe("readiness"), new URL(new URL(probe("readiness")).pathname, key).href])
+          assert.strictEqual((yield* request(url)).status, 503)
+        yield* nats.start
+        yield* untilStatus(200, probe("readiness"))
       })
-
-      const key = `http://127.0.0.1:${httpPort}/v1/keys/k`
-      const { stop } = yield* start
-      yield* untilStatus(200, probe("readiness"))
-      assert.strictEqual((yield* request(key, { method: "PUT", body: "1" })).status, 200)
-      yield* nats.kill
-      yield* untilStatus(503, probe("readiness"))
-      assert.strictEqual((yield* request(probe("liveness"))).status, 200)
-      const [exitCode, log] = yield* stop
-      assert.strictEqual(exitCode, 130)
-      assert.notInclude(log, "s3cr3t")
-      for (const line of log.trimEnd().split("\n"))
-        assert.containsAllKeys(JSON.parse(line), ["timestamp", "level", "message"])
-
-      yield* start
-      assert.strictEqual((yield* untilStatus(200, key)).body, "1")
-      assert.deepStrictEqual(yield* FileSystem.FileSystem.use((fs) => fs.readDirectory(`${folder}/data`)), ["shop-0"])
-    })
-  )
+    )
 )

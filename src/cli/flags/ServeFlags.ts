@@ -77,7 +77,7 @@ export const described = {
     `The address of the HTTP port, by default ${defaultHost}; any but loopback needs --http-token-file`
   ),
   httpTokenFile: text("http-token-file", "file", "A file with the bearer token that every HTTP request must carry"),
-  metricsPort: port("metrics-port", "Serves /metrics for Prometheus, /healthz and /readyz at this port"),
+  metricsPort: port("metrics-port", "Serves /metrics for Prometheus, and the probes, at this port"),
   metricsHost: host(
     "metrics-host",
     `The address of the metrics port, by default ${defaultHost}; :: is all, of IPv4 and IPv6`

@@ -291,6 +291,9 @@ const node = HttpApiGroup.make("node").add(
   HttpApiEndpoint.get("ready", "/readyz", { success: ok }).annotateMerge(
     about("Readiness probe", "200 while the node should be sent requests.")
   ),
+  HttpApiEndpoint.get("readable", "/readablez", { success: ok }).annotateMerge(
+    about("Readiness probe of a sidecar", "200 while the node answers reads from its cluster's data, however old.")
+  ),
   HttpApiEndpoint.get("openapi", "/openapi.json", {
     success: Schema.Record(Schema.String, Schema.Unknown)
   }).annotateMerge(about("Get this document", "OpenAPI 3.1."))

@@ -21,15 +21,14 @@ export interface CatchUp {
   readonly hold: (isRead: boolean) => Effect.Effect<void, Unavailable>
 }
 
-/** A node with a journal answers from it after this long without a connection, or without room. */
-const stuckTimeoutMs = 1000
+/** A node with a journal answers from it after so many ms without a connection, or without room. */
+export const timeoutsWithJournal: Startup.Timeouts = { disconnected: 1000, "out-of-memory": 1000 }
 
 /** Begins to follow the catch-up of this node. */
 export const make = Effect.gen(function* () {
   const [state, { awake }] = [yield* NodeState, yield* Self]
   const hasJournal = (yield* Journal.Journal) !== Journal.none
-  const timeouts = hasJournal ? { disconnected: stuckTimeoutMs, "out-of-memory": stuckTimeoutMs } : {}
-  const readable = yield* Effect.forkScoped(Startup.awaitReadyOrStuck(timeouts))
+  const readable = yield* Effect.forkScoped(Startup.awaitReadyOrStuck(hasJournal ? timeoutsWithJournal : {}))
   const isOver = (): boolean => readable.pollUnsafe() !== undefined
   // Reading the journal does not count as waiting.
   const waited = yield* Effect.forkScoped(

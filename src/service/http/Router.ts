@@ -139,7 +139,7 @@ type AnyHandler = (request: {
 
 /** HAProxy's health check uses OPTIONS unless it is told otherwise. */
 const methodsOf = ({ method, name }: Route): ReadonlyArray<string> => {
-  if (name === "alive" || name === "ready") return ["GET", "HEAD", "OPTIONS"]
+  if (name === "alive" || name === "ready" || name === "readable") return ["GET", "HEAD", "OPTIONS"]
   return method === "GET" ? ["GET", "HEAD"] : [method]
 }
 

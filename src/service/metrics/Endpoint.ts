@@ -1,5 +1,5 @@
 /**
- * The metrics port: `/metrics` for Prometheus, `/healthz` and `/readyz` for probes.
+ * The metrics port: `/metrics` for Prometheus, `/healthz`, `/readyz` and `/readablez` for probes.
  */
 import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
@@ -8,6 +8,7 @@ import * as PrometheusMetrics from "effect/observability/PrometheusMetrics"
 import type * as Scope from "effect/Scope"
 import { isReady, type Readiness } from "../../node/runtime/transport/Readiness.ts"
 import * as Connections from "../http/Connections.ts"
+import type { WhyUnreadable } from "../http/Readable.ts"
 import type { ListenError } from "../ListenError.ts"
 import { Renamed } from "./Names.ts"
 
@@ -17,6 +18,7 @@ export interface Options {
   readonly host: string
   readonly port: number
   readonly getReadiness: () => Readiness
+  readonly whyUnreadable: WhyUnreadable
 }
 
 interface Response {
@@ -28,12 +30,12 @@ interface Response {
 const ok: Response = { status: 200, body: "ok\n" }
 
 const respond = (
-  { getReadiness, metrics }: Options,
+  { getReadiness, metrics, whyUnreadable }: Options,
   method: string | undefined,
   path: string | undefined
 ): Response => {
   // HAProxy's health check uses OPTIONS unless it is told otherwise.
-  const isProbe = method === "OPTIONS" && (path === "/healthz" || path === "/readyz")
+  const isProbe = method === "OPTIONS" && (path === "/healthz" || path === "/readyz" || path === "/readablez")
   if (method !== "GET" && method !== "HEAD" && !isProbe) {
     return { status: 405, body: "Use GET or HEAD.\n", headers: { allow: "GET, HEAD" } }
   }
@@ -50,8 +52,12 @@ const respond = (
       const readiness = getReadiness()
       return isReady(readiness) ? ok : { status: 503, body: `${readiness.reason}\n` }
     }
+    case "/readablez": {
+      const reason = whyUnreadable()
+      return reason === undefined ? ok : { status: 503, body: `${reason}\n` }
+    }
     default:
-      return { status: 404, body: "This node serves /metrics, /healthz and /readyz.\n" }
+      return { status: 404, body: "This node serves /metrics, /healthz, /readyz and /readablez.\n" }
   }
 }
 

@@ -16,6 +16,7 @@ import type { Self } from "../../node/runtime/parts/Self.ts"
 import * as ReadinessNow from "../../node/runtime/transport/ReadinessNow.ts"
 import type { NodeState } from "../../node/runtime/step/State.ts"
 import { boundedScope } from "../BoundedScope.ts"
+import * as Readable from "../http/Readable.ts"
 import type { ListenError } from "../ListenError.ts"
 import * as Endpoint from "./Endpoint.ts"
 import * as OtelConfig from "./OtelConfig.ts"
@@ -86,7 +87,8 @@ const exportMetrics = Effect.fnUntraced(function* (options: Options, node: strin
   const metrics = yield* Metric.MetricRegistry
   const { host, port } = options
   const getReadiness = yield* ReadinessNow.make
-  if (port !== undefined) yield* Endpoint.serve({ host, port, metrics, getReadiness })
+  if (port !== undefined)
+    yield* Endpoint.serve({ host, port, metrics, getReadiness, whyUnreadable: yield* Readable.make })
   const config = yield* OtelConfig.load
   if (config !== undefined)
     yield* Scope.provide(Otlp.start(config, metrics, node), yield* boundedScope(lastExportTimeout))

@@ -345,6 +345,7 @@ shared("the HTTP API of a standalone node", (it) => {
   it.effect.each([
     ["GET /readyz HTTP/1.0", 200],
     ["OPTIONS /readyz HTTP/1.0", 200],
+    ["OPTIONS /readablez HTTP/1.0", 200],
     ["HEAD /v1/watch HTTP/1.0", 200],
     ["GET /v1/health HTTP/1.0\r\nHost: [0:0:0:0:0:0:0:1]:80", 200],
     ["GET /v1/health HTTP/1.0\r\nHost: [::ffff:127.0.0.1]", 200],

@@ -124,7 +124,13 @@ describe("the probes of a node", () => {
     Effect.gen(function* () {
       const port = yield* freePort
       let readiness = Readiness.catchingUp("catching up")
-      yield* Endpoint.serve({ host: "127.0.0.1", port, metrics: new Map(), getReadiness: () => readiness })
+      yield* Endpoint.serve({
+        host: "127.0.0.1",
+        port,
+        metrics: new Map(),
+        getReadiness: () => readiness,
+        whyUnreadable: () => undefined
+      })
       const probe = (path: string, method = "GET") =>
         Effect.promise(async () => {
           const response = await fetch(`http://127.0.0.1:${port}${path}`, { method })
@@ -133,6 +139,7 @@ describe("the probes of a node", () => {
       assert.deepStrictEqual(yield* probe("/healthz"), [200, "ok\n"])
       assert.deepStrictEqual(yield* probe("/readyz?verbose"), [503, "catching up\n"])
       assert.deepStrictEqual(yield* probe("/readyz", "HEAD"), [503, ""])
+      assert.deepStrictEqual(yield* probe("/readablez", "OPTIONS"), [200, "ok\n"])
       readiness = Readiness.current
       assert.deepStrictEqual(yield* probe("/readyz"), [200, "ok\n"])
       assert.deepStrictEqual(yield* probe("/readyz", "OPTIONS"), [200, "ok\n"])
@@ -146,7 +153,13 @@ describe("the probes of a node", () => {
       const [port, requests] = [yield* freePort, 300]
       let answered = 0
       const getReadiness = () => (answered++, Readiness.catchingUp("x".repeat(500_000)))
-      yield* Endpoint.serve({ host: "127.0.0.1", port, metrics: new Map(), getReadiness })
+      yield* Endpoint.serve({
+        host: "127.0.0.1",
+        port,
+        metrics: new Map(),
+        getReadiness,
+        whyUnreadable: () => undefined
+      })
       const socket = connect(port, "127.0.0.1").on("error", () => undefined)
       yield* Effect.addFinalizer(() => Effect.sync(() => socket.destroy()))
       socket.write("GET /readyz HTTP/1.1\r\nHost: localhost\r\n\r\n".repeat(requests))

@@ -10,6 +10,7 @@ import * as ReadinessNow from "../../../node/runtime/transport/ReadinessNow.ts"
 import { Self } from "../../../node/runtime/parts/Self.ts"
 import { NodeState } from "../../../node/runtime/step/State.ts"
 import { Unavailable } from "../Problems.ts"
+import * as Readable from "../Readable.ts"
 import { json, printed, text } from "../Responses.ts"
 import type { Handlers } from "../Router.ts"
 import * as Texts from "../Texts.ts"
@@ -26,6 +27,7 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
     })
   )
   const getReadiness = Effect.sync(yield* ReadinessNow.make)
+  const whyUnreadable = Effect.sync(yield* Readable.make)
 
   /** These endpoints do not wait for a node that is still replaying its journal. */
   const ifAwake = <A>(call: Effect.Effect<A>): Effect.Effect<A, Unavailable> =>
@@ -55,6 +57,9 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
       Effect.flatMap(getReadiness, (found) =>
         isReady(found) ? ok : Effect.fail(new Unavailable({ detail: `${found.reason}` }))
       ),
+
+    readable: () =>
+      Effect.flatMap(whyUnreadable, (detail) => (detail === undefined ? ok : Effect.fail(new Unavailable({ detail })))),
 
     openapi: () => document
   } satisfies Handlers<"node">
