@@ -63,6 +63,7 @@ const layers = {
     "checker",
     "world",
     "history",
+    "nats",
     "api",
     "gossip",
     "protocol",

@@ -22,13 +22,13 @@ export const within = <A, E, R>(timeMs: number, effect: Effect.Effect<A, E, R>):
       ? Effect.undefined
       : Effect.timeoutOrElse(effect, { duration: timeMs, orElse: () => Effect.undefined })
 
-// Literals of `Tally` that were written for 0.4.0 lack two fields, which programs for 0.5.0 read as numbers. Only `any` allows both:
+// Literals of `Tally` that were written for earlier versions lack fields that later programs read as numbers. Only `any` allows both:
 // every other type of an optional field is read with `undefined`.
 // oxlint-disable-next-line typescript/no-explicit-any -- see above
 type OptionalCount = any
 
 /**
- * What a search has tried.
+ * What a search has tried. A search gives all the counts, as numbers: see {@link FullTally}.
  *
  * @category models
  * @since 0.3.0
@@ -42,15 +42,15 @@ export interface Tally {
    *
    * @since 0.4.0
    */
-  readonly unconfirmed: number
+  readonly unconfirmed?: OptionalCount
   /**
-   * How many runs had wrong final reads, but passed with a longer quiet period. A search always gives this number.
+   * How many runs had wrong final reads, but passed with a longer quiet period.
    *
    * @since 0.5.0
    */
   readonly late?: OptionalCount
   /**
-   * How many more runs were stopped early. A search always gives this number.
+   * How many more runs were stopped early.
    *
    * @since 0.5.0
    */
@@ -61,7 +61,7 @@ export interface Tally {
    *
    * @since 0.4.0
    */
-  readonly succeeded: number
+  readonly succeeded?: OptionalCount
   /** The sizes of the clusters, ascending. */
   readonly node_counts: ReadonlyArray<number>
   /** How many faults of each kind were injected. */
@@ -75,8 +75,10 @@ export interface Tally {
  * @since 0.6.0
  */
 export interface FullTally extends Tally {
+  readonly unconfirmed: number
   readonly late: number
   readonly unfinished: number
+  readonly succeeded: number
 }
 
 const count = (tally: FullTally, outcome: Outcome): FullTally => {

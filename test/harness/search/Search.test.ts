@@ -60,9 +60,10 @@ describe("a search", () => {
     })
   )
 
-  it("a tally may lack the counts that came with 0.5.0, and they are still read as numbers", () => {
+  it("a tally may lack the counts that came after 0.3.0, and they are still read as numbers", () => {
     const counts = { runs: 0, inconclusive: 0, unconfirmed: 0, requests: 0, succeeded: 0 }
     expectTypeOf({ ...counts, node_counts: [1], faults: {} }).toExtend<Search.Tally>()
+    expectTypeOf({ runs: 1, inconclusive: 0, requests: 1, node_counts: [1], faults: {} }).toExtend<Search.Tally>()
     expectTypeOf(({ late, unfinished }: Search.Tally): number => late + unfinished).returns.toBeNumber()
   })
 

@@ -442,7 +442,10 @@ describe("discovery", () => {
     member.receive("a", { type: "starting" })
     member.meet("b", { current: false })
     const asked = timesOf("who to all", member.wait(250))
-    while (!member.summary.isDiscovered) (member.hear("b", { current: false }), member.wait(250))
+    while (!member.summary.isDiscovered) {
+      member.hear("b", { current: false })
+      member.wait(250)
+    }
     assert.deepStrictEqual([asked, member.nowMs - ScriptedMember.startMs], [[250], 5500])
   })
 
