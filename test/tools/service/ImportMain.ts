@@ -1,5 +1,6 @@
 /**
- * `npm run bench -- import`: `import` and `remove --prefix` of many keys at one node with `--data`, over HTTP and over NATS. Linux only.
+ * `npm run bench -- import`: `import` and `remove --prefix` of many keys at one node with `--data`, and the renewal of a blocklist at three.
+ * Each goes over HTTP and over NATS. Linux only.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -11,7 +12,7 @@ import { cluster } from "../../nats/Servers.ts"
 import { emptyFolder, text } from "../../process/Executable.ts"
 import * as Benchmark from "./Benchmark.ts"
 import * as Nodes from "./Nodes.ts"
-import { freePorts, httpGet, indices, loopback, natsServer, poll, RunFailed, within } from "./Processes.ts"
+import { freePorts, httpGet, indices, loopback, natsServer, poll, type Run, RunFailed, within } from "./Processes.ts"
 import * as Usage from "./Usage.ts"
 
 interface Options {
@@ -26,47 +27,118 @@ const listingOf = (keys: number): string =>
     .map((index) => `${JSON.stringify({ key: `${prefix}${index}`, value: { why: "abuse", by: "ops", index } })}\n`)
     .join("")
 
+/** Distinct IPv4 addresses in no order, as in a list that is sorted by a score. An odd factor permutes the integers of 32 bits. */
+const addressesOf = (count: number): ReadonlyArray<string> =>
+  indices(count).map((index) =>
+    [24, 16, 8, 0].map((shift) => (Math.imul(index + 1, 0x9e3779b1) >>> shift) & 255).join(".")
+  )
+
+const fileWith = Effect.fnUntraced(function* (contents: string) {
+  const file = `${yield* emptyFolder}/input`
+  yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, contents))
+  return file
+})
+
+type Way = "http" | "nats"
+
+/** Starts nodes with `--data`. `flags` make a command ask the first. */
+const startCluster = Effect.fnUntraced(function* (dist: string, nodeCount: number, way: Way) {
+  const [{ url }, data, ports] = [yield* natsServer(), yield* emptyFolder, yield* freePorts(nodeCount)]
+  const pids = yield* Effect.forEach(ports, (port, index) =>
+    Nodes.serve({ dist, url, name: Nodes.nodeName(index), data, flags: ["--http-port", `${port}`] })
+  )
+  const urls = ports.map((port) => `http://${loopback}:${port}`)
+  const isReady = (httpUrl: string) => poll(httpGet(`${httpUrl}/readyz`), (body) => body === "ok\n")
+  yield* (yield* Nodes.client(url))
+    .untilReady(Nodes.nodeNames(nodeCount))
+    .pipe(Effect.andThen(Effect.forEach(urls, isReady)), within(60, "the nodes to start"))
+  const flags = way === "http" ? ["--url", urls[0] ?? ""] : ["--nats", url, "--cluster", cluster, "--node", "n0"]
+  return { flags, pids, urls }
+})
+
 /** Runs a command, which must say that it has dealt with all keys. */
-const time = Effect.fnUntraced(function* ({ dist, keys }: Options, nodePid: number, args: ReadonlyArray<string>) {
-  const [beganMs, clientMs, nodeMs] = [performance.now(), Usage.childrenCpuMs(), Usage.cpuMs([nodePid])]
+const execute = Effect.fnUntraced(function* ({ dist, keys }: Options, args: ReadonlyArray<string>) {
   const child = yield* ChildProcess.make(process.execPath, [`${dist}/maelstrom-gossip.cjs`, ...args], {
     stderr: "inherit"
   })
   const [stdout, exitCode] = [yield* text(child.stdout), Number(yield* child.exitCode)]
-  const [name = ""] = args
   if (exitCode !== 0 || !stdout.includes(` ${keys} `)) {
-    return yield* new RunFailed({ message: `${name} has exited with ${exitCode}: ${stdout}` })
-  }
-  return {
-    [`${name}Wall`]: (performance.now() - beganMs) / 1000,
-    [`${name}Client`]: (Usage.childrenCpuMs() - clientMs) / 1000,
-    [`${name}Node`]: (Usage.cpuMs([nodePid]) - nodeMs) / 1000
+    return yield* new RunFailed({ message: `${args[0]} has exited with ${exitCode}: ${stdout}` })
   }
 })
 
-const over = (name: "http" | "nats"): Benchmark.Scenario<Options> => ({
-  name,
-  rows: () =>
-    ["import", "remove"].flatMap((command) => [
-      { id: `${command}Wall`, label: `${command}: seconds` },
-      { id: `${command}Client`, label: "processor seconds of the command" },
-      { id: `${command}Node`, label: "processor seconds of the node" }
-    ]),
+/** In seconds. The processor time of the nodes includes what they do afterwards, such as a compaction. */
+const time = Effect.fnUntraced(function* (pids: ReadonlyArray<number>, work: Run<unknown>) {
+  const [beganMs, clientMs, nodesMs] = [performance.now(), Usage.childrenCpuMs(), Usage.cpuMs(pids)]
+  yield* work
+  const wall = (performance.now() - beganMs) / 1000
+  yield* Usage.untilIdle(pids, 300)
+  return { wall, client: (Usage.childrenCpuMs() - clientMs) / 1000, nodes: (Usage.cpuMs(pids) - nodesMs) / 1000 }
+})
+
+const rowsOf = (name: string): ReadonlyArray<Benchmark.Row> => [
+  { id: `${name}Wall`, label: `${name}: seconds` },
+  { id: `${name}Client`, label: "processor seconds of the command" },
+  { id: `${name}Nodes`, label: "processor seconds of the nodes" }
+]
+
+const sampleOf = (name: string, times: Effect.Success<ReturnType<typeof time>>): Benchmark.Sample => ({
+  [`${name}Wall`]: times.wall,
+  [`${name}Client`]: times.client,
+  [`${name}Nodes`]: times.nodes
+})
+
+const importAndRemove = (way: Way): Benchmark.Scenario<Options> => ({
+  name: way,
+  rows: () => ["import", "remove"].flatMap(rowsOf),
   run: Effect.fnUntraced(function* (options) {
-    const [{ url }, data, [port = 0]] = [yield* natsServer(), yield* emptyFolder, yield* freePorts(1)]
-    const file = `${yield* emptyFolder}/keys.jsonl`
-    yield* FileSystem.FileSystem.use((fs) => fs.writeFileString(file, listingOf(options.keys)))
-    const pid = yield* Nodes.serve({ dist: options.dist, url, name: "n0", data, flags: ["--http-port", `${port}`] })
-    const httpUrl = `http://${loopback}:${port}`
-    yield* poll(httpGet(`${httpUrl}/readyz`), (body) => body === "ok\n").pipe(within(60, "the node to start"))
-    const flags = name === "http" ? ["--url", httpUrl] : ["--nats", url, "--cluster", cluster]
-    const imported = yield* time(options, pid, ["import", ...flags, file])
-    yield* Usage.untilIdle([pid], 100)
-    return { ...imported, ...(yield* time(options, pid, ["remove", ...flags, "--prefix", prefix])) }
+    const file = yield* fileWith(listingOf(options.keys))
+    const { flags, pids } = yield* startCluster(options.dist, 1, way)
+    const imported = yield* time(pids, execute(options, ["import", ...flags, file]))
+    const removed = yield* time(pids, execute(options, ["remove", ...flags, "--prefix", prefix]))
+    return { ...sampleOf("import", imported), ...sampleOf("remove", removed) }
   })
 })
 
-const method = "Each run has a fresh node. The times include the start of the command, and its check of the whole file."
+/** Waits until all nodes show the same version of a key. */
+const untilSpread = (urls: ReadonlyArray<string>, key: string) => {
+  const versionAt = (url: string) =>
+    Effect.map(httpGet(`${url}/v1/entries/${key}`), (body) => /"version":"(.*?)"/.exec(body)?.[1])
+  return poll(Effect.forEach(urls, versionAt), (versions) =>
+    versions.every((version) => version !== undefined && version === versions[0])
+  ).pipe(within(120, "the last write to spread"))
+}
+
+const renewal = (way: Way): Benchmark.Scenario<Options> => ({
+  name: `renewal-${way}`,
+  rows: () => [
+    ...["load", "renewal"].flatMap(rowsOf),
+    { id: "wallRatio", label: "renewal ÷ load: seconds" },
+    { id: "nodesRatio", label: "processor seconds of the nodes" }
+  ],
+  run: Effect.fnUntraced(function* (options) {
+    const addresses = addressesOf(options.keys)
+    const file = yield* fileWith(addresses.join("\n"))
+    const { flags, pids, urls } = yield* startCluster(options.dist, 3, way)
+    const importList = Effect.andThen(
+      execute(options, ["import", ...flags, "--prefix", prefix, "--value", "true", "--ttl", "49h", file]),
+      untilSpread(urls, `${prefix}${addresses.at(-1)}`)
+    )
+    const [loaded, renewed] = [yield* time(pids, importList), yield* time(pids, importList)]
+    return {
+      ...sampleOf("load", loaded),
+      ...sampleOf("renewal", renewed),
+      wallRatio: renewed.wall / loaded.wall,
+      nodesRatio: renewed.nodes / loaded.nodes
+    }
+  })
+})
+
+const ways = ["http", "nats"] as const
+
+const method =
+  "Each run has fresh nodes. The times include the start of the command, and its check of the whole file. " +
+  "A load or renewal ends when all three nodes have its last write, and a ratio is taken within each run."
 
 const command = Command.make(
   "npm run bench -- import",
@@ -74,7 +146,7 @@ const command = Command.make(
     dist: Benchmark.flags.dist,
     runs: Benchmark.flags.runs,
     keys: Benchmark.positive(Flag.Int("keys"), 100_000, "How many keys the file has"),
-    scenarios: Benchmark.selection("only", [over("http"), over("nats")])
+    scenarios: Benchmark.selection("only", [...ways.map(importAndRemove), ...ways.map(renewal)])
   },
   Effect.fnUntraced(function* ({ dist, keys, runs, scenarios }) {
     const table = yield* Benchmark.measureScenarios(scenarios, { dist: yield* Nodes.install(dist), keys }, runs)
