@@ -3,7 +3,6 @@
  * restart does not renew it. Announced keys, masks and the writer's id are not stored.
  */
 import * as Schema from "effect/Schema"
-import * as Batches from "../../node/gossip/data/Batches.ts"
 import type { JournalRecord, Persistence } from "../../node/runtime/parts/Component.ts"
 import { requireKind } from "../../node/runtime/persistence/UnknownKind.ts"
 import type { Value } from "../../node/protocol/Value.ts"
@@ -14,7 +13,8 @@ const decodeRecord = Schema.decodeUnknownSync(
   Schema.Struct({ kind: Schema.tag("merge"), uptime: Schema.Finite, facts: Schema.Array(Schema.Unknown) })
 )
 
-const recordBounds = { message_values: 1000, message_bytes: 64 * 1024 }
+/** About how large a record of a snapshot is. */
+const recordBytes = 64 * 1024
 
 const recordOf = (state: State, deltas: ReadonlyArray<Value>): JournalRecord => ({
   kind: "merge",
@@ -24,8 +24,8 @@ const recordOf = (state: State, deltas: ReadonlyArray<Value>): JournalRecord => 
 })
 
 /** Takes the deltas and not the state, of which a compaction would keep all alive for as long as it lasts. */
-function* recordsLike(record: JournalRecord, deltas: Iterable<Value>): Iterable<JournalRecord> {
-  for (const facts of Batches.chunkLazily(deltas, recordBounds)) yield { ...record, facts }
+function* recordsLike(record: JournalRecord, batches: Iterable<ReadonlyArray<Value>>): Iterable<JournalRecord> {
+  for (const facts of batches) yield { ...record, facts }
 }
 
 const beginReplay: NonNullable<Persistence<State>["beginReplay"]> = (first) => {
@@ -53,6 +53,6 @@ export const persistence = (empty: (state: State) => State): Persistence<State> 
   },
   beginReplay,
   without: empty,
-  snapshot: (state) => recordsLike(recordOf(state, []), tableOf(state).deltas()),
+  snapshot: (state) => recordsLike(recordOf(state, []), tableOf(state).deltaBatches(recordBytes)),
   liveBytes: (state) => tableOf(state).textBytes
 })

@@ -60,7 +60,8 @@ const maskOverheadBytes = 200
 /** What a version takes in the journal besides its key and value. */
 const recordBytes = 60
 
-const textBytesOf = ({ key, packed }: Version): number => recordBytes + key.length + Packed.textOf(packed).length
+/** About how many bytes a version takes in the journal. */
+export const textBytesOf = ({ key, packed }: Version): number => recordBytes + key.length + Packed.textOf(packed).length
 
 const compareDeadlines = (a: Version, b: Version): number =>
   (a.deadlineMs ?? 0) - (b.deadlineMs ?? 0) || compareDots(a, b)

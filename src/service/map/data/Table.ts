@@ -15,7 +15,7 @@ import { Builder } from "./Builder.ts"
 import { Dots, hashOfDot, hashOfRange, isRange, type Segment } from "./Dots.ts"
 import * as Deltas from "./Deltas.ts"
 import { Draft, heapBytes, type Parts, rangeBytes } from "./Draft.ts"
-import { Keys, type Update } from "./Keys.ts"
+import { Keys, textBytesOf, type Update } from "./Keys.ts"
 import * as SortedMap from "./SortedMap.ts"
 import { coalesce, compareDots, type DotRange, type Version } from "./Version.ts"
 
@@ -37,8 +37,26 @@ interface History {
 const deltaOf = (segment: Segment, uptimeMs: number): Deltas.Delta =>
   isRange(segment) ? { range: Deltas.encodeRange(segment) } : Deltas.encodeVersion(segment, uptimeMs)
 
-function* deltasOf(sources: ReadonlyArray<Iterable<Segment>>, uptimeMs: number): Iterable<Deltas.Delta> {
-  for (const segments of sources) for (const segment of segments) yield deltaOf(segment, uptimeMs)
+/** Sizes are estimated: to print each delta for its size would double the time of a compaction. */
+function* batchesOf(
+  sources: ReadonlyArray<Iterable<Segment>>,
+  uptimeMs: number,
+  maxTextBytes: number
+): Iterable<ReadonlyArray<Deltas.Delta>> {
+  let batch: Array<Deltas.Delta> = []
+  let batchBytes = 0
+  for (const segments of sources) {
+    for (const segment of segments) {
+      const bytes = isRange(segment) ? rangeBytes.text : textBytesOf(segment)
+      if (batch.length > 0 && batchBytes + bytes > maxTextBytes) {
+        yield batch
+        ;[batch, batchBytes] = [[], 0]
+      }
+      batch.push(deltaOf(segment, uptimeMs))
+      batchBytes += bytes
+    }
+  }
+  yield batch
 }
 
 /** A delta that was merged. It is printed only if somebody asks: most come from a peer, and go nowhere else. */
@@ -209,9 +227,17 @@ export class Table implements Replica {
     })
   }
 
-  /** All deltas, each made when it is asked for. The result keeps the versions alive, but not the table and its indexes. */
-  deltas(): Iterable<Deltas.Delta> {
-    return deltasOf([this.dots.all(), this.#parts.pendingRemovals.keys()], this.uptimeMs)
+  /**
+   * All deltas, in at least one batch of about this size as JSON. Each batch is made when it is asked for. The result keeps the versions
+   * alive, but not the table and its indexes.
+   */
+  deltaBatches(maxTextBytes: number): Iterable<ReadonlyArray<Deltas.Delta>> {
+    return batchesOf([this.dots.all(), this.#parts.pendingRemovals.keys()], this.uptimeMs, maxTextBytes)
+  }
+
+  /** All deltas. */
+  deltas(): ReadonlyArray<Deltas.Delta> {
+    return [...this.deltaBatches(Infinity)].flat()
   }
 
   /** The deltas that one step has merged, given the table before that step. */
