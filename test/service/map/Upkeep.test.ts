@@ -162,4 +162,16 @@ describe("the map in the journal", () => {
       assert.closeTo((liveBytes?.(map.state) ?? 0) / JSON.stringify(records).length, 1.5, 0.5)
     }
   )
+
+  it("the size that was told is within a twentieth of the snapshot of a blocklist, whose keys are small and expire", () => {
+    const map = linked()
+    const blockOf = (seq: number) => ({
+      put: ["0kx31vb1p7c2ds", 100_000 + seq, 1_790_000_000_000, `block/198.51.100.${seq}`] as const,
+      value: true,
+      ttl: 176_400_001
+    })
+    map.learn(...Arr.makeBy(250, blockOf))
+    const { liveBytes, snapshot } = map.component.persistence ?? assert.fail()
+    assert.closeTo((liveBytes?.(map.state) ?? 0) / JSON.stringify([...(snapshot?.(map.state) ?? [])]).length, 1, 0.05)
+  })
 })

@@ -60,8 +60,12 @@ const maskOverheadBytes = 200
 /** What a version takes in the journal besides its key and value. */
 const recordBytes = 60
 
+/** What a time to live adds to that. Small keys would be compacted twice as often without it. */
+const ttlBytes = '"ttl":86400000,'.length
+
 /** About how many bytes a version takes in the journal. */
-export const textBytesOf = ({ key, packed }: Version): number => recordBytes + key.length + Packed.textOf(packed).length
+export const textBytesOf = ({ deadlineMs, key, packed }: Version): number =>
+  recordBytes + (deadlineMs === undefined ? 0 : ttlBytes) + key.length + Packed.textOf(packed).length
 
 const compareDeadlines = (a: Version, b: Version): number =>
   (a.deadlineMs ?? 0) - (b.deadlineMs ?? 0) || compareDots(a, b)
