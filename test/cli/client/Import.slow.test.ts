@@ -1,13 +1,15 @@
 /**
- * `import` of a file that its heap could not hold.
+ * `import` into a node: inputs that its heap could not hold, and what a daily job meets.
  */
 import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Stream from "effect/Stream"
+import * as ChildProcess from "effect/process/ChildProcess"
 import { assertMentions } from "../../Mentions.ts"
-import { emptyFolder, live, run } from "../../process/Executable.ts"
+import { emptyFolder, live, root, run, text as textOf } from "../../process/Executable.ts"
 import { standalone } from "../../service/http/Sidecar.ts"
+import { ask, outputOf } from "./Ask.ts"
 
 const env = { NODE_OPTIONS: "--max-old-space-size=64" }
 
@@ -39,14 +41,150 @@ it.live("import takes an array larger than its heap, and writes nothing if the l
   )
 )
 
-it.live("a pipe without an end is refused at its limit", () =>
+/** A blank line makes it a mebibyte, and costs next to nothing to parse. */
+const paddedEntry = (index: number) => Buffer.from(`{"key":"k${index}","value":1}\n`.padEnd(2 ** 20 - 1) + "\n")
+
+it.live("import takes a pipe of more than 256 MiB, and leaves no file behind even while it reads", () =>
+  live(
+    Effect.gen(function* () {
+      const [fs, folder, { url }] = [yield* FileSystem.FileSystem, yield* emptyFolder, yield* standalone()]
+      const seen: Array<string> = []
+      const input = Stream.range(1, 260).pipe(
+        Stream.rechunk(1),
+        Stream.tap(() => Effect.map(fs.readDirectory(folder), (names) => seen.splice(0, Infinity, ...names))),
+        Stream.map(paddedEntry)
+      )
+      const { stderr, stdout } = yield* run(input, {
+        args: ["import", "--url", url, "-"],
+        env: { ...env, TMPDIR: folder }
+      })
+      assertMentions(stdout + stderr, "260 keys")
+      assert.deepStrictEqual([seen, yield* fs.readDirectory(folder)], [[], []])
+    })
+  )
+)
+
+it.live("without a temporary folder, import keeps a pipe in memory, and refuses one without an end", () =>
+  live(
+    Effect.gen(function* () {
+      const [folder, { url }] = [`${yield* emptyFolder}/missing`, yield* standalone()]
+      const options = { args: ["import", "--url", url, "-"], env: { ...env, TMPDIR: folder } }
+      assertMentions((yield* run('{"key":"k","value":1}', options)).stdout, "1 key")
+      const { exitCode, stderr } = yield* run(Stream.forever(Stream.make(paddedEntry(0))), options)
+      assert.strictEqual(exitCode, 2)
+      assertMentions(stderr, folder, "256 MiB", "TMPDIR")
+    })
+  )
+)
+
+it.live("--skip-invalid imports the good lines and reports every other, unless the input is no list", () =>
   live(
     Effect.gen(function* () {
       const { url } = yield* standalone()
-      const endless = Stream.forever(Stream.make(Buffer.alloc(1 << 20, "\n")))
-      const { exitCode, stderr } = yield* run(endless, { args: ["import", "--url", url, "-"], env })
-      assert.strictEqual(exitCode, 2)
-      assertMentions(stderr, "256 MiB", "file")
+      const load = (input: string, ...flags: ReadonlyArray<string>) =>
+        ask(url, ["import", "--value", "1", ...flags, "-"], { input })
+      const linesOf = (count: number, end: string) =>
+        Array.from({ length: count }, (_, at) => `192.0.2.${at}${end}\n`).join("")
+      const list = linesOf(20, "") + linesOf(12, ":80")
+      const refused = yield* load(list)
+      assert.strictEqual(refused.exitCode, 2)
+      assertMentions(refused.stderr, "line 21", "12", "--skip-invalid")
+      for (const input of [`<html><pre>\n${linesOf(20, "")}</pre>`, "Sorry.\nexample.com\nis down.\nTry later."]) {
+        const { exitCode, stderr } = yield* load(input, "--skip-invalid")
+        assert.strictEqual(exitCode, 2)
+        assert.notInclude(stderr, "--skip-invalid")
+      }
+      assert.strictEqual(yield* outputOf(url, ["list", "--count"]), "0\n")
+      const { exitCode, stderr, stdout } = yield* load(`${list}192.0.2.1 host.example`, "--skip-invalid")
+      assert.strictEqual(exitCode, 0)
+      assertMentions(stdout, "20 keys")
+      assertMentions(stderr, "host.example", ...Array.from({ length: 12 }, (_, at) => `line ${21 + at}`))
+      assert.strictEqual((yield* ask(url, ["import", "--skip-invalid", "-"])).exitCode, 2)
+    })
+  )
+)
+
+it.live("a list without entries gets a warning, and fails the command of the recipe", () =>
+  live(
+    Effect.gen(function* () {
+      const [fs, { url }] = [yield* FileSystem.FileSystem, yield* standalone()]
+      const recipe = yield* fs.readFileString(`${root}/docs/examples/map/blocklist.ts`)
+      const [, words = ""] = /maelstrom-gossip import --cluster shop (.*) \S+$/m.exec(recipe) ?? assert.fail()
+      const flags = [...words.matchAll(/'(.*?)'|\S+/g)].map(([word, quoted]) => quoted ?? word)
+      for (const input of ["", "; moved\n", "127.0.0.1 localhost\n", '{"type":"metadata","records":0}\n']) {
+        const { exitCode, stderr } = yield* ask(url, ["import", "--value", "1", "-"], { input })
+        assert.strictEqual(exitCode, 0)
+        assertMentions(stderr, "--fail-if-empty")
+        assert.strictEqual((yield* ask(url, ["import", ...flags, "-"], { input })).exitCode, 2)
+      }
+      const input = '{"cidr":"192.0.2.0/24"}\n{"cidr":"oops"}\n'
+      assertMentions(yield* outputOf(url, ["import", ...flags, "-"], { input }), "1 key")
+    })
+  )
+)
+
+const base64 = (text: string) => Buffer.from(text).toString("base64")
+
+const domains = { "a.example": true, "b.example": true }
+const settings = { "app/colour": "grün", "app/empty": "" }
+
+/** The name of a format, a sample, and the map that it stands for. A list has the value `true`. */
+const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]> = [
+  [
+    "Adblock",
+    "[Adblock Plus]\r\n! c\r\n||a.example^\r\n||b.example^$third-party\r\n@@||c.example^\r\n||d.example/ad\r\ne.example##.ad\r\n",
+    domains
+  ],
+  ["dnsmasq", "# c\naddress=/a.example/#\nserver=/b.example/a.example/\n", domains],
+  ["CSV", '# a, b\n"first_seen","domain"\n"2026-01-01 10:00","a.example"\n"2026-01-02 10:00","b.example"\n', domains],
+  ["column 3", "64496 | Example, Inc | a.example\n64497 | Other | b.example\n", domains],
+  ["column 2", "2026-01-01 10:00\ta.example\n2026-01-01 11:00\tb.example\n", domains],
+  ["column 2", "deny a.example;\ndeny b.example;\n", domains],
+  [
+    "range",
+    '# c\nfirst,last\n192.0.2.0,192.0.2.3,XX\r\n"2001:db8::","2001:db8::1","XX"\n',
+    { "192.0.2.0/30": true, "2001:db8::/127": true }
+  ],
+  [
+    "Consul",
+    JSON.stringify(
+      Object.entries(settings).map(([key, value]) => ({ key, flags: 0, value: base64(value) })),
+      null,
+      "\t"
+    ),
+    settings
+  ],
+  [
+    "etcd",
+    JSON.stringify({
+      header: { revision: 3 },
+      kvs: [{ key: base64("app/colour"), version: 1, value: base64("grün") }, { key: base64("app/empty") }]
+    }),
+    settings
+  ]
+]
+
+it.live("the refusal of another format names it, and a command whose output is imported", () =>
+  live(
+    Effect.gen(function* () {
+      const [fs, cwd, { url }] = [yield* FileSystem.FileSystem, yield* emptyFolder, yield* standalone()]
+      for (const [name, sample, expected] of samples) {
+        const args = ["import", ...(expected === settings ? [] : ["--value", "true"]), "-"]
+        const { exitCode, stderr } = yield* ask(url, args, { input: sample })
+        const refusal = stderr.trimEnd().split("\n").at(-1) ?? ""
+        assert.strictEqual(exitCode, 2)
+        assertMentions(refusal, name)
+        const [command] = /\b(?:awk|sed|jq) .* FILE$/.exec(refusal) ?? assert.fail(refusal)
+        yield* fs.writeFileString(`${cwd}/FILE`, sample)
+        const child = yield* ChildProcess.make("sh", ["-c", command], { cwd, stderr: "inherit" })
+        yield* outputOf(url, args, { input: yield* textOf(child.stdout) })
+        const entries = (yield* outputOf(url, ["list"]))
+          .split("\n")
+          .slice(0, -1)
+          .map((line) => JSON.parse(line))
+        assert.deepStrictEqual(Object.fromEntries(entries.map(({ key, value }) => [key, value])), expected, command)
+        yield* outputOf(url, ["remove", "--prefix", "", "--all"])
+      }
     })
   )
 )

@@ -1,15 +1,16 @@
 /**
  * The formats that `import` reads.
  */
+import { BlockList } from "node:net"
 import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
-import * as Result from "effect/Result"
+import * as Random from "effect/Random"
 import * as Stream from "effect/Stream"
 import type { Template } from "../../../src/cli/client/import/AddressList.ts"
 import * as Entries from "../../../src/cli/client/import/Entries.ts"
 import { assertMentions } from "../../Mentions.ts"
 
-/** The keys and the problems of an input, which must be the same whether it comes at once or in pairs of bytes. */
+/** The keys and the messages of an input, which must be the same whether it comes at once or in pairs of bytes. */
 const read = Effect.fnUntraced(function* (input: Buffer | string, template?: Template) {
   const bytes = Buffer.from(input)
   const readIn = (size: number) => {
@@ -18,7 +19,7 @@ const read = Effect.fnUntraced(function* (input: Buffer | string, template?: Tem
     )
     return Entries.read(Stream.fromIterable(chunks), { bytes: 1000, source: "the test's" }, template).pipe(
       Stream.flattenIterable,
-      Stream.map(Result.match({ onSuccess: ({ key }) => key, onFailure: (problem) => problem })),
+      Stream.map((found) => (found._tag === "Entry" ? found.entry.key : `${found._tag}: ${found.message}`)),
       Stream.runCollect
     )
   }
@@ -46,7 +47,8 @@ describe("a list of addresses", () => {
     ["indentation and counts", lines((address) => `  ${address}\t7 `)],
     ["CSV with a header", `"IP Address","Reason"\n${lines((address) => `"${address}","spam, mostly"`)}\n,\n`],
     ["Excel's first line", `sep=;\r\nip;reason\r\n${lines((address) => `${address};spam`)}`],
-    ["semicolons", `ip;reason\n${lines((address) => `${address};spam`)}`]
+    ["semicolons", `ip;reason\n${lines((address) => `${address};spam`)}`],
+    ["remarks and contacts", lines((address) => `${address} - spam - 2026-01-01 abuse@example.net`)]
   ])("a list with %s gives its addresses", ([, input]) =>
     Effect.map(read(input, template), (found) =>
       assert.deepStrictEqual(
@@ -63,14 +65,133 @@ describe("a list of addresses", () => {
     ["203.0.113.999", "203.0.113.999"],
     ["203.0.113.0/33", "/33"],
     ["203.0.113.9:8080", "8080"],
-    ["203.0.113.1 - 203.0.113.9", "CIDR"],
+    ["203.0.113.9 - 203.0.113.1", "range"],
+    ["203.0.113.1-2001:db8::1", "range"],
     ["203.0.113.1,203.0.113.9", "two addresses"],
-    ["0.0.0.0 ads.example", "hosts"],
+    ["203.0.113.0 203.0.113.255 25", "two addresses"],
+    ["0.0.0.0 ads..example", "ads..example"],
+    ["0.0.0.0 ads.example https://ads.example/", "https"],
+    ["ads.example##.banner", "Adblock"],
+    ["a.example,b.example###banner", "Adblock"],
+    ['{"cidr":"192.0.2.0/33"}', "/33"],
+    ['{"cidr":"192.0.2.0/24","sbl', "cidr"],
+    ["\u001b[2J\u009b", "\\u001b", "\\u009b"],
     ['{"key":"a","value":1}', "key"]
-  ] as const)("the line %s is refused by its number", ([line, mention]) =>
+  ] as const)("the line %j is refused by its number", ([line, ...mentions]) =>
     Effect.map(read(`# list\r\n192.0.2.1\r\n${line}\r\n`, template), (found) =>
-      assertMentions(found[1], "line 3", mention)
+      assertMentions(found[1], "Invalid", "line 3", ...mentions)
     )
+  )
+
+  const hostsPreamble = [
+    "127.0.0.1 localhost",
+    "127.0.0.1\tlocalhost.localdomain local",
+    "127.0.1.1 laptop.example laptop",
+    "255.255.255.255 broadcasthost",
+    "::1 ip6-localhost ip6-loopback",
+    "fe80::1%lo0 localhost",
+    "ff02::2 ip6-allrouters",
+    "0.0.0.0 0.0.0.0"
+  ].join("\n")
+
+  it.effect.each([
+    [
+      "the lines of a hosts file",
+      `${hostsPreamble}\n0.0.0.0 a.example ## why\n:: b.example\n0 c.example`,
+      "a.example b.example c.example"
+    ],
+    ["several names for a host", "127.0.0.1 a.example localhost b.example 192.0.2.1", "a.example b.example 192.0.2.1"],
+    ["addresses whose host name is localhost", "192.0.2.1 localhost\n192.0.2.2,local", "192.0.2.1 192.0.2.2"],
+    ["the second column of a hosts file", "localhost\nlocalhost.localdomain\nip6-allnodes\na.example", "a.example"],
+    [
+      "DROP as JSON",
+      '{"cidr":"192.0.2.0/24","sblid":"SBL#1"}\n{"type":"metadata","terms":"https://x.example/"}',
+      "192.0.2.0/24"
+    ],
+    ["several domains on a line", "a.example b.example,c.example # d.example", "a.example b.example c.example"],
+    [
+      "several networks on a line",
+      "192.0.2.0/25 192.0.2.200\n127.0.0.1, ::2, ::3",
+      "192.0.2.0/25 192.0.2.200 127.0.0.1 ::2 ::3"
+    ],
+    [
+      "ranges",
+      "192.0.2.1-192.0.2.4\n192.0.2.8 – 192.0.2.15,why\n::2 to ::3",
+      "192.0.2.1 192.0.2.2/31 192.0.2.4 192.0.2.8/29 ::2/127"
+    ],
+    ["the P2P format", "Example.com, Inc: ads:192.0.2.0-192.0.2.255", "192.0.2.0/24"],
+    ["DShield's columns", "Start\tEnd\tNetblock\n192.0.2.0\t192.0.2.255\t24\t788\tISP.example", "192.0.2.0/24"],
+    ["the loopback address with a remark", "127.0.0.1 7\n127.0.0.1,abuse\n0.0.0.0 bogon", "127.0.0.1 127.0.0.1 0.0.0.0"]
+  ] as const)("a list with %s is read whole, and without the machine's own names", ([, input, expected]) =>
+    Effect.map(read(input, { prefix: "", value: true }), (found) => assert.strictEqual(found.join(" "), expected))
+  )
+
+  it.effect.each([
+    ["192.0.2.1 host.example", "192.0.2.1", "host.example"],
+    ["a.example,phishing,source.example", "a.example", "source.example"],
+    ["domain,source\na.example,source.example", "a.example", "source.example"],
+    ["192.0.2.1 .. 192.0.2.9", "192.0.2.1", "192.0.2.9"],
+    ["192.0.2.1 - 192.0.2.999", "192.0.2.1", "192.0.2.999"],
+    ["192.0.2.1 - 20", "192.0.2.1", "- 20"],
+    ["192.0.2.0 /24", "192.0.2.0", "/24"],
+    ["first seen 192.0.2.9\n192.0.2.1", "192.0.2.1", "192.0.2.9"],
+    ["192.0.2.1\n127.0.0.1 localhost\n192.0.2.1 host.example", "192.0.2.1", "host.example"],
+    ["0.0.0.0 a.example printer", "a.example", "printer"],
+    ["::1 localhost\n192.168.0.2 nas.example\n0.0.0.0 a.example", "a.example", "nas.example"]
+  ] as const)("of %j, %s is imported and %s is named in a warning", ([input, key, leftOut]) =>
+    Effect.map(read(input, template), (found) => {
+      const warning = found.find((one) => one.startsWith("Warning"))
+      assertMentions(warning, "line", leftOut)
+      assert.deepStrictEqual(new Set(found), new Set([`b/${key}`, warning]))
+    })
+  )
+
+  it.effect("no line of a page of HTML counts, not even one that is an address", () =>
+    Effect.map(read("<!DOCTYPE html>\n<pre>\n192.0.2.1\n192.0.2.2\n", template), (found) => {
+      assert.lengthOf(found, 4)
+      for (const message of found) assertMentions(message, "Invalid", "HTML")
+    })
+  )
+
+  it.effect("a long line is read whole, and one beyond a mebibyte is reported", () =>
+    Effect.gen(function* () {
+      const findingsOf = (count: number) => {
+        const line = Buffer.from(`${"x".repeat(1000)}.example `.repeat(count))
+        const pass = Entries.read(Stream.make(line, line), { bytes: 1000, source: "" }, template)
+        return Stream.runCollect(Stream.map(Stream.flattenIterable(pass), ({ _tag }) => _tag))
+      }
+      assert.deepStrictEqual(
+        yield* findingsOf(50),
+        Array.from({ length: 100 }, () => "Entry")
+      )
+      assert.deepStrictEqual(yield* findingsOf(600), ["Entry", "Warning"])
+    })
+  )
+
+  it.effect.each([
+    ["ipv4", 32, (offset: number) => `192.0.${offset >> 8}.${offset & 255}`],
+    ["ipv6", 128, (offset: number) => `2001:db8::${offset.toString(16)}`]
+  ] as const)(
+    "the networks of a range of %s cover each of its addresses once, and no other",
+    ([family, widthBits, at]) =>
+      Effect.gen(function* () {
+        for (let round = 0; round < 15; round++) {
+          const first = yield* Random.nextIntBetween(1, 300)
+          const last = yield* Random.nextIntBetween(first, 600)
+          const [covered, networks] = [
+            new BlockList(),
+            yield* read(`${at(first)}-${at(last)}`, { prefix: "", value: 1 })
+          ]
+          let size = 0
+          for (const [address = "", bits = widthBits] of networks.map((network) => network.split("/"))) {
+            covered.addSubnet(address, Number(bits), family)
+            size += 2 ** (widthBits - Number(bits))
+          }
+          assert.strictEqual(size, last - first + 1)
+          assert.isAtMost(networks.length, 18)
+          for (let offset = first; offset <= last; offset++) assert.isTrue(covered.check(at(offset), family))
+        }
+      }).pipe(Random.withSeed(1))
   )
 
   it.effect("a first line is no header if nothing follows it, or if an address is in its second column", () =>

@@ -1,12 +1,9 @@
 /**
- * Reads a list of addresses, as blocklists are published: one a line, with comments, and perhaps further columns or a header.
- *
- * What is no address is refused. Otherwise an error page that was saved in the place of a list would become keys.
+ * Splits a list of addresses, as blocklists are published, into lines, and makes entries of their addresses.
  */
-import { isIP } from "node:net"
 import * as Result from "effect/Result"
 import type { Value } from "../../../node/protocol/Value.ts"
-import * as Output from "../Output.ts"
+import * as ListLines from "./ListLines.ts"
 import type { Item, Splitter } from "./Splitter.ts"
 
 /** What every address of a list becomes. */
@@ -15,38 +12,10 @@ export interface Template {
   readonly value: Value
 }
 
-/** The rest of a longer line is a comment or a later column. */
-const maxLineLength = 4096
+const maxLineLength = 1024 * 1024
 
-const isNetwork = (text: string): boolean => {
-  const [, address = text, bits = "0"] = /^(.*)\/(0|[1-9]\d*)$/.exec(text) ?? []
-  return isIP(address) !== 0 && Number(bits) <= (isIP(address) === 4 ? 32 : 128)
-}
-
-/** A domain, perhaps with a wildcard, or an e-mail address. */
-const name = /^(?:[\w.+-]+@|\*?\.)?(?:[\p{L}\p{M}\p{N}_-]+\.)+\p{L}[\p{L}\p{M}\p{N}-]+\.?$/u
-
-const isAddress = (text: string): boolean => isNetwork(text) || name.test(text)
-
-/** The name of a column. A mistyped address has a dot or a colon. */
-const heading = /^\p{L}[\p{L}\p{N}_-]*$/u
-
-/** The first two columns of a line, without their quotes. They are empty for a blank line, a comment, or Excel's `sep=;`. */
-const columnsOf = (line: string): ReadonlyArray<string> =>
-  line
-    .replace(/^[\s"']*(?:[;!]|\/\/|sep=).*|(?:#|\s;|\s\/\/).*/s, "")
-    .split(/[\s,;|]+/)
-    .map((column) => column.replaceAll(/^["']|["']$/g, ""))
-    .filter((column, index) => index === 0 || (column !== "" && column !== "-"))
-    .slice(0, 2)
-
-const flawOf = (first: string, second = ""): string | undefined => {
-  if (!isAddress(first)) return `${Output.json(first.slice(0, 60))} is no IP address, CIDR network or domain`
-  if (isNetwork(second)) return "has two addresses; write each on a line of its own, and a range as a CIDR network"
-  return /^(0\.0\.0\.0|127\.0\.0\.1|::1?)$/.test(first) && name.test(second)
-    ? "is a line of a hosts file, whose second column counts; awk '!/^#/ { print $2 }' takes that out"
-    : undefined
-}
+/** The rest of a longer line becomes a field that is no address. So the line is never taken for a complete list of addresses. */
+const shorten = (line: string): string => (line.length > maxLineLength ? `${line.slice(0, maxLineLength)} …` : line)
 
 const encodingOf = ([first, second]: Uint8Array): string => {
   if (first === 0xff || second === 0) return "utf-16le"
@@ -61,9 +30,9 @@ export class AddressList implements Splitter {
   #rest = ""
   #isAfterCarriageReturn = false
   #lineCount = 0
-  #hasRows = false
-  /** The first row, if it looks like a header. It is one only if others follow it. */
-  #header: Item | undefined
+  #layout: ListLines.Layout = "unknown"
+  /** It is held back until another row follows, or none. */
+  #header: (ListLines.Header & { readonly place: string }) | undefined
 
   constructor(template: Template) {
     this.#template = template
@@ -74,28 +43,32 @@ export class AddressList implements Splitter {
     const decoded = this.#decoder.decode(chunk, { stream: true })
     const text = this.#isAfterCarriageReturn ? decoded.replace(/^\n/, "") : decoded
     if (decoded !== "") this.#isAfterCarriageReturn = decoded.endsWith("\r")
-    const lines = (this.#rest + text).split(/\r\n?|\n/).map((line) => line.slice(0, maxLineLength))
+    const [first = "", ...others] = text.split(/\r\n?|\n/)
+    const lines = [this.#rest.length > maxLineLength ? this.#rest : this.#rest + first, ...others]
     this.#rest = lines.pop() ?? ""
     return lines.flatMap((line) => this.#onLine(line))
   }
 
   end(): ReadonlyArray<Item> {
     const items = this.#onLine(this.#rest + (this.#decoder?.decode() ?? ""))
-    return this.#header === undefined ? items : [this.#header]
+    return this.#header === undefined ? items : this.#itemsOf(this.#header.place, this.#header.ifAlone)
   }
 
   #onLine(line: string): ReadonlyArray<Item> {
     const place = `line ${++this.#lineCount}`
-    const [first = "", second] = columnsOf(line.trim())
-    if (first === "" && second === undefined) return []
+    const [layout, row] = ListLines.read(this.#layout, shorten(line).trim())
+    this.#layout = layout
+    if (row === undefined) return []
+    const header = this.#header
+    this.#header = row._tag === "Header" ? { ...row, place } : undefined
+    const items = row._tag === "Header" ? [] : this.#itemsOf(place, row)
+    return header === undefined ? items : [...this.#itemsOf(header.place, header.ifFollowed), ...items]
+  }
+
+  #itemsOf(place: string, row: ListLines.Valid | ListLines.Invalid): ReadonlyArray<Item> {
+    if (row._tag === "Invalid") return [{ place, value: Result.fail(row.reason), format: row.format }]
     const { prefix, value } = this.#template
-    const flaw = flawOf(first, second)
-    const item = {
-      place,
-      value: flaw === undefined ? Result.succeed({ key: prefix + first, value }) : Result.fail(flaw)
-    }
-    this.#header = !this.#hasRows && heading.test(first) && !isAddress(second ?? "") ? item : undefined
-    this.#hasRows = true
-    return this.#header === undefined ? [item] : []
+    const entries = row.addresses.map((address) => ({ place, value: Result.succeed({ key: prefix + address, value }) }))
+    return row.warning === undefined ? entries : [...entries, { place, warning: row.warning }]
   }
 }

@@ -5,7 +5,7 @@ import { isUtf8 } from "node:buffer"
 import * as Result from "effect/Result"
 import type { Client } from "../../../service/client/Client.ts"
 import * as Input from "../Input.ts"
-import type { Item, Splitter } from "./Splitter.ts"
+import type { Parsed, Splitter } from "./Splitter.ts"
 
 const byteOf = (character: string): number => character.charCodeAt(0)
 
@@ -47,8 +47,8 @@ export class JsonArray implements Splitter {
     this.#limit = limit
   }
 
-  push(chunk: Uint8Array): ReadonlyArray<Item> {
-    const items: Array<Item> = []
+  push(chunk: Uint8Array): ReadonlyArray<Parsed> {
+    const items: Array<Parsed> = []
     let from = 0
     for (let at = 0; at < chunk.length && !this.#hasFailed; at++) {
       const byte = chunk[at] ?? 0
@@ -75,7 +75,7 @@ export class JsonArray implements Splitter {
     return items
   }
 
-  end(): ReadonlyArray<Item> {
+  end(): ReadonlyArray<Parsed> {
     return this.#depth === 0 || this.#hasFailed ? [] : [this.#fail("the array does not end, so it may be cut off")]
   }
 
@@ -84,7 +84,7 @@ export class JsonArray implements Splitter {
     if (pending.bytes <= Input.maxTextLength(this.#limit)) pending.chunks.push(bytes)
   }
 
-  #finish(pending: Pending, rest: Uint8Array): Item {
+  #finish(pending: Pending, rest: Uint8Array): Parsed {
     this.#keep(pending, rest)
     this.#pending = undefined
     const place = `entry ${++this.#count}, line ${pending.line}`
@@ -94,7 +94,7 @@ export class JsonArray implements Splitter {
     return { place, value: isUtf8(bytes) ? Input.parseText(bytes.toString(), this.#limit) : Result.fail("not UTF-8") }
   }
 
-  #fail(reason: string): Item {
+  #fail(reason: string): Parsed {
     this.#hasFailed = true
     return { place: `line ${this.#pending?.line ?? this.#line}`, value: Result.fail(reason) }
   }

@@ -1,52 +1,79 @@
 /**
- * The input of `import`, which is read twice: to check it, and to write it.
+ * The input of `import`, which is read twice: to check it, and to write it. A pipe can be read only once, so it is spooled to a file.
  */
+import { randomUUID } from "node:crypto"
+import { tmpdir } from "node:os"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Option from "effect/Option"
+import * as Result from "effect/Result"
 import * as Stream from "effect/Stream"
 import * as Process from "../../Process.ts"
 import * as Input from "../Input.ts"
 
-/** A pipe can be read only once, so it is kept in memory. */
-const maxPipedMiB = 256
+/** How much of a pipe may stay in memory because the temporary folder is full or read-only, as in many containers. */
+const maxUnspooledMiB = 256
 
 const chunkBytes = 64 * 1024
 
 /** The same bytes, each time that it is run. */
 export type Source = Stream.Stream<Uint8Array, Process.UsageError>
 
-const readPipe = Effect.fnUntraced(function* (file: string) {
-  const chunks: Array<Uint8Array> = []
-  let bytes = 0
-  const advice = "save it as a file, which may have any size, and name that; nothing was imported"
-  yield* Stream.runForEach(Input.bytesOf(file), (chunk) => {
-    chunks.push(chunk)
-    bytes += chunk.length
-    return bytes <= maxPipedMiB * 1024 * 1024
-      ? Effect.void
-      : Effect.fail(
-          Process.usage(`${Input.nameOf(file)}: has more than the ${maxPipedMiB} MiB that a pipe may have; ${advice}`)
+const unreadable =
+  (name: string) =>
+  ({ message }: Error): Process.UsageError =>
+    Process.usage(`${name} cannot be read (${message})`)
+
+/** The first bytes of an open file. */
+const readFile = (name: string, handle: FileSystem.File, sizeBytes: number): Source =>
+  Stream.paginate(0, (position) =>
+    Effect.gen(function* () {
+      if (position === sizeBytes) return [[], Option.none()] as const
+      const chunk = yield* handle
+        .seek(BigInt(position), "start")
+        .pipe(
+          Effect.andThen(handle.readAlloc(Math.min(chunkBytes, sizeBytes - position))),
+          Effect.mapError(unreadable(name))
         )
+      if (Option.isNone(chunk)) return yield* Process.usage(`${name}: has become shorter while it was read`)
+      return [[chunk.value], Option.some(position + chunk.value.length)] as const
+    })
+  )
+
+/** Opens a file and unlinks it at once, so that nothing is left behind even if the process is killed. */
+const openSpool = Effect.gen(function* () {
+  const [fs, path] = [yield* FileSystem.FileSystem, `${tmpdir()}/maelstrom-gossip-${randomUUID()}`]
+  return yield* Effect.tap(fs.open(path, { flag: "wx+", mode: 0o600 }), () => fs.remove(path))
+}).pipe(Effect.uninterruptible)
+
+const readPipe = Effect.fnUntraced(function* (file: string) {
+  const [name, spool] = [Input.nameOf(file), yield* Effect.result(openSpool)]
+  const unspooled: Array<Uint8Array> = []
+  let [writable, spooledBytes, unspooledBytes] = [spool, 0, 0]
+  const keep = Effect.fnUntraced(function* (chunk: Uint8Array) {
+    if (Result.isSuccess(writable)) {
+      writable = yield* Effect.result(Effect.as(writable.success.writeAll(chunk), writable.success))
+    }
+    if (Result.isSuccess(writable)) return void (spooledBytes += chunk.length)
+    unspooled.push(chunk)
+    unspooledBytes += chunk.length
+    if (unspooledBytes <= maxUnspooledMiB * 1024 * 1024) return
+    return yield* Process.usage(
+      `${name}: nothing was imported, because ${tmpdir()} cannot hold a copy of it (${writable.failure.message}), ` +
+        `and the rest has more than the ${maxUnspooledMiB} MiB that are kept in memory; set TMPDIR to a folder with room`
+    )
   })
-  return Stream.fromIterable(chunks, { chunkSize: 1 })
+  yield* Stream.runForEach(Input.bytesOf(file), keep)
+  const spooled = Result.isSuccess(spool) ? readFile(name, spool.success, spooledBytes) : Stream.empty
+  return Stream.concat(spooled, Stream.fromIterable(unspooled, { chunkSize: 1 }))
 })
 
 /** Opens a file until the scope closes, or reads all of a pipe. A file that is replaced or appended to meanwhile stays as it was. */
 export const open = Effect.fnUntraced(function* (file: string) {
   const fs = yield* FileSystem.FileSystem
-  const unreadable = ({ message }: Error) => Process.usage(`${file} cannot be read (${message})`)
-  if (file === "-" || (yield* Effect.mapError(fs.stat(file), unreadable)).type !== "File") return yield* readPipe(file)
-  const handle = yield* Effect.mapError(fs.open(file), unreadable)
-  const size = Number((yield* Effect.mapError(handle.stat, unreadable)).size)
-  const source: Source = Stream.paginate(0, (position) =>
-    Effect.gen(function* () {
-      if (position === size) return [[], Option.none()] as const
-      yield* Effect.mapError(handle.seek(BigInt(position), "start"), unreadable)
-      const chunk = yield* Effect.mapError(handle.readAlloc(Math.min(chunkBytes, size - position)), unreadable)
-      if (Option.isNone(chunk)) return yield* Process.usage(`${file}: has become shorter while it was read`)
-      return [[chunk.value], Option.some(position + chunk.value.length)] as const
-    })
-  )
-  return source
+  if (file === "-" || (yield* Effect.mapError(fs.stat(file), unreadable(file))).type !== "File") {
+    return yield* readPipe(file)
+  }
+  const handle = yield* Effect.mapError(fs.open(file), unreadable(file))
+  return readFile(file, handle, Number((yield* Effect.mapError(handle.stat, unreadable(file))).size))
 })

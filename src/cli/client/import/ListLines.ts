@@ -1,0 +1,181 @@
+/**
+ * What the lines of a published list mean: addresses with comments and further columns, a hosts file, or Spamhaus's JSON.
+ *
+ * One rule holds for all: an address outside a comment is imported or reported. The exceptions are no entries at all: the machine's own
+ * names, the address that a hosts file maps names to, and the contact address beside an entry.
+ */
+import { isIP } from "node:net"
+import * as Option from "effect/Option"
+import * as Schema from "effect/Schema"
+import * as Output from "../Output.ts"
+import { expand, isAddress, type Kind, kindOf, networksIn } from "./Addresses.ts"
+import * as Formats from "./Formats.ts"
+
+/** What the lines so far have shown the list to be. A `table` has a header that names several columns. */
+export type Layout = "unknown" | "plain" | "table" | "hosts" | "html"
+
+/** A line that is read. */
+export interface Valid {
+  readonly _tag: "Valid"
+  readonly addresses: ReadonlyArray<string>
+  /** Names an address that is on the line, but is not imported. */
+  readonly warning?: string | undefined
+}
+
+/** A line of which nothing is imported. */
+export interface Invalid {
+  readonly _tag: "Invalid"
+  readonly reason: string
+  readonly format: Formats.Format | undefined
+}
+
+/** The first row, if it looks like a header. It is one only if other rows follow. */
+export interface Header {
+  readonly _tag: "Header"
+  readonly ifFollowed: Valid
+  readonly ifAlone: Invalid
+}
+
+/** The meaning of a line that is neither blank nor a comment. */
+export type Row = Valid | Invalid | Header
+
+const quote = (text: string): string => Output.json(text.slice(0, 60))
+
+const valid = (addresses: ReadonlyArray<string>, leftOut?: string, why = "counts as a further column"): Valid => ({
+  _tag: "Valid",
+  addresses: addresses.flatMap(expand),
+  warning: leftOut === undefined ? undefined : `${quote(leftOut)} is not imported, because it ${why}`
+})
+
+const noAddress = (field: string): Invalid => ({
+  _tag: "Invalid",
+  reason: `${quote(field)} is no IP address, CIDR network, range or domain`,
+  format: undefined
+})
+
+const foreign = (text: string, format: Formats.Format): Invalid => ({
+  _tag: "Invalid",
+  reason: `${quote(text)} is ${format.name}`,
+  format
+})
+
+/** A comment, or Excel's `sep=;`. */
+const comment = /^[\s"']*(?:[;!]|\/\/|sep=).*|(?:#|\s;|\s\/\/).*/s
+
+/** Adblock's `example.com##.banner` hides a part of a page. It looks like a domain with a comment. */
+const cosmeticRule = /^[\w.,~*-]+#[@?$%]*##?[^\s#]/
+
+/** PeerGuardian's P2P format has a name before each range. */
+const p2pName = /^.*:(?=\d+(?:\.\d+){3}\s*-\s*\d+(?:\.\d+){3}\s*$)/
+
+const spacedRange = /(?<![\w.:])([\da-f.:]+)\s*(?:[-–—]|\sto\s)\s*([\da-f.:]+)/gi
+
+/** The words and columns of a text, without their quotes. A range is one field. The first is empty if the text begins with a separator. */
+const fieldsOf = (text: string): ReadonlyArray<string> =>
+  text
+    .replace(p2pName, "")
+    .replaceAll(spacedRange, (all, from: string, to: string) => (isIP(from) && isIP(to) ? `${from}-${to}` : all))
+    .split(/[\s,;|]+/)
+    .map((field) => field.replaceAll(/^["']|["']$/g, ""))
+    .filter((field, index) => index === 0 || (field !== "" && field !== "-"))
+
+const decodeDrop = Schema.decodeUnknownOption(
+  Schema.fromJsonString(
+    Schema.Union([Schema.Struct({ cidr: Schema.String }), Schema.Struct({ type: Schema.Literal("metadata") })])
+  )
+)
+
+/** Spamhaus's DROP has an object for each network, and a last one about the list. */
+const readDrop = (line: string): Row | undefined =>
+  Option.getOrUndefined(
+    Option.map(decodeDrop(line), (object) => {
+      if (!("cidr" in object)) return valid([])
+      return kindOf(object.cidr) === "ip" ? valid([object.cidr]) : noAddress(object.cidr)
+    })
+  )
+
+/** Where a hosts file sends the names that it blocks. */
+const sink = /^(?:0|0\.0\.0\.0|127\.0\.0\.1|(?:0?::|(?:0:){7})[01]?)$/
+
+/** Loopback, broadcast, link-local and multicast. Any other address is an entry, even if its reverse lookup says `localhost`. */
+const ownAddress = /^(?:127\.|255\.255\.255\.255$|f[ef]..::)/i
+
+/** Debian gives this address to the machine's host name. */
+const hostNameAddress = "127.0.1.1"
+
+const ownName = /^(?:local|localhost[46]?(?:\.localdomain[46]?)?|broadcasthost|ipv?6-[a-z]+)$/i
+
+/** One label, such as the name of a column or of a machine in the local network. */
+const word = /^\p{L}[\p{L}\p{N}_-]*$/u
+
+/** An address, white space and then something with a letter. In other lists that is a remark; a count or a date has no letter. */
+const mapping = /^\S+\s+\S*\p{L}/u
+
+/** The same with a dot, as in a domain, even a mistyped one. */
+const mappingOfDomain = /^\S+\s+\S*\.\p{L}/u
+
+/** Undefined if it is no line of a hosts file. */
+const readHosts = (layout: Layout, text: string, [address = "", ...names]: ReadonlyArray<string>): Row | undefined => {
+  const [first] = names
+  if (first === undefined || (isIP(address) === 0 && address !== "0")) return undefined
+  if (ownAddress.test(address) && names.every((name) => ownName.test(name))) return valid([])
+  if (layout === "hosts" && address === hostNameAddress) return valid([])
+  if (!sink.test(address)) {
+    return layout === "hosts" && mapping.test(text) ? valid([], first, `is sent to ${address}, not blocked`) : undefined
+  }
+  const isName = ownName.test(first) || sink.test(first) || kindOf(first) === "domain" || mappingOfDomain.test(text)
+  if (layout !== "hosts" && !isName) return undefined
+  const others = names.filter((name) => !ownName.test(name) && !sink.test(name))
+  const mistyped = others.find((name) => !isAddress(name) && !word.test(name))
+  if (mistyped !== undefined) return noAddress(mistyped)
+  const local = others.find((name) => word.test(name))
+  return valid(others.filter(isAddress), local, "is no domain")
+}
+
+/** After an IP address: a mistyped IPv4 address, or what may complete a range or a network, as `- 20` and `/24` do. */
+const fragment = /[\s,;|]["']?(\d+(?:\.\d+){3}[^\s,;|"']*|[-–—/] ?\d{1,3}(?=\s*$))/
+
+/** Reads a line that begins with an address. It is a list of its own if it has nothing but addresses of one kind. */
+const readAddresses = (layout: Layout, text: string, fields: ReadonlyArray<string>): Row => {
+  const [first = "", second = "", third] = fields
+  const [kind, ...kinds] = fields.map(kindOf)
+  const isList = layout !== "table" && kinds.every((other) => other === kind)
+  if (isIP(first) !== 0 && isIP(second) !== 0 && (!isList || third === undefined)) {
+    // DShield's third column is the length of the prefix, which leaves no doubt.
+    const network = `${first}/${third}`
+    const isNetwork = networksIn(`${first}-${second}`).join() === network
+    return isNetwork ? valid([network]) : foreign(text, Formats.twoAddresses)
+  }
+  if (isList) return valid(fields)
+  const isEntry = (other: Kind | undefined): boolean => other !== undefined && (other !== "e-mail" || other === kind)
+  const further = fields.find((_, index) => index > 0 && isEntry(kinds[index - 1]))
+  return valid([first], further ?? (isIP(first) === 0 ? undefined : fragment.exec(text)?.[1]))
+}
+
+/** Reads a line without white space around it. Returns no row for a blank line or a comment. */
+export const read = (before: Layout, line: string): readonly [Layout, Row | undefined] => {
+  const isFirst = before === "unknown"
+  const layout = isFirst ? "plain" : before
+  const text = line.replace(comment, "")
+  const fields = fieldsOf(text)
+  const [first = "", second] = fields
+  if (first === "" && second === undefined) return [before, undefined]
+  // A page may well have lines with nothing but an address, so none of it counts.
+  if (before === "html" || (isFirst && /^<[!?a-z]/i.test(line))) return ["html", foreign(line, Formats.html)]
+  const drop = line.startsWith("{") ? readDrop(line) : undefined
+  if (drop !== undefined) return [layout, drop]
+  if (cosmeticRule.test(line) && kindOf(first) !== "ip") return [layout, foreign(line, Formats.adblock)]
+  if (second === undefined && ownName.test(first)) return [layout, valid([])]
+  const hosts = readHosts(before, text, fields)
+  if (hosts !== undefined) {
+    // A list of addresses and their host names may have `127.0.0.1 localhost` among them.
+    const isProof = isFirst || (hosts._tag === "Valid" && hosts.addresses.length > 0)
+    return [isProof ? "hosts" : layout, hosts]
+  }
+  if (isAddress(first)) return [layout, readAddresses(before, text, fields)]
+  const format = Formats.ofLine(line)
+  const invalid = format === undefined ? noAddress(first) : foreign(line, format)
+  if (!isFirst || !word.test(first) || isAddress(second ?? "")) return [layout, invalid]
+  const ifFollowed = valid([], fields.find(isAddress), "is in the header")
+  return [second === undefined ? layout : "table", { _tag: "Header", ifFollowed, ifAlone: invalid }]
+}
