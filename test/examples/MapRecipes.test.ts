@@ -2,14 +2,16 @@
  * The recipes of docs/MAP.md in TypeScript.
  */
 import { createServer } from "node:http"
+import { BlockList, isIP } from "node:net"
 import { assert, it } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Queue from "effect/Queue"
+import * as Random from "effect/Random"
 import * as Stream from "effect/Stream"
 import * as TestClock from "effect/testing/TestClock"
-import { block, guard, unblock } from "../../docs/examples/map/blocklist.ts"
+import { block, follow, guard, unblock } from "../../docs/examples/map/blocklist.ts"
 import { parts } from "../../docs/examples/map/feature-flags.ts"
 import { TestCluster } from "../../src/harness/drivers/testing/TestCluster.ts"
 import * as Node from "../../src/node/runtime/loop/Node.ts"
@@ -74,6 +76,90 @@ it("the blocklist keeps a block that expires until its node is current again", a
   Deferred.doneUnsafe(caughtUp, Effect.void)
   assert.strictEqual(await status(), 200)
 })
+
+/** A map whose keys are known to its mirror alone. `apply` returns when the recipe has taken all events. */
+const scriptedMap = Effect.gen(function* () {
+  const { map } = yield* Effect.acquireRelease(
+    Effect.promise(() => join({ standalone: true })),
+    ({ close }) => Effect.promise(close)
+  )
+  type Event = ReturnType<NodeMap["mirror"]> extends AsyncIterable<infer A> ? A : never
+  const [batches, taken] = [yield* Queue.unbounded<ReadonlyArray<Event>>(), yield* Queue.unbounded<void>()]
+  const mirror: NodeMap["mirror"] = async function* () {
+    for await (const events of Stream.toAsyncIterable(Stream.fromQueue(batches))) {
+      yield* events
+      Queue.offerUnsafe(taken, undefined)
+    }
+  }
+  const isBlocked = follow({ ...map, mirror })
+  const apply = (events: ReadonlyArray<Event>) => Effect.andThen(Queue.offer(batches, events), Queue.take(taken))
+  return { apply, isBlocked }
+})
+
+const putOf = (network: string) => ({ type: "put", key: `block/${network}`, value: true, version: "1" }) as const
+const removalOf = (network: string) => ({ type: "remove", key: `block/${network}` }) as const
+const synced = { type: "synced", current: true } as const
+
+it.live("the blocklist matches networks as Node's BlockList does, while they come, are renewed and go", () =>
+  Effect.gen(function* () {
+    const { apply, isBlocked } = yield* scriptedMap
+    const addresses = ["0", "1", "2", "7", "128", "255"].flatMap((last) => [
+      `192.0.2.${last}`,
+      `2001:db8::${last}`,
+      `2001:DB8:0:0:${last}::`,
+      `64:ff9b::192.0.2.${last}`
+    ])
+    const familyOf = (address: string) => (isIP(address) === 4 ? "ipv4" : "ipv6")
+    const networks = new Set<string>()
+    yield* apply([synced])
+    for (let round = 0; round < 60; round++) {
+      const address = yield* Random.choice(addresses)
+      const bits = yield* Random.choice(isIP(address) === 4 ? [24, 25, 29, 31, 32] : [32, 70, 80, 125, 128])
+      const old = yield* Random.choice([`${address}/${bits}`, ...networks])
+      yield* apply([putOf(`${address}/${bits}`), putOf(old), ...(networks.size > 3 ? [removalOf(old)] : [])])
+      const wasFull = networks.size > 3
+      networks.add(`${address}/${bits}`)
+      if (wasFull) networks.delete(old)
+      const model = new BlockList()
+      for (const [first = "", length] of [...networks].map((network) => network.split("/"))) {
+        model.addSubnet(first, Number(length), familyOf(first))
+      }
+      assert.deepStrictEqual(
+        yield* Effect.promise(() => Promise.all(addresses.map(isBlocked))),
+        addresses.map((one) => model.check(one, familyOf(one))),
+        [...networks].join()
+      )
+    }
+  }).pipe(Random.withSeed(1))
+)
+
+it.live("the blocklist's first check waits for the existing networks, and knows an IPv4 client of an IPv6 socket", () =>
+  Effect.gen(function* () {
+    const { apply, isBlocked } = yield* scriptedMap
+    const early = isBlocked("::ffff:192.0.2.7")
+    // A check that did not wait would have its answer by then.
+    yield* Effect.sleep("20 millis")
+    yield* apply([putOf("192.0.2.0/24"), putOf("::/8"), putOf("fe80::/10"), synced])
+    const answers = Promise.all([early, ...["fe80::1%eth0", "::ffff:198.51.100.1", ""].map(isBlocked)])
+    assert.deepStrictEqual(yield* Effect.promise(() => answers), [true, true, false, false])
+  })
+)
+
+it.live("checks of the blocklist between renewals take less processor time than loading its networks once", () =>
+  Effect.gen(function* () {
+    const { apply, isBlocked } = yield* scriptedMap
+    const puts = Array.from({ length: 20_000 }, (_, index) => putOf(`2001:db8:${index.toString(16)}::/48`))
+    const check = Effect.promise(() => isBlocked("2001:db9::1"))
+    const cpuMicrosOf = Effect.fnUntraced(function* (work: Effect.Effect<unknown>) {
+      const before = process.cpuUsage()
+      yield* work
+      return process.cpuUsage(before).user
+    })
+    const loading = yield* cpuMicrosOf(Effect.andThen(apply([...puts, synced]), check))
+    const renewing = yield* cpuMicrosOf(Effect.forEach(puts.slice(0, 20), (put) => Effect.andThen(apply([put]), check)))
+    assert.isBelow(renewing, loading)
+  })
+)
 
 it.live("a node that is not current answers with the feature flags that it has, and calls no other one off", () =>
   Effect.gen(function* () {
