@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- import`: `import` and `remove --prefix` of many keys at one node with `--data`, and the renewal of a blocklist at three.
- * Each goes over HTTP and over NATS. Linux only.
+ * Each goes over HTTP and over NATS. And what a check of the blocklist recipe takes during a renewal. Linux only.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -8,11 +8,25 @@ import * as FileSystem from "effect/FileSystem"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as ChildProcess from "effect/process/ChildProcess"
+import { follow } from "../../../docs/examples/map/blocklist.ts"
+import { join } from "../../../src/promises.ts"
 import { cluster } from "../../nats/Servers.ts"
 import { emptyFolder, text } from "../../process/Executable.ts"
+import { median, quantile } from "../Results.ts"
 import * as Benchmark from "./Benchmark.ts"
 import * as Nodes from "./Nodes.ts"
-import { freePorts, httpGet, indices, loopback, natsServer, poll, type Run, RunFailed, within } from "./Processes.ts"
+import {
+  attempt,
+  freePorts,
+  httpGet,
+  indices,
+  loopback,
+  natsServer,
+  poll,
+  type Run,
+  RunFailed,
+  within
+} from "./Processes.ts"
 import * as Usage from "./Usage.ts"
 
 interface Options {
@@ -53,7 +67,7 @@ const startCluster = Effect.fnUntraced(function* (dist: string, nodeCount: numbe
     .untilReady(Nodes.nodeNames(nodeCount))
     .pipe(Effect.andThen(Effect.forEach(urls, isReady)), within(60, "the nodes to start"))
   const flags = way === "http" ? ["--url", urls[0] ?? ""] : ["--nats", url, "--cluster", cluster, "--node", "n0"]
-  return { flags, pids, urls }
+  return { flags, natsUrl: url, pids, urls }
 })
 
 /** Runs a command, which must say that it has dealt with all keys. */
@@ -109,6 +123,8 @@ const untilSpread = (urls: ReadonlyArray<string>, key: string) => {
   ).pipe(within(120, "the last write to spread"))
 }
 
+const listFlags = ["--prefix", prefix, "--value", "true", "--ttl", "49h"]
+
 const renewal = (way: Way): Benchmark.Scenario<Options> => ({
   name: `renewal-${way}`,
   rows: () => [
@@ -121,7 +137,7 @@ const renewal = (way: Way): Benchmark.Scenario<Options> => ({
     const file = yield* fileWith(addresses.join("\n"))
     const { flags, pids, urls } = yield* startCluster(options.dist, 3, way)
     const importList = Effect.andThen(
-      execute(options, ["import", ...flags, "--prefix", prefix, "--value", "true", "--ttl", "49h", file]),
+      execute(options, ["import", ...flags, ...listFlags, file]),
       untilSpread(urls, `${prefix}${addresses.at(-1)}`)
     )
     const [loaded, renewed] = [yield* time(pids, importList), yield* time(pids, importList)]
@@ -133,6 +149,51 @@ const renewal = (way: Way): Benchmark.Scenario<Options> => ({
     }
   })
 })
+
+/** This process is the service: it joins the node that takes the import, and checks an address that is not blocked every few ms. */
+const recipe: Benchmark.Scenario<Options> = {
+  name: "recipe",
+  rows: () => [
+    { id: "before", label: "µs a check before a renewal of networks, p50" },
+    { id: "during", label: "during it" },
+    { id: "ratio", label: "during ÷ before" },
+    { id: "duringTail", label: "µs a check during it, p99" }
+  ],
+  run: Effect.fnUntraced(function* (options) {
+    const networks = indices(options.keys).map(
+      (index) => `2001:db8:${(index >> 12).toString(16)}:${(index & 0xfff).toString(16)}::/64`
+    )
+    const file = yield* fileWith(networks.join("\n"))
+    const { flags, natsUrl, pids } = yield* startCluster(options.dist, 1, "http")
+    const importList = execute(options, ["import", ...flags, ...listFlags, file])
+    yield* importList
+    const { map } = yield* Effect.acquireRelease(
+      attempt("join", () => join({ servers: natsUrl, cluster, node: "service" })),
+      ({ close }) => Effect.promise(close)
+    )
+    const isBlocked = follow(map)
+    const hasLast = attempt("check", () => isBlocked(networks.at(-1)?.replace("/64", "1") ?? ""))
+    yield* poll(hasLast, Boolean).pipe(within(120, "the recipe to block the last network"))
+    yield* Usage.untilIdle([...pids, process.pid], 300)
+    const checkMicrosDuring = Effect.fnUntraced(function* (work: Run<unknown>) {
+      const micros: Array<number> = []
+      const check = attempt("check", async () => {
+        const beganMs = performance.now()
+        await isBlocked("2001:db9::1")
+        micros.push(1000 * (performance.now() - beganMs))
+      })
+      yield* Effect.raceFirst(work, Effect.forever(Effect.delay(check, "2 millis")))
+      return micros
+    })
+    const [before, during] = [yield* checkMicrosDuring(Effect.sleep("1 second")), yield* checkMicrosDuring(importList)]
+    return {
+      before: median(before),
+      during: median(during),
+      ratio: median(during) / median(before),
+      duringTail: quantile(during, 0.99)
+    }
+  })
+}
 
 const ways = ["http", "nats"] as const
 
@@ -146,7 +207,7 @@ const command = Command.make(
     dist: Benchmark.flags.dist,
     runs: Benchmark.flags.runs,
     keys: Benchmark.positive(Flag.Int("keys"), 100_000, "How many keys the file has"),
-    scenarios: Benchmark.selection("only", [...ways.map(importAndRemove), ...ways.map(renewal)])
+    scenarios: Benchmark.selection("only", [...ways.map(importAndRemove), ...ways.map(renewal), recipe])
   },
   Effect.fnUntraced(function* ({ dist, keys, runs, scenarios }) {
     const table = yield* Benchmark.measureScenarios(scenarios, { dist: yield* Nodes.install(dist), keys }, runs)
