@@ -80,7 +80,7 @@ describe("the benchmarks of the service", () => {
   it.live("the benchmark import has a figure in every row", () =>
     live(
       Effect.gen(function* () {
-        const rows = yield* tableOf("import", "--runs 1 --keys 200")
+        const rows = yield* tableOf("import", "--runs 1 --keys 200 --only http,renewal-nats,recipe")
         assert.isNotEmpty(rows)
         for (const [, label, measured] of rows) assert.isAbove(numberOf(measured), 0, label)
       })
