@@ -226,6 +226,13 @@ describe("failure detection", () => {
     assert.deepStrictEqual(seen(), [undefined, ["b"], 2])
   })
 
+  it("a silent member gives way to a live process of its name that seems older, however long its failure timeout", () => {
+    const member = among("e", ["c"])
+    member.meet("b", { timeout_ms: 600_000 })
+    const successor = () => member.meet("b", { process: "next", age: 10_000 })
+    assert.deepStrictEqual([successor(), (member.wait(4500, ["c"]), successor())], [[], ["b restarted"]])
+  })
+
   it("after a connect, a peer has 1.5 s more to answer, and only its watchers probe it before it is suspect", () => {
     const member = among("e", others)
     member.wait(100, others)

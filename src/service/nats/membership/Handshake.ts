@@ -39,8 +39,9 @@ const isFresh = (state: State, from: NodeId, heartbeat: Here, nowMs: number): bo
     const isLatest = (age ?? 0) >= (contact?.ageMs ?? 0) && seq >= (known.seq ?? 0)
     return isLatest || isResponse(heartbeat, nowMs, contact?.heardMs)
   }
-  const isNewerProcess = echo - (age ?? 0) > (contact?.startedMs ?? -Infinity)
-  return isNewerProcess && (Legacy.lacksHandshake(heartbeat) || isResponse(heartbeat, nowMs))
+  // Late heartbeats make a process seem younger than its successor. So one that is silent gives way to any other.
+  const mayReplace = echo - (age ?? 0) > (contact?.startedMs ?? -Infinity) || state.members.silent.includes(from)
+  return mayReplace && (Legacy.lacksHandshake(heartbeat) || isResponse(heartbeat, nowMs))
 }
 
 /** Whether this node has heard no peer for so long that they may have given up on it. */
