@@ -113,10 +113,16 @@ const takeBack = (some: ReadonlyArray<Condition>, run: Values, challenge: Values
   return { ...(names.includes("rate") && { time_limit }), ...Struct.pick(challenge, names), ...fixed }
 }
 
-const formatCause = ({ describe, flag, name }: Condition, run: Values, challenge: Challenge): string => {
-  const value = name === "time_limit" ? challenge.time_limit / 1000 : challenge[name]
-  const fix = `${flag} ${value}${name === "clientsPerNode" ? "n" : ""}`
-  return `It fails with ${describe(run)}, and passes with ${value}, which ${challenge.name} uses (${fix}).`
+const flagValueOf = ({ name }: Condition, challenge: Challenge): number | string =>
+  name === "time_limit" ? challenge.time_limit / 1000 : challenge[name]
+
+/** `needed` are the conditions that were taken back in the run that passed. */
+const formatCause = (one: Condition, needed: ReadonlyArray<Condition>, run: Values, challenge: Challenge): string => {
+  const fixes = needed.map(
+    (each) => `${each.flag} ${flagValueOf(each, challenge)}${each.name === "clientsPerNode" ? "n" : ""}`
+  )
+  const passing = needed.length === 1 ? `${flagValueOf(one, challenge)}, which` : "the settings that"
+  return `It fails with ${one.describe(run)}, and passes with ${passing} ${challenge.name} uses (${fixes.join(" ")}).`
 }
 
 type RunResult = Pick<Outcome, "failure" | "isInconclusive">
@@ -215,13 +221,21 @@ export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, 
     const isSufficient = (one: Condition) => alwaysFails(options, without(differing.filter((other) => other !== one)))
     const isIn = (one: Condition, script: Script) => one.differs(valuesOf(script), challenge)
     const suspects = Stream.fromIterable(differing.filter((one) => shrunk === undefined || isIn(one, shrunk)))
+    const causeOf = (one: Condition, needed: ReadonlyArray<Condition>): Cause => ({
+      text: formatCause(one, needed, run, challenge),
+      isIn: (script) => isIn(one, script)
+    })
     // Of nodes that rely on several conditions, none is necessary for the failure, and each is sufficient.
     return yield* Stream.make(isNecessary, isSufficient).pipe(
       Stream.flatMap((test) =>
-        Stream.mapEffect(suspects, (one) => Effect.map(test(one), (isSo) => (isSo ? [one] : [])), { concurrency })
+        Stream.mapEffect(
+          suspects,
+          (one) =>
+            Effect.map(test(one), (isSo) => (isSo ? [causeOf(one, test === isNecessary ? [one] : differing)] : [])),
+          { concurrency }
+        )
       ),
       Stream.flattenIterable,
-      Stream.map((one): Cause => ({ text: formatCause(one, run, challenge), isIn: (script) => isIn(one, script) })),
       Stream.runHead,
       Effect.map(Option.getOrUndefined)
     )

@@ -92,11 +92,13 @@ it.effect.each(needs)("nodes that need $flags are told that, and no other flag",
   Effect.map(textOf(fails, given), (text) => assertMentions(text, has, `(${flags})`))
 )
 
-it.effect("nodes that rely on two conditions are told the more telling one", () =>
-  Effect.map(
-    textOf((run) => run.latency > 0 || run.node_count !== 5),
-    (text) => assertMentions(text, "(--latency 0)")
-  )
+it.effect(
+  "nodes that rely on two conditions are told the more telling one, with the flags that make the run pass",
+  () =>
+    Effect.map(
+      textOf((run) => run.latency > 0 || run.node_count !== 5),
+      (text) => assertMentions(text, "latency of 50", "--latency 0", "--node-count 5")
+    )
 )
 
 it.effect("the latency is blamed for a failure that only one seed shows, because the run is otherwise the same", () =>
