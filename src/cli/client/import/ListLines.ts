@@ -2,7 +2,7 @@
  * What the lines of a published list mean: addresses with comments and further columns, a hosts file, or Spamhaus's JSON.
  *
  * One rule holds for all: an address outside a comment is imported or reported. The exceptions are no entries at all: the machine's own
- * names, the address that a hosts file maps names to, and the contact address beside an entry.
+ * names, the address that a hosts file maps names to, the name of a range, and the contact address beside an entry.
  */
 import { isIP } from "node:net"
 import * as Option from "effect/Option"
@@ -18,7 +18,7 @@ export type Layout = "unknown" | "plain" | "table" | "hosts" | "html"
 export interface Valid {
   readonly _tag: "Valid"
   readonly addresses: ReadonlyArray<string>
-  /** Names an address that is on the line, but is not imported. */
+  /** Names the addresses that are on the line, but are not imported. */
   readonly warning?: string | undefined
 }
 
@@ -148,8 +148,8 @@ const readAddresses = (layout: Layout, text: string, fields: ReadonlyArray<strin
   }
   if (isList) return valid(fields)
   const isEntry = (other: Kind | undefined): boolean => other !== undefined && (other !== "e-mail" || other === kind)
-  const further = fields.find((_, index) => index > 0 && isEntry(kinds[index - 1]))
-  return valid([first], further ?? (isIP(first) === 0 ? undefined : fragment.exec(text)?.[1]))
+  const further = fields.filter((_, index) => index > 0 && isEntry(kinds[index - 1])).join(" ")
+  return valid([first], further || (isIP(first) === 0 ? undefined : fragment.exec(text)?.[1]))
 }
 
 /** Reads a line without white space around it. Returns no row for a blank line or a comment. */
