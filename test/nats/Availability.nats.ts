@@ -64,6 +64,7 @@ const assertBackInService = Effect.fnUntraced(function* (
     return found?.ready === true
   })
   while ((yield* Effect.forEach(healthy, poll)).includes(false) && now() < 25_000) yield* Effect.sleep("100 millis")
+  assert.isBelow(now(), 25_000, JSON.stringify(readiness.slice(-healthy.length)))
   const faults: Array<FaultPeriod> = [{ fault, from: 0, to: now() }]
   const nodes = [...new Set([...healthy, ...("nodes" in fault ? fault.nodes : [])])]
   const history = {

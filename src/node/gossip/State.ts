@@ -169,6 +169,8 @@ export interface Pulls {
   readonly active: Pull | undefined
   readonly queue: ReadonlyArray<PullTarget>
   readonly lastRequestId: number
+  /** How many requests have timed out since the last page of a peer that was current. */
+  readonly timeouts: number
   /** A full node does not look for room before this time, in ms of `Env.now`. */
   readonly restUntilMs: number
 }
@@ -177,15 +179,14 @@ export interface Pulls {
 export interface CatchUp {
   /** Peers from which it has pulled everything, but which were not current themselves. */
   readonly pulled: ReadonlyArray<NodeId>
-  /** Peers that have sent no page since a pull from them timed out, the latest last, and how many pulls in a row have. */
-  readonly unanswered: ReadonlyArray<NodeId>
-  readonly failures: number
+  /** The peers of the pulls that have timed out since the last page, in order. */
+  readonly failed: ReadonlyArray<NodeId>
   /** Whether the process has started without data. */
   readonly startedEmpty: boolean
   /** The peer that was current, and of whose data it has only a part. */
   readonly source: NodeId | undefined
   /** It begins no pull before this time, in ms of `Env.now`. */
-  readonly retryMs: number
+  readonly notBeforeMs: number
 }
 
 /** When repair should have brought what a peer has, and when the peer last showed that it is ahead. */
@@ -350,7 +351,7 @@ export const initial = (
   meetings: noMeetings,
   repair: noRepair,
   pushes: [],
-  pulls: { active: undefined, queue: [], lastRequestId: 0, restUntilMs: 0 },
+  pulls: { active: undefined, queue: [], lastRequestId: 0, timeouts: 0, restUntilMs: 0 },
   catchUp: undefined,
   lease: { verifiedMs: -Infinity, askedMs: -Infinity, lags: new Map(), tooLarge: [] },
   snapshots: [],

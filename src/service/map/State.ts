@@ -105,7 +105,7 @@ export const initial = (gossip: Gossip.State): State => ({
     ofPeers: new Map(),
     askMs: Infinity,
     missingSinceMs: Infinity,
-    catchUpUntilMs: -Infinity,
+    catchUpUntilMs: 0,
     silent: [],
     ended: [],
     isFull: false,

@@ -26,7 +26,7 @@ export interface MeetingClock {
  */
 export const horizonMs = 253_402_300_800_000
 
-/** A clock that was never read. */
+/** A clock that was never read. Its first reading is no jump forward. */
 export const unread: MeetingClock = { leadMs: 0, timeMs: -Infinity, wallLeadMs: horizonMs, jumpedMs: -Infinity }
 
 /** A clock that is further ahead is broken. */

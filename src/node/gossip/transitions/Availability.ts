@@ -10,19 +10,17 @@ import type { State } from "../State.ts"
 import * as CatchUp from "./CatchUp.ts"
 import * as Currency from "./Currency.ts"
 
-/** Whether the replica may lack something, and why. The result is unready if the node knows that it does. */
+/** The readiness that the replica would have if another node did better. A lost source counts for more than a lack of room. */
 export const assess = (state: State): Readiness.Readiness => {
   if (state.isFull && !CatchUp.hasLostSource(state)) return Admission.outOfMemory(state)
   return state.catchUp === undefined ? Currency.assess(state) : Readiness.catchingUp(CatchUp.describe(state))
 }
 
-/** A peer does better if it is current and answers pulls. Until a node has heard its peers, it assumes that one does. */
-const hasBetterPeer = ({ catchUp, link }: State): boolean =>
-  link?.currentPeers === undefined ||
-  !link.isDiscovered ||
-  [...link.currentPeers].some((peer) => catchUp?.unanswered.includes(peer) !== true)
+/** A peer does better if it is current, and this node's pulls get answers. Until discovery has ended, 1.5 s after a connect, one is assumed to. */
+const hasBetterPeer = ({ link, pulls }: State): boolean =>
+  link?.isDiscovered !== true || (link.currentPeers?.size !== 0 && (pulls.timeouts < 2 || link.hasBeenReady !== true))
 
-/** The readiness of a node with this assessment. */
+/** The readiness of a node with this assessment. The map also passes those of its announcements and removals. */
 export const decide = (state: State, assessed: Readiness.Readiness = assess(state)): Readiness.Readiness => {
   if (state.delivery.drain !== undefined) return Readiness.shuttingDown
   if (state.link?.isConnected === false) return Readiness.disconnected

@@ -7,7 +7,7 @@ import { type CatchUp, type Pull, type State, update } from "../State.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
-const start: CatchUp = { pulled: [], unanswered: [], failures: 0, startedEmpty: false, source: undefined, retryMs: 0 }
+const start: CatchUp = { pulled: [], failed: [], startedEmpty: false, source: undefined, notBeforeMs: 0 }
 
 /** Replaces fields of the catch-up, if one is under way. */
 export const change = (state: State, changes: Partial<CatchUp>): State =>
@@ -15,49 +15,46 @@ export const change = (state: State, changes: Partial<CatchUp>): State =>
 
 /** Begins a catch-up, or the one under way anew. */
 export const restart = (state: State, changes?: Partial<CatchUp>): State =>
-  update(state, { catchUp: { ...start, ...state.catchUp, pulled: [], retryMs: 0, ...changes } })
+  update(state, { catchUp: { ...start, ...state.catchUp, pulled: [], notBeforeMs: 0, ...changes } })
 
 /** The connection has broken or is new. `isFirst` says whether the process has just started. */
 export const onConnect = (state: State, isFirst: boolean, env: Env): State => {
   const startedEmpty = state.store.digest.count === 0 && env.hasStoredData !== true
-  return restart(state, { unanswered: [], failures: 0, ...(isFirst && { startedEmpty }) })
+  return restart(state, { failed: [], ...(isFirst && { startedEmpty }) })
 }
 
 /** Whether a node that has never had the data has lost the peer that had it. Only an operator can know whether that will return. */
 export const hasLostSource = ({ catchUp, link }: State): boolean => {
-  if (catchUp?.startedEmpty !== true || link?.hasBeenReady === true) return false
+  if (catchUp?.startedEmpty !== true) return false
   const isHeard = (peer: NodeId): boolean => link?.peers?.has(peer) === true && link.peers.get(peer)?.isSilent !== true
   return link?.isIsolated === true || (catchUp.source !== undefined && !isHeard(catchUp.source))
 }
 
-/** The peer to pull from next: not one that has just failed, and a current one, as far as there is a choice. Undefined if none is left. */
+/** The peer to pull from next: not one that has failed, and a current one, as far as there is a choice. Undefined if none is left. */
 export const choosePeer = (state: State, env: Env): NodeId | undefined => {
-  const { failures, pulled, unanswered } = state.catchUp ?? start
+  const { failed, pulled } = state.catchUp ?? start
   const left = Outbound.peersOf(env).filter((peer) => !pulled.includes(peer) && !Outbound.isSilent(state, peer))
-  const others = Outbound.prefer(left, (peer) => failures === 0 || peer !== unanswered.at(-1))
+  const notLast = Outbound.prefer(left, (peer) => peer !== failed.at(-1))
+  const others = Outbound.prefer(notLast, (peer) => !failed.includes(peer))
   const best = Outbound.prefer(others, (peer) => state.link?.currentPeers?.has(peer) === true)
   return Schedule.repairs(state) || state.isFull ? Outbound.choosePeer(state, best, env) : undefined
 }
 
 /** No peer is left to pull from, so the node has all that it can get. But one that had no data does not settle for a part of it: it looks again. */
 export const conclude = (state: State, env: Env): State => {
-  const retryMs = env.now + 2000
-  if (state.link?.isDiscovered === false) return change(state, { retryMs })
+  const notBeforeMs = env.now + 2000
+  if (state.link?.isDiscovered === false) return change(state, { notBeforeMs })
   const withRoom = update(state, { isFull: false })
-  return hasLostSource(state) ? restart(withRoom, { retryMs }) : update(withRoom, { catchUp: undefined })
+  return hasLostSource(state) ? restart(withRoom, { notBeforeMs }) : update(withRoom, { catchUp: undefined })
 }
 
 /** A peer has sent a page. */
-export const onPage = (state: State, peer: NodeId, isCurrent: boolean): State => {
-  const unanswered = state.catchUp?.unanswered.filter((other) => other !== peer) ?? []
-  return change(state, { unanswered, failures: 0, ...(isCurrent && { source: peer }) })
-}
+export const onPage = (state: State, peer: NodeId, isCurrent: boolean): State =>
+  change(state, { failed: [], ...(isCurrent && { source: peer }) })
 
-/** A pull has timed out. */
-export const onTimeout = (state: State, peer: NodeId): State => {
-  const { failures, unanswered } = state.catchUp ?? start
-  return change(state, { unanswered: [...unanswered.filter((other) => other !== peer), peer], failures: failures + 1 })
-}
+/** A pull has timed out. Only the last hundred are remembered. */
+export const onTimeout = (state: State, peer: NodeId): State =>
+  change(state, { failed: [...(state.catchUp?.failed ?? []), peer].slice(-100) })
 
 /** A pull is complete. */
 export const onPulled = (state: State, { peer, transfer }: Pull): State => {

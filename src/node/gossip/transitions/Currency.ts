@@ -63,10 +63,10 @@ export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
  */
 const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
   const lags = new Map(lagsOf(state))
-  if (nowOf(state) - asOfMs <= renewAfterMs) lags.delete(peer)
+  const hasEndedLag = nowOf(state) - asOfMs <= renewAfterMs && lags.delete(peer)
   // After a clock was set back, a proof may be dated in the future. It must not give a longer lease.
   const verifiedMs = Math.max(state.lease.verifiedMs, Math.min(asOfMs, nowOf(state)))
-  return updateLease(state, { verifiedMs, lags, tooLarge: lags.size > 0 ? state.lease.tooLarge : [] })
+  return updateLease(state, { verifiedMs, lags, tooLarge: hasEndedLag || lags.size === 0 ? [] : state.lease.tooLarge })
 }
 
 /** This node's digest as of a time of the meeting clock equals a peer's. */

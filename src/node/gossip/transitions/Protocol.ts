@@ -9,7 +9,7 @@ import * as Backoff from "../data/Backoff.ts"
 import * as Unlisted from "../data/Unlisted.ts"
 import { type Configure, type Gossip, matchGossip, PeerMessage } from "../Messages.ts"
 import * as Settings from "../Settings.ts"
-import { andThen, publishAddress, type State, type Step, update, updateRepair } from "../State.ts"
+import { andThen, publishAddress, type State, type Step, update, updatePulls, updateRepair } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
 import * as Availability from "./Availability.ts"
 import * as Currency from "./Currency.ts"
@@ -66,7 +66,11 @@ export const onMessage = (before: State, message: PeerMessage, peer: NodeId, env
     gossip_offer: (offer) =>
       AntiEntropy.onOffer(offer.leaving === true ? Delivery.onPeerLeaving(state, peer, env) : state, offer, peer, env),
     gossip_pull: (request) => PullServer.onRequest(state, request, peer, env),
-    gossip_page: (page) => (page.id === Renewal.requestId ? Renewal.onAnswer : Pull.onPage)(state, page, peer, env),
+    gossip_page: (page) => {
+      // A late page counts too: a node with a backlog gets no others, and its peers do better.
+      const answered = page.current ? updatePulls(state, { timeouts: 0 }) : state
+      return (page.id === Renewal.requestId ? Renewal.onAnswer : Pull.onPage)(answered, page, peer, env)
+    },
     gossip_sketch: (summary) => Sketches.onSketch(state, summary, peer, env),
     gossip_repair: (repair) => Sketches.onRepair(state, repair, peer, env)
   })

@@ -61,9 +61,7 @@ export const cases: ReadonlyArray<Case> = [
     name: "survivors",
     promise: "nodes that have had the data do not wait for a peer that dies while they pull from it",
     settings: { message_values: 2 },
-    withoutRule: [
-      [`${gossip}/CatchUp.ts`, "catchUp?.startedEmpty !== true || link?.hasBeenReady === true", "catchUp === undefined"]
-    ],
+    withoutRule: [[`${gossip}/CatchUp.ts`, "catchUp?.startedEmpty !== true", "catchUp === undefined"]],
     kind: "not-current"
   },
   {
@@ -90,6 +88,7 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "silent-member",
     promise: "after a reconnect, a node does not wait for a dead peer with a long failure timeout",
+    // Either of two rules keeps the node ready: the dead peer is not current, and the catch-up leaves it out.
     withoutRule: [alwaysOutdone, [`${gossip}/Outbound.ts`, "link?.peers?.get(peer)?.isSilent === true", "false"]],
     kind: "unavailable"
   },

@@ -2,9 +2,10 @@
  * A node leaves service for a reason of its own, or when another can do better. The state `isolated` is ready, but not current.
  */
 import { assert, describe, it } from "@effect/vitest"
+import * as Arr from "effect/Array"
 import { emptyTable } from "../../../../src/service/map/data/Table.ts"
 import { assertMentions } from "../../../Mentions.ts"
-import { caughtUp, joining, leaving, peers, type ScriptedNode, times } from "./ScriptedNode.ts"
+import { caughtUp, joining, leaving, only, peers, type ScriptedNode, times } from "./ScriptedNode.ts"
 
 const current = peers({ n2: true, n3: true })
 const stale = peers({ n2: "stale", n3: false })
@@ -52,12 +53,27 @@ describe("a node that is behind", () => {
     assert.strictEqual(node.readiness, "isolated")
   })
 
-  it("a peer that says that it is current, but answers no pull, keeps a node out of service only until that times out", () => {
-    const node = inService()
-    node.update({ ...peers({ n2: true }), connects: 2 }, ["n1", "n2"])
-    const after = (waitMs: number) => (node.wait(waitMs), node.readiness)
-    assert.deepStrictEqual([999, 1, 60_000].map(after), ["catching-up", "isolated", "isolated"])
-    node.page(leaving(1))
+  it.each([1, 6])(
+    "%i peers that say that they are current, but answer no pull, keep a node out of service for 3 s",
+    (count) => {
+      const names = Arr.makeBy(count, (index) => `n${index + 2}`)
+      const node = inService()
+      node.update({ ...peers(Object.fromEntries(names.map((name) => [name, true]))), connects: 2 }, ["n1", ...names])
+      const after = (waitMs: number) => (node.wait(waitMs), node.readiness)
+      assert.deepStrictEqual([2999, 1, 60_000].map(after), ["catching-up", "isolated", "isolated"])
+      assert.sameMembers([...new Set(only("gossip_pull", node.sent).map(({ to }) => to))], names)
+      node.page(leaving(1))
+      assert.strictEqual(node.readiness, "catching-up")
+    }
+  )
+
+  it("a node that has fallen behind is ready while no current peer answers, and is not as soon as a late answer comes", () => {
+    const node = ways["has fallen behind"]?.() ?? assert.fail()
+    node.wait(3000)
+    assert.strictEqual(node.readiness, "isolated")
+    node.page({ id: 1, current: false })
+    assert.strictEqual(node.readiness, "isolated")
+    node.page({ id: 1 })
     assert.strictEqual(node.readiness, "catching-up")
   })
 
@@ -96,8 +112,20 @@ describe("the reasons of its own", () => {
   it("a joiner that is full and loses the only node with all data stays out of service", () => {
     const node = joining(small, peers({ n2: true, n3: false }))
     node.page({ messages: [large] })
+    node.wait(30_000)
+    assert.strictEqual(node.readiness, "out-of-memory")
     node.update(peers({ n3: false }), ["n1", "n3"])
     assert.strictEqual(node.readiness, "catching-up")
+    assertMentions(node.health.notCurrent ?? "", "lost n2")
+  })
+
+  it("such a joiner that has been ready stays so, but is not current with a part of the data", () => {
+    const node = joining(small, peers({ n2: true, n3: false }))
+    node.page({ messages: [large] })
+    node.update({ ...peers({ n3: false }), hasBeenReady: true }, ["n1", "n3"])
+    node.wait(2000)
+    node.page({ current: false })
+    assert.strictEqual(node.readiness, "isolated")
     assertMentions(node.health.notCurrent ?? "", "lost n2")
   })
 })
