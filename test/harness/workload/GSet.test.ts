@@ -85,8 +85,8 @@ describe("g-set", () => {
       ["2", "lost"],
       ["3", "twice"],
       ["3", "no client"],
-      ["1", "n1"],
-      ["2", "n0 and n1"],
+      // Without a final read, nothing is known of the elements of n1.
+      ["2", "n0"],
       ["n1", "never made"]
     )
   })
