@@ -6,7 +6,7 @@ import * as Effect from "effect/Effect"
 import type * as Layer from "effect/Layer"
 import * as Result from "effect/Result"
 import { stackOf, textOf } from "../../../node/runtime/step/Defect.ts"
-import { isReady } from "../../../node/runtime/transport/Readiness.ts"
+import * as Readiness from "../../../node/runtime/transport/Readiness.ts"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import { names as serviceNames } from "../../../node/kv/Services.ts"
 import { allAddress } from "../../../service/nats/Subjects.ts"
@@ -44,8 +44,8 @@ const observeSteps = (
     const record = (defect: Omit<Defect, "node" | "at">) => defects.push({ node, at: time.now, ...defect })
     return (before, turn, after, resolved) => {
       const readiness = after.health?.readiness
-      if (readiness !== undefined && (before.health === undefined || readiness.reason !== before.health.notCurrent)) {
-        changes.push({ node, at: time.now, isReady: isReady(readiness), reason: readiness.reason })
+      if (readiness !== undefined && !Readiness.equals(readiness, before.health?.readiness)) {
+        changes.push({ node, at: time.now, isReady: Readiness.isReady(readiness), reason: readiness.reason })
       }
       for (const action of turn.actions) {
         if (action._tag === "Defect")

@@ -408,7 +408,7 @@ const updateHealth = (next: Draft, { parts }: Resolved): void => {
   }
   const isSame =
     health?.undelivered === undelivered &&
-    health.notCurrent === readiness.reason &&
+    Readiness.equals(readiness, health.readiness) &&
     health.isDraining === isDraining &&
     health.revisions === revisions &&
     health.currentUntilMs === currentUntilMs &&

@@ -47,6 +47,10 @@ export const isReady = ({ state }: Pick<Readiness, "state">): boolean => state =
 /** Whether a node's answers are up to date, as far as it can tell. */
 export const isCurrent = ({ state }: Readiness): boolean => state === "current"
 
+/** Whether nothing has changed. A node may enter or leave service and keep its reason. */
+export const equals = ({ reason, state }: Readiness, other: Readiness | undefined): boolean =>
+  state === other?.state && reason === other.reason
+
 /** The readiness of a node with two parts. */
 export const worse = (first: Readiness, second: Readiness): Readiness =>
   isCurrent(first) || (isReady(first) && !isReady(second)) ? second : first

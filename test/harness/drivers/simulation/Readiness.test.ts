@@ -1,0 +1,37 @@
+/**
+ * The history has every change of a node's readiness.
+ */
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
+import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
+import * as Message from "../../../../src/node/protocol/Message.ts"
+import * as Component from "../../../../src/node/runtime/parts/Component.ts"
+import { healthOf } from "../../../../src/node/runtime/transport/Link.ts"
+import * as Readiness from "../../../../src/node/runtime/transport/Readiness.ts"
+
+/** It leaves service with the topology, and enters it again with the first read. */
+const behind = Component.layer({
+  name: "behind",
+  requests: Message.union(Message.body("topology", {}), Message.body("read", {})),
+  sends: Message.union(Message.body("topology_ok", {})),
+  initial: Readiness.stale("behind"),
+  step: (state, input) => {
+    if (input._tag !== "Received") return [state, []]
+    return input.message.type === "topology"
+      ? [Readiness.catchingUp("behind"), [{ _tag: "Reply", body: { type: "topology_ok" } }]]
+      : [Readiness.stale("behind"), []]
+  },
+  health: (readiness) => healthOf(readiness, 0, false)
+})
+
+it.live("a node that enters and leaves service with one and the same reason is recorded each time", () =>
+  Effect.gen(function* () {
+    const scenario: Scenario.Scenario = { ...Scenario.defaults, node_count: 1, time_limit: 1000, publish: true }
+    const { history } = yield* Simulation.simulate({ scenario, parts: behind })
+    assert.deepStrictEqual(
+      history.readiness?.filter(({ reason }) => reason === "behind").map(({ isReady }) => isReady),
+      [true, false, true]
+    )
+  })
+)
