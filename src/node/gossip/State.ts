@@ -193,6 +193,8 @@ export interface CatchUp {
 export interface Lag {
   readonly overdueMs: number
   readonly shownMs: number
+  /** Whether the peer has items that no message to this node can carry. */
+  readonly hasTooLarge: boolean
 }
 
 /** The evidence of whether a node is current. Times are in ms of `Env.now`. */

@@ -23,7 +23,7 @@ const lagMemoryMs = 10_000
 const nowOf = ({ clock }: State): number => clock.timeMs - clock.leadMs
 
 /**
- * When the lease runs out. A node without a ready peer has nothing to compare itself with. A jump of the wall clock voids the proofs before
+ * When the lease runs out. A node without a ready peer has nothing to compare itself with. A forward jump of the wall clock voids the proofs before
  * it: the machine may have been suspended, and its monotonic clock with it.
  */
 export const expiryMs = (state: State): number => {
@@ -40,12 +40,14 @@ const lagsOf = (state: State): ReadonlyArray<readonly [NodeId, Lag]> =>
 export const peersAhead = (state: State): ReadonlyArray<NodeId> =>
   lagsOf(state).flatMap(([peer, { overdueMs, shownMs }]) => (shownMs >= overdueMs ? [peer] : []))
 
-/** This node may lack something that a peer had at a time of the meeting clock. Repair has `graceMs` from then to bring it. */
-export const markBehind = (state: State, peer: NodeId, upToMs: number, graceMs = renewAfterMs): State => {
+/** This node may lack something that a peer had at a time of the meeting clock. Repair gets some time to bring it, unless it is too large. */
+export const markBehind = (state: State, peer: NodeId, upToMs: number, isTooLarge = false): State => {
   if (state.link === undefined) return state
   const lags = new Map(lagsOf(state))
-  const overdueMs = Math.min(upToMs - state.clock.leadMs + graceMs, lags.get(peer)?.overdueMs ?? Infinity)
-  return updateLease(state, { lags: lags.set(peer, { overdueMs, shownMs: nowOf(state) }) })
+  const [earlier, graceMs] = [lags.get(peer), isTooLarge ? 0 : renewAfterMs]
+  const overdueMs = Math.min(upToMs - state.clock.leadMs + graceMs, earlier?.overdueMs ?? Infinity)
+  const hasTooLarge = isTooLarge || earlier?.hasTooLarge === true
+  return updateLease(state, { lags: lags.set(peer, { overdueMs, shownMs: nowOf(state), hasTooLarge }) })
 }
 
 /** Whether a message that was sent at this time of the meeting clock has taken longer than a lease lasts. */
@@ -63,10 +65,12 @@ export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
  */
 const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
   const lags = new Map(lagsOf(state))
-  const hasEndedLag = nowOf(state) - asOfMs <= renewAfterMs && lags.delete(peer)
+  const ended = nowOf(state) - asOfMs <= renewAfterMs ? lags.get(peer) : undefined
+  if (ended !== undefined) lags.delete(peer)
+  const tooLarge = ended?.hasTooLarge === true || lags.size === 0 ? [] : state.lease.tooLarge
   // After a clock was set back, a proof may be dated in the future. It must not give a longer lease.
   const verifiedMs = Math.max(state.lease.verifiedMs, Math.min(asOfMs, nowOf(state)))
-  return updateLease(state, { verifiedMs, lags, tooLarge: hasEndedLag || lags.size === 0 ? [] : state.lease.tooLarge })
+  return updateLease(state, { verifiedMs, lags, tooLarge })
 }
 
 /** This node's digest as of a time of the meeting clock equals a peer's. */
@@ -85,7 +89,7 @@ export const onPulled = (before: State, { beganMs, peer, transfer }: Pull): Stat
   const isLong = before.catchUp !== undefined && nowOf(before) - beganMs > renewAfterMs
   const state = isLong ? markBehind(before, peer, timeMs) : markVerified(before, peer, beganMs)
   if (transfer.omitted === undefined) return state
-  return updateLease(markBehind(state, peer, timeMs, 0), { tooLarge: transfer.omitted })
+  return updateLease(markBehind(state, peer, timeMs, true), { tooLarge: transfer.omitted })
 }
 
 /** A node that was current without a proof has a whole lease in which to get one. One that hears nobody needs a new one. */

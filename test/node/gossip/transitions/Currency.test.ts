@@ -133,6 +133,7 @@ describe("the lease", () => {
   it("values that are too large are named for as long as their peer is ahead", () => {
     const node = joining({}, ready)
     node.page({ omitted: 1, omitted_labels: ["large"] })
+    node.compare("n3", 1)
     node.compare("n3")
     assertMentions(node.health.notCurrent ?? "", "n2", "max_payload")
     node.compare("n2")
