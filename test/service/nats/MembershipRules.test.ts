@@ -456,10 +456,12 @@ describe("discovery", () => {
     assert.deepStrictEqual([asked, member.nowMs - ScriptedMember.startMs], [[250], 5500])
   })
 
-  it("a joiner does not wait for a node that is starting once a ready peer has answered", () => {
+  it("a joiner does not wait for a node that is starting once a current peer has answered", () => {
     const member = joiner()
     member.receive("a", { type: "starting" })
-    member.meet("b", { view: [2, 0] })
+    member.meet("c", { view: [2, 0], stale: true })
+    assert.isFalse(member.summary.isDiscovered)
+    member.meet("b", { view: [3, 0] })
     assert.isTrue(member.summary.isDiscovered)
   })
 

@@ -8,7 +8,7 @@ import * as Members from "./Members.ts"
 /** The evidence, since the last connect, of whether other nodes are running. */
 export interface Discovery {
   readonly rounds: number
-  /** How many members there are according to the last ready peer that has answered. It is 1 if nobody subscribes, and at first infinite. */
+  /** How many members there are according to the last reliable peer that has answered. It is 1 if nobody subscribes, and at first infinite. */
   readonly clusterSize: number
   /** Nodes that are not members yet, because they replay their journals, and the round in which each last said so. */
   readonly starting: ReadonlyMap<NodeId, number>
@@ -24,7 +24,7 @@ export const start: Discovery = { rounds: 0, clusterSize: Infinity, starting: ne
 export const onNoResponders = (discovery: Discovery): Discovery =>
   discovery.rounds < roundsFor.reconnect ? discovery : { ...discovery, clusterSize: 1 }
 
-/** A starting node is awaited only if no ready peer has answered, as in the cold start of a whole cluster. */
+/** A starting node is awaited only if no current peer has answered, as in the cold start of a whole cluster. */
 const awaitsStart = ({ clusterSize, rounds, starting }: Discovery, members: Members.Members): boolean =>
   clusterSize === Infinity &&
   [...starting].some(([node, round]) => Members.get(members, node) === undefined && rounds - round < roundsFor.stall)
