@@ -112,8 +112,8 @@ const awaitStart = Effect.fnUntraced(function* (hasJournal: boolean) {
  * Joins a cluster on NATS. The package `@nats-io/transport-node` must be installed, unless the node is `standalone`.
  *
  * It resolves when this node has caught up with its cluster, or has good reason to believe that it is the first. With `data` it also resolves
- * if NATS is down: `status` then says so, and `ready` waits. Without `data` it rejects if no server answers, or catching up makes no progress
- * for 30 seconds.
+ * if NATS is down: `status` then says so, and `ready` waits. Without `data` it rejects if no server answers, if catching up makes no progress
+ * for 30 seconds, or if this node has no room for what a current peer has.
  *
  * ```ts
  * const gossip = await join({ servers: "nats://m1", cluster: "shop", data: "/var/lib/shop" })

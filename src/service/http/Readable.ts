@@ -1,7 +1,7 @@
 /**
  * The probe `/readablez`, of both ports: whether this node answers reads from its cluster's data, however old that is.
  *
- * Unlike readiness, it does not depend on NATS or on peers once the node has the data. So it never fails at all nodes together.
+ * Unlike readiness, it does not depend on NATS or on peers once the node has the data. Once it passes, it passes until shutdown.
  */
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"

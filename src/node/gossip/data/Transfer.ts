@@ -80,6 +80,6 @@ export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Me
 export const takeRemovals = (transfer: Transfer): readonly [batch: ReadonlyArray<Value>, rest: Transfer] => {
   const { baseline, hasDropped, missing, omitted, removals } = transfer
   const batch = Chunk.toReadonlyArray(Chunk.take(removals, removalsPerStep))
-  const safe = hasDropped || omitted ? (baseline.removals?.sparing(batch, new Set(missing)) ?? []) : batch
+  const safe = hasDropped || omitted !== undefined ? (baseline.removals?.sparing(batch, new Set(missing)) ?? []) : batch
   return [safe, { ...transfer, removals: Chunk.drop(removals, removalsPerStep) }]
 }

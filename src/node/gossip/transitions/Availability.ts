@@ -1,6 +1,7 @@
 /**
  * Decides whether a node is ready. **A node leaves service for a reason of its own, or when another can do better. It never waits for a
- * particular peer.** Its own reasons are the first catch-up, no connection, and shutdown.
+ * particular peer.** Its own reasons are the first catch-up, no connection, and shutdown. Only the first catch-up may wait for data that
+ * another node has: one that replays its journal in a cold start, or the lost source of a node that has never had the data.
  *
  * A peer that is current is ready. So nodes that leave service for each other's sake cannot all be out of it.
  */
@@ -10,22 +11,31 @@ import type { State } from "../State.ts"
 import * as CatchUp from "./CatchUp.ts"
 import * as Currency from "./Currency.ts"
 
-/** The readiness that the replica would have if another node did better. A lost source counts for more than a lack of room. */
+/** The readiness that the replica would have if another node did better. */
 export const assess = (state: State): Readiness.Readiness => {
-  if (state.isFull && !CatchUp.hasLostSource(state)) return Admission.outOfMemory(state)
+  const hasNoSource = CatchUp.hasLostSource(state) && state.link?.currentPeers?.size === 0
+  if (state.isFull && !hasNoSource) return Admission.outOfMemory(state)
   return state.catchUp === undefined ? Currency.assess(state) : Readiness.catchingUp(CatchUp.describe(state))
 }
 
-/** A peer does better if it is current, and this node's pulls get answers. Until discovery has ended, 1.5 s after a connect, one is assumed to. */
-const hasBetterPeer = ({ link, pulls }: State): boolean =>
-  link?.isDiscovered !== true || (link.currentPeers?.size !== 0 && (pulls.timeouts < 2 || link.hasBeenReady !== true))
+/** After so many timeouts in a row, the peers that say that they are current are taken to hang. */
+const maxPullTimeouts = 2
+
+/** A peer does better if it is current and answers pulls. Until discovery has ended, one is assumed to. */
+const hasBetterPeer = ({ link, pulls }: State): boolean => {
+  if (link?.isDiscovered !== true) return true
+  if (link.currentPeers?.size === 0) return false
+  // A joiner does not enter service by timing out.
+  return link.hasBeenReady !== true || pulls.timeouts < maxPullTimeouts
+}
 
 /** The readiness of a node with this assessment. The map also passes those of its announcements and removals. */
 export const decide = (state: State, assessed: Readiness.Readiness = assess(state)): Readiness.Readiness => {
   if (state.delivery.drain !== undefined) return Readiness.shuttingDown
   if (state.link?.isConnected === false) return Readiness.disconnected
   if (assessed.reason === undefined || Readiness.isReady(assessed)) return assessed
-  // A full node has all that it can get, so its first catch-up is over.
-  const isFirstCatchUp = state.link?.hasBeenReady !== true && assessed.state === "catching-up"
-  return isFirstCatchUp || hasBetterPeer(state) ? assessed : Readiness.stale(assessed.reason)
+  // A full node cannot complete a catch-up, so its first one ends with discovery.
+  const isCatchingUp = assessed.state === "catching-up" || state.link?.isDiscovered === false
+  if (isCatchingUp && state.link?.hasBeenReady !== true) return Readiness.catchingUp(assessed.reason)
+  return hasBetterPeer(state) ? assessed : Readiness.stale(assessed.reason)
 }

@@ -9,6 +9,9 @@ import * as Schedule from "./Schedule.ts"
 
 const start: CatchUp = { pulled: [], failed: [], startedEmpty: false, source: undefined, notBeforeMs: 0 }
 
+/** The least time from one fruitless attempt to the next. */
+export const retryMs = 2000
+
 /** Replaces fields of the catch-up, if one is under way. */
 export const change = (state: State, changes: Partial<CatchUp>): State =>
   state.catchUp === undefined ? state : update(state, { catchUp: { ...state.catchUp, ...changes } })
@@ -18,7 +21,7 @@ export const restart = (state: State, changes?: Partial<CatchUp>): State =>
   update(state, { catchUp: { ...start, ...state.catchUp, pulled: [], notBeforeMs: 0, ...changes } })
 
 /** The connection has broken or is new. `isFirst` says whether the process has just started. */
-export const onConnect = (state: State, isFirst: boolean, env: Env): State => {
+export const onSessionChange = (state: State, isFirst: boolean, env: Env): State => {
   const startedEmpty = state.store.digest.count === 0 && env.hasStoredData !== true
   return restart(state, { failed: [], ...(isFirst && { startedEmpty }) })
 }
@@ -42,8 +45,9 @@ export const choosePeer = (state: State, env: Env): NodeId | undefined => {
 
 /** No peer is left to pull from, so the node has all that it can get. But one that had no data does not settle for a part of it: it looks again. */
 export const conclude = (state: State, env: Env): State => {
-  const notBeforeMs = env.now + 2000
+  const notBeforeMs = env.now + retryMs
   if (state.link?.isDiscovered === false) return change(state, { notBeforeMs })
+  // What it had no room for has gone with the peers that had it.
   const withRoom = update(state, { isFull: false })
   return hasLostSource(state) ? restart(withRoom, { notBeforeMs }) : update(withRoom, { catchUp: undefined })
 }

@@ -24,7 +24,8 @@ export interface Link {
   /** Whether some peer says that it is ready: it has caught up with its cluster, though it may be cut off from it. Default: unknown. */
   readonly hasCurrentPeer?: boolean
   /**
-   * The peers that say that they are current, and not merely ready. Default: unknown, and a node that is behind assumes that some are.
+   * The peers that say that they are current, and not merely ready. Those before 0.6.0 count unless they say that they are unready.
+   * Default: unknown, and a node that is behind assumes that some are.
    *
    * @since 0.6.0
    */

@@ -23,7 +23,7 @@ export interface Case {
 
 const [gossip, membership] = ["node/gossip/transitions", "service/nats/membership"]
 
-const alwaysOutdone: Edit = [`${gossip}/Availability.ts`, "isFirstCatchUp || hasBetterPeer(state)", "true"]
+const alwaysOutdone: Edit = [`${gossip}/Availability.ts`, "hasBetterPeer(state)", "true"]
 
 export const cases: ReadonlyArray<Case> = [
   {

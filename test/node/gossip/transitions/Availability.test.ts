@@ -101,8 +101,11 @@ describe("the reasons of its own", () => {
   })
 
   it("a node that starts among full peers is ready once it is full too, and stays so when they die", () => {
-    const node = joining(small, stale)
+    const node = joining(small, { ...stale, isDiscovered: false })
     node.page({ messages: [large], current: false })
+    // `join` gives up on a node that is out of memory.
+    assert.strictEqual(node.readiness, "catching-up")
+    node.update({ isDiscovered: true })
     assert.strictEqual(node.readiness, "isolated")
     node.update({ ...peers({}), hasBeenReady: true, isIsolated: true }, ["n1"])
     node.wait(10_000)

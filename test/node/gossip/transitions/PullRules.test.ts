@@ -455,6 +455,14 @@ describe("a pull of a replica with removals", () => {
     assert.deepStrictEqual(pulls(node, 5000), ["2000 n2", "5000 n3"])
   })
 
+  it("a reconnect does not prolong the rest of a node without room", () => {
+    const node = repairing(small)
+    node.page({ messages: [large] })
+    node.wait(1500)
+    node.update({ connects: 2 })
+    assert.deepStrictEqual(pulls(node, 1000), ["500 n2"])
+  })
+
   it("a removal for which there is no room leaves the node out of memory", () => {
     const node = repairing(small)
     node.page({ messages: Arr.makeBy(100, (index) => removal(10 + 2 * index)) })
