@@ -78,7 +78,7 @@ describe("a list of addresses", () => {
     ["\u001b[2J\u009b", "\\u001b", "\\u009b"],
     ['{"key":"a","value":1}', "key"]
   ] as const)("the line %j is refused by its number", ([line, ...mentions]) =>
-    Effect.map(read(`# list\r\n192.0.2.1\r\n${line}\r\n`, template), (found) =>
+    Effect.map(read(`# list\r\n192.0.2.1\r\n${line}\r\n0.0.0.0 a.example`, template), (found) =>
       assertMentions(found[1], "Invalid", "line 3", ...mentions)
     )
   )
@@ -100,6 +100,11 @@ describe("a list of addresses", () => {
       `${hostsPreamble}\n0.0.0.0 a.example ## why\n:: b.example\n0 c.example`,
       "a.example b.example c.example"
     ],
+    ["a hosts file that blocks nothing", hostsPreamble.replace(/127.0.1.1.*/, ""), ""],
+    ["the host name before localhost", "127.0.1.1 laptop\n127.0.0.1 localhost\n0.0.0.0 a.example", "a.example"],
+    ["sinks without a name", "0.0.0.0\n0.0.0.0 a.example\n127.0.0.1 # b.example", "a.example"],
+    ["localhost before addresses with remarks", "127.0.0.1 localhost\n192.0.2.1 scanner", "192.0.2.1"],
+    ["localhost in a table", "ip,host,count\n127.0.0.1,localhost,5", "127.0.0.1"],
     ["several names for a host", "127.0.0.1 a.example localhost b.example 192.0.2.1", "a.example b.example 192.0.2.1"],
     ["addresses whose host name is localhost", "192.0.2.1 localhost\n192.0.2.2,local", "192.0.2.1 192.0.2.2"],
     ["the second column of a hosts file", "localhost\nlocalhost.localdomain\nip6-allnodes\na.example", "a.example"],
@@ -136,6 +141,7 @@ describe("a list of addresses", () => {
     ["192.0.2.0 /24", "192.0.2.0", "/24"],
     ["first seen 192.0.2.9\n192.0.2.1", "192.0.2.1", "192.0.2.9"],
     ["192.0.2.1\n127.0.0.1 localhost\n192.0.2.1 host.example", "192.0.2.1", "host.example"],
+    ["127.0.0.1 laptop localhost\n0.0.0.0 a.example", "a.example", "laptop"],
     ["0.0.0.0 a.example printer", "a.example", "printer"],
     ["::1 localhost\n192.168.0.2 nas.example\n0.0.0.0 a.example", "a.example", "nas.example"]
   ] as const)("of %j, %s is imported and %s is named in a warning", ([input, key, leftOut]) =>

@@ -1,6 +1,7 @@
 /**
  * The entries of `import`, from any of its formats: JSON Lines, a JSON array, or a list of addresses.
  */
+import * as Effect from "effect/Effect"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
@@ -9,7 +10,7 @@ import type { Client } from "../../../service/client/Client.ts"
 import { limits, Put } from "../../../service/map/Messages.ts"
 import type * as Process from "../../Process.ts"
 import * as ValueLines from "../ValueLines.ts"
-import { AddressList, type Template } from "./AddressList.ts"
+import { AddressList, isHostsFile, type Template } from "./AddressList.ts"
 import * as Formats from "./Formats.ts"
 import { begins, JsonArray } from "./JsonArray.ts"
 import type { Source } from "./Source.ts"
@@ -71,11 +72,12 @@ const makeJsonSplitter = (limit: Client["limit"]): Splitter => {
 
 /** With a template, the input is a list of addresses. */
 export const read = (source: Source, limit: Client["limit"], template: Template | undefined): Pass =>
-  Stream.suspend(() => {
-    const splitter = template === undefined ? makeJsonSplitter(limit) : new AddressList(template)
+  Effect.gen(function* () {
+    const splitter =
+      template === undefined ? makeJsonSplitter(limit) : new AddressList(template, yield* isHostsFile(source))
     const advice = template === undefined ? '; each entry is an object of its own, {"key": …, "value": …}' : ""
     return Stream.concat(
       Stream.map(source, (chunk) => splitter.push(chunk)),
       Stream.sync(() => splitter.end())
     ).pipe(Stream.map((items) => items.map((item) => toFinding(item, advice))))
-  })
+  }).pipe(Stream.unwrap)

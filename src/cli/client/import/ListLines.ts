@@ -12,7 +12,7 @@ import { expand, isAddress, type Kind, kindOf, networksIn } from "./Addresses.ts
 import * as Formats from "./Formats.ts"
 
 /** What the lines so far have shown the list to be. A `table` has a header that names several columns. */
-export type Layout = "unknown" | "plain" | "table" | "hosts" | "html"
+export type Layout = "unknown" | "plain" | "table" | "html"
 
 /** A line that is read. */
 export interface Valid {
@@ -111,26 +111,38 @@ const word = /^\p{L}[\p{L}\p{N}_-]*$/u
 /** An address, white space and then something with a letter. In other lists that is a remark; a count or a date has no letter. */
 const mapping = /^\S+\s+\S*\p{L}/u
 
-/** The same with a dot, as in a domain, even a mistyped one. */
-const mappingOfDomain = /^\S+\s+\S*\.\p{L}/u
-
-/** Undefined if it is no line of a hosts file. */
-const readHosts = (layout: Layout, text: string, [address = "", ...names]: ReadonlyArray<string>): Row | undefined => {
-  const [first] = names
-  if (first === undefined || (isIP(address) === 0 && address !== "0")) return undefined
-  if (ownAddress.test(address) && names.every((name) => ownName.test(name))) return valid([])
-  if (layout === "hosts" && address === hostNameAddress) return valid([])
-  if (!sink.test(address)) {
-    return layout === "hosts" && mapping.test(text) ? valid([], first, `is sent to ${address}, not blocked`) : undefined
-  }
-  const isName = ownName.test(first) || sink.test(first) || kindOf(first) === "domain" || mappingOfDomain.test(text)
-  if (layout !== "hosts" && !isName) return undefined
+/** The names that a hosts file sends to a sink. */
+const readNames = (names: ReadonlyArray<string>): Valid | Invalid => {
   const others = names.filter((name) => !ownName.test(name) && !sink.test(name))
   const mistyped = others.find((name) => !isAddress(name) && !word.test(name))
   if (mistyped !== undefined) return noAddress(mistyped)
   const local = others.find((name) => word.test(name))
   return valid(others.filter(isAddress), local, "is no domain")
 }
+
+/** Whether a line sends a domain to a sink, which makes its list a hosts file. */
+export const blocksDomain = (line: string): boolean => {
+  // This sees every line of other lists, and most need not be split.
+  if (!sink.test(/[\d.:]+/.exec(line)?.[0] ?? "")) return false
+  const [address = "", ...names] = fieldsOf(line.replace(comment, ""))
+  const firstName = names.find((name) => !ownName.test(name))
+  return sink.test(address) && kindOf(firstName ?? "") === "domain"
+}
+
+/** Reads a line of a hosts file. Undefined if it maps no name, as a plain address does. */
+const readHosts = (text: string, [address = "", ...names]: ReadonlyArray<string>): Row | undefined => {
+  if (sink.test(address)) return readNames(names)
+  if (address === hostNameAddress) return valid([])
+  return isIP(address) !== 0 && mapping.test(text)
+    ? valid([], names[0], `is sent to ${address}, not blocked`)
+    : undefined
+}
+
+/** Whether a line only names the machine itself. A hosts file that blocks nothing still has such lines. */
+const isOwn = ([first = "", ...names]: ReadonlyArray<string>): boolean =>
+  names.length === 0
+    ? ownName.test(first)
+    : (sink.test(first) || ownAddress.test(first)) && names.every((name) => ownName.test(name) || sink.test(name))
 
 /** After an IP address: a mistyped IPv4 address, or what may complete a range or a network, as `- 20` and `/24` do. */
 const fragment = /[\s,;|]["']?(\d+(?:\.\d+){3}[^\s,;|"']*|[-–—/] ?\d{1,3}(?=\s*$))/
@@ -153,7 +165,7 @@ const readAddresses = (layout: Layout, text: string, fields: ReadonlyArray<strin
 }
 
 /** Reads a line without white space around it. Returns no row for a blank line or a comment. */
-export const read = (before: Layout, line: string): readonly [Layout, Row | undefined] => {
+export const read = (before: Layout, line: string, isHosts: boolean): readonly [Layout, Row | undefined] => {
   const isFirst = before === "unknown"
   const layout = isFirst ? "plain" : before
   const text = line.replace(comment, "")
@@ -165,13 +177,9 @@ export const read = (before: Layout, line: string): readonly [Layout, Row | unde
   const drop = line.startsWith("{") ? readDrop(line) : undefined
   if (drop !== undefined) return [layout, drop]
   if (cosmeticRule.test(line) && kindOf(first) !== "ip") return [layout, foreign(line, Formats.adblock)]
-  if (second === undefined && ownName.test(first)) return [layout, valid([])]
-  const hosts = readHosts(before, text, fields)
-  if (hosts !== undefined) {
-    // A list of addresses and their host names may have `127.0.0.1 localhost` among them.
-    const isProof = isFirst || (hosts._tag === "Valid" && hosts.addresses.length > 0)
-    return [isProof ? "hosts" : layout, hosts]
-  }
+  if (isOwn(fields)) return [layout, valid([])]
+  const hosts = isHosts ? readHosts(text, fields) : undefined
+  if (hosts !== undefined) return [layout, hosts]
   if (isAddress(first)) return [layout, readAddresses(before, text, fields)]
   const format = Formats.ofLine(line)
   const invalid = format === undefined ? noAddress(first) : foreign(line, format)
