@@ -8,7 +8,8 @@ export type Kind = "ip" | "domain" | "e-mail"
 
 const widthBitsOf = (address: string): number => (isIP(address) === 4 ? 32 : 128)
 
-const isNetwork = (text: string): boolean => {
+/** Whether a text is an IP address or a CIDR network. */
+export const isNetwork = (text: string): boolean => {
   const [, address = text, bits = "0"] = /^(.*)\/(0|[1-9]\d*)$/.exec(text) ?? []
   return isIP(address) !== 0 && Number(bits) <= widthBitsOf(address)
 }

@@ -8,7 +8,7 @@ import { isIP } from "node:net"
 import * as Option from "effect/Option"
 import * as Schema from "effect/Schema"
 import * as Output from "../Output.ts"
-import { expand, isAddress, type Kind, kindOf, networksIn } from "./Addresses.ts"
+import { expand, isAddress, isNetwork, kindOf, networksIn } from "./Addresses.ts"
 import * as Formats from "./Formats.ts"
 
 /** What the lines so far have shown the list to be. A `table` has a header that names several columns. */
@@ -68,13 +68,15 @@ const cosmeticRule = /^[\w.,~*-]+#[@?$%]*##?[^\s#]/
 /** PeerGuardian's P2P format has a name before each range. */
 const p2pName = /^.*:(?=\d+(?:\.\d+){3}\s*-\s*\d+(?:\.\d+){3}\s*$)/
 
-const spacedRange = /(?<![\w.:])([\da-f.:]+)\s*(?:[-–—]|\sto\s)\s*([\da-f.:]+)/gi
+const spacedRange = /(?<![\w.:/])([\da-f.:/]+)\s*(?:[-–—]|\sto\s)\s*([\da-f.:/]+)/gi
 
 /** The words and columns of a text, without their quotes. A range is one field. The first is empty if the text begins with a separator. */
 const fieldsOf = (text: string): ReadonlyArray<string> =>
   text
     .replace(p2pName, "")
-    .replaceAll(spacedRange, (all, from: string, to: string) => (isIP(from) && isIP(to) ? `${from}-${to}` : all))
+    .replaceAll(spacedRange, (all, from: string, to: string) =>
+      isNetwork(from) && isNetwork(to) ? `${from}-${to}` : all
+    )
     .split(/[\s,;|]+/)
     .map((field) => field.replaceAll(/^["']|["']$/g, ""))
     .filter((field, index) => index === 0 || (field !== "" && field !== "-"))
@@ -144,8 +146,11 @@ const isOwn = ([first = "", ...names]: ReadonlyArray<string>): boolean =>
     ? ownName.test(first)
     : (sink.test(first) || ownAddress.test(first)) && names.every((name) => ownName.test(name) || sink.test(name))
 
-/** After an IP address: a mistyped IPv4 address, or what may complete a range or a network, as `- 20` and `/24` do. */
-const fragment = /[\s,;|]["']?(\d+(?:\.\d+){3}[^\s,;|"']*|[-–—/] ?\d{1,3}(?=\s*$))/
+/** What a field has if it is a mistyped IPv4 address or domain, or contains one. */
+const addressLike = /\d(?:\.\d+){3}|\.\p{L}{2}/u
+
+/** After an IP address: what may complete a range or a network, as `- 20` and `/24` do. */
+const fragment = /[\s,;|]["']?([-–—/] ?\d{1,3})\s*$/
 
 /** Reads a line that begins with an address. It is a list of its own if it has nothing but addresses of one kind. */
 const readAddresses = (layout: Layout, text: string, fields: ReadonlyArray<string>): Row => {
@@ -155,12 +160,13 @@ const readAddresses = (layout: Layout, text: string, fields: ReadonlyArray<strin
   if (isIP(first) !== 0 && isIP(second) !== 0 && (!isList || third === undefined)) {
     // DShield's third column is the length of the prefix, which leaves no doubt.
     const network = `${first}/${third}`
-    const isNetwork = networksIn(`${first}-${second}`).join() === network
-    return isNetwork ? valid([network]) : foreign(text, Formats.twoAddresses)
+    const isExact = networksIn(`${first}-${second}`).join() === network
+    return isExact ? valid([network]) : foreign(text, Formats.twoAddresses)
   }
   if (isList) return valid(fields)
-  const isEntry = (other: Kind | undefined): boolean => other !== undefined && (other !== "e-mail" || other === kind)
-  const further = fields.filter((_, index) => index > 0 && isEntry(kinds[index - 1])).join(" ")
+  const mayBeEntry = (field: string, index: number): boolean =>
+    kinds[index] === undefined ? addressLike.test(field) : kinds[index] !== "e-mail" || kind === "e-mail"
+  const further = fields.slice(1).filter(mayBeEntry).join(" ")
   return valid([first], further || (isIP(first) === 0 ? undefined : fragment.exec(text)?.[1]))
 }
 
