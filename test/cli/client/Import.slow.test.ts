@@ -135,6 +135,8 @@ const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]>
     "[Adblock Plus]\r\n! c\r\n||a.example^\r\n||b.example^$third-party\r\n@@||c.example^\r\n||d.example/ad\r\ne.example##.ad\r\n",
     domains
   ],
+  ["Adblock", "||a.example^$all\n||b.example^|$document,important\n||c.example^$all,domain=d.example\n", domains],
+  ["range", "192.000.002.000 - 192.000.002.015 , 000 , Example\n", { "192.0.2.0/28": true }],
   ["dnsmasq", "# c\naddress=/a.example/#\nserver=/b.example/a.example/\n", domains],
   ["CSV", '# a, b\n"first_seen","domain"\n"2026-01-01 10:00","a.example"\n"2026-01-02 10:00","b.example"\n', domains],
   ["column 3", "64496 | Example, Inc | a.example\n64497 | Other | b.example\n", domains],

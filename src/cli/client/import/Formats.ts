@@ -20,13 +20,19 @@ export const html: Format = {
 /** The filters of Adblock Plus, uBlock Origin and AdGuard. */
 export const adblock: Format = {
   name: "an Adblock rule",
-  advice: String.raw`import the domains that it blocks as a whole: sed -nE 's/^\|\|([[:alnum:]._-]+)\^(\$third-party)?[[:space:]]*$/\1/p' FILE`
+  advice: String.raw`import the domains that it blocks as a whole: sed -nE 's/^\|\|([[:alnum:]._-]+)\^\|?([$,](all|document|important|third-party))*[[:space:]]*$/\1/p' FILE`
 }
 
 /** The first and the last address of a range, or two single ones. */
 export const twoAddresses: Format = {
   name: "two addresses, which may be the ends of a range",
   advice: String.raw`if they are not, write each on a line of its own; if they are, join them with a dash: awk -F'[ \t,;|"]+' '/^"?[0-9a-f]*[.:]/ { sub(/^"/, ""); print $1 "-" $2 }' FILE`
+}
+
+/** As in eMule's ipfilter.dat. Some programs read such numbers as octal, so the user decides. */
+const zeroPadded: Format = {
+  name: "an address or a range with leading zeros",
+  advice: String.raw`if its numbers are decimal, drop the zeros: sed -E 's/(^|[^0-9])0+([0-9])/\1\2/g' FILE`
 }
 
 const dnsmasq: Format = {
@@ -76,5 +82,6 @@ const ofColumns = (line: string): Format | undefined => {
 export const ofLine = (line: string): Format | undefined => {
   if (/^(?:\|\||@@|\[Adblock)/i.test(line)) return adblock
   if (/^(?:address|server|local)=\//.test(line)) return dnsmasq
+  if (/^(?=[\d.]*\b0\d)\d+(?:\.\d+){3}/.test(line)) return zeroPadded
   return /^(?:[[{]|"[^"]*":)/.test(line) ? ofJson(line) : ofColumns(line)
 }
