@@ -114,7 +114,7 @@ describe("a list of addresses", () => {
       '{"cidr":"192.0.2.0/24","sblid":"SBL#1"}\n{"type":"metadata","terms":"https://x.example/"}',
       "192.0.2.0/24"
     ],
-    ["several domains on a line", "a.example b.example,c.example # d.example", "a.example b.example c.example"],
+    ["several domains on a line", "a.example b.example  c.example\t# d.example", "a.example b.example c.example"],
     [
       "several networks on a line",
       "192.0.2.0/25 192.0.2.200\n127.0.0.1, ::2, ::3",
@@ -142,6 +142,10 @@ describe("a list of addresses", () => {
     ["a.example https://b.example/", "a.example", "b.example"],
     ["192.0.2.0/24 198.51.100.0/33", "192.0.2.0/24", "/33"],
     ["192.0.2.1 - 20", "192.0.2.1", "- 20"],
+    ["192.0.2.1 - 2.50", "192.0.2.1", "- 2.50"],
+    ["2001:db8::1 - ff", "2001:db8::1", "- ff"],
+    ["192.0.2.1 net:192.0.2.0-192.0.2.9", "192.0.2.1", "192.0.2.9"],
+    ["a.example,source.example", "a.example", "source.example"],
     ["192.0.2.0 /24", "192.0.2.0", "/24"],
     ["first seen 192.0.2.9\n192.0.2.1", "192.0.2.1", "192.0.2.9"],
     ["192.0.2.1\n127.0.0.1 localhost\n192.0.2.1 host.example", "192.0.2.1", "host.example"],

@@ -65,8 +65,8 @@ const comment = /^[\s"']*(?:[;!]|\/\/|sep=).*|(?:#|\s;|\s\/\/).*/s
 /** Adblock's `example.com##.banner` hides a part of a page. It looks like a domain with a comment. */
 const cosmeticRule = /^[\w.,~*-]+#[@?$%]*##?[^\s#]/
 
-/** PeerGuardian's P2P format has a name before each range. */
-const p2pName = /^.*:(?=\d+(?:\.\d+){3}\s*-\s*\d+(?:\.\d+){3}\s*$)/
+/** PeerGuardian's P2P format has a name before each range. An address in that place is an entry. */
+const p2pName = /^(?!\d+(?:\.\d+){3}[\s,;|/]).*:(?=\d+(?:\.\d+){3}\s*-\s*\d+(?:\.\d+){3}\s*$)/
 
 const spacedRange = /(?<![\w.:/])([\da-f.:/]+)\s*(?:[-–—]|\sto\s)\s*([\da-f.:/]+)/gi
 
@@ -150,13 +150,15 @@ const isOwn = ([first = "", ...names]: ReadonlyArray<string>): boolean =>
 const addressLike = /\d(?:\.\d+){3}|\.\p{L}{2}/u
 
 /** After an IP address: what may complete a range or a network, as `- 20` and `/24` do. */
-const fragment = /[\s,;|]["']?([-–—/] ?\d{1,3})\s*$/
+const fragment = /[\s,;|]["']?([-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*)\s*$/
 
 /** Reads a line that begins with an address. It is a list of its own if it has nothing but addresses of one kind. */
 const readAddresses = (layout: Layout, text: string, fields: ReadonlyArray<string>): Row => {
   const [first = "", second = "", third] = fields
   const [kind, ...kinds] = fields.map(kindOf)
-  const isList = layout !== "table" && kinds.every((other) => other === kind)
+  // The second column beside a domain is often its source, which must not be blocked.
+  const hasColumns = layout === "table" || (kind !== "ip" && /[,;|\t]/.test(text.trim()))
+  const isList = !hasColumns && kinds.every((other) => other === kind)
   if (isIP(first) !== 0 && isIP(second) !== 0 && (!isList || third === undefined)) {
     // DShield's third column is the length of the prefix, which leaves no doubt.
     const network = `${first}/${third}`
