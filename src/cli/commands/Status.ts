@@ -58,11 +58,11 @@ const formatTable = (all: ReadonlyArray<Status>, nowMs: number): ReadonlyArray<s
 ]
 
 const show = Effect.fnUntraced(function* ({ survey }: Client, isJson: boolean) {
-  const { errors, silent, statuses } = yield* survey
+  const { errors, unanswered, statuses } = yield* survey
   const all = statuses.toSorted((a, b) => (a.node < b.node ? -1 : 1))
   const nowMs = yield* Effect.clockWith((clock) => clock.currentTimeMillis)
   yield* Console.log((isJson ? all.map(Output.json) : formatTable(all, nowMs)).join("\n"))
-  if (silent.length > 0 && !isJson) yield* Output.note(`no answer from ${Words.list(silent)}`)
+  if (unanswered.length > 0 && !isJson) yield* Output.note(`no answer from ${Words.list(unanswered)}`)
   if (errors.length > 0) return yield* new Process.Failed({ message: errors.map(({ message }) => message).join("; ") })
 })
 

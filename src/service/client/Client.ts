@@ -37,7 +37,7 @@ export const reportsReady = ({ current, ready }: Pick<Status, "current" | "ready
 export interface Survey {
   readonly statuses: ReadonlyArray<Status>
   /** The nodes that the others know, and that have sent no status. */
-  readonly silent: ReadonlyArray<string>
+  readonly unanswered: ReadonlyArray<string>
   readonly errors: ReadonlyArray<Failure>
 }
 

@@ -144,7 +144,7 @@ export const connect = Effect.fnUntraced(function* (
   }
   return {
     limit: { bytes: limits.bodyBytes, source: "the limit of the HTTP port" },
-    survey: Effect.map(getStatus(requests, members), (status) => ({ statuses: [status], silent: [], errors: [] })),
+    survey: Effect.map(getStatus(requests, members), (status) => ({ statuses: [status], unanswered: [], errors: [] })),
     add,
     // On several connections, values would overtake each other.
     addAll: (values) => writeAll(values, add, { concurrency: 1, isRefusal }),

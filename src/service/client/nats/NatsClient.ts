@@ -18,11 +18,11 @@ const survey = ({ ask, askAll }: Requests.Requests, given: string | undefined): 
   given === undefined
     ? Effect.map(askAll(Nodes.getStatus, Nodes.isComplete), ({ errors, replies }) => ({
         statuses: replies,
-        silent: Nodes.unanswered(replies),
+        unanswered: Nodes.findUnanswered(replies),
         // A node without the set has no status.
         errors: errors.filter(({ _tag }) => _tag !== "NotSupported")
       }))
-    : Effect.map(ask(given, Nodes.getStatus), (status) => ({ statuses: [status], silent: [], errors: [] }))
+    : Effect.map(ask(given, Nodes.getStatus), (status) => ({ statuses: [status], unanswered: [], errors: [] }))
 
 const toLookup = ({ conflicts, current, entry, omitted = 0, too_large = [], versions }: typeof GetOk.Type): Lookup => {
   if (entry === null) return { entries: [], omitted: too_large.length }

@@ -53,7 +53,7 @@ interface View {
 }
 
 /** The nodes that others know, and that have sent no status. */
-export const unanswered = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
+export const findUnanswered = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
   const names = new Set(found.flatMap(({ nodes = [] }) => nodes))
   for (const { node } of found) names.delete(node)
   return [...names]
@@ -62,7 +62,7 @@ export const unanswered = (found: ReadonlyArray<View>): ReadonlyArray<string> =>
 /** Those of them that no node knows to be silent. A silent one stays a member until its failure timeout, which may be an hour. */
 const awaited = (found: ReadonlyArray<View>): ReadonlyArray<string> => {
   const knownSilent = new Set(found.flatMap(({ silent = [] }) => silent))
-  return unanswered(found).filter((node) => !knownSilent.has(node))
+  return findUnanswered(found).filter((node) => !knownSilent.has(node))
 }
 
 /** Whether all nodes have answered that are expected to, which spares a timeout. One without the set answers with an error. */
@@ -75,7 +75,7 @@ export interface MapNodes {
   /** Those that are catching up or shutting down. */
   readonly unready: ReadonlyArray<string>
   /** Those that the others know, and that have not answered. */
-  readonly silent: ReadonlyArray<string>
+  readonly unanswered: ReadonlyArray<string>
 }
 
 const advice = "that needs serve or join of version 0.3.0 or later, or ReplicatedMap.layer"
@@ -92,16 +92,16 @@ const classify = Effect.fnUntraced(function* ({ errors, replies }: Answers<Statu
   const namesOf = (matches: (status: StatusOk) => boolean) => replies.filter(matches).map(({ node }) => node)
   // A node without the set has no status, but it may have a map. Its error does not say who it is.
   const unknown = errors.length > 0 ? awaited(replies) : []
-  const silent = unanswered(replies).filter((node) => !unknown.includes(node))
+  const unanswered = findUnanswered(replies).filter((node) => !unknown.includes(node))
   const ready = [
     ...(yield* Random.shuffle(namesOf((status) => hasReadyMap(status) && status.current !== false))),
     ...namesOf((status) => hasReadyMap(status) && status.current === false),
     ...unknown
   ]
   const unready = namesOf((status) => status.map !== undefined && !reportsReady(status))
-  if (ready.length + unready.length > 0) return { ready, unready, silent } satisfies MapNodes
+  if (ready.length + unready.length > 0) return { ready, unready, unanswered } satisfies MapNodes
   const asked = Words.shortList(namesOf(() => true).toSorted())
-  const rest = silent.length === 0 ? "" : `; no answer from ${Words.shortList(silent)}`
+  const rest = unanswered.length === 0 ? "" : `; no answer from ${Words.shortList(unanswered)}`
   return yield* new ClientError({ message: `no node has a map (asked ${asked}${rest}): ${advice}` })
 })
 

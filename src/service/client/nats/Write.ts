@@ -44,14 +44,14 @@ interface Session {
   readonly errors: Map<string, Nodes.Failure>
 }
 
-const warnOfSilence = (silent: ReadonlyArray<string>): Effect.Effect<void> =>
-  silent.length === 0
+const warnOfUnanswered = (unanswered: ReadonlyArray<string>): Effect.Effect<void> =>
+  unanswered.length === 0
     ? Effect.void
     : Effect.logWarning(
-        `no answer from ${Words.shortList(silent)}: a version that only ${silent.length === 1 ? "it has" : "they have"} will stay`
+        `no answer from ${Words.shortList(unanswered)}: a version that only ${unanswered.length === 1 ? "it has" : "they have"} will stay`
       )
 
-const noOthers: Nodes.MapNodes = { ready: [], unready: [], silent: [] }
+const noOthers: Nodes.MapNodes = { ready: [], unready: [], unanswered: [] }
 
 const open = Effect.fnUntraced(function* (requests: Requests, given: string | undefined) {
   if (given !== undefined) {
@@ -60,12 +60,12 @@ const open = Effect.fnUntraced(function* (requests: Requests, given: string | un
     const error = Option.getOrUndefined(Result.getFailure(yield* probe))
     if (error?._tag === "NatsError" || error?._tag === "NotSupported") return yield* Nodes.explain(given)(error)
   }
-  const { ready, silent, unready } = yield* Effect.catchIf(
+  const { ready, unanswered, unready } = yield* Effect.catchIf(
     Nodes.findAll(requests),
     () => given !== undefined,
     ({ message }) => Effect.as(Effect.logWarning(`only ${given} is asked for versions: ${message}`), noOthers)
   )
-  yield* warnOfSilence(silent.filter((node) => node !== given))
+  yield* warnOfUnanswered(unanswered.filter((node) => node !== given))
   const nodes = new Set([...(given === undefined ? [] : [given]), ...ready, ...unready])
   return { requests, given, nodes, errors: new Map() } satisfies Session
 })
@@ -73,7 +73,7 @@ const open = Effect.fnUntraced(function* (requests: Requests, given: string | un
 /** Records that a command goes on without a node's answer. */
 const passOver = ({ errors, nodes }: Session, node: string, error: Nodes.Failure): Effect.Effect<void> =>
   Effect.suspend(() => {
-    if (error._tag === "NatsError") return warnOfSilence(nodes.delete(node) ? [node] : [])
+    if (error._tag === "NatsError") return warnOfUnanswered(nodes.delete(node) ? [node] : [])
     // A node without a map has no versions.
     if (error._tag === "NotSupported") nodes.delete(node)
     else if (!errors.has(node)) errors.set(node, error)

@@ -19,7 +19,7 @@ const behind = Component.layer({
   step: (state, input) => {
     if (input._tag !== "Received") return [state, []]
     return input.message.type === "topology"
-      ? [Readiness.catchingUp("behind"), [{ _tag: "Reply", body: { type: "topology_ok" } }]]
+      ? [Readiness.catchingUp("behind"), [{ _tag: "Reply", body: { type: "topology_ok" } as const }]]
       : [Readiness.stale("behind"), []]
   },
   health: (readiness) => healthOf(readiness, 0, false)

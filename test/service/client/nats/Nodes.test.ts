@@ -20,9 +20,9 @@ const answering = (answers: Answers<object>) =>
 it.effect("a member that one node knows to be silent is not waited for, and is named as not having answered", () =>
   Effect.gen(function* () {
     const requests = answering({ replies: [status("a"), status("b", ["c"])], errors: [] })
-    const { ready, silent } = yield* Nodes.findAll(requests)
-    assert.deepStrictEqual([ready.toSorted(), silent], [["a", "b"], ["c"]])
-    assert.deepStrictEqual((yield* NatsClient.make(requests, undefined, 1000).survey).silent, ["c"])
+    const { ready, unanswered } = yield* Nodes.findAll(requests)
+    assert.deepStrictEqual([ready.toSorted(), unanswered], [["a", "b"], ["c"]])
+    assert.deepStrictEqual((yield* NatsClient.make(requests, undefined, 1000).survey).unanswered, ["c"])
   })
 )
 
@@ -33,7 +33,7 @@ it("the members that are not known to be silent are waited for", () => {
 it.effect("a silent member is not taken for the node that has no status, and is not asked for versions", () =>
   Effect.gen(function* () {
     const errors = [new NotSupported({ dest: "shop", request: "gossip_status", text: "" })]
-    const { ready, silent } = yield* Nodes.findAll(answering({ replies: [status("a", ["c"])], errors }))
-    assert.deepStrictEqual([ready, silent], [["a", "b"], ["c"]])
+    const { ready, unanswered } = yield* Nodes.findAll(answering({ replies: [status("a", ["c"])], errors }))
+    assert.deepStrictEqual([ready, unanswered], [["a", "b"], ["c"]])
   })
 )
