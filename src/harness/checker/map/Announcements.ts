@@ -194,7 +194,7 @@ const findVanished = (read: Read, shownMs: number, lifetime: Lifetime, context: 
   const { disturbances } = context
   const { completed, node } = read
   if (minEndMs <= completed || mayTimeOut(context) || disturbances.processEnd(node, shownMs) <= completed) return []
-  const silentSinceMs = disturbances.listeningSince(node, shownMs, timeoutMs(context) + disturbances.extraTimeoutMs)
+  const silentSinceMs = disturbances.listeningSince(node, shownMs, timeoutMs(context))
   if (node !== announce.node && disturbances.maySeemDead(announce.node, node, silentSinceMs, completed)) return []
   const what = read.f === "map_watch" ? "tells a watcher that it went" : "no longer shows it"
   const text = `${describe(announce)}; it still runs, and has not been silent while ${node} could hear, but ${node} ${what} at #2`

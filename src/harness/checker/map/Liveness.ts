@@ -129,14 +129,14 @@ export const check = (
   const writeCount = history.operations.filter(isWrite).length
   const dropMs = live.length < history.nodes.length ? extraTimeoutMs : 0
   // Views get the time of pulls too: a node that leaves stays a member while a peer pulls from it.
-  const deadlineMs = calmSinceMs + dropMs + recoveryMs + 10 * delayMs + pullMs(speed, history.nodes.length, writeCount)
+  const deadlineMs = calmSinceMs + recoveryMs + 10 * delayMs + pullMs(speed, history.nodes.length, writeCount)
   const finalReads = history.operations.filter(({ ending, final }) => final && ending === "ok")
   const statuses = finalReads.filter((read) => read.f === "gossip_status")
   const lists = finalReads.filter((read) => read.f === "map_list")
   const late = ({ invoked }: MapOperation): string => `${number(invoked - calmSinceMs)} ms after the last fault`
 
   const wrongViews = statuses
-    .filter((status) => status.invoked > deadlineMs && !knowsExactly(status, live))
+    .filter((status) => status.invoked > deadlineMs + dropMs && !knowsExactly(status, live))
     .map((status): Anomaly => {
       const text = `${late(status)}, ${status.node} knows ${shortList(status.reply?.nodes ?? [])} at #1, but the nodes are ${shortList(live)}`
       return { name: "wrong-members", text, requests: [status] }
@@ -146,8 +146,10 @@ export const check = (
     // An isolated node is ready. One that waits for lost data is not.
     return read.reply?.ready === true ? mayBeIsolated : mayNodeWait
   }
+  // No node can get what a silent member has announced. Nothing else may last until that is dropped.
+  const lacksAnnounced = ({ reply }: Status): boolean => reply?.reason?.includes("a peer announces") === true
   const notCurrent = [
-    ...statuses.filter(({ invoked }) => invoked > deadlineMs),
+    ...statuses.filter((status) => status.invoked > deadlineMs + (lacksAnnounced(status) ? dropMs : 0)),
     // The workload has given the nodes their time before it goes on from a list.
     ...new Map(lists.map((list) => [list.node, list])).values()
   ]

@@ -88,9 +88,8 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "silent-member",
     promise: "after a reconnect, a node does not wait for a dead peer with a long failure timeout",
-    // Either of two rules keeps the node ready: the dead peer is not current, and the catch-up leaves it out.
-    withoutRule: [alwaysOutdone, [`${gossip}/Outbound.ts`, "link?.peers?.get(peer)?.isSilent === true", "false"]],
-    kind: "unavailable"
+    withoutRule: [[`${gossip}/Outbound.ts`, "link?.peers?.get(peer)?.isSilent === true", "false"]],
+    kind: "not-current"
   },
   {
     name: "slow-replay",
