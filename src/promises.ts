@@ -113,7 +113,7 @@ const awaitStart = Effect.fnUntraced(function* (hasJournal: boolean) {
  *
  * It resolves when this node has caught up with its cluster, or has good reason to believe that it is the first. With `data` it also resolves
  * if NATS is down: `status` then says so, and `ready` waits. Without `data` it rejects if no server answers, if catching up makes no progress
- * for 30 seconds, or if this node has no room for what a current peer has.
+ * for 30 seconds, or if this node has no room for the cluster's data.
  *
  * ```ts
  * const gossip = await join({ servers: "nats://m1", cluster: "shop", data: "/var/lib/shop" })

@@ -13,29 +13,25 @@ import * as Currency from "./Currency.ts"
 
 /** The readiness that the replica would have if another node did better. */
 export const assess = (state: State): Readiness.Readiness => {
-  const hasNoSource = CatchUp.hasLostSource(state) && state.link?.currentPeers?.size === 0
-  if (state.isFull && !hasNoSource) return Admission.outOfMemory(state)
+  if (state.isFull) return Admission.outOfMemory(state)
   return state.catchUp === undefined ? Currency.assess(state) : Readiness.catchingUp(CatchUp.describe(state))
 }
+
+/** A lack of room ends the first catch-up of a node with a journal. One that has started empty would deny keys that exist. */
+const isFirstCatchUp = ({ catchUp, link }: State, assessed: Readiness.Readiness): boolean =>
+  link?.hasBeenReady !== true && (assessed.state === "catching-up" || catchUp?.startedEmpty === true)
 
 /** After so many timeouts in a row, the peers that say that they are current are taken to hang. */
 const maxPullTimeouts = 2
 
 /** A peer does better if it is current and answers pulls. Until discovery has ended, one is assumed to. */
-const hasBetterPeer = ({ link, pulls }: State): boolean => {
-  if (link?.isDiscovered !== true) return true
-  if (link.currentPeers?.size === 0) return false
-  // A joiner does not enter service by timing out.
-  return link.hasBeenReady !== true || pulls.timeouts < maxPullTimeouts
-}
+const hasBetterPeer = ({ link, pulls }: State): boolean =>
+  link?.isDiscovered !== true || (link.currentPeers?.size !== 0 && pulls.timeouts < maxPullTimeouts)
 
 /** The readiness of a node with this assessment. The map also passes those of its announcements and removals. */
 export const decide = (state: State, assessed: Readiness.Readiness = assess(state)): Readiness.Readiness => {
   if (state.delivery.drain !== undefined) return Readiness.shuttingDown
   if (state.link?.isConnected === false) return Readiness.disconnected
   if (assessed.reason === undefined || Readiness.isReady(assessed)) return assessed
-  // A full node cannot complete a catch-up, so its first one ends with discovery.
-  const isCatchingUp = assessed.state === "catching-up" || state.link?.isDiscovered === false
-  if (isCatchingUp && state.link?.hasBeenReady !== true) return Readiness.catchingUp(assessed.reason)
-  return hasBetterPeer(state) ? assessed : Readiness.stale(assessed.reason)
+  return isFirstCatchUp(state, assessed) || hasBetterPeer(state) ? assessed : Readiness.stale(assessed.reason)
 }

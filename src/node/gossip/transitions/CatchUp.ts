@@ -27,7 +27,7 @@ export const onSessionChange = (state: State, isFirst: boolean, env: Env): State
 }
 
 /** Whether a node that has never had the data has lost the peer that had it. Only an operator can know whether that will return. */
-export const hasLostSource = ({ catchUp, link }: State): boolean => {
+const hasLostSource = ({ catchUp, link }: State): boolean => {
   if (catchUp?.startedEmpty !== true) return false
   const isHeard = (peer: NodeId): boolean => link?.peers?.has(peer) === true && link.peers.get(peer)?.isSilent !== true
   return link?.isIsolated === true || (catchUp.source !== undefined && !isHeard(catchUp.source))

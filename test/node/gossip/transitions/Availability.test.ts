@@ -100,35 +100,31 @@ describe("the reasons of its own", () => {
     assert.deepStrictEqual([disconnected.readiness, draining.readiness], ["disconnected", "shutting-down"])
   })
 
-  it("a node that starts among full peers is ready once it is full too, and stays so when they die", () => {
-    const node = joining(small, { ...stale, isDiscovered: false })
+  it("a node that restarts with its data among full peers is ready once it is full too, and stays so when they die", () => {
+    const { replica } = emptyTable.merge([{ put: ["v", 0, 0, "small"], value: 1 }], Infinity)
+    const node = joining({ ...small, store: replica }, stale)
     node.page({ messages: [large], current: false })
-    // `join` gives up on a node that is out of memory.
-    assert.strictEqual(node.readiness, "catching-up")
-    node.update({ isDiscovered: true })
     assert.strictEqual(node.readiness, "isolated")
     node.update({ ...peers({}), hasBeenReady: true, isIsolated: true }, ["n1"])
     node.wait(10_000)
     assert.strictEqual(node.readiness, "isolated")
   })
 
+  it("a node that starts empty among full peers stays out of service while it has no room for their keys", () => {
+    const node = joining(small, stale)
+    node.page({ messages: [large], current: false })
+    node.wait(30_000)
+    assert.strictEqual(node.readiness, "out-of-memory")
+  })
+
   it("a joiner that is full and loses the only node with all data stays out of service", () => {
     const node = joining(small, peers({ n2: true, n3: false }))
     node.page({ messages: [large] })
-    node.wait(30_000)
-    assert.strictEqual(node.readiness, "out-of-memory")
     node.update(peers({ n3: false }), ["n1", "n3"])
-    assert.strictEqual(node.readiness, "catching-up")
-    assertMentions(node.health.notCurrent ?? "", "lost n2")
-  })
-
-  it("such a joiner that has been ready stays so, but is not current with a part of the data", () => {
-    const node = joining(small, peers({ n2: true, n3: false }))
-    node.page({ messages: [large] })
-    node.update({ ...peers({ n3: false }), hasBeenReady: true }, ["n1", "n3"])
+    assert.strictEqual(node.readiness, "out-of-memory")
     node.wait(2000)
     node.page({ current: false })
-    assert.strictEqual(node.readiness, "isolated")
+    assert.strictEqual(node.readiness, "catching-up")
     assertMentions(node.health.notCurrent ?? "", "lost n2")
   })
 })
