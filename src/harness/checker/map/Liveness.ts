@@ -116,6 +116,10 @@ const findBusy = (
   })
 }
 
+/** No node can know what a silent member has announced, or whether the others have dropped it. Only these reasons may last as long as that member. */
+const isUnsureOfSilentPeer = ({ reply }: Status): boolean =>
+  /keys that a peer announces|whether a peer is alive/.test(reply?.reason ?? "")
+
 /** The anomalies of a cluster that has not recovered. */
 export const check = (
   history: History<MapOperation>,
@@ -146,10 +150,8 @@ export const check = (
     // An isolated node is ready. One that waits for lost data is not.
     return read.reply?.ready === true ? mayBeIsolated : mayNodeWait
   }
-  // No node can get what a silent member has announced. Nothing else may last until that is dropped.
-  const lacksAnnounced = ({ reply }: Status): boolean => reply?.reason?.includes("a peer announces") === true
   const notCurrent = [
-    ...statuses.filter((status) => status.invoked > deadlineMs + (lacksAnnounced(status) ? dropMs : 0)),
+    ...statuses.filter((status) => status.invoked > deadlineMs + (isUnsureOfSilentPeer(status) ? dropMs : 0)),
     // The workload has given the nodes their time before it goes on from a list.
     ...new Map(lists.map((list) => [list.node, list])).values()
   ]
