@@ -264,9 +264,14 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
   ]
 }
 
+/** Whether values count as lost only because the final reads did not succeed. */
+const isLossUnproven = ({ signature = [] }: Verdict.Verdict): boolean =>
+  !signature.includes("lost") && signature.some((kind) => kind.startsWith(Failures.finalReadFailed))
+
 /** The checker's figures and problems, for workloads other than broadcast. Anomalies are shown with their evidence. */
 const checkerLines = ({ verdict }: Report.Report): ReadonlyArray<string> => [
   ...Object.entries(verdict.figures).flatMap(([name, figure]) => {
+    if (name === "lost" && isLossUnproven(verdict)) return []
     const meaning = Figures.meaning(name)
     return entry(
       Figures.label(name).padEnd(14),

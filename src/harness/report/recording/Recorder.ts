@@ -45,16 +45,18 @@ const fateOf = ({ fate }: Transmission, isRefused: boolean): number => {
   }
 }
 
-/** Each node's final read: the index of the node, and the keys of the values shown. */
-const finalReads = ({ history: { nodes, operations } }: Report.BroadcastReport) =>
-  operations.flatMap((one) =>
-    one.f === "read" && one.ending === "ok" && one.final
-      ? [{ node: nodes.indexOf(one.node), shown: new Set(one.reply.messages.map(key)) }]
-      : []
-  )
+/** Each node's last answered read: the index of the node, the keys of the values shown, and whether it was a final read. */
+const lastReads = ({ history: { nodes, operations } }: Report.BroadcastReport) => {
+  const answered = operations.filter((one) => one.f === "read" && one.ending === "ok")
+  return nodes.flatMap((name, node) => {
+    const own = answered.filter((one) => one.node === name)
+    const read = own.findLast(({ final }) => final) ?? own.at(-1)
+    return read === undefined ? [] : [{ node, shown: new Set(read.reply.messages.map(key)), isFinal: read.final }]
+  })
+}
 
-/** Whether the messages explain the final reads: every value that a node shows was delivered to it by some message. */
-const explainsReads = ({ messages, values }: Recording, reads: ReturnType<typeof finalReads>): boolean =>
+/** Whether the messages explain the last reads: every value that a node shows was delivered to it by some message. */
+const explainsReads = ({ messages, values }: Recording, reads: ReturnType<typeof lastReads>): boolean =>
   values.every(({ deliveries, text }) => {
     const reached = new Set(deliveries.map((message) => messages[message]?.to))
     return reads.every(({ node, shown }) => reached.has(node) || !shown.has(text))
@@ -121,13 +123,13 @@ export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> 
       }
     })
 
-  const reads = isBroadcast ? finalReads(report) : []
+  const reads = isBroadcast ? lastReads(report) : []
   const reasonsForgotten = new Map((isBroadcast ? report.forgotten : []).map((one) => [key(one.value), reason(one)]))
   const values = keys.texts.map((text) => {
     const why = reasonsForgotten.get(text)
     return {
       text,
-      missing: reads.flatMap(({ node, shown }) => (shown.has(text) ? [] : [node])),
+      missing: reads.flatMap(({ isFinal, node, shown }) => (isFinal && !shown.has(text) ? [node] : [])),
       ...(why === undefined ? {} : { forgotten: `nobody has it: ${why}` })
     }
   })

@@ -88,6 +88,18 @@ describe("the recording of a run", () => {
     assert.deepStrictEqual(values, [{ text: key("a"), missing: [], deliveries: [0, 1] }])
   })
 
+  it("without a final read, an earlier one shows that the messages hide how values spread", () => {
+    const recordRead = (shown: ReadonlyArray<number>) =>
+      record(
+        happened({
+          operations: [broadcast(1, [0, 10]), read(shown, 100, { node: "n1" })],
+          transmissions: [message(0, ["c0", "n0"], "broadcast", 1)]
+        })
+      )
+    assert.isFalse(recordRead([1]).isReadable)
+    assert.deepStrictEqual(recordRead([]).values[0]?.missing, [])
+  })
+
   it("a recording has the requests of clients if messages do not explain what reads show", () => {
     const operations = [
       broadcast(1, [0, 10]),
