@@ -16,7 +16,7 @@ const textOf = (report: Report.Report) => account(report, { evidence: true }).jo
 
 const assertOnlySlow = (report: Report.Report) => {
   assert.deepStrictEqual([report.verdict.valid, report.verdict.signature], [false, ["final-read-failed: timeout"]])
-  assert.notMatch(textOf(report), /is lost|^lost +1 value|missing|not exactly once|unseen/m)
+  assert.notMatch(textOf(report), /is lost|^lost +1|missing|not exactly once|unseen/m)
 }
 
 /** A read during the workload comes too early for a value, and the final reads time out. */
@@ -67,10 +67,15 @@ it("a log whose final polls time out has no unseen message, except among Jepsen'
 it("a log whose final polls are answered, but too slowly to reach its end, has no unseen message", () => {
   const report = log().ask("n1", poll(0), polled(0), [900, 4900]).report(kafka())
   assertOnlySlow(report)
-  assertMentions(textOf(report), "4,000 ms")
+  assertMentions(textOf(report), "4,000 ms", "1 message")
 })
 
 it("a message is unseen if one node says that it has no more, although another times out", () => {
   const script = log().ask("n1", poll(0), undefined, [900, 5900]).ask("n0", poll(1), polled(), [900, 901])
+  assert.deepStrictEqual(script.report(kafka()).verdict.signature, ["unseen"])
+})
+
+it("a message is unseen if a node answers a final poll with earlier messages only", () => {
+  const script = log().ask("n1", poll(1), polled(0), [900, 901])
   assert.deepStrictEqual(script.report(kafka()).verdict.signature, ["unseen"])
 })

@@ -4,12 +4,12 @@
  * Jepsen calls every acknowledged message that no poll shows `unseen`, and so does the verdict. But a poll that timed out proves
  * only that its node is slow, so the finding is then about that poll.
  */
-import { number } from "../../../node/text/Words.ts"
+import { number, plural } from "../../../node/text/Words.ts"
 import type { Operation } from "../../history/History.ts"
 import type { Anomaly } from "../Anomaly.ts"
 import * as Failures from "../Failures.ts"
 import * as Finding from "../Finding.ts"
-import type { LogOperation } from "./LogOrder.ts"
+import type { LogOperation, Poll } from "./LogOrder.ts"
 
 /** An acknowledged message beyond the point that polls have reached. */
 export interface Unreached {
@@ -20,13 +20,20 @@ export interface Unreached {
 
 const durationMs = ({ completed, invoked }: Operation): number => completed - invoked
 
+/** How far a poll advanced its client: the most messages of one key that it showed from the requested offset on. */
+const progressOf = ({ reply, request }: Poll): number =>
+  Object.entries(reply?.msgs ?? {}).reduce(
+    (most, [key, shown]) => Math.max(most, shown.filter(([offset]) => offset >= (request.offsets?.[key] ?? 0)).length),
+    0
+  )
+
 /**
  * The final poll that best shows why clients may not have come to the end: the first that did not succeed, or else the slowest.
- * Undefined if there was none, or if a node has answered one with no messages, and so has said that it has no more.
+ * Undefined if there was none, or if a node has answered one with nothing new, and so has said that it has no more.
  */
-export const findObstacle = (operations: ReadonlyArray<LogOperation>): Operation | undefined => {
+export const findObstacle = (operations: ReadonlyArray<LogOperation>): Poll | undefined => {
   const polls = operations.filter((one) => one.f === "poll").filter(({ final }) => final)
-  if (polls.some(({ reply }) => reply !== undefined && Object.values(reply.msgs).flat().length === 0)) return undefined
+  if (polls.some((poll) => poll.ending === "ok" && progressOf(poll) === 0)) return undefined
   return polls.find(({ ending }) => ending !== "ok") ?? polls.toSorted((a, b) => durationMs(b) - durationMs(a))[0]
 }
 
@@ -39,11 +46,12 @@ export const toUnseen = ({ send, what }: Unreached): Anomaly => ({
 })
 
 /** Reports the final polls, if they have left messages unread. The finding counts the messages. */
-export const report = (poll: Operation, unreached: ReadonlyArray<Unreached>): ReadonlyArray<Finding.Finding> => {
+export const report = (poll: Poll, unreached: ReadonlyArray<Unreached>): ReadonlyArray<Finding.Finding> => {
   const cause = poll.ending === "ok" ? "timeout" : Failures.causeOf(poll)
   const why =
     poll.ending === "ok"
-      ? `#1, the slowest, took ${number(durationMs(poll))} ms at ${poll.node}`
+      ? `#1, the slowest, took ${number(durationMs(poll))} ms at ${poll.node}, ` +
+        `and showed at most ${plural(progressOf(poll), "message", "messages")} of a key`
       : Failures.describe(poll)
   return Finding.report(
     `${Failures.finalReadFailed}: ${cause}`,

@@ -16,7 +16,7 @@ export type Send = Operation<
 
 /** An operation that fetches the next messages of a client's assigned keys. */
 export type Poll = Operation<
-  { readonly type: "poll" },
+  { readonly type: "poll"; readonly offsets?: Readonly<Record<string, number>> },
   {
     readonly type: "poll_ok"
     readonly msgs: Readonly<Record<string, ReadonlyArray<readonly [offset: number, msg: Value]>>>
