@@ -64,6 +64,7 @@ const analyze = (found: Case): void => {
   Services.noteStaleReads(found)
   if (kind === "wrong-sum" && typeof value === "number") return Counter.analyze(found, value)
   Services.noteOverwrites(found)
+  Services.noteReorderedWrites(found)
   if (kind === "nonlinearizable" && Network.noteReplayedWrite(found)) return showAllMessages(found)
   NodeFaults.noteCrash(found)
   NodeFaults.notePause(found)

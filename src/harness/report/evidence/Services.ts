@@ -53,3 +53,21 @@ export const noteOverwrites = (found: Case): void => {
     }
   }
 }
+
+/** Notes the first write that was overwritten by an older one of the same node, which it had overtaken. */
+export const noteReorderedWrites = (found: Case): void => {
+  const writers = new Map(found.operations.flatMap((one) => found.accessesOf(one).map((access) => [access, one])))
+  if (writers.size === 0) return
+  for (const { location, previous, request } of found.run.accesses().values()) {
+    if (request.type !== "write" || previous?.request.src !== request.src) continue
+    const operation = writers.get(previous)
+    if (operation === undefined || previous.request.sent <= request.sent) continue
+    found.highlight(previous.request, "overwritten")
+    found.highlight(request, "sent earlier")
+    found.notes.push(
+      `two writes of ${request.src} to ${location} arrived out of order: the one sent at ${ms(request.sent)} ` +
+        `overwrote the one for ${found.cite(operation)}, sent at ${ms(previous.request.sent)}`
+    )
+    return
+  }
+}

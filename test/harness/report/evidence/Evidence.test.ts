@@ -182,6 +182,19 @@ describe("the evidence for other workloads", () => {
     ])
   })
 
+  it("an unseen message is traced to an older write that arrived after its own", () => {
+    const notesOf = (sentAt: number) => {
+      const script = new Script()
+        .send("n0", "lin-kv", { type: "write", key: "k", value: [], msg_id: 9 }, sentAt, deliveredAt(50))
+        .send("lin-kv", "n0", { ...writeOk, in_reply_to: 9 }, 50)
+        .ask("n0", { type: "send", key: "k", msg: 1 }, { type: "send_ok", offset: 0 }, [20, 30])
+        .call("n0", "lin-kv", { type: "write", key: "k", value: [1] }, writeOk, 21)
+      return evidenceOf(script.report(kafka()), "unseen").notes
+    }
+    assertEachMentions(notesOf(10), ['"k" in lin-kv', "out of order", "10 ms", "21 ms"])
+    assert.isEmpty(notesOf(40))
+  })
+
   const sameIds = () =>
     [100, 500].reduce(
       (script, at) => script.ask("n0", { type: "generate" }, { type: "generate_ok", id: "a" }, [at, at + 1]),
