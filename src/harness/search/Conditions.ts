@@ -27,66 +27,38 @@ export interface Fixed extends Settings {
 /** The settings of a run or of a challenge. */
 type Values = Omit<Challenge, "name">
 
-/** A setting that a search draws. */
-interface Condition {
-  readonly name: keyof Values
-  readonly flag: string
-  /** Whether a run goes beyond a challenge. Less latency or load does not. */
-  readonly differs: (run: Values, challenge: Values) => boolean
-  /** Follows "It fails with". */
-  readonly describe: (run: Values) => string
-  /** Whether the run keeps its requests and faults when this changes, so that one seed shows its effect. Default: false. */
-  readonly isPaired?: boolean
+/** The settings that a search draws, the most telling first. */
+const conditions = [
+  "latency",
+  "latency_dist",
+  "topology",
+  "node_count",
+  "clientsPerNode",
+  "rate",
+  "time_limit"
+] as const
+type Condition = (typeof conditions)[number]
+
+/** A run keeps its requests and faults when one of these changes, so one seed shows the effect. */
+const paired: ReadonlySet<Condition> = new Set(["latency", "latency_dist", "topology"])
+
+/** Whether a run goes beyond a challenge. Less latency or load does not. */
+const differs = (one: Condition, run: Values, challenge: Values): boolean => {
+  if (one === "latency_dist") return run.latency > 0 && run[one] !== challenge[one]
+  if (one === "topology") return run.node_count > 2 && run[one] !== challenge[one]
+  return one === "node_count" ? run[one] !== challenge[one] : run[one] > challenge[one]
 }
 
-/** The most telling come first. */
-const conditions: ReadonlyArray<Condition> = [
-  {
-    name: "latency",
-    flag: "--latency",
-    differs: (run, challenge) => run.latency > challenge.latency,
-    describe: ({ latency }) => `a latency of ${number(latency)} ms`,
-    isPaired: true
-  },
-  {
-    name: "latency_dist",
-    flag: "--latency-dist",
-    differs: (run, challenge) => run.latency > 0 && run.latency_dist !== challenge.latency_dist,
-    describe: ({ latency_dist }) => `${latency_dist} latency`,
-    isPaired: true
-  },
-  {
-    name: "topology",
-    flag: "--topology",
-    differs: (run, challenge) => run.node_count > 2 && run.topology !== challenge.topology,
-    describe: ({ topology }) => `the topology ${topology}`,
-    isPaired: true
-  },
-  {
-    name: "node_count",
-    flag: "--node-count",
-    differs: (run, challenge) => run.node_count !== challenge.node_count,
-    describe: ({ node_count }) => plural(node_count, "node", "nodes")
-  },
-  {
-    name: "clientsPerNode",
-    flag: "--concurrency",
-    differs: (run, challenge) => run.clientsPerNode > challenge.clientsPerNode,
-    describe: ({ clientsPerNode }) => `${number(clientsPerNode)} clients for each node`
-  },
-  {
-    name: "rate",
-    flag: "--rate",
-    differs: (run, challenge) => run.rate > challenge.rate,
-    describe: ({ rate }) => `${number(rate)} requests a second`
-  },
-  {
-    name: "time_limit",
-    flag: "--time-limit",
-    differs: (run, challenge) => run.time_limit > challenge.time_limit,
-    describe: ({ time_limit }) => `${number(time_limit / 1000)} s of requests`
-  }
-]
+/** How each setting is written: in a sentence, and as a flag. */
+const wordsFor = ({ clientsPerNode, latency, latency_dist, node_count, rate, time_limit, topology }: Values) => ({
+  latency: { text: `a latency of ${number(latency)} ms`, flag: `--latency ${latency}` },
+  latency_dist: { text: `${latency_dist} latency`, flag: `--latency-dist ${latency_dist}` },
+  topology: { text: `the topology ${topology}`, flag: `--topology ${topology}` },
+  node_count: { text: plural(node_count, "node", "nodes"), flag: `--node-count ${node_count}` },
+  clientsPerNode: { text: `${number(clientsPerNode)} clients for each node`, flag: `--concurrency ${clientsPerNode}n` },
+  rate: { text: `${number(rate)} requests a second`, flag: `--rate ${rate}` },
+  time_limit: { text: `${number(time_limit / 1000)} s of requests`, flag: `--time-limit ${time_limit / 1000}` }
+})
 
 /** The settings of a drawn or a shrunk script. */
 const valuesOf = (script: Script): Values => {
@@ -103,26 +75,21 @@ const valuesOf = (script: Script): Values => {
 }
 
 /** A fixed number of clients fits only so many nodes. */
-const isFixed = ({ name }: Condition, fixed: Fixed): boolean =>
+const isFixed = (name: Condition, fixed: Fixed): boolean =>
   fixed[name] !== undefined || (fixed.concurrency !== undefined && (name === "node_count" || name === "clientsPerNode"))
 
 /** Gives these conditions the values of a challenge. At a lower rate the run lasts longer, so that it keeps its requests if it can. */
 const takeBack = (some: ReadonlyArray<Condition>, run: Values, challenge: Values, fixed: Fixed): Fixed => {
-  const names = some.map(({ name }) => name)
   const time_limit = Math.min(challenge.time_limit, Math.ceil((run.time_limit * run.rate) / challenge.rate))
-  return { ...(names.includes("rate") && { time_limit }), ...Struct.pick(challenge, names), ...fixed }
+  return { ...(some.includes("rate") && { time_limit }), ...Struct.pick(challenge, some), ...fixed }
 }
-
-const flagValueOf = ({ name }: Condition, challenge: Challenge): number | string =>
-  name === "time_limit" ? challenge.time_limit / 1000 : challenge[name]
 
 /** `needed` are the conditions that were taken back in the run that passed. */
 const formatCause = (one: Condition, needed: ReadonlyArray<Condition>, run: Values, challenge: Challenge): string => {
-  const fixes = needed.map(
-    (each) => `${each.flag} ${flagValueOf(each, challenge)}${each.name === "clientsPerNode" ? "n" : ""}`
-  )
-  const passing = needed.length === 1 ? `${flagValueOf(one, challenge)}, which` : "the settings that"
-  return `It fails with ${one.describe(run)}, and passes with ${passing} ${challenge.name} uses (${fixes.join(" ")}).`
+  const flags = needed.map((each) => wordsFor(challenge)[each].flag).join(" ")
+  const value = one === "time_limit" ? challenge[one] / 1000 : challenge[one]
+  const passing = needed.length === 1 ? `${value}, which` : "the settings that"
+  return `It fails with ${wordsFor(run)[one].text}, and passes with ${passing} ${challenge.name} uses (${flags}).`
 }
 
 type RunResult = Pick<Outcome, "failure" | "isInconclusive">
@@ -208,37 +175,32 @@ export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, 
   const failsAtAll = yield* Effect.cached(Effect.map(neverFails(options, original), (isSo) => !isSo))
   const failsReliably = yield* Effect.cached(alwaysFails(options, original))
   for (const challenge of candidatesFor(failure, fixed)) {
-    const differing = conditions.filter((one) => one.differs(run, challenge) && !isFixed(one, fixed))
+    const differing = conditions.filter((one) => differs(one, run, challenge) && !isFixed(one, fixed))
     const without = (some: ReadonlyArray<Condition>) => drawAlike(takeBack(some, run, challenge, fixed))
     if (differing.length === 0 || !(yield* alwaysPasses(options, without(differing)))) continue
     const isNecessary = (one: Condition) =>
       Effect.zipWith(
         differing.length === 1 ? Effect.succeed(true) : alwaysPasses(options, without([one])),
-        one.isPaired === true ? failsAtAll : failsReliably,
+        paired.has(one) ? failsAtAll : failsReliably,
         (passes, fails) => passes && fails,
         { concurrent: isRealTime }
       )
     const isSufficient = (one: Condition) => alwaysFails(options, without(differing.filter((other) => other !== one)))
-    const isIn = (one: Condition, script: Script) => one.differs(valuesOf(script), challenge)
+    const isIn = (one: Condition, script: Script) => differs(one, valuesOf(script), challenge)
     const suspects = Stream.fromIterable(differing.filter((one) => shrunk === undefined || isIn(one, shrunk)))
-    const causeOf = (one: Condition, needed: ReadonlyArray<Condition>): Cause => ({
-      text: formatCause(one, needed, run, challenge),
-      isIn: (script) => isIn(one, script)
-    })
+    const findSuspect = (test: typeof isSufficient) =>
+      suspects.pipe(
+        Stream.mapEffect((one) => Effect.map(test(one), (isSo) => (isSo ? [one] : [])), { concurrency }),
+        Stream.flattenIterable,
+        Stream.runHead,
+        Effect.map(Option.getOrUndefined)
+      )
+    const necessary = yield* findSuspect(isNecessary)
     // Of nodes that rely on several conditions, none is necessary for the failure, and each is sufficient.
-    return yield* Stream.make(isNecessary, isSufficient).pipe(
-      Stream.flatMap((test) =>
-        Stream.mapEffect(
-          suspects,
-          (one) =>
-            Effect.map(test(one), (isSo) => (isSo ? [causeOf(one, test === isNecessary ? [one] : differing)] : [])),
-          { concurrency }
-        )
-      ),
-      Stream.flattenIterable,
-      Stream.runHead,
-      Effect.map(Option.getOrUndefined)
-    )
+    const blamed = necessary ?? (yield* findSuspect(isSufficient))
+    if (blamed === undefined) return undefined
+    const text = formatCause(blamed, necessary === undefined ? differing : [blamed], run, challenge)
+    return { text, isIn: (script) => isIn(blamed, script) } satisfies Cause
   }
   return undefined
 })
