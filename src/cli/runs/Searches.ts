@@ -167,6 +167,10 @@ const formatOther = ({ failure, index }: Preference.FailedRun): string =>
     ...failure.evidence
   ].join("\n")
 
+const noTimeForConditions =
+  "Time ran out while trying the latency and the other settings of the challenge,\n" +
+  "so the nodes may still pass with those. Raise --budget to find out."
+
 const formatSearching = (runs: number, failed: Preference.FailedRun | undefined, elapsedMs: number): string =>
   `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, ` +
   (failed === undefined ? "no failure so far" : `run ${number(failed.index + 1)} went wrong`)
@@ -265,7 +269,10 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       // Of the nodes that do not start, only one that exits may have been told something that it did not expect.
       conditions === undefined || (!failure.hasRun && failure.cause !== "exit")
         ? Effect.undefined
-        : Exploration.within(shrinkMs, Conditions.findCause({ ...runner, ...conditions(index), failure }, shrunk))
+        : Effect.timeoutOrElse(Conditions.findCause({ ...runner, ...conditions(index), failure }, shrunk), {
+            duration: shrinkMs,
+            orElse: () => line.clear.pipe(Effect.andThen(Console.error(noTimeForConditions)), Effect.as(undefined))
+          })
     const first = current()
     if (first === undefined) {
       // A run that is slow under some condition takes long to confirm, so it is often still in doubt by now.

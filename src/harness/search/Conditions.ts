@@ -2,8 +2,8 @@
  * Finds the condition that a failure needs: a setting that the search has drawn, and that the workload's challenge does not have.
  *
  * The failing run is drawn again as flags would fix it. If it passes with all settings of the challenge, the cause is the setting in
- * which a failing and a passing run differ. Another size or load makes another run, which a rare bug passes by chance. So every run
- * is tried with several seeds, and such a setting is blamed only if all of them fail with it, and none without.
+ * which a failing and a passing run differ. Another size or load makes another run, which a rare bug passes by chance. So such a
+ * setting is tried with several seeds, and is blamed only if all of them fail with it, and none without.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
@@ -108,8 +108,8 @@ const concurrencyOf = ({ isRealTime }: { readonly isRealTime: boolean }) => (isR
 /** Whether a script has such an outcome with its own seed and the next ones. The first other outcome ends the runs. */
 const always =
   (isExpected: (outcome: RunResult) => boolean) =>
-  <E, R>(runner: Runner<E, R>, script: Script): Effect.Effect<boolean, E, R> =>
-    Stream.range(0, seedCount - 1).pipe(
+  <E, R>(runner: Runner<E, R>, script: Script, seeds = seedCount): Effect.Effect<boolean, E, R> =>
+    Stream.range(0, seeds - 1).pipe(
       Stream.mapEffect((offset) => runner.trial({ ...script, seed: toScenario(script).seed + offset }), {
         concurrency: concurrencyOf(runner),
         unordered: true
@@ -174,13 +174,14 @@ export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, 
   const alwaysFails = always(({ failure: again }) => again !== undefined && [failure, again].some(isConfirmed))
   const failsAtAll = yield* Effect.cached(Effect.map(neverFails(options, original), (isSo) => !isSo))
   const failsReliably = yield* Effect.cached(alwaysFails(options, original))
+  const seedsFor = (one: Condition) => (paired.has(one) && !isRealTime ? 1 : seedCount)
   for (const challenge of candidatesFor(failure, fixed)) {
     const differing = conditions.filter((one) => differs(one, run, challenge) && !isFixed(one, fixed))
     const without = (some: ReadonlyArray<Condition>) => drawAlike(takeBack(some, run, challenge, fixed))
     if (differing.length === 0 || !(yield* alwaysPasses(options, without(differing)))) continue
     const isNecessary = (one: Condition) =>
       Effect.zipWith(
-        differing.length === 1 ? Effect.succeed(true) : alwaysPasses(options, without([one])),
+        differing.length === 1 ? Effect.succeed(true) : alwaysPasses(options, without([one]), seedsFor(one)),
         paired.has(one) ? failsAtAll : failsReliably,
         (passes, fails) => passes && fails,
         { concurrent: isRealTime }

@@ -88,6 +88,16 @@ it.effect("a search whose failure stays in doubt still names the condition that 
   })
 )
 
+it.effect("a search says so if it has no time to try the conditions of the challenge", () =>
+  Effect.gen(function* () {
+    const draw = ({ latency = 50 }): Script => ({ ...script, workload: "kafka", latency })
+    const trial = (one: Script) =>
+      one.latency === 0 ? Effect.never : Effect.succeed(outcomeOf({ ...failure, script: one }))
+    yield* search({ trial }, 200, Effect.never, { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }) })
+    assert.include((yield* TestConsole.errorLines).join(), "--budget")
+  })
+)
+
 it.effect("in real time, a failure that is not the one to be shrunk is shown too", () =>
   Effect.gen(function* () {
     const crash = { ...failure, kind: "node-failed", evidence: ["concurrent map writes"] }

@@ -108,6 +108,17 @@ it.effect("the latency is blamed for a failure that only one seed shows, because
   )
 )
 
+it.effect("in virtual time, the run at its drawn size is made only once without its latency", () =>
+  Effect.gen(function* () {
+    const runs: Array<Run> = []
+    yield* causeOf((run) => runs.push(run) > 0 && run.latency > 0)
+    assert.lengthOf(
+      runs.filter(({ latency, node_count }) => latency === 0 && node_count === drawn.node_count),
+      1
+    )
+  })
+)
+
 const blameless: ReadonlyArray<{ what: string; fails: (run: Run) => boolean; given?: Given }> = [
   { what: "also shows in the challenge", fails: () => true },
   { what: "shows in the challenge with another seed", fails: (run) => run.latency > 0 || run.seed === 3 },
