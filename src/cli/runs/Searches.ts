@@ -198,11 +198,18 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   let found: Found | undefined
   let others: ReadonlyArray<Preference.FailedRun> = []
   let causeOfDoubted: string | undefined
+  const warnings = new Map<string, string>()
+  const keepWarnings = (index: number, outcome: Outcome): void => {
+    for (const [kind, lines] of outcome.warnings ?? []) {
+      if (!warnings.has(kind)) warnings.set(kind, [`Run ${number(index + 1)} passes, but:`, ...lines, ""].join("\n"))
+    }
+  }
   const current = (): Found | undefined => found
 
   const endWithoutFinding = Effect.gen(function* () {
     const [doubted] = state.failures
     if (doubted !== undefined) yield* Console.error([...formatWhy(causeOfDoubted, doubted.failure), ""].join("\n"))
+    for (const warning of warnings.values()) yield* Console.error(warning)
     yield* options.printTally?.(state.tally) ?? Effect.void
     if (doubted === undefined) return
     const command = subject.replayCommand(yield* writeScript(doubted.failure.script, folder), undefined)
@@ -235,7 +242,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       run: (index, monitor) =>
         Lateness.runAndSettle(index === 0 ? trialOfFirst : trial, scriptOf(index), monitor, {
           isRealTime: guard !== undefined
-        }),
+        }).pipe(Effect.tap((outcome) => Effect.sync(() => keepWarnings(index, outcome)))),
       ...(guard === undefined
         ? { preference: Preference.earliest, maxBudgetShare }
         : {

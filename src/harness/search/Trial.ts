@@ -78,6 +78,8 @@ export interface Outcome {
   readonly lateness: Lateness | undefined
   /** The kind of each fault that was injected. */
   readonly faults: ReadonlyArray<string>
+  /** For a run that passes: what `test` would warn of, as lines by kind of finding. A failure has that in its evidence. */
+  readonly warnings?: ReadonlyMap<string, ReadonlyArray<string>>
 }
 
 /** Receives the function that judges a run in progress as far as it has got. */
@@ -194,6 +196,13 @@ const blame = (failing: ReadonlyArray<Finding>): Finding | undefined =>
   failing.find(({ category }) => category !== "inconclusive") ??
   failing[0]
 
+/** Inconclusive runs are counted in the tally instead. */
+const warningsOf = (history: History, findings: ReadonlyArray<Finding>): ReadonlyMap<string, ReadonlyArray<string>> => {
+  const warnings = findings.filter(({ category }) => category !== "inconclusive")
+  const all = warnings.length === 0 ? [] : Evidence.collect(history, warnings, 1)
+  return new Map(all.map((one) => [one.finding.kind, EvidenceText.format([one], { isBrief: true }).slice(1)]))
+}
+
 /** Summarizes a run. If it has not ended, only findings of the `judged` categories count, and all but safety stay in doubt. */
 export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>): Outcome => {
   const { history, scenario, verdict } = report
@@ -231,7 +240,8 @@ export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>
     requestCount: operations.length,
     succeededCount: operations.filter(({ ending }) => ending === "ok").length,
     lateness: late === undefined ? (isNotAwaited ? { _tag: "NotAwaited" } : undefined) : lateness,
-    faults: faults.map(({ fault }) => descriptorOf(fault).name)
+    faults: faults.map(({ fault }) => descriptorOf(fault).name),
+    ...(blamed === undefined && { warnings: warningsOf(history, meaningful) })
   }
   return outcome.lateness || counted ? doubt(outcome) : outcome
 }

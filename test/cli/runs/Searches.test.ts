@@ -147,3 +147,11 @@ it.effect.each([
     assert.strictEqual((yield* TestConsole.logLines).join().includes("slow"), isSaid)
   }).pipe(Effect.provide(NodeServices.layer))
 )
+
+it.effect("a search without a failure shows each kind of warning once", () =>
+  Effect.gen(function* () {
+    const trial = () => Effect.succeed({ ...outcomeOf(), warnings: new Map([["unexpected", ["-1 was never added"]]]) })
+    yield* Effect.ignore(search({ trial }, Infinity))
+    assert.lengthOf((yield* TestConsole.errorLines).join().match(/never added/g) ?? [], 1)
+  })
+)

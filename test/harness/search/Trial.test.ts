@@ -31,6 +31,16 @@ it("a search shows every warning that test shows", () => {
   assertMentions(outcomeOf(report).failure?.evidence.join("\n"), ...warnings)
 })
 
+it("a run that passes keeps its warnings", () => {
+  const report = new Script()
+    .ask("n0", { type: "add", element: 7 }, { type: "add_ok" }, [10, 11])
+    .ask("n0", { type: "read" }, { type: "read_ok", value: [7, -1] }, [900, 901])
+    .report(gSet, { nodes: ["n0"] })
+  const { failure, warnings = [] } = outcomeOf(report)
+  assert.isUndefined(failure)
+  assertMentions([...warnings].join(), "warning", "-1")
+})
+
 it("a node that is ignored for writing to an unknown name is the first note, and is not said to have sent nothing", () => {
   const report = reportOf({ silences })
   assertMentions(outcomeOf(report).failure?.evidence[1], "n1", "n9")
