@@ -273,6 +273,15 @@ describe("announcements whose revision is in the membership", () => {
     assert.deepStrictEqual([map.readiness, map.shown], ["current", { b: 3 }])
   })
 
+  it("a node without room for entries is ready again once their owner is silent", () => {
+    const map = following({ maxHeapBytes: 1000 })
+    map.update(withPeer("p", 2))
+    tell(map, 2, { entries: [[2, 2, "b", "x".repeat(2000)]] })
+    map.wait(4500)
+    map.update(withPeer("p", 2, { isSilent: true }))
+    assert.strictEqual(map.readiness, "isolated")
+  })
+
   it.each([
     { event: "stays as it is", link: withPeer("p", 5), shown: { a: 1 }, asked: [] },
     { event: "goes back to revision 4", link: withPeer("p", 4), shown: { a: 1 }, asked: ["0 n2"] },
