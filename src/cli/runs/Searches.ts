@@ -201,7 +201,8 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   const warnings = new Map<string, string>()
   const keepWarnings = (index: number, outcome: Outcome): void => {
     for (const [kind, lines] of outcome.warnings ?? []) {
-      if (!warnings.has(kind)) warnings.set(kind, [`Run ${number(index + 1)} passes, but:`, ...lines, ""].join("\n"))
+      if (!warnings.has(kind))
+        warnings.set(kind, [`Run ${number(index + 1)} does not fail, but:`, ...lines, ""].join("\n"))
     }
   }
   const current = (): Found | undefined => found

@@ -101,7 +101,7 @@ describe("a list of addresses", () => {
       `${hostsPreamble}\n0.0.0.0 a.example ## why\n:: b.example\n0 c.example`,
       "a.example b.example c.example"
     ],
-    ["a hosts file that blocks nothing", hostsPreamble.replace(/127.0.1.1.*/, ""), ""],
+    ["a hosts file that blocks nothing", hostsPreamble, ""],
     ["the host name before localhost", "127.0.1.1 laptop\n127.0.0.1 localhost\n0.0.0.0 a.example", "a.example"],
     ["sinks without a name", "0.0.0.0\n0.0.0.0 a.example\n127.0.0.1 # b.example", "a.example"],
     ["localhost before addresses with remarks", "127.0.0.1 localhost\n192.0.2.1 scanner", "192.0.2.1"],

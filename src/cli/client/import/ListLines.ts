@@ -134,7 +134,6 @@ export const blocksDomain = (line: string): boolean => {
 /** Reads a line of a hosts file. Undefined if it maps no name, as a plain address does. */
 const readHosts = (text: string, [address = "", ...names]: ReadonlyArray<string>): Row | undefined => {
   if (sink.test(address)) return readNames(names)
-  if (address === hostNameAddress) return valid([])
   return isIP(address) !== 0 && mapping.test(text)
     ? valid([], names[0], `is sent to ${address}, not blocked`)
     : undefined
@@ -144,7 +143,8 @@ const readHosts = (text: string, [address = "", ...names]: ReadonlyArray<string>
 const isOwn = ([first = "", ...names]: ReadonlyArray<string>): boolean =>
   names.length === 0
     ? ownName.test(first)
-    : (sink.test(first) || ownAddress.test(first)) && names.every((name) => ownName.test(name) || sink.test(name))
+    : first === hostNameAddress ||
+      ((sink.test(first) || ownAddress.test(first)) && names.every((name) => ownName.test(name) || sink.test(name)))
 
 /** What a field has if it is a mistyped IPv4 address or domain, or contains one. */
 const addressLike = /\d(?:\.\d+){3}|\.\p{L}{2}/u

@@ -1,5 +1,5 @@
 /**
- * The input of `import`, which is read twice: to check it, and to write it. A pipe can be read only once, so it is spooled to a file.
+ * The input of `import`, which is read more than once: to check it, and to write it. A pipe can be read only once, so it is spooled to a file.
  */
 import { randomUUID } from "node:crypto"
 import { tmpdir } from "node:os"

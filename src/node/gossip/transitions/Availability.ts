@@ -17,7 +17,7 @@ export const assess = (state: State): Readiness.Readiness => {
   return state.catchUp === undefined ? Currency.assess(state) : Readiness.catchingUp(CatchUp.describe(state))
 }
 
-/** A lack of room ends the first catch-up of a node with a journal. One that has started empty would deny keys that exist. */
+/** A lack of room ends the first catch-up of a node that has started with data. One that has started empty would deny keys that exist. */
 const isFirstCatchUp = ({ catchUp, link }: State, assessed: Readiness.Readiness): boolean =>
   link?.hasBeenReady !== true && (assessed.state === "catching-up" || catchUp?.startedEmpty === true)
 
