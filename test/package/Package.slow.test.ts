@@ -46,7 +46,15 @@ const succeed = Effect.fnUntraced(function* (
 })
 
 /** What the examples need besides the package and `effect`, and the tools for them. */
-const linked = ["@effect/platform-node", "@effect/vitest", "@types/node", ".bin/esbuild", "typescript", "vitest"]
+const linked = [
+  "@effect/platform-node",
+  "@effect/vitest",
+  "@types/node",
+  ".bin/esbuild",
+  "ipaddr.js",
+  "typescript",
+  "vitest"
+]
 
 /** The TypeScript blocks of the documentation, by the file name in their first line. A file may span several blocks. */
 const examples = (page: string): ReadonlyMap<string, string> => {

@@ -1,104 +1,128 @@
 /**
- * A blocklist with expiry, with promises. Every instance of a service joins the cluster, so a check is a lookup in its own memory, and
- * works while NATS is away.
+ * A blocklist with expiry, with promises. Every instance of a service joins the cluster, so a check is a lookup in its
+ * own memory, and works while NATS is away. It needs `npm install ipaddr.js`.
  *
  *     const { map } = await join({ cluster: "shop", data: "/var/lib/shop" })
  *     await block(map, "203.0.113.9", "abuse", "1 hour")
- *     createServer(guard(map, (_, response) => response.end("welcome\n"))).listen(3000)
+ *     const neverBlocked = ["127.0.0.0/8", "::1", "10.0.0.0/8"]
+ *     createServer(guard(map, (_, response) => response.end("welcome\n"), { neverBlocked })).listen(3000)
  *
- * A published list of addresses and networks is loaded by `import`. Run this every day: it renews what is still listed, and the rest
- * expires. A bad line is reported and skipped. If the download fails, is empty or is no list, nothing is written and the exit code is not
- * 0, so alert on that. The old list then lasts for another day.
+ * A published list is loaded by `import`; try it with `--dry-run` first. Run this every day, on one machine: it renews
+ * what is still listed, and the rest expires. If the download fails, is empty or is no list, nothing is written and the
+ * exit code is not 0, so alert on that. The old list then lasts for another day.
  *
  *     curl --fail --output drop.json https://www.spamhaus.org/drop/drop_v4.json &&
- *       maelstrom-gossip import --cluster shop --prefix block/ --value '{"why": "drop"}' --ttl 49h --skip-invalid --fail-if-empty drop.json
- *
- * Run it on one machine, not on every instance. The cluster carries each write to all nodes, so every further import repeats the work at
- * all of them. And imports that overlap write concurrent versions of each key, which all take memory until the next renewal.
+ *       maelstrom-gossip import --cluster shop --prefix block/list/ --value '{"why": "drop"}' --ttl 49h --skip-invalid --fail-if-empty drop.json
  */
-import type { RequestListener } from "node:http"
-import { isIP } from "node:net"
+import type { IncomingMessage, RequestListener } from "node:http"
+import { isIP, type Socket } from "node:net"
+import { setImmediate } from "node:timers/promises"
+import ipaddr from "ipaddr.js"
 import type { NodeMap, SharedMap } from "maelstrom-gossip/promises"
 
-/** A server that listens on IPv6 too sees an IPv4 client as `::ffff:203.0.113.9`. */
-const keyOf = (address: string) => `block/${address.replace(/^::ffff:/, "")}`
+const prefix = "block/"
 
-/** Blocks an address for at least this long. Blocking it again resets the TTL. */
+/** Lists have keys of their own, so that their TTL never replaces that of a block by hand. */
+const listPrefix = "block/list/"
+
+const addressIn = (key: string): string => key.slice((key.startsWith(listPrefix) ? listPrefix : prefix).length)
+
+type Network = readonly [address: ipaddr.IPv4 | ipaddr.IPv6, prefixBits: number]
+
+/** An address is a network of one. Undefined for anything else, such as a domain. */
+const parse = (text: string): Network | undefined => {
+  const [, host = "", length] = /^([^%/]*)(?:%[^/]+)?(?:\/(\d+))?$/.exec(text) ?? []
+  const widthBits = isIP(host) === 4 ? 32 : 128
+  const bits = Number(length ?? widthBits)
+  // Unlike a socket, ipaddr.js would take `7` and `::192.0.2.7` for addresses of IPv4.
+  if (isIP(host) === 0 || bits > widthBits) return undefined
+  const address = ipaddr.parse(host.replace(/^::(?=\d+\.)/, "0::"))
+  // A server that listens on IPv6 too sees an IPv4 client as `::ffff:203.0.113.9`.
+  const isMapped = address instanceof ipaddr.IPv6 && bits >= 96 && address.isIPv4MappedAddress()
+  return isMapped ? [address.toIPv4Address(), bits - 96] : [address, bits]
+}
+
+/** The same text for all spellings of an address or a network. */
+const normalize = (text: string): string => {
+  const network = isIP(text) === 4 ? undefined : parse(text)
+  if (network === undefined) return text
+  const [address, bits] = network
+  if (bits === 8 * address.toByteArray().length) return address.toString()
+  const family = address.kind() === "ipv4" ? ipaddr.IPv4 : ipaddr.IPv6
+  return `${family.networkAddressFromCIDR(network.join("/")).toString()}/${bits}`
+}
+
+/** The family and the leading bits of a network or an address, as a text. */
+const bitsOf = (text: string): string | undefined => {
+  const [address, prefixBits] = parse(text) ?? []
+  if (address === undefined) return undefined
+  const bytes = address.toByteArray().map((byte) => byte.toString(2).padStart(8, "0"))
+  return (address.kind() === "ipv4" ? "4" : "6") + bytes.join("").slice(0, prefixBits)
+}
+
+/** Blocks an address or a network for at least this long. Blocking it again resets the TTL. */
 export const block = (map: SharedMap, address: string, why: string, ttl: string) =>
-  map.put(keyOf(address), { why }, { ttl })
+  map.put(prefix + normalize(address), { why }, { ttl })
 
-/** Lifts the blocks that this node has heard of. A concurrent one at another node stays. */
-export const unblock = (map: SharedMap, address: string) => map.remove(keyOf(address))
-
-const toBinary = (numbers: ReadonlyArray<string>, radix: number, widthBits: number): string =>
-  numbers
-    .map((number) =>
-      parseInt(number || "0", radix)
-        .toString(2)
-        .padStart(widthBits, "0")
-    )
-    .join("")
-
-/** The 32 or 128 bits of an address, as a text. */
-const bitsOf = (address: string): string => {
-  if (isIP(address) === 4) return toBinary(address.split("."), 10, 8)
-  // A URL has the canonical one of the many spellings. It takes no zone, such as `%eth0`.
-  const canonical = new URL(`http://[${address.replace(/%.*/, "")}]`).hostname.slice(1, -1)
-  const [head = "", tail = ""] = canonical.split("::").map((half) => toBinary(half.split(":"), 16, 16))
-  return head.padEnd(128 - tail.length, "0") + tail
+/**
+ * Lifts the blocks of an address or a network that this node has heard of; that of a list until its next import. A
+ * concurrent block at another node stays, and so does that of a wider network.
+ */
+export const unblock = async (map: SharedMap, address: string) => {
+  const normal = normalize(address)
+  // `import` and `put` store an address as it is written. Only the spellings of IPv4 begin in few ways.
+  const starts = isIP(normal) === 4 ? [normal, ":", "0"].flatMap((one) => [prefix + one, listPrefix + one]) : [prefix]
+  const entries = (await Promise.all(starts.map((start) => map.list(start)))).flat()
+  for await (const [index, { key }] of entries.entries()) {
+    if (key !== prefix + normal && normalize(addressIn(key)) === normal) await map.remove(key)
+    // Requests go on while a long list is searched.
+    if (index % 500 === 499) await setImmediate()
+  }
+  return map.remove(prefix + normal)
 }
 
-/** The family and the leading bits of a network or an address. Undefined for anything else, such as a domain. */
-const prefixOf = (network: string): string | undefined => {
-  const [, address = "", length] = /^([^/]*)(?:\/(\d+))?$/.exec(network) ?? []
-  if (isIP(address) === 0) return undefined
-  const bits = bitsOf(address)
-  const lengthBits = Number(length ?? bits.length)
-  // IPv6 has the addresses of IPv4 in ::ffff:0:0/96.
-  return lengthBits > bits.length
-    ? undefined
-    : `${isIP(address)}${bits.slice(0, lengthBits)}`.replace(/^60{80}1{16}/, "4")
-}
-
-/** A hash table of prefixes. A change touches one entry, and a check looks up each prefix of its address, however many networks there are. */
+/** A hash table of prefixes. A check looks up each prefix of its address, however many networks there are. */
 class Networks {
   /** Several keys may spell the same network. */
-  readonly #countByPrefix = new Map<string, number>()
+  readonly #countByBits = new Map<string, number>()
 
-  /** Counts a key in or out. It leaves out single IPv4 addresses, which have one spelling, so that `get` finds them. */
-  count(key: string, change: 1 | -1): void {
-    const network = key.slice("block/".length)
-    const prefix = /[/:]/.test(network) ? prefixOf(network) : undefined
-    if (prefix === undefined) return
-    const count = (this.#countByPrefix.get(prefix) ?? 0) + change
-    if (count === 0) this.#countByPrefix.delete(prefix)
-    else this.#countByPrefix.set(prefix, count)
+  /** Counts a network in or out. */
+  count(network: string, change: 1 | -1): void {
+    const bits = bitsOf(network)
+    if (bits === undefined) return
+    const count = (this.#countByBits.get(bits) ?? 0) + change
+    if (count === 0) this.#countByBits.delete(bits)
+    else this.#countByBits.set(bits, count)
   }
 
   contains(address: string): boolean {
-    const bits = prefixOf(address) ?? ""
-    for (let length = 1; length <= bits.length; length++)
-      if (this.#countByPrefix.has(bits.slice(0, length))) return true
+    const bits = bitsOf(address) ?? ""
+    for (let length = 1; length <= bits.length; length++) if (this.#countByBits.has(bits.slice(0, length))) return true
     return false
   }
 }
 
 /**
- * Returns whether an address is blocked. While the node is not current, a block that expires may have been renewed elsewhere. So the last good
- * state holds: such a block stays until the node is current again.
+ * Returns whether an address is blocked. While the node is not current, a block that expires may have been renewed
+ * elsewhere. So the last good state holds: such a block stays until the node is current again.
  */
 export const follow = (map: NodeMap): ((address: string) => Promise<boolean>) => {
   const [blocks, expired, networks] = [new Set<string>(), new Set<string>(), new Networks()]
   let isCurrent = false
+  const count = (key: string, change: 1 | -1) => {
+    const address = addressIn(key)
+    // A single address in its normal spelling is found by its key.
+    if (address.includes("/") || address !== normalize(address)) networks.count(address, change)
+  }
   const add = (key: string) => {
-    if (!blocks.has(key)) networks.count(key, 1)
+    if (!blocks.has(key)) count(key, 1)
     blocks.add(key)
   }
   const remove = (key: string) => {
-    if (blocks.delete(key)) networks.count(key, -1)
+    if (blocks.delete(key)) count(key, -1)
   }
   const mirror = async (onSynced: () => void) => {
-    for await (const event of map.mirror("block/")) {
+    for await (const event of map.mirror(prefix)) {
       if (event.type === "synced") {
         isCurrent = event.current === true
         onSynced()
@@ -118,21 +142,49 @@ export const follow = (map: NodeMap): ((address: string) => Promise<boolean>) =>
   return async (address) => {
     // The first requests wait for the existing keys, or they would slip past the networks among them.
     await loaded
+    const normal = normalize(address)
     return (
-      (await map.get(keyOf(address))) !== undefined ||
-      (!isCurrent && blocks.has(keyOf(address))) ||
-      networks.contains(address)
+      (await map.get(prefix + normal)) !== undefined ||
+      (!isCurrent && blocks.has(prefix + normal)) ||
+      blocks.has(listPrefix + normal) ||
+      networks.contains(normal)
     )
   }
 }
 
-/** Answers blocked clients with 403, and hands the others on. */
-export const guard = (map: NodeMap, next: RequestListener): RequestListener => {
+export interface GuardOptions {
+  /** Networks that always pass, such as your probes. Some lists have all private networks. Default: none. */
+  readonly neverBlocked?: ReadonlyArray<string>
+  /**
+   * The client's address behind a proxy. Default, and if it returns undefined: the address of the connection. Clients
+   * can send any header, so let only your proxy reach the server, and take only what that has appended:
+   *
+   *     addressOf: (request) => request.headers["x-forwarded-for"]?.toString().split(",").at(-1)?.trim()
+   */
+  readonly addressOf?: (request: IncomingMessage) => string | undefined
+}
+
+/** A TCP socket that was reset has lost its remote address, but not its local one. A Unix socket never has either. */
+const hasHungUp = (socket: Socket): boolean =>
+  socket.remoteAddress === undefined && (socket.destroyed || socket.localAddress !== undefined)
+
+/** Answers blocked clients with 403, and hands the others on. If `addressOf` returns no IP address, it answers 400. */
+export const guard = (map: NodeMap, next: RequestListener, options: GuardOptions = {}): RequestListener => {
+  const exempt = new Networks()
+  for (const network of options.neverBlocked ?? []) {
+    if (parse(network) === undefined) throw new TypeError(`neverBlocked: ${network} is no IP address or CIDR network`)
+    exempt.count(network, 1)
+  }
   const isBlocked = follow(map)
-  return (request, response) =>
-    isBlocked(request.socket.remoteAddress ?? "").then(
-      (blocked) => (blocked ? response.writeHead(403).end() : next(request, response)),
+  return (request, response) => {
+    if (hasHungUp(request.socket)) return response.destroy()
+    const address = options.addressOf?.(request) ?? request.socket.remoteAddress
+    if (address !== undefined && isIP(address) === 0) return response.writeHead(400).end()
+    return isBlocked(address ?? "").then(
+      (blocked) =>
+        blocked && !exempt.contains(address ?? "") ? response.writeHead(403).end() : next(request, response),
       // The node has left its cluster.
       () => response.writeHead(503).end()
     )
+  }
 }
