@@ -1,9 +1,13 @@
 /**
  * The recipes of docs/MAP.md in TypeScript.
  */
-import { createServer } from "node:http"
-import { BlockList, isIP } from "node:net"
-import { assert, it } from "@effect/vitest"
+import { randomUUID } from "node:crypto"
+import { once } from "node:events"
+import { readFile } from "node:fs/promises"
+import { createServer, get, type RequestOptions } from "node:http"
+import { BlockList, connect, isIP } from "node:net"
+import { tmpdir } from "node:os"
+import { assert, it, vi } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -75,6 +79,89 @@ it("the blocklist keeps a block that expires until its node is current again", a
   assert.strictEqual(await status(), 403)
   Deferred.doneUnsafe(caughtUp, Effect.void)
   assert.strictEqual(await status(), 200)
+})
+
+const statusOf = (options: RequestOptions) =>
+  new Promise((resolve, reject) =>
+    get({ ...options, agent: false }, (response) => resolve(response.resume().statusCode)).on("error", reject)
+  )
+
+it("the request of a blocked client that hangs up at once does not reach the handler", async ({ onTestFinished }) => {
+  const { close, map } = await join({ standalone: true })
+  const [host, port] = ["127.0.0.1", await Effect.runPromise(freePort)]
+  let handled = 0
+  const server = createServer(guard(map, () => handled++)).listen(port, host)
+  onTestFinished(() => void server.close())
+  onTestFinished(close)
+  await Promise.all([once(server, "listening"), block(map, host, "abuse", "1 hour")])
+  const client = connect(port, host, () =>
+    client.write("GET / HTTP/1.1\r\nHost: a\r\n\r\n", () => client.resetAndDestroy())
+  )
+  await once(server, "request")
+  assert.deepStrictEqual([await statusOf({ host, port }), handled], [403, 0])
+})
+
+it("the guard serves a Unix socket, takes a proxy's word, and lets exempt networks pass", async ({
+  onTestFinished
+}) => {
+  const { close, map } = await join({ standalone: true })
+  await map.put("block/list/10.0.0.0/8", true)
+  const listener = guard(map, (_, response) => response.end(), {
+    neverBlocked: ["10.1.0.0/16"],
+    addressOf: ({ headers }) => headers.from
+  })
+  const socketPath = `${tmpdir()}/${randomUUID()}`
+  const server = createServer(listener).listen(socketPath)
+  onTestFinished(() => void server.close())
+  onTestFinished(close)
+  const clients = [{}, { from: "10.0.0.1" }, { from: "::ffff:10.1.0.1" }, { from: "10.0.0.1:80" }]
+  assert.deepStrictEqual(
+    await Promise.all(clients.map((headers) => statusOf({ headers, socketPath }))),
+    [200, 403, 200, 400]
+  )
+  assert.throws(() => guard(map, listener, { neverBlocked: ["10.0.0.0/33"] }), "10.0.0.0/33")
+})
+
+it.for([
+  ["192.0.2.7", ["192.0.2.7", "::FFFF:192.0.2.7", "0:0:0:0:0:ffff:c000:207", "192.0.2.7/32"]],
+  ["fe80:0::a", ["fe80::a", "FE80:0:0:0:0:0:0:000A", "fe80::a%br-0", "fe80::a/128"]],
+  ["::ffff:c000:209", ["192.0.2.0/24", "192.0.2.7/24", "::ffff:192.0.2.0/120"]],
+  ["::c000:207", ["::192.0.2.7", "::c000:207"]]
+] as const)(
+  "block, unblock and the check of %s agree on every spelling",
+  async ([client, spellings], { onTestFinished }) => {
+    const { close, map } = await join({ standalone: true })
+    onTestFinished(close)
+    const isBlocked = follow(map)
+    await block(map, "192.0.2.70", "a neighbour", "1 hour")
+    // The mirror follows a moment after a write.
+    const untilBlockedIs = (expected: boolean) =>
+      vi.waitUntil(async () => (await isBlocked(client)) === expected, { interval: 1, timeout: 4000 })
+    const writes = spellings.flatMap((one) => [
+      () => block(map, one, "abuse", "1 hour"),
+      () => map.put(`block/${one}`, true),
+      () => map.put(`block/list/${one}`, true)
+    ])
+    for await (const [write, other] of writes.flatMap((one) => spellings.map((spelling) => [one, spelling] as const))) {
+      await write()
+      await untilBlockedIs(true)
+      await unblock(map, other)
+      await untilBlockedIs(false)
+    }
+    assert.lengthOf(await map.list(), 1)
+  }
+)
+
+it("a list that the recipe's command imports does not shorten a block by hand", async ({ onTestFinished }) => {
+  const { close, map } = await join({ standalone: true })
+  onTestFinished(close)
+  const recipe = await readFile(new URL("../../docs/examples/map/blocklist.ts", import.meta.url), "utf8")
+  const key = `${/--prefix (\S+)/.exec(recipe)?.[1]}192.0.2.7`
+  await map.put(key, true)
+  assert.isTrue(await follow(map)("192.0.2.7"))
+  await block(map, "192.0.2.7", "abuse", "30 days")
+  await map.remove(key)
+  assert.isTrue(await follow(map)("192.0.2.7"))
 })
 
 /** A map whose keys are known to its mirror alone. `apply` returns when the recipe has taken all events. */
@@ -222,4 +309,12 @@ it.effect("feature flags roll out to the same users at every node, and agree aft
     assert.includeMembers(yield* enabledAt("n0"), early)
     assert.deepStrictEqual(yield* conflicts, [])
   }).pipe(Effect.provide(TestCluster.layer(parts, { nodes: 3, seed: 1 })))
+)
+
+it.effect("a malformed feature flag affects no flag whose name it begins with", () =>
+  Effect.gen(function* () {
+    const { ask } = yield* TestCluster
+    yield* ask("n0", { type: "map_put", key: "flag/checkout-v2", value: "oops" })
+    assert.include(yield* ask("n0", { type: "is_enabled", flag: "checkout", user: "u" }), { enabled: false })
+  }).pipe(Effect.provide(TestCluster.layer(parts, { nodes: 1, seed: 1 })))
 )

@@ -23,7 +23,9 @@ const getFlag = Effect.fnUntraced(function* (flag: string) {
   const map = yield* flags
   const found = yield* map.get(`flag/${flag}`)
   if (Option.isSome(found)) return found
-  const synced = yield* Stream.runHead(Stream.filter(map.mirror(`flag/${flag}`), (event) => event.type === "synced"))
+  // The prefix also matches flags with longer names. Without the schema, a malformed one of those does no harm.
+  const events = (yield* ReplicatedMap.ReplicatedMap).mirror(`flag/${flag}`)
+  const synced = yield* Stream.runHead(Stream.filter(events, (event) => event.type === "synced"))
   if (Option.exists(synced, ({ current }) => current === true)) return yield* map.get(`flag/${flag}`)
   return yield* Effect.fail({
     code: Message.ErrorCode.temporarilyUnavailable,
