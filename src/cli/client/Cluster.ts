@@ -94,15 +94,17 @@ const escaping = (logger: Logger.Logger<unknown, unknown>) =>
     })
   )
 
-/** Connects to a cluster for as long as `use` runs. An error becomes one line; that of a request has exit code 1. */
-export const withClient = <A, E extends Failure, R>(
-  options: Options,
-  use: (client: Client) => Effect.Effect<A, E, R>
-) =>
+/** Runs the work of a command. An error becomes one line; that of a request has exit code 1. */
+export const runCommand = <A, E extends Failure, R>(work: Effect.Effect<A, E, R>) =>
   checkEncoding.pipe(
-    Effect.andThen(connect(options)),
-    Effect.flatMap(use),
+    Effect.andThen(work),
     Effect.scoped,
     Effect.mapError(toProcessError),
     Effect.updateService(Logger.CurrentLoggers, (loggers) => new Set([...loggers].map(escaping)))
   )
+
+/** Runs a command that is connected to a cluster for as long as `use` runs. */
+export const withClient = <A, E extends Failure, R>(
+  options: Options,
+  use: (client: Client) => Effect.Effect<A, E, R>
+) => runCommand(Effect.flatMap(connect(options), use))

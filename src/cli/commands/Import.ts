@@ -1,5 +1,6 @@
 /**
- * `import`: sets many keys. It reads its input twice, so that it needs little memory and still writes nothing if any entry is invalid.
+ * `import`: sets many keys. It reads its input in several passes, so that it needs little memory and still writes
+ * nothing if any entry is invalid.
  */
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
@@ -11,10 +12,11 @@ import * as Flag from "effect/cli/Flag"
 import * as HeapSize from "../../node/protocol/HeapSize.ts"
 import type { Client } from "../../service/client/Client.ts"
 import { Fingerprints } from "../../service/client/Fingerprints.ts"
+import { limits } from "../../service/http/Limits.ts"
 import * as Cluster from "../client/Cluster.ts"
-import type { Template } from "../client/import/AddressList.ts"
 import { check, type Rules } from "../client/import/Check.ts"
 import * as Entries from "../client/import/Entries.ts"
+import * as Layout from "../client/import/Layout.ts"
 import { Notes } from "../client/import/Notes.ts"
 import * as Source from "../client/import/Source.ts"
 import * as Input from "../client/Input.ts"
@@ -23,9 +25,7 @@ import * as Flags from "../flags/Flags.ts"
 import * as TtlFlag from "../flags/TtlFlag.ts"
 import * as Process from "../Process.ts"
 
-interface Options extends Omit<Rules, "isList"> {
-  /** Undefined unless the input is a list of addresses. */
-  readonly template: Template | undefined
+interface Options extends Rules {
   readonly ttlMs: number | undefined
   readonly keepsExisting: boolean
 }
@@ -67,10 +67,61 @@ const batchesOf = (
     )
   })
 
+/** Selects the entries that are written, and counts the others by their reason. Mutable. */
+class Selection {
+  readonly #existing: Fingerprints | undefined
+  readonly #skipped = new Map<string, number>()
+
+  constructor(existing?: Fingerprints) {
+    this.#existing = existing
+  }
+
+  select(batch: ReadonlyArray<Entries.Placed>): ReadonlyArray<Entries.Placed> {
+    // Of two entries for one key the later wins, as with `put`.
+    return [...new Map(batch.map((entry) => [entry.key, entry])).values()].filter((entry) => {
+      const why = this.#whySkipped(entry)
+      if (why !== undefined) this.#skipped.set(why, (this.#skipped.get(why) ?? 0) + 1)
+      return why === undefined
+    })
+  }
+
+  printSkipped(): Effect.Effect<void> {
+    return Effect.forEach(this.#skipped, ([why, count]) => Output.note(`skipped ${keys(count)}: ${why}`), {
+      discard: true
+    })
+  }
+
+  #whySkipped({ key, node, ttl_ms }: Entries.Placed): string | undefined {
+    if (node !== undefined) return "announced, and so only there while a process lives"
+    if (ttl_ms === 0) return "expired"
+    return this.#existing?.has(key) ? "already there" : undefined
+  }
+}
+
+/** Checks an input as an import does, and prints each of its keys once. */
+const dryRun = Effect.fnUntraced(function* (options: Options) {
+  const limit = { bytes: limits.bodyBytes, source: "the usual limit, since --dry-run asks no node" }
+  const input = yield* Entries.recognise(yield* Source.open(options.file), limit, options.template)
+  yield* check(input, options)
+  yield* Output.note(`format: ${input.layout === undefined ? "entries as JSON" : Layout.describe(input.layout)}`)
+  if (options.keepsExisting) yield* Output.note("warning: --dry-run asks no node, so it also prints keys that exist")
+  const [selection, printed] = [new Selection(), new Fingerprints(String(yield* Random.next))]
+  const takeNewKeys = (batch: ReadonlyArray<Entries.Placed>): ReadonlyArray<string> => {
+    const fresh = selection.select(batch).flatMap(({ key }) => (printed.has(key) ? [] : key))
+    for (const key of fresh) printed.add(key)
+    return fresh
+  }
+  // It is part of the stream, because the count would be wrong after a reader such as `head` has left.
+  const summary = Effect.suspend(() =>
+    Effect.andThen(selection.printSkipped(), Output.note(`would import ${keys(printed.size)}; nothing was written`))
+  )
+  yield* Output.print(batchesOf(input.pass, options).pipe(Stream.map(takeNewKeys), Stream.onEnd(summary)), Output.key)
+})
+
 const importFile = Effect.fnUntraced(function* (client: Client, options: Options) {
   const { file, keepsExisting, template, ttlMs } = options
-  const pass = Entries.read(yield* Source.open(file), client.limit, template)
-  let unsent = yield* check(pass, { ...options, isList: template !== undefined })
+  const input = yield* Entries.recognise(yield* Source.open(file), client.limit, template)
+  let unsent = yield* check(input, options)
   // These grow with the keys of the cluster, not with the input.
   const salt = String(yield* Random.next)
   const [existing, written] = [new Fingerprints(salt), new Fingerprints(salt)]
@@ -79,23 +130,14 @@ const importFile = Effect.fnUntraced(function* (client: Client, options: Options
       Effect.sync(() => [...entries.map(({ key }) => key), ...tooLarge].forEach((key) => existing.add(key)))
     )
   }
-  const whySkipped = ({ key, node, ttl_ms }: Entries.Placed): string | undefined => {
-    if (node !== undefined) return "announced, and so only there while a process lives"
-    if (ttl_ms === 0) return "expired"
-    return keepsExisting && existing.has(key) ? "already there" : undefined
-  }
-  const [skipped, refused, puts] = [new Map<string, number>(), new Notes(), yield* client.beginPuts]
+  const selection = new Selection(keepsExisting ? existing : undefined)
+  const [refused, puts] = [new Notes(), yield* client.beginPuts]
   const unanswered: Array<string> = []
 
   /** Returns whether to go on. */
   const send = Effect.fnUntraced(function* (batch: ReadonlyArray<Entries.Placed>) {
     unsent -= batch.length
-    // Of two entries for one key the later wins, as with `put`.
-    const writes = [...new Map(batch.map((entry) => [entry.key, entry])).values()].flatMap((entry) => {
-      const why = whySkipped(entry)
-      if (why !== undefined) skipped.set(why, (skipped.get(why) ?? 0) + 1)
-      return why === undefined ? [{ ...entry, ttlMs: entry.ttl_ms ?? ttlMs }] : []
-    })
+    const writes = selection.select(batch).map((entry) => ({ ...entry, ttlMs: entry.ttl_ms ?? ttlMs }))
     const outcomes = yield* puts.putAll(writes)
     for (const [index, { key, place }] of writes.entries()) {
       const outcome = outcomes[index]
@@ -105,11 +147,11 @@ const importFile = Effect.fnUntraced(function* (client: Client, options: Options
     }
     return unanswered.length === 0
   })
-  yield* Stream.runForEachWhile(batchesOf(pass, options), send)
+  yield* Stream.runForEachWhile(batchesOf(input.pass, options), send)
   const isComplete = refused.count + unanswered.length === 0
   if (isComplete) yield* puts.end
 
-  for (const [why, count] of skipped) yield* Output.note(`skipped ${keys(count)}: ${why}`)
+  yield* selection.printSkipped()
   yield* Console.log(`imported ${keys(written.size)}`)
   if (isComplete) return
   yield* refused.print()
@@ -142,13 +184,18 @@ export const importKeys = Command.make(
       "fail-if-empty",
       "Exits with 2 if FILE has no entries, as after a download that went wrong"
     ),
+    isDryRun: Cluster.toggle(
+      "dry-run",
+      "Prints the keys, the format and the warnings; writes nothing and needs no node"
+    ),
     file: Argument.String("FILE").pipe(
       Argument.withDescription(
         "The output of list, a JSON array of such entries, or a list of addresses; - is standard input"
       )
     )
   },
-  Effect.fnUntraced(function* ({ failsIfEmpty, file, keepsExisting, prefix, skipsInvalid, ttlMs, value, ...options }) {
+  Effect.fnUntraced(function* (flags) {
+    const { failsIfEmpty, file, isDryRun, keepsExisting, prefix, skipsInvalid, ttlMs, value, ...cluster } = flags
     if (value === undefined && (prefix !== undefined || skipsInvalid)) {
       const flag = prefix === undefined ? "--skip-invalid" : "--prefix"
       return yield* Process.usage(`${flag}: is for a list of addresses, which needs a value too, such as --value true`)
@@ -157,9 +204,9 @@ export const importKeys = Command.make(
       value === undefined
         ? undefined
         : { prefix: prefix ?? "", value: yield* Input.parseArgument(value, "", "--value") }
-    yield* Cluster.withClient(options, (client) =>
-      importFile(client, { failsIfEmpty, file, keepsExisting, skipsInvalid, template, ttlMs })
-    )
+    const options = { failsIfEmpty, file, keepsExisting, skipsInvalid, template, ttlMs }
+    if (isDryRun) yield* Cluster.runCommand(dryRun(options))
+    else yield* Cluster.withClient(cluster, (client) => importFile(client, options))
   })
 ).pipe(
   Command.withDescription(
@@ -168,7 +215,11 @@ export const importKeys = Command.make(
   ),
   Command.withExamples([
     {
-      command: `${Process.executablePath()} import --nats nats://m1 --cluster shop --prefix block/ --value true --ttl 49h --skip-invalid --fail-if-empty drop.json`,
+      command: `${Process.executablePath()} import --dry-run --value true hosts.txt`,
+      description: "shows what a list would block"
+    },
+    {
+      command: `${Process.executablePath()} import --nats nats://m1 --cluster shop --prefix block/list/ --value true --ttl 49h --skip-invalid --fail-if-empty drop.json`,
       description: "loads a blocklist, or renews it"
     },
     {

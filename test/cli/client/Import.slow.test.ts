@@ -136,12 +136,34 @@ const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]>
     domains
   ],
   ["Adblock", "||a.example^$all\n||b.example^|$document,important\n||c.example^$all,domain=d.example\n", domains],
-  ["range", "192.000.002.000 - 192.000.002.015 , 000 , Example\n", { "192.0.2.0/28": true }],
+  [
+    "zeros",
+    "192.000.002.000 - 192.000.002.015 , 000 , Example\n192.000.002.016-192.000.002.031,200,Allowed one\n",
+    { "192.0.2.0/28": true }
+  ],
   ["dnsmasq", "# c\naddress=/a.example/#\nserver=/b.example/a.example/\n", domains],
   ["CSV", '# a, b\n"first_seen","domain"\n"2026-01-01 10:00","a.example"\n"2026-01-02 10:00","b.example"\n', domains],
   ["column 3", "64496 | Example, Inc | a.example\n64497 | Other | b.example\n", domains],
   ["column 2", "2026-01-01 10:00\ta.example\n2026-01-01 11:00\tb.example\n", domains],
-  ["column 2", "deny a.example;\ndeny b.example;\n", domains],
+  ["column 2", "ALL: a.example\nALL: b.example\n", domains],
+  ["column 2", '"Example, Inc","a.example"\n"Other","b.example"\n', domains],
+  ["nginx", "allow c.example;\ndeny a.example; # why\ndeny b.example;\ndeny all;\n", domains],
+  [
+    "Adblock",
+    "\uFEFFa.example\n||B.example^$doc,popup\n||c.example^\n@@||c.example^\n||d.example/x^$all\nads.js\n",
+    domains
+  ],
+  ["dnsmasq", "local=/a.example/b.example/\r\nserver=/c.example/#\r\naddress=/d.example/192.0.2.1\r\n", domains],
+  [
+    "Unbound",
+    'server:\nlocal-zone: "A.example." refuse\nlocal-zone: "c.example" transparent\nlocal-data: "b.example A 0.0.0.0"\n',
+    domains
+  ],
+  [
+    "cloud",
+    JSON.stringify({ date: "12/2026", prefixes: [{ ip_prefix: "192.0.2.0/24" }], v6: ["2001:db8::/32"] }),
+    { "192.0.2.0/24": true, "2001:db8::/32": true }
+  ],
   [
     "range",
     '# c\nfirst,last\n192.0.2.0,192.0.2.3,XX\r\n"2001:db8::","2001:db8::1","XX"\n',
@@ -160,7 +182,12 @@ const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]>
     "etcd",
     JSON.stringify({
       header: { revision: 3 },
-      kvs: [{ key: base64("app/colour"), version: 1, value: base64("grün") }, { key: base64("app/empty") }]
+      kvs: [
+        { key: base64("app/colour"), version: 1, value: base64("grün") },
+        { key: base64("app/empty") },
+        { key: base64("leased"), lease: 7 },
+        { key: base64("binary"), value: "CJb/" }
+      ]
     }),
     settings
   ]
@@ -178,7 +205,7 @@ it.live("the refusal of another format names it, and a command whose output is i
         assertMentions(refusal, name)
         const [command] = /\b(?:awk|sed|jq) .* FILE$/.exec(refusal) ?? assert.fail(refusal)
         yield* fs.writeFileString(`${cwd}/FILE`, sample)
-        const child = yield* ChildProcess.make("sh", ["-c", command], { cwd, stderr: "inherit" })
+        const child = yield* ChildProcess.make("sh", ["-c", command], { cwd, stderr: "ignore" })
         yield* outputOf(url, args, { input: yield* textOf(child.stdout) })
         const entries = (yield* outputOf(url, ["list"]))
           .split("\n")

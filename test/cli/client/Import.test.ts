@@ -10,21 +10,27 @@ import type { Template } from "../../../src/cli/client/import/AddressList.ts"
 import * as Entries from "../../../src/cli/client/import/Entries.ts"
 import { assertMentions } from "../../Mentions.ts"
 
+const passOf = (chunks: ReadonlyArray<Uint8Array>, template?: Template): Entries.Pass =>
+  Entries.recognise(Stream.fromIterable(chunks), { bytes: 1000, source: "the test's" }, template).pipe(
+    Effect.map(({ pass }) => pass),
+    Stream.unwrap
+  )
+
 /** The keys and the messages of an input, which must be the same whether it comes at once or in pairs of bytes. */
-const read = Effect.fnUntraced(function* (input: Buffer | string, template?: Template) {
+const read = Effect.fnUntraced(function* (input: Buffer | string, template?: Template, chunkSizes = [2, 3]) {
   const bytes = Buffer.from(input)
   const readIn = (size: number) => {
     const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>
       bytes.subarray(at * size, (at + 1) * size)
     )
-    return Entries.read(Stream.fromIterable(chunks), { bytes: 1000, source: "the test's" }, template).pipe(
+    return passOf(chunks, template).pipe(
       Stream.flattenIterable,
       Stream.map((found) => (found._tag === "Entry" ? found.entry.key : `${found._tag}: ${found.message}`)),
       Stream.runCollect
     )
   }
   const whole = yield* readIn(bytes.length + 1)
-  for (const size of [2, 3]) assert.deepStrictEqual(yield* readIn(size), whole)
+  for (const size of chunkSizes) assert.deepStrictEqual(yield* readIn(size), whole)
   return whole
 })
 
@@ -71,7 +77,6 @@ describe("a list of addresses", () => {
     ["203.0.113.1,203.0.113.9", "two addresses"],
     ["203.0.113.0 203.0.113.255 25", "two addresses"],
     ["0.0.0.0 ads..example", "ads..example"],
-    ["0.0.0.0 ads.example https://ads.example/", "https"],
     ["ads.example##.banner", "Adblock"],
     ["a.example,b.example###banner", "Adblock"],
     ['{"cidr":"192.0.2.0/33"}', "/33"],
@@ -104,11 +109,22 @@ describe("a list of addresses", () => {
     ["a hosts file that blocks nothing", hostsPreamble, ""],
     ["the host name before localhost", "127.0.1.1 laptop\n127.0.0.1 localhost\n0.0.0.0 a.example", "a.example"],
     ["sinks without a name", "0.0.0.0\n0.0.0.0 a.example\n127.0.0.1 # b.example", "a.example"],
-    ["localhost before addresses with remarks", "127.0.0.1 localhost\n192.0.2.1 scanner", "192.0.2.1"],
+    ["localhost before addresses with remarks", "127.0.0.1 localhost\n192.0.2.1 scanner", "127.0.0.1 192.0.2.1"],
+    ["localhost in CSV", "127.0.0.1,localhost\n::1;localhost\n127.0.1.1,box", "127.0.0.1 ::1 127.0.1.1"],
+    ["networks that are called local", "127.0.0.0/8 localhost\nfe80::/10 local", "127.0.0.0/8 fe80::/10"],
+    ["no other sink than ::", "::1 localhost\n:: a.example\n:: b.example", "a.example b.example"],
+    ["commas after all its sinks", "0.0.0.0,a.example\n0.0.0.0,b.example", "a.example b.example"],
+    ["a remark after a range that is one network", "192.0.2.0 - 192.0.2.255 Some ISP", "192.0.2.0/24"],
+    [
+      "remarks that sound like actions",
+      "192.0.2.1 pass guessing\n192.0.2.2,OK\n192.0.2.3 not allowed",
+      "192.0.2.1 192.0.2.2 192.0.2.3"
+    ],
+    ["nothing but allowed addresses", "ip,action\n192.0.2.1,allow\n192.0.2.2,allow", "192.0.2.1 192.0.2.2"],
     ["localhost in a table", "ip,host,count\n127.0.0.1,localhost,5", "127.0.0.1"],
     ["several names for a host", "127.0.0.1 a.example localhost b.example 192.0.2.1", "a.example b.example 192.0.2.1"],
     ["addresses whose host name is localhost", "192.0.2.1 localhost\n192.0.2.2,local", "192.0.2.1 192.0.2.2"],
-    ["the second column of a hosts file", "localhost\nlocalhost.localdomain\nip6-allnodes\na.example", "a.example"],
+    ["the machine's name as an entry", "localhost.localdomain\na.example", "localhost.localdomain a.example"],
     [
       "DROP as JSON",
       '{"cidr":"192.0.2.0/24","sblid":"SBL#1"}\n{"type":"metadata","terms":"https://x.example/"}',
@@ -117,7 +133,7 @@ describe("a list of addresses", () => {
     ["several domains on a line", "a.example b.example  c.example\t# d.example", "a.example b.example c.example"],
     [
       "several networks on a line",
-      "192.0.2.0/25 192.0.2.200\n127.0.0.1, ::2, ::3",
+      "192.0.2.0/25 192.0.2.200\n127.0.0.1 ::2 ::3",
       "192.0.2.0/25 192.0.2.200 127.0.0.1 ::2 ::3"
     ],
     [
@@ -125,10 +141,14 @@ describe("a list of addresses", () => {
       "192.0.2.1-192.0.2.4\n192.0.2.8 – 192.0.2.15,why\n::2 to ::3",
       "192.0.2.1 192.0.2.2/31 192.0.2.4 192.0.2.8/29 ::2/127"
     ],
-    ["the P2P format", "Example.com, Inc: ads:192.0.2.0-192.0.2.255", "192.0.2.0/24"],
+    [
+      "the P2P format",
+      "Example.com, Inc: ads:192.0.2.0-192.0.2.255\nSome name:192.0.2.1-192.0.2.1",
+      "192.0.2.0/24 192.0.2.1"
+    ],
     ["DShield's columns", "Start\tEnd\tNetblock\n192.0.2.0\t192.0.2.255\t24\t788\tISP.example", "192.0.2.0/24"],
     ["the loopback address with a remark", "127.0.0.1 7\n127.0.0.1,abuse\n0.0.0.0 bogon", "127.0.0.1 127.0.0.1 0.0.0.0"]
-  ] as const)("a list with %s is read whole, and without the machine's own names", ([, input, expected]) =>
+  ] as const)("a list with %s gives its entries, and no warning", ([, input, expected]) =>
     Effect.map(read(input, { prefix: "", value: true }), (found) => assert.strictEqual(found.join(" "), expected))
   )
 
@@ -148,7 +168,25 @@ describe("a list of addresses", () => {
     ["a.example,source.example", "a.example", "source.example"],
     ["192.0.2.0 /24", "192.0.2.0", "/24"],
     ["first seen 192.0.2.9\n192.0.2.1", "192.0.2.1", "192.0.2.9"],
-    ["192.0.2.1\n127.0.0.1 localhost\n192.0.2.1 host.example", "192.0.2.1", "host.example"],
+    ["a.example\nlocalhost", "a.example", "localhost"],
+    ["a.example - source.example", "a.example", "source.example"],
+    ["a.example,inetnum:192.0.2.0-192.0.2.255", "a.example", "192.0.2.255"],
+    ["192.0.2.7,198.51.100.0-198.51.100.255", "192.0.2.7", "198.51.100.255"],
+    ["192.0.2.7 192.0.2.0/24", "192.0.2.7", "192.0.2.0/24"],
+    ["192.0.2.7 to 198.51.100.1 port 22", "192.0.2.7", "198.51.100.1"],
+    ["192.0.2.7 to 198.51.100.1, port 22", "192.0.2.7", "198.51.100.1"],
+    ["192.0.2.7 - 198.51.100.1 port 22", "192.0.2.7", "198.51.100.1"],
+    ["127.0.0.1,mail.example", "127.0.0.1", "mail.example"],
+    ["0.0.0.0 a.example,source.example", "a.example", "source.example"],
+    ["0.0.0.0 a.example seen by source.example", "a.example", "source.example"],
+    ["a.example CNAME .\nb.example CNAME rpz-passthru.", "a.example", "b.example"],
+    ["a.example CNAME .\nb.example 60 IN CNAME b.example.", "a.example", "b.example"],
+    ["a.example\nb.example * 3p noop", "a.example", "b.example"],
+    ["192.0.2.1 REJECT spam\n192.0.2.2 OK", "192.0.2.1", "192.0.2.2"],
+    ["192.0.2.1 1;\n192.0.2.2 0;", "192.0.2.1", "192.0.2.2"],
+    ["192.0.2.0/24\n192.0.2.2 nomatch", "192.0.2.0/24", "192.0.2.2"],
+    ['192.0.2.1,spam\n192.0.2.2,office,"Allow"', "192.0.2.1", "192.0.2.2"],
+    ["192.0.2.1 - 192.0.2.1 , 100 , a\n192.0.2.2 - 192.0.2.3 , 200 , b", "192.0.2.1", "192.0.2.3"],
     ["127.0.0.1 laptop localhost\n0.0.0.0 a.example", "a.example", "laptop"],
     ["0.0.0.0 a.example printer", "a.example", "printer"],
     ["::1 localhost\n192.168.0.2 nas.example\n0.0.0.0 a.example", "a.example", "nas.example"]
@@ -158,6 +196,73 @@ describe("a list of addresses", () => {
       assertMentions(warning, "line", leftOut)
       assert.deepStrictEqual(new Set(found), new Set([`b/${key}`, warning]))
     })
+  )
+
+  const keysOf = (found: ReadonlyArray<string>) => found.flatMap((one) => (one.startsWith("b/") ? one.slice(2) : []))
+
+  it.effect.each([
+    ["one line does not make a hosts file", "192.0.2.1 ssh scanner\n127.0.0.1 a.example", "192.0.2.1"],
+    [
+      "nor does it cost a list its loopback address",
+      "127.0.0.1\n::2\n::3\n0.0.0.0 a.example",
+      "127.0.0.1 ::2 ::3 a.example"
+    ],
+    [
+      "a hosts file may name many neighbours",
+      `::1 localhost\n${"10.0.0.1 nas\n".repeat(5)}:: a.example\n:: b.example`,
+      "a.example b.example"
+    ],
+    ["a system's hosts file has no entries", `${hostsPreamble}\n10.0.0.1 nas`, ""],
+    [
+      "a section that allows is left out",
+      "{-block}\na.example\n{+block}\nb.example\n[whitelist]\nc.example",
+      "b.example"
+    ]
+  ] as const)("the whole list decides: %s", ([, input, expected]) =>
+    Effect.map(read(input, template), (found) => assert.strictEqual(keysOf(found).join(" "), expected))
+  )
+
+  it.effect("a column of remarks never adds a key in silence, and never removes one", () =>
+    Effect.gen(function* () {
+      const entries = [
+        ...addresses,
+        "127.0.0.2",
+        "127.0.0.1,box",
+        "a@b.example",
+        "0.0.0.0 a.example b.example",
+        "192.0.2.4-192.0.2.8",
+        "192.0.2.4 - 192.0.2.8",
+        "192.0.2.0 192.0.2.255 24"
+      ]
+      // These forms take a whole line, so a remark ends them. What is then left out must be reported.
+      const wholeLines = ["a.example b.example", "192.0.2.4 to 192.0.2.8", "Some name:192.0.2.4-192.0.2.8"]
+      const words = [
+        "spam",
+        "7",
+        "- by",
+        "to",
+        "localhost",
+        "c.example",
+        "c@d.example",
+        "https://c.example/",
+        "203.0.113.0/24",
+        "203.0.113.0-203.0.113.77",
+        "net:203.0.113.0-203.0.113.77",
+        "via 203.0.113.200"
+      ]
+      for (let round = 0; round < 400; round++) {
+        const line = yield* Random.choice([...entries, ...wholeLines])
+        const remark = (yield* Random.shuffle(words)).slice(0, yield* Random.nextIntBetween(1, 3)).join(" ")
+        const longer = line + (yield* Random.choice([",", ", ", ";", " | ", "\t"])) + remark
+        const [before, after] = [
+          keysOf(yield* read(`::9\n${line}`, template, [])),
+          yield* read(`::9\n${longer}`, template, [])
+        ]
+        const isSilent = after.length === keysOf(after).length
+        if (isSilent) assert.deepStrictEqual(keysOf(after), before, longer)
+        if (entries.includes(line)) assert.includeMembers(keysOf(after), before, longer)
+      }
+    }).pipe(Random.withSeed(1))
   )
 
   it.effect("no line of a page of HTML counts, not even one that is an address", () =>
@@ -171,7 +276,7 @@ describe("a list of addresses", () => {
     Effect.gen(function* () {
       const findingsOf = (count: number) => {
         const line = Buffer.from(`${"x".repeat(1000)}.example `.repeat(count))
-        const pass = Entries.read(Stream.make(line, line), { bytes: 1000, source: "" }, template)
+        const pass = passOf([line, line], template)
         return Stream.runCollect(Stream.map(Stream.flattenIterable(pass), ({ _tag }) => _tag))
       }
       assert.deepStrictEqual(

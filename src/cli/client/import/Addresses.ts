@@ -16,8 +16,8 @@ export const isNetwork = (text: string): boolean => {
 
 const toInteger = (address: string): bigint => {
   if (isIP(address) === 4) return BigInt(address.split(".").reduce((sum, byte) => 256 * sum + Number(byte), 0))
-  // A URL has the canonical form, in which no IPv4 address is embedded.
-  const canonical = new URL(`http://[${address}]`).hostname.slice(1, -1)
+  // A URL has the canonical form, in which no IPv4 address is embedded. It takes no zone, such as `%eth0`.
+  const canonical = new URL(`http://[${address.replace(/%.*/, "")}]`).hostname.slice(1, -1)
   const [head = "", tail = ""] = canonical.split("::").map((half) =>
     half
       .split(":")
@@ -51,12 +51,68 @@ export const networksIn = (range: string): ReadonlyArray<string> => {
   return networks
 }
 
+/** Whether a text is a range, `FIRST-LAST`. */
+export const isRange = (text: string): boolean => networksIn(text).length > 0
+
+/** The range at the end of a line in PeerGuardian's P2P format, `NAME:FIRST-LAST`. */
+export const p2pRangeOf = (text: string): string | undefined =>
+  /:(\d+(?:\.\d+){3})\s*-\s*(\d+(?:\.\d+){3})$/.exec(text)?.slice(1).join("-")
+
+/** Addresses as integers. Those of IPv4 are where IPv6 maps them, in ::ffff:0:0/96. */
+interface Span {
+  readonly first: bigint
+  readonly last: bigint
+  /** The address that is written before the slash. */
+  readonly written: bigint
+}
+
+const spanOf = (network: string): Span => {
+  const [address = "", prefixBits] = network.split("/")
+  const widthBits = widthBitsOf(address)
+  const written = toInteger(address) + (widthBits === 32 ? 0xffff_0000_0000n : 0n)
+  const hostMask = (1n << BigInt(widthBits - Number(prefixBits ?? widthBits))) - 1n
+  return { first: written & ~hostMask, last: written | hostMask, written }
+}
+
+/** Whether a network or range has all addresses of another, and more. False for any other text. */
+export const encloses = (outer: string, inner: string): boolean => {
+  const [a, b] = [outer, inner].map((text) => {
+    const [from = "", to = from] = isRange(text) ? text.split("-") : [text]
+    return isNetwork(from) ? { first: spanOf(from).first, last: spanOf(to).last } : undefined
+  })
+  if (a === undefined || b === undefined) return false
+  return a.first <= b.first && b.last <= a.last && a.last - a.first > b.last - b.first
+}
+
+/** Whether a text is a network whose address has bits beyond its prefix, as `192.0.2.7/24` has. */
+export const hasHostBits = (text: string): boolean => {
+  if (!text.includes("/") || !isNetwork(text)) return false
+  const { first, written } = spanOf(text)
+  return first !== written
+}
+
+const localSpans: ReadonlyArray<Span> = [
+  ["127.0.0.0/8", "::1"],
+  ["10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "fc00::/7"],
+  ["169.254.0.0/16", "fe80::/10"]
+].flatMap((networks) => networks.map(spanOf))
+
+/** Whether a text is an address or a network with any loopback, private or link-local address in it. */
+export const isLocal = (text: string): boolean => {
+  if (!isNetwork(text)) return false
+  const { first, last } = spanOf(text)
+  return localSpans.some((local) => first <= local.last && local.first <= last)
+}
+
+/** What a text has if it is a mistyped IPv4 address or domain, or contains one. */
+export const addressLike = /\d(?:\.\d+){3}|\.\p{L}{2}/u
+
 /** A domain, perhaps with a wildcard, or an e-mail address. */
 const name = /^(?:[\w.+-]+@|\*?\.)?(?:[\p{L}\p{M}\p{N}_-]+\.)+\p{L}[\p{L}\p{M}\p{N}-]+\.?$/u
 
 /** Undefined if the text is no address. */
 export const kindOf = (text: string): Kind | undefined => {
-  if (isNetwork(text) || networksIn(text).length > 0) return "ip"
+  if (isNetwork(text) || isRange(text)) return "ip"
   if (name.test(text)) return text.includes("@") ? "e-mail" : "domain"
   return undefined
 }

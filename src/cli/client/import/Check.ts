@@ -1,5 +1,5 @@
 /**
- * The first pass of `import`, which decides whether anything is written.
+ * The pass of `import` that decides whether anything is written.
  */
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
@@ -7,50 +7,62 @@ import * as Words from "../../../node/text/Words.ts"
 import * as Process from "../../Process.ts"
 import * as Input from "../Input.ts"
 import * as Output from "../Output.ts"
-import type { Finding, Pass } from "./Entries.ts"
-import type { Format } from "./Formats.ts"
+import type { Template } from "./AddressList.ts"
+import * as Advice from "./advice/Advice.ts"
+import type { Finding, Recognised } from "./Entries.ts"
 import { Notes } from "./Notes.ts"
+import { Suspects } from "./Suspects.ts"
 
 /** What the user has asked for. */
 export interface Rules {
   readonly file: string
-  readonly isList: boolean
+  /** Undefined unless the input is a list of addresses. */
+  readonly template: Template | undefined
   readonly skipsInvalid: boolean
   readonly failsIfEmpty: boolean
 }
 
 /** Returns how many valid entries there are, if they may be written. */
-export const check = Effect.fnUntraced(function* (pass: Pass, { failsIfEmpty, file, isList, skipsInvalid }: Rules) {
-  const [name, invalid, warnings] = [Input.nameOf(file), new Notes(), new Notes()]
+export const check = Effect.fnUntraced(function* (
+  { layout, pass, source }: Recognised,
+  { failsIfEmpty, file, skipsInvalid, template }: Rules
+): Effect.fn.Return<number, Process.UsageError> {
+  const [name, isList, compressed] = [Input.nameOf(file), template !== undefined, yield* Advice.forCompressed(source)]
+  const refusal = `${name}: nothing was imported, because`
+  if (compressed !== undefined) return yield* Process.usage(`${refusal} ${Advice.describe(compressed)}`)
+  const [invalid, warnings, suspects] = [new Notes(), new Notes(), new Suspects()]
   let entryCount = 0
-  const formats = new Map<string, { readonly format: Format; readonly lineCount: number }>()
   const count = (finding: Finding): void => {
-    if (finding._tag === "Entry") entryCount++
+    if (finding._tag === "Invalid") invalid.add(finding.message)
     else if (finding._tag === "Warning") warnings.add(finding.message)
     else {
-      invalid.add(finding.message)
-      const { format } = finding
-      if (format) formats.set(format.advice, { format, lineCount: 1 + (formats.get(format.advice)?.lineCount ?? 0) })
+      entryCount++
+      if (template) suspects.add(finding.entry.key.slice(template.prefix.length), finding.entry.place)
     }
   }
   yield* Stream.runForEach(pass, (findings) => Effect.sync(() => findings.forEach(count)))
 
-  // An error page, or a list whose format has changed, may have a few lines that look right. A daily job must not succeed with those.
+  // An error page, or a list whose format has changed, may have a few lines that look right. A daily job must not
+  // succeed with those.
   const isSkippable = isList && invalid.count <= entryCount
-  const advise = (): string => {
-    if (isSkippable) return "; --skip-invalid imports the good lines and reports the others"
-    const format = [...formats.values()].toSorted((a, b) => b.lineCount - a.lineCount)[0]?.format
+  const advise = Effect.gen(function* () {
     // The values of a listing may look like a dump, so a format is named for JSON only if no entry is valid.
-    if (format !== undefined && (isList || entryCount === 0)) return `, such as ${format.name}; ${format.advice}`
-    if (isList) return "; most of it is no list of addresses"
-    return entryCount === 0 ? "; a list of addresses needs --value" : ""
-  }
+    if (!isList && entryCount > 0) return ""
+    const advice = yield* Advice.find(source, layout)
+    const skipping = isSkippable ? "; --skip-invalid imports the good lines and reports the others" : ""
+    if (advice !== undefined) return `${layout?.format === "ambiguous" ? "" : skipping}; ${Advice.describe(advice)}`
+    if (isSkippable) return skipping
+    return isList ? "; most of it is no list of addresses" : "; a list of addresses needs --value"
+  })
   if (invalid.count > 0 && !(skipsInvalid && isSkippable)) {
     yield* invalid.print()
-    const bad = Words.plural(invalid.count, "bad entry", "bad entries")
-    return yield* Process.usage(`${name}: nothing was imported, because of ${bad}${advise()}`)
+    return yield* Process.usage(
+      `${refusal} of ${Words.plural(invalid.count, "bad entry", "bad entries")}${yield* advise}`
+    )
   }
   yield* warnings.print()
+  if (layout?.isAllowlist) yield* Output.note(`warning: ${name}: every line allows its address, so it is no blocklist`)
+  yield* suspects.print()
   if (entryCount > 0) return entryCount
   const empty = `${name}: has no entries, so no key is set or renewed`
   if (failsIfEmpty) return yield* Process.usage(`${empty}; check where it came from`)

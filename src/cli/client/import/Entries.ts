@@ -10,9 +10,10 @@ import type { Client } from "../../../service/client/Client.ts"
 import { limits, Put } from "../../../service/map/Messages.ts"
 import type * as Process from "../../Process.ts"
 import * as ValueLines from "../ValueLines.ts"
-import { AddressList, isHostsFile, type Template } from "./AddressList.ts"
-import * as Formats from "./Formats.ts"
+import * as AddressList from "./AddressList.ts"
 import { begins, JsonArray } from "./JsonArray.ts"
+import * as Layout from "./Layout.ts"
+import * as Lines from "./Lines.ts"
 import type { Source } from "./Source.ts"
 import type { Item, Parsed, Splitter } from "./Splitter.ts"
 
@@ -33,7 +34,7 @@ const decodeEntry = Schema.decodeUnknownResult(Entry, { onExcessProperty: "error
 /** What a pass finds in its input. A message begins with its place. */
 export type Finding =
   | { readonly _tag: "Entry"; readonly entry: Placed }
-  | { readonly _tag: "Invalid"; readonly message: string; readonly format: Formats.Format | undefined }
+  | { readonly _tag: "Invalid"; readonly message: string }
   | { readonly _tag: "Warning"; readonly message: string }
 
 /** The findings of each chunk. It reads the input anew each time that it is run. */
@@ -47,7 +48,7 @@ const toFinding = (item: Item, advice: string): Finding => {
   )
   return Result.isSuccess(entry)
     ? { _tag: "Entry", entry: { place, ...entry.success } }
-    : { _tag: "Invalid", message: `${place}: ${entry.failure}`, format: item.format }
+    : { _tag: "Invalid", message: `${place}: ${entry.failure}` }
 }
 
 /** Reads JSON, as lines or as an array. Both get the blank chunks at the beginning, because they count lines. */
@@ -55,29 +56,45 @@ const makeJsonSplitter = (limit: Client["limit"]): Splitter => {
   const [lines, array] = [new ValueLines.Reader(limit), new JsonArray(limit)]
   const placed = (item: ValueLines.Item): Parsed => ({ place: ValueLines.placeOf(item), value: item.value })
   let isArray: boolean | undefined
-  // A dump of another store may be one value that is too large to be parsed, so its beginning tells.
-  let format: Formats.Format | undefined
-  const withFormat = (item: Parsed): Parsed => ({ ...item, format })
   return {
     push: (chunk) => {
-      if (isArray === undefined) [isArray, format] = [begins(chunk), Formats.ofJson(new TextDecoder().decode(chunk))]
+      isArray ??= begins(chunk)
       return [
         ...(isArray === true ? [] : lines.push(chunk).map(placed)),
         ...(isArray === false ? [] : array.push(chunk))
-      ].map(withFormat)
+      ]
     },
-    end: () => (isArray === true ? array.end() : lines.end().map(placed)).map(withFormat)
+    end: () => (isArray === true ? array.end() : lines.end().map(placed))
   }
 }
 
-/** With a template, the input is a list of addresses. */
-export const read = (source: Source, limit: Client["limit"], template: Template | undefined): Pass =>
-  Effect.gen(function* () {
-    const splitter =
-      template === undefined ? makeJsonSplitter(limit) : new AddressList(template, yield* isHostsFile(source))
-    const advice = template === undefined ? '; each entry is an object of its own, {"key": …, "value": …}' : ""
+const readJson = (source: Source, limit: Client["limit"]): Pass =>
+  Stream.suspend(() => {
+    const splitter = makeJsonSplitter(limit)
+    const advice = '; each entry is an object of its own, {"key": …, "value": …}'
     return Stream.concat(
       Stream.map(source, (chunk) => splitter.push(chunk)),
       Stream.sync(() => splitter.end())
     ).pipe(Stream.map((items) => items.map((item) => toFinding(item, advice))))
-  }).pipe(Stream.unwrap)
+  })
+
+/** An input whose format is decided. */
+export interface Recognised {
+  readonly source: Source
+  /** Undefined unless it is a list of addresses. */
+  readonly layout: Layout.Layout | undefined
+  readonly pass: Pass
+}
+
+/** With a template, the input is a list of addresses, and is read once to find its layout. */
+export const recognise = Effect.fnUntraced(function* (
+  source: Source,
+  limit: Client["limit"],
+  template: AddressList.Template | undefined
+): Effect.fn.Return<Recognised, Process.UsageError> {
+  if (template === undefined) return { source, layout: undefined, pass: readJson(source, limit) }
+  const lines = Lines.read(source)
+  const layout = yield* Layout.detect(lines)
+  const items = AddressList.read(lines, layout, template)
+  return { source, layout, pass: Stream.map(items, (chunk) => chunk.map((item) => toFinding(item, ""))) }
+})

@@ -1,85 +1,46 @@
 /**
- * What the lines of a published list mean: addresses with comments and further columns, a hosts file, or Spamhaus's JSON.
- *
- * One rule holds for all: an address outside a comment is imported or reported. The exceptions are no entries at all: the machine's own
- * names, the address that a hosts file maps names to, the name of a range, and the contact address beside an entry.
+ * What a line of a list means. It is its first address and a remark, unless it has one of a few forms, which
+ * docs/COMMANDS.md lists. An address in a remark is named in a warning.
  */
 import { isIP } from "node:net"
+import * as Arr from "effect/Array"
 import * as Option from "effect/Option"
+import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Output from "../Output.ts"
-import { expand, isAddress, isNetwork, kindOf, networksIn } from "./Addresses.ts"
-import * as Formats from "./Formats.ts"
+import { addressLike, encloses, isAddress, isNetwork, isRange, kindOf, networksIn, p2pRangeOf } from "./Addresses.ts"
+import * as Hosts from "./Hosts.ts"
+import { type Layout, word } from "./Layout.ts"
+import { columnSeparator, fieldsOf, type Line } from "./Lines.ts"
 
-/** What the lines so far have shown the list to be. A `table` has a header that names several columns. */
-export type Layout = "unknown" | "plain" | "table" | "html"
+type Fields = ReadonlyArray<string>
 
-/** A line that is read. */
-export interface Valid {
-  readonly _tag: "Valid"
-  readonly addresses: ReadonlyArray<string>
-  /** Names the addresses that are on the line, but are not imported. */
-  readonly warning?: string | undefined
-}
+/** The addresses of a line, or why it is invalid. */
+export type Row = Result.Result<{ readonly addresses: Fields; readonly warning: string | undefined }, string>
 
-/** A line of which nothing is imported. */
-export interface Invalid {
-  readonly _tag: "Invalid"
-  readonly reason: string
-  readonly format: Formats.Format | undefined
-}
-
-/** The first row, if it looks like a header. It is one only if other rows follow. */
-export interface Header {
-  readonly _tag: "Header"
-  readonly ifFollowed: Valid
-  readonly ifAlone: Invalid
-}
-
-/** The meaning of a line that is neither blank nor a comment. */
-export type Row = Valid | Invalid | Header
+/** Returns undefined if the line does not have this form. */
+type Form = (line: Line, layout: Layout) => Row | undefined
 
 const quote = (text: string): string => Output.json(text.slice(0, 60))
 
-const valid = (addresses: ReadonlyArray<string>, leftOut?: string, why = "counts as a further column"): Valid => ({
-  _tag: "Valid",
-  addresses: addresses.flatMap(expand),
-  warning: leftOut === undefined ? undefined : `${quote(leftOut)} is not imported, because it ${why}`
-})
+const accept = (addresses: Fields, warning?: string): Row => Result.succeed({ addresses, warning })
 
-const noAddress = (field: string): Invalid => ({
-  _tag: "Invalid",
-  reason: `${quote(field)} is no IP address, CIDR network, range or domain`,
-  format: undefined
-})
+const refuse = (text: string, what = "no IP address, CIDR network, range or domain"): Row =>
+  Result.fail(`${quote(text)} is ${what}`)
 
-const foreign = (text: string, format: Formats.Format): Invalid => ({
-  _tag: "Invalid",
-  reason: `${quote(text)} is ${format.name}`,
-  format
-})
+/** Takes some addresses, and names the fields that are left out, if there are any. */
+export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Row =>
+  accept(addresses, fields.length === 0 ? undefined : `${quote(fields.join(" "))} is not imported, because it ${why}`)
 
-/** A comment, or Excel's `sep=;`. */
-const comment = /^[\s"']*(?:[;!]|\/\/|sep=).*|(?:#|\s;|\s\/\/).*/s
+/** An e-mail address beside an entry of another kind is a contact, and needs no warning. */
+const withRemark = (address: string, remark: Fields): Row => {
+  const mayBeEntry = (field: string): boolean =>
+    kindOf(field) === "e-mail" ? kindOf(address) === "e-mail" : isAddress(field) || addressLike.test(field)
+  return leaveOut([address], remark.filter(mayBeEntry))
+}
 
-/** Adblock's `example.com##.banner` hides a part of a page. It looks like a domain with a comment. */
-const cosmeticRule = /^[\w.,~*-]+#[@?$%]*##?[^\s#]/
-
-/** PeerGuardian's P2P format has a name before each range. An address in that place is an entry. */
-const p2pName = /^(?!\d+(?:\.\d+){3}[\s,;|/]).*:(?=\d+(?:\.\d+){3}\s*-\s*\d+(?:\.\d+){3}\s*$)/
-
-const spacedRange = /(?<![\w.:/])([\da-f.:/]+)\s*(?:[-–—]|\sto\s)\s*([\da-f.:/]+)/gi
-
-/** The words and columns of a text, without their quotes. A range is one field. The first is empty if the text begins with a separator. */
-const fieldsOf = (text: string): ReadonlyArray<string> =>
-  text
-    .replace(p2pName, "")
-    .replaceAll(spacedRange, (all, from: string, to: string) =>
-      isNetwork(from) && isNetwork(to) ? `${from}-${to}` : all
-    )
-    .split(/[\s,;|]+/)
-    .map((field) => field.replaceAll(/^["']|["']$/g, ""))
-    .filter((field, index) => index === 0 || (field !== "" && field !== "-"))
+const acceptColumns = (addresses: Fields): Row =>
+  accept(addresses, `${quote(addresses.slice(1).join(" "))} is imported too, though it may be a column of remarks`)
 
 const decodeDrop = Schema.decodeUnknownOption(
   Schema.fromJsonString(
@@ -88,110 +49,96 @@ const decodeDrop = Schema.decodeUnknownOption(
 )
 
 /** Spamhaus's DROP has an object for each network, and a last one about the list. */
-const readDrop = (line: string): Row | undefined =>
-  Option.getOrUndefined(
-    Option.map(decodeDrop(line), (object) => {
-      if (!("cidr" in object)) return valid([])
-      return kindOf(object.cidr) === "ip" ? valid([object.cidr]) : noAddress(object.cidr)
-    })
-  )
-
-/** Where a hosts file sends the names that it blocks. */
-const sink = /^(?:0|0\.0\.0\.0|127\.0\.0\.1|(?:0?::|(?:0:){7})[01]?)$/
-
-/** Loopback, broadcast, link-local and multicast. Any other address is an entry, even if its reverse lookup says `localhost`. */
-const ownAddress = /^(?:127\.|255\.255\.255\.255$|f[ef]..::)/i
-
-/** Debian gives this address to the machine's host name. */
-const hostNameAddress = "127.0.1.1"
-
-const ownName = /^(?:local|localhost[46]?(?:\.localdomain[46]?)?|broadcasthost|ipv?6-[a-z]+)$/i
-
-/** One label, such as the name of a column or of a machine in the local network. */
-const word = /^\p{L}[\p{L}\p{N}_-]*$/u
-
-/** An address, white space and then something with a letter. In other lists that is a remark; a count or a date has no letter. */
-const mapping = /^\S+\s+\S*\p{L}/u
-
-/** The names that a hosts file sends to a sink. */
-const readNames = (names: ReadonlyArray<string>): Valid | Invalid => {
-  const others = names.filter((name) => !ownName.test(name) && !sink.test(name))
-  const mistyped = others.find((name) => !isAddress(name) && !word.test(name))
-  if (mistyped !== undefined) return noAddress(mistyped)
-  const local = others.find((name) => word.test(name))
-  return valid(others.filter(isAddress), local, "is no domain")
+const readDrop: Form = ({ raw, text }) => {
+  const object = text.startsWith("{") ? Option.getOrUndefined(decodeDrop(raw.trim())) : undefined
+  if (object === undefined) return undefined
+  if (!("cidr" in object)) return accept([])
+  return kindOf(object.cidr) === "ip" ? accept([object.cidr]) : refuse(object.cidr)
 }
 
-/** Whether a line sends a domain to a sink, which makes its list a hosts file. */
-export const blocksDomain = (line: string): boolean => {
-  // This sees every line of other lists, and most need not be split.
-  if (!sink.test(/[\d.:]+/.exec(line)?.[0] ?? "")) return false
-  const [address = "", ...names] = fieldsOf(line.replace(comment, ""))
-  const firstName = names.find((name) => !ownName.test(name))
-  return sink.test(address) && kindOf(firstName ?? "") === "domain"
+/** `0.0.0.0 a.example b.example`. The names end with their column, or at the first word that is no address. */
+const readHosts: Form = (line, { format }) => {
+  const [role, [address = "", ...rest]] = [Hosts.roleOf(line), line.fields]
+  if (format !== "hosts" && role !== "block") return undefined
+  if (format === "ambiguous") return refuse(line.text, "a line of a hosts file, unlike the rest of the list")
+  if (role === "own" || Hosts.ownName.test(line.text)) return accept([])
+  if (role === "mapping") return leaveOut([], rest, `is sent to ${address}, not blocked`)
+  if (!Hosts.sink.test(address)) return undefined
+  const [, column = ""] = /[\s,;|]+([^,;|]*)/.exec(line.text) ?? []
+  const names = Arr.takeWhile(fieldsOf(column).filter(Hosts.isForeign), isAddress)
+  const remark = rest.filter(Hosts.isForeign).slice(names.length)
+  if (names.length === 0 && remark[0] !== undefined && !word.test(remark[0])) return refuse(remark[0])
+  if (remark.length > 0) return leaveOut(names, remark)
+  if (format !== "hosts") return accept(names, `${quote(line.text)} is the only line that is read as in a hosts file`)
+  return names.length > 1 && column.includes("\t") ? acceptColumns(names) : accept(names)
 }
 
-/** Reads a line of a hosts file. Undefined if it maps no name, as a plain address does. */
-const readHosts = (text: string, [address = "", ...names]: ReadonlyArray<string>): Row | undefined => {
-  if (sink.test(address)) return readNames(names)
-  return isIP(address) !== 0 && mapping.test(text)
-    ? valid([], names[0], `is sent to ${address}, not blocked`)
-    : undefined
+/** `Some name:192.0.2.0-192.0.2.255`. Only among other such lines is a domain in the name no entry. */
+const readP2p: Form = ({ fields, text }, { format }) => {
+  const range = p2pRangeOf(text)
+  if (range === undefined || kindOf(fields[0] ?? "") === "ip") return undefined
+  if (format !== "p2p" && fields.slice(0, -1).some(isAddress)) return undefined
+  return isRange(range) ? accept([range]) : refuse(range)
 }
 
-/** Whether a line only names the machine itself. A hosts file that blocks nothing still has such lines. */
-const isOwn = ([first = "", ...names]: ReadonlyArray<string>): boolean =>
-  names.length === 0
-    ? ownName.test(first)
-    : first === hostNameAddress ||
-      ((sink.test(first) || ownAddress.test(first)) && names.every((name) => ownName.test(name) || sink.test(name)))
+/** `192.0.2.4 - 192.0.2.8`, or with `to`. If words follow, these may be an attacker and its target. */
+const readSpacedRange: Form = ({ fields, text }) => {
+  const [, first = "", link = "", last = "", remark = ""] =
+    /^["']?([\da-f.:/]+)(\s*[-–—]\s*|\s+to\s+)([\da-f.:/]+)["']?([\s,;|].*)?$/is.exec(text) ?? []
+  if (link === "-" || !isNetwork(first) || !isNetwork(last)) return undefined
+  const range = `${first}-${last}`
+  const fillsColumn = !/to|\t/i.test(link) && /^ *[,;|\t]/.test(remark)
+  const isCertain = remark === "" || fillsColumn || fields[0] !== first || networksIn(range).length === 1
+  if (!isCertain) return withRemark(first, fields.slice(1))
+  return isRange(range) ? withRemark(range, fieldsOf(remark)) : refuse(range)
+}
 
-/** What a field has if it is a mistyped IPv4 address or domain, or contains one. */
-const addressLike = /\d(?:\.\d+){3}|\.\p{L}{2}/u
+/** Nothing but addresses of one kind. A column beside a domain is often its source, a range its provider's. */
+const readSeveral: Form = ({ fields, text }, { header }) => {
+  const [first = "", ...others] = fields
+  if (others.length === 0 || (header !== undefined && header.fields.length > 1)) return undefined
+  const [kind, hasColumns] = [kindOf(first), columnSeparator.test(text)]
+  if (kind === undefined || (hasColumns && kind !== "ip")) return undefined
+  const isPeer = (other: string): boolean =>
+    kindOf(other) === kind && (isRange(first) || !isRange(other)) && !encloses(other, first)
+  if (!others.every(isPeer) || (others.length === 1 && fields.every((field) => isIP(field) !== 0))) return undefined
+  return hasColumns ? acceptColumns(fields) : accept(fields)
+}
+
+/** `192.0.2.0 192.0.2.255 24`. Without DShield's third column, the length of the prefix, it is anyone's guess. */
+const readTwoAddresses: Form = ({ fields, text }) => {
+  const [first = "", last = "", bits] = fields.filter((field) => field !== "-")
+  if (isIP(last) === 0 || isIP(first) === 0) return undefined
+  return networksIn(`${first}-${last}`).join() === `${first}/${bits}`
+    ? accept([`${first}/${bits}`])
+    : refuse(text, "two addresses; write each on a line of its own, or a range with a dash")
+}
+
+const forms: ReadonlyArray<Form> = [readDrop, readHosts, readP2p, readSpacedRange, readSeveral, readTwoAddresses]
+
+/** Adblock's `example.com##.banner` hides a part of a page. It looks like a domain with a comment. */
+export const cosmeticRule = /^\s*[\w.,~*-]+#[@?$%]*##?[^\s#]/
 
 /** After an IP address: what may complete a range or a network, as `- 20` and `/24` do. */
-const fragment = /[\s,;|]["']?([-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*)\s*$/
+const fragment = /[\s,;|]["']?[-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*$/
 
-/** Reads a line that begins with an address. It is a list of its own if it has nothing but addresses of one kind. */
-const readAddresses = (layout: Layout, text: string, fields: ReadonlyArray<string>): Row => {
-  const [first = "", second = "", third] = fields
-  const [kind, ...kinds] = fields.map(kindOf)
-  // The second column beside a domain is often its source, which must not be blocked.
-  const hasColumns = layout === "table" || (kind !== "ip" && /[,;|\t]/.test(text.trim()))
-  const isList = !hasColumns && kinds.every((other) => other === kind)
-  if (isIP(first) !== 0 && isIP(second) !== 0 && (!isList || third === undefined)) {
-    // DShield's third column is the length of the prefix, which leaves no doubt.
-    const network = `${first}/${third}`
-    const isExact = networksIn(`${first}-${second}`).join() === network
-    return isExact ? valid([network]) : foreign(text, Formats.twoAddresses)
-  }
-  if (isList) return valid(fields)
-  const mayBeEntry = (field: string, index: number): boolean =>
-    kinds[index] === undefined ? addressLike.test(field) : kinds[index] !== "e-mail" || kind === "e-mail"
-  const further = fields.slice(1).filter(mayBeEntry).join(" ")
-  return valid([first], further || (isIP(first) === 0 ? undefined : fragment.exec(text)?.[1]))
-}
-
-/** Reads a line without white space around it. Returns no row for a blank line or a comment. */
-export const read = (before: Layout, line: string, isHosts: boolean): readonly [Layout, Row | undefined] => {
-  const isFirst = before === "unknown"
-  const layout = isFirst ? "plain" : before
-  const text = line.replace(comment, "")
-  const fields = fieldsOf(text)
-  const [first = "", second] = fields
-  if (first === "" && second === undefined) return [before, undefined]
+/** Reads a line of a list with this layout. */
+export const read = (line: Line, layout: Layout): Row => {
+  const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
   // A page may well have lines with nothing but an address, so none of it counts.
-  if (before === "html" || (isFirst && /^<[!?a-z]/i.test(line))) return ["html", foreign(line, Formats.html)]
-  const drop = line.startsWith("{") ? readDrop(line) : undefined
-  if (drop !== undefined) return [layout, drop]
-  if (cosmeticRule.test(line) && kindOf(first) !== "ip") return [layout, foreign(line, Formats.adblock)]
-  if (isOwn(fields)) return [layout, valid([])]
-  const hosts = isHosts ? readHosts(text, fields) : undefined
-  if (hosts !== undefined) return [layout, hosts]
-  if (isAddress(first)) return [layout, readAddresses(before, text, fields)]
-  const format = Formats.ofLine(line)
-  const invalid = format === undefined ? noAddress(first) : foreign(line, format)
-  if (!isFirst || !word.test(first) || isAddress(second ?? "")) return [layout, invalid]
-  const ifFollowed = valid([], fields.find(isAddress), "is in the header")
-  return [second === undefined ? layout : "table", { _tag: "Header", ifFollowed, ifAlone: invalid }]
+  if (layout.format === "html") return refuse(text, "HTML")
+  if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
+  if (line.number === layout.header?.number) {
+    return leaveOut(
+      [],
+      remark.filter((field) => isAddress(field) || addressLike.test(field)),
+      "is in the header"
+    )
+  }
+  for (const form of forms) {
+    const row = form(line, layout)
+    if (row !== undefined) return row
+  }
+  if (!isAddress(first)) return Hosts.ownName.test(text) ? leaveOut([], [text], "is no domain") : refuse(first || text)
+  return fragment.test(text) && isIP(first) !== 0 ? leaveOut([first], remark) : withRemark(first, remark)
 }

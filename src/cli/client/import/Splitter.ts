@@ -1,25 +1,22 @@
 /** What the formats of `import` have in common. */
 import type * as Result from "effect/Result"
 import type { Value } from "../../../node/protocol/Value.ts"
-import type { Format } from "./Formats.ts"
 
 /** An entry of the input as JSON, or why it is refused. */
 export interface Parsed {
   /** Where it is, for a message. */
   readonly place: string
   readonly value: Result.Result<Value, string>
-  /** The format of a refused one, if that is known. */
-  readonly format?: Format | undefined
 }
 
-/** Something that is left out, and does not stop the import. */
-export interface Remark {
+/** What the user should know, but does not stop the import. */
+export interface Warning {
   readonly place: string
   readonly warning: string
 }
 
 /** What a splitter finds. */
-export type Item = Parsed | Remark
+export type Item = Parsed | Warning
 
 /** Splits one pass over an input into items. Mutable. */
 export interface Splitter {

@@ -1,87 +1,70 @@
 /**
- * Formats that `import` knows but does not read, each with the way to one that it reads. They decide only what a refusal says.
+ * What to do about an input that `import` has refused. A command will end up in a daily job, so the input is read once
+ * more, to see that the command fits all of it.
  */
-import { isAddress } from "./Addresses.ts"
+import * as Effect from "effect/Effect"
+import * as Option from "effect/Option"
+import * as Stream from "effect/Stream"
+import type * as Process from "../../../Process.ts"
+import type { Layout } from "../Layout.ts"
+import * as Lines from "../Lines.ts"
+import type { Source } from "../Source.ts"
+import type { Advice, Awk } from "./Adviser.ts"
+import * as Json from "./Json.ts"
+import * as Rules from "./Rules.ts"
+import * as Tables from "./Tables.ts"
 
-/** A format that is not read. */
-export interface Format {
-  /** What a line of it is. */
-  readonly name: string
-  /** What to do about it. A command comes last, so that it can be copied. */
-  readonly advice: string
+type Found = Effect.Effect<Advice | undefined, Process.UsageError>
+
+const gzip: Advice = { format: "compressed with gzip", remedy: "import what it contains", command: "gzip -dc < FILE" }
+
+const html: Advice = {
+  format: "a page of HTML",
+  remedy: "download the list itself, which a page may link to as raw or plain text"
 }
 
-/** A page that was saved in the place of a list. */
-export const html: Format = {
-  name: "HTML",
-  advice: "download the list itself, which a page may link to as raw or plain text"
+const ambiguous: Advice = {
+  format: "a hosts file only in part",
+  remedy: "remove either these lines, or those whose addresses are not to be blocked"
 }
 
-/** The filters of Adblock Plus, uBlock Origin and AdGuard. */
-export const adblock: Format = {
-  name: "an Adblock rule",
-  advice: String.raw`import the domains that it blocks as a whole: sed -nE 's/^\|\|([[:alnum:]._-]+)\^\|?([$,](all|document|important|third-party))*[[:space:]]*$/\1/p' FILE`
-}
+const headOf = (source: Source): Effect.Effect<Buffer, Process.UsageError> =>
+  Effect.map(Stream.runHead(source), (chunk) => Buffer.from(Option.getOrElse(chunk, () => new Uint8Array())))
 
-/** The first and the last address of a range, or two single ones. */
-export const twoAddresses: Format = {
-  name: "two addresses, which may be the ends of a range",
-  advice: String.raw`if they are not, write each on a line of its own; if they are, join them with a dash: awk -F'[ \t,;|"]+' '/^"?[0-9a-f]*[.:]/ { sub(/^"/, ""); print $1 "-" $2 }' FILE`
-}
+/** awk takes a byte order mark and a carriage return for parts of a line. */
+const awkFor =
+  (head: string): Awk =>
+  (program, separator) =>
+    [
+      separator === undefined ? "awk '" : `awk -F'${separator}' '`,
+      head.startsWith("\uFEFF") ? String.raw`{ sub(/^\357\273\277/, "") } ` : "",
+      String.raw`{ sub(/ *\r?$/, "") } ${program}' FILE`
+    ].join("")
 
-/** As in eMule's ipfilter.dat. Some programs read such numbers as octal, so the user decides. */
-const zeroPadded: Format = {
-  name: "an address or a range with leading zeros",
-  advice: String.raw`if its numbers are decimal, drop the zeros: sed -E 's/(^|[^0-9])0+([0-9])/\1\2/g' FILE`
-}
+/** The advice for a compressed input, whose lines are not worth reading. */
+export const forCompressed = (source: Source): Found =>
+  Effect.map(headOf(source), (head) => (head.toString("hex", 0, 2) === "1f8b" ? gzip : undefined))
 
-const dnsmasq: Format = {
-  name: "a setting of dnsmasq",
-  advice: "import its domains: awk -F/ '/^(address|server|local)=/ { for (i = 2; i < NF; i++) print $i }' FILE"
-}
-
-const consul: Format = {
-  name: "a dump of Consul",
-  advice: `decode its values as text, and import that without --value: jq -c '.[] | {key: (.key // .Key), value: (.value // .Value // "" | @base64d)}' FILE`
-}
-
-const etcd: Format = {
-  name: "a dump of etcd",
-  advice: `decode its keys and values as text, and import that without --value: jq -c '.kvs[] | {key: (.key | @base64d), value: (.value // "" | @base64d)}' FILE`
-}
-
-/** The format of JSON that has no entries, given its beginning or one of its lines. */
-export const ofJson = (text: string): Format | undefined => {
-  if (/"kvs":\s*\[/.test(text)) return etcd
-  return /"flags":\s*\d/i.test(text) ? consul : undefined
-}
-
-/** What separates columns, and the option that tells awk so. */
-const separators: ReadonlyArray<readonly [string | RegExp, string]> = [
-  [",", "-F, "],
-  ["\t", String.raw`-F'\t' `],
-  [";", "-F';' "],
-  ["|", "-F'|' "],
-  [/\s+/, ""]
-]
-
-const ofColumns = (line: string): Format | undefined => {
-  for (const [separator, option] of separators) {
-    const columns = line.split(separator).map((column) => column.trim().replaceAll(/^["']|["';]$/g, ""))
-    const column = columns.findIndex(isAddress) + 1
-    if (column < 2) continue
-    return {
-      name: `CSV or another table with an address in column ${column}`,
-      advice: `import that column: awk ${option}'!/^[#;!]/ { print $${column} }' FILE`
-    }
+/** The advice for an input. It has a layout if it was read as a list of addresses. */
+export const find: (source: Source, layout: Layout | undefined) => Found = Effect.fnUntraced(
+  function* (source, layout) {
+    if (layout?.format === "html") return html
+    if (layout?.format === "ambiguous") return ambiguous
+    const bytes = yield* headOf(source)
+    const head = bytes.toString()
+    if (/^\s*(?:\{\s*"|\[\s*["{[])/.test(head)) return Json.forDump(head) ?? (yield* Json.forNetworks(source))
+    if (layout === undefined) return undefined
+    const advisers = [...Rules.makeAdvisers(), ...Tables.makeAdvisers()]
+    yield* Stream.runForEach(Lines.read(source), (lines) =>
+      Effect.sync(() => advisers.forEach(({ add }) => lines.forEach(add)))
+    )
+    const [advice] = advisers.flatMap(({ advise }) => advise(awkFor(head)) ?? [])
+    const isReadableByAwk = Lines.encodingOf(bytes) === "utf-8" && !/\r[^\n]/.test(head)
+    if (advice?.command === undefined || isReadableByAwk) return advice
+    return { format: advice.format, remedy: "convert it to UTF-8 with line feeds, and try again for further advice" }
   }
-  return undefined
-}
+)
 
-/** The format of a line that does not begin with an address. */
-export const ofLine = (line: string): Format | undefined => {
-  if (/^(?:\|\||@@|\[Adblock)/i.test(line)) return adblock
-  if (/^(?:address|server|local)=\//.test(line)) return dnsmasq
-  if (/^(?=[\d.]*\b0\d)\d+(?:\.\d+){3}/.test(line)) return zeroPadded
-  return /^(?:[[{]|"[^"]*":)/.test(line) ? ofJson(line) : ofColumns(line)
-}
+/** A command comes last, so that it can be copied. */
+export const describe = ({ command, format, remedy }: Advice): string =>
+  `it is ${format}; ${remedy}${command === undefined ? "" : `: ${command}`}`

@@ -1,0 +1,69 @@
+/**
+ * Recognises the lines that allow something. Lists of rules have them among their blocks, and in the same form.
+ */
+import type { Line } from "./Lines.ts"
+
+const allowWords = "allow|permit|(?:allow|white)list(?:ed)?"
+
+/** These are actions of Postfix, iptables and others, but may just as well begin a remark. */
+const vagueAllowWords = `${allowWords}|allowed|permitted|accept|ok|pass|dunno|relay|exempt|except(?:ion)?|unblock`
+
+const denyWords = "deny|denied|reject|drop|discard|block(?:ed)?|(?:black|block|deny)list(?:ed)?"
+
+/** Matches one of these words after the first field of a line, or at the beginning of a column. */
+const actionOf = (words: string, end: string): RegExp =>
+  new RegExp(String.raw`(?:^|^[^\s,;|]+ |[,;|\t]) *["']?(?:${words})["']?${end}`, "i")
+
+const allowColumn = actionOf(allowWords, String.raw` *(?:$|[,;|\t:])`)
+
+// nginx's `geo` and `map` have `0;` and `1;`, and Postfix rejects with a code.
+const vagueAllow = actionOf(`${vagueAllowWords}|0;$`, String.raw`(?:$|[\s,;|])`)
+const deny = actionOf(String.raw`${denyWords}|1;$|55[04]`, String.raw`(?:$|[\s,;|])`)
+
+const exceptions: ReadonlyArray<RegExp> = [
+  // A response policy zone. In its older form, a name is an alias of itself.
+  /\sCNAME\s+rpz-(?:passthru|tcp-only)\b/i,
+  /^(\S*[^\s.])\.?\s+(?:\w+\s+){0,2}CNAME\s+\1\.?$/i,
+  // A dynamic rule of uBlock Origin or uMatrix: source, destination, type and action.
+  /^\S+ (?:\*|[^\s.]+\.\S+) \S+ (?:allow|noop)$/,
+  // ipfilter.dat allows a range whose level is above 127.
+  /^[\d.]+ - [\d.]+ , (?:12[89]|1[3-9]\d|2\d\d) ,/,
+  // ipset.
+  /^\S+ nomatch$/
+]
+
+/**
+ * An `exception` has the syntax of one in a known format. `allow` is a column or a section of that name.
+ * `vagueAllow` is a word such as `OK`, which is an action only in a list whose other lines have actions too.
+ */
+export type Action = "exception" | "allow" | "vagueAllow" | "deny"
+
+const ofLine = ({ text }: Line): Action | undefined => {
+  if (exceptions.some((exception) => exception.test(text))) return "exception"
+  if (allowColumn.test(text)) return "allow"
+  if (deny.test(text)) return "deny"
+  return vagueAllow.test(text) ? "vagueAllow" : undefined
+}
+
+/** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
+export const isAllowHeading = (name: string): boolean =>
+  /(?<![a-z])(?:allow|permit|white_?list|except|exclu|exempt|-block)/i.test(name)
+
+/** The name of the section that a line opens: `[allow]`, `allow:`, `"allow": [` or Privoxy's `{-block}`. */
+const headingOf = ({ text }: Line): string | undefined =>
+  /^(?:\[[\w -]+\]$|"?[\w-]+"?: ?\[?$|\{ *[+-]block)/.exec(text)?.[0]
+
+/** Makes a function that is given all lines in their order, and returns the action of each or of its section. */
+export const makeReader = (): ((line: Line) => Action | undefined) => {
+  let isInAllowSection = false
+  return (line) => {
+    const heading = headingOf(line)
+    if (heading !== undefined) isInAllowSection = isAllowHeading(heading)
+    return ofLine(line) ?? (isInAllowSection ? "allow" : undefined)
+  }
+}
+
+const anyAllowWord = new RegExp(String.raw`^(?:${vagueAllowWords}|\+d|direct|resolve|forward|return|nomatch)$`, "i")
+
+/** Whether a field might allow its line. A doubt is enough to withhold advice, so this knows more words. */
+export const mayAllow = (field: string): boolean => anyAllowWord.test(field)

@@ -1,0 +1,39 @@
+/**
+ * The lines of a hosts file: an address, and the names that are sent to it.
+ */
+import { isIP } from "node:net"
+import { kindOf } from "./Addresses.ts"
+import type { Line } from "./Lines.ts"
+
+/** Where a hosts file sends the names that it blocks. */
+export const sink = /^(?:0|0\.0\.0\.0|127\.0\.0\.1|(?:0?::|(?:0:){7})[01]?)$/
+
+/** The names that every machine has for itself. */
+export const ownName = /^(?:local|localhost[46]?(?:\.localdomain[46]?)?|broadcasthost|ipv?6-[a-z]+)$/i
+
+/** Loopback, broadcast, link-local and multicast. Another address is an entry even if its name is `localhost`. */
+const ownAddress = /^(?:127\.|255\.255\.255\.255$|f[ef]..::)/i
+
+/** Debian gives this address to the machine's host name. */
+const hostNameAddress = "127.0.1.1"
+
+/** Whether a name stands for another machine than this one. */
+export const isForeign = (name: string): boolean => !ownName.test(name) && !sink.test(name)
+
+/**
+ * What a line would do in a hosts file: block a domain, name the machine itself, or map a name to a real address.
+ * A `csvBlock` is a block with a comma or the like in the place of white space.
+ */
+export type Role = "block" | "csvBlock" | "own" | "mapping"
+
+/** Undefined if the line gives no name to an address. */
+export const roleOf = ({ fields: [address = "", ...names], text }: Line): Role | undefined => {
+  if (names.length === 0 || (isIP(address) === 0 && !sink.test(address))) return undefined
+  const [name, isCsv] = [names.find(isForeign), /^[^\s,;|]+\s*[,;|]/.test(text)]
+  if (sink.test(address) && kindOf(name ?? "") === "domain") return isCsv ? "csvBlock" : "block"
+  if (isCsv) return undefined
+  if (address === hostNameAddress) return "own"
+  if (name === undefined && (sink.test(address) || ownAddress.test(address))) return "own"
+  // A count or a date has no letter.
+  return !sink.test(address) && /\p{L}/u.test(names[0] ?? "") ? "mapping" : undefined
+}

@@ -1,0 +1,19 @@
+/** What the advice for all formats has in common. */
+import type { Line } from "../Lines.ts"
+
+/** A format that `import` does not read, and the way to one that it reads. */
+export interface Advice {
+  readonly format: string
+  readonly remedy: string
+  /** A shell command that converts `FILE`. There is none unless it is right for the whole file. */
+  readonly command?: string
+}
+
+/** Makes the command that runs a program of awk on the file at hand. */
+export type Awk = (program: string, separator?: string) => string
+
+/** Sees every line of a refused list, and then has advice or none. Mutable. */
+export interface Adviser {
+  readonly add: (line: Line) => void
+  readonly advise: (awk: Awk) => Advice | undefined
+}

@@ -1,0 +1,67 @@
+/**
+ * Advice for JSON that has no entries: the dumps of other stores, and the networks that cloud providers publish.
+ */
+import * as Effect from "effect/Effect"
+import * as Predicate from "effect/Predicate"
+import * as Result from "effect/Result"
+import * as Stream from "effect/Stream"
+import type * as Process from "../../../Process.ts"
+import * as Actions from "../Actions.ts"
+import { isNetwork } from "../Addresses.ts"
+import type { Source } from "../Source.ts"
+import type { Advice } from "./Adviser.ts"
+
+/** jq replaces bytes that are not UTF-8, so only text survives a round trip. `debug` writes to standard error. */
+const convertDump = (entries: string, key: string, isKept: string): string =>
+  `jq -c 'def text: . == (@base64d | @base64); ${entries} | (.value // .Value // "") as $v | (${key}) as $k | ` +
+  `if ${isKept} and ($v | text) then {key: $k, value: ($v | @base64d)} else "left out " + $k | debug | empty end' FILE`
+
+const consul: Advice = {
+  format: "a dump of Consul",
+  remedy: "import the output of this without --value; it names and leaves out binary entries and those with a session",
+  command: convertDump(".[]", ".key // .Key", '(.Session // "") == ""')
+}
+
+const etcd: Advice = {
+  format: "a dump of etcd",
+  remedy: "import the output of this without --value; it names and leaves out binary entries and those with a lease",
+  command: convertDump(".kvs[]", ".key | @base64d", '(.lease // 0 | tostring) == "0" and (.key | text)')
+}
+
+/** A dump may be too large to be parsed, so its beginning tells. */
+export const forDump = (head: string): Advice | undefined => {
+  if (/"kvs":\s*\[/.test(head)) return etcd
+  return /^\s*\[/.test(head) && /"key":/i.test(head) && /"flags":\s*\d/i.test(head) ? consul : undefined
+}
+
+const networks: Advice = {
+  format: "JSON with networks, as cloud providers publish it",
+  remedy: "import all of them, of every service and region, with --value",
+  command: `jq -r '.. | strings | select(test("^([0-9]+([.][0-9]+){3}|[0-9a-f]*:[0-9a-f:.]+)/[0-9]+$"; "i"))' FILE`
+}
+
+/** Whether a document has networks, but no single address, which the command would miss, and no exception. */
+const hasOnlyNetworks = (text: string): boolean => {
+  let [hasNetworks, isDoubtful] = [false, false]
+  const visit = (name: string, value: unknown): undefined => {
+    isDoubtful ||= Actions.isAllowHeading(name)
+    if (!Predicate.isString(value)) return
+    hasNetworks ||= isNetwork(value)
+    isDoubtful ||= isNetwork(value) ? !value.includes("/") : Actions.mayAllow(value)
+  }
+  return Result.isSuccess(Result.try(() => JSON.parse(text, visit))) && hasNetworks && !isDoubtful
+}
+
+/** Several times the size of Azure's file. A longer input is cut off, and so gets no advice. */
+const maxDocumentBytes = 16 * 1024 * 1024
+
+/** The advice for one JSON document with networks anywhere in it. */
+export const forNetworks = Effect.fnUntraced(function* (
+  source: Source
+): Effect.fn.Return<Advice | undefined, Process.UsageError> {
+  let bytes = 0
+  const chunks = yield* Stream.runCollect(
+    Stream.takeWhile(source, ({ length }) => (bytes += length) <= maxDocumentBytes)
+  )
+  return bytes <= maxDocumentBytes && hasOnlyNetworks(Buffer.concat(chunks).toString().trim()) ? networks : undefined
+})

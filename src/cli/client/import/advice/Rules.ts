@@ -1,0 +1,148 @@
+/**
+ * Advice for the rules of other programs. A command picks those that block, so an unknown one never becomes a key.
+ */
+import { isIP } from "node:net"
+import * as Actions from "../Actions.ts"
+import { addressLike, isAddress, isRange } from "../Addresses.ts"
+import * as Hosts from "../Hosts.ts"
+import type { Line } from "../Lines.ts"
+import { cosmeticRule } from "../ListLines.ts"
+import type { Adviser } from "./Adviser.ts"
+
+interface Converter {
+  readonly format: string
+  readonly remedy: string
+  /** Whether a line has the syntax of this format. */
+  readonly isRule: (line: Line) => boolean
+  /** Whether the program takes something from a line. Default: from every rule. */
+  readonly isTaken?: (line: Line) => boolean
+  /** Whether the program would get a line wrong. Default: if it has an address, but is no rule. */
+  readonly isMisread?: (line: Line) => boolean
+  readonly program: string
+  readonly separator?: string
+}
+
+const matches =
+  (pattern: RegExp) =>
+  ({ raw }: Line): boolean =>
+    pattern.test(raw.trimEnd())
+
+// The patterns that go into programs mean the same to JavaScript and to awk.
+
+const hostStart = /^[ \t]*(\|\|?|:\/\/|(0\.0\.0\.0|127\.0\.0\.1)[ \t]+)?/
+const hostEnd = /[/^]?\|?([$,](popup,)?(all|doc|document|important|third-party|3p)(,popup)?)*([ \t]+#.*)?$/
+const letter = "[^[:punct:][:space:]]"
+const domain = String.raw`(${letter}(${letter}|[_-])*\.)+[^[:punct:][:space:]0-9](${letter}|-)*${letter}`
+const network = String.raw`([0-9]+\.[0-9]+\.[0-9]+\.[0-9]+|[0-9a-f]+:[0-9a-f]*:[0-9a-f:]*)(\/[0-9]+)?`
+
+/** A slash ends a pattern of awk even between brackets. */
+const toAwk = ({ source }: RegExp): string => `/${source.replaceAll(/\\?\//g, String.raw`\/`)}/`
+
+const adblock: Converter = {
+  format: "a list of Adblock rules",
+  remedy: "import the hosts that it blocks as a whole or as third parties, and does not allow again",
+  isRule: ({ raw, text }) => /^(?:\|\||@@|\[Adblock)/i.test(text) || cosmeticRule.test(raw),
+  isTaken: ({ raw }) => isAddress(raw.trim().replaceAll(/\s+/g, " ").replace(hostStart, "").replace(hostEnd, "")),
+  // Nearly any text is a rule, but not an entry with further fields.
+  isMisread: ({ fields: [first = "", ...rest], raw, text }) =>
+    isRange(first) ||
+    (isAddress(first) && /\s/.test(text) && !cosmeticRule.test(raw) && !(Hosts.sink.test(first) && rest.length === 1)),
+  program:
+    `{ $0 = tolower($0); allows = sub(/^@@/, "") + sub(/[$,]badfilter$/, ""); ` +
+    `sub(${toAwk(hostStart)}, ""); sub(${toAwk(hostEnd)}, "") } ` +
+    String.raw`/^(${domain}|${network})$/ && !/\.(js|css|gif|jpe?g|png|php|html?|exe|localdomain)$/ ` +
+    "{ hosts[$0] += allows } END { for (h in hosts) if (!hosts[h]) print h }"
+}
+
+/** `#` is the null address after `address`, but the usual servers after `server`. */
+const dnsmasqBlock =
+  /^[ \t]*(address=\/[^ ]+\/(#|0\.0\.0\.0|127\.0\.0\.1|::1?)?|(server|local)=\/[^ ]+\/(0\.0\.0\.0)?)([ \t]+#.*)?$/
+
+const dnsmasq: Converter = {
+  format: "a configuration of dnsmasq",
+  remedy: "import the domains that it blocks, without those that it forwards or sends to a real address",
+  isRule: matches(/^\s*(?:address|server|local)=/),
+  isTaken: matches(dnsmasqBlock),
+  isMisread: ({ fields }) => isAddress(fields[0] ?? ""),
+  separator: "/",
+  program:
+    String.raw`${toAwk(dnsmasqBlock)} { sub(/[ \t]#.*/, ""); ` +
+    String.raw`for (i = 2; i < NF; i++) { gsub(/^\.|\.$/, "", $i); print tolower($i) } }`
+}
+
+const unboundZone = /zone:[ \t]+[^ \t]+[ \t]+"?(static|(always_|inform_)?(deny|refuse|nxdomain|nodata|null))/
+const unboundData = /data:[ \t][^#]*[ \t](A|AAAA)[ \t]+(0\.0\.0\.0|127\.0\.0\.1|::1?)"/
+const unboundBlock = new RegExp(String.raw`^[ \t]*local-(${unboundZone.source}|${unboundData.source})`)
+
+const unbound: Converter = {
+  format: "a configuration of Unbound",
+  remedy: "import the domains that it blocks",
+  isRule: matches(/^\s*local-(?:zone|data):\s/),
+  isTaken: matches(unboundBlock),
+  program: String.raw`${toAwk(unboundBlock)} { gsub(/"/, ""); sub(/\.$/, "", $2); print tolower($2) }`
+}
+
+const denial = /^[ \t]*([Dd]eny|Require not)[ \t][^#]*[.:]/
+
+const webServer: Converter = {
+  format: "a list of access rules, as of nginx or Apache",
+  remedy: "import what it denies",
+  isRule: ({ text }) => /^(?:(?:[Aa]llow|[Dd]eny)(?:\s+from)?|Require(?: not)? (?:ip|host))\s+[^\s;]+;?$/.test(text),
+  isTaken: matches(denial),
+  program: `${toAwk(denial)} { sub(/[;#].*/, ""); print $NF }`
+}
+
+/** As in eMule's ipfilter.dat. Some programs read such numbers as octal, so the user decides. */
+const zeroPadded: Converter = {
+  format: "a list of addresses or ranges with leading zeros",
+  remedy: "if its numbers are decimal, drop the zeros, and the ranges that a level above 127 allows",
+  isRule: matches(/^(?=[\d.]*\b0\d)\d+(?:\.\d+){3}(?![\w.:])/),
+  // A domain must keep its zeros, in a hosts file too.
+  isMisread: ({ fields: [first = ""], text }) =>
+    Hosts.sink.test(first) || (addressLike.test(text) && !/^[\d./-]+$/.test(first)),
+  separator: ",",
+  program:
+    '!($1 ~ /-/ && $2 ~ /^ *[0-9]+ *$/ && $2 > 127) { s = " " $0; ' +
+    "while (match(s, /[^0-9]0[0-9]/)) s = substr(s, 1, RSTART) substr(s, RSTART + 2); print s }"
+}
+
+const twoAddresses: Converter = {
+  format: "a table with two addresses a line",
+  remedy: "if they are the ends of a range, join them with a dash",
+  isRule: ({ fields: [first = "", last = ""] }) => isIP(first) !== 0 && isIP(last) !== 0,
+  isMisread: ({ fields, text }) => {
+    const [first = "", last = ""] = fields
+    const isNetmask = last.startsWith("255.") && last !== "255.255.255.255"
+    return /[.:]/.test(text) && (!isRange(`${first}-${last}`) || isNetmask || fields.some(Actions.mayAllow))
+  },
+  program: String.raw`/^[ \t"\047]*[0-9a-fA-F]*[.:]/ { gsub(/[,;|"\047]/, " "); print $1 "-" $2 }`
+}
+
+const makeAdviser = (converter: Converter): Adviser => {
+  const { format, isRule, isTaken = isRule, program, remedy, separator } = converter
+  const { isMisread = (line) => !isRule(line) && (addressLike.test(line.text) || line.fields.some(isAddress)) } =
+    converter
+  let [ruleCount, unknownCount, misreadCount, takesAny] = [0, 0, 0, false]
+  let firstMisread: number | undefined
+  return {
+    add: (line) => {
+      takesAny ||= isTaken(line)
+      if (isRule(line)) ruleCount++
+      else if (addressLike.test(line.text) && !isAddress(line.fields[0] ?? "")) unknownCount++
+      if (!isMisread(line)) return
+      misreadCount++
+      firstMisread ??= line.number
+    },
+    advise: (awk) => {
+      if (ruleCount === 0 || ruleCount < Math.max(unknownCount, misreadCount)) return undefined
+      if (firstMisread !== undefined)
+        return { format, remedy: `no known command is right for its line ${firstMisread}` }
+      if (!takesAny) return { format, remedy: "none of its lines clearly blocks a whole host" }
+      return { format, remedy, command: awk(program, separator) }
+    }
+  }
+}
+
+/** An adviser for each format. */
+export const makeAdvisers = (): ReadonlyArray<Adviser> =>
+  [adblock, dnsmasq, unbound, webServer, zeroPadded, twoAddresses].map(makeAdviser)

@@ -1,0 +1,79 @@
+/**
+ * What `import` says about an input. `--dry-run` shows it without a node.
+ */
+import { gzipSync } from "node:zlib"
+import { assert, it } from "@effect/vitest"
+import * as Effect from "effect/Effect"
+import * as FileSystem from "effect/FileSystem"
+import { assertMentions } from "../../Mentions.ts"
+import { emptyFolder, live } from "../../process/Executable.ts"
+import { ask, jsonLines } from "./Ask.ts"
+
+/** The URL is invalid, so any attempt to reach a node fails the command. */
+const dryRun = (input: Buffer | string, flags: ReadonlyArray<string> = ["--prefix", "B/", "--value", "1"]) =>
+  live(
+    Effect.gen(function* () {
+      const file = `${yield* emptyFolder}/list`
+      yield* (yield* FileSystem.FileSystem).writeFile(file, Buffer.from(input))
+      return yield* ask("no://node", ["import", "--dry-run", ...flags, file])
+    })
+  )
+
+it.live("a dry run prints each key once, and the warnings and the format on standard error", () =>
+  Effect.map(dryRun(":: a.example b.example\n:: a.example\n192.0.2.1 c.example"), ({ exitCode, stderr, stdout }) => {
+    assert.deepStrictEqual([exitCode, stdout], [0, "B/a.example\nB/b.example\n"])
+    assertMentions(stderr, "line 3", "c.example", "hosts file", "2 keys")
+    assert.notInclude(stderr, "a.example")
+  })
+)
+
+it.live("a dry run of a listing leaves out what an import would", () =>
+  Effect.map(dryRun(jsonLines({ key: "a", value: 1 }, { key: "b", value: 1, node: "n" }), []), ({ stderr, stdout }) => {
+    assert.strictEqual(stdout, "a\n")
+    assertMentions(stderr, "JSON", "announced")
+  })
+)
+
+it.live("what is probably not meant is imported, and summed up with a count and an example", () => {
+  const local = ["10.0.0.0/8", "0.0.0.0/0", "::ffff:127.0.0.1", "fe80::1%eth0"]
+  const all = [...local, "192.0.2.7/24", "A.example", "b.example.", "172.32.0.0/16", "2001:DB8::/32"]
+  return Effect.map(dryRun(all.join("\n")), ({ exitCode, stderr, stdout }) => {
+    assert.deepStrictEqual([exitCode, stdout], [0, all.map((address) => `B/${address}\n`).join("")])
+    assertMentions(stderr, "4 entries", "10.0.0.0/8", "1 entry", "192.0.2.7/24", "line 5", "2 entries", "A.example")
+  })
+})
+
+it.live("a list that only allows is imported with a warning", () =>
+  Effect.map(dryRun("192.0.2.1 allow"), ({ stderr }) => assertMentions(stderr, "warning", "allows", "1 key"))
+)
+
+it.live("a compressed list is refused with the command that unpacks it", () =>
+  Effect.map(dryRun(gzipSync("192.0.2.1\n")), ({ exitCode, stderr }) => {
+    assert.strictEqual(exitCode, 2)
+    assertMentions(stderr, "gzip -dc", "FILE")
+  })
+)
+
+it.live.each<readonly [string, Buffer | string]>([
+  ["a column with an address in one row", "1,elf\n2,tag.example\n3,arm"],
+  ["a column of reporters after URLs", "1,http://a.example/x,c.example\n2,http://b.example/x,d.example"],
+  ["a column with its source", "1,source.example\n2,source.example"],
+  ["a flaw in the column before its sources", "1,a.example,c.example\n2,b..example,d.example"],
+  ["a column that a quoted comma shifts", '1,x,a.example\n2,"y, z",b.example\n3,x,c.example'],
+  ["a heading that looks like a domain", "id,source.ip\n1,192.0.2.1\n2,192.0.2.2"],
+  ["columns of attackers and targets", "1,192.0.2.1,192.0.2.8\n2,192.0.2.2,192.0.2.9"],
+  ["a row that allows", "-d a.example\n+d b.example"],
+  ["two entries in one rule", "ALL: a.example\nALL: b.example c.example"],
+  ["pairs that are not all ranges", "192.0.2.1,192.0.2.9\n192.0.2.7,192.0.2.2"],
+  ["netmasks", "192.0.2.0 255.255.255.0"],
+  ["leading zeros in a domain too", "192.000.002.001\n007.example"],
+  ["only forwarded domains", "server=/a.example/192.0.2.1"],
+  ["rules in UTF-16", Buffer.from("\uFEFF||a.example^\n", "utf16le")],
+  ["allowed networks in JSON", '{"deny":["192.0.2.0/24"],"allow":["192.0.2.0/28"]}'],
+  ["addresses and their networks in JSON", '[{"ip":"192.0.2.1","route":"192.0.2.0/24"}]']
+])("a file with %s is refused without a command, since none is right for all of it", ([, input]) =>
+  Effect.map(dryRun(input), ({ exitCode, stderr, stdout }) => {
+    assert.deepStrictEqual([exitCode, stdout], [2, ""])
+    assert.notInclude(stderr, "FILE")
+  })
+)
