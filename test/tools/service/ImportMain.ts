@@ -1,15 +1,17 @@
 /**
- * `npm run bench -- import`: `import` and `remove --prefix` of many keys at one node with `--data`, and the renewal of a blocklist at three.
- * Each goes over HTTP and over NATS. And what a check of the blocklist recipe takes during a renewal. Linux only.
+ * `npm run bench -- import`: `import` and `remove --prefix` of many keys at one node with `--data`, and the renewal of
+ * a blocklist at three. Each goes over HTTP and over NATS. And what requests to a service with the blocklist recipe
+ * take during a renewal. Linux only.
  */
+import { Agent, createServer, get } from "node:http"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as FileSystem from "effect/FileSystem"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { follow } from "../../../docs/examples/map/blocklist.ts"
-import { join } from "../../../src/promises.ts"
+import { guard } from "../../../docs/examples/map/blocklist.ts"
+import { join, type NodeMap } from "../../../src/promises.ts"
 import { cluster } from "../../nats/Servers.ts"
 import { emptyFolder, text } from "../../process/Executable.ts"
 import { median, quantile } from "../Results.ts"
@@ -34,7 +36,7 @@ interface Options {
   readonly keys: number
 }
 
-const prefix = "block/"
+const prefix = "block/list/"
 
 const listingOf = (keys: number): string =>
   indices(keys)
@@ -150,50 +152,88 @@ const renewal = (way: Way): Benchmark.Scenario<Options> => ({
   })
 })
 
-/** This process is the service: it joins the node that takes the import, and checks an address that is not blocked every few ms. */
-const recipe: Benchmark.Scenario<Options> = {
-  name: "recipe",
+const requestGapMs = 10
+
+/**
+ * Sends requests at a fixed rate during some work. Each is timed from when it was due, so those that a held event loop
+ * has kept from being sent count too. A hold is the time between two turns of a timer.
+ */
+const timeRequests = Effect.fnUntraced(function* (request: () => Promise<unknown>, work: Run<unknown>) {
+  const requests: Array<Promise<number>> = []
+  const readClocks = () => ({ wallMs: performance.now(), cpuMs: Usage.mainThreadCpuMs(process.pid) })
+  const began = readClocks()
+  let [last, holdMs, holdCpuMs] = [began, 0, 0]
+  const onTurn = (): void => {
+    const now = readClocks()
+    holdMs = Math.max(holdMs, now.wallMs - last.wallMs)
+    holdCpuMs = Math.max(holdCpuMs, now.cpuMs - last.cpuMs)
+    last = now
+    while (began.wallMs + requests.length * requestGapMs <= now.wallMs) {
+      const dueMs = began.wallMs + requests.length * requestGapMs
+      requests.push(request().then(() => performance.now() - dueMs))
+    }
+  }
+  const timer = setInterval(onTurn, 1)
+  yield* Effect.ensuring(
+    work,
+    Effect.sync(() => clearInterval(timer))
+  )
+  const latenciesMs = yield* attempt("request", () => Promise.all(requests))
+  return { p50: median(latenciesMs), p99: quantile(latenciesMs, 0.99), holdMs, holdCpuMs }
+})
+
+/** Starts a server behind the recipe's guard. Returns a function that asks it as a client with some address. */
+const serveGuarded = Effect.fnUntraced(function* (map: NodeMap) {
+  const [[port], agent] = [yield* freePorts(1), new Agent({ keepAlive: true })]
+  const listener = guard(map, (_, response) => response.end(), { addressOf: ({ headers }) => headers.from })
+  yield* Effect.acquireRelease(
+    Effect.sync(() => createServer({ keepAliveTimeout: 0 }, listener).listen(port, loopback)),
+    (server) => Effect.sync(() => server.close())
+  )
+  return (from: string): Promise<number | undefined> =>
+    new Promise((resolve, reject) => {
+      const options = { agent, headers: { from }, host: loopback, port }
+      get(options, (response) => resolve(response.resume().statusCode)).on("error", reject)
+    })
+})
+
+/** This process is the service, and its clients. The renewal is sent to its peer `n0`, or to its own node. */
+const recipe = (writer: "n0" | "service"): Benchmark.Scenario<Options> => ({
+  name: writer === "n0" ? "recipe" : "recipe-writer",
   rows: () => [
-    { id: "before", label: "µs a check before a renewal of networks, p50" },
-    { id: "during", label: "during it" },
-    { id: "ratio", label: "during ÷ before" },
-    { id: "duringTail", label: "µs a check during it, p99" }
+    { id: "beforeP50", label: "ms a request before a renewal of networks, p50" },
+    { id: "beforeP99", label: "p99" },
+    { id: "p50", label: "ms a request during it, p50" },
+    { id: "p99", label: "p99" },
+    { id: "holdMs", label: "longest hold of the event loop during it, ms" },
+    { id: "holdCpuMs", label: "in processor ms of its thread" }
   ],
   run: Effect.fnUntraced(function* (options) {
     const networks = indices(options.keys).map(
       (index) => `2001:db8:${(index >> 12).toString(16)}:${(index & 0xfff).toString(16)}::/64`
     )
     const file = yield* fileWith(networks.join("\n"))
-    const { flags, natsUrl, pids } = yield* startCluster(options.dist, 1, "http")
-    const importList = execute(options, ["import", ...flags, ...listFlags, file])
-    yield* importList
+    const [{ natsUrl, pids }, data] = [yield* startCluster(options.dist, 1, "nats"), yield* emptyFolder]
+    const importAt = (node: string) =>
+      execute(options, ["import", "--nats", natsUrl, "--cluster", cluster, "--node", node, ...listFlags, file])
+    yield* importAt("n0")
     const { map } = yield* Effect.acquireRelease(
-      attempt("join", () => join({ servers: natsUrl, cluster, node: "service" })),
+      attempt("join", () => join({ servers: natsUrl, cluster, data, node: "service" })),
       ({ close }) => Effect.promise(close)
     )
-    const isBlocked = follow(map)
-    const hasLast = attempt("check", () => isBlocked(networks.at(-1)?.replace("/64", "1") ?? ""))
-    yield* poll(hasLast, Boolean).pipe(within(120, "the recipe to block the last network"))
+    const statusFor = yield* serveGuarded(map)
+    const askAsLast = attempt("request", () => statusFor(networks.at(-1)?.replace("/64", "1") ?? ""))
+    yield* poll(askAsLast, (status) => status === 403).pipe(within(120, "the recipe to block the last network"))
     yield* Usage.untilIdle([...pids, process.pid], 300)
-    const checkMicrosDuring = Effect.fnUntraced(function* (work: Run<unknown>) {
-      const micros: Array<number> = []
-      const check = attempt("check", async () => {
-        const beganMs = performance.now()
-        await isBlocked("2001:db9::1")
-        micros.push(1000 * (performance.now() - beganMs))
-      })
-      yield* Effect.raceFirst(work, Effect.forever(Effect.delay(check, "2 millis")))
-      return micros
-    })
-    const [before, during] = [yield* checkMicrosDuring(Effect.sleep("1 second")), yield* checkMicrosDuring(importList)]
-    return {
-      before: median(before),
-      during: median(during),
-      ratio: median(during) / median(before),
-      duringTail: quantile(during, 0.99)
-    }
+    const lastVersion = attempt("entries", async () => (await map.entries(`${prefix}${networks.at(-1)}`))[0]?.version)
+    const oldVersion = yield* lastVersion
+    const untilRenewed = poll(lastVersion, (version) => version !== oldVersion).pipe(within(120, "the renewal"))
+    const request = () => statusFor("2001:db9::1")
+    const before = yield* timeRequests(request, Effect.sleep("1 second"))
+    const during = yield* timeRequests(request, Effect.andThen(importAt(writer), untilRenewed))
+    return { beforeP50: before.p50, beforeP99: before.p99, ...during }
   })
-}
+})
 
 const ways = ["http", "nats"] as const
 
@@ -207,7 +247,12 @@ const command = Command.make(
     dist: Benchmark.flags.dist,
     runs: Benchmark.flags.runs,
     keys: Benchmark.positive(Flag.Int("keys"), 100_000, "How many keys the file has"),
-    scenarios: Benchmark.selection("only", [...ways.map(importAndRemove), ...ways.map(renewal), recipe])
+    scenarios: Benchmark.selection("only", [
+      ...ways.map(importAndRemove),
+      ...ways.map(renewal),
+      recipe("n0"),
+      recipe("service")
+    ])
   },
   Effect.fnUntraced(function* ({ dist, keys, runs, scenarios }) {
     const table = yield* Benchmark.measureScenarios(scenarios, { dist: yield* Nodes.install(dist), keys }, runs)
