@@ -76,7 +76,7 @@ const unboundBlock = new RegExp(String.raw`^[ \t]*local-(${unboundZone.source}|$
 
 const unbound: Converter = {
   format: "a configuration of Unbound",
-  remedy: "import the domains that it blocks",
+  remedy: "import the names that it blocks, with --skip-invalid if some are no domains",
   isRule: matches(/^\s*local-(?:zone|data):\s/),
   isTaken: matches(unboundBlock),
   program: String.raw`${toAwk(unboundBlock)} { gsub(/"/, ""); sub(/\.$/, "", $2); print tolower($2) }`
