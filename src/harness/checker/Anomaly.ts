@@ -17,6 +17,12 @@ import * as Finding from "./Finding.ts"
 export interface Anomaly {
   /** Jepsen's name for it, such as `G1a` or `lost-write`. */
   readonly name: string
+  /**
+   * What reports call it, if `name` also stands for another finding. Default: `name`.
+   *
+   * @since 0.7.0
+   */
+  readonly label?: string
   /** One sentence that explains it and refers to the operations as #1, #2 and so on. */
   readonly text: string
   /** The operations that prove it. */
@@ -93,10 +99,11 @@ export const toFindings = (
   Finding.reportByKind(
     all,
     ({ name }) => name,
-    ({ category = defaultCategory, requests, text, value }) => ({
+    ({ category = defaultCategory, label, requests, text, value }) => ({
       text,
       operations: requests,
       ...(category && { category }),
+      ...(label === undefined ? {} : { label }),
       ...(value === undefined ? {} : { value })
     })
   )

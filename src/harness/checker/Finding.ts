@@ -51,6 +51,12 @@ export interface Finding {
    */
   readonly kind: string
   /**
+   * What reports call it. Default: `kind`, without its detail.
+   *
+   * @since 0.7.0
+   */
+  readonly label?: string
+  /**
    * Absent if the checker does not say. A search then allows that more time might have helped.
    *
    * @since 0.5.0
@@ -71,7 +77,7 @@ export interface Finding {
 }
 
 /** What a checker says about one occurrence. */
-export interface Occurrence extends Pick<Finding, "category" | "text" | "value" | "event"> {
+export interface Occurrence extends Pick<Finding, "category" | "label" | "text" | "value" | "event"> {
   /** Default: none. */
   readonly operations?: ReadonlyArray<Operation>
 }
@@ -125,8 +131,9 @@ export const reportByKind = <A>(
 /** Turns a finding into a warning. */
 export const asWarning = (finding: Finding): Finding => ({ ...finding, fails: false })
 
-/** The name of a kind, without the detail that follows its colon. */
-export const nameOf = ({ kind }: Pick<Finding, "kind">): string => kind.split(":", 1)[0] ?? kind
+/** The name of a finding in reports: its label, or else its kind without the detail that follows the colon. */
+export const nameOf = ({ kind, label }: Pick<Finding, "kind" | "label">): string =>
+  label ?? kind.split(":", 1)[0] ?? kind
 
 /** How much of a sentence determines its kind. */
 const maxPatternChars = 200

@@ -39,6 +39,7 @@ const meanings = new Map([
   ["incompatible-order", "two reads disagree on the order of a list"],
   ["duplicate-elements", "an append was applied twice"],
   ["lost-update", "transactions overwrote each other's updates"],
+  ["outage", "no healthy node of the map was ready, for too long"],
   ["lost-put", "a value of the map is gone, though nothing has replaced it"],
   ["resurrected", "a value of the map that was gone has come back"],
   ["expired-early", "a key expires before its time to live is over"],
