@@ -128,7 +128,7 @@ const formatProblems = (problems: ReadonlyArray<string>): ReadonlyArray<string> 
 
 /** The text report: statistics, problems, and the operations that prove the first of them. */
 const formatReport = (history: History, judgement: Verdict.Judgement): ReadonlyArray<string> => [
-  ...Record.toEntries(judgement.figures).flatMap(([name, figure]) =>
+  ...Record.toEntries(Figures.proven(judgement)).flatMap(([name, figure]) =>
     Terminal.entry(`${Figures.label(name).padEnd(14)}`, Figures.format(figure))
   ),
   ...ProblemText.format(ProblemText.withoutAnomalies(judgement)),

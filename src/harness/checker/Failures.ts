@@ -22,6 +22,9 @@ export const causeOf = ({ reason = "" }: Operation): Cause => {
   return malformedReply.test(reason) ? "malformed-reply" : "error"
 }
 
+/** Whether a node was asked anything. A client that leaves on purpose is an operation too, but sends nothing. */
+export const isRequest = ({ reason }: Operation): boolean => reason !== left
+
 const ms = (time: number): string => `${Words.number(time)} ms`
 
 /** Describes an operation that did not succeed as #1: its node, its time and its cause. */
@@ -42,7 +45,7 @@ const unsuccessful = (operations: ReadonlyArray<Operation>): ReadonlyArray<Opera
 /** The operations of each request type that never succeeded. */
 const neverSucceeded = (operations: ReadonlyArray<Operation>): ReadonlyArray<Arr.NonEmptyReadonlyArray<Operation>> =>
   Object.values(Arr.groupBy(operations, ({ f }) => f)).filter(
-    (same) => same[0].reason !== left && same.every(({ ending }) => ending !== "ok")
+    (same) => isRequest(same[0]) && same.every(({ ending }) => ending !== "ok")
   )
 
 type Exchanges = Pick<History, "operations" | "transmissions" | "unended">
@@ -137,7 +140,7 @@ export const findMalformedReplies = (operations: ReadonlyArray<Operation>): Read
 
 /** Finds the nodes that answered no request while others did. That violates no rule of Maelstrom's. */
 export const findUnresponsiveNodes = (operations: ReadonlyArray<Operation>): ReadonlyArray<Finding.Finding> => {
-  const requests = operations.filter(({ reason }) => reason !== left)
+  const requests = operations.filter(isRequest)
   const answering = new Set(requests.flatMap(({ node, reason }) => (reason === Unanswered.timedOut ? [] : [node])))
   const unanswered = answering.size === 0 ? [] : requests.filter(({ node }) => !answering.has(node))
   const names = Words.shortList([...new Set(unanswered.map(({ node }) => node))])

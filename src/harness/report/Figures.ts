@@ -1,7 +1,30 @@
 /**
- * Labels, explanations and number formats for the figures that checkers return.
+ * Which figures of a run are shown to people, with their labels, explanations and number formats.
  */
+import * as Record from "effect/Record"
 import { number } from "../../node/text/Words.ts"
+import { finalReadFailed, isRequest } from "../checker/Failures.ts"
+import { nameOf } from "../checker/Finding.ts"
+import type { Judgement } from "../checker/Verdict.ts"
+import type { History } from "../history/History.ts"
+
+/** The figures to show. `lost` is left out if values count as lost only because the final reads did not succeed. */
+export const proven = ({ figures, findings = [] }: Judgement): Judgement["figures"] => {
+  const names = new Set(findings.map(nameOf))
+  return names.has(finalReadFailed) && !names.has("lost") ? Record.remove(figures, "lost") : figures
+}
+
+/** How many requests clients sent, and the share that succeeded. */
+export interface RequestCounts {
+  readonly count: number
+  readonly successRate: number
+}
+
+/** Unlike the verdict's `ops` and `availability`, which are Maelstrom's, this leaves out the clients that left. */
+export const countRequests = ({ operations }: History): RequestCounts => {
+  const count = operations.filter(isRequest).length
+  return { count, successRate: count === 0 ? 1 : operations.filter(({ ending }) => ending === "ok").length / count }
+}
 
 /** The label of a figure: `in_doubt` becomes "in doubt". */
 export const label = (name: string): string => name.replaceAll("_", " ")

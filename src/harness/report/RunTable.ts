@@ -96,6 +96,9 @@ const formatCells = (
     .join(" ")
     .trimEnd()
 
+const summariseProven = (outlines: ReadonlyArray<Outline>): Summary =>
+  summarise(outlines.map((outline) => ({ ...outline, figures: Figures.proven(outline) })))
+
 const figureOf = (summary: Summary, path: string): Figure | undefined => new Map(Object.entries(summary)).get(path)
 
 const cellsOf = (summary: Summary, columns: ReadonlyArray<Column>, of: keyof Figure): ReadonlyArray<string> =>
@@ -126,7 +129,7 @@ export const header = (outline: Outline): ReadonlyArray<string> => {
 /** The columns as data, for the overview page: each with its name, its formatter, and its number for each run. */
 export const columnData = (outlines: ReadonlyArray<Outline>) => {
   const [first] = outlines
-  const summaries = outlines.map((outline) => summarise([outline]))
+  const summaries = outlines.map((outline) => summariseProven([outline]))
   return (first === undefined ? [] : columnsOf(first)).map(({ name, path, text }) => ({
     name,
     text,
@@ -159,7 +162,7 @@ export const row = (outline: Outline): string => {
     // The longest verdict would take a third of the terminal.
     TextReport.verdictOf(outline.valid, outline.complete).replace("validity unknown", "unknown"),
     columns,
-    cellsOf(summarise([outline]), columns, "mean")
+    cellsOf(summariseProven([outline]), columns, "mean")
   )
 }
 
@@ -176,7 +179,7 @@ export const footer = (outlines: ReadonlyArray<Outline>, runs: number): Readonly
   const [first] = outlines
   if (first === undefined) return []
   const columns = columnsOf(first)
-  const summary = summarise(outlines)
+  const summary = summariseProven(outlines)
   const meanings = legend(outlines)
   const count = (isGood: (outline: Outline) => boolean) =>
     `${Words.number(outlines.filter(isGood).length)} of ${Words.number(outlines.length)}`

@@ -19,7 +19,6 @@ import * as ProblemText from "./ProblemText.ts"
 import { logTail, shortenSentence } from "./PlainText.ts"
 import * as Figures from "./Figures.ts"
 import { descriptorOf } from "../faults/Fault.ts"
-import { left } from "../history/History.ts"
 import { formatLocation } from "../checker/Defects.ts"
 import * as Terminal from "./Terminal.ts"
 import * as Words from "../../node/text/Words.ts"
@@ -264,14 +263,9 @@ const broadcastLines = (report: Report.BroadcastReport, options: Options): Reado
   ]
 }
 
-/** Whether values count as lost only because the final reads did not succeed. */
-const isLossUnproven = ({ signature = [] }: Verdict.Verdict): boolean =>
-  !signature.includes("lost") && signature.some((kind) => kind.startsWith(Failures.finalReadFailed))
-
 /** The checker's figures and problems, for workloads other than broadcast. Anomalies are shown with their evidence. */
 const checkerLines = ({ verdict }: Report.Report): ReadonlyArray<string> => [
-  ...Object.entries(verdict.figures).flatMap(([name, figure]) => {
-    if (name === "lost" && isLossUnproven(verdict)) return []
+  ...Object.entries(Figures.proven(verdict)).flatMap(([name, figure]) => {
     const meaning = Figures.meaning(name)
     return entry(
       Figures.label(name).padEnd(14),
@@ -288,13 +282,18 @@ const requests = (report: Report.Report): string => {
     const { attempt_count } = report.verdict.set
     return `${plural(attempt_count, "broadcast", "broadcasts")}, ${plural(verdict.ops - attempt_count, "read", "reads")}`
   }
-  const asked = history.operations.filter(({ reason }) => reason !== left)
-  const leftCount = history.operations.length - asked.length
-  const byType = Record.toEntries(Arr.groupBy(asked, ({ f }) => f))
-  return [
-    ...byType.map(([f, same]) => `${number(same.length)} ${f}`),
-    ...(leftCount === 0 ? [] : [plural(leftCount, "client that left", "clients that left")])
-  ].join(", ")
+  const byType = Record.toEntries(Arr.groupBy(history.operations.filter(Failures.isRequest), ({ f }) => f))
+  return byType.map(([f, same]) => `${number(same.length)} ${f}`).join(", ")
+}
+
+const requestLines = (report: Report.Report): ReadonlyArray<string> => {
+  const { count, successRate } = Figures.countRequests(report.history)
+  const leftCount = report.history.operations.length - count
+  return entry(
+    "requests      ",
+    (count === 0 ? "none" : `${requests(report)}, ${percent(successRate)} succeeded`) +
+      (leftCount === 0 ? "" : `; ${plural(leftCount, "client", "clients")} left on purpose`)
+  )
 }
 
 const faults = ({ history }: Report.Report): ReadonlyArray<string> => {
@@ -336,10 +335,7 @@ export const account = (report: Report.Report, options: Options = {}): ReadonlyA
   const { net } = verdict
   const isBroadcast = Report.isBroadcast(report)
   const figures = [
-    ...entry(
-      "requests      ",
-      verdict.ops === 0 ? "none" : `${requests(report)}, ${percent(verdict.availability)} succeeded`
-    ),
+    ...requestLines(report),
     ...latencyLines(verdict),
     ...entry(
       "between nodes ",

@@ -62,7 +62,7 @@ describe("a run that breaks the rules of its workload", () => {
     const sent = answered({ type: "send", key: "7", msg: 1 }, { type: "send_ok", offset: 0 })
     const polled = answered({ type: "poll", offsets: { 7: 0 } }, { type: "poll_ok", msgs: { 7: [[0, 1]] } }, { at: 50 })
     const html = page(Report.assess(Scenario.defaults, kafka(), happened<KafkaOperation>([sent, polled, crash])))
-    assertMentions(html, "2 of 3 requests", "crash", "Availability", "66.7", "of 3 requests")
+    assertMentions(html, "All 2 requests", "Availability", "100.0", "of 2 requests")
   })
 
   it("the page begins with the first anomalies and their requests", () => {

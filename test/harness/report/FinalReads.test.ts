@@ -5,6 +5,10 @@ import { assert, it } from "@effect/vitest"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
 import type { History } from "../../../src/harness/history/History.ts"
+import { page } from "../../../src/harness/report/page/Page.ts"
+import { pageData } from "../../../src/harness/report/page/PageData.ts"
+import { columnData } from "../../../src/harness/report/RunTable.ts"
+import { outline } from "../../../src/harness/report/Summary.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { broadcast } from "../../../src/harness/workload/Broadcast.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
@@ -39,6 +43,25 @@ it("a broadcast whose final reads time out has no missing value", () => {
   const add = { type: "broadcast", message: 7 }
   const history = slowSet(add, "messages").history({ nodes }) as History<Report.BroadcastOperation>
   assertOnlySlow(Report.assessBroadcast(Scenario.defaults, broadcast, history))
+})
+
+const addition = { type: "add", element: 7 }
+
+/** The final read of n0 times out, and that of n1 lacks a value. */
+const lossy = new Script()
+  .ask("n0", addition, { type: "add_ok" }, [10, 11])
+  .ask("n0", { type: "read" }, undefined, [900, 5900])
+  .ask("n1", { type: "read" }, { type: "read_ok", value: [] }, [900, 901])
+
+it.each([
+  { what: "no final read is answered", script: slowSet(addition, "value"), count: undefined },
+  { what: "an answered read lacks a value", script: lossy, count: 1 }
+])("terminal, page and table of runs agree on the lost values if $what", ({ count, script }) => {
+  const report = script.report(gSet, { nodes })
+  assert.strictEqual(report.verdict.figures["lost"], 1)
+  assert.strictEqual(/^lost +1/m.test(textOf(report)), count !== undefined)
+  assert.strictEqual(page(pageData(report, "")).includes("<dt>Lost"), count !== undefined)
+  assert.deepStrictEqual(columnData([outline(report)]).find(({ name }) => name === "lost")?.numbers, [count])
 })
 
 const poll = (offset: number) => ({ type: "poll", offsets: { k: offset } })

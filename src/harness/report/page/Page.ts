@@ -68,8 +68,8 @@ const valueFigures = ({ set, spread }: NonNullable<PageData["values"]>): Readonl
 }
 
 /** The checker's figures, for workloads other than broadcast. */
-const checkerFigures = ({ figures: found }: PageData["verdict"]): ReadonlyArray<string> =>
-  Object.entries(found).map(([name, value]) =>
+const checkerFigures = (verdict: PageData["verdict"]): ReadonlyArray<string> =>
+  Object.entries(Figures.proven(verdict)).map(([name, value]) =>
     figure(
       escape(Words.capitalize(Figures.label(name))),
       Figures.format(value),
@@ -85,8 +85,8 @@ const latencyFigure = ({ latencies }: PageData["verdict"]): ReadonlyArray<string
   return [figure("Request latency, median", Figures.formatLatency(all["0.5"]), hint)]
 }
 
-const figures = ({ values, verdict }: PageData): string => {
-  const { availability, net, ops, quiet } = verdict
+const figures = ({ requests, values, verdict }: PageData): string => {
+  const { net, quiet } = verdict
   const { servers } = net
   return [
     figure(
@@ -94,7 +94,7 @@ const figures = ({ values, verdict }: PageData): string => {
       number(servers.msgs_per_op, 2),
       `${number(servers.msg_count)} between nodes, ${Words.size(servers.bytes)}`
     ),
-    figure("Availability", percent(availability), `of ${number(ops)} requests succeeded`),
+    figure("Availability", percent(requests.successRate), `of ${number(requests.count)} requests succeeded`),
     ...latencyFigure(verdict),
     ...(values === undefined ? checkerFigures(verdict) : valueFigures(values)),
     figure("Messages when quiet", number(quiet.server_messages), "from 3 s after the last change")
@@ -244,7 +244,7 @@ export const page = (data: PageData): string => {
 <h1>A run of ${escape(workload)} <span class="verdict">${verdictLine(data)}</span></h1>
 <p class="headline">${sentence(headline)}</p>
 <p>${sentence(describeScenario(scenario))} · seed ${scenario.seed}</p>
-${(data.verdict.ineffective_faults ?? []).map(({ text }) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
+${data.caveats.map((text) => `<p><strong>Warning:</strong> ${escape(text)}.</p>`).join("")}
 ${terms(data)}
 </header>
 ${Findings.failures(data)}

@@ -15,6 +15,8 @@ import { descriptorOf } from "../../faults/Fault.ts"
 import { key, type Value } from "../../../node/protocol/Value.ts"
 import type { Told } from "../../drivers/Scenario.ts"
 import * as Evidence from "../evidence/Evidence.ts"
+import * as Figures from "../Figures.ts"
+import { caveats } from "../ProblemText.ts"
 import { headline } from "../recording/Headline.ts"
 import { record } from "../recording/Recorder.ts"
 import * as Recording from "../recording/Recording.ts"
@@ -91,6 +93,9 @@ export interface PageData {
   readonly command: string
   readonly workload: string
   readonly verdict: Verdict
+  readonly requests: Figures.RequestCounts
+  /** The warnings about the run itself. */
+  readonly caveats: ReadonlyArray<string>
   /** The run in a sentence or two. */
   readonly headline: string
   /** The evidence for the first findings. */
@@ -249,6 +254,8 @@ export const pageData = (report: Report.Report<Told>, command: string): PageData
     command,
     workload,
     verdict,
+    requests: Figures.countRequests(history),
+    caveats: caveats(report),
     headline: headline(report, recording),
     evidence,
     servers: [...history.nodes, ...history.services],

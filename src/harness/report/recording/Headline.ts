@@ -2,7 +2,7 @@
  * The headline of a run, in a sentence or two: its worst fault and its outcome.
  */
 import * as Record from "effect/Record"
-import { type Cause, causeOf } from "../../checker/Failures.ts"
+import { type Cause, causeOf, isRequest } from "../../checker/Failures.ts"
 import { shortenSentence } from "../PlainText.ts"
 import { isDisturbed } from "../../checker/propagation/Trace.ts"
 import * as Report from "../../checker/Report.ts"
@@ -106,15 +106,15 @@ const describeRecovery = (recording: Recording, { period }: WorstFault, faults: 
   return `Every node had everything ${formatDuration(convergedMs - period.to)} after that${isDisturbed(period, faults, convergedMs) ? ", with other faults meanwhile" : ""}.`
 }
 
-const causeWords: Record<Cause, string> = {
+const causeWords: Record<Exclude<Cause, "client-crash">, string> = {
   error: "got an error",
   timeout: "got no reply",
-  "malformed-reply": "got a malformed reply",
-  "client-crash": "stood for a planned crash of a client"
+  "malformed-reply": "got a malformed reply"
 }
 
-/** Counts the requests as the verdict does, by outcome. */
-const describeAvailability = ({ history: { operations } }: Report.Report): string => {
+/** Counts the requests by outcome. */
+const describeAvailability = ({ history }: Report.Report): string => {
+  const operations = history.operations.filter(isRequest)
   if (operations.length === 0) return "No client asked for anything."
   const requests = plural(operations.length, "request", "requests")
   const failed = operations.filter(({ ending }) => ending !== "ok")

@@ -3,6 +3,7 @@
  */
 import { key } from "../../../node/protocol/Value.ts"
 import * as Anomaly from "../../checker/Anomaly.ts"
+import { isRequest } from "../../checker/Failures.ts"
 import { type Carriage, carriages } from "../../checker/propagation/Propagation.ts"
 import { reason } from "../../checker/set/Forgotten.ts"
 import { descriptorOf } from "../../faults/Fault.ts"
@@ -93,7 +94,10 @@ const focusOperation = (operations: ReadonlyArray<Operation>, { operations: cite
 /** Builds the recording of a run, which opens on the first failure in the evidence. */
 export const record = (report: Report.Report, evidence: ReadonlyArray<Evidence> = []): Recording => {
   const { history, verdict } = report
-  const { lastRequestsAt, nodes, operations, transmissions } = history
+  const { lastRequestsAt, nodes, transmissions } = history
+  const cited = new Set(evidence.flatMap((one) => one.operations))
+  // A client that leaves would be drawn like a request that failed.
+  const operations = history.operations.filter((one) => isRequest(one) || cited.has(one))
   const services = history.services.filter((name) => transmissions.some(({ dest }) => dest === name))
   const isBroadcast = Report.isBroadcast(report)
   const [names, types, keys, reasons] = [

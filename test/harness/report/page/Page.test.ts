@@ -118,3 +118,17 @@ describe("the page", () => {
     assert.match(html, /<td>[^<]*\b0 of 1\b[^<]*\b0\.0 %[^<]*50\.0 %/)
   })
 })
+
+it("the page of a run warns of an overloaded machine", () => {
+  assert.include(page(pageData(happened({ overload: "the tester was held up" }), "")), "the tester was held up")
+})
+
+it("an outage of the map keeps its kind in the verdict, and is not explained by --availability", () => {
+  const anomalies = [{ name: "unavailable", label: "outage", text: "nobody serves", requests: [] }]
+  const check = () => ({ valid: false, complete: true, problems: [], figures: {}, anomalies })
+  const report = Report.assess(Scenario.defaults, { name: "map", check }, history([]))
+  assert.deepStrictEqual(report.verdict.signature, ["unavailable"])
+  const html = page(pageData(report, ""))
+  assert.match(html, /<h2>.*outage.*ready/)
+  assert.notInclude(html, "--availability")
+})
