@@ -99,14 +99,20 @@ it.live("every run of a search has a node n0, also the one that is like that of 
   )
 )
 
-it.live("a search says first that a program fails only with more nodes than its challenge has", () =>
+it.live.each([
+  { limit: "1000", isCited: true },
+  { limit: "20", isCited: false }
+])("a search of short runs cites the challenge for a node that echoes $limit times: $isCited", ({ isCited, limit }) =>
   live(
     Effect.gen(function* () {
-      const [bin, out] = [`${root}/test/harness/drivers/process/nodes/three.cjs`, yield* emptyFolder]
-      const flags = "-w unique-ids --rate 20 --time-limit 1 --runs 4 --jobs 1".split(" ")
-      const { exitCode, lines } = yield* run("", { args: ["search", "--bin", bin, ...flags, "--out", out] })
+      const [bin, out] = [`${root}/test/harness/drivers/process/nodes/echoes-alone.cjs`, yield* emptyFolder]
+      const flags = "-w echo --rate 5 --time-limit 1 --concurrency 1n --runs 1 --jobs 1".split(" ")
+      const { exitCode, stdout } = yield* run("", {
+        args: ["search", "--bin", bin, ...flags, "--out", out, "--", limit]
+      })
       assert.strictEqual(exitCode, 1)
-      assertMentions(lines.slice(0, 3).join("\n"), "5 nodes", "--node-count 3", "duplicate-id")
+      assertMentions(stdout, "wrong-echo", "3 nodes", "--node-count 1", "--time-limit 10")
+      assert.strictEqual(stdout.includes("challenge"), isCited)
     })
   )
 )

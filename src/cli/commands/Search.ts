@@ -17,7 +17,7 @@ import * as Scenario from "../../harness/drivers/Scenario.ts"
 import { unsupportedReason } from "../../harness/drivers/Validation.ts"
 import * as Faults from "../../harness/faults/Fault.ts"
 import { flagOf } from "../../harness/playground/Flags.ts"
-import type { FullTally, State } from "../../harness/search/Exploration.ts"
+import { type State, summarize } from "../../harness/search/Exploration.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import * as Script from "../../harness/search/Script.ts"
 import * as SearchText from "../../harness/search/SearchText.ts"
@@ -151,11 +151,13 @@ interface Stage extends Pick<Searches.Options, "from" | "onProgress"> {
 /** Searches a subject in what is left of the budget, and prints the result. */
 const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: Searches.Subject<E, R>, stage: Stage) {
   const { defaultJobs, space, startedAt, ...progress } = stage
-  const { budget, json, runs } = given
+  const { budget, json, nemesis, runs } = given
   const { clientsPerNode, fixed } = space
-  const printTally = (tally: FullTally) =>
+  const printTally = (state: State) =>
     Console.log(
-      json ? JSON.stringify({ found: false, ...tally }) : SearchText.formatTally(tally, space.nemesis).join("\n")
+      json
+        ? JSON.stringify({ found: false, ...summarize(state, nemesis), overload: state.caveats.overload?.text })
+        : SearchText.formatTally(state, nemesis).join("\n")
     )
   const budgetMs = budget === undefined ? (runs === undefined ? Searches.defaultBudgetMs : Infinity) : 1000 * budget
   const tally = yield* Searches.execute(subject, {
@@ -173,6 +175,7 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
     jobs: given.jobs ?? defaultJobs,
     folder: Option.getOrUndefined(given.out),
     isJson: json,
+    nemesis,
     printTally
   })
   // What made a search switch to real time has not been judged until a run ends there.
@@ -182,12 +185,12 @@ const execute = Effect.fnUntraced(function* <E, R>(given: ParsedFlags, subject: 
   }
   if (tally.succeeded === 0) {
     return yield* new Process.NoResult({
-      message: "no request succeeded in any run; test with the same flags shows why"
+      message: "no request succeeded in any run; to see why, try test with the same flags"
     })
   }
   if (given.bin !== undefined && tally.inconclusive === tally.runs) {
     return yield* new Process.NoResult({
-      message: "no run could be judged in full; test with the same flags shows why"
+      message: "no run could be judged in full; to see why, try test with the same flags"
     })
   }
 })

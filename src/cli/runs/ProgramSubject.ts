@@ -8,10 +8,11 @@ import { requestTimeoutMs } from "../../harness/drivers/Driver.ts"
 import * as Divergence from "../../harness/drivers/lockstep/Divergence.ts"
 import * as Machine from "../../harness/drivers/process/Machine.ts"
 import * as Snapshot from "../../harness/drivers/Snapshot.ts"
+import * as Challenges from "../../harness/search/Challenges.ts"
 import * as LoadGuard from "../../harness/search/LoadGuard.ts"
 import { type Script, toScenario } from "../../harness/search/Script.ts"
 import { type Shrunk, simplifierOf } from "../../harness/search/Shrinker.ts"
-import { type Monitor, outcomeOf } from "../../harness/search/Trial.ts"
+import { doubt, type Monitor, outcomeOf } from "../../harness/search/Trial.ts"
 import * as Workloads from "../../harness/workload/Workloads.ts"
 import type { NodeId } from "../../node/protocol/Message.ts"
 import * as Bin from "../input/Bin.ts"
@@ -109,6 +110,18 @@ export const make = (
             trial: (script, monitor) => Effect.map(runInVirtualTime(script, monitor), (report) => outcomeOf(report)),
             runTwice
           }),
+    runChallenge: Effect.fnUntraced(function* (challenge) {
+      const { consistencyModels } = challenge
+      const script = Challenges.toScript(challenge, Program.quietMs(workload))
+      // No option of the search applies: those of the workload are the challenge's too.
+      const report = yield* Program.run(
+        program,
+        Program.runOf(script, workload, consistencyModels ? { consistencyModels } : {})
+      )
+      const { overload, unsupported } = report.history
+      if (unsupported !== undefined) return undefined
+      return overload === undefined ? outcomeOf(report) : doubt(outcomeOf(report))
+    }),
     simplify: Workloads.workloads[workload]((makeOne) => simplifierOf(makeOne(options))),
     adviseOnStart: Bin.adviseOnStart(program),
     writeRun: Effect.fnUntraced(

@@ -10,6 +10,8 @@ import * as Path from "effect/Path"
 import type * as Scope from "effect/Scope"
 import { Unsupported } from "../../harness/drivers/lockstep/Unsupported.ts"
 import * as Terminal from "../../harness/report/Terminal.ts"
+import * as CauseText from "../../harness/search/CauseText.ts"
+import type { Challenge } from "../../harness/search/Challenges.ts"
 import * as Conditions from "../../harness/search/Conditions.ts"
 import * as Exploration from "../../harness/search/Exploration.ts"
 import * as Lateness from "../../harness/search/Lateness.ts"
@@ -55,6 +57,8 @@ export interface Workers<E, R> {
 export interface Subject<E, R> {
   /** Prepares `count` parallel workers for the search. Shrinking in real time makes up to `jobs` runs at once. */
   readonly start: (count: number, jobs: number) => Effect.Effect<Workers<E, R>, never, R | Scope.Scope>
+  /** Runs the command of a challenge as `test` does; undefined if it cannot. Default: no challenge is cited. */
+  readonly runChallenge?: (challenge: Challenge) => Effect.Effect<Outcome | undefined, E, R>
   readonly simplify: Shrinker.Simplify
   /** A hint for nodes that do not start, if there is one. */
   readonly adviseOnStart?: Effect.Effect<string | undefined, never, R>
@@ -71,6 +75,8 @@ export interface Options {
   readonly fixedOf: (script: Script.Script) => Settings
   /** How the run with this index is drawn under other conditions. Default: the user has chosen them all. */
   readonly conditions?: (index: number) => Pick<Conditions.Options<never, never>, "draw" | "fixed">
+  /** The kinds of fault that the search is to test. Default: none. */
+  readonly nemesis?: ReadonlyArray<string>
   readonly budget: Exploration.Budget
   /** The limit on the time of shrinking. What the search has left of its budget is added: up to half as much. */
   readonly shrinkMs: number
@@ -86,7 +92,7 @@ export interface Options {
   /** Called whenever a run of the search has ended. */
   readonly onProgress?: (state: Exploration.State) => void
   /** Prints what was tried, if the search ends or is interrupted without a confirmed failure. Default: nothing. */
-  readonly printTally?: (tally: Exploration.FullTally) => Effect.Effect<void>
+  readonly printTally?: (state: Exploration.State) => Effect.Effect<void>
 }
 
 /** The default limit on the time of a search, and on that of a shrink. */
@@ -109,17 +115,13 @@ const writeScript = Effect.fnUntraced(
 /** A failing run, before and after shrinking. */
 interface Found extends Preference.FailedRun {
   readonly shrunk: Shrinker.Shrunk
-  /** The sentence that names the condition which the failure needs, if there is one. */
-  readonly cause?: string | undefined
+  readonly explanation?: CauseText.Explanation | undefined
+  /** Whether the smallest script has failed again when it was replayed. Default: false. */
+  readonly hasRepeated?: boolean
 }
 
-/** What is wrong with a run. It is printed first, because a reader may get no further. */
-const formatWhy = (cause: string | undefined, { evidence }: Failure): ReadonlyArray<string> => [
-  ...(cause === undefined ? [] : Terminal.wrap(cause, Terminal.terminalWidth)),
-  ...evidence
-]
-
-const formatFound = ({ cause, failure, index, shrunk }: Found, command: string, isJson: boolean): string => {
+const formatFound = (found: Found, command: string, isJson: boolean): string => {
+  const { explanation, failure, hasRepeated = false, index, shrunk } = found
   const { ending, repeats, runs, smallest } = shrunk
   const { seed } = failure.script
   if (isJson) {
@@ -129,7 +131,7 @@ const formatFound = ({ cause, failure, index, shrunk }: Found, command: string, 
       run: index + 1,
       seed,
       kind,
-      cause,
+      cause: explanation?.text,
       evidence,
       shrink_runs: runs,
       ending,
@@ -140,12 +142,12 @@ const formatFound = ({ cause, failure, index, shrunk }: Found, command: string, 
   }
   const origin = `Run ${number(index + 1)} (seed ${seed}) fails: ${SearchText.formatSize(failure.script)}.`
   return [
-    ...formatWhy(cause, smallest),
+    ...CauseText.formatWhy(smallest, explanation),
     "",
     ...Terminal.wrap(`${origin} ${SearchText.formatEnding(shrunk)}`, Terminal.terminalWidth),
     ...SearchText.formatRun(smallest),
     "",
-    `This ${ending === "not-deterministic" ? "tries again" : "repeats it"}:`,
+    `This ${hasRepeated ? "repeats it" : "tries again"}:`,
     `  ${command}`
   ].join("\n")
 }
@@ -167,9 +169,7 @@ const formatOther = ({ failure, index }: Preference.FailedRun): string =>
     ...failure.evidence
   ].join("\n")
 
-const noTimeForConditions =
-  "Time ran out while trying the latency and the other settings of the challenge,\n" +
-  "so the nodes may still pass with those. Raise --budget to find out."
+const noTimeForConditions = "Time ran out while trying the run under other conditions. Raise --budget for that."
 
 const formatSearching = (runs: number, failed: Preference.FailedRun | undefined, elapsedMs: number): string =>
   `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, ` +
@@ -197,21 +197,15 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   let state = from
   let found: Found | undefined
   let others: ReadonlyArray<Preference.FailedRun> = []
-  let causeOfDoubted: string | undefined
-  const warnings = new Map<string, string>()
-  const keepWarnings = (index: number, outcome: Outcome): void => {
-    for (const [kind, lines] of outcome.warnings ?? []) {
-      if (!warnings.has(kind))
-        warnings.set(kind, [`Run ${number(index + 1)} does not fail, but:`, ...lines, ""].join("\n"))
-    }
-  }
+  let explanationOfDoubted: CauseText.Explanation | undefined
   const current = (): Found | undefined => found
 
   const endWithoutFinding = Effect.gen(function* () {
     const [doubted] = state.failures
-    if (doubted !== undefined) yield* Console.error([...formatWhy(causeOfDoubted, doubted.failure), ""].join("\n"))
-    for (const warning of warnings.values()) yield* Console.error(warning)
-    yield* options.printTally?.(state.tally) ?? Effect.void
+    if (doubted !== undefined)
+      yield* Console.error([...CauseText.formatWhy(doubted.failure, explanationOfDoubted), ""].join("\n"))
+    for (const warning of SearchText.formatWarnings(state, options.nemesis ?? [])) yield* Console.error(warning)
+    yield* options.printTally?.(state) ?? Effect.void
     if (doubted === undefined) return
     const command = subject.replayCommand(yield* writeScript(doubted.failure.script, folder), undefined)
     return yield* new Process.NoResult({ message: formatDoubted(doubted, command) })
@@ -243,7 +237,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       run: (index, monitor) =>
         Lateness.runAndSettle(index === 0 ? trialOfFirst : trial, scriptOf(index), monitor, {
           isRealTime: guard !== undefined
-        }).pipe(Effect.tap((outcome) => Effect.sync(() => keepWarnings(index, outcome)))),
+        }),
       ...(guard === undefined
         ? { preference: Preference.earliest, maxBudgetShare }
         : {
@@ -281,11 +275,16 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
             duration: shrinkMs,
             orElse: () => line.clear.pipe(Effect.andThen(Console.error(noTimeForConditions)), Effect.as(undefined))
           })
+    const explainWithChallenge = Effect.fnUntraced(function* (cause: Conditions.Cause | undefined, failure: Failure) {
+      if (cause === undefined) return undefined
+      const outcome = yield* Exploration.within(shrinkMs, subject.runChallenge?.(cause.challenge) ?? Effect.undefined)
+      return CauseText.explainCause(cause, failure, outcome && { ...outcome, isRealTime: runner.isRealTime })
+    })
     const first = current()
     if (first === undefined) {
       // A run that is slow under some condition takes long to confirm, so it is often still in doubt by now.
       const [doubted] = state.failures
-      causeOfDoubted = doubted && (yield* findCause(doubted))?.text
+      explanationOfDoubted = doubted && (yield* explainWithChallenge(yield* findCause(doubted), doubted.failure))
       return
     }
     const { failure, index } = first
@@ -295,19 +294,25 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     // If even the first run cannot be made, the program is the cause, and no script would help.
     if (!failure.hasRun && (index === 0 || state.tally.requests === 0)) {
       const hint = yield* subject.adviseOnStart ?? Effect.undefined
+      const why = CauseText.formatWhy(failure, yield* explainWithChallenge(cause, failure))
       return yield* new Process.NoResult({
-        message: [...formatWhy(cause?.text, failure), ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
+        message: [...why, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
       })
     }
     if (hasDiverged || !failure.hasRun) {
       const ending = hasDiverged ? "not-deterministic" : "cannot-run"
-      found = { ...first, cause: cause?.text, shrunk: { ...first.shrunk, ending } }
+      found = {
+        ...first,
+        explanation: yield* explainWithChallenge(cause, failure),
+        shrunk: { ...first.shrunk, ending }
+      }
       return
     }
     const explain = (shrunk: Shrinker.Shrunk): Found => ({
       ...first,
       shrunk,
-      cause: cause?.isIn(shrunk.smallest.script) === true ? cause.text : undefined
+      explanation:
+        cause && Conditions.isIn(cause, shrunk.smallest.script) ? CauseText.explainCause(cause, failure) : undefined
     })
     found = explain(first.shrunk)
     phase = "shrinking"
@@ -320,14 +325,20 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       realTimeJobs: runner.isRealTime ? jobs : undefined,
       onProgress: (partial) => (found = explain({ ...partial, ending: "interrupted" }))
     })
-    found = explain(shrunk)
-    if (found.cause !== undefined) return
-    phase = "explaining"
-    const other = cause && (yield* findCause(first, shrunk.smallest.script))
+    const { ending, repeats, smallest } = shrunk
     found = {
-      ...found,
-      cause: other?.text ?? (yield* Exploration.within(shrinkMs, Conditions.explainSlowness(runner, shrunk)))
+      ...explain(shrunk),
+      hasRepeated: runner.isRealTime ? repeats !== undefined : ending !== "not-deterministic"
     }
+    phase = "explaining"
+    const remaining =
+      cause && (Conditions.isIn(cause, smallest.script) ? cause : yield* findCause(first, smallest.script))
+    if (remaining !== undefined) {
+      found = { ...found, explanation: yield* explainWithChallenge(remaining, failure) }
+      return
+    }
+    const longerMs = yield* Exploration.within(shrinkMs, Conditions.findSufficientQuiet(runner, shrunk))
+    if (longerMs !== undefined) found = { ...found, explanation: CauseText.explainSlowness(smallest, longerMs) }
   }).pipe(Effect.scoped)
 
   const print = Effect.fnUntraced(function* (result: Found) {

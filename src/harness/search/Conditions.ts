@@ -1,18 +1,19 @@
 /**
- * Finds the condition that a failure needs: a setting that the search has drawn, and that the workload's challenge does not have.
+ * Finds the condition that exposes a failure: a setting that the search has drawn, and that the workload's challenge
+ * does not have.
  *
- * The failing run is drawn again as flags would fix it. If it passes with all settings of the challenge, the cause is the setting in
- * which a failing and a passing run differ. Another size or load makes another run, which a rare bug passes by chance. So such a
- * setting is tried with several seeds, and is blamed only if all of them fail with it, and none without.
+ * The failing run is drawn again as flags would fix it. If it passes within the limits of the challenge, the cause is
+ * the setting in which a failing and a passing run differ. Another size or load makes another run, which a rare bug
+ * passes by chance. So such a setting is tried with several seeds, and is blamed only if all of them fail with it, and
+ * none without. These runs are mostly far smaller than the challenge, so they do not show that the nodes pass that.
  */
 import * as Effect from "effect/Effect"
 import * as Option from "effect/Option"
 import * as Stream from "effect/Stream"
 import * as Struct from "effect/Struct"
-import { number, plural } from "../../node/text/Words.ts"
 import { clientCount } from "../drivers/Requests.ts"
 import * as Scenario from "../drivers/Scenario.ts"
-import { candidatesFor, type Challenge } from "./Challenges.ts"
+import { candidatesFor, type Challenge, type Values } from "./Challenges.ts"
 import { durationOf, shortenWaits, truncate, withQuiet } from "./Edits.ts"
 import { type Script, toScenario } from "./Script.ts"
 import type { Shrunk } from "./Shrinker.ts"
@@ -24,9 +25,6 @@ export interface Fixed extends Settings {
   readonly clientsPerNode?: number | undefined
 }
 
-/** The settings of a run or of a challenge. */
-type Values = Omit<Challenge, "name">
-
 /** The settings that a search draws, the most telling first. */
 const conditions = [
   "latency",
@@ -37,7 +35,9 @@ const conditions = [
   "rate",
   "time_limit"
 ] as const
-type Condition = (typeof conditions)[number]
+
+/** A setting that may expose a failure. */
+export type Condition = (typeof conditions)[number]
 
 /** A run keeps its requests and faults when one of these changes, so one seed shows the effect. */
 const paired: ReadonlySet<Condition> = new Set(["latency", "latency_dist", "topology"])
@@ -48,17 +48,6 @@ const differs = (one: Condition, run: Values, challenge: Values): boolean => {
   if (one === "topology") return run.node_count > 2 && run[one] !== challenge[one]
   return one === "node_count" ? run[one] !== challenge[one] : run[one] > challenge[one]
 }
-
-/** How each setting is written: in a sentence, and as a flag. */
-const wordsFor = ({ clientsPerNode, latency, latency_dist, node_count, rate, time_limit, topology }: Values) => ({
-  latency: { text: `a latency of ${number(latency)} ms`, flag: `--latency ${latency}` },
-  latency_dist: { text: `${latency_dist} latency`, flag: `--latency-dist ${latency_dist}` },
-  topology: { text: `the topology ${topology}`, flag: `--topology ${topology}` },
-  node_count: { text: plural(node_count, "node", "nodes"), flag: `--node-count ${node_count}` },
-  clientsPerNode: { text: `${number(clientsPerNode)} clients for each node`, flag: `--concurrency ${clientsPerNode}n` },
-  rate: { text: `${number(rate)} requests a second`, flag: `--rate ${rate}` },
-  time_limit: { text: `${number(time_limit / 1000)} s of requests`, flag: `--time-limit ${time_limit / 1000}` }
-})
 
 /** The settings of a drawn or a shrunk script. */
 const valuesOf = (script: Script): Values => {
@@ -81,15 +70,7 @@ const isFixed = (name: Condition, fixed: Fixed): boolean =>
 /** Gives these conditions the values of a challenge. At a lower rate the run lasts longer, so that it keeps its requests if it can. */
 const takeBack = (some: ReadonlyArray<Condition>, run: Values, challenge: Values, fixed: Fixed): Fixed => {
   const time_limit = Math.min(challenge.time_limit, Math.ceil((run.time_limit * run.rate) / challenge.rate))
-  return { ...(some.includes("rate") && { time_limit }), ...Struct.pick(challenge, some), ...fixed }
-}
-
-/** `needed` are the conditions that were taken back in the run that passed. */
-const formatCause = (one: Condition, needed: ReadonlyArray<Condition>, run: Values, challenge: Challenge): string => {
-  const flags = needed.map((each) => wordsFor(challenge)[each].flag).join(" ")
-  const value = one === "time_limit" ? challenge[one] / 1000 : challenge[one]
-  const passing = needed.length === 1 ? `${value}, which` : "the settings that"
-  return `It fails with ${wordsFor(run)[one].text}, and passes with ${passing} ${challenge.name} uses (${flags}).`
+  return { ...(some.includes("rate") && { time_limit }), ...fixed, ...Struct.pick(challenge, some) }
 }
 
 type RunResult = Pick<Outcome, "failure" | "isInconclusive">
@@ -122,13 +103,19 @@ const always =
 const alwaysPasses = always(({ failure, isInconclusive }) => failure === undefined && !isInconclusive)
 const neverFails = always(({ failure }) => failure === undefined)
 
-/** What explains a failure. */
+/** The condition that exposes a failure, and the runs that have shown it. */
 export interface Cause {
-  /** One sentence, with the flag that makes the run pass. */
-  readonly text: string
-  /** Whether a script still has the condition. If shrinking could remove it, it was not the cause. */
-  readonly isIn: (script: Script) => boolean
+  readonly condition: Condition
+  readonly failing: Values
+  readonly passing: Values
+  /** The conditions to which the passing run gave the values of the challenge. */
+  readonly changed: ReadonlyArray<Condition>
+  readonly challenge: Challenge
 }
+
+/** Whether a script still has a condition. If shrinking could remove it, it was not the cause. */
+export const isIn = ({ challenge, condition }: Pick<Cause, "challenge" | "condition">, script: Script): boolean =>
+  differs(condition, valuesOf(script), challenge)
 
 /** Options for {@link findCause}. */
 export interface Options<E, R> extends Runner<E, R> {
@@ -161,8 +148,8 @@ const prepare = <E, R>(drawn: Script, { failure, fixed, isRealTime }: Options<E,
 }
 
 /**
- * Finds the most telling cause. There is none if the run also fails as its challenge would make it. With `shrunk`, only the
- * conditions that this script still has are suspects.
+ * Finds the most telling cause. There is none if the run also fails within the limits of its challenge. With `shrunk`,
+ * only the conditions that this script still has are suspects.
  */
 export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, R>, shrunk?: Script) {
   const { draw, failure, fixed, isRealTime } = options
@@ -187,8 +174,9 @@ export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, 
         { concurrent: isRealTime }
       )
     const isSufficient = (one: Condition) => alwaysFails(options, without(differing.filter((other) => other !== one)))
-    const isIn = (one: Condition, script: Script) => differs(one, valuesOf(script), challenge)
-    const suspects = Stream.fromIterable(differing.filter((one) => shrunk === undefined || isIn(one, shrunk)))
+    const suspects = Stream.fromIterable(
+      differing.filter((condition) => shrunk === undefined || isIn({ challenge, condition }, shrunk))
+    )
     const findSuspect = (test: typeof isSufficient) =>
       suspects.pipe(
         Stream.mapEffect((one) => Effect.map(test(one), (isSo) => (isSo ? [one] : [])), { concurrency }),
@@ -200,21 +188,18 @@ export const findCause = Effect.fnUntraced(function* <E, R>(options: Options<E, 
     // Of nodes that rely on several conditions, none is necessary for the failure, and each is sufficient.
     const blamed = necessary ?? (yield* findSuspect(isSufficient))
     if (blamed === undefined) return undefined
-    const text = formatCause(blamed, necessary === undefined ? differing : [blamed], run, challenge)
-    return { text, isIn: (script) => isIn(blamed, script) } satisfies Cause
+    const changed = necessary === undefined ? differing : [blamed]
+    return { condition: blamed, failing: run, passing: valuesOf(without(changed)), changed, challenge } satisfies Cause
   }
   return undefined
 })
 
-/** Says so if a shrunk run has wrong final reads only because it waits no longer than `test` does. */
-export const explainSlowness = Effect.fnUntraced(function* <E, R>(runner: Runner<E, R>, shrunk: Shrunk) {
+/** The quiet period in ms that a shrunk run passes with, if it fails only because it waits no longer than `test`. */
+export const findSufficientQuiet = Effect.fnUntraced(function* <E, R>(runner: Runner<E, R>, shrunk: Shrunk) {
   const { ending, repeats, smallest } = shrunk
   const { quiet } = toScenario(smallest.script)
   const isReliable = ending !== "not-deterministic" && repeats?.failed === repeats?.of
   if (smallest.category !== "convergence" || quiet > Scenario.defaults.quiet || !isReliable) return undefined
   const longerMs = quiet + minPatienceMs
-  return (yield* alwaysPasses(runner, withQuiet(smallest.script, longerMs)))
-    ? `It fails with a quiet period of ${number(quiet / 1000)} s before the final reads, and passes with ` +
-        `${number(longerMs / 1000)} s: the nodes lose nothing, but are too slow.`
-    : undefined
+  return (yield* alwaysPasses(runner, withQuiet(smallest.script, longerMs))) ? longerMs : undefined
 })

@@ -5,6 +5,8 @@
  */
 import * as Clock from "effect/Clock"
 import * as Effect from "effect/Effect"
+import type { IneffectiveFault } from "../checker/IneffectiveFaults.ts"
+import * as Caveats from "./Caveats.ts"
 import { earliest, type FailedRun, type Preference } from "./Preference.ts"
 import { type Failure, isConfirmed, isSame, type Monitor, type Outcome } from "./Trial.ts"
 
@@ -69,7 +71,7 @@ export interface Tally {
 }
 
 /**
- * A {@link Tally} as a search returns it, with all counts.
+ * A {@link Tally} as a search returns it, with all counts. A function that sums results should take and return this.
  *
  * @category models
  * @since 0.6.0
@@ -79,6 +81,13 @@ export interface FullTally extends Tally {
   readonly late: number
   readonly unfinished: number
   readonly succeeded: number
+  /**
+   * The allowed kinds of fault that had no effect in any run, so that the search did not test them. Absent if there
+   * are none.
+   *
+   * @since 0.7.0
+   */
+  readonly ineffective_faults?: ReadonlyArray<IneffectiveFault>
 }
 
 const count = (tally: FullTally, outcome: Outcome): FullTally => {
@@ -99,6 +108,7 @@ const count = (tally: FullTally, outcome: Outcome): FullTally => {
 /** The state of an exploration. */
 export interface State {
   readonly tally: FullTally
+  readonly caveats: Caveats.Caveats
   /** All runs that went wrong: confirmed or in doubt, the preferred one first. */
   readonly failures: ReadonlyArray<FailedRun>
   /** How many runs have begun. */
@@ -112,9 +122,16 @@ const noRuns = { runs: 0, inconclusive: 0, unconfirmed: 0, late: 0, unfinished: 
 /** The state before the first run. */
 export const initial: State = {
   tally: { ...noRuns, node_counts: [], faults: {} },
+  caveats: Caveats.none,
   failures: [],
   begun: 0,
   unfinished: []
+}
+
+/** The tally as a search reports it: with those of the allowed faults that it has not tested. */
+export const summarize = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): FullTally => {
+  const ineffective = Caveats.findIneffective(caveats, nemesis)
+  return ineffective.length === 0 ? tally : { ...tally, ineffective_faults: ineffective }
 }
 
 /** Options for an exploration. */
@@ -156,7 +173,7 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
   const startedAt = clock.currentTimeMillisUnsafe()
   const elapsedMs = (): number => clock.currentTimeMillisUnsafe() - startedAt
   const overtimeLeftMs = (): number => 2 * budget.timeMs - elapsedMs()
-  let { begun, tally } = from
+  let { begun, caveats, tally } = from
   let firstRunMs = Infinity
   const statuses = new Map<number, Status>(from.unfinished.map((index) => [index, { _tag: "Stopped" }]))
   const fail = (index: number, failure: Failure, canRecheck: boolean) =>
@@ -172,7 +189,7 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
   const state = (): State => {
     const unconfirmed = failures().filter(({ failure }) => !isConfirmed(failure)).length
     const counts = { unconfirmed, unfinished: unfinished().length }
-    return { tally: { ...tally, ...counts }, failures: failures(), begun, unfinished: unfinished() }
+    return { tally: { ...tally, ...counts }, caveats, failures: failures(), begun, unfinished: unfinished() }
   }
   /** Records the outcome of a run. Without one, the run stays unfinished. */
   const record = (index: number, outcome: Outcome | undefined): void => {
@@ -180,7 +197,10 @@ export const explore = Effect.fnUntraced(function* <E, R>(options: Options<E, R>
     else if (outcome.failure === undefined) statuses.delete(index)
     // A recheck has no longer quiet period, so it could blame nodes that are only late.
     else fail(index, outcome.failure, outcome.lateness === undefined)
-    if (outcome !== undefined) tally = count(tally, outcome)
+    if (outcome !== undefined) {
+      tally = count(tally, outcome)
+      caveats = Caveats.add(caveats, index, outcome)
+    }
     options.onProgress?.(state())
   }
   /** The outcome so far of a run in progress, if it has gone wrong and no other failure is confirmed. */

@@ -46,7 +46,8 @@ export const settle = Effect.fnUntraced(function* <E, R>(
       if (outcomes.some(({ isInconclusive }) => isInconclusive)) return first
       // A rare race passes with any quiet period. Unless the nodes were seen to catch up, the short one must fail again.
       const control = isRealTime && !hasCaughtUp ? yield* trial(script) : first
-      return control.failure === undefined ? first : control.lateness === undefined ? control : { ...last, lateness }
+      if (control.failure === undefined) return first
+      return control.lateness === undefined ? control : { ...last, lateness, overload: first.overload ?? last.overload }
     }
     // Without repeated reads, only longer and longer runs show whether the nodes make progress.
     const { category, count, kind } = last.failure

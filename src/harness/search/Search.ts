@@ -116,7 +116,7 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
     return yield* new InvalidOptions({ message: `runs: is ${runs}; it must be an integer, at least 1` })
   }
   const trial = trialOf(options)
-  const { failures, tally } = yield* Exploration.explore({
+  const state = yield* Exploration.explore({
     run: (index, monitor) =>
       Lateness.runAndSettle(
         trial,
@@ -126,8 +126,8 @@ export const search = Effect.fnUntraced(function* <A, E, R, Op extends Operation
     budget: { runs, timeMs: Infinity },
     concurrency: 1
   })
-  const found = failures.find(({ failure }) => isConfirmed(failure)) ?? failures[0]
-  if (found === undefined) return tally
+  const found = state.failures.find(({ failure }) => isConfirmed(failure)) ?? state.failures[0]
+  if (found === undefined) return Exploration.summarize(state, nemesis)
   if (!isConfirmed(found.failure)) return yield* counterexample(`Run ${found.index + 1} ${unconfirmed}`, found.failure)
   const shrunk = yield* Shrinker.shrink({
     failure: found.failure,

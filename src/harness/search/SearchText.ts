@@ -5,7 +5,8 @@ import * as Words from "../../node/text/Words.ts"
 import { descriptorOf } from "../faults/Fault.ts"
 import type { MessageFate } from "../history/Inputs.ts"
 import * as Terminal from "../report/Terminal.ts"
-import type { FullTally } from "./Exploration.ts"
+import * as Caveats from "./Caveats.ts"
+import type { State } from "./Exploration.ts"
 import type { Script } from "./Script.ts"
 import type { Ending, Shrunk } from "./Shrinker.ts"
 import type { Failure } from "./Trial.ts"
@@ -37,7 +38,11 @@ const maxEvents = 8
 const maxEventChars = 120
 
 /** The requests, faults and fates in time order. Times count from the start of the run, as in reports. */
-const formatEvents = ({ begunAt, script: { fates, faults, requests } }: Failure): ReadonlyArray<string> => {
+const formatEvents = ({
+  begunAt,
+  leavingTypes = [],
+  script: { fates, faults, requests }
+}: Failure): ReadonlyArray<string> => {
   const timeOf = (at: number) => `${number(begunAt + at)} ms`
   const events = [
     ...faults.map(({ fault, from, to }) => {
@@ -47,7 +52,8 @@ const formatEvents = ({ begunAt, script: { fates, faults, requests } }: Failure)
     ...requests.map(({ at, id, node, request }) => {
       const { type = `request ${id}`, ...fields } = request ?? {}
       const content = Object.keys(fields).length === 0 ? "" : ` ${JSON.stringify(fields)}`
-      return { at, time: timeOf(at), text: `${node} gets ${type}${content}` }
+      const text = leavingTypes.includes(type) ? `a client of ${node} leaves` : `${node} gets ${type}${content}`
+      return { at, time: timeOf(at), text }
     }),
     ...fates.map((fate) => {
       const { at = Infinity } = requests.find(({ id }) => id === fate.cause) ?? {}
@@ -81,8 +87,7 @@ const endings: Readonly<Record<Ending, (runs: string) => string>> = {
   done: (runs) => `Shrunk in ${runs}.`,
   budget: (runs) => `Shrunk for ${runs}, until the budget was spent.`,
   interrupted: (runs) => `Shrunk for ${runs}, until it was interrupted.`,
-  "not-deterministic": () =>
-    "Not shrunk: the failure did not repeat reliably, because the nodes or their timing are not deterministic.",
+  "not-deterministic": () => "Not shrunk: a run did not repeat, so the nodes or their timing are not deterministic.",
   "cannot-run": () => "Not shrunk: a node does not start.",
   "depends-on-size": () => "Its requests are all kept: with fewer, correct nodes could fail in the same way."
 }
@@ -92,14 +97,27 @@ export const formatEnding = ({ ending, repeats, runs }: Shrunk): string =>
   endings[ending](plural(runs, "run", "runs")) +
   (repeats === undefined ? "" : ` The result failed in ${repeats.failed} of ${repeats.of} further runs.`)
 
+/** What `test` would warn of in the runs that passed: each kind once, as a paragraph. */
+export const formatWarnings = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
+  const { overload, warnings } = caveats
+  const warn = (text: string) => Terminal.paragraph(`warning: ${text}`)
+  const ofRuns = [...warnings.values(), ...(overload ? [{ index: overload.index, lines: warn(overload.text) }] : [])]
+  return [
+    ...ofRuns.map(({ index, lines }) => [`Run ${number(index + 1)} does not fail, but:`, ...lines]),
+    ...(tally.runs === 0 ? [] : Caveats.findIneffective(caveats, nemesis)).map(({ text }) => warn(text))
+  ].map((lines) => [...lines, ""].join("\n"))
+}
+
 /** What a search without a failure has tried. It also names the kinds of fault that it never injected. */
-export const formatTally = (tally: FullTally, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
+export const formatTally = ({ caveats, tally }: State, nemesis: ReadonlyArray<string>): ReadonlyArray<string> => {
   const { faults, inconclusive, late, node_counts, requests, runs, succeeded, unconfirmed, unfinished } = tally
   if (runs === 0)
     return Terminal.paragraph(
       "No run was completed, so nothing is known about the nodes. Raise --budget, or make the runs smaller."
     )
-  const injected = [...new Set(nemesis)].map((kind) => `${number(faults[kind] ?? 0)} ${kind}`)
+  const kinds = [...new Set(nemesis)]
+  const injected = kinds.map((kind) => `${number(faults[kind] ?? 0)} ${kind}`)
+  const tested = kinds.map((kind) => `${kind} in ${plural(caveats.faults.get(kind)?.runs ?? 0, "run", "runs")}`)
   const note = (count: number, text: string) =>
     count === 0 ? [] : Terminal.paragraph(`${plural(count, "run", "runs")} ${text}.`)
   return [
@@ -107,6 +125,7 @@ export const formatTally = (tally: FullTally, nemesis: ReadonlyArray<string>): R
     ...Terminal.entry("  nodes:    ", Words.list(node_counts.map(String), "or")),
     `  requests: ${number(requests)}, of which ${number(succeeded)} succeeded`,
     ...Terminal.entry("  faults:   ", injected.length === 0 ? "none were allowed" : injected.join(", ")),
+    ...(kinds.length === 0 ? [] : Terminal.entry("  tested:   ", tested.join(", "))),
     ...note(unconfirmed, "went wrong in a way that a lack of time may explain, and no replay confirmed it"),
     ...note(late, "had final reads that were wrong, but passed with a longer quiet period: the nodes were late"),
     ...note(inconclusive, "could not be judged in full: too few requests succeeded, or the nodes sent too much"),

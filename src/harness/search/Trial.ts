@@ -6,8 +6,9 @@ import * as Hash from "effect/Hash"
 import * as Struct from "effect/Struct"
 import * as SeqKv from "../../node/kv/SeqKv.ts"
 import { number } from "../../node/text/Words.ts"
-import { stuck } from "../checker/Failures.ts"
+import { isRequest, stuck } from "../checker/Failures.ts"
 import { type Category, type Finding, patternFor, report as reportFindings } from "../checker/Finding.ts"
+import * as IneffectiveFaults from "../checker/IneffectiveFaults.ts"
 import type { Report } from "../checker/Report.ts"
 import type { Told } from "../drivers/Scenario.ts"
 import { descriptorOf } from "../faults/Fault.ts"
@@ -47,6 +48,8 @@ export interface Failure {
   readonly suspects: ReadonlyArray<Cause>
   /** The types of request that change nothing. */
   readonly queries: ReadonlyArray<string>
+  /** The types of scripted request by which a client leaves, and sends nothing. Default: none. */
+  readonly leavingTypes?: ReadonlyArray<string>
   readonly usesSeqKv: boolean
   /** Whether any node wrote to another, or to a service. */
   readonly hasServerMessages: boolean
@@ -80,6 +83,10 @@ export interface Outcome {
   readonly faults: ReadonlyArray<string>
   /** For a run that passes: what `test` would warn of, as lines by kind of finding. A failure has that in its evidence. */
   readonly warnings?: ReadonlyMap<string, ReadonlyArray<string>>
+  /** For a run that passes: the kinds in `faults` that had no effect. */
+  readonly ineffectiveFaults?: ReadonlyArray<IneffectiveFaults.IneffectiveFault>
+  /** The warning, if the machine was overloaded. */
+  readonly overload?: string | undefined
 }
 
 /** Receives the function that judges a run in progress as far as it has got. */
@@ -157,6 +164,7 @@ const failureOf = (report: Report<Told>, finding: Finding, others: ReadonlyArray
     script,
     count: finding.count,
     queries: [...new Set(history.operations.flatMap(({ f, isQuery }) => (isQuery ? [f] : [])))],
+    leavingTypes: [...new Set(history.operations.flatMap((one) => (isRequest(one) ? [] : [one.f])))],
     usesSeqKv: history.transmissions.some(({ dest }) => dest === SeqKv.service.name),
     hasServerMessages: history.transmissions.some(betweenServers(history)),
     hasRun: (history.failures ?? []).every(({ hasRun }) => hasRun),
@@ -232,16 +240,22 @@ export const outcomeOf = (report: Report<Told>, judged?: ReadonlyArray<Category>
     (isCutShort || (finding.category === "convergence" && supersededReads.length === 0))
   const lateness: Lateness = afterMs === undefined ? { _tag: "NotAwaited" } : { _tag: "CaughtUp", afterMs }
   const blamed = finding ?? late
+  const injected = faults.map(({ fault }) => descriptorOf(fault).name)
   const outcome: Outcome = {
     failure: blamed && failureOf(report, blamed, meaningful),
     isInconclusive:
       blamed === undefined && (isCutShort || findings.some(({ category }) => category === "inconclusive")),
     nodeCount: nodes.length,
-    requestCount: operations.length,
+    requestCount: operations.filter(isRequest).length,
     succeededCount: operations.filter(({ ending }) => ending === "ok").length,
     lateness: late === undefined ? (isNotAwaited ? { _tag: "NotAwaited" } : undefined) : lateness,
-    faults: faults.map(({ fault }) => descriptorOf(fault).name),
-    ...(blamed === undefined && { warnings: warningsOf(history, meaningful) })
+    faults: injected,
+    overload: history.overload,
+    ...(blamed === undefined && {
+      warnings: warningsOf(history, meaningful),
+      // The verdict covers only the nemesis, and a search also injects faults at given times.
+      ineffectiveFaults: IneffectiveFaults.find(history, { ...scenario, nemesis: injected })
+    })
   }
   return outcome.lateness || counted ? doubt(outcome) : outcome
 }

@@ -56,9 +56,14 @@ describe("search and --shrink", () => {
   it.live("search exits with 0 if no run fails, and says what it tried", () =>
     live(
       Effect.gen(function* () {
-        const { exitCode, stdout } = yield* run("search -w echo --nemesis pause --runs 4 --json".split(" "))
+        const { exitCode, stderr, stdout } = yield* run(
+          "search -w echo --nemesis pause,loss --runs 4 --json".split(" ")
+        )
         assert.strictEqual(exitCode, 0)
         assert.include(JSON.parse(stdout), { found: false, runs: 4 })
+        const [{ fault }, ...others] = JSON.parse(stdout).ineffective_faults
+        assert.deepStrictEqual([fault, others], ["loss", []])
+        assert.include(stderr, "loss")
       })
     )
   )

@@ -8,7 +8,8 @@ import * as TestConsole from "effect/testing/TestConsole"
 import * as Searches from "../../../src/cli/runs/Searches.ts"
 import { Unsupported } from "../../../src/harness/drivers/lockstep/Unsupported.ts"
 import { parse, type Script, toScenario } from "../../../src/harness/search/Script.ts"
-import type { Trial } from "../../../src/harness/search/Trial.ts"
+import type { Failure, Outcome, Trial } from "../../../src/harness/search/Trial.ts"
+import { assertMentions } from "../../Mentions.ts"
 import { failure, outcomeOf, script } from "../../harness/search/Outcomes.ts"
 
 /** The error with which a search of three runs ends, and the script that it has saved. */
@@ -17,10 +18,12 @@ const search = Effect.fnUntraced(
     workers: Searches.Workers<never, never>,
     timeMs: number,
     interruption: Effect.Effect<void> = Effect.never,
-    more: Partial<Searches.Options> = {}
+    more: Partial<Searches.Options> = {},
+    challenge: Effect.Effect<Outcome | undefined> = Effect.undefined
   ) {
     const subject: Searches.Subject<never, never> = {
       start: () => Effect.succeed(workers),
+      runChallenge: () => challenge,
       simplify: () => [],
       writeRun: () => Effect.void,
       replayCommand: (file) => file
@@ -88,13 +91,14 @@ it.effect("a search whose failure stays in doubt still names the condition that 
   })
 )
 
-it.effect("a search says so if it has no time to try the conditions of the challenge", () =>
+it.effect("a search says so if it has no time to try other conditions, and says nothing of the challenge", () =>
   Effect.gen(function* () {
     const draw = ({ latency = 50 }): Script => ({ ...script, workload: "kafka", latency })
     const trial = (one: Script) =>
       one.latency === 0 ? Effect.never : Effect.succeed(outcomeOf({ ...failure, script: one }))
     yield* search({ trial }, 200, Effect.never, { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }) })
     assert.include((yield* TestConsole.errorLines).join(), "--budget")
+    assert.notInclude((yield* TestConsole.errorLines).join(), "challenge")
   })
 )
 
@@ -153,5 +157,71 @@ it.effect("a search without a failure shows each kind of warning once", () =>
     const trial = () => Effect.succeed({ ...outcomeOf(), warnings: new Map([["unexpected", ["-1 was never added"]]]) })
     yield* Effect.ignore(search({ trial }, Infinity))
     assert.lengthOf((yield* TestConsole.errorLines).join().match(/never added/g) ?? [], 1)
+  })
+)
+
+/** What a search prints of a counter that fails in this way whenever there is latency. */
+const searchCounter = Effect.fnUntraced(function* (
+  found: Partial<Failure>,
+  challenge: Effect.Effect<Outcome | undefined>
+) {
+  const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", requests: [], latency })
+  const trial = (one: Script) =>
+    Effect.succeed(
+      outcomeOf(one.latency === 50 ? { ...failure, ...found, evidence: ["EVIDENCE"], script: one } : undefined)
+    )
+  const options = { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }), isJson: false, shrinkMs: 60_000 }
+  yield* search({ trial }, Infinity, Effect.never, options, challenge)
+  return (yield* TestConsole.logLines).join()
+})
+
+const tooSlow = { ...failure, kind: "final-read-failed: timeout" }
+
+it.effect("a search cites the challenge once its command has passed", () =>
+  Effect.map(searchCounter(tooSlow, Effect.succeed(outcomeOf())), (text) =>
+    assertMentions(text, "--latency 0", "challenge 4", "--rate 100", "--nemesis partition", "EVIDENCE")
+  )
+)
+
+it.effect.each([
+  { what: "gets a wrong answer", outcome: outcomeOf(failure), isTold: true },
+  { what: "is in doubt", outcome: outcomeOf({ ...failure, isDoubtful: true }), isTold: false },
+  { what: "is too slow", outcome: outcomeOf(tooSlow), isTold: false },
+  { what: "cannot be judged", outcome: { ...outcomeOf(), isInconclusive: true }, isTold: false },
+  { what: "cannot be made", outcome: undefined, isTold: false }
+])("a search does not cite a challenge whose run $what", ({ isTold, outcome }) =>
+  Effect.map(searchCounter({}, Effect.succeed(outcome)), (text) => {
+    assertMentions(text, "--latency 0")
+    assert.notInclude(text, "challenge")
+    assert.strictEqual(text.includes("--nemesis"), isTold)
+  })
+)
+
+it.effect("a search does not wait for a challenge beyond its budget, and then does not cite it", () =>
+  Effect.gen(function* () {
+    const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", requests: [], latency })
+    const trial = (one: Script) =>
+      Effect.succeed(outcomeOf(one.latency === 50 ? { ...failure, script: one } : undefined))
+    const options = { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }) }
+    yield* search({ trial }, Infinity, Effect.never, options, Effect.never)
+    assert.notInclude((yield* TestConsole.logLines).join(), "challenge")
+  })
+)
+
+it.effect.each(["safety", "convergence"] as const)("a wrong answer (%s) comes before its condition", (category) =>
+  Effect.map(searchCounter({ category }, Effect.succeed(outcomeOf())), (text) =>
+    assertMentions(text, "EVIDENCE", "--latency 0", "repeats")
+  )
+)
+
+it.effect("a script that was never replayed is not said to repeat its failure", () =>
+  Effect.gen(function* () {
+    const isShrinking = yield* Deferred.make<void>()
+    const trial: Trial<never, never> = (_script, monitor) =>
+      monitor
+        ? Effect.succeed(outcomeOf(failure))
+        : Effect.andThen(Deferred.succeed(isShrinking, undefined), Effect.never)
+    yield* search({ trial }, Infinity, Deferred.await(isShrinking), { isJson: false })
+    assert.notInclude((yield* TestConsole.logLines).join(), "repeats")
   })
 )

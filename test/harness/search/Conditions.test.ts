@@ -5,6 +5,7 @@ import { assert, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { clientCount } from "../../../src/harness/drivers/Requests.ts"
 import { Fault } from "../../../src/harness/faults/Fault.ts"
+import { explainCause } from "../../../src/harness/search/CauseText.ts"
 import * as Conditions from "../../../src/harness/search/Conditions.ts"
 import { fromScenario, type Script, toScenario } from "../../../src/harness/search/Script.ts"
 import * as Swarm from "../../../src/harness/search/Swarm.ts"
@@ -39,7 +40,7 @@ interface Given {
 const causeOf = (fails: (run: Run) => boolean, given: Given = {}) => {
   const { faults = [], fixed = {}, found, isRealTime = false, shrunk, workload = "broadcast" } = given
   const draw = (flags: Conditions.Fixed): Script => {
-    const { clientsPerNode, ...settings } = { ...drawn, ...given.settings, ...flags }
+    const { clientsPerNode = drawn.clientsPerNode, ...settings } = { ...drawn, ...given.settings, ...flags }
     return fromScenario(workload, Swarm.draw({ fixed: settings, clientsPerNode, nemesis: [], seed: 0 }, 1))
   }
   const trial = (one: Script) =>
@@ -48,7 +49,8 @@ const causeOf = (fails: (run: Run) => boolean, given: Given = {}) => {
   return Conditions.findCause({ draw, fixed, isRealTime, trial, failure: failed }, shrunk)
 }
 
-const textOf = (...args: Parameters<typeof causeOf>) => Effect.map(causeOf(...args), (cause) => cause?.text)
+const textOf = (...args: Parameters<typeof causeOf>) =>
+  Effect.map(causeOf(...args), (cause) => cause && explainCause(cause, failure).text)
 
 const loss = [{ from: 0, to: 1, fault: Fault.Loss({ share: 1 }) }]
 
@@ -84,6 +86,13 @@ const needs: ReadonlyArray<{ flags: string; fails: (run: Run) => boolean; has: s
     given: { found: { hasServerMessages: false } }
   },
   { flags: "--concurrency 1n", has: "4 clients", fails: (run) => clientCount(run) > run.node_count },
+  {
+    flags: "--concurrency 1n",
+    has: "4 clients",
+    fails: (run) => clientCount(run) > run.node_count,
+    // As the command line says that the flag was not given.
+    given: { fixed: { clientsPerNode: undefined } }
+  },
   { flags: "--rate 100", has: "200", fails: (run) => run.rate > 100, given: { workload: "g-counter" } },
   { flags: "--time-limit 20", has: "30 s", fails: (run) => run.time_limit > 20_000, given: { workload: "kafka" } }
 ]
@@ -135,6 +144,11 @@ const blameless: ReadonlyArray<{ what: string; fails: (run: Run) => boolean; giv
     fails: (run) => run.rate > 10,
     given: { found: { isDoubtful: true } }
   },
+  {
+    what: "goes with a topology that its nodes are never sent",
+    fails: (run) => run.topology === "line",
+    given: { workload: "g-counter" }
+  },
   { what: "is of a workload without a challenge", fails: (run) => run.latency > 0, given: { workload: "map" } }
 ]
 
@@ -156,10 +170,18 @@ it.effect("a condition that shrinking has removed gives way to one that is left"
     const isRace = (run: Run) => run.latency > 0 && clientCount(run) > run.node_count
     const shrunk: Script = { ...script, concurrency: 2 }
     const first = yield* causeOf(isRace, { workload: "g-counter" })
-    assertMentions(first?.text, "--latency 0")
-    assert.isFalse(first?.isIn(shrunk))
+    assert.strictEqual(first?.condition, "latency")
+    assert.isFalse(first && Conditions.isIn(first, shrunk))
     const fate = { fate: "late", cause: 0, src: "n0", dest: "seq-kv", type: "read", delay: 40 } as const
-    assert.isTrue(first?.isIn({ ...shrunk, fates: [fate] }))
+    assert.isTrue(first && Conditions.isIn(first, { ...shrunk, fates: [fate] }))
     assertMentions(yield* textOf(isRace, { workload: "g-counter", shrunk }), "(--concurrency 1n)")
+  })
+)
+
+it.effect("a condition is named with the size of the run that passed without it, and without the challenge", () =>
+  Effect.gen(function* () {
+    const text = yield* textOf((run) => run.latency > 0, { settings: { rate: 20, time_limit: 3000 } })
+    assertMentions(text, "--latency 0", "3 s", "20 requests")
+    assert.notInclude(text, "challenge")
   })
 )

@@ -74,3 +74,9 @@ it.effect("the quiet period grows for as long as a finding becomes rarer than it
     assert.deepStrictEqual(yield* settle(notAwaited, stalled, false), failing("lost-write", 1))
   })
 )
+
+it.effect("nodes that were late on an overloaded machine keep that warning when a replay clears them", () =>
+  Effect.map(settle({ ...caughtUp, overload: "held up" }, [], true), ({ overload }) =>
+    assert.strictEqual(overload, "held up")
+  )
+)

@@ -60,6 +60,18 @@ describe("a search", () => {
     })
   )
 
+  it.effect("a search without a failure names the faults that had no effect", () =>
+    Effect.gen(function* () {
+      const fixed = { node_count: 1, rate: 20, time_limit: 1000 }
+      const tried = yield* Search.search({ parts: correct, workload: broadcast, nemesis: ["loss"], runs: 4, fixed })
+      assert.deepStrictEqual(
+        tried.ineffective_faults?.map(({ fault }) => fault),
+        ["loss"]
+      )
+      expectTypeOf(tried).toEqualTypeOf<Search.FullTally>()
+    })
+  )
+
   it("a tally may lack the counts that came after 0.3.0, and they are still read as numbers", () => {
     const counts = { runs: 0, inconclusive: 0, unconfirmed: 0, requests: 0, succeeded: 0 }
     expectTypeOf({ ...counts, node_counts: [1], faults: {} }).toExtend<Search.Tally>()

@@ -4,7 +4,7 @@
 import { assert, it } from "@effect/vitest"
 import * as Report from "../../../src/harness/checker/Report.ts"
 import * as Scenario from "../../../src/harness/drivers/Scenario.ts"
-import type { History } from "../../../src/harness/history/History.ts"
+import { Fault, type History } from "../../../src/harness/history/History.ts"
 import { account } from "../../../src/harness/report/TextReport.ts"
 import { isSame, outcomeOf } from "../../../src/harness/search/Trial.ts"
 import { gSet } from "../../../src/harness/workload/GSet.ts"
@@ -39,6 +39,18 @@ it("a run that passes keeps its warnings", () => {
   const { failure, warnings = [] } = outcomeOf(report)
   assert.isUndefined(failure)
   assertMentions([...warnings].join(), "warning", "-1")
+})
+
+it("a run that passes keeps an overload, and the faults without an effect even if no nemesis drew them", () => {
+  const faults = [{ from: 0, to: 100, fault: Fault.Loss({ share: 1 }) }]
+  const report = new Script()
+    .ask("n0", { type: "add", element: 7 }, { type: "add_ok" }, [10, 11])
+    .call("n0", "lin-kv", { type: "write" }, { type: "write_ok" }, 10)
+    .ask("n0", { type: "read" }, { type: "read_ok", value: [7] }, [900, 901])
+    .report(gSet, { nodes: ["n0"], faults, overload: "held up" })
+  const { ineffectiveFaults, overload } = outcomeOf(report)
+  assertMentions(ineffectiveFaults?.[0]?.text, "loss", "--service-faults")
+  assert.strictEqual(overload, "held up")
 })
 
 it("a node that is ignored for writing to an unknown name is the first note, and is not said to have sent nothing", () => {

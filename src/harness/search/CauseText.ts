@@ -1,0 +1,115 @@
+/**
+ * Words what further runs have shown about a failure. Each sentence names the run that it rests on, and claims no more.
+ */
+import { number, plural } from "../../node/text/Words.ts"
+import { finalReadFailed } from "../checker/Failures.ts"
+import { nameOf } from "../checker/Finding.ts"
+import * as Terminal from "../report/Terminal.ts"
+import type { Challenge, Values } from "./Challenges.ts"
+import type { Cause, Condition } from "./Conditions.ts"
+import { toScenario } from "./Script.ts"
+import { type Failure, isConfirmed, type Outcome } from "./Trial.ts"
+
+/** What is said about a failure beside its evidence. */
+export interface Explanation {
+  readonly text: string
+  /** Whether it is printed before the evidence. */
+  readonly isFirst: boolean
+}
+
+/** A run of the command of a challenge. */
+export interface ChallengeRun extends Pick<Outcome, "failure" | "isInconclusive"> {
+  readonly isRealTime: boolean
+}
+
+type Wording = Readonly<Record<Condition, { readonly text: string; readonly flag: string }>>
+
+/** How each setting is written: in a sentence, and as a flag. */
+const wordsFor = ({
+  clientsPerNode,
+  latency,
+  latency_dist,
+  node_count,
+  rate,
+  time_limit,
+  topology
+}: Values): Wording => ({
+  latency: { text: `a latency of ${number(latency)} ms`, flag: `--latency ${latency}` },
+  latency_dist: { text: `${latency_dist} latency`, flag: `--latency-dist ${latency_dist}` },
+  topology: { text: `the topology ${topology}`, flag: `--topology ${topology}` },
+  node_count: { text: plural(node_count, "node", "nodes"), flag: `--node-count ${node_count}` },
+  clientsPerNode: {
+    text: `${plural(clientsPerNode, "client", "clients")} for each node`,
+    flag: `--concurrency ${clientsPerNode}n`
+  },
+  rate: { text: `${plural(rate, "request", "requests")} a second`, flag: `--rate ${rate}` },
+  time_limit: { text: `${time_limit / 1000} s of requests`, flag: `--time-limit ${time_limit / 1000}` }
+})
+
+/** The flags with which `test` runs a challenge. */
+export const flagsOf = (challenge: Challenge): ReadonlyArray<string> => {
+  const { availability, clientsPerNode, consistencyModels, latency, nemesis, workload } = challenge
+  const words = wordsFor(challenge)
+  return [
+    `-w ${workload}`,
+    words.node_count.flag,
+    words.rate.flag,
+    words.time_limit.flag,
+    ...(clientsPerNode === 1 ? [] : [words.clientsPerNode.flag]),
+    ...(latency === 0 ? [] : [words.latency.flag]),
+    ...(nemesis.length === 0 ? [] : [`--nemesis ${nemesis.join()}`]),
+    ...(availability === 0 ? [] : ["--availability total"]),
+    ...(consistencyModels === undefined ? [] : [`--consistency-models ${consistencyModels.join()}`])
+  ]
+}
+
+/** Whether the nodes said something that is wrong, as opposed to saying nothing in time. */
+const isWrongAnswer = (failure: Failure): boolean =>
+  failure.category === "safety" || (failure.category === "convergence" && nameOf(failure) !== finalReadFailed)
+
+const formatCondition = ({ changed, condition, failing, passing }: Cause, failure: Failure): string => {
+  const [exposing, words] = [wordsFor(failing)[condition].text, wordsFor(passing)]
+  const flags = changed.map((one) => words[one].flag).join(" ")
+  const settings = `${changed.length === 1 ? words[condition].text : "other settings"} (${flags})`
+  const run = `a run of ${passing.time_limit / 1000} s at ${words.rate.text}`
+  return isWrongAnswer(failure)
+    ? `This wrong answer is exposed by ${exposing}. With ${settings} it stayed hidden in ${run}, which is no cure.`
+    : `It ${isConfirmed(failure) ? "fails" : "goes wrong"} with ${exposing}. With ${settings} it passed ${run}.`
+}
+
+/** Only a pass cites the challenge. A wrong answer is told too; any other failure may be that of a slow tester. */
+const formatChallenge = (
+  challenge: Challenge,
+  { failure, isInconclusive, isRealTime }: ChallengeRun
+): ReadonlyArray<string> => {
+  const command = `in ${isRealTime ? "real" : "virtual"} time (${flagsOf(challenge).join(" ")})`
+  if (failure === undefined) {
+    return isInconclusive ? [] : [`The nodes passed the command of challenge ${challenge.name}, run once ${command}.`]
+  }
+  return isWrongAnswer(failure) && isConfirmed(failure)
+    ? [`Without that condition, the nodes still failed with ${nameOf(failure)} in another run ${command}.`]
+    : []
+}
+
+/** Names the condition of a failure. A wrong answer is a bug under any condition, so its evidence comes first. */
+export const explainCause = (cause: Cause, failure: Failure, run?: ChallengeRun): Explanation => ({
+  text: [formatCondition(cause, failure), ...(run === undefined ? [] : formatChallenge(cause.challenge, run))].join(
+    " "
+  ),
+  isFirst: !isWrongAnswer(failure)
+})
+
+/** Says that a shrunk run has passed with a longer quiet period. */
+export const explainSlowness = ({ script }: Failure, longerMs: number): Explanation => ({
+  text:
+    `It fails with a quiet period of ${number(toScenario(script).quiet / 1000)} s before the final reads, and passes ` +
+    `with ${number(longerMs / 1000)} s: in this run the nodes lose nothing, but are too slow.`,
+  isFirst: true
+})
+
+/** What is wrong with a run, the most telling part first, because a reader may get no further. */
+export const formatWhy = ({ evidence }: Failure, explanation: Explanation | undefined): ReadonlyArray<string> => {
+  if (explanation === undefined) return evidence
+  const lines = Terminal.wrap(explanation.text, Terminal.terminalWidth)
+  return explanation.isFirst ? [...lines, ...evidence] : [...evidence, "", ...lines]
+}

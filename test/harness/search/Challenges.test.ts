@@ -1,0 +1,39 @@
+import { readFileSync } from "node:fs"
+import { assert, it } from "@effect/vitest"
+import { Fault } from "../../../src/harness/faults/Fault.ts"
+import { flagsOf } from "../../../src/harness/search/CauseText.ts"
+import { candidatesFor, challenges, toScript } from "../../../src/harness/search/Challenges.ts"
+import type { Script } from "../../../src/harness/search/Script.ts"
+import { failure, script } from "./Outcomes.ts"
+
+/** `--rate 5` is the default. */
+const normalize = (flags: ReadonlyArray<string>): string =>
+  flags
+    .filter((flag) => flag !== "--rate 5" && !flag.startsWith("--bin"))
+    .toSorted()
+    .join(" ")
+
+it("the challenges that a search knows have the commands of the manual", () => {
+  const page = readFileSync(new URL("../../../docs/GLOMERS.md", import.meta.url), "utf8")
+  const commands = page.match(/(?<=^maelstrom-gossip test ).*--bin \.\/node\.py.*$/gm) ?? []
+  assert.sameMembers(
+    challenges.map(flagsOf).map(normalize),
+    commands.map((one) => normalize(one.split(/ (?=-)/)))
+  )
+})
+
+it("the run of a challenge has its rate, length, clients and faults, and none of a search's allowances", () => {
+  const scripts = challenges.filter(({ name }) => name === "6b").map((one) => toScript(one, 0))
+  const load = { rate: 1000, time_limit: 20_000, concurrency: 4, nemesis: ["partition"], availability: 1 } as const
+  const rest = { seed: 1, quiet: 0, requests: [], faults: [], fates: [] }
+  assert.deepStrictEqual(scripts, [{ workload: "txn-rw-register", nodes: ["n0", "n1"], ...load, ...rest }])
+})
+
+it.each<[string, Partial<Script>]>([
+  ["3b", { workload: "broadcast" }],
+  ["3c", { workload: "broadcast", faults: [{ from: 0, to: 1, fault: Fault.Loss({ share: 1 }) }] }],
+  ["6b", { workload: "txn-rw-register", consistency_models: ["read-uncommitted"] }],
+  ["6c", { workload: "txn-rw-register", consistency_models: ["read-committed"] }]
+])("challenge %s is the first to be compared with a run of %j", (name, run) => {
+  assert.strictEqual(candidatesFor({ ...failure, script: { ...script, ...run } }, {})[0]?.name, name)
+})
