@@ -12,7 +12,7 @@ import * as Schedule from "effect/Schedule"
 import type * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Socket from "effect/socket/Socket"
-import { decode, init, request, start } from "../process/Executable.ts"
+import { decode, init, request, run, sample, start } from "../process/Executable.ts"
 import { Bundles } from "./Bundles.ts"
 
 /** The replies of one node to these sequential requests. */
@@ -84,6 +84,20 @@ layer(Layer.provideMerge(Bundles.layer, NodeServices.layer), { concurrent: true,
       Effect.gen(function* () {
         const [, read] = yield* answers(example, { type: "broadcast", message: 7 }, { type: "read" })
         assert.deepInclude(read, { type: "read_ok", messages: [7] })
+      })
+    )
+
+    it.effect("the bundled example fanout answers both samples of the exercise as the executable does", () =>
+      Effect.gen(function* () {
+        const fanout = { folder: yield* Bundles, file: "serve.cjs", args: ["fanout"] }
+        assert.strictEqual((yield* run(yield* sample("2-read.in"), fanout)).stdout, yield* sample("2-read.out"))
+
+        const input = yield* sample("1-broadcast.in")
+        const [{ stdout }, executable] = [yield* run(input, fanout), yield* run(input)]
+        // The two peers come in random order.
+        const peers = /"n[23]"/g
+        assert.sameMembers([...(stdout.match(peers) ?? [])], ['"n2"', '"n3"'])
+        assert.strictEqual(stdout.replaceAll(peers, "peer"), executable.stdout.replaceAll(peers, "peer"))
       })
     )
 
@@ -170,16 +184,16 @@ layer(Layer.provideMerge(Bundles.layer, NodeServices.layer), { concurrent: true,
           const folder = yield* Bundles
           const [one = 0, two = 0] = yield* freePorts(2)
           const addresses = [`n1=127.0.0.1:${one}`, `n2=127.0.0.1:${two}`]
-          const run = (name: string) => start({ folder, file: "tcp.cjs", args: [name, ...addresses] })
-          yield* run("n1")
-          const killed = yield* run("n2")
+          const startNode = (name: string) => start({ folder, file: "tcp.cjs", args: [name, ...addresses] })
+          yield* startNode("n1")
+          const killed = yield* startNode("n2")
           assert.deepInclude(yield* ask(one, "n1", { type: "broadcast", message: 1 }), { type: "broadcast_ok" })
           yield* awaitValues(two, "n2", 1)
 
           yield* killed.signal("SIGKILL")
           yield* Effect.exit(killed.exitCode)
           yield* ask(one, "n1", { type: "broadcast", message: 2 })
-          yield* run("n2")
+          yield* startNode("n2")
           yield* awaitValues(two, "n2", 2)
         })
     )
