@@ -12,7 +12,7 @@ import lock from "../../package-lock.json" with { type: "json" }
 import manifest from "../../package.json" with { type: "json" }
 import { run } from "../cli/CommandLine.ts"
 import * as ChildProcess from "effect/process/ChildProcess"
-import { dist, emptyFolder, live, root, text } from "../process/Executable.ts"
+import { dist, emptyFolder, file, live, root, text } from "../process/Executable.ts"
 
 interface Shown {
   readonly args: ReadonlyArray<string>
@@ -21,7 +21,7 @@ interface Shown {
 
 /** The arguments of a `simulate` command; undefined for any other command. */
 const argumentsOf = (command: string): ReadonlyArray<string> | undefined => {
-  const written = command.trim() === "npm start" ? manifest.scripts.start.replace("node ", "") : command.trim()
+  const written = /^npm start +#/.test(command) ? manifest.scripts.start.replace("node ", "") : command.trim()
   const [program, ...args] = written.split(" ")
   return program === "dist/maelstrom-gossip.cjs" && args[0] === "simulate" ? args : undefined
 }
@@ -35,8 +35,7 @@ const shown = (page: string): ReadonlyArray<Shown> => {
   const found: Array<Shown> = []
   let last: ReadonlyArray<string> | undefined
   for (const { content, kind } of blocks) {
-    // `npm ci && npm test` is an instruction without an output block.
-    if (kind === "sh" && !content.startsWith("npm ci")) last = argumentsOf(content)
+    if (kind === "sh") last = argumentsOf(content)
     if (kind === "" && last !== undefined) found.push({ args: last, output: content })
   }
   return found
@@ -82,17 +81,29 @@ describe("the documentation", () => {
 })
 
 describe("the README", () => {
-  it.live("the README's two lines put the executable on the PATH", () =>
+  it.live("the node answers the README's messages as shown", () =>
+    live(
+      Effect.gen(function* () {
+        const [, command = "", output] =
+          /^(dist\S+ [^\n]*<<EOF\n.*?)```\n\n```\n(.*?)```/ms.exec(yield* file(root, "README.md")) ?? []
+        yield* dist
+        const shell = yield* ChildProcess.make("sh", ["-ec", command], { cwd: root })
+        assert.strictEqual(yield* text(shell.all), output)
+      })
+    )
+  )
+
+  it.live("the README's command puts the executable on the PATH", () =>
     live(
       Effect.gen(function* () {
         const readme = yield* FileSystem.FileSystem.use((fs) => fs.readFileString(`${root}/README.md`))
-        const lines = /^npm ci\nnpm link\n/m.exec(readme)?.[0] ?? assert.fail("the README does not say how")
+        const command = /npm ci && npm link/.exec(readme)?.[0] ?? assert.fail("the README does not say how")
         yield* dist
         const [home, prefix] = [yield* emptyFolder, yield* emptyFolder]
         const shell = yield* ChildProcess.make(
           "sh",
           // Skip `npm ci`: it has already run, and would delete the packages that the other tests are using.
-          ["-ec", `npm() { [ "$1" = ci ] || command npm "$@" >&2; }\n${lines}cd /\nmaelstrom-gossip --version`],
+          ["-ec", `npm() { [ "$1" = ci ] || command npm "$@" >&2; }\n${command}\ncd /\nmaelstrom-gossip --version`],
           {
             cwd: root,
             env: {
