@@ -1,12 +1,13 @@
 /**
  * `npm run bench -- http`: five sidecars beside five members of etcd, and a standalone node beside a bare `node:http` server. Linux only.
  */
+import * as Arr from "effect/Array"
 import * as Console from "effect/Console"
 import * as Effect from "effect/Effect"
 import * as Command from "effect/cli/Command"
 import * as Flag from "effect/cli/Flag"
 import { emptyFolder } from "../../process/Executable.ts"
-import { formatRuns } from "../Results.ts"
+import { formatNumber, formatRuns } from "../Results.ts"
 import * as Benchmark from "../service/Benchmark.ts"
 import { install } from "../service/Nodes.ts"
 import { indices, type Run, supervise } from "../service/Processes.ts"
@@ -86,19 +87,22 @@ const apply = Effect.fnUntraced(function* (
   }
 })
 
+/** Gives keys for so many seconds, counted from the first key. */
+const forSeconds = (seconds: number, nextKey: () => string): (() => string | undefined) => {
+  let endMs: number | undefined
+  return () => {
+    endMs ??= performance.now() + 1000 * seconds
+    return performance.now() < endMs ? nextKey() : undefined
+  }
+}
+
 /** Warms a server up, and returns what measures one run. Every write has a new key; reads go through the keys of the warm-up. */
 const warmUp = Effect.fnUntraced(function* (server: Servers.Server, writes: number, seconds: number) {
   let [written, read] = [0, 0]
   const keys = { put: () => `block/${written++}`, get: () => `block/${read++ % writes}` }
   yield* apply(server, { operation: "put", inFlight: 64 }, () => (written < writes ? keys.put() : undefined))
   yield* apply(server, { operation: "get", inFlight: 64 }, () => (read < writes ? keys.get() : undefined))
-  return (workload: Workload) => {
-    let endMs: number | undefined
-    return apply(server, workload, () => {
-      endMs ??= performance.now() + 1000 * seconds
-      return performance.now() < endMs ? keys[workload.operation]() : undefined
-    })
-  }
+  return (workload: Workload) => apply(server, workload, forSeconds(seconds, keys[workload.operation]))
 })
 
 interface Options {
@@ -107,6 +111,23 @@ interface Options {
   readonly seconds: number
   readonly writes: number
 }
+
+type Pair<A> = Readonly<Record<"own" | "baseline", A>>
+
+/** Measures one after the other. Neither is the first in every run. */
+const inTurn = <A>(run: number, { baseline, own }: Pair<Run<A>>): Run<Pair<A>> =>
+  Effect.all(run % 2 === 0 ? { own, baseline } : { baseline, own })
+
+const nameOf = ({ inFlight, operation }: Workload): string => `${operation.toUpperCase()}, ${inFlight} in flight`
+
+const figuresOf = (pairs: ReadonlyArray<Pair<Effect.Success<ReturnType<typeof apply>>>>): Markdown.Row =>
+  [
+    pairs.map(({ own }) => own.perSecond),
+    pairs.map(({ baseline }) => baseline.perSecond),
+    pairs.map(({ baseline, own }) => own.perSecond / baseline.perSecond),
+    pairs.map(({ own }) => own.cpuMicroseconds),
+    pairs.map(({ baseline }) => baseline.cpuMicroseconds)
+  ].map(formatRuns)
 
 const compare = Effect.fnUntraced(function* (
   { label, share, start, workloads }: Comparison,
@@ -119,28 +140,50 @@ const compare = Effect.fnUntraced(function* (
     indices(runs).flatMap((run) => workloads.map((workload) => ({ run, workload }))),
     Effect.fnUntraced(function* ({ run, workload }) {
       yield* Console.error(`${label}: run ${run + 1} of ${runs}, ${workload.operation}, ${workload.inFlight} in flight`)
-      // Neither is always the first.
-      const pair =
-        run % 2 === 0
-          ? { own: own(workload), baseline: baseline(workload) }
-          : { baseline: baseline(workload), own: own(workload) }
-      return { workload, ...(yield* Effect.all(pair)) }
+      return { workload, ...(yield* inTurn(run, { own: own(workload), baseline: baseline(workload) })) }
     })
   )
-  return workloads.map((workload) => {
-    const column = (read: (round: (typeof rounds)[number]) => number) =>
-      formatRuns(rounds.filter((round) => round.workload === workload).map(read))
-    return [
-      label,
-      `${workload.operation.toUpperCase()}, ${workload.inFlight} in flight`,
-      column((round) => round.own.perSecond),
-      column((round) => round.baseline.perSecond),
-      column((round) => round.own.perSecond / round.baseline.perSecond),
-      column((round) => round.own.cpuMicroseconds),
-      column((round) => round.baseline.cpuMicroseconds)
-    ]
-  })
+  return workloads.map((workload) => [
+    label,
+    nameOf(workload),
+    ...figuresOf(rounds.filter((round) => round.workload === workload))
+  ])
 })
+
+/** The warm-up itself: each run starts new clusters, and writes to each for six intervals in a row. */
+const compareFresh = Effect.fnUntraced(function* ({ dist, runs, seconds }: Options) {
+  const label = "five new sidecars / new etcd"
+  const workload: Workload = { operation: "put", inFlight: 64 }
+  const intervals = indices(6)
+  const measure = Effect.fnUntraced(function* (start: Run<Servers.Server>) {
+    const server = yield* start
+    let written = 0
+    const nextKey = () => `block/${written++}`
+    return yield* Effect.forEach(intervals, () => apply(server, workload, forSeconds(seconds, nextKey)))
+  }, supervise)
+  yield* etcd.describe
+  const rounds = yield* Effect.forEach(
+    indices(runs),
+    Effect.fnUntraced(function* (run) {
+      yield* Console.error(`${label}: run ${run + 1} of ${runs}`)
+      const pair = yield* inTurn(run, { own: measure(Servers.sidecars(dist)), baseline: measure(Servers.etcd(dist)) })
+      return Arr.zipWith(pair.own, pair.baseline, (own, baseline) => ({ own, baseline }))
+    })
+  )
+  return intervals.map((index) => [
+    label,
+    `${nameOf(workload)}, ${formatNumber(index * seconds)}–${formatNumber((index + 1) * seconds)} s`,
+    ...figuresOf(rounds.flatMap((round) => round[index] ?? []))
+  ])
+})
+
+const measurements: ReadonlyArray<{
+  readonly name: string
+  readonly measure: (options: Options) => Run<ReadonlyArray<Markdown.Row>>
+}> = [
+  { name: "fresh", measure: compareFresh },
+  ...comparisons.map((one) => ({ name: one.name, measure: (options: Options) => compare(one, options) }))
+]
 
 const command = Command.make(
   "npm run bench -- http",
@@ -149,18 +192,18 @@ const command = Command.make(
     seconds: Benchmark.positive(
       Flag.Finite("seconds"),
       4,
-      "How long a run lasts in the cluster; a fifth of it at one node"
+      "How long a run lasts in the cluster, and each of the six intervals of fresh; a fifth of it at one node"
     ),
     writes: Benchmark.positive(
       Flag.Int("warm-up"),
       60_000,
       "Writes, and then reads, before the first run; a fifth of them at one node"
     ),
-    selected: Benchmark.selection("only", comparisons)
+    selected: Benchmark.selection("only", measurements)
   },
   Effect.fnUntraced(function* ({ selected, ...given }) {
     const options = { ...given, dist: yield* install(given.dist) }
-    const rows = yield* Effect.forEach(selected, (comparison) => supervise(compare(comparison, options)))
+    const rows = yield* Effect.forEach(selected, ({ measure }) => supervise(measure(options)))
     const head = ["servers / baseline", "request", "per second", "baseline", "ratio", "CPU µs", "baseline"]
     const notes = [
       Benchmark.describeSetup(options.runs),
