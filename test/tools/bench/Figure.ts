@@ -11,7 +11,7 @@ import { median, reportFailure } from "../Results.ts"
 export interface Figure<E> {
   readonly name: string
   readonly unit: string
-  /** The ratio of figure to baseline above which the benchmark reports a regression. */
+  /** A higher ratio of figure to baseline is a regression. It must lie above the spread of unchanged code. */
   readonly limit: number
   /** The number of measured pairs. */
   readonly runs: number
@@ -20,7 +20,7 @@ export interface Figure<E> {
 }
 
 /** The header of the results. */
-export const header = ["median of", "figure", "baseline", "ratio"]
+export const header = ["median of", "figure", "baseline", "ratio", "limit"]
 
 /** Measures a figure, and returns its row. */
 export const measure = Effect.fnUntraced(function* <E>({ baseline, limit, name, ours, runs, unit }: Figure<E>) {
@@ -28,5 +28,5 @@ export const measure = Effect.fnUntraced(function* <E>({ baseline, limit, name, 
   const amount = (side: 0 | 1) => `${median(pairs.map((pair) => pair[side])).toFixed(1)} ${unit}`
   const ratio = median(pairs.map(([one, other]) => one / other))
   if (!(ratio <= limit)) yield* reportFailure(`${name}: ${ratio.toFixed(2)} times the baseline; the limit is ${limit}`)
-  return [`${name} (${runs} runs)`, amount(0), amount(1), ratio.toFixed(2)]
+  return [`${name} (${runs} runs)`, amount(0), amount(1), ratio.toFixed(2), limit.toFixed(2)]
 })

@@ -30,6 +30,9 @@ const node = [executable]
 const bare = [resolveFromBundle("Bare.mjs")]
 const idle = ["-e", "process.stdin.resume()"]
 
+// Node 20 parses these certificates at every start. That would slow the baselines too, and so flatter the ratios.
+delete process.env["NODE_EXTRA_CA_CERTS"]
+
 const broadcasts = 200_000
 
 const inputFile = Effect.acquireRelease(
@@ -51,7 +54,7 @@ const wholeProcess: Figures = Effect.map(inputFile, ({ path }) => [
   {
     name: "200,000 broadcasts, whole process",
     unit: "ms",
-    limit: 1.75,
+    limit: 2.25,
     runs: 21,
     ours: Children.runToExit(node, path),
     baseline: Children.runToExit(bare, path)
@@ -59,7 +62,7 @@ const wholeProcess: Figures = Effect.map(inputFile, ({ path }) => [
   {
     name: "start to init_ok",
     unit: "ms",
-    limit: 3,
+    limit: 3.75,
     runs: 21,
     ours: Children.untilAnswer(node, init),
     baseline: Children.untilExit(idle, init)
