@@ -16,10 +16,22 @@ if (!("groupBy" in Map)) {
   })
 }
 
+// Node 20 parses these certificates at every start, which takes longer than the start itself. The tests start many
+// processes, and none needs the network.
+delete process.env["NODE_EXTRA_CA_CERTS"]
+
 /** Files that are small and take long. */
 const slow = [
   "planning/Forecast.slow",
   "map/Traps.slow",
+  "map/Scripts.slow",
+  "lockstep/LockstepRun.slow",
+  "commands/Judge.slow",
+  "nats/Convergence.slow",
+  "nats/Membership.slow",
+  "gossip/Convergence.slow",
+  "soak/Map.slow",
+  "soak/Search.slow",
   "gossip/Profiles.slow",
   "soak/Soak.slow",
   "http/Timeouts.slow",
