@@ -12,7 +12,7 @@ import { Gossip } from "maelstrom-gossip/gossip/Gossip"
 import * as Handler from "maelstrom-gossip/node/Handler"
 import { ReadOk } from "maelstrom-gossip/protocol/Broadcast"
 import * as Message from "maelstrom-gossip/protocol/Message"
-import { Value } from "maelstrom-gossip/protocol/Value"
+import { key, Value } from "maelstrom-gossip/protocol/Value"
 import { TestCluster } from "maelstrom-gossip/testing/TestCluster"
 import { Fanout, parts } from "./fanout.ts"
 
@@ -68,7 +68,7 @@ const Has = Handler.layer({
   handle: Effect.fn(function* ({ message }, { reply }) {
     const fanout = yield* Fanout
     const { seen } = yield* fanout.state
-    return [reply({ type: "has_ok", found: HashSet.has(seen, message) })]
+    return [reply({ type: "has_ok", found: HashSet.has(seen, key(message)) })]
   })
 })
 const extended = Layer.provide(Has, parts)

@@ -21,7 +21,7 @@ import * as Schema from "effect/Schema"
 import * as Component from "maelstrom-gossip/node/Component"
 import * as Output from "maelstrom-gossip/node/Output"
 import * as Message from "maelstrom-gossip/protocol/Message"
-import { Value } from "maelstrom-gossip/protocol/Value"
+import { key, Value } from "maelstrom-gossip/protocol/Value"
 
 const K = 2
 
@@ -52,9 +52,9 @@ const Sent = Message.union(
 const { reply, send } = Output.of<typeof Sent.Type>()
 
 interface State {
-  /** Effect compares by structure, so a value may be any JSON. */
-  readonly seen: HashSet.HashSet<Value>
-  /** The same values, oldest first. */
+  /** The `key` of each value: its canonical JSON. */
+  readonly seen: HashSet.HashSet<string>
+  /** The values, oldest first. */
   readonly log: Chunk.Chunk<Value>
   readonly broadcasts: number
   readonly gossipSent: number
@@ -72,10 +72,11 @@ const samplePeers = (source: Message.NodeId, { nodes, random, self }: Component.
 
 /** Stores and forwards only the values that are new, which is why gossip ends. */
 const spread = (state: State, values: ReadonlyArray<Value>, source: Message.NodeId, env: Component.Env): Step => {
-  const fresh = Arr.dedupe(values).filter((value) => !HashSet.has(state.seen, value))
+  const distinct = new Map(values.map((value) => [key(value), value]))
+  const fresh = [...distinct.values()].filter((value) => !HashSet.has(state.seen, key(value)))
   if (fresh.length === 0) return [state, []]
 
-  const seen = Arr.reduce(fresh, state.seen, (set, value) => HashSet.add(set, value))
+  const seen = Arr.reduce(fresh, state.seen, (set, value) => HashSet.add(set, key(value)))
   const log = Chunk.appendAll(state.log, Chunk.fromIterable(fresh))
   const forwards = samplePeers(source, env).map((peer) => send(peer, { type: "gossip", messages: fresh }))
   return [{ ...state, seen, log, gossipSent: state.gossipSent + forwards.length }, forwards]
