@@ -54,7 +54,7 @@ export const check = (history: History, disturbances: Disturbances): ReadonlyArr
     if (witness === undefined) return undefined
     const reason = during(witness, toMs, toMs).at(-1)?.reason
     const text = `from ${number(fromMs)} to ${number(toMs)} ms, none of the healthy nodes (${shortList(healthy)}) is ready; ${witness} had been, and says: ${reason}`
-    return { name: "unavailable", text, requests: [] }
+    return { name: "unavailable", label: "outage", text, requests: [] }
   }
 
   for (let fromMs = readiness[0]?.at ?? Infinity; fromMs + windowMs <= endMs; fromMs += strideMs) {
