@@ -13,7 +13,7 @@ import * as Stream from "effect/Stream"
 const capacity = { bytes: 64 * 1024 * 1024, messages: 50_000 }
 
 /** The limits of one chunk, which the node handles in one step, so that timers and heartbeats get their turn. */
-const maxChunk = { bytes: 128 * 1024, messages: 1024 }
+const maxChunk = { bytes: 128 * 1024, messages: 128 }
 
 /** A queue of messages. */
 export interface Inbox<A> {

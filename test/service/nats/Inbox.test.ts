@@ -22,3 +22,14 @@ describe("Inbox", () => {
     })
   )
 })
+
+it.effect("a burst of small messages is handed over in slices, whole and in order", () =>
+  Effect.gen(function* () {
+    const inbox = yield* Inbox.make<{ payload: Uint8Array; index: number }>(() => assert.fail("dropped"))
+    const burst = Array.from({ length: 500 }, (_, index) => ({ payload: new Uint8Array(80), index }))
+    for (const message of burst) inbox.offer(message)
+    const chunks = yield* inbox.messages.pipe(Stream.take(burst.length), Stream.chunks, Stream.runCollect)
+    assert.deepStrictEqual(chunks.flat(), burst)
+    assert.isAtMost(Math.max(...chunks.map(({ length }) => length)), 128)
+  })
+)
