@@ -21,7 +21,7 @@ describe("the version", () => {
           assert.strictEqual(exitCode, 0)
           const versions = [
             firstIn(stdout, /(\d+\.\d+\.\d+)/),
-            firstIn(page("CHANGELOG.md"), /^## (.+)$/m),
+            firstIn(page("CHANGELOG.md"), /^## (\d.+)$/m),
             firstIn(page("LIBRARY.md"), /maelstrom-gossip-([\d.]+)\.tgz/)
           ]
           assert.deepStrictEqual(versions, [manifest.version, manifest.version, manifest.version])
