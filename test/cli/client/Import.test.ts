@@ -176,6 +176,7 @@ describe("a list of addresses", () => {
     ["192.0.2.7 to 198.51.100.1 port 22", "192.0.2.7", "198.51.100.1"],
     ["192.0.2.7 to 198.51.100.1, port 22", "192.0.2.7", "198.51.100.1"],
     ["192.0.2.7 - 198.51.100.1 port 22", "192.0.2.7", "198.51.100.1"],
+    ["192.0.2.6 to 192.0.2.7 port 22", "192.0.2.6", "192.0.2.7"],
     ["127.0.0.1,mail.example", "127.0.0.1", "mail.example"],
     ["0.0.0.0 a.example,source.example", "a.example", "source.example"],
     ["0.0.0.0 a.example seen by source.example", "a.example", "source.example"],

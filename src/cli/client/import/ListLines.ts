@@ -87,9 +87,10 @@ const readSpacedRange: Form = ({ fields, text }) => {
     /^["']?([\da-f.:/]+)(\s*[-–—]\s*|\s+to\s+)([\da-f.:/]+)["']?([\s,;|].*)?$/is.exec(text) ?? []
   if (link === "-" || !isNetwork(first) || !isNetwork(last)) return undefined
   const range = `${first}-${last}`
-  const fillsColumn = !/to|\t/i.test(link) && /^ *[,;|\t]/.test(remark)
-  const isCertain = remark === "" || fillsColumn || fields[0] !== first || networksIn(range).length === 1
-  if (!isCertain) return withRemark(first, fields.slice(1))
+  const fillsColumn = !link.includes("\t") && /^ *[,;|\t]/.test(remark)
+  const isOneNetwork = networksIn(range).length === 1
+  const takesRemark = /to/i.test(link) ? fillsColumn && isOneNetwork : fillsColumn || isOneNetwork
+  if (remark !== "" && fields[0] === first && !takesRemark) return withRemark(first, fields.slice(1))
   return isRange(range) ? withRemark(range, fieldsOf(remark)) : refuse(range)
 }
 
