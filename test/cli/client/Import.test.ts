@@ -213,6 +213,8 @@ describe("a list of addresses", () => {
       `::1 localhost\n${"10.0.0.1 nas\n".repeat(5)}:: a.example\n:: b.example`,
       "a.example b.example"
     ],
+    ["it may then block just one name", `::1 localhost\n${"10.0.0.1 nas\n".repeat(5)}0.0.0.0 a.example`, "a.example"],
+    ["a CSV keeps loopback addresses that have a domain", "127.0.0.1,app.example\n::1,app.example", "127.0.0.1 ::1"],
     ["a system's hosts file has no entries", `${hostsPreamble}\n10.0.0.1 nas`, ""],
     [
       "a section that allows is left out",

@@ -43,14 +43,14 @@ export const check = Effect.fnUntraced(function* (
   yield* Stream.runForEach(pass, (findings) => Effect.sync(() => findings.forEach(count)))
 
   // An error page, or a list whose format has changed, may have a few lines that look right. A daily job must not
-  // succeed with those.
-  const isSkippable = isList && invalid.count <= entryCount
+  // succeed with those. And if a list may be a hosts file, its good lines may be the machines that it names.
+  const isSkippable = isList && invalid.count <= entryCount && layout?.format !== "ambiguous"
   const advise = Effect.gen(function* () {
     // The values of a listing may look like a dump, so a format is named for JSON only if no entry is valid.
     if (!isList && entryCount > 0) return ""
     const advice = yield* Advice.find(source, layout)
     const skipping = isSkippable ? "; --skip-invalid imports the good lines and reports the others" : ""
-    if (advice !== undefined) return `${layout?.format === "ambiguous" ? "" : skipping}; ${Advice.describe(advice)}`
+    if (advice !== undefined) return `${skipping}; ${Advice.describe(advice)}`
     if (isSkippable) return skipping
     return isList ? "; most of it is no list of addresses" : "; a list of addresses needs --value"
   })

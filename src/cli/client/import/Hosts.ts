@@ -8,6 +8,9 @@ import type { Line } from "./Lines.ts"
 /** Where a hosts file sends the names that it blocks. */
 export const sink = /^(?:0|0\.0\.0\.0|127\.0\.0\.1|(?:0?::|(?:0:){7})[01]?)$/
 
+/** The sinks that are no machine's address. After a loopback address, a name may be a remark. */
+export const nullSink = /^[0.:]+$/
+
 /** The names that every machine has for itself. */
 export const ownName = /^(?:local|localhost[46]?(?:\.localdomain[46]?)?|broadcasthost|ipv?6-[a-z]+)$/i
 
@@ -30,8 +33,9 @@ export type Role = "block" | "csvBlock" | "own" | "mapping"
 export const roleOf = ({ fields: [address = "", ...names], text }: Line): Role | undefined => {
   if (names.length === 0 || (isIP(address) === 0 && !sink.test(address))) return undefined
   const [name, isCsv] = [names.find(isForeign), /^[^\s,;|]+\s*[,;|]/.test(text)]
-  if (sink.test(address) && kindOf(name ?? "") === "domain") return isCsv ? "csvBlock" : "block"
-  if (isCsv) return undefined
+  const isBlock = sink.test(address) && kindOf(name ?? "") === "domain"
+  if (isCsv) return isBlock && nullSink.test(address) ? "csvBlock" : undefined
+  if (isBlock) return "block"
   if (address === hostNameAddress) return "own"
   if (name === undefined && (sink.test(address) || ownAddress.test(address))) return "own"
   // A count or a date has no letter.

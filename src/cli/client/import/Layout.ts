@@ -23,7 +23,16 @@ export interface Layout {
 }
 
 /** An `idleSink` has no domain, and fits any list. A `preamble` is a line that only a system's hosts file has. */
-type Trait = Hosts.Role | Actions.Action | "line" | "localMapping" | "idleSink" | "preamble" | "p2p" | "drop"
+type Trait =
+  | Hosts.Role
+  | Actions.Action
+  | "line"
+  | "localMapping"
+  | "nullBlock"
+  | "idleSink"
+  | "preamble"
+  | "p2p"
+  | "drop"
 
 /** How many lines have a trait. */
 type Count = (trait: Trait) => number
@@ -34,6 +43,7 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
     "line",
     role,
     role === "mapping" && isLocal(fields[0] ?? "") && "localMapping",
+    role === "block" && Hosts.nullSink.test(fields[0] ?? "") && "nullBlock",
     role === undefined && Hosts.sink.test(text.replace(/\s.*/s, "")) && "idleSink",
     role === "own" && /broadcasthost|ip6-all/.test(text) && "preamble",
     p2pRangeOf(text) !== undefined && !fields.slice(0, -1).some(isAddress) && "p2p",
@@ -47,9 +57,9 @@ const formatOf = (count: Count): Format => {
   if (count("csvBlock") > 1 && isUsual(count("csvBlock"))) return "hosts"
   if (blocks > 0) {
     // The hosts file of a real machine may name any number of its neighbours.
-    const neighbours = own > 0 && blocks > 1 ? count("localMapping") : 0
+    const neighbours = own > 0 && (blocks > 1 || count("nullBlock") > 0) ? count("localMapping") : 0
     if (blocks + own <= count("mapping") - neighbours) return "ambiguous"
-    if (blocks > 1 || isUsual(blocks + own)) return "hosts"
+    if (blocks > 1 || isUsual(blocks + own + neighbours)) return "hosts"
   }
   if (isUsual(own) && (own === count("line") || count("preamble") > 0)) return "hosts"
   if (isUsual(count("p2p"))) return "p2p"
