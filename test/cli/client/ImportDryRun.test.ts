@@ -54,6 +54,10 @@ it.live("--skip-invalid does not block the machines that a doubtful hosts file n
   )
 )
 
+it.live("a remark that may allow its address gets a warning, and removes no key", () =>
+  Effect.map(dryRun("a.example,spam\nb.example,OK"), ({ stderr }) => assertMentions(stderr, "line 2", "2 keys"))
+)
+
 it.live("a compressed list is refused with the command that unpacks it", () =>
   Effect.map(dryRun(gzipSync("192.0.2.1\n")), ({ exitCode, stderr }) => {
     assert.strictEqual(exitCode, 2)

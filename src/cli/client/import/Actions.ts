@@ -5,20 +5,25 @@ import type { Line } from "./Lines.ts"
 
 const allowWords = "allow|permit|(?:allow|white)list(?:ed)?"
 
-/** These are actions of Postfix, iptables and others, but may just as well begin a remark. */
-const vagueAllowWords = `${allowWords}|allowed|permitted|accept|ok|pass|dunno|relay|exempt|except(?:ion)?|unblock`
+const columnEnd = String.raw`(?=["']? *(?:$|[,;|\t:]))`
+const wordEnd = String.raw`(?=["']?(?:$|[\s,;|]))`
 
-const denyWords = "deny|denied|reject|drop|discard|block(?:ed)?|(?:black|block|deny)list(?:ed)?"
+/** These are actions of Postfix, iptables and others, but may just as well be a remark, such as `relay abuse`. */
+const vagueAllowWords =
+  `${allowWords}|allowed|permitted|permit_[a-z_]+|accept|ok|dunno|exempt|unblock|` +
+  `(?:pass|relay|except(?:ion)?)${columnEnd}`
 
-/** Matches one of these words after the first field of a line, or at the beginning of a column. */
+const denyWords = "deny|denied|reject|defer|drop|discard|block(?:ed)?|(?:black|block|deny)list(?:ed)?"
+
+/** Matches one of these words after the first address or range of a line, or at the beginning of a column. */
 const actionOf = (words: string, end: string): RegExp =>
-  new RegExp(String.raw`(?:^|^[^\s,;|]+ |[,;|\t]) *["']?(?:${words})["']?${end}`, "i")
+  new RegExp(String.raw`(?:^|^[^\s,;|]+ (?:- (?:[\d.]+ )?)?|[,;|\t]) *["']?(?:${words})${end}`, "i")
 
-const allowColumn = actionOf(allowWords, String.raw` *(?:$|[,;|\t:])`)
+const allowColumn = actionOf(allowWords, columnEnd)
 
-// nginx's `geo` and `map` have `0;` and `1;`, and Postfix rejects with a code.
-const vagueAllow = actionOf(`${vagueAllowWords}|0;$`, String.raw`(?:$|[\s,;|])`)
-const deny = actionOf(String.raw`${denyWords}|1;$|55[04]`, String.raw`(?:$|[\s,;|])`)
+// nginx's `geo` and `map` have `0;` and `1;`. Postfix and Sendmail reject with a code.
+const vagueAllow = actionOf(String.raw`${vagueAllowWords}|(?<=\s)0;$`, wordEnd)
+const deny = actionOf(String.raw`${denyWords}|(?<=\s)1;$|[45]\d\d(?= )|55[04]|error:\S+`, wordEnd)
 
 const exceptions: ReadonlyArray<RegExp> = [
   // A response policy zone. In its older form, a name is an alias of itself.
@@ -27,7 +32,7 @@ const exceptions: ReadonlyArray<RegExp> = [
   // A dynamic rule of uBlock Origin or uMatrix: source, destination, type and action.
   /^\S+ (?:\*|[^\s.]+\.\S+) \S+ (?:allow|noop)$/,
   // ipfilter.dat allows a range whose level is above 127.
-  /^[\d.]+ - [\d.]+ , (?:12[89]|1[3-9]\d|2\d\d) ,/,
+  /^[\d.]+ ?- ?[\d.]+ +, +(?:12[89]|1[3-9]\d|2\d\d) +,/,
   // ipset.
   /^\S+ nomatch$/
 ]
@@ -41,8 +46,10 @@ export type Action = "exception" | "allow" | "vagueAllow" | "deny"
 const ofLine = ({ text }: Line): Action | undefined => {
   if (exceptions.some((exception) => exception.test(text))) return "exception"
   if (allowColumn.test(text)) return "allow"
-  if (deny.test(text)) return "deny"
-  return vagueAllow.test(text) ? "vagueAllow" : undefined
+  // What follows an action is a remark.
+  const allowIndex = vagueAllow.exec(text)?.index
+  if (deny.test(text.slice(0, allowIndex))) return "deny"
+  return allowIndex === undefined ? undefined : "vagueAllow"
 }
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */

@@ -36,9 +36,12 @@ export const read = <E>(
     const actionOf = Actions.makeReader()
     const readLine = (line: Line): ListLines.Row => {
       const [row, action] = [ListLines.read(line, layout), actionOf(line)]
-      return Result.isSuccess(row) && action !== undefined && layout.excluded.includes(action)
-        ? ListLines.leaveOut([], row.success.addresses, "is allowed by the list, not blocked")
-        : row
+      if (Result.isFailure(row) || action === undefined) return row
+      const { addresses, warning = "is imported, though its remark may mean that it is allowed" } = row.success
+      if (layout.excluded.includes(action))
+        return ListLines.leaveOut([], addresses, "is allowed by the list, not blocked")
+      const isDoubtful = action === "vagueAllow" && !layout.isAllowlist && addresses.length > 0
+      return isDoubtful ? Result.succeed({ addresses, warning }) : row
     }
     return Stream.map(lines, (chunk) =>
       chunk.flatMap((line) => itemsOf(`line ${line.number}`, readLine(line), template))
