@@ -150,13 +150,15 @@ const samples: ReadonlyArray<readonly [string, string, Record<string, unknown>]>
   ["nginx", "allow c.example;\ndeny a.example; # why\ndeny b.example;\ndeny all;\n", domains],
   [
     "Adblock",
-    "\uFEFFa.example\n||B.example^$doc,popup\n||c.example^\n@@||c.example^\n||d.example/x^$all\nads.js\n",
+    "\uFEFFa.example\n||B.example^$doc,popup\n||c.example^\n||x.c.example^\n" +
+      "@@||c.example^\n||d.example/x^$all\nads.js\n",
     domains
   ],
   ["dnsmasq", "local=/a.example/b.example/\r\nserver=/c.example/#\r\naddress=/d.example/192.0.2.1\r\n", domains],
   [
     "Unbound",
-    'server:\nlocal-zone: "A.example." refuse\nlocal-zone: "c.example" transparent\nlocal-data: "b.example A 0.0.0.0"\n',
+    'server:\nlocal-zone: "A.example." static\nlocal-zone: "c.example" transparent\n' +
+      `local-data: 'b.example A 0.0.0.0'\nlocal-zone: "d.example" static\nlocal-data: "nas.d.example A 10.0.0.1"\n`,
     domains
   ],
   [

@@ -73,4 +73,5 @@ export const makeReader = (): ((line: Line) => Action | undefined) => {
 const anyAllowWord = new RegExp(String.raw`^(?:${vagueAllowWords}|\+d|direct|resolve|forward|return|nomatch)$`, "i")
 
 /** Whether a field might allow its line. A doubt is enough to withhold advice, so this knows more words. */
-export const mayAllow = (field: string): boolean => anyAllowWord.test(field)
+export const mayAllow = (field: string): boolean =>
+  anyAllowWord.test(field) || (/^[\w:=-]+$/.test(field) && isAllowHeading(field))

@@ -48,10 +48,14 @@ const adblock: Converter = {
     isRange(first) ||
     (isAddress(first) && /\s/.test(text) && !cosmeticRule.test(raw) && !(Hosts.sink.test(first) && rest.length === 1)),
   program:
-    `{ $0 = tolower($0); allows = sub(/^@@/, "") + sub(/[$,]badfilter$/, ""); ` +
+    `{ $0 = tolower($0); covers = /^@@[|][|]/; wins = /[$,]important/; ` +
+    `allows = sub(/^@@/, "") + sub(/[$,]badfilter$/, ""); ` +
     `sub(${toAwk(hostStart)}, ""); sub(${toAwk(hostEnd)}, "") } ` +
     String.raw`/^(${domain}|${network})$/ && !/\.(js|css|gif|jpe?g|png|php|html?|exe|localdomain)$/ ` +
-    "{ hosts[$0] += allows } END { for (h in hosts) if (!hosts[h]) print h }"
+    // An exception covers subdomains too, unless their rules are important.
+    "{ hosts[$0] += allows; if (covers) allowed[$0] = 1; if (wins) important[$0] = 1 } " +
+    'END { for (h in hosts) { p = h; while (!(h in important) && sub(/^[^.]*[.]/, "", p)) ' +
+    "hosts[h] += (p in allowed); if (!hosts[h]) print h } }"
 }
 
 /** `#` is the null address after `address`, but the usual servers after `server`. */
@@ -71,7 +75,7 @@ const dnsmasq: Converter = {
 }
 
 const unboundZone = /zone:[ \t]+[^ \t]+[ \t]+"?(static|(always_|inform_)?(deny|refuse|nxdomain|nodata|null))/
-const unboundData = /data:[ \t][^#]*[ \t](A|AAAA)[ \t]+(0\.0\.0\.0|127\.0\.0\.1|::1?)"/
+const unboundData = /data:[ \t][^#]*[ \t](A|AAAA)[ \t]+(0\.0\.0\.0|127\.0\.0\.1|::1?)[^0-9a-fA-F.:]/
 const unboundBlock = new RegExp(String.raw`^[ \t]*local-(${unboundZone.source}|${unboundData.source})`)
 
 const unbound: Converter = {
@@ -79,7 +83,12 @@ const unbound: Converter = {
   remedy: "import the names that it blocks, with --skip-invalid if some are no domains",
   isRule: matches(/^\s*local-(?:zone|data):\s/),
   isTaken: matches(unboundBlock),
-  program: String.raw`${toAwk(unboundBlock)} { gsub(/"/, ""); sub(/\.$/, "", $2); print tolower($2) }`
+  program:
+    String.raw`{ n = tolower($2); gsub(/["\047]/, "", n); sub(/\.$/, "", n) } ` +
+    `${toAwk(unboundBlock)} { if ($3 ~ /static/) zones[n] = 1; else print n; next } ` +
+    // A static zone with real addresses in it is one's own.
+    String.raw`$1 == "local-data:" && /[ \t](A|AAAA)[ \t]/ { do { served[n] = 1 } while (sub(/^[^.]*[.]/, "", n)) } ` +
+    "END { for (n in zones) if (!(n in served)) print n }"
 }
 
 const denial = /^[ \t]*([Dd]eny|Require not)[ \t][^#]*[.:]/
@@ -111,9 +120,10 @@ const twoAddresses: Converter = {
   remedy: "if they are the ends of a range, join them with a dash",
   isRule: ({ fields: [first = "", last = ""] }) => isIP(first) !== 0 && isIP(last) !== 0,
   isMisread: ({ fields, text }) => {
-    const [first = "", last = ""] = fields
+    const [first = "", last = "", third = ""] = fields
     const isNetmask = last.startsWith("255.") && last !== "255.255.255.255"
-    return /[.:]/.test(text) && (!isRange(`${first}-${last}`) || isNetmask || fields.some(Actions.mayAllow))
+    const isPair = isRange(`${first}-${last}`) && !isNetmask && isIP(third) === 0
+    return /[.:]/.test(text) && (!isPair || fields.some(Actions.mayAllow))
   },
   program: String.raw`/^[ \t"\047]*[0-9a-fA-F]*[.:]/ { gsub(/[,;|"\047]/, " "); print $1 "-" $2 }`
 }

@@ -42,8 +42,9 @@ const makeAdviser = (separator: string): Adviser => {
   const badLines = new Map<number, number>()
   const addressCounts = new Set<number>()
   let columns: ReadonlyArray<Column> | undefined
-  let [rowCount, otherCount, leftmostIndex] = [0, 0, Infinity]
+  let [rowCount, denyCount, otherCount, leftmostIndex] = [0, 0, 0, Infinity]
   let allowingLine: number | undefined
+  let undeniedLine: number | undefined
 
   const add = (line: Line): void => {
     if (columns?.length === 0 || leftmostIndex === 0) return
@@ -57,7 +58,11 @@ const makeAdviser = (separator: string): Adviser => {
     rowCount++
     addressCounts.add(indices.size)
     leftmostIndex = Math.min(leftmostIndex, [...indices][0] ?? 0)
-    if (action === "allow" || action === "exception" || cells.some(Actions.mayAllow)) allowingLine ??= line.number
+    if (action === "allow" || action === "exception" || cellsOf(line.text, separator).some(Actions.mayAllow)) {
+      allowingLine ??= line.number
+    }
+    if (action === "deny") denyCount++
+    else undeniedLine ??= line.number
     for (const column of columns ?? []) {
       const cell = cells[column.index] ?? ""
       if (column.distinct.size < sampleSize) column.distinct.add(cell)
@@ -77,6 +82,8 @@ const makeAdviser = (separator: string): Adviser => {
     if (separator === " " && addressCounts.size > 1) return undefined
     if (badLine !== undefined)
       return { format, remedy: `its column ${number} has addresses, but not on line ${badLine}` }
+    // Where rows say that they block, one that does not may allow, by whatever word.
+    if (2 * denyCount >= rowCount) allowingLine ??= undeniedLine
     if (allowingLine !== undefined) {
       return { format, remedy: `line ${allowingLine} may allow its address, so first remove such lines` }
     }
