@@ -77,7 +77,7 @@ const formatCondition = ({ changed, condition, failing, passing }: Cause, failur
     : `It ${isConfirmed(failure) ? "fails" : "goes wrong"} with ${exposing}. With ${settings} it passed ${run}.`
 }
 
-/** Only a pass cites the challenge. A wrong answer is told too; any other failure may be that of a slow tester. */
+/** Only a pass cites the challenge. A wrong answer or a crash is told too; a timeout may be that of a slow tester. */
 const formatChallenge = (
   challenge: Challenge,
   { failure, isInconclusive, isRealTime }: ChallengeRun
@@ -86,7 +86,7 @@ const formatChallenge = (
   if (failure === undefined) {
     return isInconclusive ? [] : [`The nodes passed the command of challenge ${challenge.name}, run once ${command}.`]
   }
-  return isWrongAnswer(failure) && isConfirmed(failure)
+  return (isWrongAnswer(failure) || failure.category === "crash") && isConfirmed(failure)
     ? [`Without that condition, the nodes still failed with ${nameOf(failure)} in another run ${command}.`]
     : []
 }

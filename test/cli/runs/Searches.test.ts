@@ -185,6 +185,7 @@ it.effect("a search cites the challenge once its command has passed", () =>
 
 it.effect.each([
   { what: "gets a wrong answer", outcome: outcomeOf(failure), isTold: true },
+  { what: "crashes a node", outcome: outcomeOf({ ...failure, category: "crash" }), isTold: true },
   { what: "is in doubt", outcome: outcomeOf({ ...failure, isDoubtful: true }), isTold: false },
   { what: "is too slow", outcome: outcomeOf(tooSlow), isTold: false },
   { what: "cannot be judged", outcome: { ...outcomeOf(), isInconclusive: true }, isTold: false },
