@@ -70,7 +70,8 @@ export const block = (map: SharedMap, address: string, why: string, ttl: string)
  */
 export const unblock = async (map: SharedMap, address: string) => {
   const normal = normalize(address)
-  // `import` and `put` store an address as it is written. Only the spellings of IPv4 begin in few ways.
+  // `import` and `put` store an address as it is written. An IPv4 address is plain or IPv4-mapped, so a few prefixes
+  // find it. Anything else needs a full scan.
   const starts = isIP(normal) === 4 ? [normal, ":", "0"].flatMap((one) => [prefix + one, listPrefix + one]) : [prefix]
   const entries = (await Promise.all(starts.map((start) => map.list(start)))).flat()
   for await (const [index, { key }] of entries.entries()) {
@@ -153,7 +154,7 @@ export const follow = (map: NodeMap): ((address: string) => Promise<boolean>) =>
 }
 
 export interface GuardOptions {
-  /** Networks that always pass, such as your probes. Some lists have all private networks. Default: none. */
+  /** Networks that never get 403, such as your probes. Some lists have all private networks. Default: none. */
   readonly neverBlocked?: ReadonlyArray<string>
   /**
    * The client's address behind a proxy. Default, and if it returns undefined: the address of the connection. Clients

@@ -1,7 +1,7 @@
 /**
  * What `test` would warn of in the runs of a search that have passed.
  *
- * Many runs are too small for a fault to touch anything. So a kind of fault is ineffective only if it was in every run.
+ * Many runs are too small for a fault to touch anything. So a kind is reported only if it had no effect in any run.
  */
 import * as Order from "effect/Order"
 import type { IneffectiveFault } from "../checker/IneffectiveFaults.ts"

@@ -177,6 +177,8 @@ describe("a list of addresses", () => {
     ["192.0.2.7 to 198.51.100.1 port 22", "192.0.2.7", "198.51.100.1"],
     ["192.0.2.7 to 198.51.100.1, port 22", "192.0.2.7", "198.51.100.1"],
     ["192.0.2.7 - 198.51.100.1 port 22", "192.0.2.7", "198.51.100.1"],
+    ["192.0.2.7\t-\t198.51.100.1", "192.0.2.7", "198.51.100.1"],
+    ["a.example,banned\nb.example,allowed", "a.example", "b.example"],
     ["192.0.2.6 to 192.0.2.7 port 22", "192.0.2.6", "192.0.2.7"],
     ["a.example 521 go away\nb.example permit_auth_destination", "a.example", "b.example"],
     ['a.example ERROR:"550 no"\nb.example RELAY', "a.example", "b.example"],

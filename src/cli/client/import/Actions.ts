@@ -13,7 +13,7 @@ const vagueAllowWords =
   `${allowWords}|allowed|permitted|permit_[a-z_]+|accept|ok|dunno|exempt|unblock|` +
   `(?:pass|relay|except(?:ion)?)${columnEnd}`
 
-const denyWords = "deny|denied|reject|defer|drop|discard|block(?:ed)?|(?:black|block|deny)list(?:ed)?"
+const denyWords = "deny|denied|reject|defer|ban(?:ned)?|drop|discard|block(?:ed)?|(?:black|block|deny)list(?:ed)?"
 
 /** Matches one of these words after the first address or range of a line, or at the beginning of a column. */
 const actionOf = (words: string, end: string): RegExp =>
@@ -21,7 +21,7 @@ const actionOf = (words: string, end: string): RegExp =>
 
 const allowColumn = actionOf(allowWords, columnEnd)
 
-// nginx's `geo` and `map` have `0;` and `1;`. Postfix and Sendmail reject with a code.
+// In nginx's `geo` and `map`, `0;` allows and `1;` denies. Postfix and Sendmail reject with a code.
 const vagueAllow = actionOf(String.raw`${vagueAllowWords}|(?<=\s)0;$`, wordEnd)
 const deny = actionOf(String.raw`${denyWords}|(?<=\s)1;$|[45]\d\d(?= )|55[04]|error:\S+`, wordEnd)
 
@@ -54,7 +54,7 @@ const ofLine = ({ text }: Line): Action | undefined => {
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
 export const isAllowHeading = (name: string): boolean =>
-  /(?<![a-z])(?:allow|permit|white_?list|except|exclu|exempt|-block)/i.test(name)
+  /(?<![a-z])(?:allow|permit|white_?list|except|exclu|exempt)|^\{ *-block/i.test(name)
 
 /** The name of the section that a line opens: `[allow]`, `allow:`, `"allow": [` or Privoxy's `{-block}`. */
 const headingOf = ({ text }: Line): string | undefined =>

@@ -9,7 +9,7 @@ import { isAddress, isLocal, p2pRangeOf } from "./Addresses.ts"
 import * as Hosts from "./Hosts.ts"
 import type { Line } from "./Lines.ts"
 
-/** An `ambiguous` list has lines of a hosts file, but no fewer entries that a hosts file would not block. */
+/** An `ambiguous` list has at least as many lines like `192.0.2.7 gateway` as like `0.0.0.0 a.example`. */
 export type Format = "plain" | "hosts" | "ambiguous" | "p2p" | "drop" | "html"
 
 /** What holds for all lines of a list. */

@@ -90,7 +90,9 @@ const readSpacedRange: Form = ({ fields, text }) => {
   const fillsColumn = !link.includes("\t") && /^ *[,;|\t]/.test(remark)
   const isOneNetwork = networksIn(range).length === 1
   const takesRemark = /to/i.test(link) ? fillsColumn && isOneNetwork : fillsColumn || isOneNetwork
-  if (remark !== "" && fields[0] === first && !takesRemark) return withRemark(first, fields.slice(1))
+  // Between tabs, a dash may be an empty column.
+  const fillsLine = remark === "" && !link.includes("\t")
+  if (!fillsLine && fields[0] === first && !takesRemark) return withRemark(first, fields.slice(1))
   return isRange(range) ? withRemark(range, fieldsOf(remark)) : refuse(range)
 }
 

@@ -25,7 +25,7 @@ const html: Advice = {
 
 const ambiguous: Advice = {
   format: "a hosts file only in part",
-  remedy: "remove either these lines, or those whose addresses are not to be blocked"
+  remedy: "to block its addresses, remove these lines; to block its domains, remove the lines with real addresses"
 }
 
 const headOf = (source: Source): Effect.Effect<Buffer, Process.UsageError> =>
