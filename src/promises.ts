@@ -21,14 +21,14 @@ import * as Stream from "effect/Stream"
 import * as GossipNode from "./node/api/Gossip.ts"
 import * as Issue from "./node/protocol/Issue.ts"
 import { Value } from "./node/protocol/Value.ts"
-import { isReady } from "./node/runtime/transport/Readiness.ts"
+import { hasCaughtUp } from "./node/runtime/step/Availability.ts"
 import * as State from "./node/runtime/step/State.ts"
 import { ReplicatedMap } from "./service/map/ReplicatedMap.ts"
 import { NatsError } from "./service/nats/NatsError.ts"
 import * as SharedMap from "./service/promises/Map.ts"
 import { check, type JoinOptions, type StandaloneOptions, toService } from "./service/promises/Options.ts"
 import * as Service from "./service/Service.ts"
-import * as Startup from "./service/Startup.ts"
+import * as Startup from "./service/promises/Startup.ts"
 
 export type { JoinOptions, Options, StandaloneOptions } from "./service/promises/Options.ts"
 export type { Status } from "./node/api/Gossip.ts"
@@ -94,16 +94,16 @@ const stallTimeoutMs = 30_000
 /** A node with a journal that has had no connection for this long starts without one. */
 const offlineTimeoutMs = 300
 
-/** Waits until the node is ready, and returns its services. One with a journal may start without that, and catches up when it can. */
-const awaitStart = Effect.fnUntraced(function* (hasJournal: boolean) {
-  const readiness = yield* Startup.awaitReadyOrStuck({
+/** Waits until the node has caught up, and returns its services. One with a journal may start without that. */
+const awaitStart = Effect.fnUntraced(function* (isDurable: boolean) {
+  const found = yield* Startup.awaitCaughtUpOrStuck({
     "catching-up": stallTimeoutMs,
-    disconnected: hasJournal ? offlineTimeoutMs : stallTimeoutMs,
+    disconnected: isDurable ? offlineTimeoutMs : stallTimeoutMs,
     "out-of-memory": 0
   })
-  if (!isReady(readiness)) {
-    const message = `this node has not caught up with its cluster (${readiness.reason})`
-    yield* hasJournal ? Effect.logWarning(message) : new NatsError({ message })
+  if (!hasCaughtUp(found)) {
+    const message = `this node has not caught up with its cluster (${found.assessed.reason})`
+    yield* isDurable ? Effect.logWarning(message) : new NatsError({ message })
   }
   return yield* Effect.all([GossipNode.Gossip, GossipNode.LocalNode, ReplicatedMap])
 })

@@ -10,10 +10,10 @@ import manifest from "../../../package.json" with { type: "json" }
 import * as Parts from "../../node/api/Parts.ts"
 import * as Http from "../../service/http/Server.ts"
 import * as Monitor from "../../service/metrics/Monitor.ts"
-import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
 import * as Service from "../../service/Service.ts"
 import * as StandaloneTransport from "../../service/StandaloneTransport.ts"
 import * as CommandLine from "../CommandLine.ts"
+import * as FailureTimeoutFlag from "../flags/FailureTimeoutFlag.ts"
 import * as NatsFlags from "../flags/NatsFlags.ts"
 import * as ServeFlags from "../flags/ServeFlags.ts"
 import * as Node from "../node/Node.ts"
@@ -41,14 +41,10 @@ const natsOptionsOf = (
       )
 }
 
-/** Other flags count in seconds, so a bare number does here too. */
 const failureTimeoutOf = (text: string | undefined): Effect.Effect<number | undefined, Process.UsageError> => {
   if (text === undefined) return Effect.undefined
-  const ms = FailureTimeout.parseMs(text) ?? FailureTimeout.parseMs(`${text}s`)
   const flag = `--failure-timeout (${ServeFlags.variableOf("failure-timeout")})`
-  return ms === undefined
-    ? Effect.fail(Process.usage(`${flag}: is ${JSON.stringify(text)}, but must be ${FailureTimeout.expected}`))
-    : Effect.succeed(ms)
+  return Effect.mapError(FailureTimeoutFlag.parseMs(text), (reason) => Process.usage(`${flag}: ${reason}`))
 }
 
 const serve = Command.withHandler(

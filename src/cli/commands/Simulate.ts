@@ -16,6 +16,7 @@ import { applyScript } from "../../harness/playground/Script.ts"
 import * as Scenario from "../../harness/drivers/Scenario.ts"
 import * as Validation from "../../harness/drivers/Validation.ts"
 import * as FailureTimeout from "../../service/nats/FailureTimeout.ts"
+import * as FailureTimeoutFlag from "../flags/FailureTimeoutFlag.ts"
 import * as Flags from "../flags/Flags.ts"
 import * as NodeFlags from "../flags/NodeFlags.ts"
 import * as Folder from "../output/Folder.ts"
@@ -67,13 +68,7 @@ export const described = {
     "publish",
     "Spreads values as serve does over NATS: each is published once to all, and under faults may reach only some nodes"
   ),
-  failure_timeout: Flags.numeric(
-    "failure-timeout",
-    "With --publish: for how long a node may be silent before its peers give it up, in seconds",
-    Range.number(FailureTimeout.range.minimum / 1000, FailureTimeout.range.maximum / 1000),
-    FailureTimeout.defaultMs / 1000,
-    1000
-  ),
+  failure_timeout: FailureTimeoutFlag.simulated,
   nemesis: ScenarioFlags.nemesis(Scenario.allFaults),
   nemesis_interval: shared.nemesis_interval,
   loss_rate: shared.loss_rate,

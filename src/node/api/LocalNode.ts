@@ -4,10 +4,11 @@ import * as Context from "effect/Context"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
-import * as Stream from "effect/Stream"
+import { hasCaughtUp } from "../runtime/step/Availability.ts"
+import * as AvailabilityNow from "../runtime/transport/AvailabilityNow.ts"
 import * as Readiness from "../runtime/transport/Readiness.ts"
-import { changesOf, running, Self } from "../runtime/parts/Self.ts"
-import { NodeState, readiness as readinessOf } from "../runtime/step/State.ts"
+import { running, Self } from "../runtime/parts/Self.ts"
+import { availability, NodeState } from "../runtime/step/State.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import { areValues, type Value } from "../protocol/Value.ts"
 import { asGSet } from "../gossip/data/GSet.ts"
@@ -36,6 +37,12 @@ export interface Status {
    * @since 0.4.0
    */
   readonly state?: Readiness.Readiness["state"]
+  /**
+   * Whether it has ever had its cluster's data. Until then, a key or a value that it lacks may well exist.
+   *
+   * @since 0.7.0
+   */
+  readonly initialSyncDone?: boolean
   /** How many values it knows. */
   readonly values: number
   /** How many live keys its map has; 0 if it has no map. */
@@ -79,7 +86,7 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
         const { nowMs } = yield* running(self, "LocalNode.status")
         const node = yield* Ref.get(ref)
         const { identity, time } = node
-        const readiness = readinessOf(node, nowMs?.(), yield* Clock.currentTimeMillis)
+        const { isInitialSyncDone, readiness } = availability(node, nowMs?.(), yield* Clock.currentTimeMillis)
         const map = mapIn(node)?.store
         // Read after the readiness, because this waits for the fsync of everything that the readiness covers.
         const state = yield* getState
@@ -90,6 +97,7 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
           current: Readiness.isCurrent(readiness),
           reason: readiness.reason,
           state: readiness.state,
+          initialSyncDone: isInitialSyncDone,
           values: state.store.size,
           keys: map?.size ?? 0,
           unconfirmed: unconfirmedCount(node),
@@ -102,13 +110,7 @@ export const layer = (getState: Effect.Effect<State>): Layer.Layer<LocalNode, ne
       return {
         has: (value) => Effect.map(getState, ({ store }) => areValues([value]) && asGSet(store).has(value)),
         status,
-        ready: changesOf(self).pipe(
-          Stream.mapEffect(() => Effect.map(Ref.get(ref), readinessOf)),
-          Stream.takeUntil(Readiness.isReady),
-          Stream.runDrain,
-          Effect.andThen(status),
-          Effect.asVoid
-        )
+        ready: Effect.andThen(AvailabilityNow.until(self, ref, hasCaughtUp), Effect.asVoid(status))
       }
     })
   )

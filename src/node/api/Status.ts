@@ -14,7 +14,7 @@ import { Journal } from "../runtime/persistence/Journal.ts"
 import * as Metrics from "../runtime/loop/Metrics.ts"
 import * as Readiness from "../runtime/transport/Readiness.ts"
 import type { Registry } from "../runtime/parts/Registry.ts"
-import { NodeState, readiness, type State as Node } from "../runtime/step/State.ts"
+import { availability, NodeState, readiness, type State as Node } from "../runtime/step/State.ts"
 import * as Message from "../protocol/Message.ts"
 import * as Settings from "../gossip/Settings.ts"
 import { boundsOf, type Meetings, publishAddress, type State } from "../gossip/State.ts"
@@ -70,6 +70,8 @@ export const GossipStatusOk = Message.body("gossip_status_ok", {
   reason: Schema.optionalKey(Schema.String),
   /** Whether it should be sent requests: it is current, or no other node is known to be better off. Nodes before 0.4.0 do not say. */
   ready: Schema.optionalKey(Schema.Boolean),
+  /** Whether it has ever had its cluster's data. Nodes before 0.7.0 do not say. */
+  initial_sync_done: Schema.optionalKey(Schema.Boolean),
   /** How much of the heap its values take, and may take; null if there is no limit. */
   memory: Schema.optionalKey(Schema.Struct({ bytes: Schema.Int, limit: Schema.NullOr(Schema.Finite) })),
   /** How many live keys its map has, and how much of the heap that takes, if it has one. The limit is the same. */
@@ -123,6 +125,7 @@ const statusOf = (
     current: Readiness.isCurrent(found),
     ...(found.reason === undefined ? {} : { reason: found.reason }),
     ready: Readiness.isReady(found),
+    initial_sync_done: availability(node).isInitialSyncDone,
     memory: { bytes: state.store.heapBytes, limit: maxHeapBytes === Infinity ? null : maxHeapBytes },
     ...(map === undefined ? {} : { map: { keys: map.size, bytes: map.heapBytes } })
   }

@@ -166,7 +166,7 @@ const persistence: Component.Persistence<State> = {
   // Nothing in a set becomes obsolete, but compaction still pays: one record per value takes more room than a small
   // value itself.
   snapshot: function* ({ clock, store }) {
-    for (const values of Batches.chunkLazily(asGSet(store).valuesFrom(0), recordBounds)) {
+    for (const values of Batches.chunkLazily(asGSet(store).valuesFrom(0), recordBounds, Batches.bytesOf)) {
       yield { kind: "add", at: Math.max(0, clock.timeMs), values }
     }
   },

@@ -271,7 +271,9 @@ export const GossipPull = Message.body("gossip_pull", {
   /** The `digest` of the pull's last page: this page should come from the same state. */
   snapshot: Schema.optionalKey(Digest),
   /** The size limit of messages at the sender. */
-  max_bytes: Schema.optionalKey(Schema.Natural)
+  max_bytes: Schema.optionalKey(Schema.Natural),
+  /** The sender is out of memory, and may drop what it gets. Nodes before 0.7.0 do not say. */
+  full: Schema.optionalKey(Schema.Boolean)
 })
 
 const Split = Schema.Array(Schema.Int).check(
@@ -298,6 +300,10 @@ export const GossipPage = Message.body("gossip_page", {
   torn: Schema.optionalKey(Schema.Boolean),
   /** Whether the sender has caught up with its cluster. */
   current: Schema.Boolean,
+  /** If it has not: whether its initial sync is done. Nodes before 0.7.0 do not say. */
+  initial_sync_done: Schema.optionalKey(Schema.Boolean),
+  /** If that is not done: a node from which it still expects the data. */
+  source: Schema.optionalKey(Schema.String),
   confirmed: Schema.optionalKey(ListedDigest)
 })
 

@@ -6,6 +6,7 @@
 import * as Chunk from "effect/Chunk"
 import * as HashMap from "effect/HashMap"
 import type * as Component from "../runtime/parts/Component.ts"
+import * as InitialSync from "../runtime/persistence/InitialSync.ts"
 import type { Link } from "../runtime/transport/Link.ts"
 import type { NodeId } from "../protocol/Message.ts"
 import type { Header } from "../protocol/Wire.ts"
@@ -179,12 +180,12 @@ export interface Pulls {
 export interface CatchUp {
   /** Peers from which it has pulled everything, but which were not current themselves. */
   readonly pulled: ReadonlyArray<NodeId>
-  /** The peers of the pulls that have timed out since the last page, in order. */
+  /** The peers of the pulls that have timed out since the last page, the latest last. */
   readonly failed: ReadonlyArray<NodeId>
-  /** Whether the process has started without data. */
-  readonly startedEmpty: boolean
-  /** The peer that was current, and of whose data it has only a part. */
-  readonly source: NodeId | undefined
+  /** How often the timeout of a request has been doubled since then, in case this node's own link is slow. */
+  readonly backoffExponent: number
+  /** Whether its initial sync has run out of peers, and waits for a source to return. */
+  readonly hasLostSources: boolean
   /** It begins no pull before this time, in ms of `Env.now`. */
   readonly notBeforeMs: number
 }
@@ -193,8 +194,8 @@ export interface CatchUp {
 export interface Lag {
   readonly overdueMs: number
   readonly shownMs: number
-  /** Whether the peer has items that no message to this node can carry. */
-  readonly hasTooLarge: boolean
+  /** The labels of the peer's items that no message to this node can carry. */
+  readonly tooLarge: ReadonlyArray<string>
 }
 
 /** The evidence of whether a node is current. Times are in ms of `Env.now`. */
@@ -204,8 +205,8 @@ export interface Lease {
   /** When it last asked a peer for such a proof. */
   readonly askedMs: number
   readonly lags: ReadonlyMap<NodeId, Lag>
-  /** The labels of the items that the last pull could not bring, because no message can carry them. */
-  readonly tooLarge: ReadonlyArray<string>
+  /** The peers of whose backlog this node has fetched only a part, each with its digest at that time. */
+  readonly backlogs: ReadonlyMap<NodeId, Digest.Digest>
 }
 
 /** The state of the replica from which a peer is pulling. */
@@ -297,6 +298,8 @@ export interface State {
   readonly pulls: Pulls
   /** Undefined once the node has caught up, and always without a link. */
   readonly catchUp: CatchUp | undefined
+  /** Always done without a link. */
+  readonly initialSync: InitialSync.InitialSync
   readonly lease: Lease
   /** The least recently used first. */
   readonly snapshots: ReadonlyArray<Snapshot>
@@ -355,7 +358,8 @@ export const initial = (
   pushes: [],
   pulls: { active: undefined, queue: [], lastRequestId: 0, timeouts: 0, restUntilMs: 0 },
   catchUp: undefined,
-  lease: { verifiedMs: -Infinity, askedMs: -Infinity, lags: new Map(), tooLarge: [] },
+  initialSync: InitialSync.done,
+  lease: { verifiedMs: -Infinity, askedMs: -Infinity, lags: new Map(), backlogs: new Map() },
   snapshots: [],
   delivery: {
     unacknowledged: Unacknowledged.none,
@@ -394,6 +398,7 @@ const copy = (state: State): State => ({
   pushes: state.pushes,
   pulls: state.pulls,
   catchUp: state.catchUp,
+  initialSync: state.initialSync,
   lease: state.lease,
   snapshots: state.snapshots,
   delivery: state.delivery,

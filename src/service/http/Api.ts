@@ -112,6 +112,9 @@ const Health = Schema.Struct({
     description: "Whether it is connected, hears its peers, and has caught up with them"
   }),
   reason: Schema.optionalKey(text("Why it is not current")),
+  initial_sync_done: Schema.optionalKey(
+    Schema.Boolean.annotate({ description: "Whether it has ever had its cluster's data" })
+  ),
   connected: Schema.Boolean,
   keys: Schema.Int,
   values: Schema.Int,
@@ -234,7 +237,7 @@ const map = HttpApiGroup.make("map").add(
   }).annotateMerge(
     about(
       "Watch keys",
-      "Server-sent events: a `put` for each key, then `synced`, then every change. A client that reconnects gets all keys again, and drops the others at the first `synced`. A node that has just started holds the events until it has caught up."
+      "Server-sent events: a `put` for each key, then `synced`, then every change. A client that reconnects gets all keys again, and drops the others at the first `synced`. A node that has just started holds the events until it is readable."
     )
   ),
   HttpApiEndpoint.put("announce", "/v1/announcements/:key", {

@@ -24,7 +24,5 @@ export const limits = {
   idleTimeoutMs: 120_000,
   /** A client that reads nothing of a response for one to two of these intervals is disconnected. */
   sendTimeoutMs: 15_000,
-  keepAliveIntervalMs: 10_000,
-  /** Requests to a node that has just started wait this long for it to catch up. Finding that it is alone takes it up to 5 s. */
-  catchUpWaitMs: 6000
+  keepAliveIntervalMs: 10_000
 } as const

@@ -13,14 +13,13 @@ import manifest from "../../../package.json" with { type: "json" }
 import { GivesUpValues } from "../../node/api/Handover.ts"
 import { SharesSteps } from "../../node/runtime/loop/Batcher.ts"
 import * as Readiness from "../../node/runtime/transport/Readiness.ts"
-import * as ReadinessNow from "../../node/runtime/transport/ReadinessNow.ts"
 import * as Access from "./Access.ts"
 import * as Body from "./Body.ts"
-import * as CatchUp from "./CatchUp.ts"
 import * as Conditions from "./Conditions.ts"
 import * as Connections from "./Connections.ts"
 import * as Document from "./Document.ts"
 import * as EventStreams from "./EventStreams.ts"
+import * as Gate from "./Gate.ts"
 import * as MapHandlers from "./handlers/Map.ts"
 import * as NodeHandlers from "./handlers/Node.ts"
 import * as SetHandlers from "./handlers/Set.ts"
@@ -72,17 +71,16 @@ const responseToCause = (cause: Cause.Cause<Problem>): Effect.Effect<Response> =
 }
 
 const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
-  const [clock, catchUp] = [yield* Clock.Clock, yield* CatchUp.make]
+  const [clock, gate] = [yield* Clock.Clock, yield* Gate.make]
   const [withValue, trackSlowClient] = [Body.make(), yield* SlowClients.make]
   const router = Router.make({
-    ...(yield* MapHandlers.make(catchUp, withValue)),
+    ...(yield* MapHandlers.make(gate, withValue)),
     ...(yield* SetHandlers.make(withValue)),
-    ...(yield* NodeHandlers.make(() => Document.make(manifest.version, token !== undefined)))
+    ...(yield* NodeHandlers.make(gate, () => Document.make(manifest.version, token !== undefined)))
   })
   const checkAccess = Access.make(token && Redacted.value(token))
   const observe = Metrics.make(router.routes, yield* Effect.context<never>())
-  const getReadiness = yield* ReadinessNow.make
-  const isCurrent = (): boolean => Readiness.isCurrent(getReadiness())
+  const isCurrent = (): boolean => Readiness.isCurrent(gate.getAvailability().readiness)
 
   /** The headers that HTTP demands of an error. A client that is denied access gets no second request. */
   const headersOfError = (status: number, target: Router.Target): Headers => {
@@ -100,7 +98,8 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
     const found = router.find(incoming.method ?? "", target)
     const route = Result.getOrUndefined(found)
     const isRead = route?.method === "GET"
-    let wasCurrent = isCurrent()
+    const { isReadable, readiness } = gate.getAvailability()
+    let wasCurrent = Readiness.isCurrent(readiness)
 
     const answer = Effect.suspend(() => {
       const denial = checkLoad(exchange, route) ?? checkAccess(incoming, target.authority)
@@ -113,8 +112,8 @@ const makeApp = Effect.fnUntraced(function* ({ token }: Options) {
       const call = flaw === undefined ? prepare(target, exchange) : Result.fail(flaw)
       if (Result.isFailure(call)) return Effect.fail(call.failure)
       // A watch is answered at once, and holds its events instead.
-      if (catchUp.isOver() || group === "node" || name === "watch") return call.success()
-      return Effect.flatMap(catchUp.hold(isRead), () => {
+      if (isReadable || group === "node" || name === "watch") return call.success()
+      return gate.pass(found.success, () => {
         wasCurrent = isCurrent()
         return call.success()
       })

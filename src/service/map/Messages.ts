@@ -209,7 +209,7 @@ export const Sent = Message.union(
   ListOk,
   PrintedWatchOk,
   Gossip.ConfigureOk,
-  Refused,
+  Schema.Struct({ ...Refused.fields, kind: Schema.optionalKey(RefusalKind) }),
   Announced,
   AskAnnounced,
   Message.body("gossip_map", { message: Gossip.Sent })

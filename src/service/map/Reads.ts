@@ -5,6 +5,8 @@ import * as Admission from "../../node/gossip/Admission.ts"
 import * as Batches from "../../node/gossip/data/Batches.ts"
 import * as LongPolls from "../../node/gossip/LongPolls.ts"
 import { boundsOf, maxMessageBytes } from "../../node/gossip/State.ts"
+import { refuseRead } from "../../node/gossip/transitions/Assessment.ts"
+import { tooLargeLabels } from "../../node/gossip/transitions/Currency.ts"
 import type { Env } from "../../node/runtime/parts/Component.ts"
 import { byteLength, print, printCompact, Printed } from "../../node/protocol/JsonText.ts"
 import type { Header } from "../../node/protocol/Wire.ts"
@@ -49,7 +51,7 @@ class Page<A extends { readonly key: string }> {
   /** Names the keys that exist, but whose values cannot reach this node, as far as there is room. */
   addUnreachable(matches: (key: string) => boolean): void {
     const table = tableOf(this.#state)
-    for (const key of this.#state.gossip.lease.tooLarge) {
+    for (const key of tooLargeLabels(this.#state.gossip)) {
       if (!matches(key) || Views.visibleVersions(table, key).length > 0) continue
       this.#leftBytes -= byteLength(JSON.stringify(key)) + 2
       if (this.#leftBytes >= 0) this.#tooLarge.push(key)
@@ -77,6 +79,7 @@ export const onGet = (state: State, { key }: typeof Get.Type): Step => {
   const page = new Page<Views.Entry>(state, print(versions).length)
   const [shown, ...others] = Views.visibleVersions(table, key)
   if (shown !== undefined) page.add(Views.entryOf(shown, table.uptimeMs))
+  else if (!state.gossip.initialSync.isDone) return [state, [reply(refuseRead(state.gossip))]]
   else page.addUnreachable((other) => other === key)
   const { fields } = page
   const entry = page.elements[0] ?? null
@@ -91,6 +94,7 @@ export const onGet = (state: State, { key }: typeof Get.Type): Step => {
 
 /** `map_list`. */
 export const onList = (state: State, { after, limit = limits.pageSize, prefix = "" }: typeof List.Type): Step => {
+  if (!state.gossip.initialSync.isDone) return [state, [reply(refuseRead(state.gossip))]]
   const table = tableOf(state)
   const page = new Page<Views.Entry>(state)
   const body = {

@@ -6,9 +6,9 @@ import * as Effect from "effect/Effect"
 import * as Metric from "effect/Metric"
 import * as PrometheusMetrics from "effect/observability/PrometheusMetrics"
 import type * as Scope from "effect/Scope"
-import { isReady, type Readiness } from "../../node/runtime/transport/Readiness.ts"
+import { type Availability, describeRefusal } from "../../node/runtime/step/Availability.ts"
+import { isReady } from "../../node/runtime/transport/Readiness.ts"
 import * as Connections from "../http/Connections.ts"
-import type { WhyUnreadable } from "../http/Readable.ts"
 import type { ListenError } from "../ListenError.ts"
 import { Renamed } from "./Names.ts"
 
@@ -17,8 +17,7 @@ export interface Options {
   readonly metrics: Metric.MetricRegistry
   readonly host: string
   readonly port: number
-  readonly getReadiness: () => Readiness
-  readonly whyUnreadable: WhyUnreadable
+  readonly getAvailability: () => Availability
 }
 
 interface Response {
@@ -30,7 +29,7 @@ interface Response {
 const ok: Response = { status: 200, body: "ok\n" }
 
 const respond = (
-  { getReadiness, metrics, whyUnreadable }: Options,
+  { getAvailability, metrics }: Options,
   method: string | undefined,
   path: string | undefined
 ): Response => {
@@ -49,12 +48,12 @@ const respond = (
     case "/healthz":
       return ok
     case "/readyz": {
-      const readiness = getReadiness()
+      const { readiness } = getAvailability()
       return isReady(readiness) ? ok : { status: 503, body: `${readiness.reason}\n` }
     }
     case "/readablez": {
-      const reason = whyUnreadable()
-      return reason === undefined ? ok : { status: 503, body: `${reason}\n` }
+      const { isReadable, readiness } = getAvailability()
+      return isReadable ? ok : { status: 503, body: `${describeRefusal(readiness)}\n` }
     }
     default:
       return { status: 404, body: "This node serves /metrics, /healthz, /readyz and /readablez.\n" }

@@ -13,10 +13,9 @@ import { PeerMessage } from "../../node/gossip/Messages.ts"
 import * as Metrics from "../../node/runtime/loop/Metrics.ts"
 import { Observer } from "../../node/runtime/loop/Observer.ts"
 import type { Self } from "../../node/runtime/parts/Self.ts"
-import * as ReadinessNow from "../../node/runtime/transport/ReadinessNow.ts"
+import * as AvailabilityNow from "../../node/runtime/transport/AvailabilityNow.ts"
 import type { NodeState } from "../../node/runtime/step/State.ts"
 import { boundedScope } from "../BoundedScope.ts"
-import * as Readable from "../http/Readable.ts"
 import type { ListenError } from "../ListenError.ts"
 import * as Endpoint from "./Endpoint.ts"
 import * as OtelConfig from "./OtelConfig.ts"
@@ -86,9 +85,8 @@ const exportMetrics = Effect.fnUntraced(function* (options: Options, node: strin
   Readings.lateness.valueUnsafe(context)
   const metrics = yield* Metric.MetricRegistry
   const { host, port } = options
-  const getReadiness = yield* ReadinessNow.make
-  if (port !== undefined)
-    yield* Endpoint.serve({ host, port, metrics, getReadiness, whyUnreadable: yield* Readable.make })
+  const getAvailability = yield* AvailabilityNow.make
+  if (port !== undefined) yield* Endpoint.serve({ host, port, metrics, getAvailability })
   const config = yield* OtelConfig.load
   if (config !== undefined)
     yield* Scope.provide(Otlp.start(config, metrics, node), yield* boundedScope(lastExportTimeout))

@@ -196,6 +196,7 @@ const make = Effect.fnUntraced(function* (options: Options) {
       (cause) => new OutputClosed({ cause })
     ),
     onHealth: presence.onHealth,
+    onStoredData: presence.onStoredData,
     get maxBytes() {
       return connection.maxBytes()
     },

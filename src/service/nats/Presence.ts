@@ -19,6 +19,7 @@ import { isCurrent, isReady } from "../../node/runtime/transport/Readiness.ts"
 import type { Identity } from "../../node/runtime/step/State.ts"
 import type { Connection, Message } from "./ConnectionShape.ts"
 import * as MemberLog from "./MemberLog.ts"
+import * as Discovery from "./membership/Discovery.ts"
 import { isViewStale, roundDueMs } from "./membership/FailureDetector.ts"
 import * as Members from "./membership/Members.ts"
 import * as Membership from "./membership/Membership.ts"
@@ -56,6 +57,8 @@ export interface Presence {
   readonly join: (onServing: (isServing: boolean) => void) => Effect.Effect<void, never, Scope.Scope>
   /** Sets what this node's heartbeats say about it. */
   readonly onHealth: (health: Health, components: ReadonlyArray<string>) => void
+  /** Tells all nodes that this one, which has not joined yet, has data in its journal. */
+  readonly onStoredData: () => void
   /** Takes a message on the node's own subject if it belongs to the membership, and says whether it did. */
   readonly intercept: (message: Message) => boolean
   /** The size limit of a message to a node, or to all. A larger one would end the connection of a leaf server on its way. */
@@ -97,7 +100,7 @@ export const make = Effect.fnUntraced(function* (
     nowMs()
   )
   let summary = summarize(state, nowMs())
-  let [hasJoined, connects] = [false, 0]
+  let [hasJoined, hasData, hasBeenReady, connects] = [false, false, false, 0]
   let onServing: (isServing: boolean) => void = constVoid
 
   const isOnline = (): boolean => hasJoined && connection.isConnected() && connects === connection.connects()
@@ -115,9 +118,10 @@ export const make = Effect.fnUntraced(function* (
     const reply = message.type === "who" ? Subjects.probe(cluster, self) : undefined
     connection.publish(subject, JSON.stringify(message), reply)
   }
+  const sayStarting = (): void => perform(send(undefined, { type: "starting", process, has_data: hasData }))
   const updateServing = (): void => {
-    const { hasCurrentPeer, isDiscovered, legacyPeers, nodes } = summary
-    const othersServe = hasCurrentPeer || legacyPeers.size > 0
+    const { hasReadyPeer, isDiscovered, legacyPeers, nodes } = summary
+    const othersServe = hasReadyPeer || legacyPeers.size > 0
     onServing(state.own.current === true || ((isDiscovered || nodes.length > 1) && !othersServe))
   }
   const apply = ([next, outputs]: Transition): void => {
@@ -128,7 +132,10 @@ export const make = Effect.fnUntraced(function* (
     // A node that takes itself for alone closes without handing over its writes, so its first peer is not debounced.
     const isFirstPeer =
       before.discovery === undefined && Members.size(before.members) === 1 && Members.size(next.members) > 1
-    const hasChanged = next.epoch !== before.epoch || next.members !== before.members
+    const hasChanged =
+      next.epoch !== before.epoch ||
+      next.members !== before.members ||
+      Discovery.awaited(next.discovery, next.members).join() !== summary.awaited.join()
     if (isFirstPeer || (next.discovery === undefined) !== (before.discovery === undefined))
       Queue.offerUnsafe(linkChanged, undefined)
     else if (hasChanged || isViewStale(next, nowMs()) !== summary.isViewStale) Queue.offerUnsafe(changed, undefined)
@@ -161,7 +168,7 @@ export const make = Effect.fnUntraced(function* (
     if (message.type === "probe" && Members.get(state.members, from) === undefined) return false
     receivedCount.updateUnsafe(1, context)
     if (hasJoined || from === self) apply(Membership.onMessage(state, from, message, nowMs()))
-    else if (message.type === "who") perform(send(undefined, { type: "starting" }))
+    else if (message.type === "who") sayStarting()
     return true
   }
 
@@ -170,7 +177,10 @@ export const make = Effect.fnUntraced(function* (
     if (connection.isConnected() && connects !== connection.connects()) {
       connects = connection.connects()
       if (hasJoined) apply(Membership.onConnect(state, nowMs()))
-      else perform(send(undefined, { type: "who", starting: true, ask: Math.floor(nowMs()) }))
+      else {
+        perform(send(undefined, { type: "who", starting: true, ask: Math.floor(nowMs()) }))
+        sayStarting()
+      }
     }
     return Queue.offer(linkChanged, undefined)
   })
@@ -197,7 +207,8 @@ export const make = Effect.fnUntraced(function* (
       connects: hasJoined ? connects : 0,
       maxBytes: connection.maxBytes()
     }
-    return { self, nodes, link: { ...ofConnection, ...ofMembers, all: Subjects.allAddress } }
+    const deprecated = { hasBeenReady, hasCurrentPeer: summary.hasReadyPeer }
+    return { self, nodes, link: { ...ofConnection, ...ofMembers, ...deprecated, all: Subjects.allAddress } }
   })
   const debounced = Effect.forever(
     Effect.all([Queue.take(changed), Effect.sleep(debounce), Queue.clear(changed), Queue.offer(linkChanged, undefined)])
@@ -229,15 +240,22 @@ export const make = Effect.fnUntraced(function* (
       const { revisions = {} } = health
       const current = isReady(readinessOf(health))
       const stale = current && !isCurrent(readinessOf(health))
+      const initial_sync_done = health.initialSync?.isDone !== false
       const { own } = state
+      hasBeenReady ||= current
       const isSame =
         own.current === current &&
         own.stale === stale &&
+        own.initial_sync_done === initial_sync_done &&
         own.components === components &&
         components.every((name) => own.revisions?.[name] === revisions[name])
       if (isSame) return
-      describe({ current, stale, components, revisions })
+      describe({ current, stale, initial_sync_done, components, revisions })
       updateServing()
+    },
+    onStoredData: () => {
+      hasData = true
+      sayStarting()
     },
     intercept: (message) => {
       const { payload, reply } = message

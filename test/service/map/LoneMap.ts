@@ -9,6 +9,7 @@ import type { Request, Sent } from "../../../src/service/map/Messages.ts"
 import { tableOf, withTable } from "../../../src/service/map/State.ts"
 import type { Input } from "../../../src/node/runtime/parts/Component.ts"
 import { seeded } from "../../node/gossip/Seeded.ts"
+import { allDeltas } from "./data/Deltas.ts"
 
 export class LoneMap {
   readonly component = component(Settings.defaults, Effect.runSync(Effect.provide(Effect.service(Peers), Peers.layer)))
@@ -46,7 +47,7 @@ export class LoneMap {
     this.state = withTable(
       this.state,
       tableOf(this.state)
-        .merge([...tableOf(from.state).deltas()], Infinity)
+        .merge(allDeltas(tableOf(from.state)), Infinity)
         .replica.applyPendingRemovals(Infinity)
     )
   }

@@ -97,10 +97,10 @@ export class MapCluster {
       return { process: state.process?.id ?? "", current: isReady(readiness), ...said }
     }
     const peers = new Map(nodes.filter((other) => other !== name).map((other) => [other, peerOf(other)]))
-    const hasCurrentPeer = [...peers.values()].some(({ current }) => current)
+    const hasReadyPeer = [...peers.values()].some(({ current }) => current)
     const node = this.node(name)
     node.nodes = nodes
-    node.link = { ...node.link, peers, hasCurrentPeer, ...changes }
+    node.link = { ...node.link, peers, hasReadyPeer, ...changes }
     this.#apply(name, (state, env) => node.map.members?.(state, env) ?? [state, []])
   }
 

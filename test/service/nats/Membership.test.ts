@@ -299,7 +299,7 @@ describe("membership", () => {
     const [current] = Membership.onMessage(mixed, "d", { type: "here", process: "r", current: true }, 0)
     assert.deepStrictEqual([...summarize(mixed, 0).legacyPeers], ["c"])
     assert.deepStrictEqual(
-      [mixed, current].map((state) => summarize(state, 0).hasCurrentPeer),
+      [mixed, current].map((state) => summarize(state, 0).hasReadyPeer),
       [false, true]
     )
   })

@@ -304,7 +304,7 @@ describe("the handshake", () => {
     member.wait(1000)
     member.hear("b", { seq: 5 })
     member.hear("b", { ...given.fields, current: false })
-    assert.strictEqual(member.summary.hasCurrentPeer, !given.isBelieved)
+    assert.strictEqual(member.summary.hasReadyPeer, !given.isBelieved)
   })
 
   it.each([
@@ -555,7 +555,7 @@ describe("two processes with one name", () => {
 it("the summary says which peers are ready, which lack a component, and how large a message to all may be", () => {
   const member = among("e", [], { components: ["gossip", "map"], max_bytes: 900 })
   member.meet("b", { components: ["gossip", "map"], max_bytes: 1000, current: false })
-  assert.deepInclude(member.summary, { peersWithout: new Map(), sharedMaxBytes: 900, hasCurrentPeer: false })
+  assert.deepInclude(member.summary, { peersWithout: new Map(), sharedMaxBytes: 900, hasReadyPeer: false })
   member.meet("c", { components: ["gossip"], max_bytes: 800 })
   member.hear("old", { ...versions["0.3.0"], current: undefined })
   assert.deepInclude(member.summary, {
@@ -563,6 +563,6 @@ it("the summary says which peers are ready, which lack a component, and how larg
     peersWithout: new Map([["map", new Set(["c", "old"])]]),
     legacyPeers: new Set(["old"]),
     sharedMaxBytes: 800,
-    hasCurrentPeer: true
+    hasReadyPeer: true
   })
 })

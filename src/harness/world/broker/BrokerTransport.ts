@@ -70,6 +70,7 @@ export const make = Effect.fnUntraced(function* (options: Options) {
       }),
     closed: Effect.raceFirst(Deferred.await(killed), Effect.orDie(presence.nameTaken)),
     onHealth: presence.onHealth,
+    onStoredData: presence.onStoredData,
     batches: true,
     farewell
   })

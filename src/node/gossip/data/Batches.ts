@@ -50,11 +50,15 @@ const sum = <A>(values: ReadonlyArray<A>, bytes: (value: A) => number): number =
   values.reduce<number>((total, value) => total + bytes(value), 0)
 
 /** Splits values into batches within the bounds, in their order, reading no further than the next batch needs. */
-export function* chunkLazily<A extends Value>(values: Iterable<A>, bounds: Bounds): Iterable<ReadonlyArray<A>> {
+export function* chunkLazily<A>(
+  values: Iterable<A>,
+  bounds: Bounds,
+  sizeOf: (value: A) => number
+): Iterable<ReadonlyArray<A>> {
   let batch: Array<A> = []
   let bytes = 0
   for (const value of values) {
-    const more = bytesOf(value)
+    const more = sizeOf(value)
     if (batch.length > 0 && (batch.length === bounds.message_values || bytes + more > roomBytes(bounds))) {
       yield batch
       batch = []
@@ -71,7 +75,7 @@ export const chunk = <A extends Value>(values: ReadonlyArray<A>, bounds: Bounds)
   // Nearly always everything fits, and need not be measured exactly.
   const fitsAtOnce =
     values.length < 2 || (values.length <= bounds.message_values && sum(values, maxBytesOf) <= roomBytes(bounds))
-  return fitsAtOnce ? [values] : [...chunkLazily(values, bounds)]
+  return fitsAtOnce ? [values] : [...chunkLazily(values, bounds, bytesOf)]
 }
 
 /** As {@link chunk}. A character of a packed value takes at most three bytes in a message, so most values need not be printed again. */

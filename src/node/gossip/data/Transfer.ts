@@ -32,8 +32,9 @@ export interface Transfer {
   readonly omitted: ReadonlyArray<string> | undefined
   /** Whether this node has dropped items for lack of memory. */
   readonly hasDropped: boolean
-  /** Whether the peer was current at every page. */
+  /** Whether the peer was current at every page, and whether its initial sync was done. */
   readonly isPeerCurrent: boolean
+  readonly isPeerSource: boolean
 }
 
 /** A step merges this many removals. */
@@ -50,14 +51,15 @@ export const begin = (baseline: Replica): Transfer => ({
   missing: Chunk.empty(),
   omitted: undefined,
   hasDropped: false,
-  isPeerCurrent: true
+  isPeerCurrent: true,
+  isPeerSource: true
 })
 
 /** Whether an item of a page is held back. */
 export const isRemoval = ({ baseline }: Transfer, item: Value): boolean => baseline.removals?.isRemoval(item) === true
 
 /** Records a page whose other items have been merged. */
-export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Merged): Transfer => {
+export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Merged, isSource: boolean): Transfer => {
   const { covered, digest, messages, omitted = 0, omitted_labels = [], splits } = page
   const labels = [...omitted_labels, ...dropped.map((item) => replica.labelOf(item))]
   const missing = labels.filter((label) => transfer.baseline.removals?.holds(label) === true)
@@ -66,13 +68,15 @@ export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Me
     buckets: [...splits.flatMap((split) => Pages.differing(replica, split)), ...transfer.buckets.slice(covered || 1)],
     pages: transfer.pages + 1,
     snapshot: digest,
-    isTorn: transfer.isTorn || page.torn === true,
+    // A peer that ends its initial sync meanwhile has more than its earlier pages show.
+    isTorn: transfer.isTorn || page.torn === true || (isSource && !transfer.isPeerSource),
     removals: Chunk.appendAll(transfer.removals, Chunk.fromIterable(removals)),
     baseline: transfer.baseline,
     missing: Chunk.appendAll(transfer.missing, Chunk.fromIterable(missing)),
     omitted: omitted === 0 ? transfer.omitted : (transfer.omitted ?? []).concat(omitted_labels),
     hasDropped: transfer.hasDropped || dropped.length > 0,
-    isPeerCurrent: transfer.isPeerCurrent && page.current
+    isPeerCurrent: transfer.isPeerCurrent && page.current,
+    isPeerSource: transfer.isPeerSource && isSource
   }
 }
 

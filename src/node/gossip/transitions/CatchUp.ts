@@ -1,13 +1,23 @@
 /**
- * Catch-up: after every connect, a node pulls from one peer that is current, or else from all peers. Silent members are left out.
+ * Catch-up: after every connect, a node pulls from one peer that is current, or else from all peers that are not silent.
+ *
+ * The first catch-up in a node's life includes its **initial sync**. That ends when the node has all of a peer whose own
+ * has ended, or has pulled from every node of which it has heard that it has data: from none, if the cluster is new.
+ * Only an operator can know whether a lost source will return, so no timeout ends it.
  */
+import * as Arr from "effect/Array"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
+import * as InitialSync from "../../runtime/persistence/InitialSync.ts"
+import type { Link } from "../../runtime/transport/Link.ts"
+import { shortList } from "../../text/Words.ts"
+import type { Page } from "../Messages.ts"
 import { type CatchUp, type Pull, type State, update } from "../State.ts"
+import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
-const start: CatchUp = { pulled: [], failed: [], startedEmpty: false, source: undefined, notBeforeMs: 0 }
+const start: CatchUp = { pulled: [], failed: [], backoffExponent: 0, hasLostSources: false, notBeforeMs: 0 }
 
 /** The least time from one fruitless attempt to the next. */
 export const retryMs = 2000
@@ -21,56 +31,106 @@ export const restart = (state: State, changes?: Partial<CatchUp>): State =>
   update(state, { catchUp: { ...start, ...state.catchUp, pulled: [], notBeforeMs: 0, ...changes } })
 
 /** The connection has broken or is new. `isFirst` says whether the process has just started. */
-export const onSessionChange = (state: State, isFirst: boolean, env: Env): State => {
-  const startedEmpty = state.store.digest.count === 0 && env.hasStoredData !== true
-  return restart(state, { failed: [], ...(isFirst && { startedEmpty }) })
+export const onSessionChange = (
+  state: State,
+  isFirst: boolean,
+  { initialSync = InitialSync.begun, link }: Env
+): State => {
+  const stored = link?.sources === undefined ? { ...initialSync, sources: [] } : initialSync
+  return update(state, { catchUp: start, ...(isFirst && { initialSync: stored }) })
 }
 
-/** Whether a node that has never had the data has lost the peer that had it. Only an operator can know whether that will return. */
-const hasLostSource = ({ catchUp, link }: State): boolean => {
-  if (catchUp?.startedEmpty !== true) return false
-  const isHeard = (peer: NodeId): boolean => link?.peers?.has(peer) === true && link.peers.get(peer)?.isSilent !== true
-  return link?.isIsolated === true || (catchUp.source !== undefined && !isHeard(catchUp.source))
+const updateSources = (state: State, added: ReadonlyArray<NodeId>, removed: ReadonlyArray<NodeId>): State => {
+  const { isDone, sources } = state.initialSync
+  if (isDone) return state
+  return update(state, { initialSync: { isDone, sources: Arr.difference(Arr.union(sources, added), removed) } })
 }
 
-/** The peer to pull from next: not one that has failed, and a current one, as far as there is a choice. Undefined if none is left. */
+/** With repair turned off, a node pulls only to look for room, and for its initial sync. */
+const mayPullFrom = (state: State, peer: NodeId): boolean =>
+  Schedule.repairs(state) || state.isFull || (!state.initialSync.isDone && Legacy.isModern(state, peer))
+
+/**
+ * Takes note of the nodes that have newly been heard to have data. If this node has pulled from one before, it does so
+ * again, but would not wait for it: in a new cluster, that peer has merely been the first to end its discovery.
+ */
+export const onMembers = (state: State, previous: Link | undefined, env: Env): State => {
+  const { catchUp: { pulled } = start, initialSync, link } = state
+  if (initialSync.isDone) return state
+  const heard = [...(link?.sources ?? [])].filter((node) => previous?.sources?.has(node) !== true)
+  const useless = [...(link?.peers?.keys() ?? [])].filter(
+    (peer) => !env.nodes.includes(peer) || !mayPullFrom(state, peer)
+  )
+  return change(updateSources(state, Arr.difference(heard, pulled), useless), { pulled: Arr.difference(pulled, heard) })
+}
+
+/** The peer to pull from next: not one that has failed, and a current one, as far as there is a choice. */
 export const choosePeer = (state: State, env: Env): NodeId | undefined => {
   const { failed, pulled } = state.catchUp ?? start
-  const left = Outbound.peersOf(env).filter((peer) => !pulled.includes(peer) && !Outbound.isSilent(state, peer))
+  const left = Outbound.peersOf(env).filter(
+    (peer) => !pulled.includes(peer) && !Outbound.isSilent(state, peer) && mayPullFrom(state, peer)
+  )
   const notLast = Outbound.prefer(left, (peer) => peer !== failed.at(-1))
   const others = Outbound.prefer(notLast, (peer) => !failed.includes(peer))
   const best = Outbound.prefer(others, (peer) => state.link?.currentPeers?.has(peer) === true)
-  return Schedule.repairs(state) || state.isFull ? Outbound.choosePeer(state, best, env) : undefined
+  return Outbound.choosePeer(state, best, env)
 }
 
-/** No peer is left to pull from, so the node has all that it can get. But one that had no data does not settle for a part of it: it looks again. */
+/** No peer is left to pull from, so the node has all that it can get. If it knows of a source, it looks again. */
 export const conclude = (state: State, env: Env): State => {
   const notBeforeMs = env.now + retryMs
   if (state.link?.isDiscovered === false) return change(state, { notBeforeMs })
   // What it had no room for has gone with the peers that had it.
   const withRoom = update(state, { isFull: false })
-  return hasLostSource(state) ? restart(withRoom, { notBeforeMs }) : update(withRoom, { catchUp: undefined })
+  if (state.initialSync.sources.length > 0) return restart(withRoom, { hasLostSources: true, notBeforeMs })
+  return update(withRoom, { catchUp: undefined, initialSync: InitialSync.done })
 }
 
-/** A peer has sent a page. */
-export const onPage = (state: State, peer: NodeId, isCurrent: boolean): State =>
-  change(state, { failed: [], ...(isCurrent && { source: peer }) })
+/**
+ * What a page says of its sender's initial sync. A source that is lost is not passed on: an operator goes on without it
+ * by starting a node that has never heard of it.
+ */
+export const pageFields = (state: State, { nodes }: Env): Pick<Page, "initial_sync_done" | "source"> => {
+  const { catchUp, initialSync, isFull } = state
+  const expected = isFull || catchUp?.hasLostSources === true ? [] : initialSync.sources
+  const [source] = Outbound.prefer(expected, (node) => !nodes.includes(node))
+  return { initial_sync_done: initialSync.isDone, ...(source !== undefined && { source }) }
+}
 
-/** A pull has timed out. Only the last hundred are remembered. */
-export const onTimeout = (state: State, peer: NodeId): State =>
-  change(state, { failed: [...(state.catchUp?.failed ?? []), peer].slice(-100) })
+/** Whether the initial sync of a page's sender is done. That of a peer before 0.7.0 is if it is ready. */
+export const isFromSource = ({ link }: State, page: Page, peer: NodeId): boolean =>
+  page.current || (page.initial_sync_done ?? link?.peers?.get(peer)?.current === true)
+
+/** A peer has sent a page in time. */
+export const onPage = (before: State, page: Page, peer: NodeId, { self }: Env): State => {
+  const state = change(before, { failed: [], backoffExponent: 0 })
+  if (isFromSource(state, page, peer)) return change(updateSources(state, [peer], []), { hasLostSources: false })
+  const { pulled } = state.catchUp ?? start
+  return updateSources(state, Arr.difference(Arr.fromNullishOr(page.source), [self, ...pulled]), [])
+}
+
+/** A pull has timed out. */
+export const onTimeout = (state: State, peer: NodeId): State => {
+  const { backoffExponent, failed } = state.catchUp ?? start
+  return change(state, { failed: [...Arr.difference(failed, [peer]), peer], backoffExponent: backoffExponent + 1 })
+}
 
 /** A pull is complete. */
-export const onPulled = (state: State, { peer, transfer }: Pull): State => {
-  const { pulled, source } = state.catchUp ?? start
+export const onPulled = (before: State, { peer, transfer }: Pull): State => {
+  const state = transfer.isPeerSource
+    ? update(before, { initialSync: InitialSync.done })
+    : updateSources(before, [], [peer])
   if (transfer.isPeerCurrent) return update(state, { catchUp: undefined })
-  return change(state, { pulled: [...pulled, peer], source: source === peer ? undefined : source })
+  return change(state, { pulled: Arr.union(state.catchUp?.pulled ?? [], [peer]) })
 }
 
 /** What the node is doing, for operators. */
-export const describe = (state: State): string => {
-  if (hasLostSource(state) && state.link?.hasCurrentPeer !== true) {
-    return `lost ${state.catchUp?.source ?? "its peers"} before it had all data: start that again, or start any other node to go on with the data that is left`
+export const describe = ({ catchUp, initialSync: { sources }, link, pulls }: State): string => {
+  if (catchUp?.hasLostSources === true && sources.length > 0) {
+    const advice = "start that again, or start any other node to go on with the data that is left"
+    return `lost ${shortList(sources)} before it had all data: ${advice}`
   }
-  return state.pulls.active === undefined ? "looking for peers" : `catching up with ${state.pulls.active.peer}`
+  if (pulls.active !== undefined) return `catching up with ${pulls.active.peer}`
+  const awaited = link?.awaited ?? []
+  return awaited.length > 0 ? `waiting for ${shortList(awaited)} to start` : "looking for peers"
 }

@@ -4,10 +4,13 @@
  * Times are in ms of `Env.now`.
  */
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Link } from "../../runtime/transport/Link.ts"
+import type { Env } from "../../runtime/parts/Component.ts"
+import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
 import * as Readiness from "../../runtime/transport/Readiness.ts"
 import * as Digest from "../data/Digest.ts"
 import { maxSkewMs } from "../data/MeetingClock.ts"
+import * as Pages from "../data/Pages.ts"
+import type { Page } from "../Messages.ts"
 import { digestAsOf, type Lag, type Pull, type State, updateLease } from "../State.ts"
 import * as Schedule from "./Schedule.ts"
 
@@ -28,7 +31,7 @@ const nowOf = ({ clock }: State): number => clock.timeMs - clock.leadMs
  */
 export const expiryMs = (state: State): number => {
   const { clock, lease, link } = state
-  if (link?.hasCurrentPeer !== true || !Schedule.repairs(state)) return Infinity
+  if (hasReadyPeer(link) !== true || !Schedule.repairs(state)) return Infinity
   return lease.verifiedMs < clock.jumpedMs ? -Infinity : lease.verifiedMs + leaseMs
 }
 
@@ -36,18 +39,27 @@ export const expiryMs = (state: State): number => {
 const lagsOf = (state: State): ReadonlyArray<readonly [NodeId, Lag]> =>
   [...state.lease.lags].filter(([, { shownMs }]) => nowOf(state) < shownMs + lagMemoryMs)
 
-/** The peers that have been ahead for so long that this node is not current. */
-export const peersAhead = (state: State): ReadonlyArray<NodeId> =>
-  lagsOf(state).flatMap(([peer, { overdueMs, shownMs }]) => (shownMs >= overdueMs ? [peer] : []))
+/** The peers that are so far ahead, or have been for so long, that this node is not current. */
+export const peersAhead = (state: State): ReadonlyArray<NodeId> => [
+  ...state.lease.backlogs.keys(),
+  ...lagsOf(state).flatMap(([peer, { overdueMs, shownMs }]) => (shownMs >= overdueMs ? [peer] : []))
+]
+
+/** The labels of the items that pulls could not bring, because no message can carry them. */
+export const tooLargeLabels = ({ lease }: State): ReadonlySet<string> =>
+  new Set([...lease.lags.values()].flatMap(({ tooLarge }) => tooLarge))
+
+const dropBacklogs = (state: State, isOver: (peer: NodeId, digest: Digest.Digest) => boolean): State =>
+  updateLease(state, { backlogs: new Map([...state.lease.backlogs].filter((backlog) => !isOver(...backlog))) })
 
 /** This node may lack something that a peer had at a time of the meeting clock. Repair gets some time to bring it, unless it is too large. */
-export const markBehind = (state: State, peer: NodeId, upToMs: number, isTooLarge = false): State => {
+export const markBehind = (state: State, peer: NodeId, upToMs: number, omitted?: ReadonlyArray<string>): State => {
   if (state.link === undefined) return state
   const lags = new Map(lagsOf(state))
-  const [earlier, graceMs] = [lags.get(peer), isTooLarge ? 0 : renewAfterMs]
+  const [earlier, graceMs] = [lags.get(peer), omitted === undefined ? renewAfterMs : 0]
   const overdueMs = Math.min(upToMs - state.clock.leadMs + graceMs, earlier?.overdueMs ?? Infinity)
-  const hasTooLarge = isTooLarge || earlier?.hasTooLarge === true
-  return updateLease(state, { lags: lags.set(peer, { overdueMs, shownMs: nowOf(state), hasTooLarge }) })
+  const tooLarge = omitted ?? earlier?.tooLarge ?? []
+  return updateLease(state, { lags: lags.set(peer, { overdueMs, shownMs: nowOf(state), tooLarge }) })
 }
 
 /** Whether a message that was sent at this time of the meeting clock has taken longer than a lease lasts. */
@@ -65,12 +77,10 @@ export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
  */
 const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
   const lags = new Map(lagsOf(state))
-  const ended = nowOf(state) - asOfMs <= renewAfterMs ? lags.get(peer) : undefined
-  if (ended !== undefined) lags.delete(peer)
-  const tooLarge = ended?.hasTooLarge === true || lags.size === 0 ? [] : state.lease.tooLarge
+  if (nowOf(state) - asOfMs <= renewAfterMs) lags.delete(peer)
   // After a clock was set back, a proof may be dated in the future. It must not give a longer lease.
   const verifiedMs = Math.max(state.lease.verifiedMs, Math.min(asOfMs, nowOf(state)))
-  return updateLease(state, { verifiedMs, lags, tooLarge })
+  return dropBacklogs(updateLease(state, { verifiedMs, lags }), (other) => other === peer)
 }
 
 /** This node's digest as of a time of the meeting clock equals a peer's. */
@@ -83,20 +93,38 @@ export const verify = (state: State, peer: NodeId, theirs: Digest.AsOf | undefin
   return ours && theirs && Digest.equals(ours, theirs) ? markEqual(state, peer, ours) : undefined
 }
 
+/**
+ * A page has come, and the pull goes on. Digests are not compared meanwhile, so its items show that the peer is ahead.
+ * More than fits into a page is a **backlog**, which gets no time for repair and is not forgotten.
+ */
+export const onPage = (before: State, { peer, transfer }: Pull, { covered, digest }: Page, hasNews: boolean): State => {
+  const state = hasNews && before.catchUp === undefined ? markBehind(before, peer, before.clock.timeMs) : before
+  const { lease, link, settings, store } = state
+  const isBacklog =
+    (hasNews && covered < transfer.buckets.length) ||
+    digest.count - store.digest.count > Pages.boundsOf(settings).message_values
+  if (!isBacklog || link === undefined || !Schedule.repairs(state)) return state
+  return updateLease(state, { backlogs: new Map(lease.backlogs).set(peer, digest) })
+}
+
 /** A pull is complete. The proof of a long catch-up is about to run out, so the node counts as behind until it has a new one. */
 export const onPulled = (before: State, { beganMs, peer, transfer }: Pull): State => {
-  const { timeMs } = before.clock
+  const { clock, store } = before
   const isLong = before.catchUp !== undefined && nowOf(before) - beganMs > renewAfterMs
-  const state = isLong ? markBehind(before, peer, timeMs) : markVerified(before, peer, beganMs)
-  if (transfer.omitted === undefined) return state
-  return updateLease(markBehind(state, peer, timeMs, true), { tooLarge: transfer.omitted })
+  // The rest of another peer's backlog may have come from this one.
+  const covers = (digest: Digest.Digest): boolean =>
+    transfer.isPeerCurrent ? store.digest.count >= digest.count : Digest.equals(store.digest, digest)
+  const fetched = dropBacklogs(before, (other, digest) => other === peer || covers(digest))
+  const state = isLong ? markBehind(fetched, peer, clock.timeMs) : markVerified(fetched, peer, beganMs)
+  return transfer.omitted === undefined ? state : markBehind(state, peer, clock.timeMs, transfer.omitted)
 }
 
 /** A node that was current without a proof has a whole lease in which to get one. One that hears nobody needs a new one. */
-export const onMembers = (state: State, previous: Link): State => {
+export const onMembers = (before: State, previous: Link, { nodes }: Env): State => {
+  const state = dropBacklogs(before, (peer) => !nodes.includes(peer))
   if (state.link?.isIsolated === true) return updateLease(state, { verifiedMs: -Infinity })
-  const wasExempt = previous.hasCurrentPeer === false && previous.isIsolated !== true && state.catchUp === undefined
-  return wasExempt && state.link?.hasCurrentPeer === true ? updateLease(state, { verifiedMs: nowOf(state) }) : state
+  const wasExempt = hasReadyPeer(previous) === false && previous.isIsolated !== true && state.catchUp === undefined
+  return wasExempt && hasReadyPeer(state.link) === true ? updateLease(state, { verifiedMs: nowOf(state) }) : state
 }
 
 /** When the readiness next changes by time alone. */
@@ -115,7 +143,7 @@ export const assess = (state: State): Readiness.Readiness => {
   }
   const [ahead] = peersAhead(state)
   if (ahead === undefined) return Readiness.current
-  const isTooLarge = state.lease.tooLarge.length > 0
+  const isTooLarge = tooLargeLabels(state).size > 0
   const advice = isTooLarge ? "raise max_payload of the NATS servers" : "if that lasts, look at the link between them"
   return Readiness.stale(`lacks some of what ${ahead} has: ${advice}`)
 }

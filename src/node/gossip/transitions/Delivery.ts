@@ -8,7 +8,7 @@
  */
 import * as HashMap from "effect/HashMap"
 import * as Option from "effect/Option"
-import type { Link } from "../../runtime/transport/Link.ts"
+import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
 import type { Output } from "../../runtime/parts/Output.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import type { NodeId } from "../../protocol/Message.ts"
@@ -290,7 +290,7 @@ const rescheduleRetry = (before: State, env: Env): State => {
 
 /** Whether this node has caught up and none of its peers has. */
 const holdsOnlyCopy = (state: State): boolean =>
-  state.catchUp === undefined && state.link?.hasCurrentPeer === false && !Legacy.hasCaughtUpPeer(state)
+  state.catchUp === undefined && hasReadyPeer(state.link) === false && !Legacy.hasCaughtUpPeer(state)
 
 /**
  * Begins a graceful shutdown. Without a disk, the node also hands off its replica by having a peer pull from it: the

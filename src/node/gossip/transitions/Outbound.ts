@@ -16,7 +16,8 @@ import * as Legacy from "./Legacy.ts"
 export const peersOf = ({ nodes, self }: Env): ReadonlyArray<NodeId> => nodes.filter((node) => node !== self)
 
 /** Whether a member has not been heard for seconds. */
-export const isSilent = ({ link }: State, peer: NodeId): boolean => link?.peers?.get(peer)?.isSilent === true
+export const isSilent = ({ link }: Pick<Env, "link">, peer: NodeId): boolean =>
+  link?.peers?.get(peer)?.isSilent === true
 
 /** The peers that satisfy a condition; all if none does. */
 export const prefer = (peers: ReadonlyArray<NodeId>, holds: (peer: NodeId) => boolean): ReadonlyArray<NodeId> =>

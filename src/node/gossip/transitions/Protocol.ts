@@ -2,7 +2,7 @@
  * The gossip protocol for any replica: which transition handles which event. A component adds its clients' requests.
  */
 import type { Env } from "../../runtime/parts/Component.ts"
-import { type Health, healthOf, type Link } from "../../runtime/transport/Link.ts"
+import type { Health, Link } from "../../runtime/transport/Link.ts"
 import { ErrorCode, type NodeId } from "../../protocol/Message.ts"
 import type { Value } from "../../protocol/Value.ts"
 import * as Backoff from "../data/Backoff.ts"
@@ -11,7 +11,7 @@ import { type Configure, type Gossip, matchGossip, PeerMessage } from "../Messag
 import * as Settings from "../Settings.ts"
 import { andThen, publishAddress, type State, type Step, update, updatePulls, updateRepair } from "../State.ts"
 import * as AntiEntropy from "./AntiEntropy.ts"
-import * as Availability from "./Availability.ts"
+import * as Assessment from "./Assessment.ts"
 import * as Currency from "./Currency.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Forwarding from "./Forwarding.ts"
@@ -166,15 +166,21 @@ export const dueMs = (state: State, awakeMs: number): number => {
 }
 
 /** Whether the replica has caught up, and what a shutdown would lose. */
-export const health = (state: State, own = Availability.decide(state), revisions?: Health["revisions"]): Health =>
-  healthOf(
-    own,
-    Delivery.pendingCount(state),
-    state.delivery.drain?.deadlineMs !== undefined,
-    revisions,
-    Currency.expiryMs(state),
-    Currency.expiryMs(state) + state.clock.wallLeadMs
-  )
+export const health = (
+  state: State,
+  readiness = Assessment.assess(state),
+  revisions?: Health["revisions"]
+): Health => ({
+  notCurrent: readiness.reason,
+  readiness,
+  hasBetterPeer: Assessment.hasBetterPeer(state),
+  initialSync: state.initialSync,
+  undelivered: Delivery.pendingCount(state),
+  isDraining: state.delivery.drain?.deadlineMs !== undefined,
+  revisions,
+  currentUntilMs: Currency.expiryMs(state),
+  currentUntilWallMs: Currency.expiryMs(state) + state.clock.wallLeadMs
+})
 
 /** How many items may not have left this node: no host has listed them, or no peer has acknowledged them. */
 export const unconfirmedCount = (state: State): number =>

@@ -16,7 +16,8 @@ import * as Pages from "../data/Pages.ts"
 import type { Replica } from "../data/Replica.ts"
 import { type GossipPull, send } from "../Messages.ts"
 import { countSent, digestAsOf, maxMessageBytes, type State, type Step, update } from "../State.ts"
-import * as Availability from "./Availability.ts"
+import * as Assessment from "./Assessment.ts"
+import * as CatchUp from "./CatchUp.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Ingest from "./Ingest.ts"
 
@@ -32,7 +33,7 @@ const findSnapshot = ({ snapshots, store }: State, digest: Digest.Digest | undef
 
 /** `gossip_pull`. */
 export const onRequest = (before: State, request: typeof GossipPull.Type, peer: NodeId, env: Env): Step => {
-  const { buckets, id, max_bytes = Infinity, snapshot, up_to } = request
+  const { buckets, full = false, id, max_bytes = Infinity, snapshot, up_to } = request
   const found = findSnapshot(before, snapshot)
   const store = found ?? before.store
   const message_bytes = Math.min(maxMessageBytes(before), max_bytes)
@@ -40,6 +41,7 @@ export const onRequest = (before: State, request: typeof GossipPull.Type, peer: 
   const bounds = Pages.boundsOf({ ...settings, message_bytes: Math.min(settings.message_bytes, message_bytes) })
   const { covered, items, omitted, splits } = Pages.answer(store, buckets, bounds, Batches.roomBytes({ message_bytes }))
   const confirmed = up_to === undefined ? undefined : digestAsOf(before, up_to)
+  const current = isCurrent(Assessment.assessData(before)) && store.hasPendingRemovals !== true
   const page = send(peer, {
     type: "gossip_page",
     id,
@@ -49,7 +51,8 @@ export const onRequest = (before: State, request: typeof GossipPull.Type, peer: 
     ...(omitted.length === 0 ? {} : { omitted: omitted.length, omitted_labels: omitted }),
     digest: store.digest,
     ...(found === undefined ? { torn: true } : {}),
-    current: isCurrent(Availability.assess(before)) && store.hasPendingRemovals !== true,
+    current,
+    ...(!current && CatchUp.pageFields(before, env)),
     ...(confirmed === undefined ? {} : { confirmed })
   })
   const isOnlyPage = snapshot === undefined && splits.length === 0
@@ -58,7 +61,7 @@ export const onRequest = (before: State, request: typeof GossipPull.Type, peer: 
     store.removals === undefined || isOnlyPage
       ? before
       : update(before, { snapshots: [...others, { peer, store, expiresMs: env.now + snapshotTimeoutMs }] })
-  const next = items.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
+  const next = full || items.length + splits.length === 0 ? state : Delivery.onProgress(state, env)
   return items.length === 0 ? [next, [page]] : [countSent(next, 1), [page, Output.count(Ingest.repairsSent, 1)]]
 }
 

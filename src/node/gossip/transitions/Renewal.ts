@@ -24,8 +24,8 @@ const leaseDueMs = (state: State): number => Currency.expiryMs(state) - Currency
 
 /** The peers that may only seem to be ahead. No digest agrees while a value is too large, and a legacy peer cannot answer. */
 const peersToRecheck = (state: State): ReadonlyArray<NodeId> =>
-  Schedule.repairs(state) && state.lease.tooLarge.length === 0
-    ? Currency.peersAhead(state).filter((peer) => Legacy.isModern(state, peer))
+  Schedule.repairs(state) && Currency.tooLargeLabels(state).size === 0
+    ? Currency.peersAhead(state).filter((peer) => Legacy.isModern(state, peer) && !Outbound.isSilent(state, peer))
     : []
 
 /** When the next request is due, in ms of `Env.now`. */

@@ -136,7 +136,8 @@ export const make = Effect.fnUntraced(function* (
     const durable = journal === Journal.none || !awaitsJournal ? applied : Effect.andThen(journal.synced, applied)
     // `publishUnsafe` fails while any subscriber has not taken the previous notification. That must not delay the
     // others.
-    const isNotified = after.slices === before.slices || PubSub.publishUnsafe(self.changed, undefined)
+    const isSame = after.slices === before.slices && after.availability === before.availability
+    const isNotified = isSame || PubSub.publishUnsafe(self.changed, undefined)
     return isNotified ? durable : Effect.andThen(PubSub.publish(self.changed, undefined), durable)
   }
 

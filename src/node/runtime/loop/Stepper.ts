@@ -44,7 +44,8 @@ export const make = Effect.fnUntraced(function* (
   latestReplyMs: number
 ): Effect.fn.Return<Stepper, never, NodeState | Transport> {
   const state = yield* NodeState
-  const { batches = false, members } = yield* Transport
+  const transport = yield* Transport
+  const { batches = false, members } = transport
   const [random, entropy] = [yield* Random.Random, yield* Entropy.get]
   const clock = yield* Clock.Clock
   const journal = yield* Journal.Journal
@@ -76,7 +77,7 @@ export const make = Effect.fnUntraced(function* (
       }),
     recover: Effect.fnUntraced(function* (node) {
       if (!hasJournal || (yield* Ref.get(state)).identity !== undefined) return
-      time = Time.start(clock, (yield* Replay.replay(journal, node, state, parts)).time)
+      time = Time.start(clock, (yield* Replay.replay(journal, node, state, parts, transport)).time)
       yield* seedMessageIds
     }),
     nowMs: () => time.read().exact

@@ -18,12 +18,12 @@ export const withParticipants = <State, Body>(
   if (link === undefined || others === undefined) return transition(env)
   const nodes = env.nodes.filter((node) => !others.has(node))
   const legacyPeers = new Set(nodes.filter((node) => link.legacyPeers.has(node)))
-  const hasCurrentPeer = nodes.some((node) => link.peers?.get(node)?.current === true)
+  const hasReadyPeer = nodes.some((node) => link.peers?.get(node)?.current === true)
   const currentPeers = link.currentPeers && new Set(nodes.filter((node) => link.currentPeers?.has(node)))
   const [state, outputs] = transition({
     ...env,
     nodes,
-    link: { ...link, legacyPeers, ...(link.peers && { hasCurrentPeer }), ...(currentPeers && { currentPeers }) }
+    link: { ...link, legacyPeers, ...(link.peers && { hasReadyPeer }), ...(currentPeers && { currentPeers }) }
   })
   const peers = nodes.filter((node) => node !== self)
   return [

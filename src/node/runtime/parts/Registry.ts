@@ -20,6 +20,7 @@ import type { Line } from "../../protocol/Lines.ts"
 import { type BodySchema, Init, type NodeId, type Tagged, type WireBody } from "../../protocol/Message.ts"
 import type * as Wire from "../../protocol/Wire.ts"
 import type { CallError } from "./CallError.ts"
+import type { InitialSync } from "../persistence/InitialSync.ts"
 import type { JournalRecord } from "../persistence/Journal.ts"
 import type { Health, Link } from "../transport/Link.ts"
 import type { Output } from "./Output.ts"
@@ -71,9 +72,16 @@ export interface Env {
   /**
    * At the first membership update: whether the node has started from a journal that had records of any component. Default: false.
    *
+   * @deprecated That may be a part of the data. Use `initialSync`.
    * @since 0.5.0
    */
   readonly hasStoredData?: boolean
+  /**
+   * At a membership update: whether the node has ever had its cluster's data. Default: it has not, and knows of none.
+   *
+   * @since 0.7.0
+   */
+  readonly initialSync?: InitialSync | undefined
 }
 
 /**

@@ -3,26 +3,36 @@
  * compaction.
  */
 import * as Effect from "effect/Effect"
+import * as Iterable from "effect/Iterable"
 import * as Ref from "effect/Ref"
 import type { NodeId } from "../../protocol/Message.ts"
+import * as InitialSync from "./InitialSync.ts"
 import { anew, type Entry, type Keeper, type SnapshotSource } from "./Journal.ts"
 import type { Persistence, Resolved } from "../parts/Registry.ts"
 import type { Slices } from "../parts/Slices.ts"
 import { type State, update } from "../step/State.ts"
+import type { Transport } from "../transport/Transport.ts"
 
 /** The records of what a step has added to the persistent state. */
-export const recordsOf = (before: State, after: State, { parts }: Resolved): ReadonlyArray<Entry> =>
-  after.slices === before.slices
-    ? []
-    : parts.flatMap(({ kept, name }) =>
-        kept === undefined ? [] : kept.added(before.slices, after.slices).map((record) => ({ set: name, ...record }))
-      )
+export const recordsOf = (before: State, after: State, { parts }: Resolved): ReadonlyArray<Entry> => {
+  if (after.slices === before.slices) return []
+  const records = parts.flatMap(({ kept, name }) =>
+    kept === undefined ? [] : kept.added(before.slices, after.slices).map((record) => ({ set: name, ...record }))
+  )
+  const { initialSync: earlier = InitialSync.begun } = before
+  if (earlier.isDone || after.initialSync === undefined) return records
+  // The end of the initial sync comes last, so that a torn write cannot keep it and lose a page.
+  return [
+    ...records.map((record) => InitialSync.flag(record, earlier)),
+    ...InitialSync.recordsOf(earlier, after.initialSync, after.time)
+  ]
+}
 
 /** Replays records into a state. A record of a component that the node lacks only advances its time. */
-const makeReplayer = ({ parts }: Resolved) => {
+const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"]) => {
   const byName = new Map(parts.map(({ kept, name }) => [name, kept]))
   const begun = new Map<string, ReturnType<NonNullable<Persistence<Slices>["beginReplay"]>>>()
-  const restore = (slices: Slices, { set, ...record }: Entry): Slices => {
+  const restore = (slices: Slices, { in_initial_sync: _, set, ...record }: Entry): Slices => {
     const kept = byName.get(set)
     if (record.kind === anew) begun.delete(set)
     if (kept === undefined) return slices
@@ -36,8 +46,10 @@ const makeReplayer = ({ parts }: Resolved) => {
   return {
     apply: (state: State, entry: Entry): State => {
       const time = Math.max(state.time, entry.at)
+      if (state.initialSync === undefined) onStoredData?.()
+      const initialSync = InitialSync.restore(state.initialSync ?? InitialSync.begun, entry)
       // A node writes no record before it is awake.
-      return update(state, { time, awake: time, slices: restore(state.slices, entry) })
+      return update(state, { time, awake: time, initialSync, slices: restore(state.slices, entry) })
     },
     finish: (state: State): State =>
       update(state, { slices: [...begun.values()].reduce((slices, { finish }) => finish(slices), state.slices) })
@@ -49,8 +61,22 @@ const snapshotSources = (state: Ref.Ref<State>, { parts }: Resolved): ReadonlyAr
     const { liveBytes, snapshot } = kept ?? {}
     if (liveBytes === undefined || snapshot === undefined) return []
     const slices = () => Ref.getUnsafe(state).slices
-    return [{ set: name, liveBytes: () => liveBytes(slices()), snapshot: () => snapshot(slices()) }]
+    const takeSnapshot = () => {
+      const { initialSync } = Ref.getUnsafe(state)
+      return Iterable.map(snapshot(slices()), (record) => InitialSync.flag(record, initialSync))
+    }
+    return [{ set: name, liveBytes: () => liveBytes(slices()), snapshot: takeSnapshot }]
   })
+
+/** Without a snapshot, every compaction would have to search the whole journal for these records. */
+const initialSyncSource = (state: Ref.Ref<State>): SnapshotSource => ({
+  set: InitialSync.set,
+  liveBytes: () => 0,
+  snapshot: () => {
+    const { initialSync = InitialSync.begun, time } = Ref.getUnsafe(state)
+    return InitialSync.recordsOf(InitialSync.begun, initialSync, time)
+  }
+})
 
 /**
  * Opens the journal of a node and replays it into the node's `Ref`. Returns the new state. From then on, every change of the `Ref` must
@@ -60,11 +86,16 @@ export const replay = Effect.fnUntraced(function* (
   journal: Keeper,
   node: NodeId,
   state: Ref.Ref<State>,
-  resolved: Resolved
+  resolved: Resolved,
+  transport: Transport["Service"]
 ) {
-  const { apply, finish } = makeReplayer(resolved)
-  const replayed = finish(yield* journal.open(node, yield* Ref.get(state), apply))
+  const { apply, finish } = makeReplayer(resolved, transport)
+  const replayed = finish(
+    yield* journal.open<State>(node, { ...(yield* Ref.get(state)), initialSync: undefined }, apply)
+  )
   yield* Ref.set(state, replayed)
-  journal.enableCompaction?.(snapshotSources(state, resolved))
+  const sources = snapshotSources(state, resolved)
+  const hasInitialSync = sources.length > 0 && transport.members !== undefined
+  journal.enableCompaction?.(hasInitialSync ? [...sources, initialSyncSource(state)] : sources)
   return replayed
 })

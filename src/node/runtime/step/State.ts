@@ -17,9 +17,11 @@ import type { MessageId, NodeId } from "../../protocol/Message.ts"
 import type { Answer } from "../../protocol/Wire.ts"
 import type { CallError } from "../parts/CallError.ts"
 import * as LogRateLimit from "../loop/LogRateLimit.ts"
-import { type Health, type Link, readinessOf } from "../transport/Link.ts"
+import type { InitialSync } from "../persistence/InitialSync.ts"
+import type { Health, Link } from "../transport/Link.ts"
 import * as Readiness from "../transport/Readiness.ts"
 import * as Slices from "../parts/Slices.ts"
+import * as Availability from "./Availability.ts"
 
 /**
  * The node's name and the cluster's members. They come from `init`, once, or from the transport, after each change.
@@ -108,6 +110,18 @@ export interface State {
    * @since 0.3.0
    */
   readonly health?: Health | undefined
+  /**
+   * What was decided from that at the last step. Undefined without a link.
+   *
+   * @since 0.7.0
+   */
+  readonly availability?: Availability.Availability | undefined
+  /**
+   * Whether the node has ever had its cluster's data. Undefined until its journal or one of its components says.
+   *
+   * @since 0.7.0
+   */
+  readonly initialSync?: InitialSync | undefined
 }
 
 /**
@@ -128,7 +142,9 @@ export const initial: State = {
   resting: new Map(),
   complaints: LogRateLimit.initial,
   slices: Slices.empty,
-  health: undefined
+  health: undefined,
+  availability: undefined,
+  initialSync: undefined
 }
 
 /** New values for some fields of a state. No field can be reset to undefined. */
@@ -150,8 +166,33 @@ export const update = (state: State, changes: Changes): State => ({ ...state, ..
  * @category transforming
  * @since 0.1.0
  */
-export const recover = ({ awake, nextId, slices, time }: State): State =>
-  update(initial, { nextId, slices, time, ...(awake === undefined ? {} : { awake }) })
+export const recover = ({ awake, initialSync, nextId, slices, time }: State): State => ({
+  ...initial,
+  awake,
+  initialSync,
+  nextId,
+  slices,
+  time
+})
+
+/**
+ * Whether a node is readable, ready and current. The times are those of {@link readiness}: after a pause, its proof
+ * that it is current may have run out before it takes a step.
+ *
+ * @category accessors
+ * @since 0.7.0
+ */
+export const availability = (
+  state: State,
+  nowMs: number = state.time,
+  wallMs: number = 0
+): Availability.Availability => {
+  const { availability: last, health, identity } = state
+  if (last === undefined) return identity === undefined ? Availability.starting : Availability.current
+  const hasExpired = nowMs >= (health?.currentUntilMs ?? Infinity) || wallMs >= (health?.currentUntilWallMs ?? Infinity)
+  if (!hasExpired) return last
+  return Availability.decide({ ...last, assessed: Readiness.worse(last.assessed, Readiness.unverified) })
+}
 
 /**
  * The readiness of a node at a time in ms of `Env.now`, by default that of its last step, and at a time of the wall clock, if that is
@@ -160,15 +201,8 @@ export const recover = ({ awake, nextId, slices, time }: State): State =>
  * @category accessors
  * @since 0.4.0
  */
-export const readiness = (
-  { health, identity, time }: State,
-  nowMs: number = time,
-  wallMs: number = 0
-): Readiness.Readiness => {
-  if (health === undefined) return identity === undefined ? Readiness.starting : Readiness.current
-  const hasExpired = nowMs >= (health.currentUntilMs ?? Infinity) || wallMs >= (health.currentUntilWallMs ?? Infinity)
-  return hasExpired ? Readiness.worse(readinessOf(health), Readiness.unverified) : readinessOf(health)
-}
+export const readiness = (state: State, nowMs?: number, wallMs?: number): Readiness.Readiness =>
+  availability(state, nowMs, wallMs).readiness
 
 /**
  * The `Ref` that holds the state of a node.

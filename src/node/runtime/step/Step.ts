@@ -19,10 +19,9 @@ import {
 import type { Header, Received, Refused } from "../../protocol/Wire.ts"
 import * as LogRateLimit from "../loop/LogRateLimit.ts"
 import { Defect, textOf } from "./Defect.ts"
-import { type Health, healthOf, readinessOf } from "../transport/Link.ts"
+import * as Health from "./Health.ts"
 import * as Metrics from "../loop/Metrics.ts"
 import * as Output from "../parts/Output.ts"
-import * as Readiness from "../transport/Readiness.ts"
 import type { Ended, Env, Outcome, Part, Resolved, Stepped, Tick } from "../parts/Registry.ts"
 import type { RequestError } from "../parts/RequestError.ts"
 import type { Slices } from "../parts/Slices.ts"
@@ -286,7 +285,7 @@ const stepLocally = (
 
 /** Delivers a tick, a membership update, a drain request or the end of input to the components. */
 const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, env: StepEnv): void => {
-  const { awake, identity } = next.state
+  const { awake, identity, initialSync } = next.state
   if (identity === undefined || awake === undefined) return
   for (const part of env.parts.parts) {
     const { name, unasked } = part
@@ -298,7 +297,7 @@ const notifyComponents = (next: Draft, input: Tick | Members | Drain | Ended, en
       const stepped =
         input._tag === "Drain"
           ? unasked.drain?.(slices, partEnv, input.isDurable)
-          : unasked.members?.(slices, { ...partEnv, hasStoredData: env.hasStoredData === true })
+          : unasked.members?.(slices, { ...partEnv, initialSync, hasStoredData: env.hasStoredData === true })
       return stepped ?? { slices, outputs: [] }
     })
     if (defect !== undefined) suspend(next, part, defect)
@@ -381,51 +380,6 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
 }
 
 /**
- * Combines the health of all parts. The object is reused while nothing changes, so that the transport is notified of
- * changes only.
- */
-const updateHealth = (next: Draft, { parts }: Resolved): void => {
-  const { health, identity, slices } = next.state
-  let readiness = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
-  let undelivered = 0
-  let isDraining = false
-  let revisions: Health["revisions"]
-  let [currentUntilMs, currentUntilWallMs] = [Infinity, Infinity]
-  for (const { name, unasked } of parts) {
-    try {
-      const own = unasked?.health?.(slices)
-      if (own === undefined) continue
-      readiness = Readiness.worse(readiness, readinessOf(own))
-      undelivered += own.undelivered
-      isDraining ||= own.isDraining
-      currentUntilMs = Math.min(currentUntilMs, own.currentUntilMs ?? Infinity)
-      currentUntilWallMs = Math.min(currentUntilWallMs, own.currentUntilWallMs ?? Infinity)
-      if (own.revisions !== undefined)
-        revisions = revisions === undefined ? own.revisions : { ...revisions, ...own.revisions }
-    } catch (thrown) {
-      next.actions.push(new Defect(`${name}, health`, thrown))
-    }
-  }
-  const isSame =
-    health?.undelivered === undelivered &&
-    Readiness.equals(readiness, health.readiness) &&
-    health.isDraining === isDraining &&
-    health.revisions === revisions &&
-    health.currentUntilMs === currentUntilMs &&
-    health.currentUntilWallMs === currentUntilWallMs
-  if (isSame) return
-  next.state.health = healthOf(readiness, undelivered, isDraining, revisions, currentUntilMs, currentUntilWallMs)
-  const before = health?.readiness ?? Readiness.starting
-  const log = (level: "Warn" | "Info", text: string) =>
-    next.actions.push({ _tag: "Log", level, text, topic: `readiness ${level}` })
-  // A node that loses its connection or shuts down logs that elsewhere.
-  const isStale = readiness.state === "isolated" || readiness.state === "catching-up"
-  if (Readiness.isCurrent(before) && isStale) log("Warn", `this node is not current: ${readiness.reason}`)
-  if (Readiness.isCurrent(readiness) && (before.state === "isolated" || before.state === "catching-up"))
-    log("Info", "this node is current")
-}
-
-/**
  * The step of a node. It mutates neither the state nor the input. The next state's `alarm` is the time of the next
  * `Tick`; after `Ended` there is none.
  */
@@ -433,7 +387,7 @@ export const step = (state: State, input: Input, env: StepEnv): readonly [state:
   const next = new Draft(state, env.now)
   handle(next, input, env)
   for (const part of env.parts.parts) next.state.alarm = Math.min(next.state.alarm, dueOf(next, part))
+  if (next.state.identity?.link !== undefined) Health.update(next, env.parts)
   if (input._tag === "Ended") next.state.alarm = Infinity
-  if (next.state.identity?.link !== undefined) updateHealth(next, env.parts)
   return [next.state, next]
 }

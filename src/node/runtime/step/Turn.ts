@@ -86,7 +86,9 @@ export class Draft implements Turn {
       resting,
       complaints,
       slices,
-      health
+      health,
+      availability: before.availability,
+      initialSync: before.initialSync
     }
     this.messages = []
     this.counts = []

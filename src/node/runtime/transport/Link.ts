@@ -3,6 +3,7 @@
  * (`Health`).
  */
 import type { NodeId } from "../../protocol/Message.ts"
+import type { InitialSync } from "../persistence/InitialSync.ts"
 import * as Readiness from "./Readiness.ts"
 
 /**
@@ -21,7 +22,13 @@ export interface Link {
   readonly isDiscovered: boolean
   /** Whether a peer has lately timed out without a goodbye, and has not returned. It may be dead, or this node may be partitioned from it. */
   readonly hasLostPeers: boolean
-  /** Whether some peer says that it is ready: it has caught up with its cluster, though it may be cut off from it. Default: unknown. */
+  /**
+   * Whether some peer says that it is ready, though it may not be current. Default: `hasCurrentPeer`, or else unknown.
+   *
+   * @since 0.7.0
+   */
+  readonly hasReadyPeer?: boolean
+  /** @deprecated The former name of `hasReadyPeer`. */
   readonly hasCurrentPeer?: boolean
   /**
    * The peers that say that they are current, and not merely ready. Those before 0.6.0 count unless they say that they are unready.
@@ -33,9 +40,23 @@ export interface Link {
   /**
    * Whether this process has ever been ready. Default: false.
    *
+   * @deprecated The node does not go by it. Use `Env.initialSync`.
    * @since 0.6.0
    */
   readonly hasBeenReady?: boolean
+  /**
+   * The nodes for whose replay discovery waits. Default: none.
+   *
+   * @since 0.7.0
+   */
+  readonly awaited?: ReadonlyArray<NodeId>
+  /**
+   * During the initial sync: the nodes that this process has heard to have data, members or not. Default: the transport
+   * cannot find such nodes, so the node waits for none that its journal names.
+   *
+   * @since 0.7.0
+   */
+  readonly sources?: ReadonlySet<NodeId>
   /** The peers that run a version before 0.3.0. */
   readonly legacyPeers: ReadonlySet<NodeId>
   /** For each component of this node that has a `health`, the peers that do not run it. No entry: all do. */
@@ -106,6 +127,18 @@ export interface Health {
    * @since 0.4.0
    */
   readonly readiness?: Readiness.Readiness
+  /**
+   * For a part that is behind: whether a peer does better. If none does, the node stays ready. Default: true.
+   *
+   * @since 0.7.0
+   */
+  readonly hasBetterPeer?: boolean
+  /**
+   * Whether the part has ever had its cluster's data. The node stores that. Default: it needs none.
+   *
+   * @since 0.7.0
+   */
+  readonly initialSync?: InitialSync | undefined
   /** How many acknowledged writes would be lost if the node ended now without a disk. */
   readonly undelivered: number
   /** Whether it is still handing writes to its peers after it was asked to drain. */
@@ -131,23 +164,8 @@ export interface Health {
   readonly currentUntilWallMs?: number
 }
 
-/** The health of a part with this readiness. */
-export const healthOf = (
-  readiness: Readiness.Readiness,
-  undelivered: number,
-  isDraining: boolean,
-  revisions?: Health["revisions"],
-  currentUntilMs = Infinity,
-  currentUntilWallMs = Infinity
-): Health => ({
-  notCurrent: readiness.reason,
-  readiness,
-  undelivered,
-  isDraining,
-  revisions,
-  currentUntilMs,
-  currentUntilWallMs
-})
+/** Whether some peer says that it is ready; undefined if the transport does not know. */
+export const hasReadyPeer = (link: Link | undefined): boolean | undefined => link?.hasReadyPeer ?? link?.hasCurrentPeer
 
 /** The readiness of a part with this health. */
 export const readinessOf = ({ notCurrent, readiness }: Health): Readiness.Readiness =>

@@ -17,6 +17,7 @@ import type { Outgoing } from "../../protocol/Wire.ts"
 import type { Health } from "./Link.ts"
 import type { Identity } from "../step/State.ts"
 
+export type { InitialSync } from "../persistence/InitialSync.ts"
 export type { Health, Link } from "./Link.ts"
 export type { Readiness } from "./Readiness.ts"
 
@@ -100,5 +101,11 @@ export class Transport extends Context.Service<
      * @since 0.3.0
      */
     readonly onHealth?: (health: Health, components: ReadonlyArray<string>) => void
+    /**
+     * Called when the replay of the journal finds a first record, so that peers can be told that there is data here.
+     *
+     * @since 0.7.0
+     */
+    readonly onStoredData?: () => void
   }
 >()("maelstrom-gossip/node/Transport") {}

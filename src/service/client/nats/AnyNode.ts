@@ -47,7 +47,7 @@ const toAnswer = <A>(asked: Effect.Effect<A, Failure>): Effect.Effect<Result.Res
     onFailure: (error) => (isOfRoute(error) ? Effect.fail(error) : Effect.succeed(Result.fail(error)))
   })
 
-/** Sends an idempotent request. The first answer counts. If there is none, the error is that of the queue group. */
+/** Sends a request that is cheap to handle twice. The first answer counts. If there is none, the error is that of the queue group. */
 export const ask = Effect.fnUntraced(function* <Reply extends Message.Tagged>(
   requests: Requests,
   call: Call<Reply>
@@ -61,3 +61,17 @@ export const ask = Effect.fnUntraced(function* <Reply extends Message.Tagged>(
   const answer = yield* Effect.catch(Effect.race(Fiber.join(first), hedge), () => Fiber.join(first))
   return yield* Effect.ensuring(Effect.fromResult(answer), Fiber.interrupt(first))
 })
+
+/**
+ * Sends a request whose handler may be slow, and should run once. Nobody knows which node of the queue group is at work on
+ * a request, so only the choice of a node is hedged. The queue group is for users and nodes for which that fails.
+ */
+export const askOnce = <Reply extends Message.Tagged>(
+  requests: Requests,
+  call: Call<Reply>
+): Effect.Effect<Reply, Failure> =>
+  Effect.matchEffect(ask(requests, getStatus), {
+    onSuccess: ({ node }) =>
+      Effect.catchIf(requests.ask(node, { ...call, isFollowUp: true }), isOfRoute, () => requests.ask(undefined, call)),
+    onFailure: (error) => (error._tag === "NatsError" ? Effect.fail(error) : requests.ask(undefined, call))
+  })

@@ -121,6 +121,13 @@ const survey = ({ askAll }: Requests, areEnough: (answers: Answers<StatusOk>) =>
 /** Nodes that have just started are ready within this time, unless they have much to pull. */
 const startupSchedule = Schedule.spaced("100 millis").pipe(Schedule.upTo({ duration: "3 seconds" }))
 
+/** Whether a read has failed because the node's initial sync is not done. It holds nothing for such a key. */
+export const isInInitialSync = ({ _tag }: Failure): boolean => _tag === "TemporarilyUnavailable"
+
+/** Retries a read at a node that has just started, for as long as an HTTP request would wait there. */
+export const awaitInitialSync = <A>(read: Effect.Effect<A, Failure>): Effect.Effect<A, Failure> =>
+  Effect.retry(read, { while: isInInitialSync, schedule: Schedule.spaced("100 millis"), times: 60 })
+
 const untilReady = (nodes: Effect.Effect<MapNodes, Failure>) =>
   Effect.repeat(nodes, { until: ({ ready }) => ready.length > 0, schedule: startupSchedule })
 
@@ -151,7 +158,7 @@ export const reader = (requests: Requests, given: string | undefined) => {
   ) {
     for (let retries = 0; ; retries++) {
       const name = (node ??= yield* pick(requests, given))
-      const result = yield* Effect.result(read(name, given === undefined))
+      const result = yield* Effect.result(awaitInitialSync(read(name, given === undefined)))
       if (result._tag === "Success") return yield* Effect.as(warnIfStale(name, result.success), result.success)
       const isFinal = given !== undefined || retries === maxRetries || result.failure._tag !== "NatsError"
       if (isFinal) return yield* explain(name)(result.failure)

@@ -13,7 +13,7 @@ import { type Client, makeStaleWarning, type Outcome, writeAll } from "../Client
 import * as LongPoll from "../LongPoll.ts"
 import { forRequest } from "../RequestJson.ts"
 import * as AnyNode from "./AnyNode.ts"
-import { type Failure, isRefusal } from "./Nodes.ts"
+import { awaitInitialSync, type Failure, isRefusal } from "./Nodes.ts"
 
 const askGivenOrAny = <Reply extends Message.Tagged>(
   requests: Requests,
@@ -26,7 +26,7 @@ const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
 /** Reads the page of a node's values that follows the first `after`. With `wait_ms`, the node may wait that long for one. */
 const readPage = ({ ask }: Requests, node: string, fields: { readonly after: number; readonly wait_ms?: number }) =>
   // An offset means nothing to the next process of this node, which may have learned the values in another order.
-  ask(node, { request: { type: "read", ...fields }, reply: ReadOk, isFollowUp: fields.after > 0 })
+  awaitInitialSync(ask(node, { request: { type: "read", ...fields }, reply: ReadOk, isFollowUp: fields.after > 0 }))
 
 const pages = (requests: Requests, node: string) =>
   Stream.unfold(0, (after) =>
@@ -89,7 +89,10 @@ export const make = (
   )
   const followAny = Stream.unwrap(Effect.map(pick, (node) => follow(requests, node)))
   return {
-    add: (value) => Effect.asVoid(askGivenOrAny(requests, given, broadcast(value))),
+    add: (value) =>
+      Effect.asVoid(
+        given === undefined ? AnyNode.askOnce(requests, broadcast(value)) : requests.ask(given, broadcast(value))
+      ),
     addAll: makeAddAll(requests, given),
     values: Stream.unwrap(Effect.map(pick, (node) => pages(requests, node))),
     // An unreachable cluster is an error only at the start; later failures are retried.

@@ -158,7 +158,10 @@ export const changes = (
     Effect.gen(function* () {
       yield* given === undefined
         ? Nodes.findSome(requests)
-        : Effect.mapError(Nodes.list(requests, given, { prefix, limit: 1 }, false), Nodes.explain(given))
+        : Nodes.list(requests, given, { prefix, limit: 1 }, false).pipe(
+            Effect.catchIf(Nodes.isInInitialSync, () => Effect.void),
+            Effect.mapError(Nodes.explain(given))
+          )
       const [shown, warnIfStale] = [new Shown(), makeStaleWarning()]
       const followAt = (wanted: string | undefined) =>
         Stream.unwrap(

@@ -76,7 +76,7 @@ const passOver = ({ errors, nodes }: Session, node: string, error: Nodes.Failure
     if (error._tag === "NatsError") return warnOfUnanswered(nodes.delete(node) ? [node] : [])
     // A node without a map has no versions.
     if (error._tag === "NotSupported") nodes.delete(node)
-    else if (!errors.has(node)) errors.set(node, error)
+    else if (!errors.has(node) && !Nodes.isInInitialSync(error)) errors.set(node, error)
     return Effect.void
   })
 
@@ -87,6 +87,8 @@ const close = ({ errors }: Session, done: string): Effect.Effect<void, ClientErr
   return errors.size === 0 ? Effect.void : Effect.fail(new ClientError({ message }))
 }
 
+const nothing: typeof GetOk.Type = { type: "map_get_ok", entry: null, conflicts: [], versions: [] }
+
 /** Asks nodes for a key, all at once. */
 const getAll = Effect.fnUntraced(function* ({ requests }: Session, nodes: Iterable<string>, key: string) {
   const get = (node: string) =>
@@ -95,7 +97,14 @@ const getAll = Effect.fnUntraced(function* ({ requests }: Session, nodes: Iterab
       Effect.result
     )
   const results = yield* Effect.forEach([...nodes], get, { concurrency: "unbounded" })
-  return { held: Arr.getSuccesses(results), failed: Arr.getFailures(results) }
+  const failures = Arr.getFailures(results)
+  const syncing = failures.filter(({ error }) => Nodes.isInInitialSync(error))
+  return {
+    held: [...Arr.getSuccesses(results), ...syncing.map(({ node }): Held => ({ ...nothing, node }))],
+    failed: failures.filter((failure) => !syncing.includes(failure)),
+    /** Why no node can tell whether the key exists, if that is so. */
+    unavailable: failures.length === results.length ? syncing[0]?.error : undefined
+  }
 })
 
 /**
@@ -206,7 +215,9 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
       session.requests.ask(node, { request: { type: "map_remove", key, replaces }, reply: RemoveOk, isFollowUp: true }),
       undefined
     )
-  const { failed, held } = yield* getAll(session, session.nodes, key)
+  const { failed, held } = yield* Nodes.awaitInitialSync(
+    Effect.tap(getAll(session, session.nodes, key), ({ unavailable }) => unavailable ?? Effect.void)
+  )
   const entries = held.flatMap(({ conflicts, entry }) => (entry === null ? [] : [entry, ...conflicts]))
   let wasThere =
     entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)

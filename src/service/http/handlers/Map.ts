@@ -8,6 +8,7 @@ import * as Semaphore from "effect/Semaphore"
 import * as Stream from "effect/Stream"
 import { mapIn } from "../../../node/api/Replicas.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
+import { tooLargeLabels } from "../../../node/gossip/transitions/Currency.ts"
 import * as Chunked from "../../../node/runtime/parts/Chunked.ts"
 import { NodeState } from "../../../node/runtime/step/State.ts"
 import * as ChangeLog from "../../map/data/ChangeLog.ts"
@@ -20,9 +21,9 @@ import * as ReplicatedMap from "../../map/ReplicatedMap.ts"
 import * as Ttl from "../../map/Ttl.ts"
 import * as Watchers from "../../map/Watchers.ts"
 import type * as Body from "../Body.ts"
-import type { CatchUp } from "../CatchUp.ts"
 import { etagOf, versionOf } from "../Conditions.ts"
 import * as EventStreams from "../EventStreams.ts"
+import type { Gate } from "../Gate.ts"
 import { limits } from "../Limits.ts"
 import * as Pages from "../Pages.ts"
 import * as Problems from "../Problems.ts"
@@ -88,14 +89,15 @@ export const eventsOf = (advance: Watchers.Advance, prefix: string): Texts.Text 
 const maxRemovalsByPrefix = 2
 
 /** Makes the handlers. */
-export const make = Effect.fnUntraced(function* (catchUp: CatchUp, withValue: Body.WithValue) {
+export const make = Effect.fnUntraced(function* (gate: Gate, withValue: Body.WithValue) {
   const [map, reader, state] = [yield* ReplicatedMap.ReplicatedMap, yield* Reader.make, yield* NodeState]
   /** A key that the node knows of must not be denied. */
   const lookUp = (key: string, respond: typeof valueOf): Effect.Effect<Response, Problems.Unavailable> =>
     Effect.flatMap(reader.snapshot, (snapshot) => {
       const versions = Views.visibleVersions(snapshot, key)
       if (versions.length > 0) return Effect.succeed(respond(versions, snapshot))
-      if (mapIn(Ref.getUnsafe(state))?.lease.tooLarge.includes(key) !== true) return Effect.succeed(noSuchKey)
+      const gossip = mapIn(Ref.getUnsafe(state))
+      if (gossip === undefined || !tooLargeLabels(gossip).has(key)) return Effect.succeed(noSuchKey)
       const detail = "the key's value is too large to reach this node: raise max_payload of the NATS servers"
       return Effect.fail(new Problems.Unavailable({ detail }))
     })
@@ -156,7 +158,7 @@ export const make = Effect.fnUntraced(function* (catchUp: CatchUp, withValue: Bo
     }),
 
     watch: ({ query: { prefix = "" } }) => {
-      const advances = Stream.unwrap(Effect.as(catchUp.await, reader.follow(prefix)))
+      const advances = Stream.unwrap(Effect.as(gate.awaitReadable, reader.follow(prefix)))
       return Effect.as(
         takeWatcherSlot,
         EventStreams.respond(Stream.map(advances, (advance) => eventsOf(advance, prefix)))

@@ -6,11 +6,11 @@ import * as Effect from "effect/Effect"
 import { LocalNode } from "../../../node/api/Gossip.ts"
 import * as Status from "../../../node/api/Status.ts"
 import { isCurrent, isReady } from "../../../node/runtime/transport/Readiness.ts"
-import * as ReadinessNow from "../../../node/runtime/transport/ReadinessNow.ts"
+import { describeRefusal } from "../../../node/runtime/step/Availability.ts"
 import { Self } from "../../../node/runtime/parts/Self.ts"
 import { NodeState } from "../../../node/runtime/step/State.ts"
 import { Unavailable } from "../Problems.ts"
-import * as Readable from "../Readable.ts"
+import type { Gate } from "../Gate.ts"
 import { json, printed, text } from "../Responses.ts"
 import type { Handlers } from "../Router.ts"
 import * as Texts from "../Texts.ts"
@@ -18,7 +18,7 @@ import * as Texts from "../Texts.ts"
 const ok = Effect.succeed(text("ok\n"))
 
 /** Makes the handlers. `makeDocument` makes the OpenAPI document. */
-export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
+export const make = Effect.fnUntraced(function* ({ getAvailability }: Gate, makeDocument: () => object) {
   const [local, state, { awake }] = [yield* LocalNode, yield* NodeState, yield* Self]
   const document = yield* Effect.cached(
     Effect.sync(() => {
@@ -26,8 +26,7 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
       return printed(Texts.measure(() => parts))
     })
   )
-  const getReadiness = Effect.sync(yield* ReadinessNow.make)
-  const whyUnreadable = Effect.sync(yield* Readable.make)
+  const getReadiness = Effect.sync(() => getAvailability().readiness)
 
   /** These endpoints do not wait for a node that is still replaying its journal. */
   const ifAwake = <A>(call: Effect.Effect<A>): Effect.Effect<A, Unavailable> =>
@@ -38,11 +37,12 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
 
     health: Effect.fnUntraced(function* () {
       const { connected, keys, lagMs, node, unconfirmed, values } = yield* ifAwake(local.status)
-      const found = yield* getReadiness
+      const { isInitialSyncDone: initial_sync_done, readiness: found } = getAvailability()
       const ready = isReady(found)
       const reason = found.reason === undefined ? {} : { reason: found.reason }
       const counts = { keys, values, unconfirmed, lag_ms: Math.round(lagMs) }
-      return json({ node, ready, current: isCurrent(found), ...reason, connected, ...counts }, {}, ready ? 200 : 503)
+      const body = { node, ready, current: isCurrent(found), ...reason, initial_sync_done, connected, ...counts }
+      return json(body, {}, ready ? 200 : 503)
     }),
 
     status: () =>
@@ -58,8 +58,10 @@ export const make = Effect.fnUntraced(function* (makeDocument: () => object) {
         isReady(found) ? ok : Effect.fail(new Unavailable({ detail: `${found.reason}` }))
       ),
 
-    readable: () =>
-      Effect.flatMap(whyUnreadable, (detail) => (detail === undefined ? ok : Effect.fail(new Unavailable({ detail })))),
+    readable: () => {
+      const { isReadable, readiness } = getAvailability()
+      return isReadable ? ok : Effect.fail(new Unavailable({ detail: describeRefusal(readiness) }))
+    },
 
     openapi: () => document
   } satisfies Handlers<"node">

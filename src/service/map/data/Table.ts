@@ -4,7 +4,9 @@
  * A table is immutable. Every change forks its trees, which copy only the nodes that it touches. No change does more than a bounded amount of
  * work: what is left of a large removal is pending.
  */
+import * as Iterable from "effect/Iterable"
 import * as Predicate from "effect/Predicate"
+import * as Batches from "../../../node/gossip/data/Batches.ts"
 import * as Digest from "../../../node/gossip/data/Digest.ts"
 import * as HashTrie from "../../../node/gossip/data/HashTrie.ts"
 import * as Packed from "../../../node/gossip/data/Packed.ts"
@@ -38,26 +40,7 @@ const deltaOf = (segment: Segment, uptimeMs: number): Deltas.Delta =>
   isRange(segment) ? { range: Deltas.encodeRange(segment) } : Deltas.encodeVersion(segment, uptimeMs)
 
 /** Sizes are estimated: to print each delta for its size would double the time of a compaction. */
-function* batchesOf(
-  sources: ReadonlyArray<Iterable<Segment>>,
-  uptimeMs: number,
-  maxTextBytes: number
-): Iterable<ReadonlyArray<Deltas.Delta>> {
-  let batch: Array<Deltas.Delta> = []
-  let batchBytes = 0
-  for (const segments of sources) {
-    for (const segment of segments) {
-      const bytes = isRange(segment) ? rangeBytes.text : textBytesOf(segment)
-      if (batch.length > 0 && batchBytes + bytes > maxTextBytes) {
-        yield batch
-        ;[batch, batchBytes] = [[], 0]
-      }
-      batch.push(deltaOf(segment, uptimeMs))
-      batchBytes += bytes
-    }
-  }
-  yield batch
-}
+const estimateTextBytes = (segment: Segment): number => (isRange(segment) ? rangeBytes.text : textBytesOf(segment))
 
 /** A delta that was merged. It is printed only if somebody asks: most come from a peer, and go nowhere else. */
 class MergedDelta implements Item {
@@ -232,12 +215,11 @@ export class Table implements Replica {
    * alive, but not the table and its indexes.
    */
   deltaBatches(maxTextBytes: number): Iterable<ReadonlyArray<Deltas.Delta>> {
-    return batchesOf([this.dots.all(), this.#parts.pendingRemovals.keys()], this.uptimeMs, maxTextBytes)
-  }
-
-  /** All deltas. */
-  deltas(): ReadonlyArray<Deltas.Delta> {
-    return [...this.deltaBatches(Infinity)].flat()
+    const { uptimeMs } = this
+    const segments = Iterable.appendAll(this.dots.all(), this.#parts.pendingRemovals.keys())
+    const bounds = { message_values: Infinity, message_bytes: maxTextBytes }
+    const batches = Batches.chunkLazily(segments, bounds, estimateTextBytes)
+    return Iterable.map(batches, (batch) => batch.map((segment) => deltaOf(segment, uptimeMs)))
   }
 
   /** The deltas that one step has merged, given the table before that step. */

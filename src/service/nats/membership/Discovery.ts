@@ -10,31 +10,63 @@ export interface Discovery {
   readonly rounds: number
   /** How many members there are according to the last reliable peer that has answered. It is 1 if nobody subscribes, and at first infinite. */
   readonly clusterSize: number
-  /** Nodes that are not members yet, because they replay their journals, and the round in which each last said so. */
-  readonly starting: ReadonlyMap<NodeId, number>
+  /** Whether this is the first discovery of the process. Only that waits for what is on the disks of starting nodes. */
+  readonly isFirst: boolean
+  /** Nodes that are not members yet: the first process that has said so, and the round in which it last did. */
+  readonly starting: ReadonlyMap<NodeId, { readonly process: string | undefined; readonly round: number }>
 }
 
-/** After a server has restarted, its other clients take 3 rounds to reconnect. A heartbeat comes within 6, and a silence of 20 is a stall. */
-const roundsFor = { reconnect: 3, heartbeat: 6, stall: 20 }
+/**
+ * After a server has restarted, its other clients take 3 rounds to reconnect, and its routes to other servers, which are
+ * dialled once a second, are up within 6. A heartbeat comes within 6 too, and a silence of 20 is a stall.
+ */
+const roundsFor = { reconnect: 3, route: 6, heartbeat: 6, stall: 20 }
 
 /** A connection was established. */
-export const start: Discovery = { rounds: 0, clusterSize: Infinity, starting: new Map() }
+export const begin = (isFirst: boolean): Discovery => ({
+  rounds: 0,
+  clusterSize: Infinity,
+  isFirst,
+  starting: new Map()
+})
+
+/** Such a node would conclude for good that its cluster is new, so it asks once more when the routes are up. */
+const isInInitialSync = (members: Members.Members): boolean =>
+  Members.get(members, members.self)?.initial_sync_done === false
 
 /** The server says that nobody subscribes to heartbeats. */
-export const onNoResponders = (discovery: Discovery): Discovery =>
-  discovery.rounds < roundsFor.reconnect ? discovery : { ...discovery, clusterSize: 1 }
+export const onNoResponders = (discovery: Discovery, members: Members.Members): Discovery =>
+  discovery.rounds < (isInInitialSync(members) ? roundsFor.route : roundsFor.reconnect)
+    ? discovery
+    : { ...discovery, clusterSize: 1 }
 
-/** A starting node is awaited only if no current peer has answered, as in the cold start of a whole cluster. */
-const awaitsStart = ({ clusterSize, rounds, starting }: Discovery, members: Members.Members): boolean =>
-  clusterSize === Infinity &&
-  [...starting].some(([node, round]) => Members.get(members, node) === undefined && rounds - round < roundsFor.stall)
+/** A node says that it is starting. A new process does not renew the wait, or a crash loop would make it endless. */
+export const onStarting = (discovery: Discovery, node: NodeId, process: string | undefined): Discovery => {
+  const { isFirst, rounds, starting } = discovery
+  if (!isFirst || (starting.has(node) && starting.get(node)?.process !== process)) return discovery
+  return { ...discovery, starting: new Map(starting).set(node, { process, round: rounds }) }
+}
 
-/** Whether the node asks all others again in each round. */
+/** The starting nodes. They are awaited only if no current peer has answered, as in the cold start of a cluster. */
+export const awaited = (discovery: Discovery | undefined, members: Members.Members): ReadonlyArray<NodeId> => {
+  if (discovery?.clusterSize !== Infinity) return []
+  return [...discovery.starting].flatMap(([node, { round }]) =>
+    Members.get(members, node) === undefined && discovery.rounds - round < roundsFor.stall ? [node] : []
+  )
+}
+
+/** Whether the node asks all others again in this round. */
 export const isAsking = (discovery: Discovery, members: Members.Members): boolean =>
-  Members.size(members) === 1 || awaitsStart(discovery, members)
+  Members.size(members) === 1 ||
+  awaited(discovery, members).length > 0 ||
+  (isInInitialSync(members) && discovery.rounds === roundsFor.route)
 
 /** Whether discovery is over, if so many of the members have answered. */
-export const isComplete = (discovery: Discovery, members: Members.Members, answeredCount: number): boolean =>
-  !awaitsStart(discovery, members) &&
-  (answeredCount >= discovery.clusterSize ||
-    discovery.rounds >= (Members.size(members) > 1 ? roundsFor.heartbeat : roundsFor.stall))
+export const isComplete = (discovery: Discovery, members: Members.Members, answeredCount: number): boolean => {
+  if (awaited(discovery, members).length > 0) return false
+  const withPeers = isInInitialSync(members) ? roundsFor.route + 1 : roundsFor.heartbeat
+  return (
+    answeredCount >= discovery.clusterSize ||
+    discovery.rounds >= (Members.size(members) > 1 ? withPeers : roundsFor.stall)
+  )
+}

@@ -19,6 +19,7 @@ import {
   type Output,
   send,
   type State,
+  type Suspect,
   type Transition
 } from "./State.ts"
 
@@ -27,6 +28,8 @@ const roundMs = 250
 
 /** What happens after a peer has missed so many rounds. From the last heartbeat, the suspicion takes 2 s. */
 export const misses = {
+  /** After a connect, the count begins below zero, because the peer may still be reconnecting too. */
+  afterConnect: -6,
   /** Its watchers tell all nodes. From the next round on, those probe it too, because they may have missed its refutation. */
   suspected: 4,
   /** They repeat that, for nodes that have missed it. */
@@ -100,6 +103,16 @@ const roundsElapsed = ({ probedMs, roundBeganMs }: State, beganMs: number, nowMs
   return Math.min(maxRoundsAtOnce, Math.max(1, elapsedMs / roundMs))
 }
 
+/**
+ * No round counts during an outage. But a member that is silent before and after it has been silent throughout, so its
+ * count catches up with the clock. It keeps as many rounds to answer as any peer has after a connect.
+ */
+const roundsMissed = ({ rounds, sinceMs }: Suspect, timeoutMs: number, untilMs: number): number => {
+  if (rounds < misses.silent) return rounds
+  const maxRounds = (timeoutMs - FailureTimeout.defaultMs) / roundMs + misses.afterConnect
+  return Math.max(rounds, Math.floor(Math.min((untilMs - sinceMs) / roundMs, maxRounds)))
+}
+
 /** The server has answered a ping that was sent at `beganMs`, so all that it had for this node until then has arrived. */
 export const onRound = (before: State, beganMs: number, nowMs: number): Transition => {
   const late = deadlines(before).flatMap(([name, lateMs]) =>
@@ -107,10 +120,10 @@ export const onRound = (before: State, beganMs: number, nowMs: number): Transiti
   )
   const elapsed = roundsElapsed(before, beganMs, nowMs)
   const earlier = suspect(before, late, 0, nowMs).suspects
-  const suspects = HashMap.map(earlier, ({ rounds, sinceMs }) => ({
-    rounds: rounds + (rounds > misses.suspected ? elapsed : 1),
-    sinceMs
-  }))
+  const suspects = HashMap.map(earlier, (one, name) => {
+    const rounds = roundsMissed(one, failureTimeoutOf(Members.get(before.members, name)), before.probedMs)
+    return { ...one, rounds: rounds + (rounds > misses.suspected ? elapsed : 1) }
+  })
   let state: State = { ...before, suspects, roundBeganMs: beganMs, probedMs: nowMs }
   const watched = Members.predecessors(before.members)
   const outputs: Array<Output> = []

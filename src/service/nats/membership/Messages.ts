@@ -13,6 +13,8 @@ export const Description = Schema.Struct({
   current: Schema.optionalKey(Schema.Boolean),
   /** Whether it is ready, but not current. Nodes before 0.6.0 do not say. */
   stale: Schema.optionalKey(Schema.Boolean),
+  /** Whether it has ever had its cluster's data. Nodes before 0.7.0 do not say. */
+  initial_sync_done: Schema.optionalKey(Schema.Boolean),
   /** Its replicated components. */
   components: Schema.optionalKey(Schema.Array(Schema.String)),
   /** The `max_payload` of its server. */
@@ -55,8 +57,13 @@ export const Message = Schema.Union([
     starting: Schema.optionalKey(Schema.Boolean),
     ask: Here.fields.ask
   }),
-  /** Answers `who` while the node replays its journal. */
-  Schema.Struct({ type: Schema.tag("starting") }),
+  /** The node has not joined yet, and may be replaying its journal. Nodes before 0.7.0 send neither field. */
+  Schema.Struct({
+    type: Schema.tag("starting"),
+    process: Schema.optionalKey(Schema.String),
+    /** Whether it has found records in its journal. */
+    has_data: Schema.optionalKey(Schema.Boolean)
+  }),
   /** A goodbye. */
   Schema.Struct({ type: Schema.tag("gone"), process: Schema.String }),
   /** Asks one node for a heartbeat, from or to a node of 0.4.0. */

@@ -42,7 +42,8 @@ export interface Suspect {
 export interface State {
   readonly members: Members.Members
   readonly own: Description
-  readonly hasBeenReady: boolean
+  /** See `Link.sources`. */
+  readonly sources: ReadonlySet<NodeId>
   readonly startedMs: number
   readonly contacts: HashMap.HashMap<NodeId, Contact>
   readonly suspects: HashMap.HashMap<NodeId, Suspect>

@@ -4,20 +4,23 @@
 import * as HashMap from "effect/HashMap"
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import type { Link } from "../../../node/runtime/transport/Link.ts"
+import * as Discovery from "./Discovery.ts"
 import { isIsolated, isViewStale } from "./FailureDetector.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Members from "./Members.ts"
 import type { State } from "./State.ts"
 
 /** The members, and the fields of the link that describe them. */
-export interface Summary extends Required<Omit<Link, "all" | "connects" | "isConnected" | "maxBytes">> {
+export interface Summary extends Required<
+  Omit<Link, "all" | "connects" | "hasBeenReady" | "hasCurrentPeer" | "isConnected" | "maxBytes">
+> {
   /** All nodes, in an order that is the same everywhere. */
   readonly nodes: ReadonlyArray<NodeId>
 }
 
 /** Sums up a membership. */
 export const summarize = (state: State, nowMs: number): Summary => {
-  const { discovery, epoch, hasBeenReady, lost, members, own } = state
+  const { discovery, epoch, lost, members, own, sources } = state
   // A silent peer is no source of anything, whatever it said last.
   const peers = Members.peers(members).map(
     ([name, peer]) =>
@@ -34,11 +37,12 @@ export const summarize = (state: State, nowMs: number): Summary => {
     isIsolated: isIsolated(state),
     isViewStale: isViewStale(state, nowMs),
     hasLostPeers: !HashMap.isEmpty(lost),
-    hasCurrentPeer: peers.some(([, { current }]) => current === true),
+    hasReadyPeer: peers.some(([, { current }]) => current === true),
     currentPeers: new Set(
       peers.flatMap(([name, { current, stale }]) => (current === false || stale === true ? [] : [name]))
     ),
-    hasBeenReady,
+    awaited: Discovery.awaited(discovery, members),
+    sources,
     legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
     peersWithout: new Map(peersWithout),
     peers: new Map(peers.map(([name, peer]) => [name, { ...peer, maxBytes: peer.max_bytes }])),

@@ -17,6 +17,7 @@ import { type Dot, type DotRange, rangeOf } from "../../../../src/service/map/da
 import { send } from "../../../../src/service/map/Messages.ts"
 import { type State, tableOf, withTable } from "../../../../src/service/map/State.ts"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
+import { allDeltas } from "../../../service/map/data/Deltas.ts"
 
 type MapComponent = ReturnType<typeof component>
 
@@ -72,7 +73,7 @@ const graceMs = 4000
 const withoutRanges = (table: Table): Table => {
   const announced = [...table.keys.slots.values()].flatMap(({ versions }) => versions.filter(({ owner }) => owner))
   const live = emptyTable.at(table.uptimeMs).merge(
-    [...table.deltas()].filter(({ range }) => range === undefined),
+    allDeltas(table).filter(({ range }) => range === undefined),
     Infinity
   ).replica
   return announced.reduce((before, version) => before.replaceAnnounced([], [version]), live)

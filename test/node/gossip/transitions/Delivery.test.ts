@@ -174,7 +174,7 @@ describe("delivery", () => {
       const cluster = yield* service({ count: 2, delaysMs: () => [] })
       cluster.load("n1", blocklist(0, 100))
       connect(cluster, ["n1"])
-      cluster.announce("n1", cluster.names, { hasCurrentPeer: false })
+      cluster.announce("n1", cluster.names, { hasReadyPeer: false })
       cluster.drain("n1")
       advanceUntil(cluster, () => !cluster.health("n1").isDraining)
       assert.strictEqual(cluster.health("n1").undelivered, 100)

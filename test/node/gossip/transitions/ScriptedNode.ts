@@ -10,12 +10,14 @@ import type { GossipPage, PeerMessage } from "../../../../src/node/gossip/Messag
 import { Peers } from "../../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../../src/node/gossip/Settings.ts"
 import * as State from "../../../../src/node/gossip/State.ts"
-import * as Availability from "../../../../src/node/gossip/transitions/Availability.ts"
+import * as Assessment from "../../../../src/node/gossip/transitions/Assessment.ts"
 import * as Protocol from "../../../../src/node/gossip/transitions/Protocol.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
 import type { Value } from "../../../../src/node/protocol/Value.ts"
 import type { RawBody } from "../../../../src/node/protocol/Wire.ts"
 import type { Env } from "../../../../src/node/runtime/parts/Component.ts"
+import * as InitialSync from "../../../../src/node/runtime/persistence/InitialSync.ts"
+import * as Availability from "../../../../src/node/runtime/step/Availability.ts"
 import type { Link, Peer } from "../../../../src/node/runtime/transport/Link.ts"
 
 /** A message of the node. `at` is in ms since the call that has caused it, and `is` is its `kind` if it is a `gossip`, or else its type. */
@@ -25,6 +27,8 @@ export type Page = typeof GossipPage.Type
 
 export interface Setup {
   readonly store?: Replica
+  /** What its journal says. Default: done if the store has data. */
+  readonly initialSync?: InitialSync.InitialSync
   readonly settings?: Settings.Changes
   readonly options?: Partial<State.Options>
 }
@@ -55,9 +59,12 @@ export class ScriptedNode {
   readonly sent: Array<Message> = []
   readonly notes: Array<string> = []
   readonly counts: Record<string, number> = {}
+  availability = Availability.starting
   #link: Link | undefined
+  readonly #initialSync: InitialSync.InitialSync
 
-  constructor({ options, settings = {}, store = GSet.empty }: Setup = {}) {
+  constructor({ initialSync, options, settings = {}, store = GSet.empty }: Setup = {}) {
+    this.#initialSync = initialSync ?? (store.digest.count > 0 ? InitialSync.done : InitialSync.begun)
     const all = { ...State.defaultOptions, publishes: true, ...options }
     this.state = State.initial(store, Settings.change(Settings.defaults, settings), selection, all)
   }
@@ -67,7 +74,18 @@ export class ScriptedNode {
   }
 
   get readiness(): string {
-    return Availability.decide(this.state).state
+    this.#decide()
+    return this.availability.readiness.state
+  }
+
+  #decide(): void {
+    const { state } = this
+    const facts = {
+      assessed: Assessment.assess(state),
+      hasBetterPeer: Assessment.hasBetterPeer(state),
+      isInitialSyncDone: state.initialSync.isDone
+    }
+    this.availability = Availability.advance(this.availability, facts, this.nowMs)
   }
 
   get health() {
@@ -82,10 +100,11 @@ export class ScriptedNode {
   apply(transition: (state: State.State, env: Env) => State.Step, at = 0): ReadonlyArray<Message> {
     const random = { nextDoubleUnsafe: () => this.random, nextIntUnsafe: () => 0 }
     const { more, nodes, nowMs: now, wallMs: wall } = this
-    const env = { self: "n1", nodes, now, wall, random, more, link: this.#link }
+    const env = { self: "n1", nodes, now, wall, random, more, link: this.#link, initialSync: this.#initialSync }
     const [state, outputs] = Protocol.step(this.state, env, (before) => transition(before, env))
     assert.isEmpty(State.violations(this.state, state))
     this.state = state
+    this.#decide()
     const first = this.sent.length
     for (const output of outputs) {
       if (output._tag === "Note") this.notes.push(output.text)
@@ -182,7 +201,7 @@ export const peers = (
   ])
   return {
     peers: new Map(all),
-    hasCurrentPeer: all.some(([, { current }]) => current),
+    hasReadyPeer: all.some(([, { current }]) => current),
     currentPeers: new Set(Object.keys(said).filter((name) => said[name] === true))
   }
 }

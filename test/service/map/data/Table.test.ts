@@ -11,6 +11,7 @@ import * as Packed from "../../../../src/node/gossip/data/Packed.ts"
 import type { Delta } from "../../../../src/service/map/data/Deltas.ts"
 import { emptyTable, batchSize, Table } from "../../../../src/service/map/data/Table.ts"
 import * as Views from "../../../../src/service/map/data/Views.ts"
+import { allDeltas } from "./Deltas.ts"
 
 const below = (limit: number) => Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: limit - 1 }))
 
@@ -77,7 +78,7 @@ describe("the table of the map", () => {
     ({ stretches }) => {
       const [forwards, backwards] = [mergeAll(stretches), mergeAll([...stretches.toReversed(), ...stretches])]
       assert.deepStrictEqual(backwards.digest, forwards.digest)
-      assert.deepStrictEqual([...backwards.deltas()], [...forwards.deltas()])
+      assert.deepStrictEqual(allDeltas(backwards), allDeltas(forwards))
       // Masks depend on the order.
       const unmasked = (table: Table) => table.liftMasks([...table.keys.slots.keys()])
       assert.strictEqual(unmasked(backwards).heapBytes, unmasked(forwards).heapBytes)
@@ -89,12 +90,12 @@ describe("the table of the map", () => {
     { stretches: Stretches },
     ({ stretches }) => {
       const earlier = mergeAll(stretches.slice(0, stretches.length >> 1))
-      const before = [...earlier.deltas()]
+      const before = allDeltas(earlier)
       const later = stretches.reduce((table, stretch) => merge(table, ...deltasOf(stretch)), earlier)
-      assert.deepStrictEqual([...earlier.deltas()], before)
+      assert.deepStrictEqual(allDeltas(earlier), before)
       const replayed = replay(before, later.deltasSince(earlier))
       const applied = later.applyPendingRemovals(Infinity)
-      assert.deepStrictEqual([held(replayed), ...replayed.deltas()], [held(applied), ...applied.deltas()])
+      assert.deepStrictEqual([held(replayed), ...allDeltas(replayed)], [held(applied), ...allDeltas(applied)])
     }
   )
 
@@ -139,7 +140,7 @@ describe("the table of the map", () => {
   it("overwriting a key a thousand times leaves one version and one range", () => {
     const overwrite = (seq: number) => put("w", seq, "k", { gone: [["w", seq - 1, seq]] })
     const table = merge(emptyTable, put("w", 0, "k"), ...Arr.range(1, 1000).map(overwrite))
-    assert.deepStrictEqual([...table.deltas()], [{ range: ["w", 0, 1000] }, put("w", 1000, "k")])
+    assert.deepStrictEqual(allDeltas(table), [{ range: ["w", 0, 1000] }, put("w", 1000, "k")])
   })
 
   it("removing the shown version does not uncover an older one until its mask is lifted", () => {

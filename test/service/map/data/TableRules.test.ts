@@ -9,6 +9,7 @@ import * as Deltas from "../../../../src/service/map/data/Deltas.ts"
 import { emptyTable, Table } from "../../../../src/service/map/data/Table.ts"
 import * as Version from "../../../../src/service/map/data/Version.ts"
 import * as Views from "../../../../src/service/map/data/Views.ts"
+import { allDeltas } from "./Deltas.ts"
 
 type Delta = Deltas.Delta
 
@@ -59,7 +60,7 @@ describe("what a table counts", () => {
   it("announced versions take memory, but are neither stored nor compared", () => {
     const table = emptyTable.replaceAnnounced([], [versionOf(put(0, "k"), "n2")])
     assert.deepStrictEqual(
-      [table.heapBytes, table.textBytes, table.digest, [...table.deltas()]],
+      [table.heapBytes, table.textBytes, table.digest, allDeltas(table)],
       [329, 0, emptyTable.digest, []]
     )
     assert.deepInclude(Views.lookup(table, "k")[0], { value: 0, node: "n2" })
@@ -231,7 +232,7 @@ describe("what a key shows", () => {
 describe("deltas and versions", () => {
   it("a version is sent with what is left of its time to live, and a snapshot with the uptime of its replica", () => {
     const table = tableOf(put(0, "k", { ttl: 100 }))
-    const ttls = [30, 200].map((uptimeMs) => [...table.at(uptimeMs).deltas()][0]?.ttl)
+    const ttls = [30, 200].map((uptimeMs) => allDeltas(table.at(uptimeMs))[0]?.ttl)
     assert.deepStrictEqual([ttls, Views.ttlMsOf(versionOf(put(0, "k", { ttl: 100 })), 200)], [[70, 0], 0])
     assert.strictEqual(Views.ttlMsOf(versionOf(put(0, "k", { ttl: 101 })), 30), 70)
     assert.propertyVal(table.at(30).removals.rewindTo(table), "uptimeMs", 30)

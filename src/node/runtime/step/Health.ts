@@ -1,0 +1,73 @@
+/**
+ * Sums up the health of a node's parts after a step, and has its availability decided.
+ */
+import type { Resolved } from "../parts/Registry.ts"
+import * as InitialSync from "../persistence/InitialSync.ts"
+import { type Health, readinessOf } from "../transport/Link.ts"
+import * as Readiness from "../transport/Readiness.ts"
+import * as Availability from "./Availability.ts"
+import { Defect } from "./Defect.ts"
+import type { Draft } from "./Turn.ts"
+
+const logChange = (next: Draft, before: Readiness.Readiness, after: Readiness.Readiness): void => {
+  const log = (level: "Warn" | "Info", text: string) =>
+    next.actions.push({ _tag: "Log", level, text, topic: `readiness ${level}` })
+  if (Readiness.isCurrent(before) && isStale(after)) log("Warn", `this node is not current: ${after.reason}`)
+  if (isStale(before) && Readiness.isCurrent(after)) log("Info", "this node is current")
+}
+
+/** A node that loses its connection or shuts down logs that elsewhere. */
+const isStale = ({ state }: Readiness.Readiness): boolean => state === "isolated" || state === "catching-up"
+
+/** Updates the state. Its `health` is reused while nothing changes, so that the transport hears of changes only. */
+export const update = (next: Draft, { parts }: Resolved): void => {
+  const { availability: before = Availability.starting, health, identity, slices, time } = next.state
+  let assessed = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
+  let [hasBetterPeer, isDraining] = [false, false]
+  let [undelivered, currentUntilMs, currentUntilWallMs] = [0, Infinity, Infinity]
+  let revisions: Health["revisions"]
+  let initialSync: Health["initialSync"]
+  for (const { name, unasked } of parts) {
+    try {
+      const own = unasked?.health?.(slices)
+      if (own === undefined) continue
+      const readiness = readinessOf(own)
+      assessed = Readiness.worse(assessed, readiness)
+      hasBetterPeer ||= !Readiness.isReady(readiness) && own.hasBetterPeer !== false
+      undelivered += own.undelivered
+      isDraining ||= own.isDraining
+      currentUntilMs = Math.min(currentUntilMs, own.currentUntilMs ?? Infinity)
+      currentUntilWallMs = Math.min(currentUntilWallMs, own.currentUntilWallMs ?? Infinity)
+      if (own.initialSync !== undefined) initialSync = InitialSync.combine(initialSync, own.initialSync)
+      if (own.revisions !== undefined)
+        revisions = revisions === undefined ? own.revisions : { ...revisions, ...own.revisions }
+    } catch (thrown) {
+      next.actions.push(new Defect(`${name}, health`, thrown))
+    }
+  }
+  const isInitialSyncDone = initialSync?.isDone !== false
+  const availability = Availability.advance(before, { assessed, hasBetterPeer, isInitialSyncDone }, time)
+  next.state.availability = availability
+  next.state.alarm = Math.min(next.state.alarm, Availability.dueMs(availability))
+  if (initialSync !== undefined) next.state.initialSync = initialSync
+  const isSame =
+    availability === before &&
+    health?.undelivered === undelivered &&
+    health.isDraining === isDraining &&
+    health.revisions === revisions &&
+    health.currentUntilMs === currentUntilMs &&
+    health.currentUntilWallMs === currentUntilWallMs
+  if (isSame) return
+  const { readiness } = availability
+  next.state.health = {
+    notCurrent: readiness.reason,
+    readiness,
+    initialSync,
+    undelivered,
+    isDraining,
+    revisions,
+    currentUntilMs,
+    currentUntilWallMs
+  }
+  logChange(next, before.readiness, readiness)
+}

@@ -1,0 +1,42 @@
+/**
+ * Applies a node's availability to requests: they wait during its grace period, and nothing is denied before its
+ * initial sync is done.
+ */
+import * as Effect from "effect/Effect"
+import type * as Scope from "effect/Scope"
+import { Self } from "../../node/runtime/parts/Self.ts"
+import { type Availability, describeRefusal } from "../../node/runtime/step/Availability.ts"
+import { NodeState } from "../../node/runtime/step/State.ts"
+import * as AvailabilityNow from "../../node/runtime/transport/AvailabilityNow.ts"
+import { type Problem, Unavailable } from "./Problems.ts"
+import type { Response } from "./Responses.ts"
+import type { Route } from "./Router.ts"
+
+type Answer = Effect.Effect<Response, Problem, Scope.Scope>
+
+/** The gate of a node. */
+export interface Gate {
+  readonly getAvailability: () => Availability
+  /** Waits until the node is readable, however long that takes. */
+  readonly awaitReadable: Effect.Effect<void>
+  /** Answers a request to a node that is not readable. */
+  readonly pass: (route: Route, handle: () => Answer) => Answer
+}
+
+/** Makes the gate of the node that this is a part of. */
+export const make: Effect.Effect<Gate, never, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
+  const [self, state, getAvailability] = [yield* Self, yield* NodeState, yield* AvailabilityNow.make]
+  return {
+    getAvailability,
+    awaitReadable: AvailabilityNow.until(self, state, ({ isReadable }) => isReadable),
+    pass: Effect.fnUntraced(function* ({ name }, handle) {
+      yield* AvailabilityNow.until(self, state, ({ graceSinceMs }) => graceSinceMs === undefined)
+      const { isInitialSyncDone, readiness } = getAvailability()
+      if (isInitialSyncDone) return yield* handle()
+      const unavailable = new Unavailable({ detail: describeRefusal(readiness) })
+      if (name === "list" || name === "read") return yield* unavailable
+      const response = yield* Effect.catchTag(handle(), "NotFound", () => unavailable)
+      return response.status === 404 ? yield* unavailable : response
+    })
+  }
+})
