@@ -34,6 +34,7 @@ const lists = {
   soak: {
     gossip: { about: "many seeds of every profile under every fault", files: "soak/Main.ts soak/Worker.ts" },
     map: { about: "the map in random clusters under random faults", files: "soak/MapMain.ts soak/MapWorker.ts" },
+    starts: { about: "every start of three nodes, with every kind of disk and fault", files: "starts/Main.ts" },
     mutants: { about: "which random bugs in the pure core the quick tests miss", files: "mutants/Main.ts" },
     search: { about: "search on the project's own nodes", files: "soak/SearchMain.ts", builds: true }
   }

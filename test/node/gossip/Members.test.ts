@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import { Gossip } from "../../../src/node/api/Gossip.ts"
 import { Peers } from "../../../src/node/gossip/Peers.ts"
+import * as InitialSync from "../../../src/node/runtime/persistence/InitialSync.ts"
 import type { State } from "../../../src/node/runtime/step/State.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
 import { actionsOf, assemble, lines, message, names } from "../runtime/Cluster.ts"
@@ -15,14 +16,14 @@ const node = assemble(Gossip.layer)
 
 describe("gossip with a changing membership", () => {
   it.effect.each([
-    { journal: "no records", awake: undefined, readiness: "catching-up" },
-    { journal: "records of another component", awake: 0, readiness: "isolated" }
+    { journal: "no records", initialSync: undefined, readiness: "catching-up" },
+    { journal: "records of another component", initialSync: InitialSync.done, readiness: "isolated" }
   ])("an empty set that loses its only peer is $readiness, if the node's journal had $journal", (given) =>
     Effect.gen(function* () {
       const { after, initial } = yield* node
       const linked = (link: object, ...nodes: ReadonlyArray<string>) =>
         ({ _tag: "Members", identity: { self: "n1", nodes, link: { ...connected, ...link } } }) as const
-      const replayed = { ...initial, awake: given.awake }
+      const replayed = { ...initial, initialSync: given.initialSync }
       const state = yield* after(replayed, linked({}, "n1", "n2"), linked({ isIsolated: true }, "n1"))
       assert.strictEqual(state.health?.readiness?.state, given.readiness)
     })

@@ -35,6 +35,7 @@ describe("gossip_status", () => {
         lag: 0,
         current: true,
         ready: true,
+        initial_sync_done: true,
         spreading: "fanout",
         meeting: { wait: null, due: null, confirmed: null, hosted: null }
       })
@@ -72,6 +73,7 @@ describe("gossip_status", () => {
         lag: 0,
         current: true,
         ready: true,
+        initial_sync_done: true,
         spreading: "fanout"
       })
       assert.deepStrictEqual(meeting, { wait: null, due: 150, confirmed: -1000, hosted: null })

@@ -10,8 +10,6 @@ import * as TestClock from "effect/testing/TestClock"
 import * as Message from "../../../src/node/protocol/Message.ts"
 import * as Component from "../../../src/node/runtime/parts/Component.ts"
 import * as Handler from "../../../src/node/runtime/parts/Handler.ts"
-import { healthOf } from "../../../src/node/runtime/transport/Link.ts"
-import * as Readiness from "../../../src/node/runtime/transport/Readiness.ts"
 import type { Transport } from "../../../src/node/runtime/transport/Transport.ts"
 import { connected } from "../gossip/transitions/ScriptedNode.ts"
 import { init, layerLog, message, type Parts } from "./Cluster.ts"
@@ -92,7 +90,7 @@ const complainer = Component.layer({
     input._tag === "Received"
       ? [input.message.topic, [{ _tag: "Note", level: "Warn", text: input.message.topic, topic: input.message.topic }]]
       : [state, []],
-  health: (topic) => healthOf(topic === "" ? Readiness.current : Readiness.catchingUp(topic), 0, false)
+  health: (topic) => ({ notCurrent: topic || undefined, undelivered: 0, isDraining: false })
 })
 
 it.effect("a topic is logged at most once in ten seconds, and suppresses no other", () => {

@@ -7,6 +7,7 @@ import { Peers } from "../../../src/node/gossip/Peers.ts"
 import * as Settings from "../../../src/node/gossip/Settings.ts"
 import { defaultOptions, type Options } from "../../../src/node/gossip/State.ts"
 import { print } from "../../../src/node/protocol/JsonText.ts"
+import * as InitialSync from "../../../src/node/runtime/persistence/InitialSync.ts"
 import type { Env, Input, JournalRecord } from "../../../src/node/runtime/parts/Component.ts"
 import type { Link, Peer } from "../../../src/node/runtime/transport/Link.ts"
 import { component } from "../../../src/service/map/Component.ts"
@@ -63,7 +64,16 @@ export class ScriptedMap {
 
   #apply(transition: (state: State, env: Env) => Step | undefined, at = 0): ReadonlyArray<Message> {
     const { link, more, nodes, nowMs: now } = this
-    const env = { self: "n1", nodes, now, wall: now + this.wallLeadMs, random: this.#random, link, more }
+    const env = {
+      self: "n1",
+      nodes,
+      now,
+      wall: now + this.wallLeadMs,
+      random: this.#random,
+      link,
+      more,
+      initialSync: InitialSync.done
+    }
     const [state, outputs] = transition(this.state, env) ?? assert.fail()
     this.records.push(...(this.component.persistence?.added(this.state, state) ?? []))
     this.state = state

@@ -146,7 +146,7 @@ describe("the map in the journal", () => {
   )
 
   it.each([
-    { count: 1001, length: 1, sizes: [994, 7] },
+    { count: 1001, length: 1, sizes: [988, 13] },
     { count: 7, length: 10_000, sizes: [6, 1] }
   ])(
     "a snapshot of $count values of $length bytes has records of $sizes, and about the size that was told",

@@ -10,6 +10,7 @@ import * as Effect from "effect/Effect"
 import * as Logger from "effect/Logger"
 import * as Metric from "effect/Metric"
 import * as Queue from "effect/Queue"
+import * as Availability from "../../../src/node/runtime/step/Availability.ts"
 import * as Readiness from "../../../src/node/runtime/transport/Readiness.ts"
 import * as Endpoint from "../../../src/service/metrics/Endpoint.ts"
 import * as OtelConfig from "../../../src/service/metrics/OtelConfig.ts"
@@ -128,8 +129,7 @@ describe("the probes of a node", () => {
         host: "127.0.0.1",
         port,
         metrics: new Map(),
-        getReadiness: () => readiness,
-        whyUnreadable: () => undefined
+        getAvailability: () => ({ ...Availability.current, readiness })
       })
       const probe = (path: string, method = "GET") =>
         Effect.promise(async () => {
@@ -157,8 +157,7 @@ describe("the probes of a node", () => {
         host: "127.0.0.1",
         port,
         metrics: new Map(),
-        getReadiness,
-        whyUnreadable: () => undefined
+        getAvailability: () => ({ ...Availability.current, readiness: getReadiness() })
       })
       const socket = connect(port, "127.0.0.1").on("error", () => undefined)
       yield* Effect.addFinalizer(() => Effect.sync(() => socket.destroy()))

@@ -472,7 +472,44 @@ describe("discovery", () => {
     member.receive("a", { type: "starting" })
     member.meet("b", { current: false })
     member.wait(1500)
-    assert.deepInclude(member.summary, { isDiscovered: true, hasBeenReady: true })
+    assert.deepInclude(member.summary, { isDiscovered: true, awaited: [] })
+  })
+
+  it("after a reconnect, a node takes the size of the cluster from a peer that is ready but stale", () => {
+    const member = among("e", ["b"])
+    connect(member)
+    member.meet("b", { view: [2, 0], stale: true })
+    assert.isTrue(member.summary.isDiscovered)
+  })
+
+  it.each([true, false])("only the same process renews the wait for a starting node; the same: %s", (isSame) => {
+    const member = joiner()
+    for (let start = 0; start < 4; start++) {
+      member.receive("a", { type: "starting", process: isSame ? "first" : `${start}` })
+      member.wait(2000)
+    }
+    assert.deepInclude(member.summary, { isDiscovered: !isSame, awaited: isSame ? ["a"] : [] })
+  })
+
+  it.each([1250, 1500])("a node without data is not alone before NATS has dialled its routes: %i ms", (waitMs) => {
+    const member = new ScriptedMember("e", { initial_sync_done: false })
+    connect(member)
+    member.wait(waitMs)
+    member.apply(Membership.onNoResponders(member.state, member.nowMs))
+    assert.strictEqual(member.summary.isDiscovered, waitMs === 1500)
+  })
+
+  it.each([
+    { outageMs: 60_000, isMember: false },
+    { outageMs: 30_000, isMember: true }
+  ])("an outage of $outageMs ms counts against a member that is silent before and after it", (given) => {
+    const member = among("e", ["b"])
+    member.meet("w", { timeout_ms: 60_000 })
+    member.wait(6000, ["b"])
+    member.nowMs += given.outageMs
+    connect(member)
+    const isMemberAfter = (ms: number) => (member.wait(ms, ["b"]), member.summary.nodes.includes("w"))
+    assert.deepStrictEqual([4500, 1500, 19_000].map(isMemberAfter), [true, given.isMember, false])
   })
 
   it("after a reconnect, the members of before do not count as having answered", () => {

@@ -116,9 +116,33 @@ const findBusy = (
   })
 }
 
-/** No node can know what a silent member has announced, or whether the others have dropped it. Only these reasons may last as long as that member. */
-const isUnsureOfSilentPeer = ({ reply }: Status): boolean =>
-  /keys that a peer announces|whether a peer is alive/.test(reply?.reason ?? "")
+/** After these faults, a node still has all that it had of a dead member. */
+const outages: ReadonlySet<string> = new Set(["Disconnect", "Flap", "Hang", "Pause"])
+
+/**
+ * Whether a node may lack announcements or a backlog that only a dead member has. It is then not current until it gives
+ * that member up. That takes a second fault, which kept them from the node shortly before the death, or cost them since.
+ */
+const mayLackDeadMember = ({ faults, operations }: History<MapOperation>, repairMs: number): boolean =>
+  operations.some((operation) => !operation.final && (isWrite(operation) || operation.f === "map_announce")) &&
+  faults.some(
+    (death) =>
+      descriptorOf(death.fault).isPermanent === true &&
+      faults.some(
+        (other) =>
+          other !== death &&
+          other.to > death.from - repairMs &&
+          (other.from <= death.from || !outages.has(other.fault._tag))
+      )
+  )
+
+/** The nodes that rightly refuse the final reads, because their initial sync waits for a node that has gone for good. */
+export const findWaiting = (history: History<MapOperation>, disturbances: Disturbances): ReadonlyArray<NodeId> => {
+  const live = survivors(history.nodes, history.faults)
+  if (!excusesOf(history, live, disturbances).mayNodeWait) return []
+  const statuses = history.operations.filter((read) => read.f === "gossip_status")
+  return live.filter((node) => statuses.findLast((status) => status.node === node)?.reply?.initial_sync_done === false)
+}
 
 /** The anomalies of a cluster that has not recovered. */
 export const check = (
@@ -150,8 +174,9 @@ export const check = (
     // An isolated node is ready. One that waits for lost data is not.
     return read.reply?.ready === true ? mayBeIsolated : mayNodeWait
   }
+  const lackMs = mayLackDeadMember(history, deadlineMs - calmSinceMs) ? dropMs : 0
   const notCurrent = [
-    ...statuses.filter((status) => status.invoked > deadlineMs + (isUnsureOfSilentPeer(status) ? dropMs : 0)),
+    ...statuses.filter((status) => status.invoked > deadlineMs + (status.reply?.ready === true ? lackMs : 0)),
     // The workload has given the nodes their time before it goes on from a list.
     ...new Map(lists.map((list) => [list.node, list])).values()
   ]

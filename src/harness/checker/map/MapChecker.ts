@@ -125,7 +125,7 @@ export const check = (history: History<MapOperation>, options: Options = {}): Ju
     ...keys.flatMap((key) => Convergence.check(key) ?? []),
     ...Liveness.check(history, disturbances, pullSpeed)
   ]
-  const left = survivors(nodes, history.faults)
+  const left = Arr.difference(survivors(nodes, history.faults), Liveness.findWaiting(history, disturbances))
   const unread = [...new Set(keys.flatMap((key) => Convergence.unreadNodes(key, left)))]
   const failedReads = operations.filter(({ ending }) => ending !== "ok")
   const { anomalies, findings, problems } = Anomaly.summarize([...broken, ...unsettled])

@@ -9,7 +9,7 @@ import * as Arr from "effect/Array"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
 import * as InitialSync from "../../runtime/persistence/InitialSync.ts"
-import type { Link } from "../../runtime/transport/Link.ts"
+import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
 import { shortList } from "../../text/Words.ts"
 import type { Page } from "../Messages.ts"
 import { type CatchUp, type Pull, type State, update } from "../State.ts"
@@ -58,10 +58,11 @@ export const onMembers = (state: State, previous: Link | undefined, env: Env): S
   const { catchUp: { pulled } = start, initialSync, link } = state
   if (initialSync.isDone) return state
   const heard = [...(link?.sources ?? [])].filter((node) => previous?.sources?.has(node) !== true)
-  const useless = [...(link?.peers?.keys() ?? [])].filter(
+  const useless = [...(link?.peers?.keys() ?? env.nodes)].filter(
     (peer) => !env.nodes.includes(peer) || !mayPullFrom(state, peer)
   )
-  return change(updateSources(state, Arr.difference(heard, pulled), useless), { pulled: Arr.difference(pulled, heard) })
+  const added = link?.sources === undefined ? Outbound.peersOf(env) : heard
+  return change(updateSources(state, Arr.difference(added, pulled), useless), { pulled: Arr.difference(pulled, heard) })
 }
 
 /** The peer to pull from next: not one that has failed, and a current one, as far as there is a choice. */
@@ -126,7 +127,7 @@ export const onPulled = (before: State, { peer, transfer }: Pull): State => {
 
 /** What the node is doing, for operators. */
 export const describe = ({ catchUp, initialSync: { sources }, link, pulls }: State): string => {
-  if (catchUp?.hasLostSources === true && sources.length > 0) {
+  if (catchUp?.hasLostSources === true && sources.length > 0 && hasReadyPeer(link) !== true) {
     const advice = "start that again, or start any other node to go on with the data that is left"
     return `lost ${shortList(sources)} before it had all data: ${advice}`
   }

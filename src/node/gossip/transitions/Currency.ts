@@ -77,7 +77,13 @@ export const markIfLate = (state: State, peer: NodeId, sentMs: number): State =>
  */
 const markVerified = (state: State, peer: NodeId, asOfMs: number): State => {
   const lags = new Map(lagsOf(state))
-  if (nowOf(state) - asOfMs <= renewAfterMs) lags.delete(peer)
+  if (nowOf(state) - asOfMs <= renewAfterMs) {
+    const settled = new Set(lags.get(peer)?.tooLarge)
+    lags.delete(peer)
+    // Other peers may have named the same items.
+    for (const [other, lag] of lags)
+      lags.set(other, { ...lag, tooLarge: lag.tooLarge.filter((one) => !settled.has(one)) })
+  }
   // After a clock was set back, a proof may be dated in the future. It must not give a longer lease.
   const verifiedMs = Math.max(state.lease.verifiedMs, Math.min(asOfMs, nowOf(state)))
   return dropBacklogs(updateLease(state, { verifiedMs, lags }), (other) => other === peer)

@@ -18,7 +18,7 @@ import type { Answer } from "../../protocol/Wire.ts"
 import type { CallError } from "../parts/CallError.ts"
 import * as LogRateLimit from "../loop/LogRateLimit.ts"
 import type { InitialSync } from "../persistence/InitialSync.ts"
-import type { Health, Link } from "../transport/Link.ts"
+import { type Health, type Link, readinessOf } from "../transport/Link.ts"
 import * as Readiness from "../transport/Readiness.ts"
 import * as Slices from "../parts/Slices.ts"
 import * as Availability from "./Availability.ts"
@@ -187,9 +187,13 @@ export const availability = (
   nowMs: number = state.time,
   wallMs: number = 0
 ): Availability.Availability => {
-  const { availability: last, health, identity } = state
-  if (last === undefined) return identity === undefined ? Availability.starting : Availability.current
-  const hasExpired = nowMs >= (health?.currentUntilMs ?? Infinity) || wallMs >= (health?.currentUntilWallMs ?? Infinity)
+  const { health, identity } = state
+  if (health === undefined) return identity === undefined ? Availability.starting : Availability.current
+  // A program may have made the state itself.
+  const last =
+    state.availability ??
+    Availability.decide({ ...Availability.current, assessed: readinessOf(health), hasBetterPeer: true })
+  const hasExpired = nowMs >= (health.currentUntilMs ?? Infinity) || wallMs >= (health.currentUntilWallMs ?? Infinity)
   if (!hasExpired) return last
   return Availability.decide({ ...last, assessed: Readiness.worse(last.assessed, Readiness.unverified) })
 }

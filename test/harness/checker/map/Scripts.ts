@@ -23,7 +23,7 @@ export interface Case {
 
 const [gossip, membership] = ["node/gossip/transitions", "service/nats/membership"]
 
-const alwaysOutdone: Edit = [`${gossip}/Availability.ts`, "hasBetterPeer(state)", "true"]
+const alwaysOutdone: Edit = ["node/runtime/step/Availability.ts", "!hasBetterPeer", "false"]
 
 export const cases: ReadonlyArray<Case> = [
   {
@@ -61,7 +61,7 @@ export const cases: ReadonlyArray<Case> = [
     name: "survivors",
     promise: "nodes that have had the data do not wait for a peer that dies while they pull from it",
     settings: { message_values: 2 },
-    withoutRule: [[`${gossip}/CatchUp.ts`, "catchUp?.startedEmpty !== true", "catchUp === undefined"]],
+    withoutRule: [[`${gossip}/CatchUp.ts`, "if (isDone) return state", ""]],
     kind: "not-current"
   },
   {
@@ -94,7 +94,7 @@ export const cases: ReadonlyArray<Case> = [
   {
     name: "slow-replay",
     promise: "after a reconnect, a node does not wait for a peer that replays its journal",
-    withoutRule: [[`${membership}/Membership.ts`, "if (state.hasBeenReady)", "if (false)"]],
+    withoutRule: [[`${membership}/Discovery.ts`, "!isFirst ||", ""], alwaysOutdone],
     kind: "unavailable"
   },
   { name: "all-full", promise: "nodes that are all full stay ready", withoutRule: [alwaysOutdone], kind: "unavailable" }

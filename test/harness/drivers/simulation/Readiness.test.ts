@@ -7,7 +7,6 @@ import * as Scenario from "../../../../src/harness/drivers/Scenario.ts"
 import * as Simulation from "../../../../src/harness/drivers/simulation/Simulation.ts"
 import * as Message from "../../../../src/node/protocol/Message.ts"
 import * as Component from "../../../../src/node/runtime/parts/Component.ts"
-import { healthOf } from "../../../../src/node/runtime/transport/Link.ts"
 import * as Readiness from "../../../../src/node/runtime/transport/Readiness.ts"
 
 /** It leaves service with the topology, and enters it again with the first read. */
@@ -22,7 +21,7 @@ const behind = Component.layer({
       ? [Readiness.catchingUp("behind"), [{ _tag: "Reply", body: { type: "topology_ok" } as const }]]
       : [Readiness.stale("behind"), []]
   },
-  health: (readiness) => healthOf(readiness, 0, false)
+  health: (readiness) => ({ notCurrent: readiness.reason, readiness, undelivered: 0, isDraining: false })
 })
 
 it.live("a node that enters and leaves service with one and the same reason is recorded each time", () =>

@@ -12,7 +12,7 @@ const stale = peers({ n2: "stale", n3: false })
 const small = { store: emptyTable, options: { maxHeapBytes: 5000 } }
 const large = { put: ["w", 0, 0, "large"], value: "x".repeat(20_000) }
 
-const inService = (setup = {}) => caughtUp(setup, { ...current, hasBeenReady: true })
+const inService = (setup = {}) => caughtUp(setup, current)
 
 /** The ways in which a node that has been in service finds that it is behind. */
 const ways: Readonly<Record<string, () => ScriptedNode>> = {
@@ -86,7 +86,7 @@ describe("a node that is behind", () => {
 })
 
 describe("the reasons of its own", () => {
-  it("a node in its first catch-up is out of service though no peer does better", () => {
+  it("a node in its initial sync is out of service though no peer does better", () => {
     const node = joining({}, stale)
     node.wait(60_000)
     assert.strictEqual(node.readiness, "catching-up")
@@ -104,8 +104,9 @@ describe("the reasons of its own", () => {
     const { replica } = emptyTable.merge([{ put: ["v", 0, 0, "small"], value: 1 }], Infinity)
     const node = joining({ ...small, store: replica }, stale)
     node.page({ messages: [large], current: false })
+    node.wait(1000)
     assert.strictEqual(node.readiness, "isolated")
-    node.update({ ...peers({}), hasBeenReady: true, isIsolated: true }, ["n1"])
+    node.update({ ...peers({}), isIsolated: true }, ["n1"])
     node.wait(10_000)
     assert.strictEqual(node.readiness, "isolated")
   })

@@ -2,6 +2,7 @@
  * The lease by which a node is current, its renewal, and the comparisons that bring proofs.
  */
 import { assert, describe, it } from "@effect/vitest"
+import { tooLargeLabels } from "../../../../src/node/gossip/transitions/Currency.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
 import { caughtUp, joining, leaving, only, outline, peers, ScriptedNode, times } from "./ScriptedNode.ts"
@@ -63,12 +64,15 @@ describe("the lease", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("a node without a proof is not ready for ten seconds after a peer has shown that it is ahead", () => {
+  it("a node without a proof is behind for ten seconds after a peer has shown that it is ahead", () => {
     const node = caughtUp({}, ready)
     node.wait(6000)
     node.compare("n3", 1)
     assertMentions(node.health.notCurrent ?? "", "behind", "n3")
-    assert.deepStrictEqual(readinessAfter(node, 9999, 1), ["catching-up", "isolated"])
+    assert.deepStrictEqual(
+      [9999, 1].map((ms) => (node.wait(ms), node.health.readiness?.state)),
+      ["catching-up", "isolated"]
+    )
   })
 
   it.each([
@@ -137,7 +141,7 @@ describe("the lease", () => {
     node.compare("n3")
     assertMentions(node.health.notCurrent ?? "", "n2", "max_payload")
     node.compare("n2")
-    assert.isEmpty(node.state.lease.tooLarge)
+    assert.isEmpty(tooLargeLabels(node.state))
   })
 
   it.each([
@@ -291,7 +295,7 @@ describe("the comparisons of a node that publishes", () => {
   })
 
   it("with repair switched off, a node compares nothing, and pulls only what it is asked to acknowledge", () => {
-    const node = joining({ settings: { repair_interval_ms: 0 } }, ready)
+    const node = caughtUp({ settings: { repair_interval_ms: 0 } }, ready)
     assert.isEmpty([
       ...node.wait(9000),
       ...node.compare("n2", 1, 6000),

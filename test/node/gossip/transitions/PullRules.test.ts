@@ -6,6 +6,7 @@ import * as Arr from "effect/Array"
 import { digestAsOf } from "../../../../src/node/gossip/State.ts"
 import { asTable, emptyTable } from "../../../../src/service/map/data/Table.ts"
 import { scan } from "../../../../src/service/map/data/Views.ts"
+import { tooLargeLabels } from "../../../../src/node/gossip/transitions/Currency.ts"
 import { assertMentions } from "../../../Mentions.ts"
 import { setOf } from "../Sets.ts"
 import {
@@ -244,7 +245,7 @@ describe("the pages of a pull", () => {
     assert.isEmpty(node.page())
     assertMentions(node.notes[1] ?? "", "n2", "6", '"a"', '"e"', "max_payload")
     assert.notInclude(node.notes[1], '"f"')
-    assert.deepStrictEqual([node.readiness, node.state.lease.tooLarge.length], ["isolated", 6])
+    assert.deepStrictEqual([node.readiness, tooLargeLabels(node.state).size], ["isolated", 6])
   })
 
   it("a node that is leaving without a disk does not acknowledge the pull that it had begun", () => {
@@ -262,13 +263,13 @@ describe("catching up", () => {
 
   it("a joiner has caught up with peers that have not caught up themselves only when it has pulled from all", () => {
     const node = joining()
-    node.page({ current: false, ...leaving(1) })
+    node.page({ current: false, initial_sync_done: true, ...leaving(1) })
     assert.deepStrictEqual([outline(node.page()), node.readiness], [["gossip_pull n3"], "catching-up"])
     assert.deepStrictEqual([outline(node.page({ current: false })), node.readiness], [[], "current"])
   })
 
   it("a catch-up leaves out a member that is silent, and does not wait for one that falls silent", () => {
-    const node = joining({}, peers({ n2: "silent", n3: false, n4: false }), ["n1", "n2", "n3", "n4"])
+    const node = joining({ store: setOf([1]) }, peers({ n2: "silent", n3: false, n4: false }), ["n1", "n2", "n3", "n4"])
     assert.deepStrictEqual([node.request.to, outline(node.page({ current: false }))], ["n3", ["gossip_pull n4"]])
     node.update(peers({ n2: "silent", n3: false, n4: "silent" }))
     assert.strictEqual(node.readiness, "current")
@@ -321,14 +322,16 @@ describe("catching up", () => {
     assert.strictEqual(node.readiness, "current")
   })
 
-  it("with repair switched off, a joiner pulls nothing", () => {
+  it("with repair switched off, a node pulls only for its initial sync", () => {
     const node = joining({ settings: { repair_interval_ms: 0 } })
-    assert.deepStrictEqual([node.sent, node.readiness], [[], "current"])
+    assert.strictEqual(node.readiness, "catching-up")
+    node.page()
+    assert.deepStrictEqual([node.update({ connects: 2 }), node.readiness], [[], "current"])
   })
 
   it.each([
     { values: [], current: true, readiness: "catching-up" },
-    { values: [], current: false, readiness: "current" },
+    { values: [], current: false, readiness: "catching-up" },
     { values: ["own"], current: true, readiness: "current" }
   ])(
     "a node that began with $values and loses its source (current: $current) after a page is $readiness",
