@@ -115,10 +115,11 @@ it.effect("the transport is told each change of the node's health, and which com
   Effect.gen(function* () {
     const told: Array<unknown> = []
     const idle = Handler.layer({ request: Message.body("act", {}), handle: () => Effect.void })
-    const { write } = yield* started(Layer.merge(complainer, idle), {
+    const { sync, write } = yield* started(Layer.merge(complainer, idle), {
       members: Stream.concat(Stream.make({ self: "n1", nodes: ["n1"], link: connected }), Stream.never),
       onHealth: ({ notCurrent }, components) => void told.push([notCurrent, components.toSorted()])
     })
+    yield* Effect.andThen(sync, sync)
     told.length = 0
     yield* write(message({ type: "complain", topic: "ill" }))
     yield* write(message({ type: "act" }))

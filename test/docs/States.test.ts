@@ -1,0 +1,49 @@
+/** The table of states in MAP.md, against the function that decides them. */
+import * as Fs from "node:fs"
+import { assert, it } from "@effect/vitest"
+import * as Availability from "../../src/node/runtime/step/Availability.ts"
+import * as Readiness from "../../src/node/runtime/transport/Readiness.ts"
+
+const behind = [Readiness.catchingUp("behind"), { state: "out-of-memory", reason: "full" } as const]
+const unready = [...behind, Readiness.disconnected]
+const factsOf = (all: ReadonlyArray<Readiness.Readiness>, given: Partial<Availability.Facts> = {}) =>
+  all.flatMap((assessed) =>
+    [true, false].map((hasBetterPeer) => ({ ...Availability.current, assessed, hasBetterPeer, ...given }))
+  )
+
+const states: Record<string, ReadonlyArray<Availability.Facts>> = {
+  "replays its journal": [Availability.starting],
+  "is in its grace period": [true, false].flatMap((isInitialSyncDone) =>
+    factsOf(unready, { graceSinceMs: 0, isInitialSyncDone })
+  ),
+  "is in its initial sync": factsOf(unready, { isInitialSyncDone: false }),
+  "has caught up": factsOf([Readiness.current]),
+  "has caught up, but no peer confirms that": factsOf([Readiness.isolated, Readiness.unverified]),
+  "is behind or full, and none does better": factsOf(behind, { hasBetterPeer: false }),
+  "is behind or full, and another does better": factsOf(behind, { hasBetterPeer: true }),
+  "has no connection to NATS": factsOf([Readiness.disconnected]),
+  "is shutting down": factsOf([Readiness.shuttingDown])
+}
+
+const cellsOf = ({ graceSinceMs, isInitialSyncDone, isReadable, readiness }: Availability.Availability) => [
+  ...(graceSinceMs === undefined
+    ? [
+        isInitialSyncDone ? "answered" : "only keys that it holds",
+        readiness.state === "shutting-down" ? "refused" : "accepted"
+      ]
+    : ["wait", "wait"]),
+  ...[isReadable, Readiness.isReady(readiness)].map((passes) => (passes ? "200" : "503")),
+  Readiness.isCurrent(readiness) ? "yes" : "no"
+]
+
+it("the manual's table of states says what a node decides", () => {
+  const section = Fs.readFileSync("docs/MAP.md", "utf8").split("## States of a node")[1]?.split("\n#")[0] ?? ""
+  const rows = (section.match(/^\|.*/gm) ?? []).slice(2).map((row) => row.split(/ *\| */).slice(1, -1))
+  assert.deepStrictEqual(
+    rows.map(([name]) => name),
+    Object.keys(states)
+  )
+  for (const [name = "", ...cells] of rows) {
+    for (const facts of states[name] ?? []) assert.deepStrictEqual(cellsOf(Availability.decide(facts)), cells, name)
+  }
+})
