@@ -112,8 +112,11 @@ const readFields = {
   too_large: Schema.optionalKey(Schema.Array(Schema.String))
 }
 
+/** Whether a node in its initial sync should answer with what it holds. A writer asks so for the versions to replace. */
+const partial = Schema.optionalKey(Schema.Boolean)
+
 /** Asks for a key. */
-export const Get = Message.body("map_get", { key: Key })
+export const Get = Message.body("map_get", { key: Key, partial })
 /** What the node has for a key. */
 export const GetOk = Message.body("map_get_ok", {
   /** What it shows; null if nothing. */
@@ -132,7 +135,8 @@ export const List = Message.body("map_list", {
   prefix: Schema.optionalKey(Schema.String),
   /** The page begins after this key. */
   after: Schema.optionalKey(Schema.String),
-  limit: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.pageSize })))
+  limit: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: limits.pageSize }))),
+  partial
 })
 /** A page of keys. */
 export const ListOk = Message.body("map_list_ok", {

@@ -72,14 +72,21 @@ export const parseCursor = (cursor: string): { readonly process: string; readonl
   return process === undefined ? undefined : { process, next: Number(digits) }
 }
 
+/**
+ * Whether a reply may say that a key is absent. The commands before 0.7.0, whose sender is `cli`, do not say `partial`.
+ * They ask every node before a write, and fail if one refuses.
+ */
+const mayDeny = ({ gossip }: State, partial: boolean | undefined, { from }: Header): boolean =>
+  gossip.initialSync.isDone || (partial ?? from === "cli")
+
 /** `map_get`. */
-export const onGet = (state: State, { key }: typeof Get.Type): Step => {
+export const onGet = (state: State, { key, partial }: typeof Get.Type, request: Header): Step => {
   const table = tableOf(state)
   const versions = Views.heldVersions(table, key).slice(0, limits.replaces).map(Version.format)
   const page = new Page<Views.Entry>(state, print(versions).length)
   const [shown, ...others] = Views.visibleVersions(table, key)
   if (shown !== undefined) page.add(Views.entryOf(shown, table.uptimeMs))
-  else if (!state.gossip.initialSync.isDone) return [state, [reply(refuseRead(state.gossip))]]
+  else if (!mayDeny(state, partial, request)) return [state, [reply(refuseRead(state.gossip))]]
   else page.addUnreachable((other) => other === key)
   const { fields } = page
   const entry = page.elements[0] ?? null
@@ -93,8 +100,9 @@ export const onGet = (state: State, { key }: typeof Get.Type): Step => {
 }
 
 /** `map_list`. */
-export const onList = (state: State, { after, limit = limits.pageSize, prefix = "" }: typeof List.Type): Step => {
-  if (!state.gossip.initialSync.isDone) return [state, [reply(refuseRead(state.gossip))]]
+export const onList = (state: State, list: typeof List.Type, request: Header): Step => {
+  const { after, limit = limits.pageSize, partial, prefix = "" } = list
+  if (!mayDeny(state, partial, request)) return [state, [reply(refuseRead(state.gossip))]]
   const table = tableOf(state)
   const page = new Page<Views.Entry>(state)
   const body = {

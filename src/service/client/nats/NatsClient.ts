@@ -51,7 +51,7 @@ export const make = (requests: Requests.Requests, given: string | undefined, max
   ...Values.make(requests, given),
   get: (key) =>
     Effect.map(
-      Nodes.reader(requests, given)((node, isFollowUp) => Nodes.get(requests, node, key, isFollowUp)),
+      Nodes.reader(requests, given)((node, isFollowUp) => Nodes.get(requests, node, { key }, isFollowUp)),
       toLookup
     ),
   list: (prefix) => list(requests, given, prefix),

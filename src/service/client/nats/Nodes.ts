@@ -8,7 +8,7 @@ import * as Schedule from "effect/Schedule"
 import { GossipStatusOk } from "../../../node/api/Status.ts"
 import type { CallError } from "../../../node/runtime/parts/CallError.ts"
 import * as Words from "../../../node/text/Words.ts"
-import { GetOk, ListOk, WatchOk } from "../../map/Messages.ts"
+import { type Get, GetOk, type List, ListOk, WatchOk } from "../../map/Messages.ts"
 import type { NatsError } from "../../nats/NatsError.ts"
 import type { Answers, Requests } from "../../nats/Requests.ts"
 import { ClientError, reportsReady, makeStaleWarning, type StatusOk } from "../Client.ts"
@@ -24,16 +24,16 @@ export const isRefusal = (error: Failure): boolean =>
 export type Notes = Pick<typeof GetOk.Type, "current" | "too_large">
 
 /** Asks a node for a key. A follow-up is for a node that has just answered, so nobody waits for it to start. */
-export const get = ({ ask }: Requests, node: string, key: string, isFollowUp: boolean) =>
-  ask(node, { request: { type: "map_get", key }, reply: GetOk, isFollowUp })
+export const get = ({ ask }: Requests, node: string, fields: Omit<typeof Get.Type, "type">, isFollowUp: boolean) =>
+  ask(node, { request: { type: "map_get", partial: false, ...fields }, reply: GetOk, isFollowUp })
 
 /** The page of a node's keys that follows the key `after`, or the first. */
 export const list = (
   { ask }: Requests,
   node: string,
-  fields: { readonly prefix: string; readonly after?: string | undefined; readonly limit?: number },
+  fields: Omit<typeof List.Type, "after" | "type"> & { readonly after?: string | undefined },
   isFollowUp: boolean
-) => ask(node, { request: { type: "map_list", ...fields }, reply: ListOk, isFollowUp })
+) => ask(node, { request: { type: "map_list", partial: false, ...fields }, reply: ListOk, isFollowUp })
 
 /** The changes at a node since a cursor. */
 export const watch = (
@@ -121,7 +121,7 @@ const survey = ({ askAll }: Requests, areEnough: (answers: Answers<StatusOk>) =>
 /** Nodes that have just started are ready within this time, unless they have much to pull. */
 const startupSchedule = Schedule.spaced("100 millis").pipe(Schedule.upTo({ duration: "3 seconds" }))
 
-/** Whether a read has failed because the node's initial sync is not done. It holds nothing for such a key. */
+/** Whether a read has failed because the node's initial sync is not done. */
 export const isInInitialSync = ({ _tag }: Failure): boolean => _tag === "TemporarilyUnavailable"
 
 /** Retries a read at a node that has just started, for as long as an HTTP request would wait there. */

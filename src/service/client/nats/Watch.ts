@@ -158,10 +158,7 @@ export const changes = (
     Effect.gen(function* () {
       yield* given === undefined
         ? Nodes.findSome(requests)
-        : Nodes.list(requests, given, { prefix, limit: 1 }, false).pipe(
-            Effect.catchIf(Nodes.isInInitialSync, () => Effect.void),
-            Effect.mapError(Nodes.explain(given))
-          )
+        : Effect.mapError(Nodes.list(requests, given, { prefix, limit: 1, partial: true }, false), Nodes.explain(given))
       const [shown, warnIfStale] = [new Shown(), makeStaleWarning()]
       const followAt = (wanted: string | undefined) =>
         Stream.unwrap(

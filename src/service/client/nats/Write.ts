@@ -40,6 +40,7 @@ interface Session {
   readonly given: string | undefined
   /** The nodes that are asked: the given one, then those that are ready. A node that stops answering is dropped. */
   readonly nodes: Set<string>
+  readonly hasReadyNode: boolean
   /** The first error of each node that was passed over. */
   readonly errors: Map<string, Nodes.Failure>
 }
@@ -67,7 +68,7 @@ const open = Effect.fnUntraced(function* (requests: Requests, given: string | un
   )
   yield* warnOfUnanswered(unanswered.filter((node) => node !== given))
   const nodes = new Set([...(given === undefined ? [] : [given]), ...ready, ...unready])
-  return { requests, given, nodes, errors: new Map() } satisfies Session
+  return { requests, given, nodes, hasReadyNode: ready.length > 0, errors: new Map() } satisfies Session
 })
 
 /** Records that a command goes on without a node's answer. */
@@ -76,7 +77,7 @@ const passOver = ({ errors, nodes }: Session, node: string, error: Nodes.Failure
     if (error._tag === "NatsError") return warnOfUnanswered(nodes.delete(node) ? [node] : [])
     // A node without a map has no versions.
     if (error._tag === "NotSupported") nodes.delete(node)
-    else if (!errors.has(node) && !Nodes.isInInitialSync(error)) errors.set(node, error)
+    else if (!errors.has(node)) errors.set(node, error)
     return Effect.void
   })
 
@@ -87,24 +88,15 @@ const close = ({ errors }: Session, done: string): Effect.Effect<void, ClientErr
   return errors.size === 0 ? Effect.void : Effect.fail(new ClientError({ message }))
 }
 
-const nothing: typeof GetOk.Type = { type: "map_get_ok", entry: null, conflicts: [], versions: [] }
-
 /** Asks nodes for a key, all at once. */
 const getAll = Effect.fnUntraced(function* ({ requests }: Session, nodes: Iterable<string>, key: string) {
   const get = (node: string) =>
-    Nodes.get(requests, node, key, true).pipe(
+    Nodes.get(requests, node, { key, partial: true }, true).pipe(
       Effect.mapBoth({ onSuccess: (reply): Held => ({ ...reply, node }), onFailure: (error) => ({ node, error }) }),
       Effect.result
     )
   const results = yield* Effect.forEach([...nodes], get, { concurrency: "unbounded" })
-  const failures = Arr.getFailures(results)
-  const syncing = failures.filter(({ error }) => Nodes.isInInitialSync(error))
-  return {
-    held: [...Arr.getSuccesses(results), ...syncing.map(({ node }): Held => ({ ...nothing, node }))],
-    failed: failures.filter((failure) => !syncing.includes(failure)),
-    /** Why no node can tell whether the key exists, if that is so. */
-    unavailable: failures.length === results.length ? syncing[0]?.error : undefined
-  }
+  return { held: Arr.getSuccesses(results), failed: Arr.getFailures(results) }
 })
 
 /**
@@ -215,9 +207,7 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
       session.requests.ask(node, { request: { type: "map_remove", key, replaces }, reply: RemoveOk, isFollowUp: true }),
       undefined
     )
-  const { failed, held } = yield* Nodes.awaitInitialSync(
-    Effect.tap(getAll(session, session.nodes, key), ({ unavailable }) => unavailable ?? Effect.void)
-  )
+  const { failed, held } = yield* getAll(session, session.nodes, key)
   const entries = held.flatMap(({ conflicts, entry }) => (entry === null ? [] : [entry, ...conflicts]))
   let wasThere =
     entries.some(({ node }) => node === undefined) || held.some(({ too_large = [] }) => too_large.length > 0)
@@ -231,6 +221,14 @@ const removeKey = Effect.fnUntraced(function* (session: Session, key: string) {
   return { wasThere, owners: Arr.dedupe(entries.flatMap(({ node }) => node ?? [])), written }
 })
 
+/** Fails if no node can tell whether a key exists, because all are in their initial sync. */
+const checkKnown = Effect.fnUntraced(function* ({ nodes, requests }: Session, key: string) {
+  const get = (node: string) => Effect.result(Nodes.get(requests, node, { key }, true))
+  const results = yield* Effect.forEach(nodes, get, { concurrency: "unbounded" })
+  const refusal = Arr.getFailures(results).find(Nodes.isInInitialSync)
+  if (refusal !== undefined && results.every(Result.isFailure)) return yield* refusal
+})
+
 /** Removes a key, at the given node or any. */
 export const remove = Effect.fnUntraced(function* (
   requests: Requests,
@@ -238,6 +236,7 @@ export const remove = Effect.fnUntraced(function* (
   key: string
 ): Effect.fn.Return<Removal, Nodes.Failure> {
   const session = yield* open(requests, given)
+  if (!session.hasReadyNode) yield* Nodes.awaitInitialSync(checkKnown(session, key))
   const { written, ...removal } = yield* removeKey(session, key)
   yield* awaitSpread(session, written)
   yield* close(session, `${written.node} has the removal`)
@@ -250,7 +249,8 @@ const listAll = Effect.fnUntraced(function* (session: Session, prefix: string) {
   const listAt = Effect.fnUntraced(function* (node: string) {
     let after: string | undefined
     do {
-      const { entries, next, too_large = [] } = yield* Nodes.list(session.requests, node, { prefix, after }, true)
+      const fields = { prefix, after, partial: true }
+      const { entries, next, too_large = [] } = yield* Nodes.list(session.requests, node, fields, true)
       for (const key of [...entries.map((entry) => entry.key), ...too_large]) keys.add(key)
       after = next
     } while (after !== undefined)

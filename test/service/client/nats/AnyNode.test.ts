@@ -24,7 +24,10 @@ const [denied, notSupported, refused] = [
 const slow = Effect.sleep("900 millis")
 
 /** The error, if there is one, and the addresses that were asked. The request must end within a second. */
-const ask = Effect.fnUntraced(function* (answers: Partial<Record<Address, Effect.Effect<void, Failure>>>) {
+const ask = Effect.fnUntraced(function* (
+  answers: Partial<Record<Address, Effect.Effect<void, Failure>>>,
+  how: typeof AnyNode.askOnce = AnyNode.ask
+) {
   const asked: Array<Address> = []
   const send = (to: Address) =>
     Effect.suspend(() => {
@@ -36,11 +39,11 @@ const ask = Effect.fnUntraced(function* (answers: Partial<Record<Address, Effect
     { node: "a", ready: true }
   ]
   const requests = {
-    ask: (node: Address | undefined) => send(node ?? "@any"),
+    ask: (node: Address | undefined) => Effect.as(send(node ?? "@any"), { node: "a" }),
     askAll: () => Effect.as(send("@all"), { replies, errors: [] })
   } as unknown as Requests
   const call = { request: { type: "broadcast", message: 1 }, reply: BroadcastOk }
-  const fiber = yield* Effect.forkChild(Effect.result(AnyNode.ask(requests, call)))
+  const fiber = yield* Effect.forkChild(Effect.result(how(requests, call)))
   yield* TestClock.adjust("1 second")
   assert.isDefined(fiber.pollUnsafe())
   const result = yield* Fiber.join(fiber)
@@ -61,4 +64,14 @@ it.effect.each<readonly [string, Parameters<typeof ask>[0], Failure | undefined,
   ["fails as the queue group did", { "@any": notSupported, "@all": denied }, notSupported, ["@any", "@all"]]
 ])("a request for any node %s", ([, answers, error, asked]) =>
   Effect.map(ask(answers), (found) => assert.deepStrictEqual(found, { error, asked: [...asked] }))
+)
+
+it.effect.each<readonly [string, Parameters<typeof ask>[0], ReadonlyArray<Address>]>([
+  ["goes once to the node that has sent its status, however slow that is", { a: slow }, ["@any", "a"]],
+  ["avoids a node that hangs", { "@any": Effect.never }, [...all, "a"]],
+  ["goes to the queue group if no node may be asked by name", { a: denied }, ["@any", "a", "@any"]]
+])("a request whose handler should run once %s", ([, answers, asked]) =>
+  Effect.map(ask(answers, AnyNode.askOnce), (found) =>
+    assert.deepStrictEqual(found, { error: undefined, asked: [...asked] })
+  )
 )

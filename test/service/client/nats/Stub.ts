@@ -6,6 +6,7 @@ import * as Logger from "effect/Logger"
 import type { Requests } from "../../../../src/service/nats/Requests.ts"
 import type { Request, Sent } from "../../../../src/service/map/Messages.ts"
 import * as CallError from "../../../../src/node/runtime/parts/CallError.ts"
+import * as InitialSync from "../../../../src/node/runtime/persistence/InitialSync.ts"
 import { print } from "../../../../src/node/protocol/JsonText.ts"
 import { type NatsError, NoResponders } from "../../../../src/service/nats/NatsError.ts"
 import { LoneMap } from "../../map/LoneMap.ts"
@@ -18,6 +19,11 @@ export class StubNode extends LoneMap {
 
   put(key: string, value: number, ttl_ms?: number): void {
     this.ask({ type: "map_put", key, value, ...(ttl_ms === undefined ? {} : { ttl_ms }) })
+  }
+
+  beginInitialSync(): void {
+    this.isCurrent = false
+    this.state = { ...this.state, gossip: { ...this.state.gossip, initialSync: InitialSync.begun } }
   }
 
   remove(key: string): void {

@@ -54,6 +54,18 @@ describe("the commands that write a key", () => {
     })
   )
 
+  it.effect("nodes in their initial sync take writes, but a removal of a key that none of them holds fails", () =>
+    Effect.gen(function* () {
+      const cluster = new StubCluster()
+      for (const node of Object.values(cluster.nodes)) node.beginInitialSync()
+      yield* finish(yield* begin(cluster, put(cluster, "a", 1)))
+      assert.isTrue((yield* finish(yield* begin(cluster, Write.remove(cluster.client, "a", "k")))).wasThere)
+      const removing = yield* begin(cluster, Effect.flip(Write.remove(cluster.client, "a", "other")))
+      yield* TestClock.adjust("5 seconds")
+      assert.instanceOf(yield* finish(removing), TemporarilyUnavailable)
+    })
+  )
+
   it.effect("a put that does not spread succeeds, and names the node that lacks it", () =>
     Effect.gen(function* () {
       const cluster = new StubCluster()

@@ -1,0 +1,21 @@
+/** Reads of a map whose initial sync is not done. */
+import { assert, it } from "@effect/vitest"
+import { begun } from "../../../src/node/runtime/persistence/InitialSync.ts"
+import type { Request } from "../../../src/service/map/Messages.ts"
+import { ScriptedMap } from "./ScriptedMap.ts"
+
+it.each<readonly [string, Request, string | number]>([
+  ["app", { type: "map_get", key: "held" }, "map_get_ok"],
+  ["app", { type: "map_get", key: "missing" }, 11],
+  ["app", { type: "map_list" }, 11],
+  ["app", { type: "map_list", partial: true }, "map_list_ok"],
+  ["cli", { type: "map_get", key: "missing", partial: false }, 11],
+  // This is how `put` of 0.3.0 to 0.6.0 asks for versions.
+  ["cli", { type: "map_get", key: "missing" }, "map_get_ok"]
+])("during the initial sync, %s asks %j and gets %s", (sender, request, expected) => {
+  const map = new ScriptedMap()
+  map.put("held", 1)
+  map.state = { ...map.state, gossip: { ...map.state.gossip, initialSync: begun } }
+  const reply = map.receive(sender, request).find(({ to }) => to === "client")
+  assert.strictEqual(reply?.["code"] ?? reply?.["type"], expected)
+})
