@@ -180,6 +180,8 @@ export interface Pulls {
 export interface CatchUp {
   /** Peers from which it has pulled everything, but which were not current themselves. */
   readonly pulled: ReadonlyArray<NodeId>
+  /** How often each peer has restarted meanwhile. */
+  readonly restarts: ReadonlyMap<NodeId, number>
   /** The peers of the pulls that have timed out since the last page, the latest last. */
   readonly failed: ReadonlyArray<NodeId>
   /** How often the timeout of a request has been doubled since then, in case this node's own link is slow. */

@@ -1,5 +1,5 @@
 /**
- * Catch-up: after every connect, a node pulls from one peer that is current, or else from all peers that are not silent.
+ * Catch-up: after every connect, a node pulls from one peer that is current, or else from all peers that are up.
  *
  * The first catch-up in a node's life includes its **initial sync**. That ends when the node has all of a peer whose own
  * has ended, or has pulled from every node of which it has heard that it has data: from none, if the cluster is new.
@@ -17,7 +17,14 @@ import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
 
-const start: CatchUp = { pulled: [], failed: [], backoffExponent: 0, hasLostSources: false, notBeforeMs: 0 }
+const start: CatchUp = {
+  pulled: [],
+  restarts: new Map(),
+  failed: [],
+  backoffExponent: 0,
+  hasLostSources: false,
+  notBeforeMs: 0
+}
 
 /** The least time from one fruitless attempt to the next. */
 export const retryMs = 2000
@@ -28,7 +35,9 @@ export const change = (state: State, changes: Partial<CatchUp>): State =>
 
 /** Begins a catch-up, or the one under way anew. */
 export const restart = (state: State, changes?: Partial<CatchUp>): State =>
-  update(state, { catchUp: { ...start, ...state.catchUp, pulled: [], notBeforeMs: 0, ...changes } })
+  update(state, {
+    catchUp: { ...start, ...state.catchUp, pulled: [], restarts: new Map(), notBeforeMs: 0, ...changes }
+  })
 
 /** The connection has broken or is new. `isFirst` says whether the process has just started. */
 export const onSessionChange = (
@@ -54,7 +63,7 @@ const mayPullFrom = (state: State, peer: NodeId): boolean =>
  * Takes note of the nodes that have newly been heard to have data. If this node has pulled from one before, it does so
  * again, but would not wait for it: in a new cluster, that peer has merely been the first to end its discovery.
  */
-export const onMembers = (state: State, previous: Link | undefined, env: Env): State => {
+const noteSources = (state: State, previous: Link | undefined, env: Env): State => {
   const { catchUp: { pulled } = start, initialSync, link } = state
   if (initialSync.isDone) return state
   const heard = [...(link?.sources ?? [])].filter((node) => previous?.sources?.has(node) !== true)
@@ -65,11 +74,25 @@ export const onMembers = (state: State, previous: Link | undefined, env: Env): S
   return change(updateSources(state, Arr.difference(added, pulled), useless), { pulled: Arr.difference(pulled, heard) })
 }
 
+/** The members have changed. `previous` is the link before. */
+export const onMembers = (state: State, previous: Link | undefined, env: Env): State => {
+  if (state.catchUp === undefined) return state
+  const restarts = new Map(state.catchUp.restarts)
+  for (const [peer, { process }] of state.link?.peers ?? []) {
+    if ((previous?.peers?.get(peer)?.process ?? process) !== process) restarts.set(peer, (restarts.get(peer) ?? 0) + 1)
+  }
+  return noteSources(change(state, { restarts }), previous, env)
+}
+
+/** A peer in a crash loop is never silent for long, and may yet never answer. */
+const isDown = (state: State, peer: NodeId): boolean =>
+  Outbound.isSilent(state, peer) || (state.catchUp?.restarts.get(peer) ?? 0) > 1
+
 /** The peer to pull from next: not one that has failed, and a current one, as far as there is a choice. */
 export const choosePeer = (state: State, env: Env): NodeId | undefined => {
   const { failed, pulled } = state.catchUp ?? start
   const left = Outbound.peersOf(env).filter(
-    (peer) => !pulled.includes(peer) && !Outbound.isSilent(state, peer) && mayPullFrom(state, peer)
+    (peer) => !pulled.includes(peer) && !isDown(state, peer) && mayPullFrom(state, peer)
   )
   const notLast = Outbound.prefer(left, (peer) => peer !== failed.at(-1))
   const others = Outbound.prefer(notLast, (peer) => !failed.includes(peer))

@@ -32,7 +32,7 @@ export const recordsOf = (before: State, after: State, { parts }: Resolved): Rea
 const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"]) => {
   const byName = new Map(parts.map(({ kept, name }) => [name, kept]))
   const begun = new Map<string, ReturnType<NonNullable<Persistence<Slices>["beginReplay"]>>>()
-  const restore = (slices: Slices, { in_initial_sync: _, set, ...record }: Entry): Slices => {
+  const restore = (slices: Slices, { in_initial_sync: _flag, set, ...record }: Entry): Slices => {
     const kept = byName.get(set)
     if (record.kind === anew) begun.delete(set)
     if (kept === undefined) return slices

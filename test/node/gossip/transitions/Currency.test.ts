@@ -158,6 +158,37 @@ describe("the lease", () => {
   })
 })
 
+describe("a peer's backlog", () => {
+  /** n3 has sent a first page, and has then been silent for a minute. n2 agrees with the node. */
+  const interrupted = (count: number) => {
+    const node = caughtUp({}, ready)
+    node.receive("n3", { type: "gossip_offer" })
+    node.page({ messages: [1], digest: { count, sum: 1 }, ...leaving(1) })
+    node.update(peers({ n2: true, n3: "silent" }))
+    node.wait(60_000)
+    node.compare("n2")
+    return node
+  }
+
+  it("a node with a part of a backlog is not current until it has given that peer up", () => {
+    const node = interrupted(100_000)
+    assertMentions(node.health.notCurrent ?? "", "n3")
+    node.update(peers({ n2: true }), ["n1", "n2"])
+    assert.strictEqual(node.readiness, "current")
+  })
+
+  it("a node with a part of a backlog is current after a pull from that peer, but not from one that lacks it too", () => {
+    const node = interrupted(100_000)
+    node.update(ready)
+    const pullFrom = (peer: string) => (node.receive(peer, { type: "gossip_offer" }), node.page(), node.readiness)
+    assert.deepStrictEqual(["n2", "n3"].map(pullFrom), ["isolated", "current"])
+  })
+
+  it("the last few writes of a silent peer are no backlog", () => {
+    assert.strictEqual(interrupted(2).readiness, "current")
+  })
+})
+
 describe("the renewal of the lease", () => {
   const answer = (node: ScriptedNode, fields = {}) =>
     node.receive("n3", {

@@ -327,6 +327,19 @@ describe("a drain", () => {
     assert.strictEqual(node.health.undelivered, 0)
   })
 
+  it("the pulls of a peer that has no room for their pages do not prolong a drain", () => {
+    const full = joining({ options: { maxHeapBytes: 100 } })
+    full.receive("n2", { type: "gossip", kind: "forward", values: ["x".repeat(1000)] })
+    full.page(leaving(1))
+    assert.isTrue(full.request["full"])
+    const node = caughtUp()
+    node.write(1)
+    node.drain()
+    node.wait(300)
+    node.receive("n2", { type: "gossip_pull", id: 1, buckets: [[1, 0, 0]], full: true })
+    assert.strictEqual(drainMs(node), 2700)
+  })
+
   it.each([
     { isDurable: false, buckets: [[1, 0, 0]], leftMs: 3000 },
     { isDurable: false, buckets: [], leftMs: 2700 },

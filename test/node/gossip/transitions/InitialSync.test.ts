@@ -1,0 +1,76 @@
+/**
+ * What ends the initial sync of a replica, and what does not.
+ */
+import { assert, it } from "@effect/vitest"
+import { assertMentions } from "../../../Mentions.ts"
+import { setOf } from "../Sets.ts"
+import { joining, leaving, peers, type ScriptedNode } from "./ScriptedNode.ts"
+
+const [pair, noSources] = [["n1", "n2"], { sources: new Set<string>() }]
+const link = { ...peers({ n2: false }), ...noSources }
+const [synced, unsynced] = [true, false].map((initial_sync_done) => ({ current: false, initial_sync_done }))
+
+const passedOn = (node: ScriptedNode) => node.receive("n9", { type: "gossip_pull", id: 1, buckets: [] })[0]?.["source"]
+
+it("the initial sync ends with all of a peer whose own has ended, though that is not current and others are left", () => {
+  const node = joining({}, { ...peers({ n2: false, n3: false }), sources: new Set(["n2", "n3"]) })
+  node.page({ ...synced, ...leaving(1) })
+  assert.isFalse(node.state.initialSync.isDone)
+  node.page(synced)
+  assert.isTrue(node.state.initialSync.isDone)
+})
+
+it("a cluster is new once discovery is over, and no peer has data or expects any", () => {
+  const node = joining({}, { ...link, isDiscovered: false }, pair)
+  node.page(unsynced)
+  assert.isFalse(node.state.initialSync.isDone)
+  node.update({ isDiscovered: true })
+  assert.strictEqual(node.readiness, "current")
+})
+
+it("a node waits for a source that only its peer has heard, and names it", () => {
+  const node = joining({}, link, pair)
+  node.page({ ...unsynced, source: "origin" })
+  assert.deepStrictEqual(node.state.initialSync, { isDone: false, sources: ["origin"] })
+  assertMentions(node.health.notCurrent ?? "", "origin")
+})
+
+it("a node passes a source on until it has lost it, so that a further node can end the wait", () => {
+  const node = joining({}, link, pair)
+  node.page({ ...synced, ...leaving(1) })
+  assert.strictEqual(passedOn(node), "n2")
+  node.update(peers({}), ["n1"])
+  assert.isUndefined(passedOn(node))
+})
+
+it("neither a restart, nor a write, nor time ends the wait for a lost source", () => {
+  const node = joining({ store: setOf([1]), initialSync: { isDone: false, sources: ["n2"] } }, noSources, ["n1"])
+  node.write(2)
+  node.wait(600_000)
+  assert.deepStrictEqual([node.readiness, node.availability.isReadable], ["catching-up", false])
+})
+
+it("a pull during which the peer ends its initial sync is repeated", () => {
+  const node = joining({}, link, pair)
+  node.page({ ...unsynced, ...leaving(1) })
+  node.page(synced)
+  assert.isFalse(node.state.initialSync.isDone)
+  node.page(synced)
+  assert.isTrue(node.state.initialSync.isDone)
+})
+
+it.each([
+  { restarts: 1, sources: [], readiness: "catching-up" },
+  { restarts: 2, sources: [], readiness: "current" },
+  { restarts: 2, sources: ["n2"], readiness: "catching-up" }
+])("a node with the sources $sources is $readiness after $restarts restarts of a peer that never answers", (given) => {
+  const node = joining({}, { ...link, sources: new Set(given.sources) }, pair)
+  for (let life = 0; life < given.restarts; life++) node.update(peers({ n2: false }, `${life}`))
+  node.wait(20_000)
+  assert.strictEqual(node.readiness, given.readiness)
+})
+
+it("a node names the starting peers that it waits for", () => {
+  const node = joining({ store: setOf([1]) }, { isDiscovered: false, awaited: ["slow"] }, ["n1"])
+  assertMentions(node.health.notCurrent ?? "", "slow")
+})
