@@ -1,6 +1,6 @@
 /**
  * Runs a benchmark or a soak test by name: `npm run bench -- NAME ARGUMENTS`, `npm run soak -- NAME ARGUMENTS`. Without
- * a name, it runs the first of the list.
+ * a name, it runs the first of the list. `npm run soak` without any argument runs `starts` before that.
  */
 import { spawnSync } from "node:child_process"
 import process from "node:process"
@@ -34,7 +34,7 @@ const lists = {
   soak: {
     gossip: { about: "many seeds of every profile under every fault", files: "soak/Main.ts soak/Worker.ts" },
     map: { about: "the map in random clusters under random faults", files: "soak/MapMain.ts soak/MapWorker.ts" },
-    starts: { about: "every start of three nodes, with every kind of disk and fault", files: "starts/Main.ts" },
+    starts: { about: "every start of three nodes, with every kind of disk and fault", files: "starts/Main.ts starts/Worker.ts" },
     mutants: { about: "which random bugs in the pure core the quick tests miss", files: "mutants/Main.ts" },
     search: { about: "search on the project's own nodes", files: "soak/SearchMain.ts", builds: true }
   }
@@ -42,7 +42,7 @@ const lists = {
 
 const bundleAndRun = "src/build/Run.mjs"
 
-const [node = "", , list = "", ...given] = process.argv
+const [node = "", script = "", list = "", ...given] = process.argv
 const tools = new Map(Object.entries(lists[list] ?? {}))
 const [first = ""] = tools.keys()
 const [name = "", ...args] = given[0]?.startsWith("-") === false ? given : [first, ...given]
@@ -56,6 +56,11 @@ if (tool === undefined) {
 
 if (tool.builds === true && !args.some((argument) => /^--dist(=|$)/.test(argument))) {
   const { status } = spawnSync(node, [bundleAndRun, "src/build/Main.ts"], { stdio: "inherit" })
+  if (status !== 0) process.exit(1)
+}
+
+if (list === "soak" && given.length === 0) {
+  const { status } = spawnSync(node, [script, list, "starts"], { stdio: "inherit" })
   if (status !== 0) process.exit(1)
 }
 

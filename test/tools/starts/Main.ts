@@ -1,16 +1,37 @@
 /**
  * Runs every small start, or those whose numbers are given. It prints the violations, and then exits with code 1.
  */
-import { check } from "./Check.ts"
+import { availableParallelism } from "node:os"
+import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
+import * as Console from "effect/Console"
+import * as Effect from "effect/Effect"
+import * as Stream from "effect/Stream"
+import * as Workers from "../soak/Workers.ts"
+import type { check } from "./Check.ts"
 import { all } from "./Starts.ts"
 
-const given = process.argv.filter((argument) => /^\d+$/.test(argument)).map(Number)
-const results = (given.length > 0 ? given : [...all.keys()]).map((index) => {
-  const result = check(index)
-  for (const problem of result.problems) process.stdout.write(`${problem}\n`)
-  return result
+const progressInterval = 500
+
+const given = process.argv.slice(2).map(Number)
+const indexes = given.length > 0 ? given : [...all.keys()]
+
+const main = Effect.gen(function* () {
+  if (!indexes.every((index) => index in all)) {
+    process.exitCode = 2
+    return yield* Console.error(`Use npm run soak -- starts [NUMBER…], with numbers from 0 to ${all.length - 1}.`)
+  }
+  let [done, failed, excused] = [0, 0, 0]
+  yield* Stream.runForEach(
+    Workers.reports<ReturnType<typeof check>>(new URL("Worker.mjs", import.meta.url), availableParallelism(), indexes),
+    Effect.fnUntraced(function* ({ isExcused, problems }) {
+      for (const problem of problems) yield* Console.log(problem)
+      if (problems.length > 0) failed++
+      if (isExcused) excused++
+      if (++done % progressInterval !== 0 && done !== indexes.length) return
+      yield* Console.log(`${done} starts, ${failed} failed; in ${excused}, a node had heard of no data`)
+    })
+  )
+  if (failed > 0) process.exitCode = 1
 })
-const failed = results.filter(({ problems }) => problems.length > 0).length
-const excused = results.filter(({ isExcused }) => isExcused).length
-process.stdout.write(`${results.length} starts, ${failed} failed; in ${excused}, a node had heard of no data\n`)
-if (failed > 0) process.exitCode = 1
+
+NodeRuntime.runMain(main)
