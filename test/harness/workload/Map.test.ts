@@ -58,7 +58,7 @@ describe("the map workload", () => {
   it.live("the final reads wait for a pull that takes minutes, because its pages are small", () =>
     Effect.gen(function* () {
       const faults = [{ from: 9000, to: 10_000, fault: Fault.Amnesia({ nodes: ["n1"] }) }]
-      const scenario = { node_count: 2, publish: true, latency: 1000, rate: 100, faults }
+      const scenario = { node_count: 2, publish: true, latency: 1000, rate: 200, faults }
       const { history, verdict } = yield* run(scenario, { message_values: 1 })
       assert.deepStrictEqual(verdict.signature, [])
       const stale = history.operations.findLast(

@@ -92,6 +92,12 @@ export const cases: ReadonlyArray<Case> = [
     kind: "not-current"
   },
   {
+    name: "outage-after-death",
+    promise: "a member that is silent before and after an outage has been silent throughout",
+    withoutRule: [[`${membership}/FailureDetector.ts`, "if (rounds < misses.silent) return rounds", "return rounds"]],
+    kind: "not-current"
+  },
+  {
     name: "slow-replay",
     promise: "after a reconnect, a node does not wait for a peer that replays its journal",
     withoutRule: [[`${membership}/Discovery.ts`, "!isFirst ||", ""], alwaysOutdone],
