@@ -16,6 +16,7 @@ import { cluster } from "../../nats/Servers.ts"
 import { emptyFolder, text } from "../../process/Executable.ts"
 import { median, quantile } from "../Results.ts"
 import * as Benchmark from "./Benchmark.ts"
+import * as Holds from "./Holds.ts"
 import * as Nodes from "./Nodes.ts"
 import {
   attempt,
@@ -156,30 +157,20 @@ const requestGapMs = 10
 
 /**
  * Sends requests at a fixed rate during some work. Each is timed from when it was due, so those that a held event loop
- * has kept from being sent count too. A hold is the time between two turns of a timer.
+ * has kept from being sent count too.
  */
 const timeRequests = Effect.fnUntraced(function* (request: () => Promise<unknown>, work: Run<unknown>) {
   const requests: Array<Promise<number>> = []
-  const readClocks = () => ({ wallMs: performance.now(), cpuMs: Usage.mainThreadCpuMs(process.pid) })
-  const began = readClocks()
-  let [last, holdMs, holdCpuMs] = [began, 0, 0]
-  const onTurn = (): void => {
-    const now = readClocks()
-    holdMs = Math.max(holdMs, now.wallMs - last.wallMs)
-    holdCpuMs = Math.max(holdCpuMs, now.cpuMs - last.cpuMs)
-    last = now
-    while (began.wallMs + requests.length * requestGapMs <= now.wallMs) {
-      const dueMs = began.wallMs + requests.length * requestGapMs
+  const beganMs = performance.now()
+  const sendDue = (nowMs: number): void => {
+    while (beganMs + requests.length * requestGapMs <= nowMs) {
+      const dueMs = beganMs + requests.length * requestGapMs
       requests.push(request().then(() => performance.now() - dueMs))
     }
   }
-  const timer = setInterval(onTurn, 1)
-  yield* Effect.ensuring(
-    work,
-    Effect.sync(() => clearInterval(timer))
-  )
+  const holds = yield* Holds.measure(work, sendDue)
   const latenciesMs = yield* attempt("request", () => Promise.all(requests))
-  return { p50: median(latenciesMs), p99: quantile(latenciesMs, 0.99), holdMs, holdCpuMs }
+  return { p50: median(latenciesMs), p99: quantile(latenciesMs, 0.99), ...holds }
 })
 
 /** Starts a server behind the recipe's guard. Returns a function that asks it as a client with some address. */
@@ -205,8 +196,7 @@ const recipe = (writer: "n0" | "service"): Benchmark.Scenario<Options> => ({
     { id: "beforeP99", label: "p99" },
     { id: "p50", label: "ms a request during it, p50" },
     { id: "p99", label: "p99" },
-    { id: "holdMs", label: "longest hold of the event loop during it, ms" },
-    { id: "holdCpuMs", label: "in processor ms of its thread" }
+    ...Holds.rows
   ],
   run: Effect.fnUntraced(function* (options) {
     const networks = indices(options.keys).map(

@@ -9,7 +9,7 @@ import { text } from "../../process/Executable.ts"
 import { RunFailed } from "./Processes.ts"
 
 /** The time of a thread on a core, and waiting for one. `stat` has steps of 10 ms, `schedstat` has ns. */
-const schedstat = (pid: number, thread: number | string) => {
+export const schedstat = (pid: number, thread: number | string) => {
   const [runningNs, waitingNs] = readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8").split(" ")
   return { runningMs: Number(runningNs) / 1e6, waitingMs: Number(waitingNs) / 1e6 }
 }
