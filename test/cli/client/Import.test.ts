@@ -211,7 +211,7 @@ describe("a list of addresses", () => {
   const keysOf = (found: ReadonlyArray<string>) => found.flatMap((one) => (one.startsWith("b/") ? one.slice(2) : []))
 
   it.effect.each([
-    ["one line does not make a hosts file", "192.0.2.1 ssh scanner\n127.0.0.1 a.example", "192.0.2.1"],
+    ["one line does not make a hosts file", "192.0.2.1 ssh scanner\n127.0.0.1 a.example", "192.0.2.1 a.example"],
     [
       "nor does it cost a list its loopback address",
       "127.0.0.1\n::2\n::3\n0.0.0.0 a.example",
@@ -232,6 +232,43 @@ describe("a list of addresses", () => {
     ]
   ] as const)("the whole list decides: %s", ([, input, expected]) =>
     Effect.map(read(input, template), (found) => assert.strictEqual(keysOf(found).join(" "), expected))
+  )
+
+  it.effect.each([
+    ["", "nas.example", 2, 2, false],
+    ["", "web1", 1, 1, false],
+    ["", "git.example", 20, 2, false],
+    ["127.0.0.1 localhost", "web1", 5, 1, false],
+    ["127.0.0.1 localhost", "git.example", 30, 1, false],
+    ["", "scanner", 2, 1, true],
+    ["", "ssh scanner", 5, 3, true],
+    ["", "reverse.example", 4, 1, true],
+    ["", "reverse.example", 21, 2, true],
+    ["127.0.0.1 localhost", "scanner", 30, 1, true]
+  ] as const)(
+    "after %j, an address with %j on %i lines beside %i blocks is an entry only if the blocks are strays",
+    ([head, name, addressCount, blockCount, isEntry]) => {
+      const input = `${head}\n${`192.0.2.1 ${name}\n`.repeat(addressCount)}${"0.0.0.0 a.example\n".repeat(blockCount)}`
+      return Effect.map(read(input, template, []), (found) => {
+        assert.notInclude(found.join(), "Invalid")
+        assert.deepStrictEqual([found.includes("b/192.0.2.1"), found.includes("b/a.example")], [isEntry, true])
+      })
+    }
+  )
+
+  it.effect.each([
+    ["0.0.0.0 0.0.0.0", []],
+    ["0 localhost", []],
+    ["localhost,", []],
+    ["0.0.0.0 localhost,a.example", []],
+    ["192.0.2.1 192.0.2.9 192.0.2.0/24", ["192.0.2.1", "192.0.2.9", "192.0.2.0/24"]],
+    ["192.0.2.1,192.0.2.9,192.0.2.4-192.0.2.7", ["192.0.2.1", "192.0.2.9", "192.0.2.4/30"]],
+    ["The a.example Inc:192.0.2.4-192.0.2.7", ["192.0.2.4/30"]]
+  ] as const)("the line %j does not get a list of addresses refused", ([line, keys]) =>
+    Effect.map(read(`::7\n::8\n${line}`, template, []), (found) => {
+      assert.notInclude(found.join(), "Invalid")
+      assert.deepStrictEqual(keysOf(found), ["::7", "::8", ...keys])
+    })
   )
 
   it.effect("a column of remarks never adds a key in silence, and never removes one", () =>

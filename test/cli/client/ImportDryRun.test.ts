@@ -47,10 +47,9 @@ it.live("a list that only allows is imported with a warning", () =>
   Effect.map(dryRun("192.0.2.1 allow"), ({ stderr }) => assertMentions(stderr, "warning", "allows", "1 key"))
 )
 
-it.live("--skip-invalid does not block the machines that a doubtful hosts file names", () =>
-  Effect.map(
-    dryRun("192.0.2.1 git.example\n192.0.2.2 wiki.example\n0.0.0.0 a.example", ["--value", "1", "--skip-invalid"]),
-    ({ exitCode, stdout }) => assert.deepStrictEqual([exitCode, stdout], [2, ""])
+it.live("a small hosts file with more machines than blocks is imported without the machines", () =>
+  Effect.map(dryRun("192.0.2.1 git.example\n192.0.2.2 wiki.example\n0.0.0.0 a.example"), ({ exitCode, stdout }) =>
+    assert.deepStrictEqual([exitCode, stdout], [0, "B/a.example\n"])
   )
 )
 

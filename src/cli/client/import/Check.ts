@@ -43,8 +43,8 @@ export const check = Effect.fnUntraced(function* (
   yield* Stream.runForEach(pass, (findings) => Effect.sync(() => findings.forEach(count)))
 
   // An error page, or a list whose format has changed, may have a few lines that look right. A daily job must not
-  // succeed with those. And if a list may be a hosts file, its good lines may be the machines that it names.
-  const isSkippable = isList && invalid.count <= entryCount && layout?.format !== "ambiguous"
+  // succeed with those.
+  const isSkippable = isList && invalid.count <= entryCount
   const advise = Effect.gen(function* () {
     // The values of a listing may look like a dump, so a format is named for JSON only if no entry is valid.
     if (!isList && entryCount > 0) return ""

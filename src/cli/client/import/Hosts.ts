@@ -9,7 +9,7 @@ import type { Line } from "./Lines.ts"
 export const sink = /^(?:0|0\.0\.0\.0|127\.0\.0\.1|(?:0?::|(?:0:){7})[01]?)$/
 
 /** The sinks that are no machine's address. After a loopback address, a name may be a remark. */
-export const nullSink = /^[0.:]+$/
+const nullSink = /^[0.:]+$/
 
 /** The names that every machine has for itself. */
 export const ownName = /^(?:local|localhost[46]?(?:\.localdomain[46]?)?|broadcasthost|ipv?6-[a-z]+)$/i

@@ -5,12 +5,12 @@
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
 import * as Actions from "./Actions.ts"
-import { isAddress, isLocal, p2pRangeOf } from "./Addresses.ts"
+import { isAddress, isLocal, kindOf, p2pRangeOf } from "./Addresses.ts"
 import * as Hosts from "./Hosts.ts"
 import type { Line } from "./Lines.ts"
 
-/** An `ambiguous` list has at least as many lines like `192.0.2.7 gateway` as like `0.0.0.0 a.example`. */
-export type Format = "plain" | "hosts" | "ambiguous" | "p2p" | "drop" | "html"
+/** What a list is, by most of its lines. */
+export type Format = "plain" | "hosts" | "p2p" | "drop" | "html"
 
 /** What holds for all lines of a list. */
 export interface Layout {
@@ -23,27 +23,23 @@ export interface Layout {
 }
 
 /** An `idleSink` has no domain, and fits any list. A `preamble` is a line that only a system's hosts file has. */
-type Trait =
-  | Hosts.Role
-  | Actions.Action
-  | "line"
-  | "localMapping"
-  | "nullBlock"
-  | "idleSink"
-  | "preamble"
-  | "p2p"
-  | "drop"
+type Trait = Hosts.Role | Actions.Action | "line" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
 
 /** How many lines have a trait. */
 type Count = (trait: Trait) => number
+
+/** What a mapping looks like. One word after a public address may be either, as `web1` and `scanner` are. */
+const classifyMapping = ({ fields: [address = "", ...names] }: Line): "machine" | "remark" | undefined => {
+  if (isLocal(address) || names.slice(0, 2).some((name) => kindOf(name) === "domain")) return "machine"
+  return names.length > 1 ? "remark" : undefined
+}
 
 const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
   const [{ fields, text }, role] = [line, Hosts.roleOf(line)]
   return [
     "line",
     role,
-    role === "mapping" && isLocal(fields[0] ?? "") && "localMapping",
-    role === "block" && Hosts.nullSink.test(fields[0] ?? "") && "nullBlock",
+    role === "mapping" && classifyMapping(line),
     role === undefined && Hosts.sink.test(text.replace(/\s.*/s, "")) && "idleSink",
     role === "own" && /broadcasthost|ip6-all/.test(text) && "preamble",
     p2pRangeOf(text) !== undefined && !fields.slice(0, -1).some(isAddress) && "p2p",
@@ -51,16 +47,23 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
   ]
 }
 
-const formatOf = (count: Count): Format => {
+/**
+ * Whether the lines of a hosts file are strays among addresses with remarks, such as their reverse lookups. In doubt
+ * they are not, since the machines that a hosts file names would be blocked.
+ */
+const areStrays = (count: Count, first: Line | undefined): boolean => {
+  const hostsLines = count("block") + count("own")
+  // A system's hosts file begins with its own names, and may then name any number of machines.
+  const machines = first !== undefined && Hosts.roleOf(first) === "own" ? count("machine") : 0
+  return count("remark") >= hostsLines || count("mapping") - machines > (hostsLines === 1 ? 3 : 10 * hostsLines)
+}
+
+const formatOf = (count: Count, first: Line | undefined): Format => {
   const [blocks, own] = [count("block"), count("own")]
   const isUsual = (lines: number): boolean => lines > 0 && 2 * lines >= count("line") - count("idleSink")
+  if (/^<[!?a-z]/i.test(first?.text ?? "")) return "html"
   if (count("csvBlock") > 1 && isUsual(count("csvBlock"))) return "hosts"
-  if (blocks > 0) {
-    // The hosts file of a real machine may name any number of its neighbours.
-    const neighbours = own > 0 && (blocks > 1 || count("nullBlock") > 0) ? count("localMapping") : 0
-    if (blocks + own <= count("mapping") - neighbours) return "ambiguous"
-    if (blocks > 1 || isUsual(blocks + own + neighbours)) return "hosts"
-  }
+  if (blocks > 0 && !areStrays(count, first) && (blocks + own > 1 || isUsual(blocks + count("machine")))) return "hosts"
   if (isUsual(own) && (own === count("line") || count("preamble") > 0)) return "hosts"
   if (isUsual(count("p2p"))) return "p2p"
   return isUsual(count("drop")) ? "drop" : "plain"
@@ -98,7 +101,7 @@ export const detect = Effect.fnUntraced(function* <E>(
   yield* Stream.runForEach(lines, (chunk) => Effect.sync(() => chunk.forEach(add)))
   const header = first !== undefined && count("line") > 1 && isHeader(first) ? first : undefined
   return {
-    format: /^<[!?a-z]/i.test(first?.text ?? "") ? "html" : formatOf(count),
+    format: formatOf(count, first),
     header,
     ...policyOf(count, count("line") - (header === undefined ? 0 : 1))
   }
@@ -107,7 +110,6 @@ export const detect = Effect.fnUntraced(function* <E>(
 const names: Record<Format, string> = {
   plain: "a list of addresses",
   hosts: "a hosts file",
-  ambiguous: "a list of addresses with remarks",
   p2p: "ranges in the P2P format",
   drop: "Spamhaus's DROP as JSON",
   html: "a page of HTML"

@@ -32,10 +32,12 @@ const refuse = (text: string, what = "no IP address, CIDR network, range or doma
 export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Row =>
   accept(addresses, fields.length === 0 ? undefined : `${quote(fields.join(" "))} is not imported, because it ${why}`)
 
+const mayBeAddress = (field: string): boolean => isAddress(field) || addressLike.test(field)
+
 /** An e-mail address beside an entry of another kind is a contact, and needs no warning. */
 const withRemark = (address: string, remark: Fields): Row => {
   const mayBeEntry = (field: string): boolean =>
-    kindOf(field) === "e-mail" ? kindOf(address) === "e-mail" : isAddress(field) || addressLike.test(field)
+    kindOf(field) === "e-mail" ? kindOf(address) === "e-mail" : mayBeAddress(field)
   return leaveOut([address], remark.filter(mayBeEntry))
 }
 
@@ -59,26 +61,33 @@ const readDrop: Form = ({ raw, text }) => {
 /** `0.0.0.0 a.example b.example`. The names end with their column, or at the first word that is no address. */
 const readHosts: Form = (line, { format }) => {
   const [role, [address = "", ...rest]] = [Hosts.roleOf(line), line.fields]
-  if (format !== "hosts" && role !== "block") return undefined
-  if (format === "ambiguous") return refuse(line.text, "a line of a hosts file, unlike the rest of the list")
+  if (format !== "hosts" && role !== "block") {
+    // `0.0.0.0 0.0.0.0` and `0 localhost` have no other reading.
+    const isStray = role === "own" && (address === "0" || isIP(rest[0] ?? "") !== 0)
+    return isStray ? leaveOut([], line.fields, "belongs in a hosts file") : undefined
+  }
   if (role === "own" || Hosts.ownName.test(line.text)) return accept([])
   if (role === "mapping") return leaveOut([], rest, `is sent to ${address}, not blocked`)
   if (!Hosts.sink.test(address)) return undefined
   const [, column = ""] = /[\s,;|]+([^,;|]*)/.exec(line.text) ?? []
   const names = Arr.takeWhile(fieldsOf(column).filter(Hosts.isForeign), isAddress)
   const remark = rest.filter(Hosts.isForeign).slice(names.length)
-  if (names.length === 0 && remark[0] !== undefined && !word.test(remark[0])) return refuse(remark[0])
+  const [next = "-"] = remark
+  if (names.length === 0 && next !== "-" && !word.test(next) && !isAddress(next)) return refuse(next)
   if (remark.length > 0) return leaveOut(names, remark)
-  if (format !== "hosts") return accept(names, `${quote(line.text)} is the only line that is read as in a hosts file`)
+  if (format !== "hosts")
+    return accept(names, `${quote(line.text)} is read as in a hosts file, though the list is none`)
   return names.length > 1 && column.includes("\t") ? acceptColumns(names) : accept(names)
 }
 
-/** `Some name:192.0.2.0-192.0.2.255`. Only among other such lines is a domain in the name no entry. */
+/** `Some name:192.0.2.0-192.0.2.255`. Only among other such lines is a domain at its start no entry. */
 const readP2p: Form = ({ fields, text }, { format }) => {
   const range = p2pRangeOf(text)
   if (range === undefined || kindOf(fields[0] ?? "") === "ip") return undefined
-  if (format !== "p2p" && fields.slice(0, -1).some(isAddress)) return undefined
-  return isRange(range) ? accept([range]) : refuse(range)
+  if (format !== "p2p" && isAddress(fields[0] ?? "")) return undefined
+  return isRange(range)
+    ? withRemark(range, format === "p2p" ? [] : fieldsOf(text.replace(/:[^:]*$/, "")))
+    : refuse(range)
 }
 
 /** `192.0.2.4 - 192.0.2.8`, or with `to`. If words follow, these may be an attacker and its target. */
@@ -102,10 +111,11 @@ const readSeveral: Form = ({ fields, text }, { header }) => {
   if (others.length === 0 || (header !== undefined && header.fields.length > 1)) return undefined
   const [kind, hasColumns] = [kindOf(first), columnSeparator.test(text)]
   if (kind === undefined || (hasColumns && kind !== "ip")) return undefined
-  const isPeer = (other: string): boolean =>
-    kindOf(other) === kind && (isRange(first) || !isRange(other)) && !encloses(other, first)
-  if (!others.every(isPeer) || (others.length === 1 && fields.every((field) => isIP(field) !== 0))) return undefined
-  return hasColumns ? acceptColumns(fields) : accept(fields)
+  if (others.some((other) => kindOf(other) !== kind)) return undefined
+  const isProvider = (other: string): boolean => (isRange(other) && !isRange(first)) || encloses(other, first)
+  const beginsWithPair = fields.slice(0, 2).every((field) => isIP(field) !== 0)
+  if (beginsWithPair ? others.length === 1 : others.some(isProvider)) return undefined
+  return hasColumns || others.some(isProvider) ? acceptColumns(fields) : accept(fields)
 }
 
 /** `192.0.2.0 192.0.2.255 24`. Without DShield's third column, the length of the prefix, it is anyone's guess. */
@@ -131,17 +141,14 @@ export const read = (line: Line, layout: Layout): Row => {
   // A page may well have lines with nothing but an address, so none of it counts.
   if (layout.format === "html") return refuse(text, "HTML")
   if (cosmeticRule.test(raw) && kindOf(first) !== "ip") return refuse(raw, "an Adblock rule")
-  if (line.number === layout.header?.number) {
-    return leaveOut(
-      [],
-      remark.filter((field) => isAddress(field) || addressLike.test(field)),
-      "is in the header"
-    )
-  }
+  if (line.number === layout.header?.number) return leaveOut([], remark.filter(mayBeAddress), "is in the header")
   for (const form of forms) {
     const row = form(line, layout)
     if (row !== undefined) return row
   }
-  if (!isAddress(first)) return Hosts.ownName.test(text) ? leaveOut([], [text], "is no domain") : refuse(first || text)
+  if (!isAddress(first)) {
+    const isOwnName = Hosts.ownName.test(first) && remark.every((field) => field === "-")
+    return isOwnName ? leaveOut([], [first], "is no domain") : refuse(first || text)
+  }
   return fragment.test(text) && isIP(first) !== 0 ? leaveOut([first], remark) : withRemark(first, remark)
 }

@@ -15,10 +15,10 @@ export interface Warning {
   readonly warning: string
 }
 
-/** What a splitter finds. */
+/** What a format finds. */
 export type Item = Parsed | Warning
 
-/** Splits one pass over an input into items. Mutable. */
+/** Splits one pass over JSON into items. Mutable. */
 export interface Splitter {
   /** The items that a chunk completes. */
   readonly push: (chunk: Uint8Array) => ReadonlyArray<Item>

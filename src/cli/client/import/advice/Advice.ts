@@ -23,11 +23,6 @@ const html: Advice = {
   remedy: "download the list itself, which a page may link to as raw or plain text"
 }
 
-const ambiguous: Advice = {
-  format: "a hosts file only in part",
-  remedy: "to block its addresses, remove these lines; to block its domains, remove the lines with real addresses"
-}
-
 const headOf = (source: Source): Effect.Effect<Buffer, Process.UsageError> =>
   Effect.map(Stream.runHead(source), (chunk) => Buffer.from(Option.getOrElse(chunk, () => new Uint8Array())))
 
@@ -49,7 +44,6 @@ export const forCompressed = (source: Source): Found =>
 export const find: (source: Source, layout: Layout | undefined) => Found = Effect.fnUntraced(
   function* (source, layout) {
     if (layout?.format === "html") return html
-    if (layout?.format === "ambiguous") return ambiguous
     const bytes = yield* headOf(source)
     const head = bytes.toString()
     if (/^\s*(?:\{\s*"|\[\s*["{[])/.test(head)) return Json.forDump(head) ?? (yield* Json.forNetworks(source))
