@@ -113,7 +113,7 @@ it.live(
         yield* restarted.stop
         yield* fs.remove(`${folder}/data/shop-0`, { recursive: true })
         yield* start
-        yield* untilStatus(404, key)
+        yield* untilStatus(503, key)
         for (const url of [probe("readiness"), new URL(new URL(probe("readiness")).pathname, key).href])
           assert.strictEqual((yield* request(url)).status, 503)
         yield* nats.start

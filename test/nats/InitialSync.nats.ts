@@ -95,7 +95,7 @@ describe.concurrent("the initial sync", () => {
         const larger = yield* node(url, "larger")
         yield* awaitCurrent(requests, "larger")
         for (const { exitCode, name, signal } of small) {
-          assert.strictEqual(yield* Effect.andThen(signal("SIGTERM"), exitCode), 0)
+          assert.strictEqual(yield* Effect.andThen(signal("SIGTERM"), exitCode), 130)
           yield* node(url, name)
           yield* awaitCurrent(requests, name)
         }

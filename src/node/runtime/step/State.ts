@@ -13,8 +13,8 @@ import type * as Deferred from "effect/Deferred"
 import * as HashMap from "effect/HashMap"
 import * as Layer from "effect/Layer"
 import * as Ref from "effect/Ref"
-import type { MessageId, NodeId } from "../../protocol/Message.ts"
-import type { Answer } from "../../protocol/Wire.ts"
+import type { MessageId, NodeId, Tagged } from "../../protocol/Message.ts"
+import type { Answer, Received } from "../../protocol/Wire.ts"
 import type { CallError } from "../parts/CallError.ts"
 import * as LogRateLimit from "../loop/LogRateLimit.ts"
 import type { InitialSync } from "../persistence/InitialSync.ts"
@@ -122,6 +122,12 @@ export interface State {
    * @since 0.7.0
    */
   readonly initialSync?: InitialSync | undefined
+  /**
+   * The reads that wait until the node knows whether its cluster is new.
+   *
+   * @since 0.7.0
+   */
+  readonly earlyReads?: ReadonlyArray<Received<Tagged>> | undefined
 }
 
 /**
@@ -144,7 +150,8 @@ export const initial: State = {
   slices: Slices.empty,
   health: undefined,
   availability: undefined,
-  initialSync: undefined
+  initialSync: undefined,
+  earlyReads: undefined
 }
 
 /** New values for some fields of a state. No field can be reset to undefined. */

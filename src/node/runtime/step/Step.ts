@@ -19,6 +19,7 @@ import {
 import type { Header, Received, Refused } from "../../protocol/Wire.ts"
 import * as LogRateLimit from "../loop/LogRateLimit.ts"
 import { Defect, textOf } from "./Defect.ts"
+import * as EarlyReads from "./EarlyReads.ts"
 import * as Health from "./Health.ts"
 import * as Metrics from "../loop/Metrics.ts"
 import * as Output from "../parts/Output.ts"
@@ -202,7 +203,7 @@ const deliver = (next: Draft, part: Part, read: Received<Tagged>, identity: Iden
     next.actions.push({ _tag: "Task", received, effect: outcome.effect })
   } else {
     next.state.slices = outcome.slices
-    next.post(received, outcome.outputs)
+    next.post(received, EarlyReads.hold(next, part, read, outcome))
   }
 }
 
@@ -386,8 +387,15 @@ const handle = (next: Draft, input: Input, env: StepEnv): void => {
 export const step = (state: State, input: Input, env: StepEnv): readonly [state: State, turn: Turn] => {
   const next = new Draft(state, env.now)
   handle(next, input, env)
+  const { identity } = next.state
+  if (identity?.link !== undefined) {
+    Health.update(next, env.parts)
+    for (const read of EarlyReads.release(next)) {
+      const part = env.parts.byType.get(read.message.type)
+      if (part !== undefined) deliver(next, part, read, identity, env)
+    }
+  }
   for (const part of env.parts.parts) next.state.alarm = Math.min(next.state.alarm, dueOf(next, part))
-  if (next.state.identity?.link !== undefined) Health.update(next, env.parts)
   if (input._tag === "Ended") next.state.alarm = Infinity
   return [next.state, next]
 }

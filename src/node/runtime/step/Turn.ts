@@ -88,7 +88,8 @@ export class Draft implements Turn {
       slices,
       health,
       availability: before.availability,
-      initialSync: before.initialSync
+      initialSync: before.initialSync,
+      earlyReads: before.earlyReads
     }
     this.messages = []
     this.counts = []
