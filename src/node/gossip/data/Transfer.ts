@@ -34,7 +34,7 @@ export interface Transfer {
   readonly hasDropped: boolean
   /** Whether the peer was current at every page, and whether its initial sync was done. */
   readonly isPeerCurrent: boolean
-  readonly isPeerSource: boolean
+  readonly isPeerSynced: boolean
 }
 
 /** A step merges this many removals. */
@@ -52,14 +52,14 @@ export const begin = (baseline: Replica): Transfer => ({
   omitted: undefined,
   hasDropped: false,
   isPeerCurrent: true,
-  isPeerSource: true
+  isPeerSynced: true
 })
 
 /** Whether an item of a page is held back. */
 export const isRemoval = ({ baseline }: Transfer, item: Value): boolean => baseline.removals?.isRemoval(item) === true
 
 /** Records a page whose other items have been merged. */
-export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Merged, isSource: boolean): Transfer => {
+export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Merged, isSynced: boolean): Transfer => {
   const { covered, digest, messages, omitted = 0, omitted_labels = [], splits } = page
   const labels = [...omitted_labels, ...dropped.map((item) => replica.labelOf(item))]
   const missing = labels.filter((label) => transfer.baseline.removals?.holds(label) === true)
@@ -69,14 +69,14 @@ export const addPage = (transfer: Transfer, page: Page, { dropped, replica }: Me
     pages: transfer.pages + 1,
     snapshot: digest,
     // A peer that ends its initial sync meanwhile has more than its earlier pages show.
-    isTorn: transfer.isTorn || page.torn === true || (isSource && !transfer.isPeerSource),
+    isTorn: transfer.isTorn || page.torn === true || (isSynced && !transfer.isPeerSynced),
     removals: Chunk.appendAll(transfer.removals, Chunk.fromIterable(removals)),
     baseline: transfer.baseline,
     missing: Chunk.appendAll(transfer.missing, Chunk.fromIterable(missing)),
     omitted: omitted === 0 ? transfer.omitted : (transfer.omitted ?? []).concat(omitted_labels),
     hasDropped: transfer.hasDropped || dropped.length > 0,
     isPeerCurrent: transfer.isPeerCurrent && page.current,
-    isPeerSource: transfer.isPeerSource && isSource
+    isPeerSynced: transfer.isPeerSynced && isSynced
   }
 }
 

@@ -70,8 +70,7 @@ const noteSources = (state: State, previous: Link | undefined, env: Env): State 
   const useless = [...(link?.peers?.keys() ?? env.nodes)].filter(
     (peer) => !env.nodes.includes(peer) || !mayPullFrom(state, peer)
   )
-  const added = link?.sources === undefined ? Outbound.peersOf(env) : heard
-  return change(updateSources(state, Arr.difference(added, pulled), useless), { pulled: Arr.difference(pulled, heard) })
+  return change(updateSources(state, Arr.difference(heard, pulled), useless), { pulled: Arr.difference(pulled, heard) })
 }
 
 /** The members have changed. `previous` is the link before. */
@@ -106,13 +105,16 @@ export const conclude = (state: State, env: Env): State => {
   if (state.link?.isDiscovered === false) return change(state, { notBeforeMs })
   // What it had no room for has gone with the peers that had it.
   const withRoom = update(state, { isFull: false })
-  if (state.initialSync.sources.length > 0) return restart(withRoom, { hasLostSources: true, notBeforeMs })
+  const { initialSync, link } = state
+  // Where the transport names no sources, any lost peer may have been one.
+  const hasLostPeers = !initialSync.isDone && link?.sources === undefined && link?.isIsolated === true
+  if (initialSync.sources.length > 0 || hasLostPeers) return restart(withRoom, { hasLostSources: true, notBeforeMs })
   return update(withRoom, { catchUp: undefined, initialSync: InitialSync.done })
 }
 
 /**
  * What a page says of its sender's initial sync. A source that is lost is not passed on: an operator goes on without it
- * by starting a node that has never heard of it.
+ * by starting a node that has never heard of it. A full node may have stopped pulling, and would not notice the loss.
  */
 export const pageFields = (state: State, { nodes }: Env): Pick<Page, "initial_sync_done" | "source"> => {
   const { catchUp, initialSync, isFull } = state
@@ -122,13 +124,13 @@ export const pageFields = (state: State, { nodes }: Env): Pick<Page, "initial_sy
 }
 
 /** Whether the initial sync of a page's sender is done. That of a peer before 0.7.0 is if it is ready. */
-export const isFromSource = ({ link }: State, page: Page, peer: NodeId): boolean =>
+export const isSenderSynced = ({ link }: State, page: Page, peer: NodeId): boolean =>
   page.current || (page.initial_sync_done ?? link?.peers?.get(peer)?.current === true)
 
 /** A peer has sent a page in time. */
 export const onPage = (before: State, page: Page, peer: NodeId, { self }: Env): State => {
   const state = change(before, { failed: [], backoffExponent: 0 })
-  if (isFromSource(state, page, peer)) return change(updateSources(state, [peer], []), { hasLostSources: false })
+  if (isSenderSynced(state, page, peer)) return change(updateSources(state, [peer], []), { hasLostSources: false })
   const { pulled } = state.catchUp ?? start
   return updateSources(state, Arr.difference(Arr.fromNullishOr(page.source), [self, ...pulled]), [])
 }
@@ -141,7 +143,7 @@ export const onTimeout = (state: State, peer: NodeId): State => {
 
 /** A pull is complete. */
 export const onPulled = (before: State, { peer, transfer }: Pull): State => {
-  const state = transfer.isPeerSource
+  const state = transfer.isPeerSynced
     ? update(before, { initialSync: InitialSync.done })
     : updateSources(before, [], [peer])
   if (transfer.isPeerCurrent) return update(state, { catchUp: undefined })

@@ -4,7 +4,6 @@
  * Times are in ms of `Env.now`.
  */
 import type { NodeId } from "../../protocol/Message.ts"
-import type { Env } from "../../runtime/parts/Component.ts"
 import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
 import * as Readiness from "../../runtime/transport/Readiness.ts"
 import * as Digest from "../data/Digest.ts"
@@ -49,7 +48,8 @@ export const peersAhead = (state: State): ReadonlyArray<NodeId> => [
 export const tooLargeLabels = ({ lease }: State): ReadonlySet<string> =>
   new Set([...lease.lags.values()].flatMap(({ tooLarge }) => tooLarge))
 
-const dropBacklogs = (state: State, isOver: (peer: NodeId, digest: Digest.Digest) => boolean): State =>
+/** Forgets the backlogs that the node has fetched, or whose peers it has given up. */
+export const dropBacklogs = (state: State, isOver: (peer: NodeId, digest: Digest.Digest) => boolean): State =>
   updateLease(state, { backlogs: new Map([...state.lease.backlogs].filter((backlog) => !isOver(...backlog))) })
 
 /** This node may lack something that a peer had at a time of the meeting clock. Repair gets some time to bring it, unless it is too large. */
@@ -118,16 +118,13 @@ export const onPulled = (before: State, { beganMs, peer, transfer }: Pull): Stat
   const { clock, store } = before
   const isLong = before.catchUp !== undefined && nowOf(before) - beganMs > renewAfterMs
   // The rest of another peer's backlog may have come from this one.
-  const covers = (digest: Digest.Digest): boolean =>
-    transfer.isPeerCurrent ? store.digest.count >= digest.count : Digest.equals(store.digest, digest)
-  const fetched = dropBacklogs(before, (other, digest) => other === peer || covers(digest))
+  const fetched = dropBacklogs(before, (other, digest) => other === peer || Digest.equals(store.digest, digest))
   const state = isLong ? markBehind(fetched, peer, clock.timeMs) : markVerified(fetched, peer, beganMs)
   return transfer.omitted === undefined ? state : markBehind(state, peer, clock.timeMs, transfer.omitted)
 }
 
 /** A node that was current without a proof has a whole lease in which to get one. One that hears nobody needs a new one. */
-export const onMembers = (before: State, previous: Link, { nodes }: Env): State => {
-  const state = dropBacklogs(before, (peer) => !nodes.includes(peer))
+export const onMembers = (state: State, previous: Link): State => {
   if (state.link?.isIsolated === true) return updateLease(state, { verifiedMs: -Infinity })
   const wasExempt = hasReadyPeer(previous) === false && previous.isIsolated !== true && state.catchUp === undefined
   return wasExempt && hasReadyPeer(state.link) === true ? updateLease(state, { verifiedMs: nowOf(state) }) : state

@@ -23,7 +23,12 @@ export const withParticipants = <State, Body>(
   const [state, outputs] = transition({
     ...env,
     nodes,
-    link: { ...link, legacyPeers, ...(link.peers && { hasReadyPeer }), ...(currentPeers && { currentPeers }) }
+    link: {
+      ...link,
+      legacyPeers,
+      ...(link.peers && { hasReadyPeer, hasCurrentPeer: hasReadyPeer }),
+      ...(currentPeers && { currentPeers })
+    }
   })
   const peers = nodes.filter((node) => node !== self)
   return [

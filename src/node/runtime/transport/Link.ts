@@ -51,8 +51,8 @@ export interface Link {
    */
   readonly awaited?: ReadonlyArray<NodeId>
   /**
-   * During the initial sync: the nodes that this process has heard to have data, members or not. Default: every member
-   * may have, and the node waits for none that only its journal names.
+   * During the initial sync: the nodes that this process has heard to have data, members or not. Default: the node
+   * learns of them from their pages, and waits for none that only its journal names.
    *
    * @since 0.7.0
    */

@@ -184,6 +184,20 @@ describe("a peer's backlog", () => {
     assert.deepStrictEqual(["n2", "n3"].map(pullFrom), ["isolated", "current"])
   })
 
+  it.each([
+    { rest: [2], readiness: "current" },
+    { rest: [3, 4], readiness: "isolated" }
+  ])("a node that lacks 2 of a backlog, and gets $rest from another peer, is $readiness", ({ readiness, rest }) => {
+    const [node, { digest }] = [caughtUp({}, ready), setOf([1, 2])]
+    node.receive("n3", { type: "gossip_offer" })
+    node.page({ digest, ...leaving(2) })
+    node.page({ digest, messages: [1], covered: 1 })
+    node.update(peers({ n2: true, n3: "silent" }))
+    node.receive("n2", { type: "gossip_offer" })
+    node.page({ messages: rest })
+    assert.strictEqual(node.readiness, readiness)
+  })
+
   it("the last few writes of a silent peer are no backlog", () => {
     assert.strictEqual(interrupted(2).readiness, "current")
   })

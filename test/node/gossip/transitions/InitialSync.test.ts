@@ -74,3 +74,12 @@ it("a node names the starting peers that it waits for", () => {
   const node = joining({ store: setOf([1]) }, { isDiscovered: false, awaited: ["slow"] }, ["n1"])
   assertMentions(node.health.notCurrent ?? "", "slow")
 })
+
+it.each([
+  { isIsolated: false, readiness: "current" },
+  { isIsolated: true, readiness: "catching-up" }
+])("without sources from its transport, a node whose peer goes (lost: $isIsolated) is $readiness", (given) => {
+  const node = joining({}, {}, pair)
+  node.update({ isIsolated: given.isIsolated }, ["n1"])
+  assert.strictEqual(node.readiness, given.readiness)
+})
