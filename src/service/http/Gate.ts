@@ -3,6 +3,7 @@
  * initial sync is done.
  */
 import * as Effect from "effect/Effect"
+import * as Fiber from "effect/Fiber"
 import type * as Scope from "effect/Scope"
 import { Self } from "../../node/runtime/parts/Self.ts"
 import { type Availability, describeRefusal } from "../../node/runtime/step/Availability.ts"
@@ -26,11 +27,14 @@ export interface Gate {
 /** Makes the gate of the node that this is a part of. */
 export const make: Effect.Effect<Gate, never, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
   const [self, state, getAvailability] = [yield* Self, yield* NodeState, yield* AvailabilityNow.make]
+  const awaitGrace = AvailabilityNow.until(self, state, ({ graceSinceMs }) => graceSinceMs === undefined)
+  const firstGrace = yield* Effect.forkScoped(awaitGrace)
   return {
     getAvailability,
     awaitReadable: AvailabilityNow.until(self, state, ({ isReadable }) => isReadable),
-    pass: Effect.fnUntraced(function* ({ name }, handle) {
-      yield* AvailabilityNow.until(self, state, ({ graceSinceMs }) => graceSinceMs === undefined)
+    pass: Effect.fnUntraced(function* ({ method, name }, handle) {
+      // A node that has begun to take writes goes on with that.
+      yield* method === "GET" ? awaitGrace : Fiber.await(firstGrace)
       const { isInitialSyncDone, readiness } = getAvailability()
       if (isInitialSyncDone) return yield* handle()
       const unavailable = new Unavailable({ detail: describeRefusal(readiness) })

@@ -8,16 +8,27 @@ import * as Effect from "effect/Effect"
 import * as Ref from "effect/Ref"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
+import { Journal } from "../persistence/Journal.ts"
 import type { Availability } from "../step/Availability.ts"
 import { changesOf, type Running, Self } from "../parts/Self.ts"
 import { availability, NodeState, type State } from "../step/State.ts"
 
 /** Makes the function that reads it. */
 export const make: Effect.Effect<() => Availability, never, NodeState | Scope.Scope | Self> = Effect.gen(function* () {
-  const [state, { awake }, clock] = [yield* NodeState, yield* Self, yield* Clock.Clock]
+  const [state, self, clock, journal] = [yield* NodeState, yield* Self, yield* Clock.Clock, yield* Journal]
   let nowMs: Running["nowMs"]
-  yield* Effect.forkScoped(Effect.map(Deferred.await(awake), (running) => (nowMs = running.nowMs)))
-  return () => availability(Ref.getUnsafe(state), nowMs?.(), clock.currentTimeMillisUnsafe())
+  yield* Effect.forkScoped(Effect.map(Deferred.await(self.awake), (running) => (nowMs = running.nowMs)))
+  // A node that has passed its probe must pass it after a crash too.
+  const stored = yield* Effect.forkScoped(
+    Effect.andThen(
+      until(self, state, ({ isInitialSyncDone }) => isInitialSyncDone),
+      journal.synced
+    )
+  )
+  return () => {
+    const found = availability(Ref.getUnsafe(state), nowMs?.(), clock.currentTimeMillisUnsafe())
+    return stored.pollUnsafe() === undefined ? { ...found, isReadable: false } : found
+  }
 })
 
 /** Waits until it satisfies a condition. */
