@@ -8,7 +8,7 @@ import * as Cluster from "./Cluster.ts"
 import { all, type Disk, type Start } from "./Starts.ts"
 
 const keyCount = 32
-const [healMs, endMs, sampleMs] = [25_000, 42_000, 250]
+const [healMs, endMs, sampleMs, listIntervalMs] = [25_000, 42_000, 250, 2000]
 
 /** The journals are those that nodes write. Their source has gone for good. */
 const writeJournals = () => {
@@ -67,7 +67,10 @@ export const check = (index: number) => {
     name: `n${at}`,
     disk,
     machine: new Cluster.Machine(journals[disk], disk === "damaged"),
-    outdoneMs: 0
+    /** When it last answered a read, and for how long it has been behind while ready, and while current. */
+    answeredMs: 0,
+    outdoneMs: 0,
+    staleMs: 0
   }))
   const faulty = nodes[0] as (typeof nodes)[number]
   const problems = new Map<string, string>()
@@ -103,7 +106,8 @@ export const check = (index: number) => {
     index,
     ({ dest, src, text, type }) => {
       const node = nodes.find(({ name }) => name === src)
-      if (type === "map_get_ok" && node !== undefined) {
+      if ((type === "map_get_ok" || type === "map_list_ok") && node !== undefined) {
+        node.answeredMs = cluster.time.now
         answered.add(node.machine)
         onServing(node, node.machine.keyCount)
       }
@@ -127,12 +131,15 @@ export const check = (index: number) => {
     for (const node of nodes) {
       const { isReadable, readiness } = State.availability(node.machine.state)
       if (isReadable || isReady(readiness)) onServing(node, node.machine.keyCount)
-      else cluster.ask(node.name, { type: "map_get", key: "missing" })
+      if (!isReadable) cluster.ask(node.name, { type: "map_get", key: "missing" })
+      if (nowMs % listIntervalMs === 0) cluster.ask(node.name, { type: "map_list", limit: 1 })
+      const answers = isReadable && nowMs - node.answeredMs <= listIntervalMs
       const dueMs = node.disk in syncedKeys ? Cluster.replayMs + 6500 : hasHealthySource || isNew ? 20_000 : Infinity
-      if (healthy.includes(node) && !isReadable && nowMs > dueMs) report("answers no reads", node)
-      const isOutdone = healthy.some(
-        ({ machine }) => machine.keyCount > node.machine.keyCount && isCurrent(State.readiness(machine.state))
-      )
+      if (healthy.includes(node) && !answers && nowMs > dueMs) report("answers no reads", node)
+      const ahead = healthy.filter(({ machine }) => machine.keyCount > node.machine.keyCount)
+      node.staleMs = ahead.length > 0 && isCurrent(readiness) && reachable.includes(node) ? node.staleMs + sampleMs : 0
+      if (node.staleMs > 5000) report("claims to be current", node)
+      const isOutdone = ahead.some(({ machine }) => isCurrent(State.readiness(machine.state)))
       node.outdoneMs = isOutdone && isReady(readiness) && reachable.includes(node) ? node.outdoneMs + sampleMs : 0
       if (node.outdoneMs > 5000) report("does not yield", node)
     }

@@ -61,7 +61,7 @@ export const cases: ReadonlyArray<Case> = [
     name: "survivors",
     promise: "nodes that have had the data do not wait for a peer that dies while they pull from it",
     settings: { message_values: 2 },
-    withoutRule: [[`${gossip}/CatchUp.ts`, "if (isDone) return state", ""]],
+    withoutRule: [[`${gossip}/CatchUp.ts`, "isFirst && { initialSync: stored }", "{ initialSync: InitialSync.begun }"]],
     kind: "not-current"
   },
   {
