@@ -74,10 +74,10 @@ export const parseCursor = (cursor: string): { readonly process: string; readonl
 
 /**
  * Whether a reply may say that a key is absent. The commands before 0.7.0, whose sender is `cli`, do not say `partial`.
- * They ask every node before a write, and fail if one refuses.
+ * They ask every node before a write, and fail if one refuses. An address over NATS is a sender and its inbox.
  */
 const mayDeny = ({ gossip }: State, partial: boolean | undefined, { from }: Header): boolean =>
-  gossip.initialSync.isDone || (partial ?? from === "cli")
+  gossip.initialSync.isDone || (partial ?? from.startsWith("cli "))
 
 /** `map_get`. */
 export const onGet = (state: State, { key, partial }: typeof Get.Type, request: Header): Step => {

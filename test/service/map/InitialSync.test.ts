@@ -2,6 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { begun } from "../../../src/node/runtime/persistence/InitialSync.ts"
 import type { Request } from "../../../src/service/map/Messages.ts"
+import { atInbox } from "../../../src/service/nats/Subjects.ts"
 import { ScriptedMap } from "./ScriptedMap.ts"
 
 it.each<readonly [string, Request, string | number]>([
@@ -16,6 +17,6 @@ it.each<readonly [string, Request, string | number]>([
   const map = new ScriptedMap()
   map.put("held", 1)
   map.state = { ...map.state, gossip: { ...map.state.gossip, initialSync: begun } }
-  const reply = map.receive(sender, request).find(({ to }) => to === "client")
+  const reply = map.receive(atInbox(sender, "_INBOX.1"), request).find(({ to }) => to === "client")
   assert.strictEqual(reply?.["code"] ?? reply?.["type"], expected)
 })

@@ -153,7 +153,7 @@ export const onPulled = (before: State, { peer, transfer }: Pull): State => {
 /** What the node is doing, for operators. */
 export const describe = ({ catchUp, initialSync: { sources }, link, pulls }: State): string => {
   if (catchUp?.hasLostSources === true && sources.length > 0 && hasReadyPeer(link) !== true) {
-    const advice = "start that again, or start any other node to go on with the data that is left"
+    const advice = "start that again, or start a new node to go on with the data that is left"
     return `lost ${shortList(sources)} before it had all data: ${advice}`
   }
   if (pulls.active !== undefined) return `catching up with ${pulls.active.peer}`
