@@ -14,10 +14,7 @@ import * as Declarations from "./Declarations.ts"
 const released = "test/tools/types/released.json.gz"
 
 /** The lines of the output that are no breaks, each with a comment that says why. A release empties the list. */
-const accepted: ReadonlySet<string> = new Set(
-  // Literals for 0.3.0 and 0.4.0 lack these. They are still read as numbers, and a search returns a `FullTally`, which has them all.
-  ["unconfirmed", "late", "unfinished", "succeeded"].map((name) => `simulation/Search.Tally.${name}: may now be absent`)
-)
+const accepted: ReadonlySet<string> = new Set()
 
 const { positionals, values } = parseArgs({ options: { record: { type: "boolean" } }, allowPositionals: true })
 const [older, newer = "."] = positionals
