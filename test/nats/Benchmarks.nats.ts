@@ -6,6 +6,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as ChildProcess from "effect/process/ChildProcess"
 import { dist, live, root, text } from "../process/Executable.ts"
+import * as Holds from "../tools/service/Holds.ts"
 import { connectNats } from "../tools/service/Nodes.ts"
 import { natsServer, supervise } from "../tools/service/Processes.ts"
 import type { System } from "../tools/service/systems/System.ts"
@@ -82,7 +83,12 @@ describe("the benchmarks of the service", () => {
       Effect.gen(function* () {
         const rows = yield* tableOf("import", "--runs 1 --keys 200 --only http,renewal-nats,recipe")
         assert.isNotEmpty(rows)
-        for (const [, label, measured] of rows) assert.isAbove(numberOf(measured), 0, label)
+        // Any part of a short hold may be zero: it need not include a garbage collection, or a tick of the scheduler.
+        const parts = Holds.rows.filter(({ id }) => id !== "holdMs").map(({ label }) => label)
+        for (const [, label = "", measured] of rows) {
+          if (parts.includes(label.trim())) assert.isAtLeast(numberOf(measured), 0, label)
+          else assert.isAbove(numberOf(measured), 0, label)
+        }
       })
     )
   )
