@@ -112,7 +112,9 @@ const readFields = {
   too_large: Schema.optionalKey(Schema.Array(Schema.String))
 }
 
-/** Whether a node in its initial sync should answer with what it holds. A writer asks so for the versions to replace. */
+/**
+ * Whether a node in its initial sync should answer with what it holds. A writer asks so for the versions to replace.
+ */
 const partial = Schema.optionalKey(Schema.Boolean)
 
 /** Asks for a key. */

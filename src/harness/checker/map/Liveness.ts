@@ -121,7 +121,8 @@ const outages: ReadonlySet<string> = new Set(["Disconnect", "Flap", "Hang", "Pau
 
 /**
  * Whether a node may lack announcements or a backlog that only a dead member has. It is then not current until it gives
- * that member up. That takes a second fault, which kept them from the node shortly before the death, or cost them since.
+ * that member up. That takes a second fault, which kept them from the node shortly before the death, or cost them
+ * since.
  */
 const mayLackDeadMember = ({ faults, operations }: History<MapOperation>, repairMs: number): boolean =>
   operations.some((operation) => !operation.final && (isWrite(operation) || operation.f === "map_announce")) &&
@@ -136,7 +137,9 @@ const mayLackDeadMember = ({ faults, operations }: History<MapOperation>, repair
       )
   )
 
-/** The nodes that rightly refuse the final reads, because their initial sync waits for a node that has gone for good. */
+/**
+ * The nodes that rightly refuse the final reads, because their initial sync waits for a node that has gone for good.
+ */
 export const findWaiting = (history: History<MapOperation>, disturbances: Disturbances): ReadonlyArray<NodeId> => {
   const live = survivors(history.nodes, history.faults)
   if (!excusesOf(history, live, disturbances).mayNodeWait) return []

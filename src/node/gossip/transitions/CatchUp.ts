@@ -1,9 +1,9 @@
 /**
  * Catch-up: after every connect, a node pulls from one peer that is current, or else from all peers that are up.
  *
- * The first catch-up in a node's life includes its **initial sync**. That ends when the node has all of a peer whose own
- * has ended, or has pulled from every node of which it has heard that it has data: from none, if the cluster is new.
- * Only an operator can know whether a lost source will return, so no timeout ends it.
+ * The first catch-up in a node's life includes its **initial sync**. That ends when the node has all of a peer whose
+ * own has ended, or has pulled from every node of which it has heard that it has data: from none, if the cluster is
+ * new. Only an operator can know whether a lost source will return, so no timeout ends it.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../protocol/Message.ts"

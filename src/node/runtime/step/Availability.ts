@@ -1,7 +1,7 @@
 /**
  * Decides whether a node is readable, ready and current. The probes, the gate for requests, `join` and the simulator
- * all read this one decision, and docs/MAP.md has it as a table. A replica that refuses a read over NATS goes by its own
- * share of the same initial sync.
+ * all read this one decision, and docs/MAP.md has it as a table. A replica that refuses a read over NATS goes by its
+ * own share of the same initial sync.
  *
  * **A node leaves service for a reason of its own, or when another can do better.** A peer that does better is current,
  * and so it is ready: nodes that yield to each other cannot all be out of service.

@@ -206,8 +206,8 @@ export const availability = (
 }
 
 /**
- * The readiness of a node at a time in ms of `Env.now`, by default that of its last step, and at a time of the wall clock, if that is
- * given. Without a link, as under Maelstrom, it is current as soon as it knows its identity.
+ * The readiness of a node at a time in ms of `Env.now`, by default that of its last step, and at a time of the wall
+ * clock, if that is given. Without a link, as under Maelstrom, it is current as soon as it knows its identity.
  *
  * @category accessors
  * @since 0.4.0

@@ -47,7 +47,10 @@ const toAnswer = <A>(asked: Effect.Effect<A, Failure>): Effect.Effect<Result.Res
     onFailure: (error) => (isOfRoute(error) ? Effect.fail(error) : Effect.succeed(Result.fail(error)))
   })
 
-/** Sends a request that is cheap to handle twice. The first answer counts. If there is none, the error is that of the queue group. */
+/**
+ * Sends a request that is cheap to handle twice. The first answer counts. If there is none, the error is that of the
+ * queue group.
+ */
 export const ask = Effect.fnUntraced(function* <Reply extends Message.Tagged>(
   requests: Requests,
   call: Call<Reply>
@@ -63,8 +66,8 @@ export const ask = Effect.fnUntraced(function* <Reply extends Message.Tagged>(
 })
 
 /**
- * Sends a request whose handler may be slow, and should run once. Nobody knows which node of the queue group is at work on
- * a request, so only the choice of a node is hedged. The queue group is for users and nodes for which that fails.
+ * Sends a request whose handler may be slow, and should run once. Nobody knows which node of the queue group is at work
+ * on a request, so only the choice of a node is hedged. The queue group is for users and nodes for which that fails.
  */
 export const askOnce = <Reply extends Message.Tagged>(
   requests: Requests,

@@ -17,8 +17,8 @@ export interface Discovery {
 }
 
 /**
- * After a server has restarted, its other clients take 3 rounds to reconnect, and its routes to other servers, which are
- * dialled once a second, are up within 6. A heartbeat comes within 6 too, and a silence of 20 is a stall.
+ * After a server has restarted, its other clients take 3 rounds to reconnect, and its routes to other servers, which
+ * are dialled once a second, are up within 6. A heartbeat comes within 6 too, and a silence of 20 is a stall.
  */
 const roundsFor = { reconnect: 3, route: 6, heartbeat: 6, stall: 20 }
 
