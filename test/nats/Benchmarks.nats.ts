@@ -84,9 +84,9 @@ describe("the benchmarks of the service", () => {
         const rows = yield* tableOf("import", "--runs 1 --keys 200 --only http,renewal-nats,recipe")
         assert.isNotEmpty(rows)
         // Any part of a short hold may be zero: it need not include a garbage collection, or a tick of the scheduler.
-        const parts = Holds.rows.filter(({ id }) => id !== "holdMs").map(({ label }) => label)
+        const parts = new Set(Holds.rows.filter(({ id }) => id !== "holdMs").map(({ label }) => label))
         for (const [, label = "", measured] of rows) {
-          if (parts.includes(label.trim())) assert.isAtLeast(numberOf(measured), 0, label)
+          if (parts.has(label.trim())) assert.isAtLeast(numberOf(measured), 0, label)
           else assert.isAbove(numberOf(measured), 0, label)
         }
       })
