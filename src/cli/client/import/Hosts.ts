@@ -34,10 +34,12 @@ export const roleOf = ({ fields: [address = "", ...names], text }: Line): Role |
   if (names.length === 0 || (isIP(address) === 0 && !sink.test(address))) return undefined
   const [name, isCsv] = [names.find(isForeign), /^[^\s,;|]+\s*[,;|]/.test(text)]
   const isBlock = sink.test(address) && kindOf(name ?? "") === "domain"
-  if (isCsv) return isBlock && nullSink.test(address) ? "csvBlock" : undefined
+  // `0` is no entry, and a second address is no remark.
+  const mayBeEntry = address !== "0" && isIP(names[0] ?? "") === 0
+  if (isCsv && mayBeEntry) return isBlock && nullSink.test(address) ? "csvBlock" : undefined
   if (isBlock) return "block"
   if (address === hostNameAddress) return "own"
   if (name === undefined && (sink.test(address) || ownAddress.test(address))) return "own"
   // A count or a date has no letter.
-  return !sink.test(address) && /\p{L}/u.test(names[0] ?? "") ? "mapping" : undefined
+  return !isCsv && !sink.test(address) && /\p{L}/u.test(names[0] ?? "") ? "mapping" : undefined
 }
