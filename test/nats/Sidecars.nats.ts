@@ -97,7 +97,7 @@ describe.concurrent("sidecars", () => {
     )
   )
 
-  it.live("a sidecar that cannot catch up refuses reads, holds the events of watchers, and takes writes", () =>
+  it.live("a sidecar that cannot catch up denies no key, holds the events of watchers, and takes writes", () =>
     live(
       Effect.gen(function* () {
         const { url } = yield* server()
@@ -105,7 +105,12 @@ describe.concurrent("sidecars", () => {
         for (const key of ["1", "2", "3"]) yield* a.put(key, `"${"x".repeat(900_000)}"`)
         const { get, send, signal, watch } = yield* sidecar(url, "b", "--max-memory-mb", "1")
         const { rest } = yield* watch()
-        assertProblem(yield* get("/v1/keys/3"), 503, "caught up")
+        assertProblem(yield* get("/v1/keys"), 503, "caught up")
+        // Which key it has had room for differs from run to run.
+        const reads = yield* Effect.forEach(["1", "2", "3"], (key) => get(`/v1/keys/${key}`))
+        const refused = reads.filter((read) => read.status !== 200)
+        assert.isNotEmpty(refused)
+        for (const read of refused) assertProblem(read, 503, "caught up")
         const { headers, status } = yield* send("POST", "/v1/values", { body: "1" })
         assert.deepStrictEqual([status, headers["gossip-current"]], [204, "false"])
         yield* signal("SIGTERM")
