@@ -189,6 +189,8 @@ describe.concurrent("availability", () => {
           const jump = `const { now } = Date; Date.now = () => now() + (require("fs").existsSync(__dirname + "/woke") ? 20000 : 0)`
           Fs.writeFileSync(`${folder}/jump.cjs`, jump)
           const peer = yield* node(url, "peer", "--failure-timeout", "10m")
+          // A node without a ready peer needs no proof, so the first heartbeat that the sleeper hears must say "ready".
+          yield* awaitCurrent(requests, "peer")
           yield* node(url, "sleeper", "--http-port", `${port}`, { NODE_OPTIONS: `--require ${folder}/jump.cjs` })
           yield* awaitCluster(requests, "peer", "sleeper")
           yield* Effect.andThen(peer.signal("SIGSTOP"), Effect.sleep("200 millis"))
