@@ -20,8 +20,9 @@ const { delayMs, sites } = workerData as Setup
 const onCut = new Set<() => void>()
 let cut: Cut
 
-/** All connections come from loopback, so only the process tells from which site. */
+/** All connections come from loopback, so only the process tells from which site. NaN if it has hung up. */
 const pidOf = ({ localPort, remotePort }: Socket): number => {
+  if (localPort === undefined || remotePort === undefined) return Number.NaN
   const filter = ["sport", "=", `:${remotePort}`, "dport", "=", `:${localPort}`]
   return Number(/\bpid=(\d+)/.exec(execFileSync("ss", ["-Htnp", ...filter], { encoding: "utf8" }))?.[1])
 }
