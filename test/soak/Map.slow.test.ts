@@ -13,10 +13,6 @@ it.live.each(seeds(5, 14))("the map keeps its promises in the random run %i", (s
   Effect.map(MapSweep.failuresOf(seed), (failures) => assert.deepStrictEqual(failures, []))
 )
 
-it.live("a run passes in which a new cluster loses its source, and so answers no list", () =>
-  Effect.map(MapSweep.failuresOf(2335), (failures) => assert.deepStrictEqual(failures, []))
-)
-
 // As `serve --profile` has it. No flag of `simulate` does.
 it.live.each(seeds(1, 4))("the map keeps its promises by meetings among members that change, with seed %i", (seed) =>
   Effect.gen(function* () {

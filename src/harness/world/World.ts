@@ -166,6 +166,7 @@ export const make = Effect.fnUntraced(function* <Op extends Operation>(options: 
     nodes,
     clients,
     time,
+    hasBroker: broker !== undefined,
     requestTimeoutMs: settings.request_timeout,
     topology: settings.topology,
     topologyScope,

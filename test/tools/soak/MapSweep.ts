@@ -52,21 +52,11 @@ export const draw = Effect.fnUntraced(function* (seed: number) {
   return { scenario: { ...scenario, ...timeout, ...(isBusy && { rate: Math.max(scenario.rate, 100) }) }, node }
 })
 
-/**
- * Maelstrom wants a success of each request type. No list has one if a new cluster loses a source before its first
- * list. Such a run is complete only if the checker finds that all remaining nodes rightly wait.
- */
-const neverListed: ReadonlySet<string> = new Set([
-  "never-succeeded: map_list, error",
-  "never-succeeded: map_list, timeout"
-])
-
 /** Runs a seed, and returns its problems followed by the command that repeats it; nothing if it passes. */
 export const failuresOf = Effect.fnUntraced(function* (seed: number) {
   const { node, scenario } = yield* draw(seed)
   const { verdict } = yield* Programs.simulate("map", scenario, node)
-  const lacksOnlyList = verdict.problems.length === 1 && (verdict.signature ?? []).some((kind) => neverListed.has(kind))
-  return (verdict.valid === true || lacksOnlyList) && verdict.complete
+  return verdict.valid === true && verdict.complete
     ? []
     : [...verdict.problems.slice(0, 3), reproCommand(scenario, node, "map").replace(executablePath(), executable)]
 })

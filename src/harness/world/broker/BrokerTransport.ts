@@ -50,12 +50,12 @@ export const make = Effect.fnUntraced(function* (options: Options) {
     connection.subscribe(Subjects.wildcard(cluster, self), intercept)
     connection.subscribe(Subjects.groupWildcard(cluster, Subjects.allNodes), intercept)
     yield* Scope.provide(presence.join(constVoid), scope)
-    setup.onJoined()
+    setup.reach("joined")
     return direct.incoming
   })
   return Transport.of({
     members: Stream.tap(presence.members, ({ link }) =>
-      link?.isDiscovered ? Effect.sync(setup.onDiscovered) : Effect.void
+      link?.isDiscovered ? Effect.sync(() => setup.reach("discovered")) : Effect.void
     ),
     incoming: Stream.unwrap(join),
     send: (messages) =>
@@ -69,7 +69,10 @@ export const make = Effect.fnUntraced(function* (options: Options) {
         return direct.send(copies)
       }),
     closed: Effect.raceFirst(Deferred.await(killed), Effect.orDie(presence.nameTaken)),
-    onHealth: presence.onHealth,
+    onHealth: (health, components) => {
+      presence.onHealth(health, components)
+      if (health.initialSync?.isDone !== false) setup.reach("synced")
+    },
     onStoredData: presence.onStoredData,
     batches: true,
     farewell

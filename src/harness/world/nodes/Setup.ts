@@ -30,6 +30,7 @@ export interface Options {
   readonly nodes: Pick<Nodes, "receive">
   readonly clients: Pick<Clients<Operation>, "askAll" | "open" | "acceptLateReply">
   readonly time: Time
+  readonly hasBroker: boolean
   readonly requestTimeoutMs: number
   readonly topology: Topology.Shape
   /**
@@ -52,7 +53,16 @@ interface SetupStep {
 /** The timeout of `init`, as in Maelstrom. A longer request timeout takes precedence. */
 const initTimeoutMs = 10_000
 
-const stepsOf = ({ names, requestTimeoutMs, topology, topologyScope }: Options): ReadonlyArray<SetupStep> => {
+/** On a broker, `init` includes the initial sync, in which each node pulls from all others in turn, at any latency. */
+const brokerInitTimeoutMs = 3_600_000
+
+const stepsOf = ({
+  hasBroker,
+  names,
+  requestTimeoutMs,
+  topology,
+  topologyScope
+}: Options): ReadonlyArray<SetupStep> => {
   // Serialize the node list and the topology once: they are the same for every node, and long in a large cluster.
   const printOnce = (value: Parameters<typeof print>[0]) => {
     const text = print(value)
@@ -61,7 +71,7 @@ const stepsOf = ({ names, requestTimeoutMs, topology, topologyScope }: Options):
   const node_ids = printOnce(names)
   const init: SetupStep = {
     bodyOf: (node_id) => ({ type: "init", node_id, node_ids }),
-    timeoutMs: Math.max(initTimeoutMs, requestTimeoutMs)
+    timeoutMs: Math.max(hasBroker ? brokerInitTimeoutMs : initTimeoutMs, requestTimeoutMs)
   }
   if (topologyScope === "nothing") return [init]
   const neighbours = Topology.neighbours(topology, names)
