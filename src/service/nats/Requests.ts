@@ -21,6 +21,8 @@ export interface Call<Reply extends Tagged> {
    * waiting for a successor.
    */
   readonly isFollowUp?: boolean
+  /** Whether it is a read that a starting node may hold until it knows that its cluster is new. Default: false. */
+  readonly mayBeHeld?: boolean
 }
 
 /** The replies to a request that was sent to all nodes. */
@@ -31,6 +33,9 @@ export interface Answers<Reply> {
 }
 
 const requestTimeout = "5 seconds"
+
+/** It outlasts a node's grace period of 6 s. */
+const heldReadTimeout = "8 seconds"
 
 /** Retries for five seconds while nobody subscribes: a node may have just been started. */
 const untilSubscribed = {
@@ -76,7 +81,7 @@ export const make = (connection: Connection, cluster: string, self: NodeId) => {
           text: reason
         })
       }
-      const once = connection.request(subject, text, requestTimeout)
+      const once = connection.request(subject, text, call.mayBeHeld ? heldReadTimeout : requestTimeout)
       const sent = node === undefined ? Effect.retry(once, failover) : once
       const payload = yield* Effect.mapError(
         call.isFollowUp ? sent : Effect.retry(sent, untilSubscribed),

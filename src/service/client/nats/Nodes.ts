@@ -25,7 +25,12 @@ export type Notes = Pick<typeof GetOk.Type, "current" | "too_large">
 
 /** Asks a node for a key. A follow-up is for a node that has just answered, so nobody waits for it to start. */
 export const get = ({ ask }: Requests, node: string, fields: Omit<typeof Get.Type, "type">, isFollowUp: boolean) =>
-  ask(node, { request: { type: "map_get", partial: false, ...fields }, reply: GetOk, isFollowUp })
+  ask(node, {
+    request: { type: "map_get", partial: false, ...fields },
+    reply: GetOk,
+    isFollowUp,
+    mayBeHeld: !isFollowUp
+  })
 
 /** The page of a node's keys that follows the key `after`, or the first. */
 export const list = (
@@ -33,7 +38,13 @@ export const list = (
   node: string,
   fields: Omit<typeof List.Type, "after" | "type"> & { readonly after?: string | undefined },
   isFollowUp: boolean
-) => ask(node, { request: { type: "map_list", partial: false, ...fields }, reply: ListOk, isFollowUp })
+) =>
+  ask(node, {
+    request: { type: "map_list", partial: false, ...fields },
+    reply: ListOk,
+    isFollowUp,
+    mayBeHeld: !isFollowUp
+  })
 
 /** The changes at a node since a cursor. */
 export const watch = (

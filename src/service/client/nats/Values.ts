@@ -26,7 +26,14 @@ const ReadOk = Message.body("read_ok", { messages: Values, next: Schema.Int })
 /** Reads the page of a node's values that follows the first `after`. With `wait_ms`, the node may wait that long for one. */
 const readPage = ({ ask }: Requests, node: string, fields: { readonly after: number; readonly wait_ms?: number }) =>
   // An offset means nothing to the next process of this node, which may have learned the values in another order.
-  awaitInitialSync(ask(node, { request: { type: "read", ...fields }, reply: ReadOk, isFollowUp: fields.after > 0 }))
+  awaitInitialSync(
+    ask(node, {
+      request: { type: "read", ...fields },
+      reply: ReadOk,
+      isFollowUp: fields.after > 0,
+      mayBeHeld: fields.after === 0
+    })
+  )
 
 const pages = (requests: Requests, node: string) =>
   Stream.unfold(0, (after) =>
