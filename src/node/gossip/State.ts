@@ -182,9 +182,9 @@ export interface CatchUp {
   readonly pulled: ReadonlyArray<NodeId>
   /** How often each peer has restarted meanwhile. */
   readonly restarts: ReadonlyMap<NodeId, number>
-  /** The peers of the pulls that have timed out since the last page, the latest last. */
+  /** The peers of the pulls that have timed out since the last page of a peer not in `pulled`, the latest last. */
   readonly failed: ReadonlyArray<NodeId>
-  /** How often the timeout of a request has been doubled since then, in case this node's own link is slow. */
+  /** How often the timeout of a request has been doubled since the last page, in case this node's own link is slow. */
   readonly backoffExponent: number
   /** Whether its initial sync has run out of peers, and waits for a source to return. */
   readonly hasLostSources: boolean

@@ -14,6 +14,7 @@ import * as Random from "effect/Random"
 import type * as Scope from "effect/Scope"
 import * as Stream from "effect/Stream"
 import type { NodeId } from "../../node/protocol/Message.ts"
+import * as Journal from "../../node/runtime/persistence/Journal.ts"
 import { type Health, readinessOf } from "../../node/runtime/transport/Link.ts"
 import { isCurrent, isReady } from "../../node/runtime/transport/Readiness.ts"
 import type { Identity } from "../../node/runtime/step/State.ts"
@@ -100,7 +101,7 @@ export const make = Effect.fnUntraced(function* (
     nowMs()
   )
   let summary = summarize(state, nowMs())
-  let [hasJoined, hasData, hasBeenReady, connects] = [false, false, false, 0]
+  let [hasJoined, hasStoredData, hasBeenReady, connects] = [false, false, false, 0]
   let onServing: (isServing: boolean) => void = constVoid
 
   const isOnline = (): boolean => hasJoined && connection.isConnected() && connects === connection.connects()
@@ -118,7 +119,7 @@ export const make = Effect.fnUntraced(function* (
     const reply = message.type === "who" ? Subjects.probe(cluster, self) : undefined
     connection.publish(subject, JSON.stringify(message), reply)
   }
-  const sayStarting = (): void => perform(send(undefined, { type: "starting", process, has_data: hasData }))
+  const sayStarting = (): void => perform(send(undefined, { type: "starting", process, has_data: hasStoredData }))
   const updateServing = (): void => {
     const { hasReadyPeer, isDiscovered, legacyPeers, nodes } = summary
     const othersServe = hasReadyPeer || legacyPeers.size > 0
@@ -167,7 +168,9 @@ export const make = Effect.fnUntraced(function* (
     if (from === undefined || message === undefined) return false
     if (message.type === "probe" && Members.get(state.members, from) === undefined) return false
     receivedCount.updateUnsafe(1, context)
-    if (hasJoined || from === self) apply(Membership.onMessage(state, from, message, nowMs()))
+    // A source that the journal names may say goodbye during the replay.
+    if (hasJoined || from === self || message.type === "gone")
+      apply(Membership.onMessage(state, from, message, nowMs()))
     else if (message.type === "who") sayStarting()
     return true
   }
@@ -221,11 +224,14 @@ export const make = Effect.fnUntraced(function* (
     ),
     nameTaken: Deferred.await(nameTaken),
     join: Effect.fnUntraced(function* (listener) {
+      // The node itself joins. The transport may have been made outside the scope of its journal.
+      const durable = (yield* Journal.Journal) !== Journal.none
       hasJoined = true
       onServing = listener
       endNameCheck()
       yield* Effect.addFinalizer(() => {
-        perform(send(undefined, { type: "gone", process }))
+        const { has_data = false, initial_sync_done = false } = state.own
+        perform(send(undefined, { type: "gone", process, initial_sync_done, has_data, durable }))
         // A heartbeat after the goodbye would only cause challenges.
         hasJoined = false
         unsubscribe()
@@ -237,7 +243,7 @@ export const make = Effect.fnUntraced(function* (
       yield* Queue.offer(linkChanged, undefined)
     }),
     onHealth: (health, components) => {
-      const { revisions = {} } = health
+      const { hasData: has_data = true, revisions = {} } = health
       const current = isReady(readinessOf(health))
       const stale = current && !isCurrent(readinessOf(health))
       const initial_sync_done = health.initialSync?.isDone !== false
@@ -247,14 +253,15 @@ export const make = Effect.fnUntraced(function* (
         own.current === current &&
         own.stale === stale &&
         own.initial_sync_done === initial_sync_done &&
+        own.has_data === has_data &&
         own.components === components &&
         components.every((name) => own.revisions?.[name] === revisions[name])
       if (isSame) return
-      describe({ current, stale, initial_sync_done, components, revisions })
+      describe({ current, stale, initial_sync_done, has_data, components, revisions })
       updateServing()
     },
     onStoredData: () => {
-      hasData = true
+      hasStoredData = true
       sayStarting()
     },
     intercept: (message) => {

@@ -3,16 +3,18 @@
  *
  * The first catch-up in a node's life includes its **initial sync**. That ends when the node has all of a peer whose
  * own has ended, or has pulled from every node of which it has heard that it has data: from none, if the cluster is
- * new. Only an operator can know whether a lost source will return, so no timeout ends it.
+ * new. Only an operator can know whether a lost source will return, so no timeout ends it. But a source without a disk
+ * that says goodbye is not lost: its data cannot come back.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../protocol/Message.ts"
 import type { Env } from "../../runtime/parts/Component.ts"
+import type { Note } from "../../runtime/parts/Output.ts"
 import * as InitialSync from "../../runtime/persistence/InitialSync.ts"
 import { hasReadyPeer, type Link } from "../../runtime/transport/Link.ts"
 import { shortList } from "../../text/Words.ts"
 import type { Page } from "../Messages.ts"
-import { type CatchUp, type Pull, type State, update } from "../State.ts"
+import { type CatchUp, type Pull, type State, type Step, update } from "../State.ts"
 import * as Legacy from "./Legacy.ts"
 import * as Outbound from "./Outbound.ts"
 import * as Schedule from "./Schedule.ts"
@@ -52,7 +54,19 @@ export const onSessionChange = (
 const updateSources = (state: State, added: ReadonlyArray<NodeId>, removed: ReadonlyArray<NodeId>): State => {
   const { isDone, sources } = state.initialSync
   if (isDone) return state
-  return update(state, { initialSync: { isDone, sources: Arr.difference(Arr.union(sources, added), removed) } })
+  const gone = [...removed, ...(state.link?.departedSources ?? [])]
+  return update(state, { initialSync: { isDone, sources: Arr.difference(Arr.union(sources, added), gone) } })
+}
+
+/** The set and the map warn of the same event. With a topic, the node logs it once. */
+const warn = (topic: string, text: string): Note => ({ _tag: "Note", level: "Warn", topic, text })
+
+/** A source that departs may have handed its data to a peer, so the node pulls from all of them again. */
+const noteDepartures = (state: State, previous: Link | undefined): Step => {
+  const departed = Arr.difference(state.link?.departedSources ?? [], previous?.departedSources ?? [])
+  if (state.initialSync.isDone || departed.length === 0) return [state, []]
+  const text = `${shortList(departed)} left without a disk during the initial sync of this node`
+  return [restart(state), [warn("departed source", `${text}: keys and values that no other node has may be missing`)]]
 }
 
 /** With repair turned off, a node pulls only to look for room, and for its initial sync. */
@@ -74,42 +88,53 @@ const noteSources = (state: State, previous: Link | undefined, env: Env): State 
 }
 
 /** The members have changed. `previous` is the link before. */
-export const onMembers = (state: State, previous: Link | undefined, env: Env): State => {
-  if (state.catchUp === undefined) return state
+export const onMembers = (state: State, previous: Link | undefined, env: Env): Step => {
+  if (state.catchUp === undefined) return [state, []]
   const restarts = new Map(state.catchUp.restarts)
   for (const [peer, { process }] of state.link?.peers ?? []) {
     if ((previous?.peers?.get(peer)?.process ?? process) !== process) restarts.set(peer, (restarts.get(peer) ?? 0) + 1)
   }
-  return noteSources(change(state, { restarts }), previous, env)
+  return noteDepartures(noteSources(change(state, { restarts }), previous, env), previous)
 }
 
 /** A peer in a crash loop is never silent for long, and may yet never answer. */
 const isDown = (state: State, peer: NodeId): boolean =>
   Outbound.isSilent(state, peer) || (state.catchUp?.restarts.get(peer) ?? 0) > 1
 
-/** The peer to pull from next: not one that has failed, and a current one, as far as there is a choice. */
-export const choosePeer = (state: State, env: Env): NodeId | undefined => {
-  const { failed, pulled } = state.catchUp ?? start
-  const left = Outbound.peersOf(env).filter(
+const peersLeft = (state: State, env: Env): ReadonlyArray<NodeId> => {
+  const { pulled } = state.catchUp ?? start
+  return Outbound.peersOf(env).filter(
     (peer) => !pulled.includes(peer) && !isDown(state, peer) && mayPullFrom(state, peer)
   )
-  const notLast = Outbound.prefer(left, (peer) => peer !== failed.at(-1))
+}
+
+/** The peer to pull from next: not one that has failed, and a current one, as far as there is a choice. */
+export const choosePeer = (state: State, env: Env): NodeId | undefined => {
+  const { failed } = state.catchUp ?? start
+  const notLast = Outbound.prefer(peersLeft(state, env), (peer) => peer !== failed.at(-1))
   const others = Outbound.prefer(notLast, (peer) => !failed.includes(peer))
   const best = Outbound.prefer(others, (peer) => state.link?.currentPeers?.has(peer) === true)
   return Outbound.choosePeer(state, best, env)
 }
 
+const describeLoss = (sources: ReadonlyArray<NodeId>): string => {
+  const advice = "start that again, or go on with the data that is left: run a new node until this one is current"
+  return `lost ${sources.length > 0 ? shortList(sources) : "its last peer"} before it had all data: ${advice}`
+}
+
 /** No peer is left to pull from, so the node has all that it can get. If it knows of a source, it looks again. */
-export const conclude = (state: State, env: Env): State => {
+export const conclude = (state: State, env: Env): Step => {
   const notBeforeMs = env.now + retryMs
-  if (state.link?.isDiscovered === false) return change(state, { notBeforeMs })
+  if (state.link?.isDiscovered === false) return [change(state, { notBeforeMs }), []]
   // What it had no room for has gone with the peers that had it.
   const withRoom = update(state, { isFull: false })
-  const { initialSync, link } = state
+  const { catchUp, initialSync, link } = state
   // Where the transport names no sources, any lost peer may have been one.
   const hasLostPeers = !initialSync.isDone && link?.sources === undefined && link?.isIsolated === true
-  if (initialSync.sources.length > 0 || hasLostPeers) return restart(withRoom, { hasLostSources: true, notBeforeMs })
-  return update(withRoom, { catchUp: undefined, initialSync: InitialSync.done })
+  if (initialSync.sources.length === 0 && !hasLostPeers)
+    return [update(withRoom, { catchUp: undefined, initialSync: InitialSync.done }), []]
+  const warning = warn("lost source", `this node ${describeLoss(initialSync.sources)}`)
+  return [restart(withRoom, { hasLostSources: true, notBeforeMs }), catchUp?.hasLostSources === true ? [] : [warning]]
 }
 
 /**
@@ -129,16 +154,24 @@ export const isSenderSynced = ({ link }: State, page: Page, peer: NodeId): boole
 
 /** A peer has sent a page in time. */
 export const onPage = (before: State, page: Page, peer: NodeId, { self }: Env): State => {
-  const state = change(before, { failed: [], backoffExponent: 0 })
-  if (isSenderSynced(state, page, peer)) return change(updateSources(state, [peer], []), { hasLostSources: false })
-  const { pulled } = state.catchUp ?? start
+  const { failed, pulled } = before.catchUp ?? start
+  // Repair with a peer from which it has pulled already says nothing of those that are left.
+  const state = change(before, { failed: pulled.includes(peer) ? failed : [], backoffExponent: 0 })
+  if (isSenderSynced(state, page, peer))
+    return change(updateSources(state, page.digest.count > 0 ? [peer] : [], []), { hasLostSources: false })
   return updateSources(state, Arr.difference(Arr.fromNullishOr(page.source), [self, ...pulled]), [])
 }
 
-/** A pull has timed out. */
-export const onTimeout = (state: State, peer: NodeId): State => {
-  const { backoffExponent, failed } = state.catchUp ?? start
-  return change(state, { failed: [...Arr.difference(failed, [peer]), peer], backoffExponent: backoffExponent + 1 })
+/**
+ * A pull has timed out. A transport that names no sources may list a member that never starts. So there, the initial
+ * sync ends if no data is known of, and all peers that are left had timed out before. The catch-up goes on.
+ */
+export const onTimeout = (state: State, peer: NodeId, env: Env): State => {
+  const { catchUp: { backoffExponent, failed } = start, initialSync, link } = state
+  const expectsNoData = link?.isDiscovered === true && link.sources === undefined && initialSync.sources.length === 0
+  const isDone = expectsNoData && peersLeft(state, env).every((other) => failed.includes(other))
+  const next = isDone ? update(state, { initialSync: InitialSync.done }) : state
+  return change(next, { failed: [...Arr.difference(failed, [peer]), peer], backoffExponent: backoffExponent + 1 })
 }
 
 /** A pull is complete. */
@@ -152,10 +185,8 @@ export const onPulled = (before: State, { peer, transfer }: Pull): State => {
 
 /** What the node is doing, for operators. */
 export const describe = ({ catchUp, initialSync: { sources }, link, pulls }: State): string => {
-  if (catchUp?.hasLostSources === true && sources.length > 0 && hasReadyPeer(link) !== true) {
-    const advice = "start that again, or start a new node to go on with the data that is left"
-    return `lost ${shortList(sources)} before it had all data: ${advice}`
-  }
+  if (catchUp?.hasLostSources === true && sources.length > 0 && hasReadyPeer(link) !== true)
+    return describeLoss(sources)
   if (pulls.active !== undefined) return `catching up with ${pulls.active.peer}`
   const awaited = link?.awaited ?? []
   return awaited.length > 0 ? `waiting for ${shortList(awaited)} to start` : "looking for peers"

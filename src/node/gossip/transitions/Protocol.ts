@@ -175,6 +175,7 @@ export const health = (
   readiness,
   hasBetterPeer: Assessment.hasBetterPeer(state),
   initialSync: state.initialSync,
+  hasData: state.store.digest.count > 0,
   undelivered: Delivery.pendingCount(state),
   isDraining: state.delivery.drain?.deadlineMs !== undefined,
   revisions,

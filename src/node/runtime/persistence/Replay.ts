@@ -43,10 +43,17 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
     builder.add(record)
     return slices
   }
+  let [hasRecords, hasReported] = [false, false]
+  const reportData = (): void => {
+    if (hasRecords && !hasReported) onStoredData?.()
+    hasReported = true
+  }
   return {
+    reportData,
     apply: (state: State, entry: Entry): State => {
       const time = Math.max(state.time, entry.at)
-      if (state.initialSync === undefined) onStoredData?.()
+      hasRecords = true
+      if (entry.set !== InitialSync.set && entry.kind !== anew) reportData()
       const initialSync = InitialSync.restore(state.initialSync ?? InitialSync.begun, entry)
       // A node writes no record before it is awake.
       return update(state, { time, awake: time, initialSync, slices: restore(state.slices, entry) })
@@ -89,10 +96,10 @@ export const replay = Effect.fnUntraced(function* (
   resolved: Resolved,
   transport: Transport["Service"]
 ) {
-  const { apply, finish } = makeReplayer(resolved, transport)
-  const replayed = finish(
-    yield* journal.open<State>(node, { ...(yield* Ref.get(state)), initialSync: undefined }, apply)
-  )
+  const { apply, finish, reportData } = makeReplayer(resolved, transport)
+  const open = journal.open<State>(node, { ...(yield* Ref.get(state)), initialSync: undefined }, apply)
+  // A damaged journal may have data behind its last readable record.
+  const replayed = finish(yield* Effect.onError(open, () => Effect.sync(reportData)))
   yield* Ref.set(state, replayed)
   const sources = snapshotSources(state, resolved)
   const hasInitialSync = sources.length > 0 && transport.members !== undefined

@@ -23,7 +23,7 @@ const isStale = ({ state }: Readiness.Readiness): boolean => state === "isolated
 export const update = (next: Draft, { parts }: Resolved): void => {
   const { availability: before = Availability.starting, health, identity, slices, time } = next.state
   let assessed = identity?.link?.isConnected === false ? Readiness.disconnected : Readiness.current
-  let [hasBetterPeer, isDraining] = [false, false]
+  let [hasBetterPeer, hasData, isDraining] = [false, false, false]
   let [undelivered, currentUntilMs, currentUntilWallMs] = [0, Infinity, Infinity]
   let revisions: Health["revisions"]
   let initialSync: Health["initialSync"]
@@ -34,6 +34,7 @@ export const update = (next: Draft, { parts }: Resolved): void => {
       const readiness = readinessOf(own)
       assessed = Readiness.worse(assessed, readiness)
       hasBetterPeer ||= !Readiness.isReady(readiness) && own.hasBetterPeer !== false
+      hasData ||= own.hasData ?? own.initialSync !== undefined
       undelivered += own.undelivered
       isDraining ||= own.isDraining
       currentUntilMs = Math.min(currentUntilMs, own.currentUntilMs ?? Infinity)
@@ -53,6 +54,7 @@ export const update = (next: Draft, { parts }: Resolved): void => {
   const isSame =
     availability === before &&
     health?.undelivered === undelivered &&
+    health.hasData === hasData &&
     health.isDraining === isDraining &&
     health.revisions === revisions &&
     health.currentUntilMs === currentUntilMs &&
@@ -63,6 +65,7 @@ export const update = (next: Draft, { parts }: Resolved): void => {
     notCurrent: readiness.reason,
     readiness,
     initialSync,
+    hasData,
     undelivered,
     isDraining,
     revisions,

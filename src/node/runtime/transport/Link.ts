@@ -52,11 +52,18 @@ export interface Link {
   readonly awaited?: ReadonlyArray<NodeId>
   /**
    * During the initial sync: the nodes that this process has heard to have data, members or not. Default: the node
-   * learns of them from their pages, and waits for none that only its journal names.
+   * learns of them from their pages, and waits for none that only its journal names, nor for members that never answer.
    *
    * @since 0.7.0
    */
   readonly sources?: ReadonlySet<NodeId>
+  /**
+   * During the initial sync: the nodes that had data but no disk, and have said goodbye. Nobody waits for them, because
+   * they can bring nothing back. Default: none.
+   *
+   * @since 0.7.1
+   */
+  readonly departedSources?: ReadonlyArray<NodeId>
   /** The peers that run a version before 0.3.0. */
   readonly legacyPeers: ReadonlySet<NodeId>
   /** For each component of this node that has a `health`, the peers that do not run it. No entry: all do. */
@@ -139,6 +146,12 @@ export interface Health {
    * @since 0.7.0
    */
   readonly initialSync?: InitialSync | undefined
+  /**
+   * Whether the part holds anything that the initial sync of a peer would fetch. Default: true if it has `initialSync`.
+   *
+   * @since 0.7.1
+   */
+  readonly hasData?: boolean
   /** How many acknowledged writes would be lost if the node ended now without a disk. */
   readonly undelivered: number
   /** Whether it is still handing writes to its peers after it was asked to drain. */

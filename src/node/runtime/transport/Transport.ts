@@ -102,7 +102,8 @@ export class Transport extends Context.Service<
      */
     readonly onHealth?: (health: Health, components: ReadonlyArray<string>) => void
     /**
-     * Called when the replay of the journal finds a first record, so that peers can be told that there is data here.
+     * Called when the replay of the journal first finds data, or breaks off before it can tell. Peers can then be told
+     * to wait for this node.
      *
      * @since 0.7.0
      */

@@ -40,10 +40,20 @@ export const onNoResponders = (discovery: Discovery, members: Members.Members): 
     ? discovery
     : { ...discovery, clusterSize: 1 }
 
-/** A node says that it is starting. A new process does not renew the wait, or a crash loop would make it endless. */
-export const onStarting = (discovery: Discovery, node: NodeId, process: string | undefined): Discovery => {
+/**
+ * A node says that it is starting. Neither a new process nor a name that comes late renews the wait, or a crash loop
+ * would make it endless. A source may come late, because the initial sync waits for that anyway.
+ */
+export const onStarting = (
+  discovery: Discovery,
+  node: NodeId,
+  process: string | undefined,
+  isSource: boolean
+): Discovery => {
   const { isFirst, rounds, starting } = discovery
-  if (!isFirst || (starting.has(node) && starting.get(node)?.process !== process)) return discovery
+  const known = starting.get(node)
+  const renews = known === undefined ? isSource || rounds < roundsFor.stall : known.process === process
+  if (!isFirst || !renews) return discovery
   return { ...discovery, starting: new Map(starting).set(node, { process, round: rounds }) }
 }
 

@@ -15,6 +15,8 @@ export const Description = Schema.Struct({
   stale: Schema.optionalKey(Schema.Boolean),
   /** Whether it has ever had its cluster's data. Nodes before 0.7.0 do not say. */
   initial_sync_done: Schema.optionalKey(Schema.Boolean),
+  /** Whether it holds a value, a stored key or a removal. Nodes before 0.7.1 do not say. */
+  has_data: Schema.optionalKey(Schema.Boolean),
   /** Its replicated components. */
   components: Schema.optionalKey(Schema.Array(Schema.String)),
   /** The `max_payload` of its server. */
@@ -46,6 +48,17 @@ export const Here = Schema.Struct({
 /** A heartbeat. */
 export type Here = typeof Here.Type
 
+const Gone = Schema.Struct({
+  type: Schema.tag("gone"),
+  process: Schema.String,
+  initial_sync_done: Description.fields.initial_sync_done,
+  has_data: Description.fields.has_data,
+  /** Whether it has a journal. */
+  durable: Schema.optionalKey(Schema.Boolean)
+})
+/** A goodbye. Nodes before 0.7.1 send only `process`. */
+export type Gone = typeof Gone.Type
+
 /** Every message of the protocol. */
 export const Message = Schema.Union([
   Here,
@@ -61,11 +74,10 @@ export const Message = Schema.Union([
   Schema.Struct({
     type: Schema.tag("starting"),
     process: Schema.optionalKey(Schema.String),
-    /** Whether it has found records in its journal. */
+    /** Whether it has found data in its journal. */
     has_data: Schema.optionalKey(Schema.Boolean)
   }),
-  /** A goodbye. */
-  Schema.Struct({ type: Schema.tag("gone"), process: Schema.String }),
+  Gone,
   /** Asks one node for a heartbeat, from or to a node of 0.4.0. */
   Schema.Struct({ type: Schema.tag("probe") }),
   /** A node has missed its heartbeat and several probes. It may refute that. */

@@ -38,12 +38,19 @@ export interface Suspect {
   readonly sinceMs: number
 }
 
+/** The process that was last heard to have data under some name. */
+export interface Source {
+  readonly process: string | undefined
+  /** Whether it has said goodbye without a disk. */
+  readonly hasDeparted: boolean
+}
+
 /** The state of the protocol at one node. */
 export interface State {
   readonly members: Members.Members
   readonly own: Description
-  /** See `Link.sources`. */
-  readonly sources: ReadonlySet<NodeId>
+  /** See `Link.sources` and `Link.departedSources`. */
+  readonly sources: ReadonlyMap<NodeId, Source>
   readonly startedMs: number
   readonly contacts: HashMap.HashMap<NodeId, Contact>
   readonly suspects: HashMap.HashMap<NodeId, Suspect>
