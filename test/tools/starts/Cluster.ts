@@ -34,10 +34,14 @@ const parts = Layer.merge(Parts.parts(options), Layer.provide(LimitedMap.layer, 
 export class Machine {
   state = State.initial
   memoryBytes = Infinity
+  starts = 0
+  /** Whether its peers get only the fields that a node of 0.7.0 sends. */
+  isLegacy = false
   /** Whether its process has read a record, and so knows that it has data. */
   hasRead = false
-  /** The nodes that it has heard after they had read a record. Without a disk, it forgets them with its process. */
+  /** The nodes that it has heard while they knew that they had data. Without a disk, it forgets them with its process. */
   readonly heard = new Set<string>()
+  readonly warnings: Array<string> = []
   readonly journal: Array<Journal.Entry> | undefined
   readonly isDamaged: boolean
 
@@ -50,6 +54,15 @@ export class Machine {
     return mapIn(this.state)?.store.size ?? 0
   }
 }
+
+const asLegacy = (payload: Uint8Array): Uint8Array => {
+  const text = Buffer.from(payload).toString()
+  return text.includes('"type":"starting"') ? payload : Buffer.from(text.replaceAll(/,"(has_data|durable)":\w+/g, ""))
+}
+
+/** Only a journal with data takes time to replay. */
+export const hasData = (journal: ReadonlyArray<Journal.Entry> = []): boolean =>
+  journal.some(({ set }) => set !== "initial-sync")
 
 /** No node runs until it is started. `onFrame` sees all that the parts of nodes send. */
 export const make = (
@@ -65,8 +78,9 @@ export const make = (
     override subscribe({ node, onMessage, subject }: Subscription) {
       const overhear: typeof onMessage = (message) => {
         const sender = message.subject.split(".").at(-1) ?? ""
-        if (machineOf(sender).hasRead && machineOf(node).state.identity) machineOf(node).heard.add(sender)
-        onMessage(message)
+        const { hasRead, isLegacy, keyCount } = machineOf(sender)
+        if ((hasRead || keyCount > 0) && machineOf(node).state.identity) machineOf(node).heard.add(sender)
+        onMessage(isLegacy ? { ...message, payload: asLegacy(message.payload) } : message)
       }
       return super.subscribe({ node, subject, onMessage: overhear })
     }
@@ -83,11 +97,19 @@ export const make = (
   }
   let startProcess: Start
   const nodes: Nodes = new Nodes(names, time, (node, life) => startProcess(node, { ...life, broker }), send)
-  const start = (node: string): void => void nodes.start(node, false)
-  const kill = (node: string): void => {
-    nodes.crash(node)
+  const start = (node: string): void => void (nodes.start(node, false) && machineOf(node).starts++)
+  const forget = (node: string): void => {
     time.soon(() => Object.assign(machineOf(node), { state: State.initial, hasRead: false }))
     if (machineOf(node).journal === undefined) machineOf(node).heard.clear()
+  }
+  const kill = (node: string): void => {
+    nodes.crash(node)
+    forget(node)
+  }
+  const leave = (node: string): void => {
+    const awaitExit = (): void => void (nodes.isUp(node) ? time.after(latency, awaitExit) : forget(node))
+    nodes.leave(node)
+    awaitExit()
   }
   const restart = (node: string): void => {
     kill(node)
@@ -98,7 +120,7 @@ export const make = (
     synced: Effect.void,
     open: Effect.fnUntraced(function* (node, initial, restore) {
       const replayed = records.reduce((state, record) => restore(state, record), initial)
-      machine.hasRead = records.length > 0
+      machine.hasRead = hasData(records)
       yield* Effect.sleep(machine.hasRead ? replayMs : 1)
       if (!machine.isDamaged) return replayed
       time.after(0, () => restart(node))
@@ -115,7 +137,10 @@ export const make = (
     clock: (_, gate) => time.clock(gate),
     observe: (node) => (_, turn, after) => {
       machineOf(node).state = after
-      for (const action of turn.actions) if (action._tag === "Defect") defects.push(`${node}: ${action.thrown}`)
+      for (const action of turn.actions) {
+        if (action._tag === "Defect") defects.push(`${node}: ${action.thrown}`)
+        if (action._tag === "Log" && action.level === "Warn") machineOf(node).warnings.push(action.text)
+      }
     },
     disks: (node) => {
       const machine = machineOf(node)
@@ -135,6 +160,7 @@ export const make = (
     broker,
     defects,
     kill,
+    leave,
     nodes,
     restart,
     start,
