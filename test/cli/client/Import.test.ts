@@ -6,18 +6,17 @@ import { assert, describe, it } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Random from "effect/Random"
 import * as Stream from "effect/Stream"
-import type { Template } from "../../../src/cli/client/import/AddressList.ts"
 import * as Entries from "../../../src/cli/client/import/Entries.ts"
 import { assertMentions } from "../../Mentions.ts"
 
-const passOf = (chunks: ReadonlyArray<Uint8Array>, template?: Template): Entries.Pass =>
+const passOf = (chunks: ReadonlyArray<Uint8Array>, template?: Entries.Template): Entries.Pass =>
   Entries.recognise(Stream.fromIterable(chunks), { bytes: 1000, source: "the test's" }, template).pipe(
     Effect.map(({ pass }) => pass),
     Stream.unwrap
   )
 
 /** The keys and the messages of an input, which must be the same whether it comes at once or in pairs of bytes. */
-const read = Effect.fnUntraced(function* (input: Buffer | string, template?: Template, chunkSizes = [2, 3]) {
+const read = Effect.fnUntraced(function* (input: Buffer | string, template?: Entries.Template, chunkSizes = [2, 3]) {
   const bytes = Buffer.from(input)
   const readIn = (size: number) => {
     const chunks = Array.from({ length: Math.ceil(bytes.length / size) }, (_, at) =>

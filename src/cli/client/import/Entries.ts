@@ -6,16 +6,17 @@ import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Issue from "../../../node/protocol/Issue.ts"
+import type { Value } from "../../../node/protocol/Value.ts"
 import type { Client } from "../../../service/client/Client.ts"
 import { limits, Put } from "../../../service/map/Messages.ts"
 import type * as Process from "../../Process.ts"
 import * as ValueLines from "../ValueLines.ts"
-import * as AddressList from "./AddressList.ts"
-import { begins, JsonArray } from "./JsonArray.ts"
+import { expand } from "./Addresses.ts"
+import { begins, JsonArray, type Parsed } from "./JsonArray.ts"
 import * as Layout from "./Layout.ts"
 import * as Lines from "./Lines.ts"
+import * as ListLines from "./ListLines.ts"
 import type { Source } from "./Source.ts"
-import type { Item, Parsed, Splitter } from "./Splitter.ts"
 
 const Entry = Schema.Struct({
   key: Put.fields.key,
@@ -40,10 +41,8 @@ export type Finding =
 /** The findings of each chunk. It reads the input anew each time that it is run. */
 export type Pass = Stream.Stream<ReadonlyArray<Finding>, Process.UsageError>
 
-const toFinding = (item: Item, advice: string): Finding => {
-  const { place } = item
-  if ("warning" in item) return { _tag: "Warning", message: `${place}: ${item.warning}` }
-  const entry = Result.flatMap(item.value, (json) =>
+const toFinding = ({ place, value }: Parsed, advice = ""): Finding => {
+  const entry = Result.flatMap(value, (json) =>
     Result.mapError(decodeEntry(json), ({ issue }) => Issue.format(issue) + advice)
   )
   return Result.isSuccess(entry)
@@ -52,31 +51,36 @@ const toFinding = (item: Item, advice: string): Finding => {
 }
 
 /** Reads JSON, as lines or as an array. Both get the blank chunks at the beginning, because they count lines. */
-const makeJsonSplitter = (limit: Client["limit"]): Splitter => {
-  const [lines, array] = [new ValueLines.Reader(limit), new JsonArray(limit)]
-  const placed = (item: ValueLines.Item): Parsed => ({ place: ValueLines.placeOf(item), value: item.value })
-  let isArray: boolean | undefined
-  return {
-    push: (chunk) => {
-      isArray ??= begins(chunk)
-      return [
-        ...(isArray === true ? [] : lines.push(chunk).map(placed)),
-        ...(isArray === false ? [] : array.push(chunk))
-      ]
-    },
-    end: () => (isArray === true ? array.end() : lines.end().map(placed))
-  }
-}
-
 const readJson = (source: Source, limit: Client["limit"]): Pass =>
   Stream.suspend(() => {
-    const splitter = makeJsonSplitter(limit)
+    const [lines, array] = [new ValueLines.Reader(limit), new JsonArray(limit)]
+    const placed = (item: ValueLines.Item): Parsed => ({ place: ValueLines.placeOf(item), value: item.value })
+    let isArray: boolean | undefined
+    const split = (chunk: Uint8Array): ReadonlyArray<Parsed> => {
+      isArray ??= begins(chunk)
+      if (isArray === undefined) return [...lines.push(chunk).map(placed), ...array.push(chunk)]
+      return isArray ? array.push(chunk) : lines.push(chunk).map(placed)
+    }
     const advice = '; each entry is an object of its own, {"key": …, "value": …}'
-    return Stream.concat(
-      Stream.map(source, (chunk) => splitter.push(chunk)),
-      Stream.sync(() => splitter.end())
-    ).pipe(Stream.map((items) => items.map((item) => toFinding(item, advice))))
+    return Stream.map(source, split).pipe(
+      Stream.concat(Stream.sync(() => (isArray === true ? array.end() : lines.end().map(placed)))),
+      Stream.map((items) => items.map((item) => toFinding(item, advice)))
+    )
   })
+
+/** What every address of a list becomes. */
+export interface Template {
+  readonly prefix: string
+  readonly value: Value
+}
+
+const findingsOf = (place: string, row: ListLines.Row, { prefix, value }: Template): ReadonlyArray<Finding> => {
+  if (Result.isFailure(row)) return [{ _tag: "Invalid", message: `${place}: ${row.failure}` }]
+  const { addresses, warning } = row.success
+  const keys = addresses.flatMap(expand).map((address) => prefix + address)
+  const entries = keys.map((key) => toFinding({ place, value: Result.succeed({ key, value }) }))
+  return warning === undefined ? entries : [...entries, { _tag: "Warning", message: `${place}: ${warning}` }]
+}
 
 /** An input whose format is decided. */
 export interface Recognised {
@@ -90,11 +94,14 @@ export interface Recognised {
 export const recognise = Effect.fnUntraced(function* (
   source: Source,
   limit: Client["limit"],
-  template: AddressList.Template | undefined
+  template: Template | undefined
 ): Effect.fn.Return<Recognised, Process.UsageError> {
   if (template === undefined) return { source, layout: undefined, pass: readJson(source, limit) }
   const lines = Lines.read(source)
   const layout = yield* Layout.detect(lines)
-  const items = AddressList.read(lines, layout, template)
-  return { source, layout, pass: Stream.map(items, (chunk) => chunk.map((item) => toFinding(item, ""))) }
+  const pass = Stream.suspend(() => {
+    const read = ListLines.makeReader(layout)
+    return Stream.map(lines, (chunk) => chunk.flatMap((one) => findingsOf(`line ${one.number}`, read(one), template)))
+  })
+  return { source, layout, pass }
 })

@@ -3,9 +3,16 @@
  */
 import { isUtf8 } from "node:buffer"
 import * as Result from "effect/Result"
+import type { Value } from "../../../node/protocol/Value.ts"
 import type { Client } from "../../../service/client/Client.ts"
 import * as Input from "../Input.ts"
-import type { Parsed, Splitter } from "./Splitter.ts"
+
+/** An entry of the input as JSON, or why it is refused. */
+export interface Parsed {
+  /** Where it is, for a message. */
+  readonly place: string
+  readonly value: Result.Result<Value, string>
+}
 
 const byteOf = (character: string): number => character.charCodeAt(0)
 
@@ -30,7 +37,7 @@ interface Pending {
 }
 
 /** Mutable. */
-export class JsonArray implements Splitter {
+export class JsonArray {
   readonly #limit: Client["limit"]
   #line = 1
   #count = 0

@@ -8,6 +8,7 @@ import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Output from "../Output.ts"
+import * as Actions from "./Actions.ts"
 import { addressLike, encloses, isAddress, isNetwork, isRange, kindOf, networksIn, p2pRangeOf } from "./Addresses.ts"
 import * as Hosts from "./Hosts.ts"
 import { type Layout, word } from "./Layout.ts"
@@ -29,7 +30,7 @@ const refuse = (text: string, what = "no IP address, CIDR network, range or doma
   Result.fail(`${quote(text)} is ${what}`)
 
 /** Takes some addresses, and names the fields that are left out, if there are any. */
-export const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Row =>
+const leaveOut = (addresses: Fields, fields: Fields, why = "counts as a remark"): Row =>
   accept(addresses, fields.length === 0 ? undefined : `${quote(fields.join(" "))} is not imported, because it ${why}`)
 
 const mayBeAddress = (field: string): boolean => isAddress(field) || addressLike.test(field)
@@ -135,8 +136,7 @@ export const cosmeticRule = /^\s*[\w.,~*-]+#[@?$%]*##?[^\s#]/
 /** After an IP address: what may complete a range or a network, as `- 20` and `/24` do. */
 const fragment = /[\s,;|]["']?[-–—/] ?[\da-f]{1,4}(?:[.:][\da-f]+)*$/
 
-/** Reads a line of a list with this layout. */
-export const read = (line: Line, layout: Layout): Row => {
+const read = (line: Line, layout: Layout): Row => {
   const [{ raw, text }, [first = "", ...remark]] = [line, line.fields]
   // A page may well have lines with nothing but an address, so none of it counts.
   if (layout.format === "html") return refuse(text, "HTML")
@@ -151,4 +151,16 @@ export const read = (line: Line, layout: Layout): Row => {
     return isOwnName ? leaveOut([], [first], "is no domain") : refuse(first || text)
   }
   return fragment.test(text) && isIP(first) !== 0 ? leaveOut([first], remark) : withRemark(first, remark)
+}
+
+/** Makes a function that reads all lines in their order. What a list allows is left out, whatever its line's form. */
+export const makeReader = (layout: Layout): ((line: Line) => Row) => {
+  const actionOf = Actions.makeReader()
+  return (line) => {
+    const [row, action] = [read(line, layout), actionOf(line)]
+    if (Result.isFailure(row) || action === undefined) return row
+    const { addresses, warning = "is imported, though its remark may mean that it is allowed" } = row.success
+    if (layout.excluded.includes(action)) return leaveOut([], addresses, "is allowed by the list, not blocked")
+    return action === "vagueAllow" && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, warning) : row
+  }
 }
