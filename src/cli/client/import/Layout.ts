@@ -47,6 +47,12 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
   ]
 }
 
+/** A lone hosts line is easily pasted into another list, so it explains only the few machines of a small hosts file. */
+const maxMappingsOfLoneLine = 3
+
+/** Several hosts lines are hardly an accident, so it takes an order of magnitude more mappings to outweigh them. */
+const maxMappingsPerLine = 10
+
 /**
  * Whether the lines of a hosts file are strays among addresses with remarks, such as their reverse lookups. In doubt
  * they are not, since the machines that a hosts file names would be blocked.
@@ -55,7 +61,8 @@ const areStrays = (count: Count, first: Line | undefined): boolean => {
   const hostsLines = count("block") + count("own")
   // A system's hosts file begins with its own names, and may then name any number of machines.
   const machines = first !== undefined && Hosts.roleOf(first) === "own" ? count("machine") : 0
-  return count("remark") >= hostsLines || count("mapping") - machines > (hostsLines === 1 ? 3 : 10 * hostsLines)
+  const maxMappings = hostsLines === 1 ? maxMappingsOfLoneLine : maxMappingsPerLine * hostsLines
+  return count("remark") >= hostsLines || count("mapping") - machines > maxMappings
 }
 
 const formatOf = (count: Count, first: Line | undefined): Format => {
