@@ -233,6 +233,29 @@ describe("a list of addresses", () => {
     Effect.map(read(input, template), (found) => assert.strictEqual(keysOf(found).join(" "), expected))
   )
 
+  /** In a list, `+` stands for an address that must be imported, and `~` for one that must be left out. */
+  const assertMarked = ([, list]: readonly [string, string]): Effect.Effect<void, unknown> => {
+    const expected = [...list.matchAll(/\+/g)].map(({ index }) => `192.0.2.${index}`)
+    const input = list.replaceAll(/[+~]/g, (_, index: number) => `192.0.2.${index}`)
+    return Effect.map(read(input, template, []), (found) => assert.deepStrictEqual(keysOf(found), expected))
+  }
+
+  it.effect.each<readonly [string, string]>([
+    ["remarks before it", "ip,why,action\n+,spam,block\n+,relay,block\n+,Accept flood,block\n+,whitelist,block"],
+    ["remarks after it", "+;deny;whitelisted\n+;deny;spam\n~;allow;office"],
+    ["remarks that deny", "+,spam,REJECT\n~,blocked,OK\n+,banned,REJECT"],
+    ["a status in every row", "+,pass,block\n+,pass,block\n~,pass,allow\n+,pass,log"],
+    ["an empty or unknown action", "+,x,block\n+,x,block\n+,x,block\n+,relay,\n+,permit,log"],
+    ["separators within cells", '+,"a, b",block\n+,"a,allow",block\n+,a;permit,block\n~,"a,drop",OK'],
+    ["empty cells between tabs", "+\t\tblock\tpermit\n+\tpermit\tblock\tx\n~\t\tOK\tbanned"],
+    ["spaces or tabs before it", "+ REJECT spam, whitelisted\n+\t\tREJECT x, permit\n~\tOK\tblocked\n~\t\t\tOK\tban"],
+    ["many bare addresses", "+\n+\n+\n+,permit,block\n+,spam,block\n~,office,allow"],
+    ["rows of another width", "+,x,block\n+,x,block\n+,x,block\n+,x,block\n~ OK\n~,a, b,allow\n+,relay, open,block"],
+    ["a tie with remarks that deny", "+,blacklist,block\n~,blacklist,allow"],
+    ["a tie with remarks that allow", "+,reject,block\n+,pass,block"],
+    ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
+  ])("a table has its action in one column, despite %s", assertMarked)
+
   it.effect.each([
     ["", "nas.example", 2, 2, false],
     ["", "web1", 1, 1, false],

@@ -1,7 +1,7 @@
 /**
  * Recognises the lines that allow something. Lists of rules have them among their blocks, and in the same form.
  */
-import type { Line } from "./Lines.ts"
+import { columnSeparator, type Line } from "./Lines.ts"
 
 const allowWords = "allow|permit|(?:allow|white)list(?:ed)?"
 
@@ -19,7 +19,7 @@ const denyWords = "deny|denied|reject|defer|ban(?:ned)?|drop|discard|block(?:ed)
 const actionOf = (words: string, end: string): RegExp =>
   new RegExp(String.raw`(?:^|^[^\s,;|]+ (?:- (?:[\d.]+ )?)?|[,;|\t]) *["']?(?:${words})${end}`, "i")
 
-const allowColumn = actionOf(allowWords, columnEnd)
+const [allowColumn, denyColumn] = [actionOf(allowWords, columnEnd), actionOf(denyWords, columnEnd)]
 
 // In nginx's `geo` and `map`, `0;` allows and `1;` denies. Postfix and Sendmail reject with a code.
 const vagueAllow = actionOf(String.raw`${vagueAllowWords}|(?<=\s)0;$`, wordEnd)
@@ -43,13 +43,56 @@ const exceptions: ReadonlyArray<RegExp> = [
  */
 export type Action = "exception" | "allow" | "vagueAllow" | "deny"
 
-const ofLine = ({ text }: Line): Action | undefined => {
-  if (exceptions.some((exception) => exception.test(text))) return "exception"
+const ofText = (text: string): Action | undefined => {
   if (allowColumn.test(text)) return "allow"
+  if (denyColumn.test(text)) return "deny"
   // What follows an action is a remark.
   const allowIndex = vagueAllow.exec(text)?.index
   if (deny.test(text.slice(0, allowIndex))) return "deny"
   return allowIndex === undefined ? undefined : "vagueAllow"
+}
+
+type Cell = readonly [column: string, text: string]
+
+/**
+ * The cells of a row, each after its separator, by column. A column such as `2 of 4` is only in rows of that width.
+ * Rows may also be ragged, or aligned with several tabs, so an action is in a column such as `2` as well.
+ */
+const cellsOf = (text: string): ReadonlyArray<Cell> => {
+  const separator = columnSeparator.exec(text)?.[0] ?? ","
+  const all = text.match(new RegExp(String.raw`(?:^|[${separator}])(?:"[^"]*"|\s[01];$|[^${separator}])*`, "g")) ?? []
+  // The address has no column, unless an action follows it after a space. Within a cell, a separator begins a remark.
+  const cells = all.slice(ofText(all[0] ?? "") ? 0 : 1).map((cell) => cell.replace(/(?!^)[,;|\t].+/, ""))
+  const unpadded = cells.filter((cell) => cell.trim() !== "")
+  const ragged = unpadded.flatMap((cell, index): Array<Cell> => (ofText(cell) ? [[`${index}`, cell]] : []))
+  return [...cells.map((cell, index): Cell => [`${index} of ${cells.length}`, cell]), ...ragged]
+}
+
+/** For each column, how many rows have an action in it, whether any denies, and whether any does so in one word. */
+export type Votes = Map<string, { readonly rows: number; readonly denies: boolean; readonly isPlain: boolean }>
+
+/** Adds the actions of a line to the votes. */
+export const vote = (votes: Votes, { text }: Line): void => {
+  for (const [column, cell] of cellsOf(text)) {
+    const { denies = false, isPlain = false, rows = 0 } = votes.get(column) ?? {}
+    const sum = { rows: rows + 1, denies: denies || ofText(cell) === "deny", isPlain: isPlain || denyColumn.test(cell) }
+    if (ofText(cell)) votes.set(column, sum)
+  }
+}
+
+/** The column with the most actions, or all that tie. One that denies wins, as a status may be `OK` in every row. */
+export const elect = (votes: Votes, rowCount: number): ReadonlyArray<string> => {
+  const usual = [...votes].filter(([, { rows }]) => 2 * rows > rowCount)
+  const candidates = usual.some(([, { isPlain }]) => isPlain) ? usual.filter(([, { denies }]) => denies) : usual
+  const mostRows = candidates.reduce((most, [, { rows }]) => Math.max(most, rows), 0)
+  return candidates.flatMap(([column, { rows }]) => (rows === mostRows ? column : []))
+}
+
+/** Words beside the column of actions are remarks. A line without that column may have its action anywhere. */
+const ofLine = ({ text }: Line, columns: ReadonlyArray<string>): Action | undefined => {
+  if (exceptions.some((exception) => exception.test(text))) return "exception"
+  const cells = columns.length === 0 ? [] : cellsOf(text).filter(([column]) => columns.includes(column))
+  return ofText(cells.length === 0 ? text : [...new Set(cells.map(([, cell]) => cell))].join(""))
 }
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
@@ -61,12 +104,12 @@ const headingOf = ({ text }: Line): string | undefined =>
   /^(?:\[[\w -]+\]$|"?[\w-]+"?: ?\[?$|\{ *[+-]block)/.exec(text)?.[0]
 
 /** Makes a function that is given all lines in their order, and returns the action of each or of its section. */
-export const makeReader = (): ((line: Line) => Action | undefined) => {
+export const makeReader = (columns: ReadonlyArray<string> = []): ((line: Line) => Action | undefined) => {
   let isInAllowSection = false
   return (line) => {
     const heading = headingOf(line)
     if (heading !== undefined) isInAllowSection = isAllowHeading(heading)
-    return ofLine(line) ?? (isInAllowSection ? "allow" : undefined)
+    return ofLine(line, columns) ?? (isInAllowSection ? "allow" : undefined)
   }
 }
 

@@ -16,6 +16,7 @@ export type Format = "plain" | "hosts" | "p2p" | "drop" | "html"
 export interface Layout {
   readonly format: Format
   readonly header: Line | undefined
+  readonly actionColumns: ReadonlyArray<string>
   /** Whether the list does nothing but allow. Its lines are then its entries, and no exceptions. */
   readonly isAllowlist: boolean
   /** The actions whose lines are left out. */
@@ -23,7 +24,8 @@ export interface Layout {
 }
 
 /** An `idleSink` has no domain, and fits any list. A `preamble` is a line that only a system's hosts file has. */
-type Trait = Hosts.Role | Actions.Action | "line" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
+type Shape = "line" | "bare" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
+type Trait = Shape | Hosts.Role | Actions.Action
 
 /** How many lines have a trait. */
 type Count = (trait: Trait) => number
@@ -38,6 +40,7 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
   const [{ fields, text }, role] = [line, Hosts.roleOf(line)]
   return [
     "line",
+    fields.length === 1 && "bare",
     role,
     role === "mapping" && classifyMapping(line),
     role === undefined && Hosts.sink.test(text.replace(/\s.*/s, "")) && "idleSink",
@@ -91,27 +94,29 @@ const isHeader = ({ fields, text }: Line): boolean => {
   return word.test(first) && !isAddress(second) && p2pRangeOf(text) === undefined
 }
 
-/** Reads all lines of a list. */
+/** Reads all lines of a list. If most rows have an action in one column, it reads them again to count only those. */
 export const detect = Effect.fnUntraced(function* <E>(
-  lines: Stream.Stream<ReadonlyArray<Line>, E>
+  lines: Stream.Stream<ReadonlyArray<Line>, E>,
+  actionColumns: ReadonlyArray<string> = []
 ): Effect.fn.Return<Layout, E> {
   const counts = new Map<Trait, number>()
   const count: Count = (trait) => counts.get(trait) ?? 0
-  const actionOf = Actions.makeReader()
+  const actionOf = Actions.makeReader(actionColumns)
+  const votes: Actions.Votes = new Map()
   let first: Line | undefined
   const add = (line: Line): void => {
     first ??= line
     // A header may have a column that is called `allow`.
     const action = line === first && isHeader(line) ? undefined : actionOf(line)
+    if (action !== undefined && actionColumns.length === 0) Actions.vote(votes, line)
     for (const trait of [...traitsOf(line), action]) if (trait) counts.set(trait, count(trait) + 1)
   }
   yield* Stream.runForEach(lines, (chunk) => Effect.sync(() => chunk.forEach(add)))
   const header = first !== undefined && count("line") > 1 && isHeader(first) ? first : undefined
-  return {
-    format: formatOf(count, first),
-    header,
-    ...policyOf(count, count("line") - (header === undefined ? 0 : 1))
-  }
+  const rowCount = count("line") - (header === undefined ? 0 : 1)
+  const elected = Actions.elect(votes, rowCount - count("bare"))
+  if (elected.length > 0) return yield* detect(lines, elected)
+  return { format: formatOf(count, first), header, actionColumns, ...policyOf(count, rowCount) }
 })
 
 const names: Record<Format, string> = {
