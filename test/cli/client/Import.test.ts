@@ -223,6 +223,7 @@ describe("a list of addresses", () => {
     ],
     ["it may then block just one name", `::1 localhost\n${"10.0.0.1 nas\n".repeat(5)}0.0.0.0 a.example`, "a.example"],
     ["a CSV keeps loopback addresses that have a domain", "127.0.0.1,app.example\n::1,app.example", "127.0.0.1 ::1"],
+    ["a hosts line denies", "0.0.0.0 a.example\nb.example allow\nc.example allow", "a.example"],
     ["a system's hosts file has no entries", `${hostsPreamble}\n10.0.0.1 nas`, ""],
     [
       "a section that allows is left out",
@@ -255,6 +256,18 @@ describe("a list of addresses", () => {
     ["a tie with remarks that allow", "+,reject,block\n+,pass,block"],
     ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
   ])("a table has its action in one column, despite %s", assertMarked)
+
+  it.effect.each<readonly [string, string]>([
+    ["a bare address", "+\tpermit\n+\tpermit\n+"],
+    ["several words, and a remark", "ip,action\n+,partner\n+,allow\n+,OK"],
+    ["remarks that deny", "+,blocked before,OK\n+,banned,permit\n+,x,permit\n+,x,permit\n+,x,permit\n+,banned,"],
+    ["nothing but remarks that sound like actions", "+,permit,blocked before\n+,permit,OK since May\n+"],
+    ["only a section that allows", "[allow]\n+\n+"],
+    ["just half that allow", "~ allow\n~ allow\n+\n+"],
+    ["one line that denies", "~ permit\n~ permit\n~ permit\n+ reject\n+"],
+    ["a short row that denies", "~,x,allow\n~,x,allow\n+,deny"],
+    ["blocks before a longer section that allows", "+\n[allow]\n~\n~\n~"]
+  ])("a list is an allowlist only if no line denies and most allow: %s", assertMarked)
 
   it.effect.each([
     ["", "nas.example", 2, 2, false],

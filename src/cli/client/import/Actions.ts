@@ -100,7 +100,7 @@ export const isAllowHeading = (name: string): boolean =>
   /(?<![a-z])(?:allow|permit|white_?list|except|exclu|exempt)|^\{ *-block/i.test(name)
 
 /** The name of the section that a line opens: `[allow]`, `allow:`, `"allow": [` or Privoxy's `{-block}`. */
-const headingOf = ({ text }: Line): string | undefined =>
+export const headingOf = ({ text }: Line): string | undefined =>
   /^(?:\[[\w -]+\]$|"?[\w-]+"?: ?\[?$|\{ *[+-]block)/.exec(text)?.[0]
 
 /** Makes a function that is given all lines in their order, and returns the action of each or of its section. */

@@ -60,7 +60,7 @@ export const check = Effect.fnUntraced(function* (
     )
   }
   yield* warnings.print()
-  if (layout?.isAllowlist) yield* Output.note(`warning: ${name}: every line allows its address, so it is no blocklist`)
+  if (layout?.isAllowlist) yield* Output.note(`warning: ${name}: it allows its addresses, so it is no blocklist`)
   yield* suspects.print()
   if (entryCount > 0) return entryCount
   const empty = `${name}: has no entries, so no key is set or renewed`

@@ -17,14 +17,14 @@ export interface Layout {
   readonly format: Format
   readonly header: Line | undefined
   readonly actionColumns: ReadonlyArray<string>
-  /** Whether the list does nothing but allow. Its lines are then its entries, and no exceptions. */
+  /** Whether no line denies and most allow. The lines are then the entries of the list, and no exceptions. */
   readonly isAllowlist: boolean
   /** The actions whose lines are left out. */
   readonly excluded: ReadonlyArray<Actions.Action>
 }
 
 /** An `idleSink` has no domain, and fits any list. A `preamble` is a line that only a system's hosts file has. */
-type Shape = "line" | "bare" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
+type Shape = "line" | "bare" | "heading" | "machine" | "remark" | "idleSink" | "preamble" | "p2p" | "drop"
 type Trait = Shape | Hosts.Role | Actions.Action
 
 /** How many lines have a trait. */
@@ -41,6 +41,7 @@ const traitsOf = (line: Line): ReadonlyArray<Trait | false | undefined> => {
   return [
     "line",
     fields.length === 1 && "bare",
+    Actions.headingOf(line) !== undefined && "heading",
     role,
     role === "mapping" && classifyMapping(line),
     role === undefined && Hosts.sink.test(text.replace(/\s.*/s, "")) && "idleSink",
@@ -81,7 +82,9 @@ const formatOf = (count: Count, first: Line | undefined): Format => {
 
 const policyOf = (count: Count, rowCount: number): Pick<Layout, "excluded" | "isAllowlist"> => {
   const allowing = count("allow") + count("vagueAllow")
-  if (allowing > 0 && allowing >= rowCount) return { isAllowlist: true, excluded: ["exception"] }
+  // A hosts line denies without a word, and so does an address outside the sections that allow.
+  const denies = count("deny") + count("block") + count("heading") > 0 && allowing < rowCount
+  if (!denies && 2 * allowing > rowCount) return { isAllowlist: true, excluded: ["exception"] }
   const hasActions = count("deny") > 0 && 2 * (allowing + count("deny")) > rowCount
   return { isAllowlist: false, excluded: hasActions ? ["exception", "allow", "vagueAllow"] : ["exception", "allow"] }
 }
