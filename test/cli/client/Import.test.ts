@@ -248,12 +248,13 @@ describe("a list of addresses", () => {
     ["a status in every row", "+,pass,block\n+,pass,block\n~,pass,allow\n+,pass,log"],
     ["an empty or unknown action", "+,x,block\n+,x,block\n+,x,block\n+,relay,\n+,permit,log"],
     ["separators within cells", '+,"a, b",block\n+,"a,allow",block\n+,a;permit,block\n~,"a,drop",OK'],
-    ["empty cells between tabs", "+\t\tblock\tpermit\n+\tpermit\tblock\tx\n~\t\tOK\tbanned"],
+    ["empty cells between tabs", "+\t\tblock\tpermit\n+\tpermit\tblock\tx\n~\t\tOK\tbanned\n+\t\tblock\tx"],
     ["spaces or tabs before it", "+ REJECT spam, whitelisted\n+\t\tREJECT x, permit\n~\tOK\tblocked\n~\t\t\tOK\tban"],
     ["many bare addresses", "+\n+\n+\n+,permit,block\n+,spam,block\n~,office,allow"],
     ["rows of another width", "+,x,block\n+,x,block\n+,x,block\n+,x,block\n~ OK\n~,a, b,allow\n+,relay, open,block"],
     ["a tie with remarks that deny", "+,blacklist,block\n~,blacklist,allow"],
-    ["a tie with remarks that allow", "+,reject,block\n+,pass,block"],
+    ["a tie with remarks that allow", "+,reject,block\n+,pass,block\n+,permit,block"],
+    ["a tie with former actions", "+,DROP,ACCEPT\n~,ACCEPT,DROP"],
     ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
   ])("a table has its action in one column, despite %s", assertMarked)
 

@@ -1,6 +1,7 @@
 /**
  * Recognises the lines that allow something. Lists of rules have them among their blocks, and in the same form.
  */
+import * as Order from "effect/Order"
 import { columnSeparator, type Line } from "./Lines.ts"
 
 const allowWords = "allow|permit|(?:allow|white)list(?:ed)?"
@@ -52,47 +53,46 @@ const ofText = (text: string): Action | undefined => {
   return allowIndex === undefined ? undefined : "vagueAllow"
 }
 
-type Cell = readonly [column: string, text: string]
-
 /**
  * The cells of a row, each after its separator, by column. A column such as `2 of 4` is only in rows of that width.
  * Rows may also be ragged, or aligned with several tabs, so an action is in a column such as `2` as well.
  */
-const cellsOf = (text: string): ReadonlyArray<Cell> => {
+const cellsOf = (text: string): ReadonlyMap<string, string> => {
   const separator = columnSeparator.exec(text)?.[0] ?? ","
   const all = text.match(new RegExp(String.raw`(?:^|[${separator}])(?:"[^"]*"|\s[01];$|[^${separator}])*`, "g")) ?? []
   // The address has no column, unless an action follows it after a space. Within a cell, a separator begins a remark.
   const cells = all.slice(ofText(all[0] ?? "") ? 0 : 1).map((cell) => cell.replace(/(?!^)[,;|\t].+/, ""))
-  const unpadded = cells.filter((cell) => cell.trim() !== "")
-  const ragged = unpadded.flatMap((cell, index): Array<Cell> => (ofText(cell) ? [[`${index}`, cell]] : []))
-  return [...cells.map((cell, index): Cell => [`${index} of ${cells.length}`, cell]), ...ragged]
+  const columns = new Map(cells.map((cell, index) => [`${index} of ${cells.length}`, cell]))
+  for (const [at, cell] of cells.filter((one) => one.trim()).entries()) if (ofText(cell)) columns.set(`${at}`, cell)
+  return columns
 }
 
-/** For each column, how many rows have an action in it, whether any denies, and whether any does so in one word. */
-export type Votes = Map<string, { readonly rows: number; readonly denies: boolean; readonly isPlain: boolean }>
+/** For each column, how many rows have an action in it, and which. A `plainDeny` has its cell to itself. */
+export type Votes = Map<string, { readonly rows: number; readonly seen: Set<Action | "plainDeny"> }>
 
 /** Adds the actions of a line to the votes. */
 export const vote = (votes: Votes, { text }: Line): void => {
   for (const [column, cell] of cellsOf(text)) {
-    const { denies = false, isPlain = false, rows = 0 } = votes.get(column) ?? {}
-    const sum = { rows: rows + 1, denies: denies || ofText(cell) === "deny", isPlain: isPlain || denyColumn.test(cell) }
-    if (ofText(cell)) votes.set(column, sum)
+    const [action, { rows, seen }] = [ofText(cell), votes.get(column) ?? { rows: 0, seen: new Set() }]
+    if (denyColumn.test(cell)) seen.add("plainDeny")
+    if (action !== undefined) votes.set(column, { rows: rows + 1, seen: seen.add(action) })
   }
 }
 
-/** The column with the most actions, or all that tie. One that denies wins, as a status may be `OK` in every row. */
-export const elect = (votes: Votes, rowCount: number): ReadonlyArray<string> => {
+/** The column with the most actions, if most rows have one there. A tie goes to a fixed width, then to clear words. */
+export const elect = (votes: Votes, rowCount: number): string | undefined => {
   const usual = [...votes].filter(([, { rows }]) => 2 * rows > rowCount)
-  const candidates = usual.some(([, { isPlain }]) => isPlain) ? usual.filter(([, { denies }]) => denies) : usual
-  const mostRows = candidates.reduce((most, [, { rows }]) => Math.max(most, rows), 0)
-  return candidates.flatMap(([column, { rows }]) => (rows === mostRows ? column : []))
+  // A status may be `OK` or `pass` in every row, and must not outvote a column that blocks.
+  const blocks = usual.some(([, { seen }]) => seen.has("plainDeny"))
+  const rankOf = ([column, { rows, seen }]: (typeof usual)[number]): ReadonlyArray<number> =>
+    [blocks && seen.has("deny"), rows, column.includes("of"), !seen.has("vagueAllow"), seen.has("allow")].map(Number)
+  return usual.toSorted(Order.flip(Order.mapInput(Order.Array(Order.Number), rankOf)))[0]?.[0]
 }
 
 /** Words beside the column of actions are remarks. A line without that column may have its action anywhere. */
-const ofLine = ({ text }: Line, columns: ReadonlyArray<string>): Action | undefined => {
+const ofLine = ({ text }: Line, column: string | undefined): Action | undefined => {
   if (exceptions.some((exception) => exception.test(text))) return "exception"
-  const cells = columns.length === 0 ? [] : cellsOf(text).filter(([column]) => columns.includes(column))
-  return ofText(cells.length === 0 ? text : [...new Set(cells.map(([, cell]) => cell))].join(""))
+  return ofText(column === undefined ? text : (cellsOf(text).get(column) ?? text))
 }
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
@@ -104,12 +104,12 @@ export const headingOf = ({ text }: Line): string | undefined =>
   /^(?:\[[\w -]+\]$|"?[\w-]+"?: ?\[?$|\{ *[+-]block)/.exec(text)?.[0]
 
 /** Makes a function that is given all lines in their order, and returns the action of each or of its section. */
-export const makeReader = (columns: ReadonlyArray<string> = []): ((line: Line) => Action | undefined) => {
+export const makeReader = (column?: string): ((line: Line) => Action | undefined) => {
   let isInAllowSection = false
   return (line) => {
     const heading = headingOf(line)
     if (heading !== undefined) isInAllowSection = isAllowHeading(heading)
-    return ofLine(line, columns) ?? (isInAllowSection ? "allow" : undefined)
+    return ofLine(line, column) ?? (isInAllowSection ? "allow" : undefined)
   }
 }
 

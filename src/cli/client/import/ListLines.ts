@@ -155,7 +155,7 @@ const read = (line: Line, layout: Layout): Row => {
 
 /** Makes a function that reads all lines in their order. What a list allows is left out, whatever its line's form. */
 export const makeReader = (layout: Layout): ((line: Line) => Row) => {
-  const actionOf = Actions.makeReader(layout.actionColumns)
+  const actionOf = Actions.makeReader(layout.actionColumn)
   return (line) => {
     const [row, action] = [read(line, layout), actionOf(line)]
     if (Result.isFailure(row) || action === undefined) return row
