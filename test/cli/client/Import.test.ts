@@ -255,6 +255,8 @@ describe("a list of addresses", () => {
     ["a tie with remarks that deny", "+,blacklist,block\n~,blacklist,allow"],
     ["a tie with remarks that allow", "+,reject,block\n+,pass,block\n+,permit,block"],
     ["a tie with former actions", "+,DROP,ACCEPT\n~,ACCEPT,DROP"],
+    ["an empty last cell", "+\tx\tblock\n+\tx\tblock\n+\trelay\t"],
+    ["a later status in every row", "+,REJECT,pass\n~,OK,pass\n+,HOLD,pass"],
     ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
   ])("a table has its action in one column, despite %s", assertMarked)
 
@@ -263,6 +265,8 @@ describe("a list of addresses", () => {
     ["several words, and a remark", "ip,action\n+,partner\n+,allow\n+,OK"],
     ["remarks that deny", "+,blocked before,OK\n+,banned,permit\n+,x,permit\n+,x,permit\n+,x,permit\n+,banned,"],
     ["nothing but remarks that sound like actions", "+,permit,blocked before\n+,permit,OK since May\n+"],
+    ["mixed remarks before the action", "+,banned,permit\n+,relay,permit\n+,x,permit"],
+    ["mixed remarks after the action", "+,OK,banned\n+,OK,relay\n+,OK,x"],
     ["only a section that allows", "[allow]\n+\n+"],
     ["just half that allow", "~ allow\n~ allow\n+\n+"],
     ["one line that denies", "~ permit\n~ permit\n~ permit\n+ reject\n+"],

@@ -54,12 +54,12 @@ const ofText = (text: string): Action | undefined => {
 }
 
 /**
- * The cells of a row, each after its separator, by column. A column such as `2 of 4` is only in rows of that width.
- * Rows may also be ragged, or aligned with several tabs, so an action is in a column such as `2` as well.
+ * The cells of a row by column, each with its separator. Only rows of four cells, empty last ones included, have the
+ * column `2 of 4`. Rows may be ragged or aligned with several tabs, so an action is also in a column such as `2`.
  */
-const cellsOf = (text: string): ReadonlyMap<string, string> => {
-  const separator = columnSeparator.exec(text)?.[0] ?? ","
-  const all = text.match(new RegExp(String.raw`(?:^|[${separator}])(?:"[^"]*"|\s[01];$|[^${separator}])*`, "g")) ?? []
+const cellsOf = ({ raw, text }: Line): ReadonlyMap<string, string> => {
+  const [separator, row] = [columnSeparator.exec(text)?.[0] ?? ",", text + (/[^;\t](\t+)$/.exec(raw)?.[1] ?? "")]
+  const all = row.match(new RegExp(String.raw`(?:^|[${separator}])(?:"[^"]*"|\s[01];$|[^${separator}])*`, "g")) ?? []
   // The address has no column, unless an action follows it after a space. Within a cell, a separator begins a remark.
   const cells = all.slice(ofText(all[0] ?? "") ? 0 : 1).map((cell) => cell.replace(/(?!^)[,;|\t].+/, ""))
   const columns = new Map(cells.map((cell, index) => [`${index} of ${cells.length}`, cell]))
@@ -67,14 +67,14 @@ const cellsOf = (text: string): ReadonlyMap<string, string> => {
   return columns
 }
 
-/** For each column, how many rows have an action in it, and which. A `plainDeny` has its cell to itself. */
+/** For each column, how many rows have an action in it, and which. A `plainDeny` fills its cell, unopposed. */
 export type Votes = Map<string, { readonly rows: number; readonly seen: Set<Action | "plainDeny"> }>
 
 /** Adds the actions of a line to the votes. */
-export const vote = (votes: Votes, { text }: Line): void => {
-  for (const [column, cell] of cellsOf(text)) {
+export const vote = (votes: Votes, line: Line): void => {
+  for (const [column, cell] of cellsOf(line)) {
     const [action, { rows, seen }] = [ofText(cell), votes.get(column) ?? { rows: 0, seen: new Set() }]
-    if (denyColumn.test(cell)) seen.add("plainDeny")
+    if (denyColumn.test(cell) && !allowColumn.test(line.text)) seen.add("plainDeny")
     if (action !== undefined) votes.set(column, { rows: rows + 1, seen: seen.add(action) })
   }
 }
@@ -82,17 +82,17 @@ export const vote = (votes: Votes, { text }: Line): void => {
 /** The column with the most actions, if most rows have one there. A tie goes to a fixed width, then to clear words. */
 export const elect = (votes: Votes, rowCount: number): string | undefined => {
   const usual = [...votes].filter(([, { rows }]) => 2 * rows > rowCount)
-  // A status may be `OK` or `pass` in every row, and must not outvote a column that blocks.
-  const blocks = usual.some(([, { seen }]) => seen.has("plainDeny"))
+  // A status may be `OK` or `pass` in every row, and must not outvote a column that blocks first, or in clear words.
+  const blocks = usual.some(([, { seen }], at) => seen.has("plainDeny") && (at === 0 || !seen.has("vagueAllow")))
   const rankOf = ([column, { rows, seen }]: (typeof usual)[number]): ReadonlyArray<number> =>
     [blocks && seen.has("deny"), rows, column.includes("of"), !seen.has("vagueAllow"), seen.has("allow")].map(Number)
   return usual.toSorted(Order.flip(Order.mapInput(Order.Array(Order.Number), rankOf)))[0]?.[0]
 }
 
 /** Words beside the column of actions are remarks. A line without that column may have its action anywhere. */
-const ofLine = ({ text }: Line, column: string | undefined): Action | undefined => {
-  if (exceptions.some((exception) => exception.test(text))) return "exception"
-  return ofText(column === undefined ? text : (cellsOf(text).get(column) ?? text))
+const ofLine = (line: Line, column: string | undefined): Action | undefined => {
+  if (exceptions.some((exception) => exception.test(line.text))) return "exception"
+  return ofText(column === undefined ? line.text : (cellsOf(line).get(column) ?? line.text))
 }
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
