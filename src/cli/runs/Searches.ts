@@ -23,7 +23,6 @@ import * as Shrinker from "../../harness/search/Shrinker.ts"
 import type { Settings } from "../../harness/search/Swarm.ts"
 import {
   dependsOnSize,
-  type Failure,
   isConfirmed,
   isSame,
   type Monitor,
@@ -116,12 +115,14 @@ const writeScript = Effect.fnUntraced(
 interface Found extends Preference.FailedRun {
   readonly shrunk: Shrinker.Shrunk
   readonly explanation?: CauseText.Explanation | undefined
+  /** What the command of the challenge has shown, for JSON. Default: nothing. */
+  readonly challengeNotes?: ReadonlyArray<string>
   /** Whether the smallest script has failed again when it was replayed. Default: false. */
   readonly hasRepeated?: boolean
 }
 
 const formatFound = (found: Found, command: string, isJson: boolean): string => {
-  const { explanation, failure, hasRepeated = false, index, shrunk } = found
+  const { challengeNotes = [], explanation, failure, hasRepeated = false, index, shrunk } = found
   const { ending, repeats, runs, smallest } = shrunk
   const { seed } = failure.script
   if (isJson) {
@@ -131,7 +132,7 @@ const formatFound = (found: Found, command: string, isJson: boolean): string => 
       run: index + 1,
       seed,
       kind,
-      cause: explanation?.text,
+      cause: explanation && [explanation.text, ...challengeNotes].join(" "),
       evidence,
       shrink_runs: runs,
       ending,
@@ -171,6 +172,8 @@ const formatOther = ({ failure, index }: Preference.FailedRun): string =>
 
 const noTimeForConditions = "Time ran out while trying the run under other conditions. Raise --budget for that."
 
+const explaining = "trying the run under other conditions"
+
 const formatSearching = (runs: number, failed: Preference.FailedRun | undefined, elapsedMs: number): string =>
   `searching: ${plural(runs, "run", "runs")} in ${number(elapsedMs / 1000)} s, ` +
   (failed === undefined ? "no failure so far" : `run ${number(failed.index + 1)} went wrong`)
@@ -198,6 +201,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   let found: Found | undefined
   let others: ReadonlyArray<Preference.FailedRun> = []
   let explanationOfDoubted: CauseText.Explanation | undefined
+  let isRealTime = false
   const current = (): Found | undefined => found
 
   const endWithoutFinding = Effect.gen(function* () {
@@ -219,7 +223,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     const line = yield* Progress.showOrLogLine(
       Effect.map(Clock.currentTimeMillis, (now) =>
         phase === "explaining"
-          ? "trying the run under other conditions"
+          ? explaining
           : phase === "shrinking" && found !== undefined
             ? formatShrinking(found)
             : formatSearching(state.tally.runs, state.failures[0], now - startedAt)
@@ -267,6 +271,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     )
     phase = "explaining"
     const runner = runnerOf(workers)
+    isRealTime = runner.isRealTime
     const findCause = ({ failure, index }: Preference.FailedRun, shrunk?: Script.Script) =>
       // Of the nodes that do not start, only one that exits may have been told something that it did not expect.
       conditions === undefined || (!failure.hasRun && failure.cause !== "exit")
@@ -275,35 +280,24 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
             duration: shrinkMs,
             orElse: () => line.clear.pipe(Effect.andThen(Console.error(noTimeForConditions)), Effect.as(undefined))
           })
-    const explainWithChallenge = Effect.fnUntraced(function* (cause: Conditions.Cause | undefined, failure: Failure) {
-      if (cause === undefined) return undefined
-      const outcome = yield* Exploration.within(shrinkMs, subject.runChallenge?.(cause.challenge) ?? Effect.undefined)
-      return CauseText.explainCause(cause, failure, outcome && { ...outcome, isRealTime: runner.isRealTime })
-    })
     const first = current()
     if (first === undefined) {
       // A run that is slow under some condition takes long to confirm, so it is often still in doubt by now.
       const [doubted] = state.failures
-      explanationOfDoubted = doubted && (yield* explainWithChallenge(yield* findCause(doubted), doubted.failure))
+      if (doubted === undefined) return
+      const cause = yield* findCause(doubted)
+      explanationOfDoubted = cause && CauseText.explainCause(cause, doubted.failure)
       return
     }
-    const { failure, index } = first
+    const { failure } = first
     const timeMs = shrinkMs + Math.max(0, Math.min(shrinkMs / 2, yield* remainingMs))
     // This comes first, so that it is known even if shrinking is interrupted.
     const cause = yield* findCause(first)
-    // If even the first run cannot be made, the program is the cause, and no script would help.
-    if (!failure.hasRun && (index === 0 || state.tally.requests === 0)) {
-      const hint = yield* subject.adviseOnStart ?? Effect.undefined
-      const why = CauseText.formatWhy(failure, yield* explainWithChallenge(cause, failure))
-      return yield* new Process.NoResult({
-        message: [...why, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
-      })
-    }
     if (hasDiverged || !failure.hasRun) {
       const ending = hasDiverged ? "not-deterministic" : "cannot-run"
       found = {
         ...first,
-        explanation: yield* explainWithChallenge(cause, failure),
+        explanation: cause && CauseText.explainCause(cause, failure),
         shrunk: { ...first.shrunk, ending }
       }
       return
@@ -334,7 +328,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     const remaining =
       cause && (Conditions.isIn(cause, smallest.script) ? cause : yield* findCause(first, smallest.script))
     if (remaining !== undefined) {
-      found = { ...found, explanation: yield* explainWithChallenge(remaining, failure) }
+      found = { ...found, explanation: CauseText.explainCause(remaining, failure) }
       return
     }
     const longerMs = yield* Exploration.within(shrinkMs, Conditions.findSufficientQuiet(runner, shrunk))
@@ -349,16 +343,52 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
       yield* Console.error(formatOther(other))
     return command
   })
-  yield* Effect.onInterrupt(findAndShrink, () => {
+  const printPartial = () => {
     const partial = current()
     const printError = ({ message }: Error) => Console.error(message)
     if (partial === undefined) return Effect.catch(endWithoutFinding, printError)
     return Effect.andThen(Process.markFailed, Effect.catch(print(partial), printError))
+  }
+
+  /** The sentences on a run of a challenge's command. That may take minutes, so only JSON waits for it. */
+  const tryChallenge = Effect.fnUntraced(function* (challenge: Challenge | undefined) {
+    if (challenge === undefined || subject.runChallenge === undefined) return []
+    yield* Progress.showOrLogLine(Effect.succeed(explaining))
+    // The finding stands even if this run cannot be made.
+    const run = Effect.orElseSucceed(subject.runChallenge(challenge), () => undefined)
+    const outcome = yield* Exploration.within(shrinkMs, run)
+    return outcome === undefined ? [] : CauseText.formatChallenge(challenge, { ...outcome, isRealTime })
+  }, Effect.scoped)
+  const printChallenge = Effect.fnUntraced(function* (challenge: Challenge | undefined, log: typeof Console.log) {
+    for (const text of yield* tryChallenge(challenge))
+      yield* log(["", ...Terminal.wrap(text, Terminal.terminalWidth)].join("\n"))
+  })
+  /** An error is printed only when the command ends. So if a challenge is still to run, the details go ahead of it. */
+  const endWithoutResult = Effect.fnUntraced(function* (summary: string, details: string, challenge?: Challenge) {
+    if (challenge === undefined) return yield* new Process.NoResult({ message: details })
+    yield* Console.error(details)
+    yield* printChallenge(challenge, Console.error)
+    return yield* new Process.NoResult({ message: summary })
   })
 
+  yield* Effect.onInterrupt(findAndShrink, printPartial)
   const result = current()
-  if (result === undefined) return yield* Effect.as(endWithoutFinding, state.tally)
-  const command = yield* print(result)
+  if (result === undefined) {
+    yield* Effect.catchTag(endWithoutFinding, "NoResult", ({ message }) =>
+      endWithoutResult("a run stays in doubt", message, explanationOfDoubted?.challenge)
+    )
+    return state.tally
+  }
+  const challenge = result.explanation?.challenge
+  // If even the first run cannot be made, the program is the cause, and no script would help.
+  if (!result.failure.hasRun && (result.index === 0 || state.tally.requests === 0)) {
+    const hint = yield* subject.adviseOnStart ?? Effect.undefined
+    const why = CauseText.formatWhy(result.failure, result.explanation)
+    const details = [...why, ...(hint === undefined ? [] : [`hint: ${hint}`])].join("\n")
+    return yield* endWithoutResult("a node does not start", details, challenge)
+  }
+  const challengeNotes = isJson ? yield* Effect.onInterrupt(tryChallenge(challenge), printPartial) : []
+  const command = yield* print({ ...result, challengeNotes })
   if (folder !== undefined) {
     const { script } = result.shrunk.smallest
     yield* subject.writeRun(script, folder, command)
@@ -366,6 +396,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
     yield* writeScript(script, folder)
     yield* Console.error(`The page of the run: ${folder}/index.html`)
   }
+  if (!isJson) yield* Effect.onInterrupt(printChallenge(challenge, Console.log), () => Process.markFailed)
   if (!result.failure.hasRun) return yield* new Process.NoResult({ message: "a node does not start" })
   return yield* new RunFailed({ message: "a run fails" })
 })

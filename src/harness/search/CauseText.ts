@@ -15,6 +15,8 @@ export interface Explanation {
   readonly text: string
   /** Whether it is printed before the evidence. */
   readonly isFirst: boolean
+  /** The challenge that lacks the named condition. Its command may show more. */
+  readonly challenge?: Challenge
 }
 
 /** A run of the command of a challenge. */
@@ -72,13 +74,11 @@ const formatCondition = ({ changed, condition, failing, passing }: Cause, failur
   const flags = changed.map((one) => words[one].flag).join(" ")
   const settings = `${changed.length === 1 ? words[condition].text : "other settings"} (${flags})`
   const run = `a run of ${passing.time_limit / 1000} s at ${words.rate.text}`
-  return isWrongAnswer(failure)
-    ? `This wrong answer is exposed by ${exposing}. With ${settings} it stayed hidden in ${run}, which is no cure.`
-    : `It ${isConfirmed(failure) ? "fails" : "goes wrong"} with ${exposing}. With ${settings} it passed ${run}.`
+  return `It ${isConfirmed(failure) ? "fails" : "goes wrong"} with ${exposing}. With ${settings} it passed ${run}.`
 }
 
 /** Only a pass cites the challenge. A wrong answer or a crash is told too; a timeout may be that of a slow tester. */
-const formatChallenge = (
+export const formatChallenge = (
   challenge: Challenge,
   { failure, isInconclusive, isRealTime }: ChallengeRun
 ): ReadonlyArray<string> => {
@@ -91,12 +91,11 @@ const formatChallenge = (
     : []
 }
 
-/** Names the condition of a failure. A wrong answer is a bug under any condition, so its evidence comes first. */
-export const explainCause = (cause: Cause, failure: Failure, run?: ChallengeRun): Explanation => ({
-  text: [formatCondition(cause, failure), ...(run === undefined ? [] : formatChallenge(cause.challenge, run))].join(
-    " "
-  ),
-  isFirst: !isWrongAnswer(failure)
+/** Names the condition of a failure. A run that passes does not excuse a wrong answer, so its evidence comes first. */
+export const explainCause = (cause: Cause, failure: Failure): Explanation => ({
+  text: formatCondition(cause, failure),
+  isFirst: !isWrongAnswer(failure),
+  challenge: cause.challenge
 })
 
 /** Says that a shrunk run has passed with a longer quiet period. */

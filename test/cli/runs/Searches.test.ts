@@ -43,7 +43,8 @@ const search = Effect.fnUntraced(
       })
     )
     const error = yield* Effect.raceFirst(failed, Effect.as(interruption, undefined))
-    return { error, saved: yield* parse(yield* fs.readFileString(`${folder}/script.json`)) }
+    const file = `${folder}/script.json`
+    return { error, saved: (yield* fs.exists(file)) ? yield* parse(yield* fs.readFileString(file)) : undefined }
   },
   Effect.provide(NodeServices.layer),
   TestClock.withLive
@@ -163,15 +164,17 @@ it.effect("a search without a failure shows each kind of warning once", () =>
 /** What a search prints of a counter that fails in this way whenever there is latency. */
 const searchCounter = Effect.fnUntraced(function* (
   found: Partial<Failure>,
-  challenge: Effect.Effect<Outcome | undefined>
+  challenge: Effect.Effect<Outcome | undefined>,
+  isJson: boolean = false,
+  interruption: Effect.Effect<void> = Effect.never
 ) {
   const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", requests: [], latency })
   const trial = (one: Script) =>
     Effect.succeed(
       outcomeOf(one.latency === 50 ? { ...failure, ...found, evidence: ["EVIDENCE"], script: one } : undefined)
     )
-  const options = { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }), isJson: false, shrinkMs: 60_000 }
-  yield* search({ trial }, Infinity, Effect.never, options, challenge)
+  const options = { scriptOf: () => draw({}), conditions: () => ({ fixed: {}, draw }), isJson, shrinkMs: 60_000 }
+  yield* search({ trial }, Infinity, interruption, options, challenge)
   return (yield* TestConsole.logLines).join()
 })
 
@@ -179,8 +182,60 @@ const tooSlow = { ...failure, kind: "final-read-failed: timeout" }
 
 it.effect("a search cites the challenge once its command has passed", () =>
   Effect.map(searchCounter(tooSlow, Effect.succeed(outcomeOf())), (text) =>
-    assertMentions(text, "--latency 0", "challenge 4", "--rate 100", "--nemesis partition", "EVIDENCE")
+    assertMentions(text, "--latency 0", "EVIDENCE", "challenge 4", "--rate 100", "--nemesis partition")
   )
+)
+
+it.effect("the JSON of a search is one object, whose cause cites the challenge", () =>
+  Effect.map(searchCounter({}, Effect.succeed(outcomeOf()), true), (text) =>
+    assertMentions(JSON.parse(text).cause, "--latency 0", "challenge 4")
+  )
+)
+
+const printed = Effect.map(Effect.all([TestConsole.logLines, TestConsole.errorLines]), (lines) => lines.join())
+
+it.effect.each<{ what: string; found: Partial<Failure>; facts: ReadonlyArray<string>; tag: string }>([
+  { what: "a failure", found: {}, facts: ["script.json", "index.html"], tag: "RunFailed" },
+  { what: "a run in doubt", found: { isDoubtful: true }, facts: ["script.json"], tag: "NoResult" },
+  { what: "a node that does not start", found: { hasRun: false, cause: "exit" }, facts: [], tag: "NoResult" }
+])("a search shows $what before it runs the challenge", ({ facts, found, tag }) =>
+  Effect.gen(function* () {
+    const draw = ({ latency = 50 }): Script => ({ ...script, workload: "g-counter", requests: [], latency })
+    const wrong = { ...failure, ...found, evidence: ["EVIDENCE"] }
+    const trial = (one: Script) => Effect.succeed(outcomeOf(one.latency === 50 ? { ...wrong, script: one } : undefined))
+    const options = {
+      scriptOf: () => draw({}),
+      conditions: () => ({ fixed: {}, draw }),
+      isJson: false,
+      shrinkMs: 60_000
+    }
+    const challenge = Effect.map(printed, (text) => {
+      assertMentions(text, "EVIDENCE", "--latency 0", ...facts)
+      return outcomeOf()
+    })
+    const workers = { trial, guard: { trial, recheck: () => Effect.undefined } }
+    const { error } = yield* search(workers, 60_000, Effect.never, options, challenge)
+    assert.strictEqual(error?._tag, tag)
+    assertMentions(yield* printed, "challenge 4", "real time")
+  })
+)
+
+it.effect.each([false, true])("an interrupted challenge leaves one finding and exit code 1 (JSON: %s)", (isJson) =>
+  Effect.gen(function* () {
+    yield* Effect.addFinalizer(() => Effect.sync(() => (process.exitCode = undefined)))
+    process.exitCode = undefined
+    const isRunning = yield* Deferred.make<void>()
+    const challenge = Effect.andThen(Deferred.succeed(isRunning, undefined), Effect.never)
+    const text = yield* searchCounter({}, challenge, isJson, Deferred.await(isRunning))
+    assert.deepStrictEqual([text.match(/EVIDENCE/g)?.length, process.exitCode], [1, 1])
+  })
+)
+
+it.effect("a search says which run passed without the condition, and claims neither cure nor concealment", () =>
+  Effect.map(searchCounter({ category: "safety" }, Effect.undefined), (text) => {
+    assertMentions(text, "fails", "50 ms", "--latency 0", "passed a run")
+    assert.notMatch(text, /cure|hid|expose/)
+  })
 )
 
 it.effect.each([
