@@ -5,8 +5,9 @@ import { randomUUID } from "node:crypto"
 import { once } from "node:events"
 import { readFile } from "node:fs/promises"
 import { createServer, get, type RequestOptions } from "node:http"
-import { BlockList, connect, isIP } from "node:net"
+import { BlockList, connect, isIP, type Socket } from "node:net"
 import { tmpdir } from "node:os"
+import { runInNewContext } from "node:vm"
 import { assert, it, vi } from "@effect/vitest"
 import * as Deferred from "effect/Deferred"
 import * as Effect from "effect/Effect"
@@ -23,6 +24,8 @@ import { Transport } from "../../src/node/runtime/transport/Transport.ts"
 import { join, type NodeMap } from "../../src/promises.ts"
 import * as StandaloneTransport from "../../src/service/StandaloneTransport.ts"
 import { freePort } from "../nats/Servers.ts"
+
+const recipe = await readFile(new URL("../../docs/examples/map/blocklist.ts", import.meta.url), "utf8")
 
 it("the blocklist refuses an address until it is unblocked, or its time is over", async ({ onTestFinished }) => {
   const { close, map } = await join({ standalone: true })
@@ -114,13 +117,86 @@ it("the guard serves a Unix socket, takes a proxy's word, and lets exempt networ
   const server = createServer(listener).listen(socketPath)
   onTestFinished(() => void server.close())
   onTestFinished(close)
-  const clients = [{}, { from: "10.0.0.1" }, { from: "::ffff:10.1.0.1" }, { from: "10.0.0.1:80" }]
+  const clients = [{}, { from: "10.0.0.1" }, { from: "::ffff:10.1.0.1" }, { from: "unknown" }]
   assert.deepStrictEqual(
     await Promise.all(clients.map((headers) => statusOf({ headers, socketPath }))),
     [200, 403, 200, 400]
   )
   assert.throws(() => guard(map, listener, { neverBlocked: ["10.0.0.0/33"] }), "10.0.0.0/33")
 })
+
+it.for([
+  [403, ["192.0.2.7:50123", "[::ffff:192.0.2.7]:1", "[2001:db8::7]:443", "[2001:db8::7]", "2001:db8::7"]],
+  [200, ["198.51.100.1:50123", "192.0.2.1:80", "[2001:db8::8]:7", "2001:db8::7:443"]],
+  [400, ["", ":80", "192.0.2.7:", "192.0.2.7:http", "192.0.2:80", "example.com:80", "[2001:db8::7", "[]:80"]]
+] as const)("the guard answers %d if a gateway forwards one of %j", async ([status, clients], { onTestFinished }) => {
+  const { close, map } = await join({ standalone: true })
+  await Promise.all(["192.0.2.0/24", "2001:db8::7"].map((address) => block(map, address, "abuse", "1 hour")))
+  const listener = guard(map, (_, response) => response.end(), {
+    neverBlocked: ["192.0.2.1"],
+    addressOf: ({ headers }) => headers.from
+  })
+  const socketPath = `${tmpdir()}/${randomUUID()}`
+  const server = createServer(listener).listen(socketPath)
+  onTestFinished(() => void server.close())
+  onTestFinished(close)
+  for await (const from of clients) {
+    assert.strictEqual(await statusOf({ headers: { from }, socketPath }), status, from)
+    if (status === 403) assert.isTrue(await follow(map)(from), from)
+  }
+})
+
+it("the recipe's lines for WebSockets accept only a client that is known not to be blocked", async ({
+  onTestFinished
+}) => {
+  const { close, map } = await join({ standalone: true })
+  const [host, port] = ["127.0.0.1", await Effect.runPromise(freePort)]
+  const server = createServer().listen(port, host)
+  onTestFinished(() => void server.close())
+  onTestFinished(close)
+  const accept = vi.fn<(request: unknown, socket: Socket) => void>((_, socket) => socket.end())
+  const lines = / \* +const isBlocked = .*?\n \*\n/s.exec(recipe)?.[0] ?? assert.fail("the recipe has no such lines")
+  runInNewContext(lines.replaceAll(/^ \*/gm, ""), { accept, follow, map, server })
+  await once(server, "listening")
+  const request = "GET / HTTP/1.1\r\nHost: a\r\nConnection: Upgrade\r\nUpgrade: websocket\r\n\r\n"
+  const isAccepted = async (afterWrite: "resetAndDestroy" | "resume" = "resume"): Promise<boolean> => {
+    accept.mockClear()
+    const client = connect(port, host, () => client.write(request, () => client[afterWrite]()))
+    await new Promise((resolve) => server.once("connection", (socket) => socket.on("close", resolve)))
+    return accept.mock.calls.length > 0
+  }
+
+  assert.isTrue(await isAccepted())
+  await block(map, host, "abuse", "1 hour")
+  assert.deepStrictEqual([await isAccepted(), await isAccepted("resetAndDestroy")], [false, false])
+  await unblock(map, host)
+  await close()
+  assert.isFalse(await isAccepted())
+})
+
+it.for([
+  "list/drop/192.0.2.7",
+  "list/drop/192.0.2.0/24",
+  "drop/2001:db8::7",
+  "list/drop-192.0.2.7",
+  "list-2001:db8::7"
+])(
+  "the blocklist warns once of keys like block/%s, and of no key that it can use",
+  async (name, { onTestFinished }) => {
+    const { close, map } = await join({ standalone: true })
+    const warn = vi.spyOn(console, "warn").mockReturnValue()
+    onTestFinished(() => warn.mockRestore())
+    onTestFinished(close)
+    const usable = ["192.0.2.9", "list/10.0.0.0/8", "list/2001:DB8::9", "::/8", "list/example.com", "a@example.com"]
+    await Promise.all(usable.map((one) => map.put(`block/${one}`, true)))
+    assert.isTrue(await follow(map)("example.com"))
+    assert.isEmpty(warn.mock.calls)
+    await Promise.all([name, `${name}0`].map((one) => map.put(`block/${one}`, true)))
+    await follow(map)("192.0.2.7")
+    assert.lengthOf(warn.mock.calls, 1)
+    assert.include(warn.mock.calls.join(), `block/${name}`)
+  }
+)
 
 it.for([
   ["192.0.2.7", ["192.0.2.7", "::FFFF:192.0.2.7", "0:0:0:0:0:ffff:c000:207", "192.0.2.7/32"]],
@@ -155,7 +231,6 @@ it.for([
 it("a list that the recipe's command imports does not shorten a block by hand", async ({ onTestFinished }) => {
   const { close, map } = await join({ standalone: true })
   onTestFinished(close)
-  const recipe = await readFile(new URL("../../docs/examples/map/blocklist.ts", import.meta.url), "utf8")
   const key = `${/--prefix (\S+)/.exec(recipe)?.[1]}192.0.2.7`
   await map.put(key, true)
   assert.isTrue(await follow(map)("192.0.2.7"))

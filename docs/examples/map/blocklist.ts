@@ -5,7 +5,18 @@
  *     const { map } = await join({ cluster: "shop", data: "/var/lib/shop" })
  *     await block(map, "203.0.113.9", "abuse", "1 hour")
  *     const neverBlocked = ["127.0.0.0/8", "::1", "10.0.0.0/8"]
- *     createServer(guard(map, (_, response) => response.end("welcome\n"), { neverBlocked })).listen(3000)
+ *     const server = createServer(guard(map, (_, response) => response.end("hello\n"), { neverBlocked })).listen(3000)
+ *
+ * A WebSocket begins with an `upgrade`, which never reaches `guard`. Check it before you `accept` it: with ws, set
+ * `noServer` and call `handleUpgrade`. If your guard has `addressOf` or `neverBlocked`, apply them here too.
+ *
+ *     const isBlocked = follow(map)
+ *     server.on("upgrade", async (request, socket, head) => {
+ *       socket.on("error", () => socket.destroy()) // Otherwise a client's reset would end the process.
+ *       const address = request.socket.remoteAddress
+ *       if (address === undefined || (await isBlocked(address).catch(() => true))) socket.destroy()
+ *       else accept(request, socket, head)
+ *     })
  *
  * A published list is loaded by `import`; try it with `--dry-run` first. Run this every day, on one machine: it renews
  * what is still listed, and the rest expires. If the download fails, is empty or is no list, nothing is written and the
@@ -22,7 +33,7 @@ import type { NodeMap, SharedMap } from "maelstrom-gossip/promises"
 
 const prefix = "block/"
 
-/** Lists have keys of their own, so that their TTL never replaces that of a block by hand. */
+/** All lists share this prefix, so that their TTL never replaces that of a block by hand. */
 const listPrefix = "block/list/"
 
 const addressIn = (key: string): string => key.slice((key.startsWith(listPrefix) ? listPrefix : prefix).length)
@@ -50,6 +61,12 @@ const normalize = (text: string): string => {
   if (bits === 8 * address.toByteArray().length) return address.toString()
   const family = address.kind() === "ipv4" ? ipaddr.IPv4 : ipaddr.IPv6
   return `${family.networkAddressFromCIDR(network.join("/")).toString()}/${bits}`
+}
+
+/** Some gateways forward `192.0.2.7:50123` or `[2001:db8::7]:50123`. The last group of bare IPv6 is no port. */
+const withoutPort = (text: string): string => {
+  const [, host = ""] = /^\[(.+)\](?::\d+)?$/.exec(text) ?? /^(.+\.\d+):\d+$/.exec(text) ?? []
+  return isIP(host) === 0 ? text : host
 }
 
 /** The family and the leading bits of a network or an address, as a text. */
@@ -103,6 +120,18 @@ class Networks {
   }
 }
 
+const warnedMaps = new WeakSet<NodeMap>()
+
+/** Warns of a key such as `block/list/drop/192.0.2.7`. It does so once, because a list has thousands. */
+const warnIfUnusable = (map: NodeMap, key: string): void => {
+  const address = addressIn(key)
+  // `follow` also finds domains and e-mail addresses, as they are written.
+  const isName = !/[/:]|\.\d+$/.test(address)
+  if (warnedMaps.has(map) || isName || isIP(address) !== 0 || parse(address) !== undefined) return
+  warnedMaps.add(map)
+  console.warn(`Keys like ${key} block nobody: only an address or a network may follow ${prefix} or ${listPrefix}`)
+}
+
 /**
  * Returns whether an address is blocked. While the node is not current, a block that expires may have been renewed
  * elsewhere. So the last good state holds: such a block stays until the node is current again.
@@ -116,7 +145,9 @@ export const follow = (map: NodeMap): ((address: string) => Promise<boolean>) =>
     if (address.includes("/") || address !== normalize(address)) networks.count(address, change)
   }
   const add = (key: string) => {
-    if (!blocks.has(key)) count(key, 1)
+    if (blocks.has(key)) return
+    warnIfUnusable(map, key)
+    count(key, 1)
     blocks.add(key)
   }
   const remove = (key: string) => {
@@ -143,7 +174,7 @@ export const follow = (map: NodeMap): ((address: string) => Promise<boolean>) =>
   return async (address) => {
     // The first requests wait for the existing keys, or they would slip past the networks among them.
     await loaded
-    const normal = normalize(address)
+    const normal = normalize(withoutPort(address))
     return (
       (await map.get(prefix + normal)) !== undefined ||
       (!isCurrent && blocks.has(prefix + normal)) ||
@@ -157,8 +188,9 @@ export interface GuardOptions {
   /** Networks that never get 403, such as your probes. Some lists have all private networks. Default: none. */
   readonly neverBlocked?: ReadonlyArray<string>
   /**
-   * The client's address behind a proxy. Default, and if it returns undefined: the address of the connection. Clients
-   * can send any header, so let only your proxy reach the server, and take only what that has appended:
+   * The client's address behind a proxy, with or without a port. Default, and if it returns undefined: the address of
+   * the connection. Clients can send any header, so let only your proxy reach the server, and take only what that has
+   * appended:
    *
    *     addressOf: (request) => request.headers["x-forwarded-for"]?.toString().split(",").at(-1)?.trim()
    */
@@ -179,11 +211,11 @@ export const guard = (map: NodeMap, next: RequestListener, options: GuardOptions
   const isBlocked = follow(map)
   return (request, response) => {
     if (hasHungUp(request.socket)) return response.destroy()
-    const address = options.addressOf?.(request) ?? request.socket.remoteAddress
-    if (address !== undefined && isIP(address) === 0) return response.writeHead(400).end()
-    return isBlocked(address ?? "").then(
-      (blocked) =>
-        blocked && !exempt.contains(address ?? "") ? response.writeHead(403).end() : next(request, response),
+    const client = options.addressOf?.(request) ?? request.socket.remoteAddress
+    const address = withoutPort(client ?? "")
+    if (client !== undefined && isIP(address) === 0) return response.writeHead(400).end()
+    return isBlocked(address).then(
+      (blocked) => (blocked && !exempt.contains(address) ? response.writeHead(403).end() : next(request, response)),
       // The node has left its cluster.
       () => response.writeHead(503).end()
     )
