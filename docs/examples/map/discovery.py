@@ -19,6 +19,14 @@ SIDECAR = os.environ.get("GOSSIP_URL", "http://127.0.0.1:8080")
 opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))  # not through $http_proxy
 
 
+def detail_of(error):
+    """The sidecar explains an error in JSON. A proxy may send anything."""
+    try:
+        return json.load(error)["detail"]
+    except (ValueError, KeyError, TypeError):
+        return str(error)
+
+
 def events(method, path, body=None):
     """Yields the events of one connection. It pauses at the end, so that the caller can reconnect."""
     request = urllib.request.Request(SIDECAR + path, body, method=method)
@@ -29,8 +37,11 @@ def events(method, path, body=None):
                 if line.startswith(b"data:") and line.endswith(b"\n"):
                     yield json.loads(line[5:])
     except urllib.error.HTTPError as error:
-        if error.code != 503:
-            raise RuntimeError(json.load(error)["detail"]) from None
+        # A proxy answers 502 or the like while the sidecar restarts. 507 means that an announcement does not fit.
+        is_transient = error.code in (408, 429) or (error.code >= 500 and error.code != 507)
+        if not is_transient:
+            raise RuntimeError(detail_of(error)) from None
+        print(f"sidecar: {error}", file=sys.stderr)
     except (OSError, http.client.HTTPException) as error:
         print(f"sidecar: {error}", file=sys.stderr)
     time.sleep(1)
