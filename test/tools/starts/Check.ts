@@ -84,6 +84,7 @@ export const check = (index: number) => {
     name: `n${at}`,
     kind,
     machine: new Cluster.Machine(journals[kind], kind === "damaged"),
+    hasSentPage: false,
     /** When it last answered a read, and for how long it has been behind while ready, and while current. */
     answeredMs: 0,
     outdoneMs: 0,
@@ -97,12 +98,12 @@ export const check = (index: number) => {
     const reason = State.readiness(machine.state).reason ?? "current"
     if (!problems.has(rule)) problems.set(rule, `${name} at ${elapsedMs()} ms, ${machine.keyCount} keys: ${reason}`)
   }
-  const sizes = () => nodes.flatMap(({ kind }) => syncedKeys[kind] ?? [])
+  const sizes = (of = nodes) => of.flatMap(({ kind }) => syncedKeys[kind] ?? [])
   const isNew = () => nodes.every(({ kind }) => holdsNothing(kind))
   /** A running node that says goodbye in a transfer owes its keys to the others. */
   const handsOver =
     fault === "goodbye" && phase.endsWith("transfer") && kinds.slice(1).some((kind) => kind !== "damaged")
-  /** Otherwise its keys cease to count when its peers can know that they are gone: by its goodbye, or its restart. */
+  /** Otherwise it counts as `none` once its goodbye or its restart shows that its keys are gone. */
   const writeOffLostKeys = () => {
     if (!isRunning(faulty.kind) || heal === undefined || handsOver) return
     if (faulty.machine.starts > 1 || (fault === "goodbye" && !faulty.machine.isLegacy)) faulty.kind = "none"
@@ -116,7 +117,9 @@ export const check = (index: number) => {
    */
   const onServing = (node: typeof faulty, shownCount: number) => {
     writeOffLostKeys()
-    if (isNew() || isExcused || shownCount >= Math.min(keyCount, ...sizes())) return
+    // A keyless node explains an empty answer only at itself, or once somebody has pulled from it.
+    const origins = nodes.filter((other) => syncedKeys[other.kind] !== 0 || other === node || other.hasSentPage)
+    if (isNew() || isExcused || shownCount >= Math.min(keyCount, ...sizes(origins))) return
     const holders = nodes.filter(({ kind }) => kind in syncedKeys || kind === "damaged")
     isExcused =
       holders.every(isUnreachable) &&
@@ -146,6 +149,7 @@ export const check = (index: number) => {
         answered.add(node.machine)
         onServing(node, node.machine.keyCount)
       }
+      if (node !== undefined) node.hasSentPage ||= text.includes('"gossip_page"')
       if (elapsedMs() < 0 || !text.includes('"put"') || (src !== "n0" && dest !== "n0")) return
       if (++pages === (phase === "early-transfer" ? 1 : 7) && phase.endsWith("transfer")) cluster.time.after(0, begin)
     }

@@ -41,7 +41,7 @@ export class Machine {
   hasRead = false
   /** The nodes that it has heard while they knew that they had data. Without a disk, it forgets them with its process. */
   readonly heard = new Set<string>()
-  readonly warnings: Array<string> = []
+  snapshotSources: ReadonlyArray<Journal.SnapshotSource> = []
   readonly journal: Array<Journal.Entry> | undefined
   readonly isDamaged: boolean
 
@@ -118,12 +118,15 @@ export const make = (
   const keeperOf = (machine: Machine, records: Array<Journal.Entry>): Journal.Keeper => ({
     note: (entries) => void records.push(...entries),
     synced: Effect.void,
+    enableCompaction: (sources) => void (machine.snapshotSources = sources),
     open: Effect.fnUntraced(function* (node, initial, restore) {
       const replayed = records.reduce((state, record) => restore(state, record), initial)
       machine.hasRead = hasData(records)
       yield* Effect.sleep(machine.hasRead ? replayMs : 1)
       if (!machine.isDamaged) return replayed
-      time.after(0, () => restart(node))
+      // A journal that fails interrupts its node.
+      time.after(0, () => leave(node))
+      time.after(restartMs, () => start(node))
       return yield* Effect.never
     })
   })
@@ -137,10 +140,7 @@ export const make = (
     clock: (_, gate) => time.clock(gate),
     observe: (node) => (_, turn, after) => {
       machineOf(node).state = after
-      for (const action of turn.actions) {
-        if (action._tag === "Defect") defects.push(`${node}: ${action.thrown}`)
-        if (action._tag === "Log" && action.level === "Warn") machineOf(node).warnings.push(action.text)
-      }
+      for (const action of turn.actions) if (action._tag === "Defect") defects.push(`${node}: ${action.thrown}`)
     },
     disks: (node) => {
       const machine = machineOf(node)

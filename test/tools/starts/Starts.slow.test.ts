@@ -10,3 +10,18 @@ const sample = Effect.runSync(Random.withSeed(Random.shuffle(all.keys()), 1)).sl
 it.each(sample)("in start %i, no node denies keys or stays out of service with the data", (index) => {
   assert.deepStrictEqual(check(index).problems, [])
 })
+
+const checkInDiscovery = (kinds: string, fault: string) =>
+  check(all.findIndex((start) => start.kinds.join() === kinds && start.fault === fault && start.phase === "discovery"))
+
+const cells = ["keyless", "running-keyless", "running", "complete", "running-legacy"].flatMap((kind) =>
+  ["goodbye", "killed"].map((fault) => ({ kind, fault }))
+)
+
+it.each(cells)("joiners wait for a $kind node ($fault) only if its data can come back", ({ fault, kind }) => {
+  assert.deepStrictEqual(checkInDiscovery(`${kind},none,empty`, fault), { problems: [], isExcused: false })
+})
+
+it("new nodes deny no key while a healthy disk is being replayed", () => {
+  assert.deepStrictEqual(checkInDiscovery("none,none,complete", "no-room"), { problems: [], isExcused: false })
+})

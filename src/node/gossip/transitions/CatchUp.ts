@@ -3,8 +3,8 @@
  *
  * The first catch-up in a node's life includes its **initial sync**. That ends when the node has all of a peer whose
  * own has ended, or has pulled from every node of which it has heard that it has data: from none, if the cluster is
- * new. Only an operator can know whether a lost source will return, so no timeout ends it. But a source without a disk
- * that says goodbye is not lost: its data cannot come back.
+ * new. Only an operator can know whether a lost source will return, so no timeout ends the wait for it. But a source
+ * without a disk that says goodbye is not lost: its data cannot come back.
  */
 import * as Arr from "effect/Array"
 import type { NodeId } from "../../protocol/Message.ts"
@@ -61,12 +61,13 @@ const updateSources = (state: State, added: ReadonlyArray<NodeId>, removed: Read
 /** The set and the map warn of the same event. With a topic, the node logs it once. */
 const warn = (topic: string, text: string): Note => ({ _tag: "Note", level: "Warn", topic, text })
 
-/** A source that departs may have handed its data to a peer, so the node pulls from all of them again. */
+/** A source that departs may have handed its data to a peer, so what was pulled from those no longer suffices. */
 const noteDepartures = (state: State, previous: Link | undefined): Step => {
   const departed = Arr.difference(state.link?.departedSources ?? [], previous?.departedSources ?? [])
   if (state.initialSync.isDone || departed.length === 0) return [state, []]
   const text = `${shortList(departed)} left without a disk during the initial sync of this node`
-  return [restart(state), [warn("departed source", `${text}: keys and values that no other node has may be missing`)]]
+  const next = updateSources(restart(state), [...(state.link?.sources ?? [])], [])
+  return [next, [warn("departed source", `${text}: keys and values that no other node has may be missing`)]]
 }
 
 /** With repair turned off, a node pulls only to look for room, and for its initial sync. */
@@ -94,7 +95,8 @@ export const onMembers = (state: State, previous: Link | undefined, env: Env): S
   for (const [peer, { process }] of state.link?.peers ?? []) {
     if ((previous?.peers?.get(peer)?.process ?? process) !== process) restarts.set(peer, (restarts.get(peer) ?? 0) + 1)
   }
-  return noteDepartures(noteSources(change(state, { restarts }), previous, env), previous)
+  const [next, warnings] = noteDepartures(change(state, { restarts }), previous)
+  return [noteSources(next, previous, env), warnings]
 }
 
 /** A peer in a crash loop is never silent for long, and may yet never answer. */
@@ -157,8 +159,7 @@ export const onPage = (before: State, page: Page, peer: NodeId, { self }: Env): 
   const { failed, pulled } = before.catchUp ?? start
   // Repair with a peer from which it has pulled already says nothing of those that are left.
   const state = change(before, { failed: pulled.includes(peer) ? failed : [], backoffExponent: 0 })
-  if (isSenderSynced(state, page, peer))
-    return change(updateSources(state, page.digest.count > 0 ? [peer] : [], []), { hasLostSources: false })
+  if (isSenderSynced(state, page, peer)) return change(updateSources(state, [peer], []), { hasLostSources: false })
   return updateSources(state, Arr.difference(Arr.fromNullishOr(page.source), [self, ...pulled]), [])
 }
 
@@ -169,7 +170,8 @@ export const onPage = (before: State, page: Page, peer: NodeId, { self }: Env): 
 export const onTimeout = (state: State, peer: NodeId, env: Env): State => {
   const { catchUp: { backoffExponent, failed } = start, initialSync, link } = state
   const expectsNoData = link?.isDiscovered === true && link.sources === undefined && initialSync.sources.length === 0
-  const isDone = expectsNoData && peersLeft(state, env).every((other) => failed.includes(other))
+  const isAbsent = (other: NodeId): boolean => failed.includes(other) && link?.peers?.get(other)?.current !== true
+  const isDone = expectsNoData && link.isIsolated !== true && peersLeft(state, env).every(isAbsent)
   const next = isDone ? update(state, { initialSync: InitialSync.done }) : state
   return change(next, { failed: [...Arr.difference(failed, [peer]), peer], backoffExponent: backoffExponent + 1 })
 }

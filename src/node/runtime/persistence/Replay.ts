@@ -45,8 +45,9 @@ const makeReplayer = ({ parts }: Resolved, { onStoredData }: Transport["Service"
   }
   let [hasRecords, hasReported] = [false, false]
   const reportData = (): void => {
-    if (hasRecords && !hasReported) onStoredData?.()
+    if (!hasRecords || hasReported) return
     hasReported = true
+    onStoredData?.()
   }
   return {
     reportData,
@@ -98,7 +99,7 @@ export const replay = Effect.fnUntraced(function* (
 ) {
   const { apply, finish, reportData } = makeReplayer(resolved, transport)
   const open = journal.open<State>(node, { ...(yield* Ref.get(state)), initialSync: undefined }, apply)
-  // A damaged journal may have data behind its last readable record.
+  // A damaged journal interrupts its node, and may have data behind its last readable record.
   const replayed = finish(yield* Effect.onError(open, () => Effect.sync(reportData)))
   yield* Ref.set(state, replayed)
   const sources = snapshotSources(state, resolved)

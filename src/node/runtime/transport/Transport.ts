@@ -102,7 +102,7 @@ export class Transport extends Context.Service<
      */
     readonly onHealth?: (health: Health, components: ReadonlyArray<string>) => void
     /**
-     * Called when the replay of the journal first finds data, or breaks off before it can tell. Peers can then be told
+     * Called when the replay of the journal first finds data, or breaks off after a record. Peers can then be told
      * to wait for this node.
      *
      * @since 0.7.0

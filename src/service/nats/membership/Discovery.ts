@@ -4,6 +4,7 @@
  */
 import type { NodeId } from "../../../node/protocol/Message.ts"
 import * as Members from "./Members.ts"
+import type { Message } from "./Messages.ts"
 
 /** The evidence, since the last connect, of whether other nodes are running. */
 export interface Discovery {
@@ -42,17 +43,16 @@ export const onNoResponders = (discovery: Discovery, members: Members.Members): 
 
 /**
  * A node says that it is starting. Neither a new process nor a name that comes late renews the wait, or a crash loop
- * would make it endless. A source may come late, because the initial sync waits for that anyway.
+ * would make it endless. A node with data may come late: journals are kept by name, so a new name has none.
  */
 export const onStarting = (
   discovery: Discovery,
   node: NodeId,
-  process: string | undefined,
-  isSource: boolean
+  { has_data, process }: typeof Message.cases.starting.Type
 ): Discovery => {
   const { isFirst, rounds, starting } = discovery
   const known = starting.get(node)
-  const renews = known === undefined ? isSource || rounds < roundsFor.stall : known.process === process
+  const renews = known === undefined ? has_data !== false || rounds < roundsFor.stall : known.process === process
   if (!isFirst || !renews) return discovery
   return { ...discovery, starting: new Map(starting).set(node, { process, round: rounds }) }
 }

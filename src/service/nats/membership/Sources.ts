@@ -17,27 +17,28 @@ const set = (state: State, node: NodeId, source: Source | undefined): State => {
 const add = (state: State, node: NodeId, process: string | undefined): State =>
   state.sources.has(node) && state.sources.get(node)?.process === process
     ? state
-    : set(state, node, { process, hasDeparted: false })
+    : set(state, node, { process, hasLeftWithoutDisk: false })
 
-const onGoodbye = (state: State, node: NodeId, { durable, has_data, initial_sync_done, process }: Gone): State => {
-  if (has_data !== true || initial_sync_done !== true) return state
+const onGoodbye = (state: State, node: NodeId, { durable, has_data, process }: Gone): State => {
+  if (has_data !== true) return state
   // Its first write may have come after its last heartbeat.
   if (durable !== false) return add(state, node, process)
   // Another process of that name may have a disk.
   const known = state.sources.get(node)
-  if (known?.hasDeparted === false && known.process !== process) return state
-  return set(state, node, { process, hasDeparted: true })
+  if (known?.hasLeftWithoutDisk === false && known.process !== process) return state
+  return set(state, node, { process, hasLeftWithoutDisk: true })
 }
 
 /** Takes note of what a message says of its sender's data. A node that is too old to say may have some. */
 export const onMessage = (state: State, from: NodeId, given: Message): State => {
-  if (state.own.initial_sync_done === true) return state
+  // During its replay, a node does not know yet whether its initial sync is done.
+  if (given.type === "gone" && state.own.initial_sync_done !== true) return onGoodbye(state, from, given)
+  if (state.own.initial_sync_done !== false) return state
   const message = given.type === "who" ? given.from : given
-  if (message?.type === "gone") return onGoodbye(state, from, message)
   if (message?.type !== "here" && message?.type !== "starting") return state
   // A fellow joiner is heard as a new source when its own initial sync ends, and is pulled from again.
   if (message.type === "here" && message.initial_sync_done === false)
-    return state.sources.get(from)?.hasDeparted === false ? set(state, from, undefined) : state
-  // A denial removes no source: it may be older than the first write, or than the replay.
+    return state.sources.get(from)?.hasLeftWithoutDisk === false ? set(state, from, undefined) : state
+  // `has_data: false` removes no source: it may be older than the first write, or than the replay.
   return message.has_data === false ? state : add(state, from, message.process)
 }

@@ -41,8 +41,7 @@ export interface Suspect {
 /** The process that was last heard to have data under some name. */
 export interface Source {
   readonly process: string | undefined
-  /** Whether it has said goodbye without a disk. */
-  readonly hasDeparted: boolean
+  readonly hasLeftWithoutDisk: boolean
 }
 
 /** The state of the protocol at one node. */

@@ -42,8 +42,8 @@ export const summarize = (state: State, nowMs: number): Summary => {
       peers.flatMap(([name, { current, stale }]) => (current === false || stale === true ? [] : [name]))
     ),
     awaited: Discovery.awaited(discovery, members),
-    sources: new Set([...sources].flatMap(([name, { hasDeparted }]) => (hasDeparted ? [] : [name]))),
-    departedSources: [...sources].flatMap(([name, { hasDeparted }]) => (hasDeparted ? [name] : [])),
+    sources: new Set([...sources].flatMap(([name, { hasLeftWithoutDisk }]) => (hasLeftWithoutDisk ? [] : [name]))),
+    departedSources: [...sources].flatMap(([name, { hasLeftWithoutDisk }]) => (hasLeftWithoutDisk ? [name] : [])),
     legacyPeers: new Set(peers.flatMap(([name, peer]) => (Legacy.isBeforeMap(peer) ? [name] : []))),
     peersWithout: new Map(peersWithout),
     peers: new Map(peers.map(([name, peer]) => [name, { ...peer, maxBytes: peer.max_bytes }])),

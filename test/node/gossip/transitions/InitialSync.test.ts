@@ -83,3 +83,73 @@ it.each([
   node.update({ isIsolated: given.isIsolated }, ["n1"])
   assert.strictEqual(node.readiness, given.readiness)
 })
+
+const departure = { sources: new Set<string>(), departedSources: ["n2"] }
+
+it("a node serves, and warns once, if its source says goodbye without a disk", () => {
+  const node = joining({}, { ...link, sources: new Set(["n2"]) }, pair)
+  for (const epoch of [1, 2]) node.update({ ...peers({}), ...departure, epoch }, ["n1"])
+  assert.strictEqual(node.readiness, "current")
+  assert.lengthOf(node.notes, 1)
+  assertMentions(node.notes.join(), "n2", "missing")
+})
+
+it("a goodbye ends no wait for another source, and the node logs once for which it waits", () => {
+  const node = joining({}, { ...link, sources: new Set(["n2", "disk-node"]) }, pair)
+  node.update({ ...peers({}), ...departure, sources: new Set(["disk-node"]) }, ["n1"])
+  node.wait(60_000)
+  assert.deepStrictEqual(node.state.initialSync, { isDone: false, sources: ["disk-node"] })
+  const logged = node.notes.filter((note) => note.includes("disk-node"))
+  assert.lengthOf(logged, 1)
+  assertMentions(logged.join(), "lost", "new node")
+})
+
+it("after a source's goodbye, a node fetches what that has handed to a peer, and ignores that the peer still names it", () => {
+  const node = joining({}, { ...peers({ n3: false }), sources: new Set(["n2"]), isDiscovered: false }, ["n1", "n3"])
+  node.page(unsynced)
+  node.update({ ...departure, isDiscovered: true })
+  assert.isFalse(node.state.initialSync.isDone)
+  node.page({ ...unsynced, source: "n2", messages: [7] })
+  assert.deepStrictEqual([node.state.initialSync.isDone, node.state.store.size], [true, 1])
+})
+
+it("after a source's goodbye, a node waits for a peer that has got the data since it was pulled from", () => {
+  const node = joining({}, { ...peers({ n3: false }), sources: new Set(["n2"]), isDiscovered: false }, ["n1", "n3"])
+  node.page(unsynced)
+  node.update({ ...peers({}), sources: new Set(["n2", "n3"]) }, ["n1"])
+  node.update({ ...departure, sources: new Set(["n3"]), isDiscovered: true })
+  assert.deepStrictEqual(node.state.initialSync, { isDone: false, sources: ["n3"] })
+})
+
+it("without sources from its transport, members that never start keep a node from being current, but not readable", () => {
+  const node = joining({}, {}, ["n1", "n2", "n3", "n4"])
+  for (let timeouts = 0; timeouts < 20; timeouts++) {
+    // Repair with the live peer comes between the timeouts.
+    if (node.request.to === "n2") node.page(unsynced)
+    node.receive("n2", { type: "gossip_offer" })
+    node.wait((node.state.pulls.active?.dueMs ?? node.nowMs) - node.nowMs)
+  }
+  assert.isTrue(node.availability.isReadable)
+  assert.notStrictEqual(node.readiness, "current")
+})
+
+it.each([
+  { peer: "has timed out only once", link: {}, page: undefined, waitMs: 2000 },
+  { peer: "was heard and is lost", link: { isIsolated: true }, page: undefined, waitMs: 600_000 },
+  { peer: "has shown data", link: {}, page: { ...synced, ...leaving(1) }, waitMs: 600_000 },
+  { peer: "is heard by a transport that names sources", link, page: undefined, waitMs: 600_000 }
+])("timeouts do not end the initial sync with a peer that $peer", (given) => {
+  const node = joining({}, given.link, pair)
+  if (given.page) node.page(given.page)
+  node.wait(given.waitMs)
+  assert.isFalse(node.state.initialSync.isDone)
+})
+
+it("a second grace period follows a long initial sync, if the node has more to pull", () => {
+  const node = joining({}, { ...peers({ n2: false, n3: false }), ...noSources })
+  node.wait(10_000)
+  node.page(synced)
+  assert.deepInclude(node.availability, { isInitialSyncDone: true, isReadable: false })
+  node.wait(8000)
+  assert.isTrue(node.availability.isReadable)
+})

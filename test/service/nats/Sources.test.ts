@@ -1,0 +1,60 @@
+/** Which nodes a joiner takes for sources of its initial sync. */
+import { assert, it } from "@effect/vitest"
+import * as Membership from "../../../src/service/nats/membership/Membership.ts"
+import type { Message } from "../../../src/service/nats/membership/Messages.ts"
+import { ScriptedMember } from "./ScriptedMember.ts"
+
+const synced = { process: "first", initial_sync_done: true }
+const here = (fields: object): Message => ({ type: "here", ...synced, ...fields })
+const gone = (fields: object): Message => ({ type: "gone", process: "first", has_data: true, ...fields })
+const [empty, holding] = [here({ has_data: false }), here({ has_data: true })]
+const [withDisk, withoutDisk] = [gone({ durable: true }), gone({ durable: false })]
+const successor = here({ process: "second", has_data: true })
+
+const joiner = (initial_sync_done = false) => {
+  const member = new ScriptedMember("e", { initial_sync_done })
+  member.apply(Membership.onConnect(member.state, member.nowMs))
+  return member
+}
+
+it.each<readonly [string, string, ReadonlyArray<Message>]>([
+  ["holds nothing", "no source", [empty]],
+  ["leaves an empty disk", "no source", [empty, gone({ has_data: false, durable: true })]],
+  ["leaves writes on its disk during its own initial sync", "a source", [here({ initial_sync_done: false }), withDisk]],
+  ["holds data", "a source", [empty, holding]],
+  ["holds data, though a late heartbeat denies it", "a source", [holding, empty]],
+  ["leaves data on its disk", "a source", [holding, withDisk]],
+  ["writes to its disk after its last heartbeat", "a source", [empty, withDisk]],
+  ["is too old to say what it leaves", "a source", [here({}), { type: "gone", process: "first" }]],
+  ["leaves without a disk", "departed", [holding, withoutDisk]],
+  ["leaves without a disk before its heartbeat arrives", "departed", [withoutDisk, holding]],
+  ["has data again in a new process", "a source", [holding, withoutDisk, successor]],
+  ["has data when the goodbye of its former process arrives", "a source", [successor, withoutDisk]]
+])("to a joiner, a node that %s is %s", (_, expected, messages) => {
+  const member = joiner()
+  for (const message of messages) member.receive("a", message)
+  assert.deepInclude(member.summary, {
+    sources: new Set(expected === "a source" ? ["a"] : []),
+    departedSources: expected === "departed" ? ["a"] : []
+  })
+})
+
+it("a crash loop under ever new names does not keep discovery from ending", () => {
+  const member = joiner()
+  for (let start = 0; start < 21; start++) {
+    member.receive(`z${start}`, { type: "starting", process: `${start}`, has_data: false })
+    member.wait(500)
+  }
+  assert.isTrue(member.summary.isDiscovered)
+})
+
+it.each([true, false])("a node (synced: %s) waits for long replays, also for one that begins late", (isSynced) => {
+  const member = joiner(isSynced)
+  for (const name of ["early", "late"]) {
+    for (let second = 0; second < 20; second++) {
+      member.receive(name, { type: "starting", process: name, has_data: true })
+      member.wait(1000)
+    }
+    assert.deepInclude(member.summary, { isDiscovered: false, awaited: [name] })
+  }
+})
