@@ -254,6 +254,7 @@ describe("a list of addresses", () => {
     ["rows of another width", "+,x,block\n+,x,block\n+,x,block\n+,x,block\n~ OK\n~,a, b,allow\n+,relay, open,block"],
     ["a tie with remarks that deny", "+,blacklist,block\n~,blacklist,allow"],
     ["a tie with remarks that allow", "+,reject,block\n+,pass,block\n+,permit,block"],
+    ["a tie with remarks that describe", "~\tOK\tblacklisted\n+\tREJECT\tblacklisted\n+\tREJECT\tblocklist"],
     ["a tie with former actions", "+,DROP,ACCEPT\n~,ACCEPT,DROP"],
     ["an empty last cell", "+\tx\tblock\n+\tx\tblock\n+\trelay\t"],
     ["a later status in every row", "+,REJECT,pass\n~,OK,pass\n+,HOLD,pass"],
@@ -270,6 +271,7 @@ describe("a list of addresses", () => {
     ["only a section that allows", "[allow]\n+\n+"],
     ["just half that allow", "~ allow\n~ allow\n+\n+"],
     ["one line that denies", "~ permit\n~ permit\n~ permit\n+ reject\n+"],
+    ["a restriction of Postfix that denies", "~ permit\n~ permit\n+ reject_unknown_client"],
     ["a short row that denies", "~,x,allow\n~,x,allow\n+,deny"],
     ["blocks before a longer section that allows", "+\n[allow]\n~\n~\n~"]
   ])("a list is an allowlist only if no line denies and most allow: %s", assertMarked)

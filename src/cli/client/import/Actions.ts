@@ -24,7 +24,7 @@ const [allowColumn, denyColumn] = [actionOf(allowWords, columnEnd), actionOf(den
 
 // In nginx's `geo` and `map`, `0;` allows and `1;` denies. Postfix and Sendmail reject with a code.
 const vagueAllow = actionOf(String.raw`${vagueAllowWords}|(?<=\s)0;$`, wordEnd)
-const deny = actionOf(String.raw`${denyWords}|(?<=\s)1;$|[45]\d\d(?= )|55[04]|error:\S+`, wordEnd)
+const deny = actionOf(String.raw`${denyWords}|reject_[a-z_]+|(?<=\s)1;$|[45]\d\d(?= )|55[04]|error:\S+`, wordEnd)
 
 const exceptions: ReadonlyArray<RegExp> = [
   // A response policy zone. In its older form, a name is an alias of itself.
@@ -67,32 +67,30 @@ const cellsOf = ({ raw, text }: Line): ReadonlyMap<string, string> => {
   return columns
 }
 
-/** For each column, how many rows have an action in it, and which. A `plainDeny` fills its cell, unopposed. */
-export type Votes = Map<string, { readonly rows: number; readonly seen: Set<Action | "plainDeny"> }>
+/** A `plainDeny` fills its cell, unopposed. A `command` denies as `block` does, where `blocked` may only describe. */
+export type Votes = Map<string, { readonly rows: number; readonly seen: Set<Action | "plainDeny" | "command"> }>
 
-/** Adds the actions of a line to the votes. */
+/** Counts a line for each column in which it has an action. */
 export const vote = (votes: Votes, line: Line): void => {
   for (const [column, cell] of cellsOf(line)) {
     const [action, { rows, seen }] = [ofText(cell), votes.get(column) ?? { rows: 0, seen: new Set() }]
     if (denyColumn.test(cell) && !allowColumn.test(line.text)) seen.add("plainDeny")
+    if (action === "deny" && !/(?:ed|list)$/i.test(deny.exec(cell)?.[0] ?? "")) seen.add("command")
     if (action !== undefined) votes.set(column, { rows: rows + 1, seen: seen.add(action) })
   }
 }
 
-/** The column with the most actions, if most rows have one there. A tie goes to a fixed width, then to clear words. */
+/** The column with the most actions, if most rows have one there. */
 export const elect = (votes: Votes, rowCount: number): string | undefined => {
   const usual = [...votes].filter(([, { rows }]) => 2 * rows > rowCount)
   // A status may be `OK` or `pass` in every row, and must not outvote a column that blocks first, or in clear words.
   const blocks = usual.some(([, { seen }], at) => seen.has("plainDeny") && (at === 0 || !seen.has("vagueAllow")))
-  const rankOf = ([column, { rows, seen }]: (typeof usual)[number]): ReadonlyArray<number> =>
-    [blocks && seen.has("deny"), rows, column.includes("of"), !seen.has("vagueAllow"), seen.has("allow")].map(Number)
+  const rankOf = ([column, { rows, seen }]: (typeof usual)[number]): ReadonlyArray<number> => {
+    const [hasFixedWidth, hasClearWords] = [column.includes(" of "), !seen.has("vagueAllow")]
+    const tieBreakers = [hasFixedWidth, blocks && seen.has("command"), hasClearWords, seen.has("allow")]
+    return [blocks && seen.has("deny"), rows, ...tieBreakers].map(Number)
+  }
   return usual.toSorted(Order.flip(Order.mapInput(Order.Array(Order.Number), rankOf)))[0]?.[0]
-}
-
-/** Words beside the column of actions are remarks. A line without that column may have its action anywhere. */
-const ofLine = (line: Line, column: string | undefined): Action | undefined => {
-  if (exceptions.some((exception) => exception.test(line.text))) return "exception"
-  return ofText(column === undefined ? line.text : (cellsOf(line).get(column) ?? line.text))
 }
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
@@ -109,7 +107,9 @@ export const makeReader = (column?: string): ((line: Line) => Action | undefined
   return (line) => {
     const heading = headingOf(line)
     if (heading !== undefined) isInAllowSection = isAllowHeading(heading)
-    return ofLine(line, column) ?? (isInAllowSection ? "allow" : undefined)
+    if (exceptions.some((exception) => exception.test(line.text))) return "exception"
+    // Words beside the column of actions are remarks. A line without that column may have its action anywhere.
+    return ofText((column && cellsOf(line).get(column)) ?? line.text) ?? (isInAllowSection ? "allow" : undefined)
   }
 }
 
