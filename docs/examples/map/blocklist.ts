@@ -125,8 +125,8 @@ const warnedMaps = new WeakSet<NodeMap>()
 /** Warns of a key such as `block/list/drop/192.0.2.7`. It does so once, because a list has thousands. */
 const warnIfUnusable = (map: NodeMap, key: string): void => {
   const address = addressIn(key)
-  // `follow` also finds domains and e-mail addresses, as they are written.
-  const isName = !/[/:]|\.\d+$/.test(address)
+  // `follow` also finds names such as domains, e-mail addresses and `user:42`, as they are written.
+  const isName = !/\/|:.*:|\.\d+(?::\d+)?$/.test(address)
   if (warnedMaps.has(map) || isName || isIP(address) !== 0 || parse(address) !== undefined) return
   warnedMaps.add(map)
   console.warn(`Keys like ${key} block nobody: only an address or a network may follow ${prefix} or ${listPrefix}`)
