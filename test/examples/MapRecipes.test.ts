@@ -187,7 +187,15 @@ it.for([
     const warn = vi.spyOn(console, "warn").mockReturnValue()
     onTestFinished(() => warn.mockRestore())
     onTestFinished(close)
-    const usable = ["192.0.2.9", "list/10.0.0.0/8", "list/2001:DB8::9", "::/8", "list/example.com", "a@example.com"]
+    const usable = [
+      "192.0.2.9",
+      "list/10.0.0.0/8",
+      "list/2001:DB8::9",
+      "::/8",
+      "list/example.com",
+      "a@example.com",
+      "user:42"
+    ]
     await Promise.all(usable.map((one) => map.put(`block/${one}`, true)))
     assert.isTrue(await follow(map)("example.com"))
     assert.isEmpty(warn.mock.calls)

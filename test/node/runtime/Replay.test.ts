@@ -54,3 +54,20 @@ it("a compaction does not end the initial sync, or forget its sources", () => {
   assert.deepStrictEqual(compacted.reduce(restore, begun), { isDone: false, sources: ["lost"] })
   cluster.end()
 })
+
+it("a lone node that has replayed nothing reports data from its first write on, but not for an announcement", () => {
+  const lone = new Cluster.Machine([])
+  const cluster = Cluster.make({ lone }, 4500, 1, () => undefined)
+  cluster.start("lone")
+  cluster.advance(3000)
+  const reported = ["map_announce", "map_put"].map((type) => {
+    cluster.ask("lone", { type, key: type, value: 1 })
+    cluster.advance(cluster.time.now + 100)
+    return [lone.keyCount, lone.state.health?.hasData]
+  })
+  assert.deepStrictEqual(reported, [
+    [1, false],
+    [2, true]
+  ])
+  cluster.end()
+})

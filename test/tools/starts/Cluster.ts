@@ -39,7 +39,7 @@ export class Machine {
   isLegacy = false
   /** Whether its process has read a record, and so knows that it has data. */
   hasRead = false
-  /** The nodes that it has heard while they knew that they had data. Without a disk, it forgets them with its process. */
+  /** The nodes that it has heard while they knew of their data. Without a disk, it forgets them with its process. */
   readonly heard = new Set<string>()
   snapshotSources: ReadonlyArray<Journal.SnapshotSource> = []
   readonly journal: Array<Journal.Entry> | undefined

@@ -104,7 +104,7 @@ it("a goodbye ends no wait for another source, and the node logs once for which 
   assertMentions(logged.join(), "lost", "new node")
 })
 
-it("after a source's goodbye, a node fetches what that has handed to a peer, and ignores that the peer still names it", () => {
+it("after a source's goodbye, a node fetches what that has handed to a peer, though the peer still names it", () => {
   const node = joining({}, { ...peers({ n3: false }), sources: new Set(["n2"]), isDiscovered: false }, ["n1", "n3"])
   node.page(unsynced)
   node.update({ ...departure, isDiscovered: true })
@@ -121,7 +121,7 @@ it("after a source's goodbye, a node waits for a peer that has got the data sinc
   assert.deepStrictEqual(node.state.initialSync, { isDone: false, sources: ["n3"] })
 })
 
-it("without sources from its transport, members that never start keep a node from being current, but not readable", () => {
+it("without sources from its transport, a node with members that never start is readable, but not current", () => {
   const node = joining({}, {}, ["n1", "n2", "n3", "n4"])
   for (let timeouts = 0; timeouts < 20; timeouts++) {
     // Repair with the live peer comes between the timeouts.
@@ -152,4 +152,11 @@ it("a second grace period follows a long initial sync, if the node has more to p
   assert.deepInclude(node.availability, { isInitialSyncDone: true, isReadable: false })
   node.wait(8000)
   assert.isTrue(node.availability.isReadable)
+})
+
+it("the grace period after a replay ends, though the initial sync goes on", () => {
+  const node = joining({}, link, pair)
+  assert.isDefined(node.availability.graceSinceMs)
+  node.wait(10_000)
+  assert.deepInclude(node.availability, { isInitialSyncDone: false, graceSinceMs: undefined })
 })
