@@ -230,7 +230,8 @@ export const make = Effect.fnUntraced(function* (
       onServing = listener
       endNameCheck()
       yield* Effect.addFinalizer(() => {
-        perform(send(undefined, { type: "gone", process, has_data: state.own.has_data === true, durable }))
+        const { has_data = false, initial_sync_done = false } = state.own
+        perform(send(undefined, { type: "gone", process, initial_sync_done, has_data, durable }))
         // A heartbeat after the goodbye would only cause challenges.
         hasJoined = false
         unsubscribe()

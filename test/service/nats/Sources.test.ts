@@ -6,7 +6,7 @@ import { ScriptedMember } from "./ScriptedMember.ts"
 
 const synced = { process: "first", initial_sync_done: true }
 const here = (fields: object): Message => ({ type: "here", ...synced, ...fields })
-const gone = (fields: object): Message => ({ type: "gone", process: "first", has_data: true, ...fields })
+const gone = (fields: object): Message => ({ type: "gone", ...synced, has_data: true, ...fields })
 const [empty, holding] = [here({ has_data: false }), here({ has_data: true })]
 const [withDisk, withoutDisk] = [gone({ durable: true }), gone({ durable: false })]
 const successor = here({ process: "second", has_data: true })
@@ -20,7 +20,7 @@ const joiner = (initial_sync_done = false) => {
 it.each<readonly [string, string, ReadonlyArray<Message>]>([
   ["holds nothing", "no source", [empty]],
   ["leaves an empty disk", "no source", [empty, gone({ has_data: false, durable: true })]],
-  ["leaves writes on its disk during its own initial sync", "a source", [here({ initial_sync_done: false }), withDisk]],
+  ["leaves during its own initial sync", "no source", [gone({ initial_sync_done: false, durable: true })]],
   ["holds data", "a source", [empty, holding]],
   ["holds data, though a late heartbeat denies it", "a source", [holding, empty]],
   ["leaves data on its disk", "a source", [holding, withDisk]],

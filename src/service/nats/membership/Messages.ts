@@ -51,6 +51,7 @@ export type Here = typeof Here.Type
 const Gone = Schema.Struct({
   type: Schema.tag("gone"),
   process: Schema.String,
+  initial_sync_done: Description.fields.initial_sync_done,
   has_data: Description.fields.has_data,
   /** Whether it has a journal. */
   durable: Schema.optionalKey(Schema.Boolean)

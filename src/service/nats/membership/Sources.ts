@@ -19,10 +19,10 @@ const add = (state: State, node: NodeId, process: string | undefined): State =>
     ? state
     : set(state, node, { process, hasLeftWithoutDisk: false })
 
-const onGoodbye = (state: State, node: NodeId, { durable, has_data, process }: Gone): State => {
+const onGoodbye = (state: State, node: NodeId, { durable, has_data, initial_sync_done, process }: Gone): State => {
   if (has_data !== true) return state
-  // Its first write may have come after its last heartbeat.
-  if (durable !== false) return add(state, node, process)
+  // Its first write may have come after its last heartbeat. As there, a fellow joiner does not count.
+  if (durable !== false) return initial_sync_done === true ? add(state, node, process) : state
   // Another process of that name may have a disk.
   const known = state.sources.get(node)
   if (known?.hasLeftWithoutDisk === false && known.process !== process) return state
