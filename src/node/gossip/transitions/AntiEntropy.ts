@@ -145,7 +145,8 @@ export const onTick = (state: State, env: Env): Step => {
   const { clock, link, repair } = state
   if (!Schedule.repairs(state) || (repair.backoff?.dueMs ?? -Infinity) > clock.timeMs) return [state, []]
   const baseMs = Schedule.comparisonIntervalMs(state)
-  const all = env.nodes.length > 1 ? publishAddress(state) : undefined
+  // During discovery a publish could reach an unknown peer that lacks this component, and answers with an error.
+  const all = env.nodes.length > 1 && link?.isDiscovered !== false ? publishAddress(state) : undefined
   const toOne =
     repair.backoff === undefined
       ? Backoff.start(clock.timeMs, baseMs)

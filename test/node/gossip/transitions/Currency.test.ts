@@ -325,6 +325,13 @@ describe("the comparisons of a node that publishes", () => {
     assert.strictEqual(node.state.link?.maxBytes, 5000)
   })
 
+  it("during discovery a digest goes to one known peer, and afterwards to all", () => {
+    const node = joining({}, { isDiscovered: false }, ["n1", "n2"])
+    assert.deepStrictEqual(times("compare", node.wait(10)), ["0 n2"])
+    node.update({ isDiscovered: true })
+    assert.deepStrictEqual(times("compare", node.wait(10)), ["0 all"])
+  })
+
   it("a node that is alone, disconnected or in a transfer sends no digest", () => {
     const [disconnected, transferring] = [caughtUp(), joining()]
     disconnected.update({ isConnected: false })
