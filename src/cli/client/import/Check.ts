@@ -9,7 +9,8 @@ import * as Input from "../Input.ts"
 import * as Output from "../Output.ts"
 import * as Advice from "./advice/Advice.ts"
 import type { Finding, Recognised, Template } from "./Entries.ts"
-import { Notes, Suspects } from "./Notes.ts"
+import { Notes } from "./Notes.ts"
+import { Suspects } from "./Suspects.ts"
 
 /** What the user has asked for. */
 export interface Rules {
