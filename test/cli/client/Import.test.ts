@@ -256,6 +256,9 @@ describe("a list of addresses", () => {
     ["a tie with remarks that allow", "+,reject,block\n+,pass,block\n+,permit,block"],
     ["a tie with remarks that describe", "~\tOK\tblacklisted\n+\tREJECT\tblacklisted\n+\tREJECT\tblocklist"],
     ["a tie with former actions", "+,DROP,ACCEPT\n~,ACCEPT,DROP"],
+    ["the same remark in every row", "+,relay,blacklist\n~,relay,whitelist"],
+    ["a remark that is more frequent", "+,relay,\n+,relay,block\n~,relay,allow"],
+    ["varied remarks that command", "+,drop,blocked\n+,permit,blocked\n+,ok,blocked\n~,x,allowed"],
     ["an empty last cell", "+\tx\tblock\n+\tx\tblock\n+\trelay\t"],
     ["a later status in every row", "+,REJECT,pass\n~,OK,pass\n+,HOLD,pass"],
     ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]

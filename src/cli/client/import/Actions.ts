@@ -1,8 +1,7 @@
 /**
  * Recognises the lines that allow something. Lists of rules have them among their blocks, and in the same form.
  */
-import * as Order from "effect/Order"
-import { columnSeparator, type Line } from "./Lines.ts"
+import type { Line } from "./Lines.ts"
 
 const allowWords = "allow|permit|(?:allow|white)list(?:ed)?"
 
@@ -18,7 +17,7 @@ const denyWords = "deny|denied|reject|defer|ban(?:ned)?|drop|discard|block(?:ed)
 
 /** Matches one of these words after the first address or range of a line, or at the beginning of a column. */
 const actionOf = (words: string, end: string): RegExp =>
-  new RegExp(String.raw`(?:^|^[^\s,;|]+ (?:- (?:[\d.]+ )?)?|[,;|\t]) *["']?(?:${words})${end}`, "i")
+  new RegExp(String.raw`(?:^|^[^\s,;|]+ (?:- (?:[\d.]+ )?)?|[,;|\t]) *["']?(${words})${end}`, "i")
 
 const [allowColumn, denyColumn] = [actionOf(allowWords, columnEnd), actionOf(denyWords, columnEnd)]
 
@@ -44,7 +43,8 @@ const exceptions: ReadonlyArray<RegExp> = [
  */
 export type Action = "exception" | "allow" | "vagueAllow" | "deny"
 
-const ofText = (text: string): Action | undefined => {
+/** The action in a cell, or in a whole line. */
+export const ofText = (text: string): Action | undefined => {
   if (allowColumn.test(text)) return "allow"
   if (denyColumn.test(text)) return "deny"
   // What follows an action is a remark.
@@ -53,45 +53,9 @@ const ofText = (text: string): Action | undefined => {
   return allowIndex === undefined ? undefined : "vagueAllow"
 }
 
-/**
- * The cells of a row by column, each with its separator. Only rows of four cells, empty last ones included, have the
- * column `2 of 4`. Rows may be ragged or aligned with several tabs, so an action is also in a column such as `2`.
- */
-const cellsOf = ({ raw, text }: Line): ReadonlyMap<string, string> => {
-  const [separator, row] = [columnSeparator.exec(text)?.[0] ?? ",", text + (/[^;\t](\t+)$/.exec(raw)?.[1] ?? "")]
-  const all = row.match(new RegExp(String.raw`(?:^|[${separator}])(?:"[^"]*"|\s[01];$|[^${separator}])*`, "g")) ?? []
-  // The address has no column, unless an action follows it after a space. Within a cell, a separator begins a remark.
-  const cells = all.slice(ofText(all[0] ?? "") ? 0 : 1).map((cell) => cell.replace(/(?!^)[,;|\t].+/, ""))
-  const columns = new Map(cells.map((cell, index) => [`${index} of ${cells.length}`, cell]))
-  for (const [at, cell] of cells.filter((one) => one.trim()).entries()) if (ofText(cell)) columns.set(`${at}`, cell)
-  return columns
-}
-
-/** A `plainDeny` fills its cell, unopposed. A `command` denies as `block` does, where `blocked` may only describe. */
-export type Votes = Map<string, { readonly rows: number; readonly seen: Set<Action | "plainDeny" | "command"> }>
-
-/** Counts a line for each column in which it has an action. */
-export const vote = (votes: Votes, line: Line): void => {
-  for (const [column, cell] of cellsOf(line)) {
-    const [action, { rows, seen }] = [ofText(cell), votes.get(column) ?? { rows: 0, seen: new Set() }]
-    if (denyColumn.test(cell) && !allowColumn.test(line.text)) seen.add("plainDeny")
-    if (action === "deny" && !/(?:ed|list)$/i.test(deny.exec(cell)?.[0] ?? "")) seen.add("command")
-    if (action !== undefined) votes.set(column, { rows: rows + 1, seen: seen.add(action) })
-  }
-}
-
-/** The column with the most actions, if most rows have one there. */
-export const elect = (votes: Votes, rowCount: number): string | undefined => {
-  const usual = [...votes].filter(([, { rows }]) => 2 * rows > rowCount)
-  // A status may be `OK` or `pass` in every row, and must not outvote a column that blocks first, or in clear words.
-  const blocks = usual.some(([, { seen }], at) => seen.has("plainDeny") && (at === 0 || !seen.has("vagueAllow")))
-  const rankOf = ([column, { rows, seen }]: (typeof usual)[number]): ReadonlyArray<number> => {
-    const [hasFixedWidth, hasClearWords] = [column.includes(" of "), !seen.has("vagueAllow")]
-    const tieBreakers = [hasFixedWidth, blocks && seen.has("command"), hasClearWords, seen.has("allow")]
-    return [blocks && seen.has("deny"), rows, ...tieBreakers].map(Number)
-  }
-  return usual.toSorted(Order.flip(Order.mapInput(Order.Array(Order.Number), rankOf)))[0]?.[0]
-}
+/** The word that names the action of a cell, in lower case. */
+export const wordOf = (cell: string): string =>
+  [allowColumn, denyColumn, deny, vagueAllow].flatMap((one) => one.exec(cell)?.[1]?.toLowerCase() ?? [])[0] ?? ""
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
 export const isAllowHeading = (name: string): boolean =>
@@ -102,14 +66,13 @@ export const headingOf = ({ text }: Line): string | undefined =>
   /^(?:\[[\w -]+\]$|"?[\w-]+"?: ?\[?$|\{ *[+-]block)/.exec(text)?.[0]
 
 /** Makes a function that is given all lines in their order, and returns the action of each or of its section. */
-export const makeReader = (column?: string): ((line: Line) => Action | undefined) => {
+export const makeReader = (): ((line: Line, actionText?: string) => Action | undefined) => {
   let isInAllowSection = false
-  return (line) => {
+  return (line, actionText = line.text) => {
     const heading = headingOf(line)
     if (heading !== undefined) isInAllowSection = isAllowHeading(heading)
     if (exceptions.some((exception) => exception.test(line.text))) return "exception"
-    // Words beside the column of actions are remarks. A line without that column may have its action anywhere.
-    return ofText((column && cellsOf(line).get(column)) ?? line.text) ?? (isInAllowSection ? "allow" : undefined)
+    return ofText(actionText) ?? (isInAllowSection ? "allow" : undefined)
   }
 }
 

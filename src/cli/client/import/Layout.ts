@@ -4,6 +4,7 @@
  */
 import * as Effect from "effect/Effect"
 import * as Stream from "effect/Stream"
+import * as ActionColumn from "./ActionColumn.ts"
 import * as Actions from "./Actions.ts"
 import { isAddress, isLocal, kindOf, p2pRangeOf } from "./Addresses.ts"
 import * as Hosts from "./Hosts.ts"
@@ -16,7 +17,7 @@ export type Format = "plain" | "hosts" | "p2p" | "drop" | "html"
 export interface Layout {
   readonly format: Format
   readonly header: Line | undefined
-  readonly actionColumn: string | undefined
+  readonly actionColumn: ActionColumn.Column | undefined
   /** Whether no line denies and most allow. The lines are then the entries of the list, and no exceptions. */
   readonly isAllowlist: boolean
   /** The actions whose lines are left out. */
@@ -100,25 +101,26 @@ const isHeader = ({ fields, text }: Line): boolean => {
 /** Reads all lines of a list. If most rows have an action in one column, it reads them again to count only those. */
 export const detect = Effect.fnUntraced(function* <E>(
   lines: Stream.Stream<ReadonlyArray<Line>, E>,
-  actionColumn?: string
+  actionColumn?: ActionColumn.Column
 ): Effect.fn.Return<Layout, E> {
   const counts = new Map<Trait, number>()
   const count: Count = (trait) => counts.get(trait) ?? 0
-  const actionOf = Actions.makeReader(actionColumn)
-  const votes: Actions.Votes = new Map()
+  const actionOf = Actions.makeReader()
+  const columns = new Map<string, ActionColumn.Column>()
   let first: Line | undefined
   const add = (line: Line): void => {
     first ??= line
     // A header may have a column that is called `allow`.
-    const action = line === first && isHeader(line) ? undefined : actionOf(line)
-    if (action !== undefined && actionColumn === undefined) Actions.vote(votes, line)
+    const action =
+      line === first && isHeader(line) ? undefined : actionOf(line, ActionColumn.select(actionColumn, line))
+    if (action !== undefined && actionColumn === undefined) ActionColumn.tally(columns, line)
     for (const trait of [...traitsOf(line), action]) if (trait) counts.set(trait, count(trait) + 1)
   }
   yield* Stream.runForEach(lines, (chunk) => Effect.sync(() => chunk.forEach(add)))
   const header = first !== undefined && count("line") > 1 && isHeader(first) ? first : undefined
   const rowCount = count("line") - (header === undefined ? 0 : 1)
-  const elected = Actions.elect(votes, rowCount - count("bare"))
-  if (elected !== undefined) return yield* detect(lines, elected)
+  const chosen = ActionColumn.choose(columns, rowCount - count("bare"))
+  if (chosen !== undefined) return yield* detect(lines, chosen)
   return { format: formatOf(count, first), header, actionColumn, ...policyOf(count, rowCount) }
 })
 

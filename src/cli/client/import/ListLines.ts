@@ -8,6 +8,7 @@ import * as Option from "effect/Option"
 import * as Result from "effect/Result"
 import * as Schema from "effect/Schema"
 import * as Output from "../Output.ts"
+import * as ActionColumn from "./ActionColumn.ts"
 import * as Actions from "./Actions.ts"
 import { addressLike, encloses, isAddress, isNetwork, isRange, kindOf, networksIn, p2pRangeOf } from "./Addresses.ts"
 import * as Hosts from "./Hosts.ts"
@@ -155,9 +156,9 @@ const read = (line: Line, layout: Layout): Row => {
 
 /** Makes a function that reads all lines in their order. What a list allows is left out, whatever its line's form. */
 export const makeReader = (layout: Layout): ((line: Line) => Row) => {
-  const actionOf = Actions.makeReader(layout.actionColumn)
+  const actionOf = Actions.makeReader()
   return (line) => {
-    const [row, action] = [read(line, layout), actionOf(line)]
+    const [row, action] = [read(line, layout), actionOf(line, ActionColumn.select(layout.actionColumn, line))]
     if (Result.isFailure(row) || action === undefined) return row
     const { addresses, warning = "is imported, though its remark may mean that it is allowed" } = row.success
     if (layout.excluded.includes(action)) return leaveOut([], addresses, "is allowed by the list, not blocked")
