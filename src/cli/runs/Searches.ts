@@ -57,7 +57,7 @@ export interface Subject<E, R> {
   /** Prepares `count` parallel workers for the search. Shrinking in real time makes up to `jobs` runs at once. */
   readonly start: (count: number, jobs: number) => Effect.Effect<Workers<E, R>, never, R | Scope.Scope>
   /** Runs the command of a challenge as `test` does; undefined if it cannot. Default: no challenge is cited. */
-  readonly runChallenge?: (challenge: Challenge) => Effect.Effect<Outcome | undefined, E, R>
+  readonly runChallenge?: (challenge: Challenge) => Effect.Effect<Outcome | undefined, never, R>
   readonly simplify: Shrinker.Simplify
   /** A hint for nodes that do not start, if there is one. */
   readonly adviseOnStart?: Effect.Effect<string | undefined, never, R>
@@ -354,9 +354,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   const tryChallenge = Effect.fnUntraced(function* (challenge: Challenge | undefined) {
     if (challenge === undefined || subject.runChallenge === undefined) return []
     yield* Progress.showOrLogLine(Effect.succeed(explaining))
-    // The finding stands even if this run cannot be made.
-    const run = Effect.orElseSucceed(subject.runChallenge(challenge), () => undefined)
-    const outcome = yield* Exploration.within(shrinkMs, run)
+    const outcome = yield* Exploration.within(shrinkMs, subject.runChallenge(challenge))
     return outcome === undefined ? [] : CauseText.formatChallenge(challenge, { ...outcome, isRealTime })
   }, Effect.scoped)
   const printChallenge = Effect.fnUntraced(function* (challenge: Challenge | undefined, log: typeof Console.log) {
