@@ -16,6 +16,7 @@ import { andThen, digestAsOf, publishAddress, type State, type Step, update, upd
 import * as Currency from "./Currency.ts"
 import * as Delivery from "./Delivery.ts"
 import * as Legacy from "./Legacy.ts"
+import * as Outbound from "./Outbound.ts"
 import * as Pull from "./Pull.ts"
 import * as Schedule from "./Schedule.ts"
 import * as Sketches from "./Sketches.ts"
@@ -145,14 +146,17 @@ export const onTick = (state: State, env: Env): Step => {
   const { clock, link, repair } = state
   if (!Schedule.repairs(state) || (repair.backoff?.dueMs ?? -Infinity) > clock.timeMs) return [state, []]
   const baseMs = Schedule.comparisonIntervalMs(state)
-  // During discovery a publish could reach an unknown peer that lacks this component, and answers with an error.
-  const all = env.nodes.length > 1 && link?.isDiscovered !== false ? publishAddress(state) : undefined
+  const all = env.nodes.length > 1 ? publishAddress(state) : undefined
   const toOne =
     repair.backoff === undefined
       ? Backoff.start(clock.timeMs, baseMs)
       : Backoff.onSent(repair.backoff, clock.timeMs, baseMs)
   const backoff = all === undefined ? toOne : Backoff.afterPublish(clock.timeMs, baseMs)
-  const [peers, selection] = all === undefined ? state.selection.take(1, undefined, env) : [[all], state.selection]
+  // During discovery a publish could reach an unknown peer that lacks this component, and answers with an error.
+  const [peers, selection] =
+    all === undefined
+      ? state.selection.take(1, undefined, env)
+      : [link?.isDiscovered === false ? Outbound.peersOf(env) : [all], state.selection]
   const isSilent = link?.isConnected === false || Legacy.forbidsComparison(state)
   const confirmed = isSilent ? undefined : settledDigest(state, clock.timeMs)
   const outputs =

@@ -315,7 +315,7 @@ describe("the comparisons of a node that publishes", () => {
   })
 
   it("a report of the transport causes a comparison unless its epoch and its state are the same", () => {
-    const node = caughtUp({}, { epoch: 1 })
+    const node = caughtUp({}, { epoch: 1 }, ["n1", "n2"])
     const compares = (changes: object) => {
       node.wait(10)
       node.update(changes)
@@ -325,9 +325,9 @@ describe("the comparisons of a node that publishes", () => {
     assert.strictEqual(node.state.link?.maxBytes, 5000)
   })
 
-  it("during discovery a digest goes to one known peer, and afterwards to all", () => {
-    const node = joining({}, { isDiscovered: false }, ["n1", "n2"])
-    assert.deepStrictEqual(times("compare", node.wait(10)), ["0 n2"])
+  it("during discovery a digest goes to each known peer, and afterwards to all", () => {
+    const node = joining({}, { isDiscovered: false })
+    assert.deepStrictEqual(times("compare", node.wait(10)), ["0 n2", "0 n3"])
     node.update({ isDiscovered: true })
     assert.deepStrictEqual(times("compare", node.wait(10)), ["0 all"])
   })
