@@ -58,7 +58,7 @@ const updateSources = (state: State, added: ReadonlyArray<NodeId>, removed: Read
   return update(state, { initialSync: { isDone, sources: Arr.difference(Arr.union(sources, added), gone) } })
 }
 
-/** The set and the map warn of the same event. With a topic, the node logs it once. */
+/** The set and the map warn of the same event. The log is rate-limited by topic, so it shows only the first. */
 const warn = (topic: string, text: string): Note => ({ _tag: "Note", level: "Warn", topic, text })
 
 /** A source that departs may have handed its data to a peer, so what was pulled from those no longer suffices. */

@@ -42,8 +42,8 @@ export const onNoResponders = (discovery: Discovery, members: Members.Members): 
     : { ...discovery, clusterSize: 1 }
 
 /**
- * A node says that it is starting. Neither a new process nor a name that comes late renews the wait, or a crash loop
- * would make it endless. A node with data may come late: journals are kept by name, so a new name has none.
+ * A node says that it is starting. A crash loop must not make the wait endless. So a new process does not renew it, and
+ * after `roundsFor.stall` rounds a new name begins one only if it may have data, which a loop under new names has not.
  */
 export const onStarting = (
   discovery: Discovery,

@@ -136,6 +136,7 @@ it("without sources from its transport, a node with members that never start is 
 it.each([
   { peer: "has timed out only once", link: {}, page: undefined, waitMs: 2000 },
   { peer: "was heard and is lost", link: { isIsolated: true }, page: undefined, waitMs: 600_000 },
+  { peer: "says that it is current", link: peers({ n2: true }), page: undefined, waitMs: 600_000 },
   { peer: "has shown data", link: {}, page: { ...synced, ...leaving(1) }, waitMs: 600_000 },
   { peer: "is heard by a transport that names sources", link, page: undefined, waitMs: 600_000 }
 ])("timeouts do not end the initial sync with a peer that $peer", (given) => {
