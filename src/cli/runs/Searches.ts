@@ -353,7 +353,7 @@ export const execute = Effect.fnUntraced(function* <E, R>(subject: Subject<E, R>
   /** The sentences on a run of a challenge's command. That may take minutes, so only JSON waits for it. */
   const tryChallenge = Effect.fnUntraced(function* (challenge: Challenge | undefined) {
     if (challenge === undefined || subject.runChallenge === undefined) return []
-    yield* Progress.showOrLogLine(Effect.succeed(explaining))
+    yield* Progress.showOrLogLine(Effect.succeed("running the command of the challenge"))
     const outcome = yield* Exploration.within(shrinkMs, subject.runChallenge(challenge))
     return outcome === undefined ? [] : CauseText.formatChallenge(challenge, { ...outcome, isRealTime })
   }, Effect.scoped)
