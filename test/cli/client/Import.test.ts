@@ -259,10 +259,21 @@ describe("a list of addresses", () => {
     ["the same remark in every row", "+,relay,blacklist\n~,relay,whitelist"],
     ["a remark that is more frequent", "+,relay,\n+,relay,block\n~,relay,allow"],
     ["varied remarks that command", "+,drop,blocked\n+,permit,blocked\n+,ok,blocked\n~,x,allowed"],
+    ["remarks that begin with a code", "+,blocked,404 scan\n+,blocked,404 scan\n~,whitelisted,404 monitor"],
+    ["sentences beside rare actions", "+,,blocked by fail2ban\n+,,banned for spam\n~,allow,office"],
+    ["a source beside rare actions", "+,blacklist,\n+,blacklist,\n~,blacklist,allow"],
+    ["actions that only describe", "+,whitelisted,blocked\n+,spam,blocked\n+,scan,blocked"],
     ["an empty last cell", "+\tx\tblock\n+\tx\tblock\n+\trelay\t"],
     ["a later status in every row", "+,REJECT,pass\n~,OK,pass\n+,HOLD,pass"],
     ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
   ])("a table has its action in one column, despite %s", assertMarked)
+
+  it.effect("only a clear word that allows, outside the action column, gets a warning", () =>
+    Effect.map(read("192.0.2.1,DROP,\n192.0.2.2,DROP,relay\n192.0.2.3,DROP,allow", template), (found) => {
+      assert.deepStrictEqual(found.slice(0, -1), ["b/192.0.2.1", "b/192.0.2.2", "b/192.0.2.3"])
+      assertMentions(found.at(-1) ?? "", "Warning", "line 3", "allowed")
+    })
+  )
 
   it.effect.each<readonly [string, string]>([
     ["a bare address", "+\tpermit\n+\tpermit\n+"],

@@ -11,9 +11,14 @@ export interface Column {
   readonly widths: Set<number>
   readonly words: Set<string>
   actionCount: number
-  /** A command is a word such as `block` or `allow`. `blocked`, `blacklist` and `pass` may only describe. */
   commandCount: number
 }
+
+/** `block` is a command, but `blocked` and `blacklist` may only describe. */
+const description = /(?:ed|list)$/
+
+/** A description that goes on, as in `blocked by fail2ban`, is a remark. */
+const prose = /^\W+[a-z]+(?:ed|list) +\w/i
 
 /** The cells after the address, each with its separator. An action that follows the address after a space is one. */
 const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string> => {
@@ -28,28 +33,31 @@ const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string>
 export const tally = (columns: Map<string, Column>, line: Line): void => {
   for (const isAligned of [false, true]) {
     cellsOf(line, isAligned).forEach((cell, index, cells) => {
-      const [action, word, key] = [Actions.ofText(cell), Actions.wordOf(cell), `${index} ${isAligned}`]
-      if (action === undefined) return
+      const [word, key] = [Actions.wordOf(cell), `${index} ${isAligned}`]
+      if (word === undefined || prose.test(cell)) return
       const empty: Column = { index, isAligned, widths: new Set(), words: new Set(), actionCount: 0, commandCount: 0 }
       const column = columns.get(key) ?? empty
       column.widths.add(cells.length)
       column.words.add(word)
       column.actionCount++
-      if (action !== "vagueAllow" && !/(?:ed|list)$/.test(word)) column.commandCount++
+      if (Actions.isPlain(cell) && !description.test(word)) column.commandCount++
       columns.set(key, column)
     })
   }
 }
 
-/** Actions need one word to deny and one to allow. Remarks vary, so each further word costs what a command gains. */
+/** Actions need one word to deny and one to allow. Remarks vary, so each further word costs a point. */
 const score = ({ actionCount, commandCount, words }: Column): number =>
-  actionCount + commandCount - 2 * Math.max(0, words.size - 2)
+  actionCount + commandCount - Math.max(0, words.size - 2)
 
-/** The best of the columns that have an action in most rows. In a tie, the first that has such a pair of words. */
-export const choose = (columns: ReadonlyMap<string, Column>, rowCount: number): Column | undefined =>
-  [...columns.values()]
+/** The best of the columns that have an action in most rows. In a tie, the first that has just two words. */
+export const choose = (columns: ReadonlyMap<string, Column>, rowCount: number): Column | undefined => {
+  const [best] = [...columns.values()]
     .filter(({ actionCount }) => 2 * actionCount > rowCount)
-    .toSorted((a, b) => score(b) - score(a) || Number(b.words.size === 2) - Number(a.words.size === 2))[0]
+    .toSorted((a, b) => score(b) - score(a) || Number(b.words.size === 2) - Number(a.words.size === 2))
+  // A column that says nothing but `blacklist` may name a source, beside one that has only a few exceptions.
+  return [...(best?.words ?? [])].every((word) => word.endsWith("list") && !Actions.mayAllow(word)) ? undefined : best
+}
 
 /** The part of a line that may have its action: its cell in the column, or all of a line that does not fit the table. */
 export const select = (column: Column | undefined, line: Line): string => {

@@ -20,6 +20,7 @@ const actionOf = (words: string, end: string): RegExp =>
   new RegExp(String.raw`(?:^|^[^\s,;|]+ (?:- (?:[\d.]+ )?)?|[,;|\t]) *["']?(${words})${end}`, "i")
 
 const [allowColumn, denyColumn] = [actionOf(allowWords, columnEnd), actionOf(denyWords, columnEnd)]
+const plain = actionOf(`${allowWords}|${denyWords}`, columnEnd)
 
 // In nginx's `geo` and `map`, `0;` allows and `1;` denies. Postfix and Sendmail reject with a code.
 const vagueAllow = actionOf(String.raw`${vagueAllowWords}|(?<=\s)0;$`, wordEnd)
@@ -54,8 +55,11 @@ export const ofText = (text: string): Action | undefined => {
 }
 
 /** The word that names the action of a cell, in lower case. */
-export const wordOf = (cell: string): string =>
-  [allowColumn, denyColumn, deny, vagueAllow].flatMap((one) => one.exec(cell)?.[1]?.toLowerCase() ?? [])[0] ?? ""
+export const wordOf = (cell: string): string | undefined =>
+  (deny.exec(cell) ?? vagueAllow.exec(cell) ?? plain.exec(cell))?.[1]?.toLowerCase()
+
+/** Whether a cell has nothing but a clear word. */
+export const isPlain = (cell: string): boolean => plain.test(cell)
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
 export const isAllowHeading = (name: string): boolean =>

@@ -90,7 +90,7 @@ export interface Recognised {
   readonly pass: Pass
 }
 
-/** With a template, the input is a list of addresses, and is read once to find its layout. */
+/** With a template, the input is a list of addresses, and is read ahead to find its layout. */
 export const recognise = Effect.fnUntraced(function* (
   source: Source,
   limit: Client["limit"],

@@ -159,9 +159,12 @@ export const makeReader = (layout: Layout): ((line: Line) => Row) => {
   const actionOf = Actions.makeReader()
   return (line) => {
     const [row, action] = [read(line, layout), actionOf(line, ActionColumn.select(layout.actionColumn, line))]
-    if (Result.isFailure(row) || action === undefined) return row
+    if (Result.isFailure(row)) return row
     const { addresses, warning = "is imported, though its remark may mean that it is allowed" } = row.success
-    if (layout.excluded.includes(action)) return leaveOut([], addresses, "is allowed by the list, not blocked")
-    return action === "vagueAllow" && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, warning) : row
+    if (action && layout.excluded.includes(action))
+      return leaveOut([], addresses, "is allowed by the list, not blocked")
+    // The action column is a guess, so `allow` in another one is not passed over in silence.
+    const isInDoubt = action === "vagueAllow" || (layout.actionColumn && Actions.ofText(line.text) === "allow")
+    return isInDoubt && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, warning) : row
   }
 }
