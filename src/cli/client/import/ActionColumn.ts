@@ -20,11 +20,15 @@ const description = /(?:ed|list)$/
 /** A description that goes on, as in `blocked by fail2ban`, is a remark. */
 const prose = /^\W+[a-z]+(?:ed|list) +\w/i
 
+const cellPatterns: ReadonlyMap<string, RegExp> = new Map(
+  [",", ";", "|", "\t"].map((end) => [end, new RegExp(String.raw`(?:^|[${end}])(?:"[^"]*"|\s[01];$|[^${end}])*`, "g")])
+)
+
 /** The cells after the address, each with its separator. An action that follows the address after a space is one. */
 const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string> => {
-  const separator = columnSeparator.exec(text)?.[0] ?? ","
+  const pattern = cellPatterns.get(columnSeparator.exec(text)?.[0] ?? ",")
   const row = isAligned ? text.replaceAll(/\t+/g, "\t") : text + (/[^;\t](\t+)$/.exec(raw)?.[1] ?? "")
-  const all = row.match(new RegExp(String.raw`(?:^|[${separator}])(?:"[^"]*"|\s[01];$|[^${separator}])*`, "g")) ?? []
+  const all = (pattern && row.match(pattern)) ?? []
   // Within a cell, another separator begins a remark.
   return all.slice(Actions.ofText(all[0] ?? "") ? 0 : 1).map((cell) => cell.replace(/(?!^)[,;|\t].+/, ""))
 }

@@ -112,6 +112,8 @@ const name = /^(?:[\w.+-]+@|\*?\.)?(?:[\p{L}\p{M}\p{N}_-]+\.)+\p{L}[\p{L}\p{M}\p
 
 /** Undefined if the text is no address. */
 export const kindOf = (text: string): Kind | undefined => {
+  // Most fields of a table are plain words, which the parsers below are slow to refuse.
+  if (!/[.:]/.test(text)) return undefined
   if (isNetwork(text) || isRange(text)) return "ip"
   if (name.test(text)) return text.includes("@") ? "e-mail" : "domain"
   return undefined

@@ -39,7 +39,7 @@ const mayBeAddress = (field: string): boolean => isAddress(field) || addressLike
 /** An e-mail address beside an entry of another kind is a contact, and needs no warning. */
 const withRemark = (address: string, remark: Fields): Row => {
   const mayBeEntry = (field: string): boolean =>
-    kindOf(field) === "e-mail" ? kindOf(address) === "e-mail" : mayBeAddress(field)
+    mayBeAddress(field) && (kindOf(field) !== "e-mail" || kindOf(address) === "e-mail")
   return leaveOut([address], remark.filter(mayBeEntry))
 }
 
