@@ -153,6 +153,7 @@ export const onTick = (state: State, env: Env): Step => {
       : Backoff.onSent(repair.backoff, clock.timeMs, baseMs)
   const backoff = all === undefined ? toOne : Backoff.afterPublish(clock.timeMs, baseMs)
   // During discovery a publish could reach an unknown peer that lacks this component, and answers with an error.
+  // Each known peer still needs the digest, to renew its lease.
   const [peers, selection] =
     all === undefined
       ? state.selection.take(1, undefined, env)

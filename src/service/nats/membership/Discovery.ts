@@ -43,7 +43,8 @@ export const onNoResponders = (discovery: Discovery, members: Members.Members): 
 
 /**
  * A node says that it is starting. A crash loop must not make the wait endless. So a new process does not renew it, and
- * after `roundsFor.stall` rounds a new name begins one only if it may have data, which a loop under new names has not.
+ * after `roundsFor.stall` rounds a new name begins one only if it may have data. Journals are kept by name, so a
+ * loop under new names has none.
  */
 export const onStarting = (
   discovery: Discovery,
