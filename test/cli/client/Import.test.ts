@@ -265,8 +265,24 @@ describe("a list of addresses", () => {
     ["actions that only describe", "+,whitelisted,blocked\n+,spam,blocked\n+,scan,blocked"],
     ["an empty last cell", "+\tx\tblock\n+\tx\tblock\n+\trelay\t"],
     ["a later status in every row", "+,REJECT,pass\n~,OK,pass\n+,HOLD,pass"],
+    ["codes and texts in it", "+ REJECT spam, blocked\n+ 554 relay, blocked\n+ 550 bot, blocked\n~ OK partner, x"],
+    ["a source that sounds like a command", "+,REJECT,DROP\n+,REJECT,DROP\n~,OK,DROP"],
+    ["a source that commands in most rows", "+,DROP,blocked\n+,DROP,blocked\n~,manual,allowed"],
+    ["a source in more rows", "+,blacklist,blocked\n+,blacklist,blocked\n~,blacklist,allowed\n+,blacklist,"],
+    ["actions that are sentences", "+,blocked by admin,relay\n+,blocked by admin,relay\n~,allowed by admin,x"],
+    ["one sentence as every action", "+,spam,banned for 24h\n+,spam,banned for 24h\n+,relay,banned for 24h"],
+    ["the name of a list as every action", "+,spam,blacklist\n+,spam,blacklist\n+,whitelisted,blacklist"],
+    ["rare remarks among empty cells", "+,blocked,\n+,blocked,\n+,blocked,whitelisted"],
+    ["rare remarks between tabs", "+\t\tblock\n+\t\tblock\n+\twhitelisted\tblock"],
+    ["an empty cell in a wider row", "+,block\n+,block\n~,,allow"],
     ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
   ])("a table has its action in one column, despite %s", assertMarked)
+
+  it.effect("a warning of an address in a remark does not hide that the line may be allowed", () =>
+    Effect.map(read("192.0.2.1,DROP,,\n192.0.2.2,DROP,,\n192.0.2.3,DROP,allow,a.example", template), (found) =>
+      assertMentions(found.at(-1) ?? "", "line 3", "allowed", "a.example")
+    )
+  )
 
   it.effect("only a clear word that allows, outside the action column, gets a warning", () =>
     Effect.map(read("192.0.2.1,DROP,\n192.0.2.2,DROP,relay\n192.0.2.3,DROP,allow", template), (found) => {
@@ -282,6 +298,7 @@ describe("a list of addresses", () => {
     ["nothing but remarks that sound like actions", "+,permit,blocked before\n+,permit,OK since May\n+"],
     ["mixed remarks before the action", "+,banned,permit\n+,relay,permit\n+,x,permit"],
     ["mixed remarks after the action", "+,OK,banned\n+,OK,relay\n+,OK,x"],
+    ["sentences, and a remark that denies", "+,allowed until May,x\n+,allowed until May,x\n+,allowed until May,banned"],
     ["only a section that allows", "[allow]\n+\n+"],
     ["just half that allow", "~ allow\n~ allow\n+\n+"],
     ["one line that denies", "~ permit\n~ permit\n~ permit\n+ reject\n+"],

@@ -9,19 +9,20 @@ export interface Column {
   readonly isAligned: boolean
   /** How many cells the rows with an action here have. In a row of another width, the columns may have shifted. */
   readonly widths: Set<number>
-  readonly words: Set<string>
-  actionCount: number
-  commandCount: number
+  /** Each word that occurs, and whether it denies. */
+  readonly words: Map<string, boolean>
+  readonly counts: Record<"action" | "command", number>
 }
 
-/** `block` is a command, but `blocked` and `blacklist` may only describe. */
-const description = /(?:ed|list)$/
+/** What is known of the columns so far. Mutable. */
+export interface Tally {
+  readonly columns: Map<string, Column>
+  readonly emptyCountByIndex: Array<number>
+}
 
-/** A description that goes on, as in `blocked by fail2ban`, is a remark. */
-const prose = /^\W+[a-z]+(?:ed|list) +\w/i
-
+/** The pattern of a cell, for each `columnSeparator`. */
 const cellPatterns: ReadonlyMap<string, RegExp> = new Map(
-  [",", ";", "|", "\t"].map((end) => [end, new RegExp(String.raw`(?:^|[${end}])(?:"[^"]*"|\s[01];$|[^${end}])*`, "g")])
+  [",", ";", "|", "\t"].map((sep) => [sep, new RegExp(String.raw`(?:^|[${sep}])(?:"[^"]*"|\s[01];$|[^${sep}])*`, "g")])
 )
 
 /** The cells after the address, each with its separator. An action that follows the address after a space is one. */
@@ -34,34 +35,49 @@ const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string>
 }
 
 /** Adds the actions of a line to their columns, for both readings of its tabs. */
-export const tally = (columns: Map<string, Column>, line: Line): void => {
+export const tally = ({ columns, emptyCountByIndex }: Tally, line: Line): void => {
   for (const isAligned of [false, true]) {
     cellsOf(line, isAligned).forEach((cell, index, cells) => {
       const [word, key] = [Actions.wordOf(cell), `${index} ${isAligned}`]
-      if (word === undefined || prose.test(cell)) return
-      const empty: Column = { index, isAligned, widths: new Set(), words: new Set(), actionCount: 0, commandCount: 0 }
-      const column = columns.get(key) ?? empty
+      if (!isAligned && !/[\p{L}\d]/u.test(cell)) emptyCountByIndex[index] = (emptyCountByIndex[index] ?? 0) + 1
+      if (word === undefined) return
+      const counts = { action: 0, command: 0 }
+      const column: Column = columns.get(key) ?? { index, isAligned, widths: new Set(), words: new Map(), counts }
       column.widths.add(cells.length)
-      column.words.add(word)
-      column.actionCount++
-      if (Actions.isPlain(cell) && !description.test(word)) column.commandCount++
+      if (!column.words.has(word)) column.words.set(word, Actions.ofText(cell) === "deny")
+      column.counts.action++
+      if (Actions.isCommand(cell)) column.counts.command++
       columns.set(key, column)
     })
   }
 }
 
-/** Actions need one word to deny and one to allow. Remarks vary, so each further word costs a point. */
-const score = ({ actionCount, commandCount, words }: Column): number =>
-  actionCount + commandCount - Math.max(0, words.size - 2)
+/** How many rows a column decides. Beside a single command, an empty cell stands for the opposite action. */
+const coverage = ({ emptyCountByIndex }: Tally, { counts, index, isAligned, words }: Column): number =>
+  counts.action + (words.size === 1 && counts.command > 0 && !isAligned ? (emptyCountByIndex[index] ?? 0) : 0)
 
-/** The best of the columns that have an action in most rows. In a tie, the first that has just two words. */
-export const choose = (columns: ReadonlyMap<string, Column>, rowCount: number): Column | undefined => {
-  const [best] = [...columns.values()]
-    .filter(({ actionCount }) => 2 * actionCount > rowCount)
-    .toSorted((a, b) => score(b) - score(a) || Number(b.words.size === 2) - Number(a.words.size === 2))
-  // A column that says nothing but `blacklist` may name a source, beside one that has only a few exceptions.
-  return [...(best?.words ?? [])].every((word) => word.endsWith("list") && !Actions.mayAllow(word)) ? undefined : best
+/**
+ * A source or a reason often sounds like a denial, so an action counts twice only if it is a command or its column can
+ * allow. Actions need one word to allow. Remarks vary, so each further one costs a point.
+ */
+const score = (table: Tally, column: Column): number => {
+  const allowing = [...column.words].flatMap(([word, denies]) => (denies ? [] : word))
+  const bonus = allowing.every(Actions.isNoun) ? column.counts.command : column.counts.action
+  return coverage(table, column) + bonus - Math.max(0, allowing.length - 1)
 }
+
+/** The best of the columns that decide most rows. Ties go to more actions, commands, even rows and more words. */
+export const choose = (table: Tally, rowCount: number): Column | undefined =>
+  [...table.columns.values()]
+    .filter((column) => 2 * coverage(table, column) > rowCount)
+    .toSorted(
+      (a, b) =>
+        score(table, b) - score(table, a) ||
+        b.counts.action - a.counts.action ||
+        Math.sign(b.counts.command) - Math.sign(a.counts.command) ||
+        a.widths.size - b.widths.size ||
+        b.words.size - a.words.size
+    )[0]
 
 /** The part of a line that may have its action: its cell in the column, or all of a line that does not fit the table. */
 export const select = (column: Column | undefined, line: Line): string => {

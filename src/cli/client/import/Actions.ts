@@ -8,10 +8,12 @@ const allowWords = "allow|permit|(?:allow|white)list(?:ed)?"
 const columnEnd = String.raw`(?=["']? *(?:$|[,;|\t:]))`
 const wordEnd = String.raw`(?=["']?(?:$|[\s,;|]))`
 
+const nouns: ReadonlyArray<string> = ["pass", "relay", "except", "exception"]
+
 /** These are actions of Postfix, iptables and others, but may just as well be a remark, such as `relay abuse`. */
 const vagueAllowWords =
   `${allowWords}|allowed|permitted|permit_[a-z_]+|accept|ok|dunno|exempt|unblock|` +
-  `(?:pass|relay|except(?:ion)?)${columnEnd}`
+  `(?:${nouns.join("|")})${columnEnd}`
 
 const denyWords = "deny|denied|reject|defer|ban(?:ned)?|drop|discard|block(?:ed)?|(?:black|block|deny)list(?:ed)?"
 
@@ -20,7 +22,7 @@ const actionOf = (words: string, end: string): RegExp =>
   new RegExp(String.raw`(?:^|^[^\s,;|]+ (?:- (?:[\d.]+ )?)?|[,;|\t]) *["']?(${words})${end}`, "i")
 
 const [allowColumn, denyColumn] = [actionOf(allowWords, columnEnd), actionOf(denyWords, columnEnd)]
-const plain = actionOf(`${allowWords}|${denyWords}`, columnEnd)
+const command = actionOf(`(?:${allowWords}|${denyWords})(?<!ed|list)`, columnEnd)
 
 // In nginx's `geo` and `map`, `0;` allows and `1;` denies. Postfix and Sendmail reject with a code.
 const vagueAllow = actionOf(String.raw`${vagueAllowWords}|(?<=\s)0;$`, wordEnd)
@@ -56,10 +58,13 @@ export const ofText = (text: string): Action | undefined => {
 
 /** The word that names the action of a cell, in lower case. */
 export const wordOf = (cell: string): string | undefined =>
-  (deny.exec(cell) ?? vagueAllow.exec(cell) ?? plain.exec(cell))?.[1]?.toLowerCase()
+  (deny.exec(cell) ?? vagueAllow.exec(cell) ?? allowColumn.exec(cell) ?? denyColumn.exec(cell))?.[1]?.toLowerCase()
 
-/** Whether a cell has nothing but a clear word. */
-export const isPlain = (cell: string): boolean => plain.test(cell)
+/** Whether a cell has nothing but a command, such as `block`. `blocked` and `blacklist` may only describe. */
+export const isCommand = (cell: string): boolean => command.test(cell)
+
+/** Whether a word that may allow is also a noun, and so a common remark. */
+export const isNoun = (word: string): boolean => nouns.includes(word)
 
 /** Whether the name of a section or of a JSON field says that its addresses are not to be blocked. */
 export const isAllowHeading = (name: string): boolean =>

@@ -106,20 +106,20 @@ export const detect = Effect.fnUntraced(function* <E>(
   const counts = new Map<Trait, number>()
   const count: Count = (trait) => counts.get(trait) ?? 0
   const actionOf = Actions.makeReader()
-  const columns = new Map<string, ActionColumn.Column>()
+  const table: ActionColumn.Tally = { columns: new Map(), emptyCountByIndex: [] }
   let first: Line | undefined
   const add = (line: Line): void => {
     first ??= line
     // A header may have a column that is called `allow`.
     const action =
       line === first && isHeader(line) ? undefined : actionOf(line, ActionColumn.select(actionColumn, line))
-    if (action !== undefined && actionColumn === undefined) ActionColumn.tally(columns, line)
+    if (action !== undefined && actionColumn === undefined) ActionColumn.tally(table, line)
     for (const trait of [...traitsOf(line), action]) if (trait) counts.set(trait, count(trait) + 1)
   }
   yield* Stream.runForEach(lines, (chunk) => Effect.sync(() => chunk.forEach(add)))
   const header = first !== undefined && count("line") > 1 && isHeader(first) ? first : undefined
   const rowCount = count("line") - (header === undefined ? 0 : 1)
-  const chosen = ActionColumn.choose(columns, rowCount - count("bare"))
+  const chosen = ActionColumn.choose(table, rowCount - count("bare"))
   if (chosen !== undefined) return yield* detect(lines, chosen)
   return { format: formatOf(count, first), header, actionColumn, ...policyOf(count, rowCount) }
 })

@@ -160,11 +160,12 @@ export const makeReader = (layout: Layout): ((line: Line) => Row) => {
   return (line) => {
     const [row, action] = [read(line, layout), actionOf(line, ActionColumn.select(layout.actionColumn, line))]
     if (Result.isFailure(row)) return row
-    const { addresses, warning = "is imported, though its remark may mean that it is allowed" } = row.success
+    const { addresses, warning } = row.success
     if (action && layout.excluded.includes(action))
       return leaveOut([], addresses, "is allowed by the list, not blocked")
     // The action column is a guess, so `allow` in another one is not passed over in silence.
     const isInDoubt = action === "vagueAllow" || (layout.actionColumn && Actions.ofText(line.text) === "allow")
-    return isInDoubt && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, warning) : row
+    const doubt = `is imported, though its remark may mean that it is allowed${warning ? `; ${warning}` : ""}`
+    return isInDoubt && !layout.isAllowlist && addresses.length > 0 ? accept(addresses, doubt) : row
   }
 }
