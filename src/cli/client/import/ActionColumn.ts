@@ -1,6 +1,6 @@
 /** Finds the one column in which a table has its actions. The same words in other columns are remarks. */
 import * as Actions from "./Actions.ts"
-import { columnSeparator, type Line } from "./Lines.ts"
+import { columnSeparator, type Line, separators } from "./Lines.ts"
 
 /** A column with actions. Mutable. */
 export interface Column {
@@ -11,7 +11,8 @@ export interface Column {
   readonly widths: Set<number>
   /** Each word that occurs, and whether it denies. */
   readonly words: Map<string, boolean>
-  readonly counts: Record<"action" | "command", number>
+  actionCount: number
+  commandCount: number
 }
 
 /** What is known of the columns so far. Mutable. */
@@ -20,9 +21,9 @@ export interface Tally {
   readonly emptyCountByIndex: Array<number>
 }
 
-/** The pattern of a cell, for each `columnSeparator`. */
+/** The pattern of a cell, for each separator. */
 const cellPatterns: ReadonlyMap<string, RegExp> = new Map(
-  [",", ";", "|", "\t"].map((sep) => [sep, new RegExp(String.raw`(?:^|[${sep}])(?:"[^"]*"|\s[01];$|[^${sep}])*`, "g")])
+  separators.map((sep) => [sep, new RegExp(String.raw`(?:^|[${sep}])(?:"[^"]*"|\s[01];$|[^${sep}])*`, "g")])
 )
 
 /** The cells after the address, each with its separator. An action that follows the address after a space is one. */
@@ -41,20 +42,22 @@ export const tally = ({ columns, emptyCountByIndex }: Tally, line: Line): void =
       const [word, key] = [Actions.wordOf(cell), `${index} ${isAligned}`]
       if (!isAligned && !/[\p{L}\d]/u.test(cell)) emptyCountByIndex[index] = (emptyCountByIndex[index] ?? 0) + 1
       if (word === undefined) return
-      const counts = { action: 0, command: 0 }
-      const column: Column = columns.get(key) ?? { index, isAligned, widths: new Set(), words: new Map(), counts }
+      const fresh: Column = { index, isAligned, widths: new Set(), words: new Map(), actionCount: 0, commandCount: 0 }
+      const column = columns.get(key) ?? fresh
       column.widths.add(cells.length)
       if (!column.words.has(word)) column.words.set(word, Actions.ofText(cell) === "deny")
-      column.counts.action++
-      if (Actions.isCommand(cell)) column.counts.command++
+      column.actionCount++
+      if (Actions.isCommand(cell)) column.commandCount++
       columns.set(key, column)
     })
   }
 }
 
-/** How many rows a column decides. Beside a single command, an empty cell stands for the opposite action. */
-const coverage = ({ emptyCountByIndex }: Tally, { counts, index, isAligned, words }: Column): number =>
-  counts.action + (words.size === 1 && counts.command > 0 && !isAligned ? (emptyCountByIndex[index] ?? 0) : 0)
+/** How many rows a column decides. If its only word is a command, an empty cell stands for the default. */
+const coverage = (
+  { emptyCountByIndex }: Tally,
+  { actionCount, commandCount, index, isAligned, words }: Column
+): number => actionCount + (words.size === 1 && commandCount > 0 && !isAligned ? (emptyCountByIndex[index] ?? 0) : 0)
 
 /**
  * A source or a reason often sounds like a denial, so an action counts twice only if it is a command or its column can
@@ -62,19 +65,22 @@ const coverage = ({ emptyCountByIndex }: Tally, { counts, index, isAligned, word
  */
 const score = (table: Tally, column: Column): number => {
   const allowing = [...column.words].flatMap(([word, denies]) => (denies ? [] : word))
-  const bonus = allowing.every(Actions.isNoun) ? column.counts.command : column.counts.action
+  const bonus = allowing.every(Actions.isNoun) ? column.commandCount : column.actionCount
   return coverage(table, column) + bonus - Math.max(0, allowing.length - 1)
 }
 
-/** The best of the columns that decide most rows. Ties go to more actions, commands, even rows and more words. */
+/**
+ * The best of the columns that decide most rows. A tie goes to the one with more actions, then with any command, then
+ * with fewer different row widths, then with more words.
+ */
 export const choose = (table: Tally, rowCount: number): Column | undefined =>
   [...table.columns.values()]
     .filter((column) => 2 * coverage(table, column) > rowCount)
     .toSorted(
       (a, b) =>
         score(table, b) - score(table, a) ||
-        b.counts.action - a.counts.action ||
-        Math.sign(b.counts.command) - Math.sign(a.counts.command) ||
+        b.actionCount - a.actionCount ||
+        Math.sign(b.commandCount) - Math.sign(a.commandCount) ||
         a.widths.size - b.widths.size ||
         b.words.size - a.words.size
     )[0]

@@ -17,7 +17,10 @@ export interface Line {
 const comment = /^[\s"']*(?:[;!]|\/\/|sep=).*|(?:#|\s;|\s\/\/).*/s
 
 /** What ends a column. A space only ends a word. */
-export const columnSeparator = /[,;|\t]/
+export const separators: ReadonlyArray<string> = [",", ";", "|", "\t"]
+
+/** Matches any of the `separators`. */
+export const columnSeparator = new RegExp(`[${separators.join("")}]`)
 
 /** The words of all columns, without their quotes. The first is empty if the text begins with a separator. */
 export const fieldsOf = (text: string): ReadonlyArray<string> =>
