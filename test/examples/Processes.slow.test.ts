@@ -3,7 +3,6 @@
  */
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import * as NodeSocket from "@effect/platform-node/NodeSocket"
-import * as NodeSocketServer from "@effect/platform-node/NodeSocketServer"
 import { assert, layer } from "@effect/vitest"
 import * as Effect from "effect/Effect"
 import * as Layer from "effect/Layer"
@@ -12,6 +11,7 @@ import * as Schedule from "effect/Schedule"
 import type * as Schema from "effect/Schema"
 import * as Stream from "effect/Stream"
 import * as Socket from "effect/socket/Socket"
+import { freePort } from "../nats/Servers.ts"
 import { decode, init, request, run, sample, start } from "../process/Executable.ts"
 import { Bundles } from "./Bundles.ts"
 
@@ -32,15 +32,6 @@ const answers = Effect.fnUntraced(function* (example: string, ...requests: Reado
   assert.strictEqual(yield* node.exitCode, 0)
   return bodies
 })
-
-/** Distinct free ports. */
-const freePorts = (count: number) =>
-  Effect.forEach(Array.from({ length: count }), () => NodeSocketServer.make({ host: "127.0.0.1", port: 0 })).pipe(
-    Effect.map((servers) =>
-      servers.flatMap(({ address }) => (address._tag === "UnixPathAddress" ? [] : [address.port]))
-    ),
-    Effect.scoped
-  )
 
 /** Sends a request over a new connection, and retries while the node is not listening yet. */
 const ask = (port: number, node: string, body: Schema.JsonObject) =>
@@ -182,7 +173,7 @@ layer(Layer.provideMerge(Bundles.layer, NodeServices.layer), { concurrent: true,
       () =>
         Effect.gen(function* () {
           const folder = yield* Bundles
-          const [one = 0, two = 0] = yield* freePorts(2)
+          const [one = 0, two = 0] = yield* Effect.replicateEffect(freePort, 2)
           const addresses = [`n1=127.0.0.1:${one}`, `n2=127.0.0.1:${two}`]
           const startNode = (name: string) => start({ folder, file: "tcp.cjs", args: [name, ...addresses] })
           yield* startNode("n1")

@@ -1,4 +1,6 @@
-/** Fixtures: real NATS servers and real nodes, all on loopback. Everything ends with the scope of its test. */
+/** Fixtures: real NATS servers and real nodes, all on loopback. They end with the scope of their test. */
+import { randomInt } from "node:crypto"
+import { createSocket } from "node:dgram"
 import { connect, createServer, type Socket } from "node:net"
 import type * as Cause from "effect/Cause"
 import * as Data from "effect/Data"
@@ -20,14 +22,22 @@ import { linesOf, run as runExecutable, spawn } from "../process/Executable.ts"
 
 const address = "127.0.0.1"
 
-/** A free TCP port. */
-export const freePort = Effect.callback<number>((resume) => {
-  const server = createServer()
-  server.listen(0, address, () => {
-    const found = server.address()
-    server.close(() => resume(Effect.succeed(typeof found === "object" && found !== null ? found.port : 0)))
+/** Below the ephemeral ports, which the kernel may assign to any socket. On Linux, those begin at 32768. */
+const portRange = [20_000, 32_768] as const
+
+/**
+ * A TCP port that stays free until its server binds it, and while that server restarts. A UDP socket on the same number
+ * is the lock that keeps other tests off it, in any process, until this process exits.
+ */
+export const freePort = Effect.callback<number, Error>((resume) => {
+  const port = randomInt(...portRange)
+  const lock = createSocket("udp4").unref()
+  const fail = (error: Error) => lock.close(() => resume(Effect.fail(error)))
+  lock.once("error", fail).bind(port, address, () => {
+    const probe = createServer().once("error", fail)
+    probe.listen(port, address, () => probe.close(() => resume(Effect.succeed(port))))
   })
-})
+}).pipe(Effect.retry({ times: 100 }), Effect.orDie)
 
 /** Polls every 50 ms for two minutes, which is enough on a busy machine. */
 export const pollSchedule = Schedule.max([Schedule.spaced("50 millis"), Schedule.recurs(2400)])

@@ -71,12 +71,8 @@ export const start = Effect.fnUntraced(function* (
   return Number(child.pid)
 })
 
-/** Distinct free ports. The kernel may offer a port twice while nobody has bound it. */
-export const freePorts = Effect.fnUntraced(function* (count: number) {
-  const ports = new Set<number>()
-  while (ports.size < count) ports.add(yield* freePort)
-  return [...ports]
-})
+/** Distinct free ports. */
+export const freePorts = (count: number) => Effect.replicateEffect(freePort, count)
 
 /** Starts a `nats-server` with monitoring. */
 export const natsServer = Effect.fnUntraced(function* (...args: ReadonlyArray<string>) {
