@@ -84,7 +84,7 @@ export const serverAt = Effect.fnUntraced(function* (host: string, ...args: Read
   return {
     url,
     signal,
-    kill: Effect.andThen(signal("SIGKILL"), Effect.exit(current.exitCode)),
+    kill: Effect.andThen(signal("SIGKILL"), () => Effect.exit(current.exitCode)),
     start: Effect.map(begin, (child) => {
       current = child
     })

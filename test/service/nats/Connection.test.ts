@@ -18,6 +18,7 @@ import { readCredentials } from "../../../src/service/nats/Credentials.ts"
 import * as Dialer from "../../../src/service/nats/Dialer.ts"
 import { withEnvironment } from "../../../src/service/nats/Options.ts"
 import { assertMentions } from "../../Mentions.ts"
+import { freePort } from "../../nats/Servers.ts"
 import { emptyFolder, live } from "../../process/Executable.ts"
 
 /** A bare TCP server that hands each accepted socket to the test. */
@@ -44,8 +45,8 @@ const listener = Effect.gen(function* () {
 const event = (socket: Socket, name: string) =>
   Effect.callback<string>((resume) => void socket.once(name, (data) => resume(Effect.succeed(String(data)))))
 
-/** A loopback address at which nothing listens any more. */
-const absent = Effect.map(Effect.scoped(listener), ({ servers }) => servers)
+/** A loopback address at which nothing listens. */
+const absent = Effect.map(freePort, (port) => `127.0.0.1:${port}`)
 
 const info = (maxBytes: number) => `INFO {"version":"2.9.10","proto":1,"nonce":"n","max_payload":${maxBytes}}\r\n`
 

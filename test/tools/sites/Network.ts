@@ -27,7 +27,7 @@ export const make = Effect.fnUntraced(function* (delayMs: number) {
       // oxlint-disable-next-line unicorn/require-post-message-target-origin -- a worker has no origin
       proxy.once("message", () => resume(Effect.void)).postMessage(cut)
     })
-  // Until the proxy listens, the kernel may give its ports to others.
+  // Wait until the proxy listens.
   yield* setCut(undefined)
   return { sites, setCut }
 })
