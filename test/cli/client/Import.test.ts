@@ -274,6 +274,14 @@ describe("a list of addresses", () => {
     ["the name of a list as every action", "+,spam,blacklist\n+,spam,blacklist\n+,whitelisted,blacklist"],
     ["rare remarks among empty cells", "+,blocked,\n+,blocked,\n+,blocked,whitelisted"],
     ["rare remarks between tabs", "+\t\tblock\n+\t\tblock\n+\twhitelisted\tblock"],
+    ["a status that allows, and a short row", "+,blocked,ok\n+,blocked,ok\n+,blocked"],
+    ["a status beside two words that allow", "+,block,ok\n+,block,ok\n~,allow,ok\n~,whitelist,ok"],
+    ["a status beside an unknown action", "+,block,ok\n+,block,ok\n+,challenge,ok\n~,allow,ok"],
+    ["reasons beside unknown actions", "+,challenge,banned by x\n+,challenge,banned by x\n~,whitelist,office"],
+    ["reasons beside a rare vague action", "+,,blocked by fail2ban\n+,,banned for spam\n~,allowed,office"],
+    ["a source beside rare commands", "+,blacklist,\n+,blacklist,\n~,blacklist,allow\n+,blacklist,block"],
+    ["a source beside a rare description", "+,blacklist,\n+,blacklist,\n~,blacklist,whitelisted"],
+    ["a source that ends most rows", "+,blacklist\n+,blacklist\n~,blacklist,allow"],
     ["an empty cell in a wider row", "+,block\n+,block\n~,,allow"],
     ["too few actions to find it", "+,banned,\n+,banned,\n+,x,\n+,x,\n~,office,allow"]
   ])("a table has its action in one column, despite %s", assertMarked)
@@ -299,6 +307,7 @@ describe("a list of addresses", () => {
     ["mixed remarks before the action", "+,banned,permit\n+,relay,permit\n+,x,permit"],
     ["mixed remarks after the action", "+,OK,banned\n+,OK,relay\n+,OK,x"],
     ["sentences, and a remark that denies", "+,allowed until May,x\n+,allowed until May,x\n+,allowed until May,banned"],
+    ["reasons that deny and allow", "+,OK,blocked by x\n+,OK,blocked by x\n+,OK,allowed by Ann"],
     ["only a section that allows", "[allow]\n+\n+"],
     ["just half that allow", "~ allow\n~ allow\n+\n+"],
     ["one line that denies", "~ permit\n~ permit\n~ permit\n+ reject\n+"],

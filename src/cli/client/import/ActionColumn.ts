@@ -9,15 +9,18 @@ export interface Column {
   readonly isAligned: boolean
   /** How many cells the rows with an action here have. In a row of another width, the columns may have shifted. */
   readonly widths: Set<number>
-  /** Each word that occurs, and whether it denies. */
-  readonly words: Map<string, boolean>
+  /** Each word that occurs, and its action. */
+  readonly words: Map<string, Actions.Action | undefined>
   actionCount: number
   commandCount: number
+  /** Whether each of its actions may just as well be a reason or a source. */
+  isDoubtful: boolean
 }
 
 /** What is known of the columns so far. Mutable. */
 export interface Tally {
   readonly columns: Map<string, Column>
+  /** The cells without a letter or digit, in the rows that have an action somewhere. */
   readonly emptyCountByIndex: Array<number>
 }
 
@@ -35,6 +38,8 @@ const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string>
   return all.slice(Actions.ofText(all[0] ?? "") ? 0 : 1).map((cell) => cell.replace(/(?!^)[,;|\t].+/, ""))
 }
 
+const initial = { actionCount: 0, commandCount: 0, isDoubtful: true }
+
 /** Adds the actions of a line to their columns, for both readings of its tabs. */
 export const tally = ({ columns, emptyCountByIndex }: Tally, line: Line): void => {
   for (const isAligned of [false, true]) {
@@ -42,36 +47,38 @@ export const tally = ({ columns, emptyCountByIndex }: Tally, line: Line): void =
       const [word, key] = [Actions.wordOf(cell), `${index} ${isAligned}`]
       if (!isAligned && !/[\p{L}\d]/u.test(cell)) emptyCountByIndex[index] = (emptyCountByIndex[index] ?? 0) + 1
       if (word === undefined) return
-      const fresh: Column = { index, isAligned, widths: new Set(), words: new Map(), actionCount: 0, commandCount: 0 }
-      const column = columns.get(key) ?? fresh
+      const column: Column = columns.get(key) ?? { ...initial, index, isAligned, widths: new Set(), words: new Map() }
       column.widths.add(cells.length)
-      if (!column.words.has(word)) column.words.set(word, Actions.ofText(cell) === "deny")
+      if (!column.words.has(word)) column.words.set(word, Actions.ofText(cell))
       column.actionCount++
       if (Actions.isCommand(cell)) column.commandCount++
+      column.isDoubtful &&= Actions.mayBeRemark(cell) || Actions.isNoun(word)
       columns.set(key, column)
     })
   }
 }
 
-/** How many rows a column decides. If its only word is a command, an empty cell stands for the default. */
-const coverage = (
-  { emptyCountByIndex }: Tally,
-  { actionCount, commandCount, index, isAligned, words }: Column
-): number => actionCount + (words.size === 1 && commandCount > 0 && !isAligned ? (emptyCountByIndex[index] ?? 0) : 0)
+/** How many rows a column decides. Among clear words, an empty cell stands for the default. */
+const coverage = ({ emptyCountByIndex }: Tally, { actionCount, index, isAligned, words }: Column): number =>
+  actionCount + (isAligned || [...words.values()].includes("vagueAllow") ? 0 : (emptyCountByIndex[index] ?? 0))
 
 /**
- * A source or a reason often sounds like a denial, so an action counts twice only if it is a command or its column can
- * allow. Actions need one word to allow. Remarks vary, so each further one costs a point.
+ * A source often sounds like a denial, and a status like a permission. So an action counts twice only if it is a
+ * command, or if its column both denies and allows, with a single word for allowing. Each further one costs a point.
  */
 const score = (table: Tally, column: Column): number => {
-  const allowing = [...column.words].flatMap(([word, denies]) => (denies ? [] : word))
-  const bonus = allowing.every(Actions.isNoun) ? column.commandCount : column.actionCount
-  return coverage(table, column) + bonus - Math.max(0, allowing.length - 1)
+  const { actionCount, commandCount, isDoubtful, words } = column
+  if (isDoubtful) return 0
+  const [allowing, ...others] = [...words].flatMap(([word, action]) => (action === "deny" ? [] : word))
+  const doesBoth = allowing !== undefined && !Actions.isNoun(allowing) && others.length === 0 && words.size > 1
+  // Rare remarks stand among empty cells too, so those score only beside commands.
+  const rowCount = commandCount === actionCount ? coverage(table, column) : actionCount
+  return rowCount + (doesBoth ? actionCount : commandCount) - others.length
 }
 
 /**
- * The best of the columns that decide most rows. A tie goes to the one with more actions, then with any command, then
- * with fewer different row widths, then with more words.
+ * The best of the columns that decide more than half of the rows. A tie goes to the one with more actions, then with
+ * any command, then with fewer different row widths, then with more words.
  */
 export const choose = (table: Tally, rowCount: number): Column | undefined =>
   [...table.columns.values()]
@@ -88,5 +95,8 @@ export const choose = (table: Tally, rowCount: number): Column | undefined =>
 /** The part of a line that may have its action: its cell in the column, or all of a line that does not fit the table. */
 export const select = (column: Column | undefined, line: Line): string => {
   const cells = column === undefined ? [] : cellsOf(line, column.isAligned)
-  return column?.widths.has(cells.length) ? (cells[column.index] ?? "") : line.text
+  if (!column?.widths.has(cells.length)) return line.text
+  const cell = cells[column.index] ?? ""
+  // A doubtful column overrules no command, and decides only the rows in which it has an action.
+  return column.isDoubtful && (!Actions.ofText(cell) || cells.some(Actions.isCommand)) ? line.text : cell
 }

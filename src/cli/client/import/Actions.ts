@@ -63,6 +63,9 @@ export const wordOf = (cell: string): string | undefined =>
 /** Whether a cell has nothing but a command, such as `block`. `blocked` and `blacklist` may only describe. */
 export const isCommand = (cell: string): boolean => command.test(cell)
 
+/** Whether a cell reads like a reason, such as `blocked by fail2ban`, or like a source, such as `blacklist`. */
+export const mayBeRemark = (cell: string): boolean => /^\W+(?:[a-z]+ed +\w|(?:black|block|deny)list\b)/i.test(cell)
+
 /** Whether a word that may allow is also a noun, and so a common remark. */
 export const isNoun = (word: string): boolean => nouns.includes(word)
 
