@@ -14,7 +14,7 @@ export interface Column {
   actionCount: number
   commandCount: number
   /** Whether each of its actions may just as well be a reason or a source. */
-  isDoubtful: boolean
+  mayBeRemarks: boolean
 }
 
 /** What is known of the columns so far. Mutable. */
@@ -38,7 +38,7 @@ const cellsOf = ({ raw, text }: Line, isAligned: boolean): ReadonlyArray<string>
   return all.slice(Actions.ofText(all[0] ?? "") ? 0 : 1).map((cell) => cell.replace(/(?!^)[,;|\t].+/, ""))
 }
 
-const initial = { actionCount: 0, commandCount: 0, isDoubtful: true }
+const emptyColumn = { actionCount: 0, commandCount: 0, mayBeRemarks: true }
 
 /** Adds the actions of a line to their columns, for both readings of its tabs. */
 export const tally = ({ columns, emptyCountByIndex }: Tally, line: Line): void => {
@@ -47,12 +47,12 @@ export const tally = ({ columns, emptyCountByIndex }: Tally, line: Line): void =
       const [word, key] = [Actions.wordOf(cell), `${index} ${isAligned}`]
       if (!isAligned && !/[\p{L}\d]/u.test(cell)) emptyCountByIndex[index] = (emptyCountByIndex[index] ?? 0) + 1
       if (word === undefined) return
-      const column: Column = columns.get(key) ?? { ...initial, index, isAligned, widths: new Set(), words: new Map() }
+      const column = columns.get(key) ?? { ...emptyColumn, index, isAligned, widths: new Set(), words: new Map() }
       column.widths.add(cells.length)
       if (!column.words.has(word)) column.words.set(word, Actions.ofText(cell))
       column.actionCount++
       if (Actions.isCommand(cell)) column.commandCount++
-      column.isDoubtful &&= Actions.mayBeRemark(cell) || Actions.isNoun(word)
+      column.mayBeRemarks &&= Actions.mayBeRemark(cell) || Actions.isNoun(word)
       columns.set(key, column)
     })
   }
@@ -67,8 +67,8 @@ const coverage = ({ emptyCountByIndex }: Tally, { actionCount, index, isAligned,
  * command, or if its column both denies and allows, with a single word for allowing. Each further one costs a point.
  */
 const score = (table: Tally, column: Column): number => {
-  const { actionCount, commandCount, isDoubtful, words } = column
-  if (isDoubtful) return 0
+  const { actionCount, commandCount, mayBeRemarks, words } = column
+  if (mayBeRemarks) return 0
   const [allowing, ...others] = [...words].flatMap(([word, action]) => (action === "deny" ? [] : word))
   const doesBoth = allowing !== undefined && !Actions.isNoun(allowing) && others.length === 0 && words.size > 1
   // Rare remarks stand among empty cells too, so those score only beside commands.
@@ -92,11 +92,11 @@ export const choose = (table: Tally, rowCount: number): Column | undefined =>
         b.words.size - a.words.size
     )[0]
 
-/** The part of a line that may have its action: its cell in the column, or all of a line that does not fit the table. */
+/** The part of a line that may have its action: its cell in the column, or all of it if that cannot decide. */
 export const select = (column: Column | undefined, line: Line): string => {
   const cells = column === undefined ? [] : cellsOf(line, column.isAligned)
   if (!column?.widths.has(cells.length)) return line.text
   const cell = cells[column.index] ?? ""
-  // A doubtful column overrules no command, and decides only the rows in which it has an action.
-  return column.isDoubtful && (!Actions.ofText(cell) || cells.some(Actions.isCommand)) ? line.text : cell
+  // A column that may be remarks overrules no command, and decides only the rows in which it has an action.
+  return column.mayBeRemarks && (!Actions.ofText(cell) || cells.some(Actions.isCommand)) ? line.text : cell
 }
